@@ -19,11 +19,12 @@ rs_module(format   USES io LIBS re2 isal zstd)
 target_link_libraries(format_test PRIVATE simdjson)  # The oracle for the JSON scanner.
 rs_module(engine   USES format)
 rs_module(rows     USES format LIBS absl::time absl::flat_hash_map)
-rs_module(converter USES rows)
+rs_module(codecs   UNITS /parquet/ USES rows LIBS snappy lz4 brotlidec protobuf::libprotobuf)
+target_compile_definitions(codecs PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
 rs_module(operators UNITS /stats/ "/(table|aggregate)/" "/(window|join)/" USES engine rows)
 include(cmake/connectors.cmake)
 rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" "/(kafka|postgres|s3)/"
-          USES engine rows storage LIBS connector_libraries)
+          USES engine codecs storage LIBS connector_libraries)
 rs_module(plan     USES operators connectors)
 rs_module(embedded USES plan)
 rs_module(spark    USES embedded)
@@ -61,7 +62,7 @@ endforeach()
 # Of the copies of an inline function, the linker keeps the first. A program that links this target first therefore gets
 # the fully optimized copies.
 add_library(optimized_first INTERFACE)
-foreach(module engine format rows operators hydfs streams worker)
+foreach(module engine format rows codecs operators hydfs streams worker)
   target_sources(optimized_first INTERFACE $<TARGET_OBJECTS:${module}>)
 endforeach()
 
@@ -71,7 +72,6 @@ add_executable(rainstorm_sim src/main/sim_main.cc)
 target_link_libraries(rainstorm_sim PRIVATE optimized_first sim)
 
 include(cmake/install.cmake)
-include(cmake/parquet.cmake)
 add_subdirectory(test)
 add_subdirectory(bench)
 add_subdirectory(fuzz)

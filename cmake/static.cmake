@@ -11,7 +11,7 @@ function(rs_archive target archive)
 endfunction()
 
 get_property(imported DIRECTORY PROPERTY IMPORTED_TARGETS)
-foreach(target ${imported} protobuf::libprotobuf-lite)
+foreach(target ${imported} protobuf::libprotobuf)
   get_target_property(shared ${target} LOCATION)
   if(target MATCHES "^(absl|protobuf)::" AND shared MATCHES "\\.so[.0-9]*$")
     string(REGEX REPLACE "\\.so[.0-9]*$" ".a" archive ${shared})
@@ -22,7 +22,7 @@ foreach(target ${imported} protobuf::libprotobuf-lite)
 endforeach()
 
 # A module that names one of these (LIBS) gets this target instead of -lNAME.
-foreach(name ssl crypto re2 xxhash yaml-cpp zstd z edit tinfo bsd)
+foreach(name ssl crypto re2 xxhash yaml-cpp zstd z snappy lz4 brotlidec brotlicommon edit tinfo bsd)
   find_library(RS_ARCHIVE_${name} lib${name}.a)
   if(RS_ARCHIVE_${name})
     add_library(${name} STATIC IMPORTED)
@@ -35,6 +35,9 @@ if(TARGET ssl)
 endif()
 if(TARGET re2 AND TARGET absl::absl_log)  # Debian 13's RE2 is built on Abseil.
   target_link_libraries(re2 INTERFACE absl::absl_check absl::absl_log absl::flat_hash_map absl::str_format absl::synchronization)
+endif()
+if(TARGET brotlidec)
+  target_link_libraries(brotlidec INTERFACE brotlicommon)
 endif()
 if(TARGET edit)
   # libc precedes libbsd, since both define getentropy.

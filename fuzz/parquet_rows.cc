@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "converter/test_columns.h"
+#include "codecs/parquet/test_columns.h"
 #include "format/parquet/options.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -12,16 +12,16 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   decode_parquet_options(text).IgnoreError();
   const std::string lines = std::string(text.substr(text.find('\n') + 1)) + "\n";
-  converter::TypeHints hints{.continues = size % 2 == 1};
-  if (const StatusOr<ParquetType> types = parse_parquet_columns(text.substr(0, text.find('\n'))); types.ok()) {
-    RS_CHECK(parse_parquet_columns(parquet_columns_text(*types)).value() == *types, "types survive their notation");
-    if (!types->children.empty()) converter::round_trip(lines, *types).IgnoreError();
+  codecs::TypeHints hints{.continues = size % 2 == 1};
+  if (const StatusOr<DataType> types = parse_schema(text.substr(0, text.find('\n'))); types.ok()) {
+    RS_CHECK(parse_schema(schema_text(*types)).value() == *types, "types survive their notation");
+    if (!types->children.empty()) codecs::round_trip(lines, *types).IgnoreError();
     hints.preferred = *types;
   }
-  const StatusOr<ParquetType> columns = converter::inferred_columns(lines, hints);
+  const StatusOr<DataType> columns = codecs::inferred_columns(lines, hints);
   if (!columns.ok()) return 0;
-  const StatusOr<std::string> again = converter::round_trip(lines, *columns);
+  const StatusOr<std::string> again = codecs::round_trip(lines, *columns);
   RS_CHECK(again.ok(), "the chosen types hold every value");
-  RS_CHECK(converter::inferred_columns(*again).ok(), "what is read is JSON Lines");
+  RS_CHECK(codecs::inferred_columns(*again).ok(), "what is read is JSON Lines");
   return 0;
 }

@@ -2,9 +2,9 @@
 #include <cstdint>
 
 #include "base/check.h"
+#include "codecs/packed_file.h"
 #include "engine/source_pipeline.h"
 #include "format/file_view.h"
-#include "format/packed_file.h"
 #include "format/table/record_view.h"
 #include "plan/plan.h"
 #include "plan/table/ends.h"

@@ -7,5 +7,7 @@ namespace rs {
 // From this revision on, partitions keep their clocks through all stages, a pause moves time only as far as needed, and
 // ambiguous times are refused.
 constexpr uint32_t kTimeRevision = 1;
+// From this revision on, all sources treat formats alike, and columnar files are read by rows and columns.
+constexpr uint32_t kFormatRevision = 1;
 constexpr uint32_t kCurrentRevision = kTimeRevision;
 }  // namespace rs

@@ -87,11 +87,12 @@ struct SourceConnector {
   std::string_view argument, summary;  // For help: "PATH", and what the source does.
   Location location = Location::kLocal;
   Names names = Names::kSeveral;
-  bool patterns = false;     // Its paths may hold `*`, `?` and `[..]`.
-  bool parallel = true;      // Several tasks can read it. Otherwise the pacer reads all of it.
-  bool repeatable = true;    // A recorded split can be read again, so a local sink need not log its bytes (E12a).
-  bool partitioned = false;  // Each source task reads its own partitions, also with clocks (SourceTraits).
-  bool names_logs = true;    // Its partitions are files or logs whose names a sink may keep.
+  bool patterns = false;      // Its paths may hold `*`, `?` and `[..]`.
+  bool parallel = true;       // Several tasks can read it. Otherwise the pacer reads all of it.
+  bool repeatable = true;     // A recorded split can be read again, so a local sink need not log its bytes (E12a).
+  bool partitioned = false;   // Each source task reads its own partitions, also with clocks (SourceTraits).
+  bool has_messages = false;  // Each record is a message of its own, and not a part of a file.
+  bool names_logs = true;     // Its partitions are files or logs whose names a sink may keep.
   std::span<const Setting> settings = {};
   Status (*check_name)(std::string_view name) = nullptr;  // Null: the parser accepts any name.
   bool (*is_endless)(const SourceAddress&) = nullptr;     // Null: it always ends.
@@ -125,6 +126,7 @@ struct SinkConnector {
   bool keeps_logs = false;            // It stores which log each line came from.
   bool takes_rows = false;            // It gets JSON lines and their table shape, without `json:` in front.
   bool partitions = false;            // Of an external sink: its path may be partitioned, as in out/{day}/.
+  bool has_messages = false;          // See SourceConnector.
   bool rejects_rows = false;          // Its server may refuse single rows, which Sink::take_rejected() reports.
   std::span<const Setting> settings = {};
   Status (*check_name)(std::string_view name) = nullptr;

@@ -19,6 +19,8 @@ struct TableShape {
   std::vector<Column> columns = {};   // Every row has these members.
   bool open = true;                   // Rows may have further members. Otherwise theirs are in the order of `columns`.
   std::vector<std::string> key = {};  // If it is not empty, a row replaces an earlier one with equal values here.
+  // The types that the columns probably have (format/data_type.h). Those of a binary source are exact, such as blob.
+  std::string schema = {};
 };
 
 // The stored form is SinkSpecPhysical::table_shape. The empty text stands for a shape about which nothing is known.

@@ -5,11 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "codecs/packed_file.h"
 #include "connectors/file/output.h"
 #include "connectors/partitioned/partition_writer.h"
 #include "connectors/tail/tail.h"
 #include "embedded/check.h"
-#include "format/packed_file.h"
 #include "format/parquet/converter.h"
 #include "io/path.h"
 #include "io/real/real.h"

@@ -16,7 +16,7 @@ class FileView : public io::File {
   Status pwrite(uint64_t, std::string_view) final { return read_only(); }
   Status fdatasync() final { return read_only(); }
   Status preallocate(uint64_t) final { return read_only(); }
-  StatusOr<uint64_t> size() final { return read_only(); }
+  StatusOr<uint64_t> size() override { return read_only(); }
   StatusOr<int64_t> lock(std::string_view) final { return read_only(); }
 
  protected:
@@ -32,6 +32,7 @@ class RewoundFile final : public FileView {
   RewoundFile(std::unique_ptr<io::File> file, std::string head, bool ended)
       : FileView(std::move(file)), head_(std::move(head)), ended_(ended) {}
 
+  StatusOr<uint64_t> size() override { return file_->size(); }
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
     if (offset < head_.size())
       return io::ReadResult{io::ReadResult::Kind::kData, head_.copy(to.data(), to.size(), offset)};

@@ -69,7 +69,10 @@ Packing packing_of(std::string_view beginning) {
   const bool skippable_frame =  // pzstd begins with one.
       beginning.size() > 3 && (beginning[0] & 0xf0) == 0x50 && beginning.substr(1, 3) == "\x2a\x4d\x18";
   if (skippable_frame) return Packing::kZstd;
-  if (beginning.starts_with("PAR1\x15")) return Packing::kParquet;
+#define RS_CODEC(descriptor, signature) \
+  if (sizeof(signature) > 1 && beginning.starts_with(signature)) return Packing::kContainer;
+#include "format/codecs.def"
+#undef RS_CODEC
   if (binary_format(beginning) != nullptr) return Packing::kOther;
   return beginning.starts_with("\xff\xfe") || beginning.starts_with("\xfe\xff") ? Packing::kUtf16 : Packing::kNone;
 }

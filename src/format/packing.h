@@ -8,7 +8,8 @@
 namespace rs {
 constexpr size_t kSignatureBytes = 512;  // A file's first bytes are enough to tell; tar needs the most.
 
-enum class Packing { kNone, kGzip, kZstd, kUtf16, kParquet, kOther };  // kOther is an archive or another binary format.
+// A kContainer holds rows in a format of codecs.def. kOther is an archive or another binary format.
+enum class Packing { kNone, kGzip, kZstd, kUtf16, kContainer, kOther };
 Packing packing_of(std::string_view beginning);
 StatusOr<Packing> packing_of(io::File& file);
 

@@ -13,9 +13,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "converter/column_file.h"
+#include "codecs/parquet/column_file.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 namespace {
 using parquet::LogicalType;
 
@@ -300,4 +300,4 @@ StatusOr<std::unique_ptr<ColumnWriter>> open_writer(const SchemaNode& schema, co
 }
 
 std::string library_version() { return CREATED_BY_VERSION; }
-}  // namespace rs::converter
+}  // namespace rs::codecs

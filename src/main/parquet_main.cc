@@ -7,17 +7,17 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "converter/fields.h"
-#include "converter/infer_types.h"
-#include "converter/read_rows.h"
-#include "converter/write_rows.h"
+#include "codecs/infer_types.h"
+#include "codecs/parquet/fields.h"
+#include "codecs/parquet/read_rows.h"
+#include "codecs/parquet/write_rows.h"
 #include "format/parquet/options.h"
 #include "format/parquet/protocol.h"
 #include "io/real/descriptor.h"
 #include "io/real/filter_side.h"
 #include "io/real/os_error.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 namespace {
 constexpr size_t kPieceBytes = size_t{1} << 20;
 
@@ -42,7 +42,7 @@ Status read_file(const std::string& path, bool only_columns) {
   RS_ASSIGN_OR_RETURN(file, open_reader(input.release()));
   if (only_columns) {
     RS_ASSIGN_OR_RETURN(row, fields_of(file->schema()));
-    return write_frame(parquet_columns_text(type_of(row)));
+    return write_frame(schema_text(type_of(row)));
   }
   RS_RETURN_IF_ERROR(read_rows(file.get(), write_frames));
   return write_frame("");
@@ -89,14 +89,14 @@ Status write_files(bool is_list) {
   ByteReader in(settings);
   RS_ASSIGN_OR_RETURN(options, decode_parquet_options(in.string()));
   const std::string_view earlier = in.string();
-  RS_ASSIGN_OR_RETURN(fixed, parse_parquet_columns(options.types));
-  RS_ASSIGN_OR_RETURN(preferred, parse_parquet_columns(earlier.empty() ? options.preferred : earlier));
+  RS_ASSIGN_OR_RETURN(fixed, parse_schema(options.types));
+  RS_ASSIGN_OR_RETURN(preferred, parse_schema(earlier.empty() ? options.preferred : earlier));
   RowFiles files;
   RS_RETURN_IF_ERROR(files.take_input(is_list));
   TypeInference inference({std::move(fixed), std::move(preferred), !earlier.empty()});
   for (size_t file = 0; file < files.size(); ++file) RS_RETURN_IF_ERROR(files.read(file, &inference));
-  const ParquetType columns = inference.columns();
-  const std::string columns_text = parquet_columns_text(columns);
+  const DataType columns = inference.columns();
+  const std::string columns_text = schema_text(columns);
   if (columns_text.size() > kParquetFrameBytes / 2)
     return absl::InvalidArgumentError("the names of the columns exceed 32 MiB");
   RS_RETURN_IF_ERROR(write_frame(columns_text));
@@ -136,9 +136,9 @@ ConverterExit run(const std::vector<std::string>& words) {
   return ConverterExit::kUsage;
 }
 }  // namespace
-}  // namespace rs::converter
+}  // namespace rs::codecs
 
 int main(int argc, char** argv) {
   rs::io::prepare_filter();
-  return static_cast<int>(rs::converter::run({argv + 1, argv + argc}));
+  return static_cast<int>(rs::codecs::run({argv + 1, argv + argc}));
 }

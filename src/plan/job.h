@@ -11,6 +11,7 @@
 #include "base/input_dates.h"
 #include "base/revision.h"
 #include "base/status.h"
+#include "codecs/codec.h"
 #include "connectors/connector.h"
 #include "operators/join/join.h"
 #include "operators/table/time_use.h"
@@ -23,15 +24,17 @@ struct SourceSpec : SourceAddress {
   TableFormat format = TableFormat::kNone;
   TableWords options = {};
   std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
-  bool parquet = false;
-  InputDates dates = {};  // Whoever starts a job of kTimeRevision sets them (plan/bind/dates.h).
+  const Codec* codec = nullptr;           // The binary format that the job names, if any. `format` is then kJson.
+  InputDates dates = {};                  // Whoever starts a job of kTimeRevision sets them (plan/bind/dates.h).
+  bool is_container() const { return codec != nullptr && !connector().has_messages; }
 };
 
 struct SinkSpec : SinkAddress {
   bool csv = false;
   TableWords options = {};
-  bool json = false;  // Each row is written as one JSON object.
-  bool parquet = false;
+  bool json = false;             // Each row is written as one JSON object.
+  const Codec* codec = nullptr;  // The binary format that the job names, if any. `json` is then true.
+  bool is_container() const { return codec != nullptr && !connector().has_messages; }
   bool is_table() const { return csv || json; }
 };
 

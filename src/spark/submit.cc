@@ -3,9 +3,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/packed_file.h"
 #include "embedded/output_lock.h"
 #include "embedded/run_site.h"
-#include "format/packed_file.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "plan/bind/partitioned_output.h"
@@ -51,10 +51,10 @@ class SparkRun {
   // Makes the checks of the embedded engine, except for what only Spark can do.
   Status look() {
     for (StageSpec& stage : checked_.job.stages) stage.parallel_most = 0;
-    checked_.job.sink.parquet = false;
+    checked_.job.sink.codec = nullptr;
     RS_RETURN_IF_ERROR(split_directory(&checked_.job.sink));
     RS_RETURN_IF_ERROR(site_.look());
-    if (options_.job.sink.parquet && site_.outputs.back().is_stream)
+    if (options_.job.sink.is_container() && site_.outputs.back().is_stream)
       return make_error(ErrorId::kBadSink, "parquet: cannot write to a device or a pipe",
                         {{"next", "write to a regular file"}});
     return site_.missing;
@@ -65,7 +65,7 @@ class SparkRun {
     RS_ASSIGN_OR_RETURN(copy, directory_->open(path, io::OpenMode::kCreateNew));
     bool is_parquet = false;
     for (size_t input = 0; input < options_.job.inputs(); ++input)
-      is_parquet |= options_.job.source_of(input).is_stdin() && options_.job.source_of(input).parquet;
+      is_parquet |= options_.job.source_of(input).is_stdin() && options_.job.source_of(input).is_container();
     const std::unique_ptr<io::File> in = is_parquet ? io::std_in() : as_text(io::std_in(), "standard input");
     std::string block(size_t{1} << 20, '\0');
     for (uint64_t offset = 0;;) {

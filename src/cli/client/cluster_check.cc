@@ -31,7 +31,7 @@ StatusOr<JobSpec> planned_job(const RunOptions& run, ApiClient* client) {
     RS_RETURN_IF_ERROR(check_input_exists(job.source_of(input), client));
   RS_RETURN_IF_ERROR(prepare_table(&job, "", client->backend(), client, [] { return false; }).status());
   if (job.sink.is_table() && job.sink.is_local_file()) {  // `submit` fetches such an output when the job has finished.
-    if (job.sink.parquet) plan_parquet_as_json(&job);
+    if (job.sink.is_container()) plan_parquet_as_json(&job);
     job.sink.scheme = "stdout";
     job.sink.path.clear();
   }

@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/packed_file.h"
 #include "connectors/parquet/parquet_files.h"
 #include "format/file_view.h"
-#include "format/packed_file.h"
 #include "format/parquet/converter.h"
 #include "format/table/record_view.h"
 

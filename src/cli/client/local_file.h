@@ -14,7 +14,7 @@ class LocalInput {
  public:
   // "-" is standard input. kNoInput, kInputKind, kInputDenied, kInputUnread.
   static StatusOr<LocalInput> open(const std::string& path, const Console& console, const ClientBackend& backend);
-  // The same as text (format/packed_file.h). size() stays that of the packed file.
+  // The same as text (codecs/packed_file.h). size() stays that of the packed file.
   static StatusOr<LocalInput> open_text(const std::string& path, const Console& console, const ClientBackend& backend);
   static LocalInput of(std::string content) { return LocalInput("", nullptr, 0, std::move(content)); }
   static LocalInput of(std::string name, std::unique_ptr<io::File> file) {

@@ -154,7 +154,7 @@ class Submission {
 
   Status read_table() {
     const bool is_one_file = job_.sink.partitions.empty() && !job_.unbounded() && !command_.detach;
-    if (job_.sink.parquet && job_.sink.is_local_file() && !is_one_file)
+    if (job_.sink.is_container() && job_.sink.is_local_file() && !is_one_file)
       return make_error(ErrorId::kBadSink, "submit writes local Parquet only as one file, when the job has finished",
                         {{"next", "use > parquet:s3://BUCKET/PREFIX/, or rainstorm run"}});
     const std::string format = job_.sink.csv ? "csv:" : "json:";
@@ -193,7 +193,7 @@ class Submission {
     auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
     if (!output.ok()) return output.status();
     local_output_.emplace(*std::move(output));
-    if (job_.sink.parquet) {
+    if (job_.sink.is_container()) {
       RS_ASSIGN_OR_RETURN(layout, bind_sink(job_));
       RS_RETURN_IF_ERROR(local_output_->convert_to_parquet(layout.parquet));
       plan_parquet_as_json(&job_);

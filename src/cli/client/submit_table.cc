@@ -8,8 +8,8 @@
 #include "cli/client/cluster_call.h"
 #include "cli/client/download.h"
 #include "cli/stream/session.h"
+#include "codecs/packed_file.h"
 #include "connectors/file/inputs.h"
-#include "format/packed_file.h"
 #include "operators/registry.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/flat_records.h"
@@ -90,9 +90,9 @@ void write_options(size_t input, JobSpec* job) {
   SourceSpec& source = job->source_of(input);
   RS_CHECK(source.table.has_value(), "the table was recognized");
   SourceTable table = *source.table;
-  if (!job->any_sink([](const SinkSpec& sink) { return sink.csv || sink.parquet; }))
-    table.parquet_columns.clear();  // Only these sinks use them.
-  if (table.format == TableFormat::kJson && table.parquet_columns.empty() && !flattens_records(*job)) {
+  if (!job->any_sink([](const SinkSpec& sink) { return sink.csv || sink.is_container(); }))
+    table.schema.clear();  // Only these sinks use them.
+  if (table.format == TableFormat::kJson && table.schema.empty() && !flattens_records(*job)) {
     const bool has_rows = needs_rows(*job);
     std::erase_if(table.names, [&](const std::string& name) {
       const std::string lower = absl::AsciiStrToLower(name);

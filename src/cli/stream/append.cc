@@ -7,7 +7,7 @@
 #include "cli/format.h"
 #include "cli/json.h"
 #include "cli/stream/session.h"
-#include "format/packed_file.h"
+#include "codecs/packed_file.h"
 #include "streams/journal.h"
 #include "streams/parts.h"
 

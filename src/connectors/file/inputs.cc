@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
-#include "format/packed_file.h"
+#include "codecs/packed_file.h"
 
 namespace rs {
 namespace {
@@ -93,7 +93,7 @@ Status Expansion::add(const std::string& path, const io::FileStat& stat) {
   const StatusOr<Packing> packing = packing_of(**file);
   if (!packing.ok()) return unread(packing.status(), path);
   // An archive is refused now; damage is reported when the job reaches it.
-  if (*packing != Packing::kNone && *packing != Packing::kParquet) {
+  if (*packing != Packing::kNone && *packing != Packing::kContainer) {
     char byte = 0;
     const Status read = as_text(*std::move(file), quote_word(path), quote_word(path))->read(0, {&byte, 1}).status();
     if (error_id(read) == ErrorId::kInputKind) return read;
@@ -205,9 +205,9 @@ Status Expansion::logs(const PathPattern& path) {
   if (!found_.back().packed) return Ok();
   RS_ASSIGN_OR_RETURN(opened, files_.open(path.text, io::OpenMode::kRead));
   RS_ASSIGN_OR_RETURN(packing, packing_of(*opened));
-  const char* const kind = packing == Packing::kUtf16     ? " is UTF-16"
-                           : packing == Packing::kParquet ? " is Parquet"
-                                                          : " is compressed";
+  const char* const kind = packing == Packing::kUtf16       ? " is UTF-16"
+                           : packing == Packing::kContainer ? " is Parquet"
+                                                            : " is compressed";
   return make_error(ErrorId::kInputKind, quote_word(path.text) + kind + ", but tail: follows only plain text",
                     {{"next", "file:" + quote_word(path.text) + " reads its current contents"}});
 }

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include "codecs/packed_file.h"
 #include "connectors/multiline.h"
 #include "engine/chunk.h"
 #include "engine/source.h"
-#include "format/packed_file.h"
 #include "io/file.h"
 
 namespace rs {

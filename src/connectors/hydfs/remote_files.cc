@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/packed_file.h"
 #include "engine/source.h"
-#include "format/packed_file.h"
 
 namespace rs {
 namespace {

@@ -11,8 +11,8 @@
 #include "base/failpoint.h"
 #include "base/variants.h"
 #include "connectors/parquet/parquet_files.h"
+#include "format/data_type.h"
 #include "format/parquet/protocol.h"
-#include "format/parquet/types.h"
 #include "io/clock.h"
 #include "io/durable_file.h"
 #include "io/path.h"
@@ -211,12 +211,12 @@ Status ParquetDirectory::convert(uint64_t batch) {
 
 Status ParquetDirectory::note_columns(const std::string& earlier, const std::string& columns) {
   if (columns == earlier) return Ok();
-  RS_ASSIGN_OR_RETURN(before, parse_parquet_columns(earlier));
-  RS_ASSIGN_OR_RETURN(now, parse_parquet_columns(columns));
+  RS_ASSIGN_OR_RETURN(before, parse_schema(earlier));
+  RS_ASSIGN_OR_RETURN(now, parse_schema(columns));
   const auto changed = std::ranges::mismatch(before.children, now.children).in2;
   if (!earlier.empty() && changed != now.children.end())
     warnings_.push_back(absl::StrCat("from now on the Parquet files have the column ", changed->name, " as ",
-                                     parquet_type_text(*changed), ", unlike the earlier ones; read them with ",
+                                     data_type_text(*changed), ", unlike the earlier ones; read them with ",
                                      "union_by_name=true, and declare such columns with types="));
   return replace_durably(staging_, kColumnsName, columns, directory_);
 }

@@ -7,11 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/packed_file.h"
 #include "connectors/s3/key_pattern.h"
 #include "connectors/s3/object_queue.h"
 #include "connectors/s3/settings.h"
 #include "format/file_view.h"
-#include "format/packed_file.h"
 
 namespace rs::s3 {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/packed_file.h"
 #include "engine/source.h"
 #include "format/file_view.h"
-#include "format/packed_file.h"
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
 

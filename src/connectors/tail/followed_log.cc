@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "codecs/packed_file.h"
 #include "connectors/tail/closed_files.h"
 #include "connectors/tail/content.h"
-#include "format/packed_file.h"
 #include "io/path.h"
 
 namespace rs {

@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "codecs/packed_file.h"
 #include "connectors/tail/content.h"
-#include "format/packed_file.h"
 #include "io/path.h"
 
 namespace rs {

@@ -183,12 +183,12 @@ std::unique_ptr<io::File> parquet_text(std::unique_ptr<io::File> file, std::stri
   return std::make_unique<ParquetText>(std::move(file), std::move(path), std::move(name));
 }
 
-StatusOr<ParquetType> parquet_columns(const std::string& path) {
+StatusOr<DataType> parquet_columns(const std::string& path) {
   RS_ASSIGN_OR_RETURN(conversion, Conversion::start({"columns", path}, path));
   std::string text;
   RS_RETURN_IF_ERROR(conversion.read(&text));
   RS_RETURN_IF_ERROR(conversion.finish());
-  StatusOr<ParquetType> columns = parse_parquet_columns(text);
+  StatusOr<DataType> columns = parse_schema(text);
   return columns.ok() ? columns : no_converter("gave an invalid answer");
 }
 

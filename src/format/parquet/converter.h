@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "format/data_type.h"
 #include "format/parquet/options.h"
-#include "format/parquet/types.h"
 #include "io/file.h"
 #include "io/filter.h"
 
@@ -23,7 +23,7 @@ Status check_converter();
 // names the file on a disk. If it is empty, all of `file` is read first, and its kWait is passed on.
 // Errors: kInputDamaged, which calls the file `name`.
 std::unique_ptr<io::File> parquet_text(std::unique_ptr<io::File> file, std::string path, std::string name);
-StatusOr<ParquetType> parquet_columns(const std::string& path);
+StatusOr<DataType> parquet_columns(const std::string& path);
 
 // Returns one Parquet file. `options` is SinkSpecPhysical::parquet. Errors: kParquetType.
 StatusOr<std::string> encode_parquet(std::string_view json_lines, std::string_view options);

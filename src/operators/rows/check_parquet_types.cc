@@ -13,7 +13,7 @@ namespace {
 class CheckParquetTypesOperator final : public Operator {
  public:
   explicit CheckParquetTypesOperator(const CheckParquetTypes& spec)
-      : columns_(parse_parquet_columns(spec.types).value()), partitioned_(spec.partitioned) {}
+      : columns_(parse_schema(spec.types).value()), partitioned_(spec.partitioned) {}
 
   Status process(const Batch& in, Emitter& out) override {
     Status status;
@@ -31,12 +31,12 @@ class CheckParquetTypesOperator final : public Operator {
   }
 
  private:
-  using JsonValue = converter::JsonValue;
+  using JsonValue = codecs::JsonValue;
 
   // A row may have further columns, but a struct has only its declared members. Of equal keys the last one counts.
-  bool members_fit(const ParquetType& type, std::span<const JsonValue> members, size_t depth) {
+  bool members_fit(const DataType& type, std::span<const JsonValue> members, size_t depth) {
     for (size_t i = 0; i < members.size(); i += 2) {
-      const ParquetType* const member = type.member(members[i].content(&key_));
+      const DataType* const member = type.member(members[i].content(&key_));
       if (member == nullptr && depth > 0) return misfit(type, "the member " + std::string(members[i].text));
       if (member == nullptr || fits(*member, members[i + 1], depth + 1) || is_repeated(members, i)) continue;
       path_.insert(0, (depth > 0 ? "." : "") + member->name);
@@ -52,13 +52,13 @@ class CheckParquetTypesOperator final : public Operator {
     return false;
   }
 
-  bool fits(const ParquetType& type, const JsonValue& value, size_t depth) {
+  bool fits(const DataType& type, const JsonValue& value, size_t depth) {
     if (value.is_null()) return true;
     scratch_.clear();
-    if (!type.is_nested()) return converter::parse_value(type, value, &scratch_) || misfit(type, value.text);
-    if (type.kind == ParquetType::Kind::kList ? !value.is_array() : !value.is_object()) return misfit(type, value.text);
+    if (!type.is_nested()) return codecs::parse_value(type, value, &scratch_) || misfit(type, value.text);
+    if (type.kind == DataType::Kind::kList ? !value.is_array() : !value.is_object()) return misfit(type, value.text);
     const std::span<const JsonValue> children = json_.children(value, depth);
-    if (type.kind == ParquetType::Kind::kStruct) return members_fit(type, children, depth);
+    if (type.kind == DataType::Kind::kStruct) return members_fit(type, children, depth);
     for (size_t i = 0; i < children.size(); ++i) {  // The keys and values of a map alternate.
       if (fits(type.children[i % type.children.size()], children[i], depth + 1)) continue;
       path_.insert(0, "[]");
@@ -68,10 +68,10 @@ class CheckParquetTypesOperator final : public Operator {
   }
 
   // Notes what does not fit, and returns false. The callers put their names before path_.
-  bool misfit(const ParquetType& type, std::string_view value) {
+  bool misfit(const DataType& type, std::string_view value) {
     constexpr size_t kShownBytes = 80;
     path_.clear();
-    problem_ = absl::StrCat(" has the type ", parquet_type_text(type), ", which cannot hold ",
+    problem_ = absl::StrCat(" has the type ", data_type_text(type), ", which cannot hold ",
                             std::string(value.substr(0, kShownBytes)));
     return false;
   }
@@ -82,11 +82,11 @@ class CheckParquetTypesOperator final : public Operator {
                        {"next", "change or omit types=, or convert the column in a stage before the sink"}});
   }
 
-  const ParquetType columns_;
+  const DataType columns_;
   const bool partitioned_;
   Selection selection_;
-  converter::JsonLevels json_;
-  converter::ColumnBatch scratch_;
+  codecs::JsonLevels json_;
+  codecs::ColumnBatch scratch_;
   std::string key_, path_, problem_;
 };
 }  // namespace

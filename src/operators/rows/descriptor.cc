@@ -2,7 +2,7 @@
 #include <utility>
 #include <vector>
 
-#include "format/parquet/types.h"
+#include "format/data_type.h"
 #include "operators/descriptor.h"
 #include "operators/rows/rows.h"
 
@@ -51,7 +51,7 @@ class WriteTableVerb final : public VerbOf<WriteTable> {
 class CheckParquetTypesVerb final : public VerbOf<CheckParquetTypes> {
  public:
   using VerbOf::VerbOf;
-  Status check() const override { return parse_parquet_columns(options().types).status(); }
+  Status check() const override { return parse_schema(options().types).status(); }
   std::unique_ptr<Operator> make() const override { return make_check_parquet_types(options()); }
 };
 }  // namespace

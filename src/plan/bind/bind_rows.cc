@@ -241,7 +241,8 @@ class RowBinder {
   // After `words` each line is its own key. An operator on rows needs that as a column, and so does `count` in windows
   // or before a sink that takes rows.
   bool words_reach_rows() const {
-    const bool named = reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows || sink.parquet; });
+    const bool named =
+        reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows || sink.is_container(); });
     const auto step = [named](const LogicalNode& later, size_t, bool* timed) -> std::optional<bool> {
       const StageSpec& stage = later.stage;
       if (later.is_sink() || stage.link == StageSpec::Link::kUnion) return false;

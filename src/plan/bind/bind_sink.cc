@@ -70,7 +70,7 @@ class SinkBinder {
     RS_RETURN_IF_ERROR(key.status());
     if (sink_takes_rows() && !job_.former_ends) spell_non_finite_keys(*key, &builder());
     if (sink_has_key()) layout_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
-    if (job_.sink.parquet) {
+    if (job_.sink.is_container()) {
       RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
       layout_.parquet = std::move(options);
     }

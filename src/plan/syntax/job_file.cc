@@ -42,7 +42,7 @@ Schemes schemes_of(std::span<const Connector* const> connectors, bool of_sink) {
     schemes.back().second.insert(schemes.back().second.end(), settings.begin(), settings.end());
   }
   if (of_sink) settings.insert(settings.end(), parquet_option_names().begin(), parquet_option_names().end());
-  schemes.push_back({"parquet", settings});
+  for (const Codec* codec : all_codecs()) schemes.emplace_back(codec->name, settings);
   return schemes;
 }
 

@@ -14,9 +14,9 @@ namespace rs {
 namespace {
 constexpr std::string_view kActs = "*?[\\";  // in a pattern
 
-// `submit` uploads the rows of a Parquet file as JSON Lines.
-const char* format_text(const SourceSpec& source) {
-  if (source.parquet && source.scheme != "hydfs") return "parquet";
+// `submit` uploads the rows of a container file as JSON Lines.
+std::string format_text(const SourceSpec& source) {
+  if (source.codec != nullptr && source.scheme != "hydfs") return std::string(source.codec->name);
   return source.format == TableFormat::kCsv ? "csv" : "json";
 }
 
@@ -25,7 +25,9 @@ std::string inner_scheme(const std::string& scheme, const std::string& path) {
   return scheme == "file" && path != "-" && !has_known_scheme(path) ? "" : scheme + ":";
 }
 
-std::string sink_format(const SinkSpec& sink) { return sink.parquet ? "parquet" : sink.csv ? "csv" : "json"; }
+std::string sink_format(const SinkSpec& sink) {
+  return sink.codec != nullptr ? std::string(sink.codec->name) : sink.csv ? "csv" : "json";
+}
 
 bool shows_format(const SinkSpec& sink) { return sink.is_table() && !sink.connector().takes_rows; }
 

@@ -33,16 +33,19 @@ std::string_view scheme_of(std::string_view word) {
 
 // The schemes of all connectors and of the table formats.
 std::vector<std::string_view> known_schemes() {
-  std::vector<std::string_view> schemes = {"csv", "json", "parquet"};
+  std::vector<std::string_view> schemes = {"csv", "json"};
+  for (const Codec* codec : all_codecs()) schemes.push_back(codec->name);
   for (const SourceConnector* source : source_connectors()) schemes.push_back(source->scheme);
   for (const SinkConnector* sink : sink_connectors()) schemes.push_back(sink->scheme);
   return schemes;
 }
 
 template <class Connector>
-std::string list_schemes(std::string text, std::span<const Connector* const> connectors, std::string_view formats) {
+std::string list_schemes(std::string text, std::span<const Connector* const> connectors) {
   for (const Connector* connector : connectors) text.append(" ").append(connector->scheme).append(":");
-  return text.append(formats);
+  text.append(" csv: json:");
+  for (const Codec* codec : all_codecs()) text.append(" ").append(codec->name).append(":");
+  return text;
 }
 
 // The connector with the longest scheme that the word begins with, so `tail:hydfs:` wins over `tail:`.
@@ -58,7 +61,9 @@ const SinkConnector* sink_named(std::string_view scheme) {
   return find_sink(scheme == "postgresql" ? "postgres" : scheme);
 }
 
-bool is_table_format(std::string_view scheme) { return scheme == "csv" || scheme == "json" || scheme == "parquet"; }
+bool is_table_format(std::string_view scheme) {
+  return scheme == "csv" || scheme == "json" || find_codec(scheme) != nullptr;
+}
 
 bool sets_secret(const Token& word) {
   const size_t equals = word.text.find('=');
@@ -127,8 +132,8 @@ Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, boo
     return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"),
                 source ? "use csv:, which also reads tab-separated files, or json:, which also reads JSON Lines"
                        : "use > csv:PATH separator=tab for a table with tabs, or > json:PATH for JSON Lines");
-  std::string next = source ? list_schemes("sources are", source_connectors(), " csv: json: parquet:")
-                            : list_schemes("sinks are", sink_connectors(), " csv: json: parquet:");
+  std::string next =
+      source ? list_schemes("sources are", source_connectors()) : list_schemes("sinks are", sink_connectors());
   if (holds(kLaterSchemes, scheme))
     return fail(ErrorId::kBadScheme, word, name + " is not supported in this version", next);
   const std::string_view near = nearest(scheme, known_schemes());
@@ -142,7 +147,7 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
   RS_CHECK(equals != std::string::npos, "an option is NAME=VALUE");
   const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
   const TableFormat format = !of_sink ? own_source().format : own_sink().csv ? TableFormat::kCsv : TableFormat::kJson;
-  const bool is_parquet = of_sink && own_sink().parquet;
+  const bool is_parquet = of_sink && own_sink().is_container();
   RS_RETURN_IF_ERROR(at_word(word, is_parquet ? parse_parquet_options(option, false).status()
                                               : parse_table_options(option, of_sink, format).status()));
   if ((of_sink ? own_sink().options : own_source().options).insert(*option.begin()).second) return Ok();
@@ -152,7 +157,7 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
 Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
   const std::string head = std::string(scheme) + ":";
   own_source().format = scheme == "csv" ? TableFormat::kCsv : TableFormat::kJson;
-  own_source().parquet = scheme == "parquet";
+  own_source().codec = find_codec(scheme);
   std::vector<Token> rest;
   const SourceConnector* connector = nullptr;
   for (const Token& word : element) {
@@ -172,14 +177,14 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
   }
   RS_CHECK(!rest.empty(), "the first word names a file");
   RS_RETURN_IF_ERROR(source(rest, scheme_of(rest.front().text)));
-  return own_source().parquet ? at_word(element.front(), check_parquet_source(own_source())) : Ok();
+  return own_source().is_container() ? at_word(element.front(), check_parquet_source(own_source())) : Ok();
 }
 
 Status JobParser::table_sink(TokenSpan words, size_t into) {
   const Token& word = words.front();
   own_sink().csv = word.text.starts_with("csv:");
   own_sink().json = !own_sink().csv;
-  own_sink().parquet = word.text.starts_with("parquet:");
+  own_sink().codec = find_codec(scheme_of(word.text));
   std::vector<Token> rest = {place_of_table(word, true)};
   const SinkConnector* connector = sink_named(scheme_of(rest[0].text));
   const auto is_table_option = [connector](const Token& more) {
@@ -194,7 +199,7 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
     return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
   for (const Token& option : words.subspan(1))
     if (is_table_option(option)) RS_RETURN_IF_ERROR(table_option(option, true));
-  return own_sink().parquet ? at_word(word, check_parquet_sink(own_sink())) : Ok();
+  return own_sink().is_container() ? at_word(word, check_parquet_sink(own_sink())) : Ok();
 }
 
 Status JobParser::source(TokenSpan element, std::string_view scheme) {
@@ -314,7 +319,7 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   own_sink().scheme = connector->scheme;
   own_sink().path = std::move(path);
   RS_RETURN_IF_ERROR(at_word(word, split_partitions(&own_sink())));
-  if (own_sink().parquet) RS_RETURN_IF_ERROR(at_word(word, split_directory(&own_sink())));
+  if (own_sink().is_container()) RS_RETURN_IF_ERROR(at_word(word, split_directory(&own_sink())));
   if (own_sink().partitions.empty() && is_partitioned_path(own_sink().path + "/") && scheme == "file")
     job_.notes.push_back("the braces in " + own_sink().path +
                          " are part of the file's name; for a file for each value, end the path with a slash");

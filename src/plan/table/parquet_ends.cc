@@ -11,7 +11,7 @@
 #include "base/quote.h"
 #include "connectors/file/inputs.h"
 #include "connectors/partitioned/partitioning.h"
-#include "format/parquet/types.h"
+#include "format/data_type.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/columns.h"
 #include "storage/start.h"
@@ -36,7 +36,7 @@ Status read_parquet_option(const std::string& name, const std::string& value, Pa
   };
   if (name == "types") {
     to->types = value;
-    return parse_parquet_columns(value).status();
+    return parse_schema(value).status();
   }
   if (name == "compression") {
     to->compression = value;
@@ -52,30 +52,30 @@ Status read_parquet_option(const std::string& name, const std::string& value, Pa
                     {{"next", "its options are types, compression, size and age"}});
 }
 
-ParquetType source_columns(const SourceSpec& source) {
-  const std::string text = source.table ? source.table->parquet_columns : "";
-  return parse_parquet_columns(text).value_or(ParquetType{ParquetType::Kind::kStruct});
+DataType source_columns(const SourceSpec& source) {
+  const std::string text = source.table ? source.table->schema : "";
+  return parse_schema(text).value_or(DataType{DataType::Kind::kStruct});
 }
 
-ParquetType::Kind parquet_kind_of(std::optional<rows::Type> type) {
-  if (type == rows::Type::kBoolean) return ParquetType::Kind::kBoolean;
-  if (type == rows::Type::kInteger) return ParquetType::Kind::kInt64;
-  if (type == rows::Type::kFloat) return ParquetType::Kind::kDouble;
-  if (type == rows::Type::kTime) return ParquetType::Kind::kTimestampUtc;
-  return type == rows::Type::kText ? ParquetType::Kind::kText : ParquetType::Kind::kAny;
+DataType::Kind parquet_kind_of(std::optional<rows::Type> type) {
+  if (type == rows::Type::kBoolean) return DataType::Kind::kBoolean;
+  if (type == rows::Type::kInteger) return DataType::Kind::kInt64;
+  if (type == rows::Type::kFloat) return DataType::Kind::kDouble;
+  if (type == rows::Type::kTime) return DataType::Kind::kTimestampUtc;
+  return type == rows::Type::kText ? DataType::Kind::kText : DataType::Kind::kAny;
 }
 
 // A column that has the name of one in a Parquet source probably still has its type. The converter checks that.
-ParquetType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
-  const ParquetType source = source_columns(job.source);
-  ParquetType all{ParquetType::Kind::kStruct};
-  for (const ParquetType& column : source.children)
+DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
+  const DataType source = source_columns(job.source);
+  DataType all{DataType::Kind::kStruct};
+  for (const DataType& column : source.children)
     if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
   for (const RowColumn& column : rows.columns()) {
     const bool is_path = rows.is_open() && column.name.find_first_of(".[") != std::string::npos;
     if (is_path || all.member(column.name) != nullptr) continue;
-    const ParquetType* const known = column.type ? nullptr : source.member(column.name);
-    all.children.push_back(known != nullptr ? *known : ParquetType{parquet_kind_of(column.type), column.name});
+    const DataType* const known = column.type ? nullptr : source.member(column.name);
+    all.children.push_back(known != nullptr ? *known : DataType{parquet_kind_of(column.type), column.name});
   }
   return all;
 }
@@ -107,7 +107,7 @@ std::string declared_types(const SinkSpec& sink) {
 
 StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Directory& files) {
   RS_ASSIGN_OR_RETURN(inputs, expand_inputs(source, files));
-  if (!source.parquet || inputs.empty()) return std::move(inputs);
+  if (!source.is_container() || inputs.empty()) return std::move(inputs);
   std::erase_if(inputs, [&](const InputPath& input) { return is_leftover(input.path, source); });
   if (!inputs.empty()) return std::move(inputs);
   const std::string& path = source.paths[0].text;
@@ -120,7 +120,7 @@ Status check_same_parquet_types(const JobSpec& job, const std::string& line, boo
   if (!recorded.ok()) return Ok();
   for (const uint32_t branch : job.sinks()) {
     const bool is_compared = branch == 0 || (!is_update && branch <= recorded->branches.size());
-    if (!is_compared || !job.sink_of(branch).parquet) continue;
+    if (!is_compared || !job.sink_of(branch).is_container()) continue;
     const std::string types = declared_types(recorded->sink_of(branch));
     if (types == declared_types(job.sink_of(branch))) continue;
     return make_error(ErrorId::kJobChanged, "with a quarantine, types= must be as when the state was created",
@@ -152,7 +152,7 @@ Status check_parquet_source(const SourceAddress& source) {
 }
 
 Status check_parquet_sink(const SinkSpec& sink) {
-  RS_CHECK(sink.parquet && sink.json, "the rows of a Parquet sink are JSON");
+  RS_CHECK(sink.is_container() && sink.json, "the rows of a Parquet sink are JSON");
   if (!sink.is_local_file() && sink.scheme != "s3" && sink.scheme != "hdfs")
     return make_error(ErrorId::kBadSink, "parquet: cannot write to " + sink.scheme + ":",
                       {{"next", "use parquet:FILE, parquet:DIRECTORY/ or parquet:s3://BUCKET/PREFIX/"}});
@@ -163,11 +163,11 @@ Status check_parquet_sink(const SinkSpec& sink) {
 }
 
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
-  const ParquetType source = source_columns(job.source);
+  const DataType source = source_columns(job.source);
   if (!rows->is_open() || source.children.empty() || std::ranges::any_of(job.stages, &StageSpec::has_second_input))
     return Ok();
   std::vector<RowColumn> columns;
-  for (const ParquetType& column : source.children) {
+  for (const DataType& column : source.children) {
     if (!rows->has_column(column.name)) return Ok();  // A stage has replaced the rows.
     RS_ASSIGN_OR_RETURN(found, rows->find(column.name));
     columns.push_back(std::move(found));
@@ -179,19 +179,19 @@ Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
 }
 
 StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows) {
-  RS_CHECK(job.sink.parquet, "the sink writes Parquet");
+  RS_CHECK(job.sink.is_container(), "the sink writes Parquet");
   if (job.unbounded() && job.sink.is_local_file() && job.sink.partitions.empty() && !job.sink.path.ends_with('/'))
     return make_error(ErrorId::kBadSink, "a Parquet file is written when the job ends, but this source never ends",
                       {{"next", "write to a directory, which gets a new file every minute: > parquet:DIRECTORY/"}});
   RS_ASSIGN_OR_RETURN(options, parse_parquet_options(job.sink.options, job.unbounded()));
-  RS_ASSIGN_OR_RETURN(fixed, parse_parquet_columns(options.types));
-  const ParquetType preferred = preferred_columns(job, rows);
-  for (const ParquetType& column : fixed.children) {
+  RS_ASSIGN_OR_RETURN(fixed, parse_schema(options.types));
+  const DataType preferred = preferred_columns(job, rows);
+  for (const DataType& column : fixed.children) {
     if (!rows.is_open() && preferred.member(column.name) == nullptr)
       return make_error(ErrorId::kNoColumn, "types= names `" + column.name + "`, but the result has no such column",
                         {{"columns", names_text(rows.known_names())}});
   }
-  options.preferred = parquet_columns_text(preferred);
+  options.preferred = schema_text(preferred);
   return encode_parquet_options(options);
 }
 }  // namespace rs

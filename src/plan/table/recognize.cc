@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
-#include "format/packed_file.h"
+#include "codecs/packed_file.h"
 #include "format/parquet/converter.h"
 #include "format/table/cells.h"
 #include "format/table/record_view.h"
@@ -94,23 +94,21 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
 // Each sample costs a run of the converter, so the first file that is not empty stands for all.
 StatusOr<SourceTable> recognize_parquet(const JobSpec& job, size_t files, const Samples& samples) {
   TableSample first;
-  for (size_t file = 0; file < files && first.text.empty() && first.parquet_columns.value_or("").empty(); ++file) {
+  for (size_t file = 0; file < files && first.text.empty() && first.schema.value_or("").empty(); ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
     first = std::move(sample);
   }
-  if (first.parquet_columns == "" && !first.text.empty())
+  if (first.schema == "" && !first.text.empty())
     return make_error(ErrorId::kInputKind, first.name + " is not a Parquet file",
                       {{"next", "narrow the pattern to *.parquet, or read it with csv:, json: or file:"}});
   RS_ASSIGN_OR_RETURN(table, recognize_json(job, std::min<size_t>(files, 1), [&](size_t) { return first; }));
-  table.parquet_columns = first.parquet_columns.value_or("");
-  RS_ASSIGN_OR_RETURN(columns, parse_parquet_columns(table.parquet_columns));
+  table.schema = first.schema.value_or("");
+  RS_ASSIGN_OR_RETURN(columns, parse_schema(table.schema));
   if (!is_live(job.source)) table.files.assign(files, {});
   std::set<std::string> names(table.names.begin(), table.names.end());
-  for (const ParquetType& column : columns.children) names.insert(column.name);
+  for (const DataType& column : columns.children) names.insert(column.name);
   table.names.assign(names.begin(), names.end());
-  const auto has_members = [](const ParquetType& type) {
-    return type.is_nested() || type.kind == ParquetType::Kind::kJson;
-  };
+  const auto has_members = [](const DataType& type) { return type.is_nested() || type.kind == DataType::Kind::kJson; };
   const bool is_flat = !columns.children.empty() && std::ranges::none_of(columns.children, has_members);
   table.has_all_names = files == 1 && (is_flat || (table.has_all_names && !first.text.empty()));
   table.description = "Parquet; columns: " + names_text(leaf_names(names));
@@ -398,10 +396,10 @@ StatusOr<TableSample> sample_file(const std::string& path, uint64_t size, io::Di
   StatusOr<TableSample> sample = take_sample(*text, path, plain ? size : UINT64_MAX);
   if (!sample.ok()) return sample;
   sample->utf16 = *packing == Packing::kUtf16;
-  sample->parquet_columns = "";
-  if (*packing == Packing::kParquet) {
+  sample->schema = "";
+  if (*packing == Packing::kContainer) {
     RS_ASSIGN_OR_RETURN(columns, parquet_columns(path));
-    sample->parquet_columns = parquet_columns_text(columns);
+    sample->schema = schema_text(columns);
   }
   if (char end[4096]; plain && !sample->whole) {
     RS_CHECK(size > sizeof end, "the file is longer than its sample");
@@ -432,7 +430,7 @@ bool awaits_header(const JobSpec& job, const std::vector<TableSample>& samples) 
 
 StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Samples& sample) {
   RS_CHECK(job.source.format != TableFormat::kNone, "the source is a table");
-  if (job.source.parquet) return recognize_parquet(job, files, sample);
+  if (job.source.is_container()) return recognize_parquet(job, files, sample);
   return job.source.format == TableFormat::kJson ? recognize_json(job, files, sample)
                                                  : recognize_csv(job, files, sample);
 }

@@ -13,12 +13,12 @@ constexpr size_t kSampleBytes = size_t{256} << 10;
 constexpr size_t kMostSamples = 64;  // Of files that need no offsets. The others are checked as they are read.
 
 struct TableSample {
-  std::string name;                                 // Of the file, for messages.
-  std::string text;                                 // Its beginning, unpacked.
-  bool whole = false;                               // Nothing follows.
-  bool utf16 = false;                               // What it was before.
-  std::string end = {};                             // The last bytes of a longer file, if they are cheap to get.
-  std::optional<std::string> parquet_columns = {};  // Of a file on a disk: see SourceTable. Empty unless it is Parquet.
+  std::string name;                        // Of the file, for messages.
+  std::string text;                        // Its beginning, unpacked.
+  bool whole = false;                      // Nothing follows.
+  bool utf16 = false;                      // What it was before.
+  std::string end = {};                    // The last bytes of a longer file, if they are cheap to get.
+  std::optional<std::string> schema = {};  // Of a file on a disk: see SourceTable. Empty unless it is Parquet.
 };
 
 // Reads up to kSampleBytes of a text that ends at `size` at the latest. Unless `patient`, a stream that pauses for

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
-#include "format/parquet/types.h"
+#include "format/data_type.h"
 #include "format/table/cells.h"
 
 namespace rs {
@@ -96,9 +96,9 @@ std::string read_option(const std::string& name, const std::string& value, Table
   if (name == "comment") return unless(read_comment(value, to), "none, or one of the characters # ; % ! / * - @ $ & ~");
   if (name == "glued") return unless(choose(kTruthNames, value, &to->syntax.glued), "true or false");
   if (name == "order") return unless(read_orders(value, &to->syntax.orders), "the positions of each file's columns");
-  if (name == "types") return unless(parse_parquet_columns(value).ok(), "the types of a parquet: sink");
+  if (name == "types") return unless(parse_schema(value).ok(), "the types of a parquet: sink");
   if (name == "schema") {
-    to->parquet_columns = value;
+    to->schema = value;
     return "";
   }
   if (name == "preamble") {
@@ -181,7 +181,7 @@ TableWords words_of(const SourceTable& table) {
     words["columns"] = table.names == std::vector<std::string>{""} ? "\"\"" : cells_text(table.names);
   if (syntax.comment != '\0') words["comment"] = syntax.guessed_comment ? "auto" : std::string(1, syntax.comment);
   if (syntax.glued) words["glued"] = "true";
-  if (!table.parquet_columns.empty()) words["schema"] = table.parquet_columns;
+  if (!table.schema.empty()) words["schema"] = table.schema;
   if (table.format != TableFormat::kCsv) return words;
   const auto mark = [](std::string* out, DecimalMark each) { *out += name_in(kMarkNames, each); };
   const auto offset = [](std::string* out, const RecordLayout& file) { *out += std::to_string(file.offset); };
@@ -209,7 +209,7 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
                        .names = options.columns,
                        .has_all_names = false,
                        .syntax = options.syntax,
-                       .parquet_columns = options.parquet_columns};
+                       .schema = options.schema};
   if (!options.separator || options.columns.empty() || options.offsets.empty())
     return make_error(ErrorId::kBadSource,
                       "a node does not inspect a table, so separator=, columns= and offset= are required",

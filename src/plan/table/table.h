@@ -29,7 +29,7 @@ struct TableOptions {
   std::optional<char> comment;  // 0 says that there are no comments.
   std::optional<bool> backslashes;
   RowSyntax syntax;  // With what only words_of() writes.
-  std::string parquet_columns;
+  std::string schema;
 };
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format = TableFormat::kCsv);
 bool is_released_option(std::string_view name);  // Of a csv: source, in the releases before rows.
@@ -47,10 +47,10 @@ struct SourceTable {
   std::vector<DecimalMark> decimals;  // Of CSV: one for each column.
   std::vector<RecordLayout> files;    // A live table has one, whatever it reads.
   RowSyntax syntax;
-  std::string description;           // What was recognized, for --plan.
-  std::vector<std::string> notes;    // Warnings: the guesses that may make the result wrong.
-  std::string parquet_columns = {};  // Of Parquet: the columns of its first file (format/parquet/types.h), if known.
-  bool guards_formulas = true;       // See TableOptions.
+  std::string description;         // What was recognized, for --plan.
+  std::vector<std::string> notes;  // Warnings: the guesses that may make the result wrong.
+  std::string schema = {};         // Of Parquet: the columns of its first file (format/data_type.h), if known.
+  bool guards_formulas = true;     // See TableOptions.
   std::vector<std::string> numeric_dates = {};  // Columns of CSV whose sampled numbers could all be dates.
 };
 

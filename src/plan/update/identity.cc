@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "format/parquet/protocol.h"
 #include "io/path.h"
 #include "operators/registry.h"
 
@@ -162,8 +161,8 @@ void add_source(const SourceSpec& source, std::string_view working_directory, st
                      (source.on_cluster() ? path.text : io::absolute_path(path.text, working_directory)));
   if (!source.settings.empty()) lines->push_back("with" + settings_text(source.settings));
   if (source.paths.empty()) lines->push_back(scheme);
-  if (source.parquet)
-    lines->push_back(std::string("as parquet ") + kParquetProtocol);
+  if (source.codec != nullptr)  // The number is the version of the text that stands for its rows.
+    lines->push_back("as " + std::string(source.codec->name) + " 1");
   else if (source.format != TableFormat::kNone)
     lines->push_back(table_text(source.format, source.options));
 }
@@ -174,7 +173,7 @@ std::string sink_id(const SinkSpec& sink, std::string_view working_directory) {
                             (sink.is_local_file() ? io::absolute_path(sink.path, working_directory) : sink.path) +
                             (sink.partitions.empty() ? "" : "/" + sink.partitions) + settings_text(sink.settings);
   // The options of a Parquet sink apply only to files that are not written yet, so they may change between starts.
-  if (sink.parquet) return "as parquet " + place;
+  if (sink.codec != nullptr) return "as " + std::string(sink.codec->name) + " " + place;
   return sink.is_table() ? table_text(sink.csv ? TableFormat::kCsv : TableFormat::kJson, sink.options) + " " + place
                          : place;
 }

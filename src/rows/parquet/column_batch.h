@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rs::converter {
+namespace rs::codecs {
 // Consecutive entries of a column. Each has two levels, and only those that are fully defined have a value.
 struct ColumnBatch {
   std::vector<int16_t> definitions, repetitions;
@@ -26,4 +26,4 @@ struct ColumnBatch {
     bytes.clear();
   }
 };
-}  // namespace rs::converter
+}  // namespace rs::codecs

@@ -10,7 +10,7 @@
 #include "format/json/scanner.h"
 #include "format/json/text.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 struct JsonValue {
   using Kind = JsonSpan::Kind;
   Kind kind = Kind::kNull;
@@ -64,4 +64,4 @@ class JsonLevels {
   std::vector<JsonSpan> spans_;
   std::deque<std::vector<JsonValue>> levels_;
 };
-}  // namespace rs::converter
+}  // namespace rs::codecs

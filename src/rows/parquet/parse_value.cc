@@ -13,9 +13,9 @@
 #include "base/check.h"
 #include "rows/value/times.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 namespace {
-using Kind = ParquetType::Kind;
+using Kind = DataType::Kind;
 
 template <class Number>
 bool read_all(std::string_view text, Number* number) {
@@ -24,7 +24,7 @@ bool read_all(std::string_view text, Number* number) {
 }
 
 __int128 ten_to(int exponent) {
-  RS_CHECK(exponent >= 0 && exponent <= kParquetDecimalDigits, "the power fits into 128 bits");
+  RS_CHECK(exponent >= 0 && exponent <= kDecimalTypeDigits, "the power fits into 128 bits");
   __int128 power = 1;
   while (exponent-- > 0) power *= 10;
   return power;
@@ -65,7 +65,7 @@ bool add_integer(Kind kind, std::string_view text, ColumnBatch* batch) {
   if (read_all(text, &plain)) {
     number = plain;
   } else if (const std::optional<ExactNumber> exact = exact_number(text); exact && exact->exponent >= 0) {
-    number = scaled(*exact, kParquetDecimalDigits, 0);
+    number = scaled(*exact, kDecimalTypeDigits, 0);
   }
   const __int128 end = __int128{1} << (is_unsigned ? bits : bits - 1);
   if (!number || *number >= end || *number < (is_unsigned ? 0 : -end)) return false;
@@ -84,7 +84,7 @@ bool add_real(std::string_view text, ColumnBatch* batch) {
   return true;
 }
 
-bool add_decimal(const ParquetType& type, std::string_view text, ColumnBatch* batch) {
+bool add_decimal(const DataType& type, std::string_view text, ColumnBatch* batch) {
   const std::optional<ExactNumber> exact = exact_number(text);
   const std::optional<__int128> number = exact ? scaled(*exact, type.precision, type.scale) : std::nullopt;
   if (!number) return false;
@@ -187,7 +187,7 @@ std::optional<ExactNumber> exact_number(std::string_view text) {
     zeros += number.length > 0;
     if (c == '0') continue;
     number.length += std::max(zeros, 1);
-    if (number.length > kParquetDecimalDigits) return std::nullopt;
+    if (number.length > kDecimalTypeDigits) return std::nullopt;
     number.digits = number.digits * ten_to(std::exchange(zeros, 0)) + (c - '0');
   }
   if (text.size() == (after_point ? 1u : 0u)) return std::nullopt;
@@ -211,7 +211,7 @@ std::optional<TimeSpelling> time_spelling(std::string_view text) {
                       .fits_nanos = fits_nanos(time->micros)};
 }
 
-bool parse_value(const ParquetType& type, const JsonValue& value, ColumnBatch* batch) {
+bool parse_value(const DataType& type, const JsonValue& value, ColumnBatch* batch) {
   RS_CHECK(!type.is_nested() && !value.is_null(), "only a leaf that is not null has a value");
   std::string scratch;
   const std::string_view text = type.kind == Kind::kJson ? value.text : value.content(&scratch);
@@ -241,7 +241,7 @@ bool parse_value(const ParquetType& type, const JsonValue& value, ColumnBatch* b
   }
 }
 
-bool fits_exactly(const ParquetType& type, const JsonValue& value, ColumnBatch* scratch) {
+bool fits_exactly(const DataType& type, const JsonValue& value, ColumnBatch* scratch) {
   if (type.kind == Kind::kJson) return true;
   if (type.kind == Kind::kAny || type.is_nested()) return false;
   if (type.kind == Kind::kText) return value.is_string();
@@ -258,4 +258,4 @@ bool fits_exactly(const ParquetType& type, const JsonValue& value, ColumnBatch* 
   if (type.kind == Kind::kTime) return text.size() >= 8 && text.size() <= 15;
   return type.kind == Kind::kUuid || is_exact_time(type.kind, text);
 }
-}  // namespace rs::converter
+}  // namespace rs::codecs

@@ -3,11 +3,11 @@
 #include <optional>
 #include <string_view>
 
-#include "format/parquet/types.h"
+#include "format/data_type.h"
 #include "rows/parquet/column_batch.h"
 #include "rows/parquet/json_value.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 // A number as digits × 10^exponent, where the digits do not end in a zero.
 struct ExactNumber {
   __int128 digits = 0;
@@ -28,8 +28,8 @@ std::optional<TimeSpelling> time_spelling(std::string_view text);
 // Adds a value that is not null to the batch, in the form that schema_of() gives to the type. It casts as a user
 // expects of types=: strings may hold numbers, times may have any known form, and decimals are rounded. Returns false
 // if that is not possible.
-bool parse_value(const ParquetType& type, const JsonValue& value, ColumnBatch* batch);
+bool parse_value(const DataType& type, const JsonValue& value, ColumnBatch* batch);
 
 // True if the type holds the value as what it is, without a cast or a loss. `scratch` is overwritten.
-bool fits_exactly(const ParquetType& type, const JsonValue& value, ColumnBatch* scratch);
-}  // namespace rs::converter
+bool fits_exactly(const DataType& type, const JsonValue& value, ColumnBatch* scratch);
+}  // namespace rs::codecs

@@ -108,7 +108,7 @@ Status put_logs(const SourceSpec& source, const std::string& frame, JobCode* cod
 StatusOr<double> seconds_between_files(const SinkSpec& sink) {
   if (!sink.is_local_file()) return static_cast<double>(s3::rolling_of(sink.settings).age_ns) / kSecond;
   constexpr double kForText = 10;
-  if (!sink.parquet) return kForText;
+  if (!sink.is_container()) return kForText;
   RS_ASSIGN_OR_RETURN(options, parse_parquet_options(sink.options, true));
   return static_cast<double>(options.roll_ns) / kSecond;
 }

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/file/output.h"
-#include "format/parquet/types.h"
+#include "format/data_type.h"
 #include "format/text/python_text.h"
 #include "operators/spark_writer.h"
 #include "plan/table/parquet_ends.h"
@@ -18,10 +18,10 @@
 namespace rs::spark {
 namespace {
 // Returns the type in the notation of Spark SQL, or "" if Spark cannot write it.
-std::string sql_type(const ParquetType& type) {
-  using Kind = ParquetType::Kind;
+std::string sql_type(const DataType& type) {
+  using Kind = DataType::Kind;
   std::vector<std::string> children;
-  for (const ParquetType& child : type.children) {
+  for (const DataType& child : type.children) {
     const std::string name = "`" + absl::StrReplaceAll(child.name, {{"`", "``"}}) + "`:", text = sql_type(child);
     if (text.empty()) return "";
     children.push_back(type.kind == Kind::kStruct ? name + text : text);
@@ -38,18 +38,18 @@ std::string sql_type(const ParquetType& type) {
   return found->second + (type.is_nested() ? "<" + absl::StrJoin(children, ",") + ">" : "");
 }
 
-std::string type_dict(const std::vector<ParquetType>& columns) {
+std::string type_dict(const std::vector<DataType>& columns) {
   std::vector<std::string> items;
-  for (const ParquetType& column : columns)
+  for (const DataType& column : columns)
     if (!sql_type(column).empty()) items.push_back(python_str(column.name) + ": " + python_str(sql_type(column)));
   return "{" + absl::StrJoin(items, ", ") + "}";
 }
 
 // The columns of a Parquet source that were converted for the stages get their own types back.
-std::vector<ParquetType> converted_columns(const SourceSpec& source) {
-  using Kind = ParquetType::Kind;
-  ParquetType all = parse_parquet_columns(source.table ? source.table->parquet_columns : "").value_or(ParquetType());
-  std::erase_if(all.children, [](const ParquetType& column) {
+std::vector<DataType> converted_columns(const SourceSpec& source) {
+  using Kind = DataType::Kind;
+  DataType all = parse_schema(source.table ? source.table->schema : "").value_or(DataType());
+  std::erase_if(all.children, [](const DataType& column) {
     constexpr Kind kConverted[] = {Kind::kInt8,  Kind::kInt16, Kind::kInt32,
                                    Kind::kFloat, Kind::kBlob,  Kind::kTimestamp};
     return std::ranges::count(kConverted, column.kind) == 0;
@@ -63,15 +63,15 @@ StatusOr<std::string> parquet_parts(const JobSpec& job, const Stages& stages) {
     return make_error(ErrorId::kBadSink, "compress= does not apply to Parquet, which compresses its own columns",
                       {{"next", "omit compress="}});
   RS_ASSIGN_OR_RETURN(options, parse_parquet_options(job.sink.options, job.unbounded()));
-  RS_ASSIGN_OR_RETURN(declared, parse_parquet_columns(options.types));
-  for (const ParquetType& column : declared.children)
+  RS_ASSIGN_OR_RETURN(declared, parse_schema(options.types));
+  for (const DataType& column : declared.children)
     if (sql_type(column).empty())
-      return not_in_spark("the Parquet type " + parquet_type_text(column), "Spark has no such type",
+      return not_in_spark("the Parquet type " + data_type_text(column), "Spark has no such type",
                           "choose a signed number, text, date, timestamp or timestamptz");
   std::vector<std::string> untyped, arguments = {"run"};
   for (const TypedColumn& column : stages.columns)
     if (column.type == Type::kCell || column.type == Type::kNumber) untyped.push_back(column.name);
-  const std::vector<ParquetType> converted = converted_columns(job.source);
+  const std::vector<DataType> converted = converted_columns(job.source);
   if (stages.form == ResultForm::kRecords) arguments.push_back("records=True");
   if (!untyped.empty()) arguments.push_back("untyped=" + python_strs(untyped));
   if (!declared.children.empty()) arguments.push_back("types=" + type_dict(declared.children));
@@ -81,7 +81,7 @@ StatusOr<std::string> parquet_parts(const JobSpec& job, const Stages& stages) {
 }
 
 const char* part_extension(const SinkSpec& sink) {
-  if (sink.parquet) return "parquet";
+  if (sink.is_container()) return "parquet";
   if (sink.json) return "jsonl";
   return sink.csv ? "csv" : "txt";
 }
@@ -120,7 +120,7 @@ bool is_folder_sink(const SinkSpec& sink) {
 StatusOr<FolderSink> folder_sink(const EndContext& context, const Stages& stages, JobCode* code) {
   const SinkSpec& sink = context.job.sink;
   RS_CHECK(is_folder_sink(sink), "the sink is a directory");
-  RS_ASSIGN_OR_RETURN(parts, sink.parquet ? parquet_parts(context.job, stages) : text_parts(sink, stages));
+  RS_ASSIGN_OR_RETURN(parts, sink.is_container() ? parquet_parts(context.job, stages) : text_parts(sink, stages));
   if (sink.is_local_file()) RS_RETURN_IF_ERROR(check_not_followed(context));
   if (sink.is_local_file()) return FolderSink{"file_url(" + python_str(without_final_slashes(sink.path)) + ")", parts};
   RS_ASSIGN_OR_RETURN(url, hadoop_url(context, sink.scheme, sink.path, code));
@@ -136,7 +136,7 @@ Status put_file_sink(const EndContext& context, const Stages& stages, JobCode* c
   if (is_folder_sink(sink)) {
     RS_ASSIGN_OR_RETURN(folder, folder_sink(context, stages, code));
     code->put(absl::Substitute("write_folder(run, rows, $0, $1)", folder.root, folder.parts));
-  } else if (sink.parquet) {
+  } else if (sink.is_container()) {
     RS_ASSIGN_OR_RETURN(parts, parquet_parts(context.job, stages));
     code->put(absl::Substitute("write_parquet_file(run, rows, $0, $1)", python_str(sink.path), parts));
   } else {

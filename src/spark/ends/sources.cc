@@ -10,8 +10,8 @@
 #include "base/error.h"
 #include "connectors/file/inputs.h"
 #include "connectors/file/output.h"
+#include "format/data_type.h"
 #include "format/packing.h"
-#include "format/parquet/types.h"
 #include "format/text/python_text.h"
 #include "format/text/utf8_bytes.h"
 #include "operators/spark_writer.h"
@@ -24,7 +24,7 @@ namespace rs::spark {
 namespace {
 bool holds_parquet(const InputPath& input, io::Directory& files) {
   const auto file = files.open(input.path, io::OpenMode::kRead);
-  return file.ok() && packing_of(**file).value_or(Packing::kNone) == Packing::kParquet;
+  return file.ok() && packing_of(**file).value_or(Packing::kNone) == Packing::kContainer;
 }
 
 std::string records_argument(const RecordLayout& layout) {
@@ -64,8 +64,8 @@ StatusOr<std::string> fnmatch_pattern(const std::string& pattern) {
 }
 
 // python/parquet.py converts each column to the type that is returned here.
-TypedColumn column_of_parquet(const ParquetType& type) {
-  using Kind = ParquetType::Kind;
+TypedColumn column_of_parquet(const DataType& type) {
+  using Kind = DataType::Kind;
   if (type.is_nested()) return {type.name, Type::kJson, true};
   if (type.kind >= Kind::kInt8 && type.kind <= Kind::kInt64) return {type.name, Type::kInteger};
   constexpr std::pair<Kind, Type> kTypes[] = {{Kind::kBoolean, Type::kBoolean}, {Kind::kFloat, Type::kFloat},
@@ -88,7 +88,7 @@ Status FileSource::look() {
   if (!source_.is_external() && paths_.empty())
     return not_in_spark("a table on standard input", "the program is generated for the columns of a specific file",
                         "specify the file: csv:FILE, json:FILE or parquet:FILE");
-  if (source_.parquet) return look_at_parquet();
+  if (source_.is_container()) return look_at_parquet();
   return source_.is_external() ? look_at_remote_table() : look_at_local_table();
 }
 
@@ -105,10 +105,10 @@ Status FileSource::look_at_local_files() {
     RS_RETURN_IF_ERROR(check_output(sink.path, source_, paths_, context_.options.working_directory, context_.files));
   for (const InputPath& path : paths_) {
     const bool is_parquet = path.packed && holds_parquet(path, context_.files);
-    if (is_parquet && !source_.parquet)
+    if (is_parquet && !source_.is_container())
       return not_in_spark("reading the Parquet file " + path.path + " as text", "Spark reads it as columns",
                           "use parquet: as the source");
-    if (!is_parquet && source_.parquet && path.stat.size > 0)
+    if (!is_parquet && source_.is_container() && path.stat.size > 0)
       return make_error(ErrorId::kInputKind, path.path + " is not a Parquet file",
                         {{"next", "narrow the pattern to *.parquet, or read it with csv:, json: or file:"}});
   }
@@ -161,11 +161,11 @@ Status FileSource::look_at_remote_table() {
 Status FileSource::look_at_parquet() {
   RS_ASSIGN_OR_RETURN(fields, probe(source_.is_external() ? "describe_parquet" : "describe_parquet_files"));
   RS_CHECK(fields.size() == 2, "the answer has the columns in both notations");
-  RS_ASSIGN_OR_RETURN(columns, parse_parquet_columns(fields[0]));
+  RS_ASSIGN_OR_RETURN(columns, parse_schema(fields[0]));
   frame_.parquet.emplace();
-  for (const ParquetType& column : columns.children) frame_.parquet->push_back(column_of_parquet(column));
+  for (const DataType& column : columns.children) frame_.parquet->push_back(column_of_parquet(column));
   arguments_ = ", " + python_str(fields[1]) + (context_.launch.monitored ? ", check=False" : "");
-  const TableSample sample{.name = "the input", .whole = true, .parquet_columns = fields[0]};
+  const TableSample sample{.name = "the input", .whole = true, .schema = fields[0]};
   RS_ASSIGN_OR_RETURN(table, recognize_table(input_job(context_.job, input_), std::max<size_t>(paths_.size(), 1),
                                              [&](size_t) { return sample; }));
   source_.table = std::move(table);
@@ -226,13 +226,13 @@ Status FileSource::put(bool ordered, const std::string& json_members, JobCode* c
   RS_ASSIGN_OR_RETURN(files, file_list(context_, code));
   const std::string order = ordered ? "" : ", ordered=False";
   if (context_.job.unbounded() && !source_.is_external()) code->put("run.is_careful = True");
-  if (!source_.parquet && !source_.is_external()) {
+  if (!source_.is_container() && !source_.is_external()) {
     put_local_text(files, json_members, order, code);
     return Ok();
   }
-  const char* const read = !source_.is_external() ? "read_parquet_files"
-                           : source_.parquet      ? "read_parquet"
-                                                  : "read_objects";
+  const char* const read = !source_.is_external()   ? "read_parquet_files"
+                           : source_.is_container() ? "read_parquet"
+                                                    : "read_objects";
   code->put(absl::Substitute("$0 = $1(run, $2$3$4)", frame_name(input_), read, files, arguments_, order));
   if (!json_members.empty())
     code->put(absl::Substitute("$0 = parse_json_lines(run, $0, $1)", frame_name(input_), json_members));

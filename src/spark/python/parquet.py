@@ -54,7 +54,7 @@ def describe_parquet_files(run: Run, names: list[str]) -> list[bytes]:
 
 
 def describe_parquet(run: Run, urls: list[str]) -> list[bytes]:
-    """Returns the columns of all files, in the notations of format/parquet/types.h and of Spark."""
+    """Returns the columns of all files, in the notations of format/data_type.h and of Spark."""
     def notation(kind: Any) -> str:
         name = kind.typeName()
         if name == "struct":

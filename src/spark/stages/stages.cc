@@ -81,7 +81,7 @@ class StageTranslator {
     stages_.needs_order.resize(sources.size());
     stages_.json_members.resize(sources.size());
     for (size_t input = 0; input < sources.size(); ++input) frames_.emplace_back(input, sources[input], &stages_);
-    for (Frame& frame : frames_) frame.keeps_json_types = job.sink.json || job.sink.parquet;
+    for (Frame& frame : frames_) frame.keeps_json_types = job.sink.json || job.sink.is_container();
     for (size_t index = 0; index <= job.stages.size(); ++index) list_actions(index);
   }
 

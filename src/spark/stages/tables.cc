@@ -37,10 +37,10 @@ class ResultTranslator {
     if (!job_.sink.partitions.empty()) take_partition();
     if (job_.sink.csv) RS_RETURN_IF_ERROR(take_cells());
     if (job_.sink.scheme == "kafka") RS_RETURN_IF_ERROR(add_message_key());
-    if (job_.sink.parquet && line_.has_known_members()) {
+    if (job_.sink.is_container() && line_.has_known_members()) {
       add_columns();
     } else {
-      if (job_.sink.parquet) stages_.form = ResultForm::kRecords;
+      if (job_.sink.is_container()) stages_.form = ResultForm::kRecords;
       selected_.insert(selected_.begin(), aliased(job_.sink.csv ? csv_line() : line_of(line_), "line"));
     }
     if (selected_ != std::vector<std::string>{"\"line\""} || frame_.has_other_columns())

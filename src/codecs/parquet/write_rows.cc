@@ -1,14 +1,14 @@
-#include "converter/write_rows.h"
+#include "codecs/parquet/write_rows.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "converter/infer_types.h"
+#include "codecs/infer_types.h"
 #include "rows/parquet/parse_value.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 namespace {
 // Bytes are those of the JSON. A row group stays in memory, compressed, until it ends.
 constexpr size_t kBatchRows = 2048, kBatchBytes = size_t{4} << 20;
@@ -16,9 +16,8 @@ constexpr size_t kGroupRows = 60 * kBatchRows, kGroupBytes = size_t{128} << 20;
 
 Status misfit(const std::string& path, const Field& field, std::string_view value) {
   constexpr size_t kShownBytes = 80;
-  return absl::InvalidArgumentError(absl::StrCat("the column ", path, " has the type ",
-                                                 parquet_type_text(type_of(field)), ", which cannot hold ",
-                                                 std::string(value.substr(0, kShownBytes))));
+  return absl::InvalidArgumentError(absl::StrCat("the column ", path, " has the type ", data_type_text(type_of(field)),
+                                                 ", which cannot hold ", std::string(value.substr(0, kShownBytes))));
 }
 }  // namespace
 
@@ -120,4 +119,4 @@ Status RowWriter::close() {
   RS_RETURN_IF_ERROR(flush());
   return file_.close();
 }
-}  // namespace rs::converter
+}  // namespace rs::codecs

@@ -1,16 +1,16 @@
-#include "converter/read_rows.h"
+#include "codecs/parquet/read_rows.h"
 
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "base/check.h"
-#include "converter/fields.h"
-#include "converter/print_value.h"
+#include "codecs/parquet/fields.h"
+#include "codecs/parquet/print_value.h"
 #include "format/line_limit.h"
 #include "rows/value/convert.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 namespace {
 constexpr size_t kOutputBytes = size_t{256} << 10;
 
@@ -147,4 +147,4 @@ Status read_rows(ColumnReader* file, const Output& output) {
   for (size_t group = 0; group < file->row_groups(); ++group) RS_RETURN_IF_ERROR(assembler.read_group(group, output));
   return Ok();
 }
-}  // namespace rs::converter
+}  // namespace rs::codecs

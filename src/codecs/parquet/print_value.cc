@@ -1,4 +1,4 @@
-#include "converter/print_value.h"
+#include "codecs/parquet/print_value.h"
 
 #include <algorithm>
 #include <charconv>
@@ -14,7 +14,7 @@
 #include "rows/value/convert.h"
 #include "rows/value/times.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 namespace {
 constexpr int64_t kDaySeconds = 86'400;
 
@@ -198,4 +198,4 @@ void print_value(const SchemaNode& leaf, const ColumnBatch& batch, size_t value,
       return print_bytes(leaf, batch.bytes_at(value), out);
   }
 }
-}  // namespace rs::converter
+}  // namespace rs::codecs

@@ -4,11 +4,11 @@
 #include <string_view>
 #include <vector>
 
-#include "converter/fields.h"
-#include "converter/member_index.h"
+#include "codecs/member_index.h"
+#include "codecs/parquet/fields.h"
 #include "rows/parquet/json_value.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 class RowWriter {
  public:
   // `schema` comes from schema_of(). Both arguments outlive the writer.
@@ -41,4 +41,4 @@ class RowWriter {
   std::string more_columns_;  // The value of kMoreColumns in the current row.
   size_t batch_rows_ = 0, batch_bytes_ = 0, group_rows_ = 0, group_bytes_ = 0;
 };
-}  // namespace rs::converter
+}  // namespace rs::codecs

@@ -1,4 +1,5 @@
-// The types of Parquet columns, and their notation: id:bigint,price:decimal(10,2),user:struct(tags:list(text)).
+// The types of the columns of binary formats, and their notation:
+// id:bigint,price:decimal(10,2),user:struct(tags:list(text)).
 #pragma once
 #include <cstdint>
 #include <string>
@@ -8,10 +9,10 @@
 #include "base/status.h"
 
 namespace rs {
-constexpr size_t kParquetDepthLimit = 64;  // Of types within each other.
-constexpr int kParquetDecimalDigits = 38;
+constexpr size_t kTypeDepthLimit = 64;  // Of types within each other.
+constexpr int kDecimalTypeDigits = 38;
 
-struct ParquetType {
+struct DataType {
   enum class Kind : uint8_t {
     kAny,  // Nothing is known yet. A column that holds only nulls is written as text.
     kBoolean,
@@ -43,15 +44,15 @@ struct ParquetType {
   Kind kind = Kind::kAny;
   std::string name = {};  // Of a column, or of a member of a struct.
   int precision = 0, scale = 0;
-  std::vector<ParquetType> children = {};
+  std::vector<DataType> children = {};
 
   bool is_nested() const { return kind >= Kind::kList; }
-  const ParquetType* member(std::string_view member_name) const;  // Null if there is none.
-  bool operator==(const ParquetType&) const = default;
+  const DataType* member(std::string_view member_name) const;  // Null if there is none.
+  bool operator==(const DataType&) const = default;
 };
 
 // Returns a kStruct with the columns. A name that is not a plain word stands in backquotes. Errors: kBadValue.
-StatusOr<ParquetType> parse_parquet_columns(std::string_view text);
-std::string parquet_columns_text(const ParquetType& columns);
-std::string parquet_type_text(const ParquetType& type);
+StatusOr<DataType> parse_schema(std::string_view text);
+std::string schema_text(const DataType& columns);
+std::string data_type_text(const DataType& type);
 }  // namespace rs

@@ -1,12 +1,12 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "converter/test_columns.h"
+#include "codecs/parquet/test_columns.h"
 #include "io/sim/random.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 namespace {
-ParquetType columns_of(std::string_view text) { return parse_parquet_columns(text).value(); }
+DataType columns_of(std::string_view text) { return parse_schema(text).value(); }
 
 // Both functions take the values of the column `a`.
 std::string rows_of(const std::vector<std::string>& values) {
@@ -17,7 +17,7 @@ std::string rows_of(const std::vector<std::string>& values) {
 std::string type_for(const std::vector<std::string>& values, const std::string& preferred = "any",
                      bool continues = false) {
   const TypeHints hints{.preferred = columns_of("a:" + preferred), .continues = continues};
-  return parquet_type_text(inferred_columns(rows_of(values), hints).value().children.at(0));
+  return data_type_text(inferred_columns(rows_of(values), hints).value().children.at(0));
 }
 std::string cast(const std::string& value, const std::string& type) {
   const StatusOr<std::string> row = round_trip(rows_of({value}), columns_of("a:" + type));
@@ -26,11 +26,11 @@ std::string cast(const std::string& value, const std::string& type) {
 
 TEST(ParquetTypes, TheNotationIsReadAndWritten) {
   const std::string text = "id:bigint,`a ``b`:list(struct(c:decimal(10,2),``:map(integer,text)))";
-  EXPECT_EQ(parquet_columns_text(columns_of(text)), text);
-  EXPECT_EQ(parquet_columns_text(columns_of(" a : VARCHAR , b:int")), "a:text,b:integer");
+  EXPECT_EQ(schema_text(columns_of(text)), text);
+  EXPECT_EQ(schema_text(columns_of(" a : VARCHAR , b:int")), "a:text,b:integer");
   for (const char* wrong : {"a", "a:", "a:text,", "a:text,a:text", "a:decimal(39,0)", "a:decimal(2,3)", "a:list(text",
                             "a:struct()", "a:map(list(text),text)", "`a:text", "a:text b"})
-    EXPECT_FALSE(parse_parquet_columns(wrong).ok()) << wrong;
+    EXPECT_FALSE(parse_schema(wrong).ok()) << wrong;
 }
 
 TEST(TypeInference, ATypeHoldsEveryValueOfItsColumn) {
@@ -69,7 +69,7 @@ TEST(TypeInference, ObjectsWithUnboundedKeysStayJson) {
   for (size_t i = 0; i <= kMaxStructMembers; ++i) objects.push_back(absl::StrCat("{\"k", i, "\":1}"));
   EXPECT_EQ(type_for(objects), "json");
   for (size_t i = 0; i <= kMaxColumns; ++i) absl::StrAppend(&wide, "{\"k", i, "\":1}\n");
-  EXPECT_TRUE(parquet_columns_text(inferred_columns(wide).value()).ends_with(",k9999:bigint,_more_columns:json"));
+  EXPECT_TRUE(schema_text(inferred_columns(wide).value()).ends_with(",k9999:bigint,_more_columns:json"));
 }
 
 TEST(RowWriter, ADeclaredTypeCasts) {
@@ -110,9 +110,9 @@ TEST(ReadRows, ListsOfOlderWritersAreRecognized) {
   }
 }
 
-ParquetType random_type(io::SimRandom* random, int depth) {
+DataType random_type(io::SimRandom* random, int depth) {
   constexpr Kind kKinds[] = {Kind::kInt64, Kind::kText, Kind::kBoolean, Kind::kList, Kind::kMap, Kind::kStruct};
-  ParquetType type{depth == 0 ? Kind::kStruct : kKinds[random->below(depth < 5 ? 6 : 3)]};
+  DataType type{depth == 0 ? Kind::kStruct : kKinds[random->below(depth < 5 ? 6 : 3)]};
   if (type.kind == Kind::kMap) type.children.push_back({Kind::kText});
   for (uint64_t more = type.kind == Kind::kStruct ? random->between(1, 3) : type.is_nested(); more > 0; --more) {
     type.children.push_back(random_type(random, depth + 1));
@@ -121,7 +121,7 @@ ParquetType random_type(io::SimRandom* random, int depth) {
   return type;
 }
 
-std::string random_value(const ParquetType& type, io::SimRandom* random, bool may_be_null = true) {
+std::string random_value(const DataType& type, io::SimRandom* random, bool may_be_null = true) {
   if (may_be_null && random->below(4) == 0) return "null";
   if (type.kind == Kind::kBoolean) return random->coin() ? "true" : "false";
   if (!type.is_nested())
@@ -131,7 +131,7 @@ std::string random_value(const ParquetType& type, io::SimRandom* random, bool ma
   const size_t count = is_struct ? type.children.size() : random->below(3);
   std::string text;
   for (size_t i = 0; i < count; ++i) {
-    const ParquetType& child = is_struct ? type.children[i] : type.children.back();
+    const DataType& child = is_struct ? type.children[i] : type.children.back();
     const std::string key = is_list ? "" : absl::StrCat("\"", is_struct ? child.name : absl::StrCat(i), "\":");
     absl::StrAppend(&text, i > 0 ? "," : "", key, random_value(child, random));
   }
@@ -141,7 +141,7 @@ std::string random_value(const ParquetType& type, io::SimRandom* random, bool ma
 TEST(RowWriter, RandomNestedRowsComeBackUnchanged) {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     io::SimRandom random(seed, "rows");
-    const ParquetType columns = random_type(&random, 0);
+    const DataType columns = random_type(&random, 0);
     std::string lines;
     for (uint64_t row = seed == 1 ? 5000 : 20; row > 0; --row) lines += random_value(columns, &random, false) + "\n";
     ASSERT_EQ(round_trip(lines, columns).value(), lines) << seed;
@@ -151,4 +151,4 @@ TEST(RowWriter, RandomNestedRowsComeBackUnchanged) {
   }
 }
 }  // namespace
-}  // namespace rs::converter
+}  // namespace rs::codecs

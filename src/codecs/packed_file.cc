@@ -1,4 +1,4 @@
-#include "format/packed_file.h"
+#include "codecs/packed_file.h"
 
 #include <algorithm>
 #include <cstring>
@@ -139,10 +139,10 @@ class TextFile final : public FileView {
   Status open_layer(bool ended) {
     const Packing packing = packing_of(head_);
     if (packing == Packing::kOther) return not_text(head_, name_, argument_);
-    std::string path = packing == Packing::kParquet ? path_on_disk() : "";
+    std::string path = packing == Packing::kContainer ? path_on_disk() : "";
     file_ = std::make_unique<RewoundFile>(std::move(file_), std::exchange(head_, {}), ended);
-    if (packing == Packing::kParquet) file_ = parquet_text(std::move(file_), std::move(path), name_);
-    is_text_ = packing == Packing::kNone || packing == Packing::kParquet;
+    if (packing == Packing::kContainer) file_ = parquet_text(std::move(file_), std::move(path), name_);
+    is_text_ = packing == Packing::kNone || packing == Packing::kContainer;
     if (is_text_) return Ok();
     if (++layers_ > kMostLayers)
       return make_error(ErrorId::kInputKind, absl::StrCat(name_, " is compressed more than ", kMostLayers, " times"),

@@ -3,9 +3,9 @@
 #pragma once
 #include <string>
 
-#include "converter/column_file.h"
+#include "codecs/parquet/column_file.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 // Appends one of the values of a batch.
 void print_value(const SchemaNode& leaf, const ColumnBatch& batch, size_t value, std::string* out);
-}  // namespace rs::converter
+}  // namespace rs::codecs

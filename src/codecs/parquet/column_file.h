@@ -12,7 +12,7 @@
 #include "base/status.h"
 #include "rows/parquet/column_batch.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 enum class Repetition { kRequired, kOptional, kRepeated };
 enum class Physical { kGroup, kBoolean, kInt32, kInt64, kInt96, kFloat, kDouble, kBytes, kFixedBytes };
 enum class Logical {
@@ -69,4 +69,4 @@ StatusOr<std::unique_ptr<ColumnReader>> open_reader(int descriptor);  // It take
 StatusOr<std::unique_ptr<ColumnWriter>> open_writer(const SchemaNode& schema, const std::string& compression,
                                                     Output output);
 std::string library_version();
-}  // namespace rs::converter
+}  // namespace rs::codecs

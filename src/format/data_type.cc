@@ -1,4 +1,4 @@
-#include "format/parquet/types.h"
+#include "format/data_type.h"
 
 #include <algorithm>
 #include <set>
@@ -13,7 +13,7 @@
 
 namespace rs {
 namespace {
-using ParquetKind = ParquetType::Kind;
+using ParquetKind = DataType::Kind;
 
 // The first name of a kind is the one that is written.
 constexpr std::pair<const char*, ParquetKind> kParquetKinds[] = {
@@ -53,8 +53,8 @@ class ParquetTypeParser {
  public:
   explicit ParquetTypeParser(std::string_view text) : rest_(text) {}
 
-  StatusOr<ParquetType> columns() {
-    ParquetType all{ParquetKind::kStruct};
+  StatusOr<DataType> columns() {
+    DataType all{ParquetKind::kStruct};
     if (!rest_.empty()) RS_RETURN_IF_ERROR(members(&all, 0));
     skip_spaces();
     if (!rest_.empty()) return expected("a comma");
@@ -99,10 +99,10 @@ class ParquetTypeParser {
     return false;
   }
 
-  Status members(ParquetType* to, size_t depth) {
+  Status members(DataType* to, size_t depth) {
     std::set<std::string> names;
     do {
-      ParquetType& member = to->children.emplace_back();
+      DataType& member = to->children.emplace_back();
       const std::string_view start = rest_;
       if (!name(&member.name) || !take(':') || !names.insert(member.name).second) {
         rest_ = start;
@@ -113,8 +113,8 @@ class ParquetTypeParser {
     return Ok();
   }
 
-  Status type(ParquetType* to, size_t depth) {
-    if (depth > kParquetDepthLimit) return expected("less nesting");
+  Status type(DataType* to, size_t depth) {
+    if (depth > kTypeDepthLimit) return expected("less nesting");
     const std::string_view start = rest_;
     const std::string spelled = absl::AsciiStrToLower(word());
     const auto* found = std::ranges::find_if(kParquetKinds, [&](const auto& kind) { return spelled == kind.first; });
@@ -129,11 +129,11 @@ class ParquetTypeParser {
     return take(')') ? Ok() : expected("a `)`");
   }
 
-  Status arguments(ParquetType* to, size_t depth) {
+  Status arguments(DataType* to, size_t depth) {
     if (to->kind == ParquetKind::kStruct) return members(to, depth);
     if (to->kind == ParquetKind::kDecimal) {
       const bool read = absl::SimpleAtoi(word(), &to->precision) && take(',') && absl::SimpleAtoi(word(), &to->scale);
-      const bool fits = to->precision >= std::max(1, to->scale) && to->precision <= kParquetDecimalDigits;
+      const bool fits = to->precision >= std::max(1, to->scale) && to->precision <= kDecimalTypeDigits;
       return read && fits ? Ok() : expected("a precision from 1 to 38 and a scale that is no greater");
     }
     RS_RETURN_IF_ERROR(type(&to->children.emplace_back(), depth + 1));
@@ -146,32 +146,32 @@ class ParquetTypeParser {
 };
 }  // namespace
 
-const ParquetType* ParquetType::member(std::string_view member_name) const {
-  const auto found = std::ranges::find(children, member_name, &ParquetType::name);
+const DataType* DataType::member(std::string_view member_name) const {
+  const auto found = std::ranges::find(children, member_name, &DataType::name);
   return kind != Kind::kStruct || found == children.end() ? nullptr : &*found;
 }
 
-StatusOr<ParquetType> parse_parquet_columns(std::string_view text) { return ParquetTypeParser(text).columns(); }
+StatusOr<DataType> parse_schema(std::string_view text) { return ParquetTypeParser(text).columns(); }
 
-std::string parquet_columns_text(const ParquetType& columns) {
+std::string schema_text(const DataType& columns) {
   RS_CHECK(columns.kind == ParquetKind::kStruct, "columns are the members of a struct");
   std::string text;
-  for (const ParquetType& column : columns.children) {
+  for (const DataType& column : columns.children) {
     const bool is_word = !column.name.empty() && std::ranges::all_of(column.name, is_type_word_byte);
     const std::string name = is_word ? column.name : "`" + absl::StrReplaceAll(column.name, {{"`", "``"}}) + "`";
-    absl::StrAppend(&text, text.empty() ? "" : ",", name, ":", parquet_type_text(column));
+    absl::StrAppend(&text, text.empty() ? "" : ",", name, ":", data_type_text(column));
   }
   return text;
 }
 
-std::string parquet_type_text(const ParquetType& type) {
+std::string data_type_text(const DataType& type) {
   const auto* found = std::ranges::find(kParquetKinds, type.kind, &std::pair<const char*, ParquetKind>::second);
   RS_CHECK(found != std::end(kParquetKinds), "each kind has a name");
   if (type.kind == ParquetKind::kDecimal) return absl::StrCat("decimal(", type.precision, ",", type.scale, ")");
-  if (type.kind == ParquetKind::kStruct) return "struct(" + parquet_columns_text(type) + ")";
+  if (type.kind == ParquetKind::kStruct) return "struct(" + schema_text(type) + ")";
   if (!type.is_nested()) return found->first;
   RS_CHECK(type.children.size() == (type.kind == ParquetKind::kMap ? 2u : 1u), "a list or a map has its types");
-  const std::string values = type.kind == ParquetKind::kMap ? "," + parquet_type_text(type.children[1]) : "";
-  return absl::StrCat(found->first, "(", parquet_type_text(type.children[0]), values, ")");
+  const std::string values = type.kind == ParquetKind::kMap ? "," + data_type_text(type.children[1]) : "";
+  return absl::StrCat(found->first, "(", data_type_text(type.children[0]), values, ")");
 }
 }  // namespace rs

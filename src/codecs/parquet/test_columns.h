@@ -5,12 +5,12 @@
 #include <utility>
 #include <vector>
 
-#include "converter/infer_types.h"
-#include "converter/read_rows.h"
-#include "converter/write_rows.h"
+#include "codecs/infer_types.h"
+#include "codecs/parquet/read_rows.h"
+#include "codecs/parquet/write_rows.h"
 #include "format/text/scan.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 // It has one row group. The reader gets the batches as they were written.
 struct MemoryColumns final : ColumnReader, ColumnWriter {
   SchemaNode root;
@@ -47,7 +47,7 @@ struct MemoryColumns final : ColumnReader, ColumnWriter {
   }
 };
 
-inline StatusOr<ParquetType> inferred_columns(std::string_view lines, TypeHints hints = {}) {
+inline StatusOr<DataType> inferred_columns(std::string_view lines, TypeHints hints = {}) {
   TypeInference inference(std::move(hints));
   Status status;
   for_each_line(lines, [&](std::string_view line) { status.Update(inference.add_row(line)); });
@@ -56,7 +56,7 @@ inline StatusOr<ParquetType> inferred_columns(std::string_view lines, TypeHints 
 }
 
 // Writes the lines with these columns, and reads them again.
-inline StatusOr<std::string> round_trip(std::string_view lines, const ParquetType& columns) {
+inline StatusOr<std::string> round_trip(std::string_view lines, const DataType& columns) {
   MemoryColumns file;
   file.root = schema_of(columns);
   RowWriter writer(file.root, &file);
@@ -68,4 +68,4 @@ inline StatusOr<std::string> round_trip(std::string_view lines, const ParquetTyp
   RS_RETURN_IF_ERROR(writer.close());
   return file.text();
 }
-}  // namespace rs::converter
+}  // namespace rs::codecs

@@ -1,4 +1,4 @@
-#include "converter/fields.h"
+#include "codecs/parquet/fields.h"
 
 #include <algorithm>
 #include <set>
@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 namespace {
 struct LeafForm {
   Kind kind;
@@ -44,8 +44,7 @@ constexpr LeafForm kLeafForms[] = {
 };
 
 Kind kind_of_leaf(const SchemaNode& leaf) {
-  if (leaf.logical == Logical::kDecimal)
-    return leaf.precision <= kParquetDecimalDigits ? Kind::kDecimal : Kind::kDouble;
+  if (leaf.logical == Logical::kDecimal) return leaf.precision <= kDecimalTypeDigits ? Kind::kDecimal : Kind::kDouble;
   if (leaf.logical == Logical::kTime) return leaf.scale <= 6 && !leaf.is_utc ? Kind::kTime : Kind::kText;
   if (leaf.logical == Logical::kTimestamp && leaf.scale < 6)
     return leaf.is_utc ? Kind::kTimestampUtc : Kind::kTimestamp;
@@ -83,7 +82,7 @@ class FieldFinder {
 
   // One occurrence of the node, which has these levels.
   Field value(const SchemaNode& node, Levels levels, size_t depth) {
-    if (depth > kParquetDepthLimit) status = absl::DataLossError("its columns are nested too deeply");
+    if (depth > kTypeDepthLimit) status = absl::DataLossError("its columns are nested too deeply");
     if (!status.ok()) return {};
     if (node.physical != Physical::kGroup) return leaf(node, levels);
     const bool is_collection = node.logical == Logical::kList || node.logical == Logical::kMap;
@@ -143,11 +142,11 @@ class FieldFinder {
   size_t columns_ = 0;
 };
 
-SchemaNode node_of(const ParquetType& type, std::string name, Repetition repetition) {
+SchemaNode node_of(const DataType& type, std::string name, Repetition repetition) {
   SchemaNode node{std::move(name), repetition};
   if (type.kind == Kind::kStruct) {
     RS_CHECK(!type.children.empty(), "Parquet has no empty groups");
-    for (const ParquetType& member : type.children)
+    for (const DataType& member : type.children)
       node.children.push_back(node_of(member, member.name, Repetition::kOptional));
   } else if (type.is_nested()) {
     const bool is_map = type.kind == Kind::kMap;
@@ -180,14 +179,14 @@ StatusOr<Field> fields_of(const SchemaNode& schema) {
   return row;
 }
 
-ParquetType type_of(const Field& field) {
-  ParquetType type = field.type;
+DataType type_of(const Field& field) {
+  DataType type = field.type;
   for (const Field& child : field.children) type.children.push_back(type_of(child));
   return type;
 }
 
-SchemaNode schema_of(const ParquetType& columns) {
+SchemaNode schema_of(const DataType& columns) {
   RS_CHECK(columns.kind == Kind::kStruct, "columns are the members of a struct");
   return node_of(columns, "schema", Repetition::kRequired);
 }
-}  // namespace rs::converter
+}  // namespace rs::codecs

@@ -8,7 +8,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/check.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 class MemberIndex {
  public:
   size_t add(std::string_view name) {
@@ -29,4 +29,4 @@ class MemberIndex {
   std::vector<std::string> names_;
   absl::flat_hash_map<std::string, size_t> positions_;
 };
-}  // namespace rs::converter
+}  // namespace rs::codecs

@@ -1,4 +1,4 @@
-#include "format/packed_file.h"
+#include "codecs/packed_file.h"
 
 #include <gtest/gtest.h>
 

@@ -4,9 +4,9 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "format/parquet/types.h"
+#include "format/data_type.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 constexpr size_t kMaxColumns = 10'000;             // Of a row, and also of all structs within it together.
 constexpr size_t kMaxStructMembers = 1000;         // Objects with more distinct keys are kept as JSON.
 constexpr size_t kMaxNameBytes = size_t{1} << 20;  // Of all columns and members together.
@@ -15,8 +15,8 @@ constexpr std::string_view kMoreColumns = "_more_columns";
 
 // Each of these is a kStruct of columns.
 struct TypeHints {
-  ParquetType fixed{ParquetType::Kind::kStruct};      // Used whatever the values are.
-  ParquetType preferred{ParquetType::Kind::kStruct};  // Used if all values fit exactly.
+  DataType fixed{DataType::Kind::kStruct};      // Used whatever the values are.
+  DataType preferred{DataType::Kind::kStruct};  // Used if all values fit exactly.
   bool continues = false;  // `preferred` is that of an earlier file: its order stays, and its text takes any value.
 };
 
@@ -25,10 +25,10 @@ class TypeInference {
   explicit TypeInference(TypeHints hints);
   ~TypeInference();
   Status add_row(std::string_view line);  // Errors: kInvalidArgument.
-  ParquetType columns() const;            // There is at least one.
+  DataType columns() const;               // There is at least one.
 
  private:
   class Rows;
   const std::unique_ptr<Rows> rows_;
 };
-}  // namespace rs::converter
+}  // namespace rs::codecs

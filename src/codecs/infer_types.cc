@@ -1,4 +1,4 @@
-#include "converter/infer_types.h"
+#include "codecs/infer_types.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "converter/fields.h"
-#include "converter/member_index.h"
+#include "codecs/member_index.h"
+#include "codecs/parquet/fields.h"
 #include "rows/parquet/parse_value.h"
 
-namespace rs::converter {
+namespace rs::codecs {
 constexpr size_t kInferredDepthLimit = 24;  // What lies deeper is kept as JSON.
 
 // True for a number in the range of a double, with no more digits than programs print for one.
@@ -40,15 +40,15 @@ struct NumberRange {
     if (!exact) return;
     whole_digits = std::max(whole_digits, exact->length + exact->exponent);
     scale = std::max(scale, -exact->exponent);
-    all_decimal = whole_digits + scale <= kParquetDecimalDigits;
+    all_decimal = whole_digits + scale <= kDecimalTypeDigits;
   }
 
-  ParquetType type() const {
+  DataType type() const {
     if (all_int64) return {Kind::kInt64};
     if (all_double) return {Kind::kDouble};
-    if (!all_decimal || whole_digits + scale > kParquetDecimalDigits)
+    if (!all_decimal || whole_digits + scale > kDecimalTypeDigits)
       return {all_printed_doubles ? Kind::kDouble : Kind::kJson};
-    return {.kind = Kind::kDecimal, .precision = kParquetDecimalDigits, .scale = scale};
+    return {.kind = Kind::kDecimal, .precision = kDecimalTypeDigits, .scale = scale};
   }
 };
 
@@ -75,7 +75,7 @@ struct StringRange {
 
 // What has been seen at one place in the rows.
 struct Seen {
-  const ParquetType* preferred = nullptr;
+  const DataType* preferred = nullptr;
   bool is_fixed = false;
   bool fits = true;  // All values fit the preferred type, apart from what its children say.
   bool booleans = false, numbers = false, strings = false, arrays = false, objects = false;
@@ -98,10 +98,10 @@ struct Seen {
 };
 
 namespace {
-ParquetType chosen_type(const Seen& seen);
+DataType chosen_type(const Seen& seen);
 
-ParquetType chosen_struct(const Seen& seen) {
-  ParquetType type{Kind::kStruct};
+DataType chosen_struct(const Seen& seen) {
+  DataType type{Kind::kStruct};
   for (size_t i = 0; i < seen.members.size(); ++i)
     type.children.emplace_back(chosen_type(seen.members[i])).name = seen.index.names()[i];
   for (size_t i = 0; seen.prefers(Kind::kStruct) && i < seen.preferred->children.size(); ++i)
@@ -109,10 +109,10 @@ ParquetType chosen_struct(const Seen& seen) {
   return type;
 }
 
-ParquetType chosen_type(const Seen& seen) {
+DataType chosen_type(const Seen& seen) {
   const int kinds = seen.booleans + seen.numbers + seen.strings + seen.arrays + seen.objects;
   const bool keeps = seen.preferred != nullptr && (kinds == 0 || (seen.fits && !seen.preferred->is_nested()));
-  ParquetType type;
+  DataType type;
   if (keeps) {
     type = *seen.preferred;
   } else if (seen.is_opaque || kinds > 1) {
@@ -120,7 +120,7 @@ ParquetType chosen_type(const Seen& seen) {
   } else if (seen.arrays) {
     type = {.kind = Kind::kList, .children = {chosen_type(seen.element[0])}};
   } else if (seen.objects && seen.prefers(Kind::kMap)) {
-    const ParquetType key = seen.fits ? seen.preferred->children[0] : ParquetType{Kind::kText};
+    const DataType key = seen.fits ? seen.preferred->children[0] : DataType{Kind::kText};
     type = {.kind = Kind::kMap, .children = {key, chosen_type(seen.element[0])}};
   } else if (seen.objects) {
     type = chosen_struct(seen);
@@ -138,8 +138,8 @@ ParquetType chosen_type(const Seen& seen) {
 class TypeInference::Rows {
  public:
   explicit Rows(TypeHints hints) : hints_(std::move(hints)) {
-    for (const ParquetType& column : hints_.fixed.children) {
-      const auto known = std::ranges::find(hints_.preferred.children, column.name, &ParquetType::name);
+    for (const DataType& column : hints_.fixed.children) {
+      const auto known = std::ranges::find(hints_.preferred.children, column.name, &DataType::name);
       (known != hints_.preferred.children.end() ? *known : hints_.preferred.children.emplace_back()) = column;
     }
     row_.preferred = &hints_.preferred;
@@ -153,10 +153,10 @@ class TypeInference::Rows {
     return Ok();
   }
 
-  ParquetType columns() const {
-    ParquetType all = chosen_struct(row_);
+  DataType columns() const {
+    DataType all = chosen_struct(row_);
     if (has_more_columns_) {
-      std::erase_if(all.children, [](const ParquetType& column) { return column.name == kMoreColumns; });
+      std::erase_if(all.children, [](const DataType& column) { return column.name == kMoreColumns; });
       all.children.push_back({Kind::kJson, std::string(kMoreColumns)});
     }
     if (all.children.empty()) all.children.push_back({Kind::kAny, "line"});  // Readers refuse a file without columns.
@@ -166,7 +166,7 @@ class TypeInference::Rows {
  private:
   void keep_order(Seen* seen) {
     if (!hints_.continues || !seen->prefers(Kind::kStruct) || !seen->members.empty()) return;
-    for (const ParquetType& member : seen->preferred->children) add_member(member.name, seen);
+    for (const DataType& member : seen->preferred->children) add_member(member.name, seen);
   }
 
   size_t add_member(std::string_view name, Seen* seen) {
@@ -246,5 +246,5 @@ class TypeInference::Rows {
 TypeInference::TypeInference(TypeHints hints) : rows_(std::make_unique<Rows>(std::move(hints))) {}
 TypeInference::~TypeInference() = default;
 Status TypeInference::add_row(std::string_view line) { return rows_->add(line); }
-ParquetType TypeInference::columns() const { return rows_->columns(); }
-}  // namespace rs::converter
+DataType TypeInference::columns() const { return rows_->columns(); }
+}  // namespace rs::codecs

@@ -2,15 +2,15 @@
 #pragma once
 #include <vector>
 
-#include "converter/column_file.h"
-#include "format/parquet/types.h"
+#include "codecs/parquet/column_file.h"
+#include "format/data_type.h"
 
-namespace rs::converter {
-using Kind = ParquetType::Kind;
+namespace rs::codecs {
+using Kind = DataType::Kind;
 
 // A value of a row, and where the columns keep it.
 struct Field {
-  ParquetType type = {};             // With the name, but without children.
+  DataType type = {};                // With the name, but without children.
   const SchemaNode* leaf = nullptr;  // Null if the type is nested.
   size_t first_column = 0, end_column = 0;
   int16_t defined = 0;   // The lowest definition level at which it is not null. One more means "not empty".
@@ -21,8 +21,8 @@ struct Field {
 // Returns the struct of a row, which points into `schema`. Lists and maps of older writers are recognized by the rules
 // of the specification. Errors: kDataLoss.
 StatusOr<Field> fields_of(const SchemaNode& schema);
-ParquetType type_of(const Field& field);
+DataType type_of(const Field& field);
 
 // Every field is optional, except for the keys of maps.
-SchemaNode schema_of(const ParquetType& columns);
-}  // namespace rs::converter
+SchemaNode schema_of(const DataType& columns);
+}  // namespace rs::codecs

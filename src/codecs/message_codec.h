@@ -1,0 +1,47 @@
+// The functions of a format in which each row is one message, and whose schema is kept elsewhere.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "format/data_type.h"
+
+namespace rs {
+// A schema as a registry or a file has it.
+struct SchemaText {
+  struct Import {
+    std::string name, text;
+  };
+  std::string text;
+  std::vector<Import> imports = {};  // All schemas to which it refers, directly or not, in any order.
+  std::string message = {};          // Chooses one of several types of messages. The default is the first.
+};
+
+// A compiled schema, which serves one thread at a time. Its errors are plain kInvalidArgument with a phrase that says
+// what is wrong, and leave the output as it was.
+class MessageSchema {
+ public:
+  // With kRegistry, the bytes are what follows the schema's id in Confluent's wire format. In Protobuf they then begin
+  // with the indexes of the message's type.
+  enum class Framing : uint8_t { kBare, kRegistry };
+  virtual ~MessageSchema() = default;
+  virtual const DataType& row_type() const = 0;  // A kStruct.
+  // Appends one JSON object of at most `most_bytes`, without a line feed. Replays compare this text, so it depends on
+  // the schema and the message alone and never changes with a release.
+  virtual Status decode(std::string_view message, Framing framing, size_t most_bytes, std::string* json_object) = 0;
+  // Appends the message. A member that is not null and has no field in the schema is an error.
+  virtual Status encode(std::string_view json_object, Framing framing, std::string* message) = 0;
+};
+
+struct MessageCodec {
+  std::string_view registry_type;  // The schemaType of Confluent's API, such as "AVRO".
+  // Errors of these functions: plain kInvalidArgument.
+  StatusOr<std::unique_ptr<MessageSchema>> (*compile)(const SchemaText& schema) = nullptr;
+  StatusOr<std::string> (*schema_for)(const DataType& row_type) = nullptr;  // Every field of the result may be null.
+  // Returns the files that a schema file imports, except for built-in ones. It is null if the format has no imports.
+  StatusOr<std::vector<std::string>> (*imports_of)(std::string_view text) = nullptr;
+};
+}  // namespace rs
