@@ -14,7 +14,9 @@ namespace rs {
 inline StatusOr<std::unique_ptr<io::File>> (*open_spool_file)() = nullptr;
 
 // Returns the rows as JSON Lines. The text is read from the front, and going back by more than a line starts over.
-std::unique_ptr<io::File> container_text(const Codec& codec, std::unique_ptr<io::File> file, std::string name);
+// Unless `schema` is null, it receives the text of the columns by the first successful read.
+std::unique_ptr<io::File> container_text(const Codec& codec, std::unique_ptr<io::File> file, std::string name,
+                                         std::string* schema = nullptr);
 
 // Returns the columns, or nothing if the file is no container. REQUIRES: the file has a size, and its reads never wait.
 StatusOr<std::optional<DataType>> container_schema(io::File& file, const std::string& name);

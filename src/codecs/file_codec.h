@@ -15,7 +15,8 @@ namespace rs {
 class ColumnarFile;  // See columnar_file.h.
 
 // Reads one file from its first row to its last. When a read of the file returns kWait, so does the decoder, and it is
-// called again later. Errors: those of the file, and plain kDataLoss with a phrase that completes "FILE is damaged: ".
+// called again later. Errors: those of the file, and plain kDataLoss with a phrase that completes "could not read FILE:
+// ".
 class FileDecoder {
  public:
   virtual ~FileDecoder() = default;

@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/container.h"
 #include "format/file_view.h"
 #include "format/line_limit.h"
-#include "format/parquet/converter.h"
 #include "format/unpacker.h"
 
 namespace rs {
@@ -116,8 +116,8 @@ class PackedFile final : public FileView {
 // Takes off one layer of packing after the other, as far as the first bytes of each have come.
 class TextFile final : public FileView {
  public:
-  TextFile(std::unique_ptr<io::File> file, std::string name, std::string argument)
-      : FileView(std::move(file)), name_(std::move(name)), argument_(std::move(argument)) {}
+  TextFile(std::unique_ptr<io::File> file, std::string name, std::string argument, std::string* schema)
+      : FileView(std::move(file)), name_(std::move(name)), argument_(std::move(argument)), schema_(schema) {}
 
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
     while (!is_text_) {
@@ -139,9 +139,10 @@ class TextFile final : public FileView {
   Status open_layer(bool ended) {
     const Packing packing = packing_of(head_);
     if (packing == Packing::kOther) return not_text(head_, name_, argument_);
-    std::string path = packing == Packing::kContainer ? path_on_disk() : "";
-    file_ = std::make_unique<RewoundFile>(std::move(file_), std::exchange(head_, {}), ended);
-    if (packing == Packing::kContainer) file_ = parquet_text(std::move(file_), std::move(path), name_);
+    const Codec* const codec = codec_of_file(head_);
+    if (codec == nullptr || file_->size().value_or(0) == 0)  // A file with a size can be read again at any offset.
+      file_ = std::make_unique<RewoundFile>(std::move(file_), std::exchange(head_, {}), ended);
+    if (codec != nullptr) file_ = container_text(*codec, std::move(file_), name_, schema_);
     is_text_ = packing == Packing::kNone || packing == Packing::kContainer;
     if (is_text_) return Ok();
     if (++layers_ > kMostLayers)
@@ -151,14 +152,8 @@ class TextFile final : public FileView {
     return Ok();
   }
 
-  // Empty for a pipe, and for the content of a compressed file.
-  std::string path_on_disk() {
-    const StatusOr<io::FileStat> stat = file_->stat();
-    const bool is_regular = stat.ok() && stat->type == io::FileStat::Type::kRegular;
-    return is_regular ? file_->path().value_or("") : "";
-  }
-
   const std::string name_, argument_;
+  std::string* const schema_;
   std::string head_;  // The first bytes of the present layer.
   int layers_ = 0;
   bool is_text_ = false;
@@ -166,8 +161,9 @@ class TextFile final : public FileView {
 };
 }  // namespace
 
-std::unique_ptr<io::File> as_text(std::unique_ptr<io::File> file, std::string name, std::string argument) {
-  return std::make_unique<TextFile>(std::move(file), std::move(name), std::move(argument));
+std::unique_ptr<io::File> as_text(std::unique_ptr<io::File> file, std::string name, std::string argument,
+                                  std::string* schema) {
+  return std::make_unique<TextFile>(std::move(file), std::move(name), std::move(argument), schema);
 }
 
 std::unique_ptr<io::File> unpacked(std::unique_ptr<io::File> packed, Packing packing, std::string path) {

@@ -46,7 +46,6 @@ Status RunSite::look() {
   for (const uint32_t branch : job.sinks()) {
     const SinkSpec& spec = job.sink_of(branch);
     Output& output = outputs.emplace_back(Output{.branch = branch, .is_stream = spec.is_stdout()});
-    if (spec.parquet) RS_RETURN_IF_ERROR(check_converter());
     if (!spec.is_local_file()) continue;
     RS_RETURN_IF_ERROR(check_not_input(spec.path));
     RS_RETURN_IF_ERROR(look_at_sink(&output));
@@ -144,7 +143,7 @@ Status RunSite::look_at_sink(Output* output) {
   }
   output->exists = true;
   output->is_stream = stat->type == io::FileStat::Type::kOther;
-  if (output->is_stream && spec.parquet)
+  if (output->is_stream && spec.is_container())
     return make_error(ErrorId::kBadSink, "parquet: cannot write to a device or a pipe",
                       {{"next", "write to a regular file"}});
   if (!output->is_stream || !options_.state) return Ok();

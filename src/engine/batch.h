@@ -13,6 +13,8 @@
 #include "format/partition_clock.h"
 
 namespace rs {
+class TypedRows;
+
 struct Run {  // text[begin, end): one or more complete lines
   uint32_t begin = 0, end = 0;
   bool operator==(const Run&) const = default;
@@ -24,9 +26,12 @@ struct Batch {
   std::span<const Run> runs;  // ascending, not empty, not overlapping
   bool keyed = false;
   std::span<const std::string_view> keys = {};  // if keyed: one for each line of the runs, in order
-  // These two are set only for the first operator of a source.
-  uint32_t file = 0;         // The partition that the text comes from.
-  bool starts_file = false;  // The text begins with the first line of that partition.
+  // These three are set only for the first operator of a source.
+  uint32_t file = 0;                // The partition that the text comes from.
+  bool starts_file = false;         // The text begins with the first line of that partition.
+  std::string_view file_name = {};  // The path or URL of that partition.
+  // If it is set, the lines are empty and stand for these rows. Only operators with a RowInput get such a batch.
+  const TypedRows* typed = nullptr;
 };
 
 class Emitter {

@@ -11,6 +11,7 @@
 #include "engine/entries.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
+#include "format/typed_rows.h"
 
 namespace rs {
 ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes, size_t input)
@@ -332,7 +333,11 @@ void Chain::observe(size_t position, Observer observer) {
 }
 
 Status Chain::Probe::emit(const Batch& batch) {
-  observer(batch);
+  std::string shown;
+  for (const Run& run : batch.typed != nullptr ? batch.runs : std::span<const Run>())
+    for (uint32_t row = run.begin; row < run.end; ++row) shown.append(batch.typed->json(row)).push_back('\n');
+  const Run all{0, static_cast<uint32_t>(shown.size())};
+  observer(shown.empty() ? batch : Batch{shown, {&all, 1}});
   return next->emit(batch);
 }
 

@@ -183,6 +183,9 @@ struct SourceBinding {
   std::string multiline = {};  // The rule that joins lines into records (connectors/multiline.h), or empty.
   bool resent = false;         // A pipe must give the same records at each start, so a pause never ends one.
   InputDates dates = {};
+  // The name of the codec if the files are read by rows and columns (connectors/columnar/). `packed` is then true,
+  // because offsets are not those of bytes, but several tasks may read.
+  std::string columnar = {};
 };
 
 // A further input of a job with joins or unions. The members mean what those of Graph mean for the first input.

@@ -12,6 +12,9 @@ namespace rs {
 class Chain;
 class Scratch;
 class StatefulOperator;
+namespace rows {
+struct Program;
+}
 
 enum class KeyEffect {
   kKeeps,   // Each line keeps the key that it came with.
@@ -60,11 +63,21 @@ struct StatefulContext {
   bool tracks_oldest_time = false;  // The task uses StatefulOperator::oldest_open_time().
 };
 
+// How an operator or its combiner uses its lines. From this, a columnar source learns what it need not read.
+struct RowInput {
+  const rows::Program* program =
+      nullptr;                         // If it is set, the lines go only to this program, which takes typed rows too.
+  std::vector<uint32_t> results = {};  // The slots of the program that are used afterwards.
+  bool reads_table = false;            // It is the reader of a source's table, and passes typed rows on unchanged.
+  std::string_view directories = {};   // The schema of the columns that such a reader takes from the paths of files.
+};
+
 // Immutable, so all tasks and threads share one. Calling a factory of the wrong kind is a bug.
 class OperatorSpec {
  public:
   virtual ~OperatorSpec() = default;
   virtual OperatorTraits traits() const = 0;
+  virtual RowInput row_input() const { return {}; }
 
   // A stateless operator.
   virtual std::unique_ptr<Operator> make() const;

@@ -69,9 +69,11 @@ struct Offer {
   Kind kind = Kind::kRetry;
   uint32_t file = 0;  // The partition: a file, a log or a stream. Its meaning is the connector's, as are the offsets.
   uint64_t begin = 0, end = 0;
-  std::string_view lines = {};  // From a sequential source: the whole lines of the split, valid until the next call.
-  bool last = false;            // No split follows.
-  int64_t appended_ns = 0;      // From a sequential source: when the lines were stored, or 0 if that is not known.
+  // From a sequential source: the whole lines of the split, valid until the next call. A columnar source gives an empty
+  // line for each row, and the split can then be read without waiting.
+  std::string_view lines = {};
+  bool last = false;        // No split follows.
+  int64_t appended_ns = 0;  // From a sequential source: when the lines were stored, or 0 if that is not known.
 };
 
 // The half of a source that finds the input and cuts it into splits. Only the pacer uses it, unless the source is
@@ -136,6 +138,8 @@ class SplitReading {
   // Passes the lines that start in the split to `lines`. The borders of the blocks depend on the split alone, so a
   // replay makes the same chunks (E3). A sequential source passes what it offered.
   virtual Status read(const Split& split, Purpose purpose, const Lines& lines) = 0;
+  // During a call of `lines`: the rows for which the lines stand, or null if they are the text itself.
+  virtual const TypedRows* typed_rows(const Split&) { return nullptr; }
   // An error if the split is a record that cannot be a tuple. Its one line then describes it, and is refused.
   virtual Status refusal(const Split&) { return Ok(); }
   // Runs before an epoch ends, and fails if the input of these splits has changed since it was read.

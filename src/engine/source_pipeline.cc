@@ -7,12 +7,21 @@
 #include "engine/place.h"
 #include "engine/source.h"
 #include "format/text/field.h"
+#include "format/typed_rows.h"
 
 namespace rs {
 namespace {
 struct Nowhere : ChunkSink {
   void made(size_t, Chunk) override {}
 } nowhere;
+
+// Replaces the empty line that an error shows for a typed row.
+Status with_tuple(const Status& error, std::string_view json) {
+  ErrorReport report = report_of(error);
+  for (auto& [name, text] : report.details)
+    if (name == "tuple" && text == shown_line("")) text = shown_line(json);
+  return make_error(report.row->id, report.message, report.details);
+}
 }  // namespace
 
 SourcePipeline::Path::Path(const Graph& graph, const TaskSpec& task, size_t input, ChunkSink* sink)
@@ -86,7 +95,8 @@ uint64_t SourcePipeline::preamble_bytes(uint32_t file, uint64_t offset, std::str
   return from_program ? 0 : kByteOrderMark.size();
 }
 
-Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view text) {
+Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view text, const TypedRows* typed) {
+  RS_CHECK(typed == nullptr || !router().has_quarantine(), "a quarantine keeps whole rows");
   RS_CHECK(!fault_, "the line that ended the job was the last one");
   RS_CHECK(!text.empty() && text.back() == '\n', "a block is whole lines");
   if (inputs_.size() > 1) file = file_in_input(file);
@@ -113,12 +123,15 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
     batch = short_lines_.of(batch);
   }
   batch.file = file;
+  batch.file_name = name_;
+  batch.typed = typed;
   batch.starts_file = starts_file;
   std::vector<std::optional<PartitionClock>> clocks;
   for (const PartitionClock* clock : router().clocks()) clocks.push_back(clock ? std::optional(*clock) : std::nullopt);
   status = inputs_[input_].path->chain.process(batch);
   const bool of_many = error_id(status) == ErrorId::kNumberOverflow;  // lines, of earlier blocks too
-  return refused_changed_ || (!status.ok() && !fault_ && !of_many) ? trace(batch, status, std::move(clocks)) : status;
+  if (refused_changed_ || (!status.ok() && !fault_ && !of_many)) status = trace(batch, status, std::move(clocks));
+  return typed != nullptr && fault_ ? with_tuple(status, typed->json(*fault_ - offset)) : status;
 }
 
 Status SourcePipeline::refuse_record(uint64_t offset, std::string_view line, const Status& why) {

@@ -15,7 +15,8 @@ class SourcePipeline {
   SourcePipeline(const Graph& graph, const TaskSpec& task, ChunkSink* sink);
   // Starts a split of one of the job's inputs. `name` is that of its file or stream.
   void begin(Epoch epoch, Origin origin, std::string_view name, size_t input = 0, SetClocks clocks = {});
-  Status lines(uint32_t file, uint64_t offset, std::string_view text);  // whole ones of it, and where they stand
+  // Processes whole lines of the split, which begin at `offset`. See Batch::typed.
+  Status lines(uint32_t file, uint64_t offset, std::string_view text, const TypedRows* typed = nullptr);
   // Refuses a line that stands for a record which cannot be a tuple. Fails with `why` unless there is a quarantine.
   Status refuse_record(uint64_t offset, std::string_view line, const Status& why);
   // Until the split ends, `place_of` names the line at an offset, instead of the split's name and that offset.

@@ -296,14 +296,15 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetC
   Fault fault;
   const auto process_block = [&](uint64_t offset, std::string_view block) {
     tuples->add(count_newlines(block));
-    Status status =
-        refusal.ok() ? pipeline->lines(split.file, offset, block) : pipeline->refuse_record(offset, block, refusal);
+    Status status = refusal.ok() ? pipeline->lines(split.file, offset, block, source_->typed_rows(split))
+                                 : pipeline->refuse_record(offset, block, refusal);
     fault.offset = pipeline->fault();
     if (fault.offset) fault.line = tuples->get() - count_newlines(block.substr(*fault.offset - offset)) + 1;
     return status;
   };
+  const bool has_text = !text.empty() && graph_.source_of(time_.input_of(split)).columnar.empty();
   const Status read =
-      text.empty() ? source_->read(split, Source::Purpose::kProcess, process_block) : process_block(split.begin, text);
+      !has_text ? source_->read(split, Source::Purpose::kProcess, process_block) : process_block(split.begin, text);
   if (!read.ok()) return placed(read, source_->place(split, fault));
   pipeline->end_split();
   return Ok();

@@ -44,16 +44,6 @@ struct SchemaNode {
   std::vector<SchemaNode> children = {};
 };
 
-// Columns are numbered in the order of the leaves. Errors: kDataLoss if the file is damaged.
-class ColumnReader {
- public:
-  virtual ~ColumnReader() = default;
-  virtual const SchemaNode& schema() const = 0;
-  virtual size_t row_groups() const = 0;
-  virtual StatusOr<int64_t> open_row_group(size_t group) = 0;  // Returns the number of its rows.
-  virtual Status read(size_t column, ColumnBatch* batch) = 0;  // The batch is empty at the end of the row group.
-};
-
 class ColumnWriter {
  public:
   virtual ~ColumnWriter() = default;
@@ -65,7 +55,6 @@ class ColumnWriter {
 using Output = std::function<Status(std::string_view bytes)>;
 
 // These three are defined by the program that links Arrow.
-StatusOr<std::unique_ptr<ColumnReader>> open_reader(int descriptor);  // It takes the descriptor over.
 StatusOr<std::unique_ptr<ColumnWriter>> open_writer(const SchemaNode& schema, const std::string& compression,
                                                     Output output);
 std::string library_version();

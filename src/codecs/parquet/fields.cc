@@ -1,7 +1,7 @@
 #include "codecs/parquet/fields.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "base/check.h"
@@ -89,10 +89,10 @@ class FieldFinder {
     if (is_collection && node.children.size() == 1 && node.children[0].repetition == Repetition::kRepeated)
       return collection(node, levels, depth + 1);
     Field group = begin(Kind::kStruct, node, levels);
-    std::set<std::string> names;
+    std::map<std::string, size_t> copies;  // For each name, the last number that was appended to it.
     for (const SchemaNode& child : node.children) {
       std::string& name = group.children.emplace_back(member(child, levels, depth + 1)).type.name;
-      for (size_t copy = 1; !names.insert(name).second; ++copy) name = child.name + "_" + std::to_string(copy);
+      while (!copies.emplace(name, 0).second) name = child.name + "_" + std::to_string(++copies[child.name]);
     }
     return end(std::move(group));
   }

@@ -1,5 +1,14 @@
+// The descriptor of Parquet.
 #include "codecs/codec.h"
+#include "codecs/parquet/read_file.h"
 
 namespace rs {
-const Codec kParquetCodec = {.name = "parquet", .title = "Parquet"};
+namespace {
+constexpr FileCodec kParquetFiles = {
+    .open_decoder = [](io::File* file) { return open_columnar_decoder(*kParquetCodec.files, file); },
+    .open_columns = codecs::open_parquet_columns,
+};
+}  // namespace
+
+const Codec kParquetCodec = {.name = "parquet", .title = "Parquet", .files = &kParquetFiles};
 }  // namespace rs

@@ -152,6 +152,7 @@ Status OpenFile::preallocate(uint64_t size) {
 }
 
 StatusOr<uint64_t> OpenFile::size() {
+  if (access_ == Access::kInOrder) return 0;  // A size would promise that the file can be read at any offset.
   struct stat info {};
   if (::fstat(fd_.get(), &info) != 0) return os_error(errno, "stat", path_);
   return static_cast<uint64_t>(info.st_size);

@@ -121,6 +121,7 @@ void copy_fields(Copier& copier, JoinedInput& input, stored::Input& message) {
   RS_COPY_VALUES(input.source.names, names);
   RS_COPY_VALUE(input.source.config, config);
   RS_COPY_VALUE(input.source.packed, packed);
+  RS_COPY_VALUE(input.source.columnar, columnar);
   RS_COPY_VALUE(input.source.endless, endless);
   RS_COPY_VALUE(input.source.skip_missing, skip_missing);
   RS_COPY_VALUE(input.source.multiline, multiline);

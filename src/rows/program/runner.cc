@@ -56,10 +56,12 @@ struct ReadyStep {
   std::unique_ptr<LookupTable> table = {};
   std::unique_ptr<EventTimeStep> time = {};
   const ReadTime* read_time = nullptr;
+  const Parse* of_line = nullptr;  // It is set beside `format` if the step parses the input line.
 };
 
 static ReadyStep prepare_step(const Step& step) {
-  if (const auto* parse = std::get_if<Parse>(&step)) return {.format = make_parser(*parse)};
+  if (const auto* parse = std::get_if<Parse>(&step))
+    return {.format = make_parser(*parse), .of_line = parse->from == kLineSlot ? parse : nullptr};
   if (const auto* write = std::get_if<Write>(&step)) return {.format = make_writer(*write)};
   if (const auto* lookup = std::get_if<Lookup>(&step)) return {.table = std::make_unique<LookupTable>(*lookup)};
   if (const auto* time = std::get_if<EventTime>(&step)) return {.time = std::make_unique<EventTimeStep>(*time)};
@@ -124,6 +126,7 @@ class Runner::State {
 
   Status add(std::string_view lines, RowReceiver& to) {
     RS_CHECK(lines.empty() || lines.back() == '\n', "lines are complete");
+    if (typed_ != nullptr) return add_typed(lines, to);
     RowFrame& first = frames_.front();
     Value* const column = first.slots[kLineSlot].data();
     Status status;
@@ -155,7 +158,38 @@ class Runner::State {
     return status;
   }
 
+  void read_from(const TypedRows* typed) {
+    RS_CHECK(frames_.front().size == 0, "all rows of a batch come from the same block");
+    typed_ = typed;
+  }
+
  private:
+  Status add_typed(std::string_view lines, RowReceiver& to) {
+    RowFrame& first = frames_.front();
+    while (!lines.empty()) {
+      const size_t count = std::min(lines.size(), capacity_ - first.size);
+      Value* const column = first.slots[kLineSlot].data() + first.size;
+      for (size_t i = 0; i < count; ++i) {
+        column[i].type = Type::kText;
+        column[i].size = 0;
+        column[i].data = lines.data() + i;
+      }
+      lines.remove_prefix(count);
+      if ((first.size += count) == capacity_) RS_RETURN_IF_ERROR(flush(to));
+    }
+    return Ok();
+  }
+
+  void copy_typed(const Parse& parse, RowFrame* frame) const {
+    const Value* const lines = frame->slots[kLineSlot].data();
+    const char* const first_line = typed_->first_line();
+    for (const ParsedColumn& column : parse.columns) {
+      const Value* const from = typed_->column(column.path);
+      Value* const to = frame->slots[column.slot].data();
+      for (const uint32_t row : frame->selected) to[row] = from[lines[row].data - first_line];
+    }
+  }
+
   void allocate(RowFrame* frame, size_t slots, const std::vector<Slot>& written) const {
     frame->slots.resize(slots);
     frame->lines.resize(capacity_);
@@ -190,6 +224,7 @@ class Runner::State {
   }
 
   void run_step(ReadyStep& step, RowFrame* frame) {
+    if (typed_ != nullptr && step.of_line != nullptr) return copy_typed(*step.of_line, frame);
     if (step.format) return step.format->run(frame->slots, frame->selected, &frame->arena, &refusals_);
     if (step.table) return step.table->run(frame->slots, frame->selected);
     if (step.read_time != nullptr)
@@ -340,6 +375,7 @@ class Runner::State {
   JsonReader arrays_;
   Refusals refusals_;  // Of the step that has just run.
   std::vector<bool> skipped_;
+  const TypedRows* typed_ = nullptr;
   bool reads_typed_ = false;
   std::string refused_text_;
 
@@ -352,5 +388,6 @@ class Runner::State {
 Runner::Runner(const Program& program) : state_(std::make_unique<State>(program)) {}
 Runner::~Runner() = default;
 Status Runner::add(std::string_view lines, RowReceiver& to) { return state_->add(lines, to); }
+void Runner::read_from(const TypedRows* typed) { state_->read_from(typed); }
 Status Runner::flush(RowReceiver& to) { return state_->flush(to); }
 }  // namespace rs::rows

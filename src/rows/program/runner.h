@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "format/partition_clock.h"
+#include "format/typed_rows.h"
 #include "rows/program/program.h"
 
 namespace rs::rows {
@@ -38,6 +39,9 @@ class Runner {
   // must stay valid until then. After an error the runner is empty and can be used again.
   Status add(std::string_view lines, RowReceiver& to);
   Status flush(RowReceiver& to);
+  // From now on, the lines stand for these rows, unless they are null. REQUIRES: the runner is empty, and
+  // typed_paths() accepts the program.
+  void read_from(const TypedRows* typed);
 
  private:
   class State;

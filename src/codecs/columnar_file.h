@@ -1,0 +1,54 @@
+// A file from which single columns and ranges of rows can be read. Errors are those of a FileDecoder, and are final.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "codecs/file_codec.h"
+#include "format/field_spec.h"
+#include "rows/program/value_range.h"
+#include "rows/value/arena.h"
+
+namespace rs {
+class ColumnarFile {
+ public:
+  struct Group {
+    uint64_t rows = 0;
+    uint64_t plain_bytes = 0;  // The size of all its columns without compression.
+  };
+  struct Extent {
+    uint64_t begin = 0, end = 0;
+    uint64_t plain_bytes = 0;
+  };
+  virtual ~ColumnarFile() = default;
+
+  // Reads the metadata, which all other functions need. Returns false if a read has to wait, and is then called again.
+  virtual StatusOr<bool> open() = 0;
+  virtual DataType schema() const = 0;
+  virtual std::span<const Group> groups() const = 0;
+  // What the statistics say about the values at a path. Texts are put into the arena.
+  virtual rows::ValueRange range_of(size_t group, const JsonPath& path, rows::Arena* arena) const = 0;
+
+  // Chooses the values that read_values() returns. Until then, whole rows are chosen.
+  virtual void select(std::span<const JsonPath> paths) = 0;
+  // The bytes that hold the chosen values of a group. The next three functions read no others, and cannot wait for
+  // them.
+  virtual std::vector<Extent> extents(size_t group) const = 0;
+
+  virtual Status seek(size_t group, uint64_t row) = 0;  // Moving forwards within a group decodes nothing twice.
+  // Each reads at least one of the next `rows` rows of the group, and returns how many. That number depends only on the
+  // position and the arguments. read_lines() appends JSON Lines, and requires that whole rows are chosen.
+  virtual StatusOr<size_t> read_lines(uint64_t rows, std::string* lines) = 0;
+  // Fills one column for each path with the values that parsing those lines would give. They are valid until the next
+  // call, or until the arena is cleared.
+  virtual StatusOr<size_t> read_values(size_t rows, std::span<rows::Column> columns, rows::Arena* arena) = 0;
+};
+
+// Reads all rows of a columnar file. Unless the file is on a disk, the bytes of one group are held in memory.
+std::unique_ptr<FileDecoder> open_columnar_decoder(const FileCodec& codec, io::File* file);
+
+// Continues to fill `bytes` up to `size` with the file's bytes from `offset` on. Returns false if a read has to wait.
+StatusOr<bool> fill_from(io::File& file, uint64_t offset, size_t size, std::string* bytes);
+}  // namespace rs

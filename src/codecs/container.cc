@@ -1,0 +1,126 @@
+#include "codecs/container.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "codecs/file_codec.h"
+#include "codecs/memory_file.h"
+#include "format/line_limit.h"
+#include "format/packing.h"
+
+namespace rs {
+namespace {
+class ContainerText final : public FileView {
+ public:
+  ContainerText(const Codec& codec, std::unique_ptr<io::File> file, std::string name, std::string* schema)
+      : FileView(std::move(file)),
+        codec_(codec),
+        name_(std::move(name)),
+        schema_(schema),
+        needs_copy_(codec.files->open_columns != nullptr && file_->size().value_or(0) == 0) {}
+
+  StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
+    if (offset < begin_) begin_anew();
+    while (offset >= begin_ + text_.size()) {
+      if (!last_.ok()) return container_error(last_.status(), codec_, name_);
+      if (*last_ == Kind::kEof) return io::ReadResult{};
+      last_ = needs_copy_ ? copy_more() : decode_more();
+      if (last_.ok() && *last_ == Kind::kWait) return io::ReadResult{Kind::kWait};
+    }
+    return io::ReadResult{Kind::kData, text_.copy(to.data(), to.size(), offset - begin_)};
+  }
+
+ private:
+  using Kind = io::ReadResult::Kind;
+
+  void begin_anew() {
+    decoder_.reset();
+    text_.clear();
+    begin_ = 0;
+    last_ = Kind::kData;
+  }
+
+  StatusOr<Kind> decode_more() {
+    if (!decoder_) decoder_ = codec_.files->open_decoder(copy_ ? copy_.get() : file_.get());
+    if (schema_ != nullptr) {
+      RS_ASSIGN_OR_RETURN(schema, decoder_->schema());
+      if (!schema) return Kind::kWait;
+      *std::exchange(schema_, nullptr) = schema_text(*schema);
+    }
+    if (text_.size() >= 2 * kLargestLineLimitBytes) {  // The reader may return to the start of a line.
+      const size_t old = text_.size() - kLargestLineLimitBytes;
+      text_.erase(0, old);
+      begin_ += old;
+    }
+    const size_t held = text_.size();
+    StatusOr<Kind> kind = decoder_->read(&text_);
+    if (!kind.ok()) text_.resize(held);
+    RS_CHECK(text_.empty() || text_.back() == '\n', "a decoder appends whole lines");
+    return kind;
+  }
+
+  StatusOr<Kind> copy_more() {
+    char piece[64 << 10];
+    RS_ASSIGN_OR_RETURN(got, file_->read(copied_, piece));
+    copied_ += got.size;
+    needs_copy_ = got.kind != Kind::kEof;
+    if (open_spool_file == nullptr) {
+      in_memory_.append(piece, got.size);
+      if (!needs_copy_) copy_ = std::make_unique<MemoryFile>(std::move(in_memory_));
+    } else if (const Status written = spool({piece, got.size}); !written.ok()) {
+      return make_error(ErrorId::kIo, "could not copy " + name_ + " to a temporary file: " + report_of(written).message,
+                        {{"next", "check the free space in TMPDIR or /tmp"}});
+    }
+    return needs_copy_ ? got.kind : Kind::kData;
+  }
+
+  Status spool(std::string_view bytes) {
+    if (!copy_) {
+      RS_ASSIGN_OR_RETURN(file, open_spool_file());
+      copy_ = std::move(file);
+    }
+    return copy_->append(bytes);
+  }
+
+  const Codec& codec_;
+  const std::string name_;
+  std::string* schema_;  // It is null once the schema has been stored.
+  bool needs_copy_;      // The file is a pipe, and has not been copied to its end yet.
+  uint64_t copied_ = 0;
+  std::string in_memory_;
+  std::unique_ptr<io::File> copy_;
+  std::unique_ptr<FileDecoder> decoder_;
+  std::string text_;  // This is the newest part of the text, which starts at `begin_`.
+  uint64_t begin_ = 0;
+  StatusOr<Kind> last_ = Kind::kData;
+};
+}  // namespace
+
+std::unique_ptr<io::File> container_text(const Codec& codec, std::unique_ptr<io::File> file, std::string name,
+                                         std::string* schema) {
+  RS_CHECK(codec.files != nullptr, "the format has files");
+  return std::make_unique<ContainerText>(codec, std::move(file), std::move(name), schema);
+}
+
+StatusOr<std::optional<DataType>> container_schema(io::File& file, const std::string& name) {
+  char head[kSignatureBytes];
+  RS_ASSIGN_OR_RETURN(got, file.read(0, head));
+  const Codec* const codec = codec_of_file({head, got.size});
+  if (codec == nullptr) return std::nullopt;
+  StatusOr<std::optional<DataType>> schema = codec->files->open_decoder(&file)->schema();
+  if (!schema.ok()) return container_error(schema.status(), *codec, name);
+  RS_CHECK(schema->has_value(), "the reads of the file do not wait");
+  return schema;
+}
+
+Status container_error(const Status& status, const Codec& codec, const std::string& name) {
+  bool has_code = false;
+  status.ForEachPayload([&has_code](absl::string_view, const absl::Cord&) { has_code = true; });
+  if (has_code || !absl::IsDataLoss(status)) return status;
+  return make_error(ErrorId::kInputDamaged,
+                    absl::StrCat(name, " is not a readable ", std::string(codec.title), " file: ", status.message()),
+                    {{"next", "get a new copy of the file; if it is still being written, wait until it is complete"}});
+}
+}  // namespace rs

@@ -1,0 +1,179 @@
+#include "codecs/parquet/encodings.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "base/check.h"
+#include "codecs/parquet/thrift_reader.h"
+
+namespace rs::codecs {
+namespace {
+template <class Word>
+Word word_at(const char* bytes) {
+  Word word;
+  std::memcpy(&word, bytes, sizeof word);
+  return word;
+}
+
+// Appends the low `width` bytes of each number. Sums wrap around, as they did in the writer.
+bool read_deltas(ByteReader& in, size_t most_values, size_t width, std::string* plain) {
+  RS_CHECK(width == 4 || width == 8, "only integers have deltas");
+  const uint64_t block = in.varint(), parts = in.varint();
+  uint64_t left = in.varint();
+  auto number = static_cast<uint64_t>(from_zigzag(in.varint()));
+  if (!in.ok() || parts == 0 || block < parts || block > INT32_MAX || block / parts % 8 != 0 || left > most_values)
+    return false;
+  const auto put = [&] {
+    plain->append(reinterpret_cast<const char*>(&number), width);
+    --left;
+  };
+  if (left > 0) put();
+  while (left > 0 && in.ok()) {
+    const auto least = static_cast<uint64_t>(from_zigzag(in.varint()));
+    for (const unsigned char bits : in.raw(parts)) {
+      if (left == 0) break;
+      const uint64_t count = std::min(left, block / parts);
+      const std::string_view packed = in.raw(std::min<uint64_t>(block / parts * bits / 8, in.remaining()));
+      if (bits > 64 || count * bits > 8 * packed.size()) return false;
+      const unsigned __int128 mask = (static_cast<unsigned __int128>(1) << bits) - 1;
+      for (uint64_t i = 0, bit = 0; i < count; ++i, bit += bits) {
+        number += least + static_cast<uint64_t>(word_at<unsigned __int128>(packed.data() + bit / 8) >> bit % 8 & mask);
+        put();
+      }
+    }
+  }
+  return in.ok();
+}
+
+// With `has_prefixes`, each value begins with a part of the one before it.
+bool read_delta_bytes(ByteReader& in, bool has_prefixes, size_t width, size_t most_values, size_t most_bytes,
+                      std::string* plain) {
+  std::string prefixes, lengths, value;
+  if (has_prefixes && !read_deltas(in, most_values, 4, &prefixes)) return false;
+  if (!read_deltas(in, most_values, 4, &lengths) || (has_prefixes && prefixes.size() != lengths.size())) return false;
+  for (size_t at = 0; at < lengths.size(); at += 4) {
+    const size_t prefix = has_prefixes ? word_at<uint32_t>(&prefixes[at]) : 0;
+    if (prefix > value.size()) return false;
+    value.erase(prefix).append(in.raw(word_at<uint32_t>(&lengths[at])));
+    if (!in.ok() || (width > 0 && value.size() != width) || plain->size() + value.size() > most_bytes) return false;
+    if (width == 0) put_fixed(plain, static_cast<uint32_t>(value.size()));
+    plain->append(value);
+  }
+  return true;
+}
+
+bool join_byte_streams(std::string_view input, size_t width, std::string* plain) {
+  if (width == 0 || input.size() % width != 0) return false;
+  plain->resize(input.size());
+  const char* from = input.data();
+  char* const to = plain->data();
+  for (size_t stream = 0; stream < width; ++stream)
+    for (size_t at = stream; at < input.size(); at += width) to[at] = *from++;
+  return true;
+}
+}  // namespace
+
+size_t plain_width(const SchemaNode& leaf) {
+  RS_CHECK(leaf.physical != Physical::kGroup, "only a leaf has values");
+  if (leaf.physical == Physical::kInt32 || leaf.physical == Physical::kFloat) return 4;
+  if (leaf.physical == Physical::kInt64 || leaf.physical == Physical::kDouble) return 8;
+  return leaf.physical == Physical::kInt96 ? 12 : static_cast<size_t>(leaf.length);
+}
+
+bool read_plain_values(const SchemaNode& leaf, size_t count, std::string_view* input, PlainValues* values) {
+  RS_CHECK(leaf.physical != Physical::kBoolean, "booleans are single bits");
+  const size_t width = plain_width(leaf);
+  if (count > input->size() / (width > 0 ? width : 4)) return false;
+  const char *at = input->data(), *const end = at + input->size();
+  if (leaf.physical == Physical::kInt96 || leaf.physical >= Physical::kBytes) {
+    values->bytes.resize(count);
+    for (std::string_view& value : values->bytes) {
+      if (width == 0 && end - at < 4) return false;
+      const size_t size = width > 0 ? width : word_at<uint32_t>(std::exchange(at, at + 4));
+      if (size > static_cast<size_t>(end - at)) return false;
+      value = {std::exchange(at, at + size), size};
+    }
+  } else {
+    values->numbers.resize(count);
+    for (int64_t& number : values->numbers) {
+      number = width == 4 ? word_at<int32_t>(at) : word_at<int64_t>(at);
+      at += width;
+    }
+  }
+  *input = {at, end};
+  return true;
+}
+
+bool rewrite_as_plain(const SchemaNode& leaf, int64_t encoding, std::string_view input, size_t most_values,
+                      size_t most_bytes, std::string* plain) {
+  plain->clear();
+  if (input.empty()) return true;  // The page has only nulls.
+  const size_t width = plain_width(leaf);
+  most_values = std::min(most_values, most_bytes / 8);
+  ByteReader in(input);
+  if (encoding == PageEncoding::kByteStreams) return join_byte_streams(input, width, plain);
+  if (encoding == PageEncoding::kDelta)
+    return (leaf.physical == Physical::kInt32 || leaf.physical == Physical::kInt64) &&
+           read_deltas(in, most_values, width, plain);
+  return (encoding == PageEncoding::kDeltaLengths || encoding == PageEncoding::kDeltaBytes) &&
+         leaf.physical >= Physical::kBytes &&
+         read_delta_bytes(in, encoding == PageEncoding::kDeltaBytes, width, most_values, most_bytes, plain);
+}
+
+RunDecoder::RunDecoder(std::string_view bytes, unsigned bits) : in_(bytes), bits_(bits) {
+  RS_CHECK(bits <= 32, "the caller has checked the width");
+}
+
+RunDecoder RunDecoder::of_bits(std::string_view bytes) {
+  RunDecoder decoder({}, 1);
+  decoder.packed_ = bytes.data();
+  decoder.left_ = 8 * bytes.size();
+  return decoder;
+}
+
+// Some writers leave out the unused end of the last packed run.
+bool RunDecoder::begin_run() {
+  RS_CHECK(left_ == 0, "the previous run has ended");
+  const uint64_t header = in_.varint(), length = std::min<uint64_t>(header >> 1, INT32_MAX);
+  const bool is_packed = (header & 1) != 0;
+  const std::string_view bytes =
+      in_.raw(is_packed ? std::min<uint64_t>(length * bits_, in_.remaining()) : (bits_ + 7) / 8);
+  if (!in_.ok()) return false;
+  left_ = !is_packed ? length : bits_ == 0 ? 8 * length : 8 * bytes.size() / bits_;
+  packed_ = is_packed && bits_ > 0 ? bytes.data() : nullptr;
+  bit_ = repeated_ = 0;
+  if (!is_packed) bytes.copy(reinterpret_cast<char*>(&repeated_), sizeof repeated_);
+  return true;
+}
+
+bool RunDecoder::skip_run(size_t count, uint32_t value) {
+  if ((left_ == 0 && !begin_run()) || packed_ != nullptr || repeated_ != value || left_ < count) return false;
+  left_ -= count;
+  return true;
+}
+
+bool RunDecoder::read(std::span<uint32_t> values, uint32_t greatest) {
+  uint32_t seen = 0;
+  while (!values.empty()) {
+    if (left_ == 0 && !begin_run()) return false;
+    const std::span<uint32_t> run = values.first(std::min<uint64_t>(left_, values.size()));
+    if (const char* const packed = packed_) {
+      const uint64_t bits = bits_, mask = (uint64_t{1} << bits) - 1;
+      uint64_t bit = bit_;
+      for (uint32_t& value : run) {
+        value = static_cast<uint32_t>(word_at<uint64_t>(packed + bit / 8) >> bit % 8 & mask);
+        seen = std::max(seen, value);
+        bit += bits;
+      }
+      bit_ = bit;
+    } else {
+      std::ranges::fill(run, repeated_);
+      seen = std::max(seen, repeated_);
+    }
+    left_ -= run.size();
+    values = values.subspan(run.size());
+  }
+  return seen <= greatest;
+}
+}  // namespace rs::codecs

@@ -1,0 +1,206 @@
+#include "codecs/parquet/read_file.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "base/check.h"
+#include "codecs/parquet/field_reader.h"
+
+namespace rs::codecs {
+namespace {
+constexpr size_t kTrailerBytes = 8;  // The length of the footer, and the signature.
+constexpr size_t kMostFooterBytes = size_t{256} << 20;
+
+struct FoundField {
+  const Field* field = nullptr;  // It is null if the path leads nowhere.
+  JsonPath within = {};          // The rest of the path.
+};
+
+// Follows the path through structs. A key such as "a.b" can stand for two steps, which is left to the parser of JSON.
+FoundField find_field(const Field& row, const JsonPath& path) {
+  const Field* field = &row;
+  auto step = path.begin();
+  for (; step != path.end() && field->type.kind == Kind::kStruct; ++step) {
+    const auto is_dotted = [prefix = step->name + '.'](const Field& child) {
+      return child.type.name.starts_with(prefix);
+    };
+    if (step + 1 != path.end() && std::ranges::any_of(field->children, is_dotted)) break;
+    const auto child =
+        std::ranges::find_if(field->children, [&](const Field& member) { return member.type.name == step->name; });
+    if (step->index >= 0 || child == field->children.end()) return {};
+    field = &*child;
+  }
+  return {field, {step, path.end()}};
+}
+
+// Returns null for a bound that is missing, or whose type has no order that comparisons share.
+rows::Value bound_of(const SchemaNode& leaf, std::optional<std::string_view> bytes, rows::Arena* arena) {
+  if (!bytes) return {};
+  if (leaf.logical == Logical::kText) return rows::Value::of_text(*bytes);
+  PlainValues plain;
+  const bool is_number = leaf.physical > Physical::kBoolean && leaf.physical < Physical::kBytes &&
+                         leaf.physical != Physical::kInt96 && leaf.logical != Logical::kTime;
+  if ((!is_number && leaf.logical != Logical::kDecimal) || bytes->size() != plain_width(leaf) ||
+      !read_plain_values(leaf, 1, &*bytes, &plain))
+    return {};
+  rows::Value value;
+  ValueMaker().convert(leaf, plain, 0, {&value, 1}, arena);
+  return value.type == rows::Type::kFloat && std::isnan(value.real) ? rows::Value() : value;
+}
+
+class ParquetFile final : public ColumnarFile {
+ public:
+  explicit ParquetFile(io::File* file) : pages_{.file = file} {}
+
+  StatusOr<bool> open() override {
+    if (is_open_) return true;
+    RS_ASSIGN_OR_RETURN(size, pages_.file->size());
+    RS_ASSIGN_OR_RETURN(has_footer, read_footer(size));
+    if (!has_footer) return false;
+    RS_ASSIGN_OR_RETURN(metadata, read_file_metadata(footer_, size));
+    metadata_ = std::move(metadata);
+    RS_ASSIGN_OR_RETURN(row, fields_of(metadata_.schema));
+    row_ = std::move(row);
+    for (const GroupMetadata& group : metadata_.groups) {
+      groups_.push_back({group.rows});
+      for (const ChunkMetadata& chunk : group.chunks) groups_.back().plain_bytes += chunk.plain_bytes;
+    }
+    is_open_ = true;
+    select(std::vector<JsonPath>(1));
+    return true;
+  }
+
+  DataType schema() const override { return type_of(row_); }
+  std::span<const Group> groups() const override { return groups_; }
+
+  // Writers leave NaN out of their statistics, but it is greater than every number.
+  rows::ValueRange range_of(size_t group, const JsonPath& path, rows::Arena* arena) const override {
+    const auto [field, within] = find_field(row_, path);
+    if (field == nullptr) return {.may_have_values = false};
+    if (field->leaf == nullptr || !within.empty() || field->leaf->logical == Logical::kJson) return {};
+    const SchemaNode& leaf = *field->leaf;
+    const ChunkMetadata& chunk = metadata_.groups.at(group).chunks.at(field->first_column);
+    const bool may_have_nan = leaf.physical == Physical::kFloat || leaf.physical == Physical::kDouble;
+    return {.may_have_nulls = field->defined > 0 && chunk.nulls != 0,
+            .may_have_values = static_cast<uint64_t>(chunk.nulls) != chunk.entries,
+            .least = bound_of(leaf, chunk.least, arena),
+            .greatest = may_have_nan ? rows::Value() : bound_of(leaf, chunk.greatest, arena),
+            .is_text = leaf.logical == Logical::kText};
+  }
+
+  void select(std::span<const JsonPath> paths) override {
+    RS_CHECK(is_open_ && group_ == SIZE_MAX, "columns are chosen after the schema is known, and before any is read");
+    chosen_.clear();
+    for (size_t i = 0; i < paths.size(); ++i) {
+      const auto [field, within] = find_field(row_, paths[i]);
+      if (field == nullptr)
+        absent_.push_back(i);
+      else
+        chosen_.push_back({i, std::make_unique<FieldReader>(&pages_, *field, within)});
+    }
+  }
+
+  std::vector<Extent> extents(size_t group) const override {
+    std::vector<Extent> all;
+    for (const auto& [index, reader] : chosen_) {
+      for (size_t column = reader->field().first_column; column < reader->field().end_column; ++column) {
+        const ChunkMetadata& chunk = metadata_.groups.at(group).chunks.at(column);
+        all.push_back({chunk.begin, chunk.end, chunk.plain_bytes});
+      }
+    }
+    return all;
+  }
+
+  Status seek(size_t group, uint64_t row) override {
+    RS_CHECK(group < groups_.size() && row < groups_[group].rows, "the row exists");
+    const bool starts_over = group != group_ || row < next_row_;
+    if (starts_over) next_row_ = 0;
+    for (const auto& [index, reader] : chosen_) {
+      if (starts_over) reader->open(metadata_.groups[group]);
+      if (row > next_row_) reader->skip_rows(row - next_row_);
+    }
+    group_ = group;
+    next_row_ = row;
+    return pages_.status;
+  }
+
+  StatusOr<size_t> read_lines(uint64_t rows, std::string* lines) override {
+    RS_CHECK(chosen_.size() == 1 && chosen_[0].reader->field().defined == 0, "whole rows are chosen");
+    size_t count = 0;
+    for (const size_t end = lines->size() + kBlockBytes; count < rows && lines->size() < end && pages_.status.ok();
+         ++count) {
+      chosen_[0].reader->print_row(lines);
+      lines->push_back('\n');
+    }
+    return advance(count);
+  }
+
+  StatusOr<size_t> read_values(size_t rows, std::span<rows::Column> columns, rows::Arena* arena) override {
+    RS_CHECK(columns.size() == chosen_.size() + absent_.size(), "each path has a column");
+    bool has_nested = false;
+    for (const auto& [index, reader] : chosen_) {
+      has_nested |= !reader->is_flat();
+      if (reader->is_flat()) rows = std::min(rows, reader->flat_rows_at_hand());
+    }
+    for (rows::Column& column : columns) column.resize(std::max(column.size(), rows));
+    if (has_nested) rows = read_nested(rows, columns, arena);
+    RS_RETURN_IF_ERROR(pages_.status);
+    for (const auto& [index, reader] : chosen_)
+      if (reader->is_flat()) reader->read_flat(std::span(columns[index]).first(rows), arena);
+    for (const size_t index : absent_) std::fill_n(columns[index].begin(), rows, rows::Value());
+    return advance(rows);
+  }
+
+ private:
+  static constexpr size_t kBlockBytes = size_t{256} << 10;
+  struct Chosen {
+    size_t index = 0;  // Its place among the paths.
+    std::unique_ptr<FieldReader> reader;
+  };
+
+  StatusOr<bool> read_footer(uint64_t size) {
+    if (size < kTrailerBytes) return absl::DataLossError("it ends too early");
+    RS_ASSIGN_OR_RETURN(has_trailer, fill_from(*pages_.file, size - kTrailerBytes, kTrailerBytes, &trailer_));
+    if (!has_trailer) return false;
+    if (trailer_.ends_with("PARE")) return absl::DataLossError("it is encrypted, which is not supported");
+    if (!trailer_.ends_with("PAR1")) return absl::DataLossError("it has no footer, so it is incomplete or not Parquet");
+    const auto length = ByteReader(trailer_).fixed<uint32_t>();
+    if (length > size - kTrailerBytes) return absl::DataLossError("its footer is malformed");
+    if (length > kMostFooterBytes) return absl::DataLossError("its footer has more than 256 MiB");
+    return fill_from(*pages_.file, size - kTrailerBytes - length, length, &footer_);
+  }
+
+  // Nested values can have any size, so they are read a row at a time until the block is full.
+  size_t read_nested(size_t rows, std::span<rows::Column> columns, rows::Arena* arena) {
+    size_t count = 0;
+    for (size_t bytes = 0; count < rows && bytes < kBlockBytes && pages_.status.ok(); ++count)
+      for (const auto& [index, reader] : chosen_)
+        if (!reader->is_flat()) bytes += reader->read_row(&columns[index][count], arena);
+    return count;
+  }
+
+  StatusOr<size_t> advance(size_t rows) {
+    next_row_ += rows;
+    RS_CHECK(next_row_ <= groups_.at(group_).rows, "a read stays within its group");
+    if (next_row_ == groups_[group_].rows)
+      for (const auto& [index, reader] : chosen_) reader->expect_end();
+    RS_RETURN_IF_ERROR(pages_.status);
+    return rows;
+  }
+
+  PageSource pages_;
+  std::string trailer_, footer_;
+  bool is_open_ = false;
+  FileMetadata metadata_;
+  Field row_;
+  std::vector<Group> groups_;
+  std::vector<Chosen> chosen_;
+  std::vector<size_t> absent_;  // The places of the paths that the file does not have.
+  size_t group_ = SIZE_MAX;
+  uint64_t next_row_ = 0;
+};
+}  // namespace
+
+std::unique_ptr<ColumnarFile> open_parquet_columns(io::File* file) { return std::make_unique<ParquetFile>(file); }
+}  // namespace rs::codecs

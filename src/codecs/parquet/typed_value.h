@@ -1,0 +1,27 @@
+// Turns the values of Parquet columns into those of rows. Each equals what parsing its JSON text (print_value.h) gives,
+// so a result does not depend on whether the job reads whole rows. Common types never become text.
+#pragma once
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "codecs/parquet/encodings.h"
+#include "rows/formats/format.h"
+
+namespace rs::codecs {
+// Results refer to the input or to the arena.
+class ValueMaker {
+ public:
+  explicit ValueMaker(JsonPath within = {});
+  rows::Value of_json(std::string_view json, rows::Arena* arena);  // Returns the part at the path `within`.
+  // Fills `to` with the values from index `first` on. REQUIRES: the path is empty.
+  void convert(const SchemaNode& leaf, const PlainValues& values, size_t first, std::span<rows::Value> to,
+               rows::Arena* arena);
+
+ private:
+  rows::Value through_text(const SchemaNode& leaf, const PlainValues& values, size_t index, rows::Arena* arena);
+
+  rows::JsonReader reader_;
+  std::string text_;
+};
+}  // namespace rs::codecs

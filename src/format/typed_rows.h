@@ -1,0 +1,21 @@
+// A block of rows that a columnar source passes to a row program without turning them into text. In the block's text,
+// an empty line stands for each row, so the index of a row is the offset of its line.
+#pragma once
+#include <cstddef>
+#include <string>
+
+#include "format/field_spec.h"
+
+namespace rs {
+namespace rows {
+struct Value;
+}
+
+class TypedRows {
+ public:
+  virtual ~TypedRows() = default;
+  virtual const char* first_line() const = 0;
+  virtual const rows::Value* column(const JsonPath& path) const = 0;  // REQUIRES: the program parses this path.
+  virtual std::string json(size_t row) const = 0;  // For people: an object with the columns that have been read.
+};
+}  // namespace rs
