@@ -29,6 +29,8 @@ class MessageSchema {
   enum class Framing : uint8_t { kBare, kRegistry };
   virtual ~MessageSchema() = default;
   virtual const DataType& row_type() const = 0;  // A kStruct.
+  // The row type of one message with kRegistry, whose indexes may choose another type in Protobuf.
+  virtual DataType row_type_of(std::string_view /*message*/) { return row_type(); }
   // Appends one JSON object of at most `most_bytes`, without a line feed. Replays compare this text, so it depends on
   // the schema and the message alone and never changes with a release.
   virtual Status decode(std::string_view message, Framing framing, size_t most_bytes, std::string* json_object) = 0;

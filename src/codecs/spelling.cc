@@ -1,10 +1,12 @@
 #include "codecs/spelling.h"
 
+#include <algorithm>
+#include <array>
+#include <bit>
 #include <chrono>
 #include <cmath>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/bytes.h"
 #include "base/check.h"
@@ -12,24 +14,85 @@
 
 namespace rs::codecs {
 namespace {
-constexpr int64_t kDaySeconds = 86'400;
+constexpr uint64_t kEightDigits = 100'000'000, kAsciiZeros = 0x3030303030303030;
 
-int64_t ticks_of_second(int digits) {
-  RS_CHECK(digits == 3 || digits == 6 || digits == 9, "there are three units of time");
-  return digits == 3 ? 1'000 : digits == 6 ? 1'000'000 : 1'000'000'000;
+// Returns the digits of a number below kEightDigits, one in each byte, and the first in the lowest byte. Each step
+// divides all lanes of the word at once.
+inline uint64_t digit_bytes(uint64_t number) {
+  const uint64_t fours = number / 10'000 | number % 10'000 << 32;
+  const uint64_t hundreds = fours * 10'486 >> 20 & 0x7f0000007f;
+  const uint64_t twos = hundreds | (fours - hundreds * 100) << 16;
+  const uint64_t tens = twos * 103 >> 10 & 0x000f000f000f000f;
+  return tens | (twos - tens * 10) << 8;
+}
+
+inline char* spell_last_digits(uint64_t digits, int count, char* to) {
+  const uint64_t text = (digits | kAsciiZeros) >> 8 * (8 - count);
+  std::memcpy(to, &text, sizeof text);
+  return to + count;
+}
+
+inline char* spell_unsigned(uint64_t number, char* to) {
+  if (number >= kEightDigits)
+    return spell_last_digits(digit_bytes(number % kEightDigits), 8, spell_unsigned(number / kEightDigits, to));
+  const uint64_t digits = digit_bytes(number);
+  return spell_last_digits(digits, 8 - std::countr_zero(digits | uint64_t{1} << 56) / 8, to);
+}
+
+constexpr std::array<uint64_t, kShortDecimalScale + 1> kSpelledPowers = [] {
+  std::array<uint64_t, kShortDecimalScale + 1> powers = {1};
+  for (size_t i = 1; i < powers.size(); ++i) powers[i] = powers[i - 1] * 10;
+  return powers;
+}();
+
+char* spell_any_padded(int64_t number, int width, char* to) {
+  char text[kSpellingBytes];
+  char* const end = spell_integer(number, text);
+  return std::copy(text, end, std::fill_n(to, width - (end - text), '0'));
+}
+
+inline char* spell_padded(int64_t number, int width, char* to) {
+  const auto bits = static_cast<uint64_t>(number);
+  if (width > 8 || bits >= kSpelledPowers[width]) return spell_any_padded(number, width, to);
+  if (width != 2) return spell_last_digits(digit_bytes(bits), width, to);
+  const uint64_t tens = bits * 103 >> 10;
+  to[0] = static_cast<char>('0' + tens);
+  to[1] = static_cast<char>('0' + bits - tens * 10);
+  return to + 2;
+}
+
+inline char* spell_after(char separator, int64_t number, int width, char* to) {
+  *to = separator;
+  return spell_padded(number, width, to + 1);
+}
+
+// The divisors are constants, which is much faster than one division by a variable.
+std::pair<int64_t, int64_t> seconds_and_fraction(int64_t ticks, int digits) {
+  if (digits == 3) return {ticks / 1'000, ticks % 1'000};
+  if (digits == 6) return {ticks / 1'000'000, ticks % 1'000'000};
+  RS_CHECK(digits == 9, "there are three units of time");
+  return {ticks / 1'000'000'000, ticks % 1'000'000'000};
+}
+
+char* spell_seconds(int64_t seconds, char* to) {
+  to = spell_padded(seconds / 3600, 2, to);
+  to = spell_after(':', seconds / 60 % 60, 2, to);
+  return spell_after(':', seconds % 60, 2, to);
 }
 
 template <class Real>
-void print_shortest(Real number, std::string* out) {
-  if (!std::isfinite(number)) {
-    out->append(std::isnan(number) ? "NaN" : number < 0 ? "-Infinity" : "Infinity");
-    return;
-  }
-  char text[64];
+char* spell_shortest(Real number, char* to) {
+  if (!std::isfinite(number))
+    return std::ranges::copy(std::string_view(std::isnan(number) ? "NaN"
+                                              : number < 0       ? "-Infinity"
+                                                                 : "Infinity"),
+                             to)
+        .out;
   const bool is_moderate = number == 0 || (std::abs(number) >= 1e-5 && std::abs(number) < 1e15);
   const auto format = is_moderate ? std::chars_format::fixed : std::chars_format::scientific;
-  const std::string_view digits(text, std::to_chars(text, text + sizeof text, number, format).ptr);
-  out->append(digits).append(is_moderate && digits.find('.') == digits.npos ? ".0" : "");
+  const auto [end, error] = std::to_chars(to, to + kSpellingBytes - 2, number, format);
+  RS_CHECK(error == std::errc(), "the buffer holds every number");
+  return is_moderate && std::find(to, end, '.') == end ? std::copy_n(".0", 2, end) : end;
 }
 
 void print_scaled(bool negative, std::string_view digits, int scale, std::string* out) {
@@ -41,28 +104,134 @@ void print_scaled(bool negative, std::string_view digits, int scale, std::string
   if (fraction > 0) out->insert(out->size() - fraction, 1, '.');
 }
 
-char* put_two_digits(int64_t number, char* to) {
-  to[0] = static_cast<char>('0' + number / 10);
-  to[1] = static_cast<char>('0' + number % 10);
-  return to + 2;
-}
-
-// Appends two numbers below 100, each after the separator.
-void print_pairs(char separator, int64_t first, int64_t second, std::string* out) {
-  char text[] = {separator, 0, 0, separator, 0, 0};
-  put_two_digits(second, put_two_digits(first, text + 1) + 1);
-  out->append(text, sizeof text);
+template <class Spell>
+void print_spelled(std::string* out, Spell spell) {
+  char text[kSpellingBytes];
+  out->append(text, static_cast<size_t>(spell(text) - text));
 }
 }  // namespace
 
-void print_real(float number, std::string* out) { print_shortest(number, out); }
-void print_real(double number, std::string* out) { print_shortest(number, out); }
+char* spell_integer(int64_t number, char* to) {
+  const auto bits = static_cast<uint64_t>(number);
+  *to = '-';
+  return spell_unsigned(number < 0 ? -bits : bits, to + (number < 0));
+}
+
+char* spell_real(float number, char* to) { return spell_shortest(number, to); }
+
+// No two decimals of at most 15 digits round to the same double. If a count of millionths gives the number, its digits
+// are therefore the shortest ones.
+char* spell_real(double number, char* to) {
+  const double size = std::abs(number);
+  if (!(size >= 1e-5 && size < 1e9)) return spell_shortest(number, to);
+  const auto millionths = static_cast<int64_t>(size * 1e6 + 0.5);
+  if (static_cast<double>(millionths) / 1e6 != size) return spell_shortest(number, to);
+  *to = '-';
+  to = spell_unsigned(static_cast<uint64_t>(millionths) / 1'000'000, to + (number < 0));
+  *to = '.';
+  const uint64_t fraction = digit_bytes(static_cast<uint64_t>(millionths) % 1'000'000);
+  return spell_last_digits(fraction, 6, to + 1) - std::countl_zero(fraction | 1 << 16) / 8;
+}
+
+char* spell_decimal(int64_t unscaled, int scale, char* to) {
+  RS_CHECK(scale >= 0 && scale <= kShortDecimalScale, "the power of ten fits into 64 bits");
+  const uint64_t size = unscaled < 0 ? -static_cast<uint64_t>(unscaled) : static_cast<uint64_t>(unscaled);
+  const uint64_t whole = scale == 2 ? size / 100 : size / kSpelledPowers[scale];
+  *to = '-';
+  to = spell_unsigned(whole, to + (unscaled < 0));
+  return scale == 0 ? to : spell_after('.', static_cast<int64_t>(size - whole * kSpelledPowers[scale]), scale, to);
+}
+
+// The calendar repeats every 400 years, so the standard library's narrow range of years suffices.
+char* spell_day(int64_t days, char* to) {
+  constexpr int64_t kCycleDays = 146'097;
+  const std::chrono::year_month_day day{std::chrono::sys_days(std::chrono::days(days % kCycleDays))};
+  const int64_t year = static_cast<int>(day.year()) + days / kCycleDays * 400;
+  *to = '-';
+  to = spell_padded(std::abs(year), 4, to + (year < 0));
+  to = spell_after('-', static_cast<unsigned>(day.month()), 2, to);
+  return spell_after('-', static_cast<unsigned>(day.day()), 2, to);
+}
+
+// The fraction has 3, 6 or 9 digits, as many as it needs.
+char* spell_fraction(int64_t fraction, int digits, char* to) {
+  if (fraction == 0) return to;
+  for (; fraction % 1000 == 0; digits -= 3) fraction /= 1000;
+  RS_CHECK(digits > 0, "a fraction is less than a second");
+  return spell_after('.', fraction, digits, to);
+}
+
+char* spell_clock(int64_t ticks, int digits, char* to) {
+  const auto [seconds, fraction] = seconds_and_fraction(ticks, digits);
+  return spell_fraction(fraction, digits, spell_seconds(seconds, to));
+}
+
+char* spell_instant(int64_t days, int64_t ticks, int digits, char* to) {
+  constexpr int64_t kDaySeconds = 86'400;
+  auto [seconds, fraction] = seconds_and_fraction(ticks, digits);
+  if (fraction < 0) {
+    --seconds;
+    fraction += static_cast<int64_t>(kSpelledPowers[digits]);
+  }
+  const int64_t more_days = rows::floor_divide(seconds, kDaySeconds);
+  to = spell_day(days + more_days, to);
+  *to = 'T';
+  return spell_fraction(fraction, digits, spell_seconds(seconds - more_days * kDaySeconds, to + 1));
+}
+
+char* spell_uuid(std::string_view bytes, char* to) {
+  RS_CHECK(bytes.size() == 16, "the schema fixes the length of a UUID");
+  *to++ = '"';
+  for (size_t i = 0; i < bytes.size(); ++i) {
+    if (i >= 4 && i <= 10 && i % 2 == 0) *to++ = '-';
+    for (const int shift : {4, 0}) *to++ = "0123456789abcdef"[bytes[i] >> shift & 15];
+  }
+  *to = '"';
+  return to + 1;
+}
+
+char* spell_blob(std::string_view bytes, char* to) {
+  static constexpr char kAlphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  const auto byte = [bytes](size_t at) { return at < bytes.size() ? static_cast<uint8_t>(bytes[at]) : 0; };
+  *to++ = '"';
+  for (size_t at = 0; at < bytes.size(); at += 3) {
+    const int bits = byte(at) << 16 | byte(at + 1) << 8 | byte(at + 2);
+    *to++ = kAlphabet[bits >> 18];
+    *to++ = kAlphabet[bits >> 12 & 63];
+    *to++ = at + 1 < bytes.size() ? kAlphabet[bits >> 6 & 63] : '=';
+    *to++ = at + 2 < bytes.size() ? kAlphabet[bits & 63] : '=';
+  }
+  *to = '"';
+  return to + 1;
+}
+
+void print_real(float number, std::string* out) {
+  print_spelled(out, [=](char* to) { return spell_real(number, to); });
+}
+void print_real(double number, std::string* out) {
+  print_spelled(out, [=](char* to) { return spell_real(number, to); });
+}
+void print_day(int64_t days, std::string* out) {
+  print_spelled(out, [=](char* to) { return spell_day(days, to); });
+}
+void print_fraction(int64_t fraction, int digits, std::string* out) {
+  print_spelled(out, [=](char* to) { return spell_fraction(fraction, digits, to); });
+}
+void print_clock(int64_t ticks, int digits, std::string* out) {
+  print_spelled(out, [=](char* to) { return spell_clock(ticks, digits, to); });
+}
+void print_instant(int64_t days, int64_t ticks, int digits, std::string* out) {
+  print_spelled(out, [=](char* to) { return spell_instant(days, ticks, digits, to); });
+}
+void print_uuid(std::string_view bytes, std::string* out) {
+  print_spelled(out, [=](char* to) { return spell_uuid(bytes, to); });
+}
 
 void print_decimal(int64_t unscaled, int scale, std::string* out) {
-  char text[24];
-  const auto bits = static_cast<uint64_t>(unscaled);
-  print_scaled(unscaled < 0, {text, std::to_chars(text, text + sizeof text, unscaled < 0 ? -bits : bits).ptr}, scale,
-               out);
+  if (scale <= kShortDecimalScale)
+    return print_spelled(out, [=](char* to) { return spell_decimal(unscaled, scale, to); });
+  char text[kSpellingBytes];
+  print_scaled(unscaled < 0, {text + (unscaled < 0), spell_integer(unscaled, text)}, scale, out);
 }
 
 void print_long_decimal(std::string_view bytes, int scale, std::string* out) {
@@ -85,37 +254,6 @@ void print_long_decimal(std::string_view bytes, int scale, std::string* out) {
   print_scaled(negative, digits, scale, out);
 }
 
-// The calendar repeats every 400 years, so the standard library's narrow range of years suffices.
-void print_day(int64_t days, std::string* out) {
-  constexpr int64_t kCycleDays = 146'097;
-  const std::chrono::year_month_day day{std::chrono::sys_days(std::chrono::days(days % kCycleDays))};
-  const int64_t year = static_cast<int>(day.year()) + days / kCycleDays * 400;
-  if (year < 0) out->push_back('-');
-  print_integer(std::abs(year), out, 4);
-  print_pairs('-', static_cast<unsigned>(day.month()), static_cast<unsigned>(day.day()), out);
-}
-
-// The fraction has 3, 6 or 9 digits, as many as it needs.
-void print_fraction(int64_t fraction, int digits, std::string* out) {
-  if (fraction == 0) return;
-  for (; fraction % 1000 == 0; digits -= 3) fraction /= 1000;
-  print_integer(fraction, &out->append(1, '.'), digits);
-}
-
-void print_clock(int64_t ticks, int digits, std::string* out) {
-  const int64_t unit = ticks_of_second(digits), seconds = ticks / unit;
-  print_integer(seconds / 3600, out, 2);
-  print_integer(seconds / 60 % 60, &out->append(1, ':'), 2);
-  print_integer(seconds % 60, &out->append(1, ':'), 2);
-  print_fraction(ticks % unit, digits, out);
-}
-
-void print_instant(int64_t days, int64_t ticks, int digits, std::string* out) {
-  const int64_t day = kDaySeconds * ticks_of_second(digits);
-  print_day(days + rows::floor_divide(ticks, day), out);
-  print_clock((ticks % day + day) % day, digits, &out->append(1, 'T'));
-}
-
 void print_interval(std::string_view bytes, std::string* out) {
   ByteReader in(bytes);
   const auto months = in.fixed<uint32_t>(), days = in.fixed<uint32_t>(), millis = in.fixed<uint32_t>();
@@ -127,14 +265,10 @@ void print_interval(std::string_view bytes, std::string* out) {
   out->append("S\"");
 }
 
-void print_uuid(std::string_view bytes, std::string* out) {
-  RS_CHECK(bytes.size() == 16, "the schema fixes the length of a UUID");
-  std::string text = absl::BytesToHexString({bytes.data(), bytes.size()});
-  for (const size_t dash : {8, 13, 18, 23}) text.insert(dash, 1, '-');
-  absl::StrAppend(out, "\"", text, "\"");
-}
-
 void print_blob(std::string_view bytes, std::string* out) {
-  absl::StrAppend(out, "\"", absl::Base64Escape({bytes.data(), bytes.size()}), "\"");
+  const size_t begin = out->size();
+  out->resize(begin + spelled_blob_bytes(bytes.size()));
+  const char* const end = spell_blob(bytes, out->data() + begin);
+  RS_CHECK(end == out->data() + out->size(), "the length of Base64 is known");
 }
 }  // namespace rs::codecs

@@ -1,14 +1,15 @@
-// How the values of all binary formats are spelled in JSON. Each function appends to `out`, and only the last three
-// add quotes. States hold offsets into this text, so it never changes.
+// How the values of all binary formats are spelled in JSON. Each print function appends to `out`, and only the last
+// three add quotes. States hold offsets into this text, so it never changes.
 #pragma once
 #include <charconv>
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
 namespace rs::codecs {
 template <class Integer>
-void print_integer(Integer number, std::string* out, ptrdiff_t width = 0) {
+void print_integer(Integer number, std::string* out, std::ptrdiff_t width = 0) {
   char text[24];
   char* const end = std::to_chars(text, text + sizeof text, number).ptr;
   if (end - text < width) out->append(static_cast<size_t>(width - (end - text)), '0');
@@ -31,4 +32,20 @@ void print_instant(int64_t days, int64_t ticks, int digits, std::string* out);
 void print_interval(std::string_view bytes, std::string* out);
 void print_uuid(std::string_view bytes, std::string* out);
 void print_blob(std::string_view bytes, std::string* out);
+
+// These write the same text to a buffer of kSpellingBytes, all of which they may overwrite, and return its end.
+constexpr size_t kSpellingBytes = 64;
+constexpr int kShortDecimalScale = 18;
+char* spell_integer(int64_t number, char* to);
+char* spell_real(float number, char* to);
+char* spell_real(double number, char* to);
+char* spell_decimal(int64_t unscaled, int scale, char* to);  // REQUIRES: the scale is at most kShortDecimalScale.
+char* spell_day(int64_t days, char* to);
+char* spell_fraction(int64_t fraction, int digits, char* to);
+char* spell_clock(int64_t ticks, int digits, char* to);
+char* spell_instant(int64_t days, int64_t ticks, int digits, char* to);
+char* spell_uuid(std::string_view bytes, char* to);
+
+constexpr size_t spelled_blob_bytes(size_t bytes) { return (bytes + 2) / 3 * 4 + 2; }
+char* spell_blob(std::string_view bytes, char* to);  // Writes exactly spelled_blob_bytes().
 }  // namespace rs::codecs

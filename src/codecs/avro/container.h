@@ -1,0 +1,28 @@
+// Avro's object container files: a header with the schema, and compressed blocks of rows, each followed by a marker.
+#pragma once
+#include <memory>
+#include <string_view>
+
+#include "codecs/compression.h"
+#include "codecs/file_codec.h"
+
+namespace rs::codecs::avro {
+constexpr std::string_view kMagic = "Obj\x01";
+constexpr size_t kMarkerBytes = 16;
+constexpr size_t kBlockLimitBytes = 128u << 20;  // Both before and after decompression.
+constexpr int64_t kMostEmptyRows = 1 << 20;      // A block may have more rows than bytes only up to this count.
+
+struct BlockCodec {
+  std::string_view name, option;  // As the header and as compression= spell it.
+  Compression compression;
+};
+constexpr BlockCodec kBlockCodecs[] = {{"null", "none", Compression::kNone},
+                                       {"deflate", "gzip", Compression::kDeflate},
+                                       {"snappy", "snappy", Compression::kSnappy},
+                                       {"zstandard", "zstd", Compression::kZstd}};
+
+// See FileCodec.
+std::unique_ptr<FileDecoder> open_decoder(io::File* file);
+StatusOr<std::unique_ptr<FileEncoder>> open_encoder(const DataType& columns, std::string_view compression,
+                                                    FileEncoder::Output output);
+}  // namespace rs::codecs::avro

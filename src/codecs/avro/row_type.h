@@ -1,0 +1,10 @@
+// Translates between Avro schemas and the types of rows.
+#pragma once
+#include <string>
+
+#include "codecs/avro/schema.h"
+
+namespace rs::codecs::avro {
+DataType row_type_for(const Schema& schema);
+StatusOr<std::string> schema_for(const DataType& row_type);  // See MessageCodec.
+}  // namespace rs::codecs::avro
