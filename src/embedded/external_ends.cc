@@ -11,6 +11,7 @@
 #include "io/real/signals.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/kafka_ends.h"
+#include "plan/bind/schema_files.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {
@@ -25,6 +26,13 @@ auto call_until_signal(Function function) -> decltype(function()) {
     io::nap_ns(kMillisecond);
   }
   return absl::CancelledError("the server has not responded yet");
+}
+
+// A schema file is read only when its end is resolved, so a job resumes without it.
+template <class End>
+StatusOr<End> with_schema_file(End end, const Codec* codec) {
+  RS_RETURN_IF_ERROR(pin_schema_file(codec, io::real_directory().get(), &end.settings));
+  return end;
 }
 }  // namespace
 
@@ -46,7 +54,8 @@ StatusOr<ExternalInput> ExternalEnds::resolve(const SourceSpec& source) {
   RS_CHECK(source.is_external(), "other sources are resolved elsewhere");
   const std::string text = one_line({.source = source});
   if (const auto known = inputs_.find(text); known != inputs_.end()) return known->second;
-  RS_ASSIGN_OR_RETURN(input, call_until_signal([address = SourceAddress(source), sample = needs_sample(source),
+  RS_ASSIGN_OR_RETURN(pinned, with_schema_file(source, source.codec));
+  RS_ASSIGN_OR_RETURN(input, call_until_signal([address = SourceAddress(pinned), sample = needs_sample(source),
                                                 job = job_] { return resolve_external(address, sample, job); }));
   return inputs_.emplace(text, std::move(input)).first->second;
 }
@@ -54,8 +63,9 @@ StatusOr<ExternalInput> ExternalEnds::resolve(const SourceSpec& source) {
 Status ExternalEnds::check_source(const SourceSpec& source) {
   ExternalJob shared = job_;
   shared.only_checks = true;
+  RS_ASSIGN_OR_RETURN(pinned, with_schema_file(source, source.codec));
   return call_until_signal(
-      [address = SourceAddress(source), shared] { return resolve_external(address, false, shared).status(); });
+      [address = SourceAddress(pinned), shared] { return resolve_external(address, false, shared).status(); });
 }
 
 StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job, uint32_t branch, bool only_checks) {
@@ -66,7 +76,8 @@ StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job, uint32_t br
   }
   shared.only_checks = only_checks;
   RS_ASSIGN_OR_RETURN(content, sink_content(job, branch));
-  return call_until_signal([address = sink_to_resolve(job, branch), content = std::move(content), shared] {
+  RS_ASSIGN_OR_RETURN(pinned, with_schema_file(sink_to_resolve(job, branch), job.sink_of(branch).codec));
+  return call_until_signal([address = std::move(pinned), content = std::move(content), shared] {
     return resolve_external(address, content, shared);
   });
 }

@@ -11,6 +11,7 @@
 #include "connectors/file/inputs.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/schema_files.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {
@@ -27,6 +28,7 @@ Status check_input_exists(const SourceSpec& source, ApiClient* client) {
 StatusOr<JobSpec> planned_job(const RunOptions& run, ApiClient* client) {
   JobSpec job = run.job;
   RS_RETURN_IF_ERROR(read_lookup_tables(client->backend().directory, &job));
+  RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &job));
   for (size_t input = 0; input < job.inputs(); ++input)
     RS_RETURN_IF_ERROR(check_input_exists(job.source_of(input), client));
   RS_RETURN_IF_ERROR(prepare_table(&job, "", client->backend(), client, [] { return false; }).status());

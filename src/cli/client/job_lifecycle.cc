@@ -15,6 +15,7 @@
 #include "cli/exit_codes.h"
 #include "cli/values.h"
 #include "control/submitted_job.h"
+#include "plan/bind/schema_files.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/table/cluster_table.h"
 
@@ -131,7 +132,7 @@ class LifecycleCommand {
       RS_ASSIGN_OR_RETURN(recognized,
                           prepare_table(&definition->job, text_in(before, "text"), backend_, client_, cancelled_));
       table = std::move(recognized);
-      if (!table.typed.empty()) definition->typed = table.typed;
+      if (!table.typed.empty()) definition->typed = without_schema_pins(table.typed);
     }
     if (definition->job.sink.is_local_file()) {  // As in `submit`, the cluster sees no sink.
       RS_CHECK(definition->job.sink.is_table(), "only a table is copied to this machine");

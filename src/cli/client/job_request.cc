@@ -16,6 +16,7 @@
 #include "cli/values.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/pending_time.h"
+#include "plan/bind/schema_files.h"
 #include "plan/programs/recognize_operators.h"
 #include "plan/syntax/job_text.h"
 
@@ -130,6 +131,7 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
   // A node must not need this machine's scripts or PATH to read the job as this machine does.
   const bool resolved = !definition.job.notes.empty() || std::ranges::any_of(definition.job.stages, &StageSpec::framed);
   definition.line = resolved ? one_line(definition.job) : definition.typed;
+  RS_RETURN_IF_ERROR(pin_schema_files(files, &definition.job));
   if (!definition.job.sink.is_local_file() || definition.job.sink.is_table()) return definition;
   return make_error(
       ErrorId::kBadSink, "a cluster job cannot write a local file",

@@ -21,8 +21,10 @@
 #include "cli/render.h"
 #include "cli/result/display.h"
 #include "connectors/file/output.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "control/layout.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/schema_files.h"
 #include "plan/bind/sink_table.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/syntax/job_text.h"
@@ -126,6 +128,7 @@ class Submission {
       const SourceSpec& source = job_.source_of(input);
       SourceSpec typed = source;
       typed.options.clear();  // The description of the table stands for them.
+      typed.settings.erase(kPinnedSchema);
       return Plan::Joined{one_line({.source = typed}), source.table ? source.table->description : ""};
     };
     Plan plan{.source = describe(0).source,
@@ -172,7 +175,7 @@ class Submission {
     auto table = prepare_table(&job_, text_in(earlier, "text"), backend_, client_, cancelled_);
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
-    if (!table_.typed.empty()) typed_ = table_.typed;
+    if (!table_.typed.empty()) typed_ = without_schema_pins(table_.typed);
     if (job_.sink.is_local_file() && job_.unbounded())
       return make_error(ErrorId::kBadSink, "a local file is written when the job ends, but this source never ends",
                         {{"next", "use > " + format + "stream:NAME, or > " + format + "- and redirect it"}});

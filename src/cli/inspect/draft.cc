@@ -25,6 +25,7 @@
 #include "node/client_machine.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/schema_files.h"
 #include "plan/syntax/job_file.h"
 #include "plan/table/ends.h"
 
@@ -164,6 +165,8 @@ class Draft {
         add(needs_local_files(stage.argv[0] + " is a path on your machine", "name a program in the PATH of the nodes"),
             stage.argv[0]);
     }
+    if (has_schema_file(*job_))
+      add(needs_local_files("schema= names a file on your machine", "use a schema registry"), "schema=");
     if (job_->sink.is_local_file() || (job_->sink.is_table() && !job_->sink.on_cluster()))
       add(needs_local_files("the sink is not in the cluster", "end with > stream:NAME or > hydfs:NAME"),
           job_->sink.path.empty() ? (job_->sink.json ? "json:-" : "csv:-") : job_->sink.path);

@@ -3,6 +3,7 @@
 #include "connectors/kafka/kafka_sink.h"
 #include "connectors/kafka/kafka_source.h"
 #include "connectors/kafka/resolve.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "connectors/kafka/selection.h"
 #include "connectors/registry.h"
 #include "storage/start.h"
@@ -40,6 +41,13 @@ Status check_kafka_format(std::string_view value) {
   return check_kafka_setting(value == "lines" || value == "envelope", "format", value, "use lines or envelope");
 }
 
+constexpr Setting kRegistrySetting = {"registry", "URL|connection", "the schema registry", [](std::string_view value) {
+                                        return value == kConnectionRegistry ? Ok() : parse_registry_url(value).status();
+                                      }};
+constexpr Setting kSchemaSetting = {"schema", "FILE", "the schema of avro: or protobuf: messages"};
+constexpr Setting kMessageSetting = {"message", "NAME", "the type in that file (default: the first)"};
+constexpr Setting kPinnedSetting = {kPinnedSchema, "TEXT", "the content of that file, which submit adds"};
+
 constexpr Setting kKafkaSourceSettings[] = {
     {"from", "oldest|latest|TIME|10m", "where to start (default: the oldest message)",
      [](std::string_view value) { return storage::parse_start(value).status(); }},
@@ -59,6 +67,10 @@ constexpr Setting kKafkaSourceSettings[] = {
      [](std::string_view value) {
        return check_kafka_setting(is_topic_name(value), "group", value, "use letters, digits, dots and dashes");
      }},
+    kRegistrySetting,
+    kSchemaSetting,
+    kMessageSetting,
+    kPinnedSetting,
 };
 
 constexpr Setting kKafkaSinkSettings[] = {
@@ -82,6 +94,12 @@ constexpr Setting kKafkaSinkSettings[] = {
      [](std::string_view value) {
        return check_kafka_setting(is_topic_name(value), "progress", value, "name a topic");
      }},
+    kRegistrySetting,
+    {"subject", "NAME", "the schema's subject there (default: TOPIC-value)",
+     [](std::string_view value) { return check_kafka_setting(!value.empty(), "subject", value, "name a subject"); }},
+    kSchemaSetting,
+    kMessageSetting,
+    kPinnedSetting,
 };
 
 bool links_kafka(const Libraries& libraries) { return libraries.kafka != nullptr; }

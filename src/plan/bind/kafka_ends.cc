@@ -28,14 +28,19 @@ bool copies_topic(const JobSpec& job) {
     return false;
   return std::ranges::all_of(job.stages, only_selects_lines);
 }
+
+template <class End>
+bool has_message_schema(const End& end) {
+  return end.connector().has_messages && (end.codec != nullptr || end.settings.contains("registry"));
+}
 }  // namespace
 
-// CSV, and lines that are written as a table, are converted and not copied.
+// CSV, messages with a schema, and lines that are written as a table, are converted and not copied.
 SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
   SourceSpec source = job.source_of(input);
   const bool reads_json = source.format == TableFormat::kJson;
   if (job.former_ends || !copies_topic(job) || source.format == TableFormat::kCsv || job.sink.csv ||
-      (job.sink.json && !reads_json))
+      (job.sink.json && !reads_json) || has_message_schema(source) || has_message_schema(job.sink))
     return source;
   source.settings[kKafkaCopy] = job.sink.json ? "json" : reads_json ? "records" : "lines";
   if (job.stages.empty()) source.settings.emplace("newline", "refuse");
@@ -44,10 +49,16 @@ SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
 
 SinkAddress sink_to_resolve(const JobSpec& job, uint32_t branch) {
   SinkAddress sink = job.sink_of(branch);
+  if (has_message_schema(job.sink_of(branch)) && job.unbounded()) sink.settings[kKafkaEndless] = "true";
   if (job.former_ends || sink.scheme != "kafka" || !job.sink_of(branch).csv) return sink;
   if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok())
     sink.settings[kKafkaSeparator] = std::string(1, layout->separator);
   return sink;
+}
+
+bool has_message_schemas(const JobSpec& job) {
+  return has_message_schema(job.source) || std::ranges::any_of(job.joined, has_message_schema<SourceSpec>) ||
+         job.any_sink(has_message_schema<SinkSpec>);
 }
 
 void note_kafka_copy(const JobSpec& job, std::vector<std::string>* notes) {

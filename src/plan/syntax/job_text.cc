@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "format/text/utf8_bytes.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/plan.h"
@@ -75,7 +76,10 @@ std::string source_words(const SourceSpec& source) {
                     : path.text.empty() ? ""
                                         : quote_word(path.text));
   if (source.paths.empty()) line = scheme + (table ? ":-" : ":");
-  return line + options_text(source.options) + options_text(source.settings);
+  TableWords options = source.options;
+  if (options.contains("schema") && source.connector().has_messages)
+    options.emplace(kTypesOfMessages, options.extract("schema").mapped());
+  return line + options_text(options) + options_text(source.settings);
 }
 
 // " > SINK", or nothing for plain lines on standard output.

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/suggest.h"
 #include "connectors/external/connection.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "io/local_path.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/syntax/parse_job.h"
@@ -145,7 +146,9 @@ Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, boo
 Status JobParser::table_option(const Token& word, bool of_sink) {
   const size_t equals = word.text.find('=');
   RS_CHECK(equals != std::string::npos, "an option is NAME=VALUE");
-  const TableWords option = {{word.text.substr(0, equals), word.text.substr(equals + 1)}};
+  const std::string name = word.text.substr(0, equals);
+  const bool is_schema = !of_sink && name == kTypesOfMessages && own_source().codec != nullptr;
+  const TableWords option = {{is_schema ? "schema" : name, word.text.substr(equals + 1)}};
   const TableFormat format = !of_sink ? own_source().format : own_sink().csv ? TableFormat::kCsv : TableFormat::kJson;
   const bool is_parquet = of_sink && own_sink().is_container();
   RS_RETURN_IF_ERROR(at_word(word, is_parquet ? parse_parquet_options(option, false).status()
@@ -199,6 +202,10 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
     return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
   for (const Token& option : words.subspan(1))
     if (is_table_option(option)) RS_RETURN_IF_ERROR(table_option(option, true));
+  if (own_sink().codec != nullptr && !own_sink().is_container()) {  // Its types= is stored with the end.
+    own_sink().settings.merge(own_sink().options);
+    return at_word(word, check_schema_settings(own_sink().settings, own_sink().codec, true, true));
+  }
   return own_sink().is_container() ? at_word(word, check_parquet_sink(own_sink())) : Ok();
 }
 
@@ -219,7 +226,10 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
       return fail(ErrorId::kBadSource, word, own_source().scheme + ": must be the only source",
                   "only file:, tail: and hydfs: may be given several times");
   }
-  return Ok();
+  if (!connector->has_messages) return Ok();
+  const SourceSpec& own = own_source();
+  return at_word(element.front(),
+                 check_schema_settings(own.settings, own.codec, own.format == TableFormat::kJson, false));
 }
 
 Status JobParser::setting(const Token& word, std::span<const Setting> known, Settings* settings) const {
@@ -315,6 +325,9 @@ Status JobParser::sink(TokenSpan words, size_t into) {
                 "write the path directly after the colon, without a space");
   if (connector->takes_rows && own_sink().csv)
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": takes rows, not CSV", "remove csv: before it");
+  if (connector->has_messages)
+    RS_RETURN_IF_ERROR(
+        at_word(word, check_schema_settings(own_sink().settings, own_sink().codec, own_sink().json, true)));
   own_sink().json |= connector->takes_rows;
   own_sink().scheme = connector->scheme;
   own_sink().path = std::move(path);

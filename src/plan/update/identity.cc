@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "io/path.h"
 #include "operators/registry.h"
 
@@ -145,7 +146,8 @@ bool read_line(const std::vector<std::string>& fields, JobIdentity* job) {
 
 std::string settings_text(const Settings& settings) {
   std::string text;
-  for (const auto& [name, value] : settings) text.append(" ").append(name).append("=").append(value);
+  for (const auto& [name, value] : settings)
+    if (name != kPinnedSchema) text.append(" ").append(name).append("=").append(value);
   return text;
 }
 
