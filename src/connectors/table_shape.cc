@@ -20,12 +20,19 @@ void fields_of(TableShape& shape, Fields& f) {
 
 std::string encode_table_shape(const TableShape& shape) {
   RS_CHECK(shape.open || !shape.columns.empty(), "a row has a column");
-  return kTableShapeFormat + write_fields(shape);
+  std::string bytes = kTableShapeFormat + write_fields(shape);
+  if (!shape.schema.empty()) put_string(&bytes, shape.schema);  // A shape without it has the form of earlier releases.
+  return bytes;
 }
 
 StatusOr<TableShape> decode_table_shape(std::string_view bytes) {
   TableShape shape;
-  if (bytes.empty() || (bytes[0] == kTableShapeFormat && read_fields(bytes.substr(1), &shape))) return shape;
+  if (bytes.empty()) return shape;
+  ByteReader in(bytes.substr(1));
+  StructReader reader(&in);
+  fields_of(shape, reader);
+  if (reader.ok() && !in.done()) shape.schema = in.string();
+  if (bytes[0] == kTableShapeFormat && reader.ok() && in.ok() && in.done()) return shape;
   return make_error(ErrorId::kStateDamaged, "could not decode the stored columns of the output");
 }
 }  // namespace rs

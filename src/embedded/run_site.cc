@@ -19,7 +19,7 @@
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
 #include "plan/programs/recognize_operators.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/table/input_files.h"
 
 namespace rs {
 std::string RunSite::absolute(const std::string& path) const {

@@ -22,7 +22,7 @@
 #include "plan/lowering/cluster_check.h"
 #include "plan/programs/bundle.h"
 #include "plan/syntax/job_text.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/table/input_files.h"
 
 namespace rs {
 namespace {

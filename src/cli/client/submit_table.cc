@@ -17,7 +17,7 @@
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/table/input_files.h"
 
 namespace rs {
 namespace {

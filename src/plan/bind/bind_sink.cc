@@ -69,7 +69,12 @@ class SinkBinder {
     }
     RS_RETURN_IF_ERROR(key.status());
     if (sink_takes_rows() && !job_.former_ends) spell_non_finite_keys(*key, &builder());
-    if (sink_has_key()) layout_.table_shape = encode_table_shape(table_shape_of(builder(), *std::move(key)));
+    const bool has_schema = job_.sink.is_external() && job_.revision >= kFormatRevision;
+    if (sink_has_key() || has_schema) {
+      TableShape shape = table_shape_of(builder(), *std::move(key));
+      if (has_schema) shape.schema = schema_text(preferred_columns(job_, builder()));
+      layout_.table_shape = encode_table_shape(shape);
+    }
     if (job_.sink.is_container()) {
       RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
       layout_.parquet = std::move(options);

@@ -5,12 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
-#include "connectors/file/inputs.h"
-#include "connectors/partitioned/partitioning.h"
 #include "format/data_type.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/columns.h"
@@ -48,7 +45,7 @@ Status read_parquet_option(const std::string& name, const std::string& value, Pa
     to->roll_ns = static_cast<uint64_t>(storage::parse_duration_ns(value).value_or(0));
     return unless(to->roll_ns > 0, "a duration with its unit, such as 60s or 10m");
   }
-  return make_error(ErrorId::kBadValue, "parquet: has no option `" + name + "` here",
+  return make_error(ErrorId::kBadValue, "this sink has no option `" + name + "`",
                     {{"next", "its options are types, compression, size and age"}});
 }
 
@@ -65,55 +62,16 @@ DataType::Kind parquet_kind_of(std::optional<rows::Type> type) {
   return type == rows::Type::kText ? DataType::Kind::kText : DataType::Kind::kAny;
 }
 
-// A column that has the name of one in a Parquet source probably still has its type. The converter checks that.
-DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
-  const DataType source = source_columns(job.source);
-  DataType all{DataType::Kind::kStruct};
-  for (const DataType& column : source.children)
-    if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
-  for (const RowColumn& column : rows.columns()) {
-    const bool is_path = rows.is_open() && column.name.find_first_of(".[") != std::string::npos;
-    if (is_path || all.member(column.name) != nullptr) continue;
-    const DataType* const known = column.type ? nullptr : source.member(column.name);
-    all.children.push_back(known != nullptr ? *known : DataType{parquet_kind_of(column.type), column.name});
-  }
-  return all;
-}
-
-// Hadoop and Spark keep markers and unfinished files under names that start with an underscore. Such a name is data
-// only if the job spells it, or if a sink can have written it: a file NAME.parquet, a directory NAME=VALUE, or a
-// partition of release 0.3.0.
-bool is_leftover(const std::string& path, const SourceSpec& source) {
-  const auto is_spelled = [&](const std::string& name) {
-    return std::ranges::any_of(source.paths, [&](const PathPattern& pattern) {
-      const std::vector<std::string> parts = absl::StrSplit(pattern.text, '/');
-      return std::ranges::any_of(parts, [&](const std::string& part) {
-        return part == name || (pattern.glob && part.starts_with('_') && matches(part, name));
-      });
-    });
-  };
-  const std::vector<std::string> names = absl::StrSplit(path, '/');
-  return std::ranges::any_of(names, [&](const std::string& name) {
-    if (!name.starts_with('_') || is_spelled(name)) return false;
-    if (&name == &names.back()) return !name.ends_with(".parquet");
-    return name.find('=') == std::string::npos && !is_parquet_part(names.back());
-  });
+std::string advice_on_places(const Codec& codec, const std::string& for_files) {
+  if (codec.files != nullptr) return for_files;
+  return std::string(codec.title) + " has no files, only messages: use " + std::string(codec.name) +
+         ":kafka://BROKER/TOPIC";
 }
 
 std::string declared_types(const SinkSpec& sink) {
   return sink.options.contains("types") ? sink.options.at("types") : "";
 }
 }  // namespace
-
-StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Directory& files) {
-  RS_ASSIGN_OR_RETURN(inputs, expand_inputs(source, files));
-  if (!source.is_container() || inputs.empty()) return std::move(inputs);
-  std::erase_if(inputs, [&](const InputPath& input) { return is_leftover(input.path, source); });
-  if (!inputs.empty()) return std::move(inputs);
-  const std::string& path = source.paths[0].text;
-  return make_error(ErrorId::kNoInput, path + " has only files whose paths have a name that starts with an underscore",
-                    {{"next", "spell such a name in the pattern, or read subdirectories with DIRECTORY/**/*.parquet"}});
-}
 
 Status check_same_parquet_types(const JobSpec& job, const std::string& line, bool is_update) {
   const StatusOr<JobSpec> recorded = parse_job(line);
@@ -142,23 +100,29 @@ StatusOr<ParquetOptions> parse_parquet_options(const TableWords& words, bool unb
   return options;
 }
 
-Status check_parquet_source(const SourceAddress& source) {
-  if (source.is_stdin() || source.scheme == "file" || source.scheme == "dir" || source.scheme.ends_with("s3") ||
-      source.scheme == "hdfs")
-    return Ok();
-  return make_error(ErrorId::kBadSource, "parquet: cannot read from " + source.scheme + ":",
-                    {{"next", source.scheme == "hydfs" ? "rainstorm fs cat NAME | rainstorm submit 'parquet:- | ...'"
-                                                       : "it reads local files, standard input and s3://"}});
+Status check_parquet_source(const SourceSpec& source) {
+  RS_CHECK(source.is_container(), "the source names a binary format, and has no messages");
+  const bool has_files = source.is_stdin() || source.scheme == "file" || source.scheme == "dir" ||
+                         source.scheme.ends_with("s3") || source.scheme == "hdfs" || source.scheme == "hydfs";
+  if (has_files && source.codec->files != nullptr) return Ok();
+  return make_error(
+      ErrorId::kBadSource, std::string(source.codec->name) + ": cannot read from " + source.scheme + ":",
+      {{"next", advice_on_places(*source.codec, "it reads local files, standard input, hydfs: and s3://")}});
 }
 
 Status check_parquet_sink(const SinkSpec& sink) {
-  RS_CHECK(sink.is_container() && sink.json, "the rows of a Parquet sink are JSON");
-  if (!sink.is_local_file() && sink.scheme != "s3" && sink.scheme != "hdfs")
-    return make_error(ErrorId::kBadSink, "parquet: cannot write to " + sink.scheme + ":",
-                      {{"next", "use parquet:FILE, parquet:DIRECTORY/ or parquet:s3://BUCKET/PREFIX/"}});
+  RS_CHECK(sink.is_container() && sink.json, "the rows of a container are JSON");
+  const std::string prefix = std::string(sink.codec->name) + ":";
+  if (sink.codec->files == nullptr || (!sink.is_local_file() && sink.scheme != "s3" && sink.scheme != "hdfs")) {
+    const std::string files =
+        absl::StrCat("use ", prefix, "FILE, ", prefix, "DIRECTORY/ or ", prefix, "s3://BUCKET/PREFIX/");
+    return make_error(ErrorId::kBadSink, prefix + " cannot write to " + sink.scheme + ":",
+                      {{"next", advice_on_places(*sink.codec, files)}});
+  }
   const bool rolls = sink.options.contains("size") || sink.options.contains("age");
   if (!rolls || (sink.is_local_file() && !sink.partitions.empty())) return Ok();
-  return make_error(ErrorId::kBadSink, "size= and age= apply only to a directory of Parquet files",
+  return make_error(ErrorId::kBadSink,
+                    "size= and age= apply only to a directory of " + std::string(sink.codec->title) + " files",
                     {{"next", "end the path with a slash, or omit the option"}});
 }
 
@@ -178,11 +142,29 @@ Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
   return Ok();
 }
 
+// A column that has the name of one in a Parquet source probably still has its type. The converter checks that.
+DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
+  const DataType source = source_columns(job.source);
+  DataType all{DataType::Kind::kStruct};
+  for (const DataType& column : source.children)
+    if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
+  for (const RowColumn& column : rows.columns()) {
+    const bool is_path = rows.is_open() && column.name.find_first_of(".[") != std::string::npos;
+    if (is_path || all.member(column.name) != nullptr) continue;
+    const DataType* const known = column.type ? nullptr : source.member(column.name);
+    all.children.push_back(known != nullptr ? *known : DataType{parquet_kind_of(column.type), column.name});
+  }
+  return all;
+}
+
 StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows) {
   RS_CHECK(job.sink.is_container(), "the sink writes Parquet");
   if (job.unbounded() && job.sink.is_local_file() && job.sink.partitions.empty() && !job.sink.path.ends_with('/'))
-    return make_error(ErrorId::kBadSink, "a Parquet file is written when the job ends, but this source never ends",
-                      {{"next", "write to a directory, which gets a new file every minute: > parquet:DIRECTORY/"}});
+    return make_error(ErrorId::kBadSink,
+                      "a single " + std::string(job.sink.codec->title) +
+                          " file is written when the job ends, but this source never ends",
+                      {{"next", "write to a directory, which gets a new file every minute: > " +
+                                    std::string(job.sink.codec->name) + ":DIRECTORY/"}});
   RS_ASSIGN_OR_RETURN(options, parse_parquet_options(job.sink.options, job.unbounded()));
   RS_ASSIGN_OR_RETURN(fixed, parse_schema(options.types));
   const DataType preferred = preferred_columns(job, rows);

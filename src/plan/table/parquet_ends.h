@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "format/data_type.h"
 #include "format/parquet/options.h"
 #include "operators/table/row_builder.h"
 #include "plan/job.h"
@@ -13,12 +14,9 @@ std::span<const std::string_view> parquet_option_names();  // Of a sink. A sourc
 // Errors: kBadValue. Unless the job is `unbounded`, the files of a directory end only where the options say so.
 StatusOr<ParquetOptions> parse_parquet_options(const TableWords& words, bool unbounded);
 
-// These refuse the places that cannot hold Parquet (kBadSource, kBadSink).
-Status check_parquet_source(const SourceAddress& source);
+// These refuse the places that cannot hold files of the format (kBadSource, kBadSink).
+Status check_parquet_source(const SourceSpec& source);
 Status check_parquet_sink(const SinkSpec& sink);
-
-// Lists the local files of a source. One with parquet: leaves out what other writers keep beside their data.
-StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Directory& files);
 
 // The types decide which rows a quarantine gets, so they must not change once a state has one. `line` is the state's
 // job. An update may add and remove branches, so then only the last sink is compared. Errors: kJobChanged.
@@ -26,6 +24,9 @@ Status check_same_parquet_types(const JobSpec& job, const std::string& line, boo
 
 // Gives open rows the columns of the job's Parquet source, so that a csv: sink can write them.
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows);
+
+// Returns the types that the columns probably have.
+DataType preferred_columns(const JobSpec& job, const RowBuilder& rows);
 
 // The value of SinkSpecPhysical::parquet for these rows. Errors: kBadSink, kNoColumn.
 StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows);

@@ -16,7 +16,7 @@
 #include "format/text/utf8_bytes.h"
 #include "operators/spark_writer.h"
 #include "plan/bind/inputs.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/table/input_files.h"
 #include "plan/table/recognize.h"
 #include "spark/ends/storage.h"
 
