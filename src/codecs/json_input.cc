@@ -126,7 +126,7 @@ std::optional<JsonInput::Decimal> JsonInput::decimal(const JsonValue& value, int
     digits_.resize(static_cast<size_t>(length), '0');
   }
   to_twos_complement(digits_, negative, &unscaled_);
-  return Decimal{without_sign_extension(unscaled_), chosen};
+  return Decimal{without_sign_extension(unscaled_), chosen, std::max(static_cast<int>(digits_.size()), 1)};
 }
 
 bool JsonInput::fail(std::string fault) {

@@ -34,7 +34,7 @@ class JsonInput {
   std::string_view json(const JsonValue& value);
   struct Decimal {
     std::string_view unscaled;  // Big-endian, in two's complement.
-    int scale = 0;
+    int scale = 0, digits = 0;
   };
   // Without a scale, the value keeps the one with which it is written.
   std::optional<Decimal> decimal(const JsonValue& value, int precision, std::optional<int> scale);

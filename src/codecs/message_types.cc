@@ -71,4 +71,8 @@ Status value_error(const std::string& path, std::string_view fault) {
   return absl::InvalidArgumentError(
       absl::StrCat(path.empty() ? "the row" : "the column ", path, " ", std::string(fault)));
 }
+
+Status schema_error(const std::string& fault) {
+  return absl::InvalidArgumentError("the schema " + fault.substr(0, rows::bytes_of_characters(fault, 300)));
+}
 }  // namespace rs::codecs

@@ -13,6 +13,7 @@
 namespace rs::codecs {
 constexpr size_t kValueDepthLimit = 200;         // Of records, messages, arrays and maps within each other.
 constexpr size_t kSchemaLimitBytes = 8u << 20;   // Of a schema with all its imports.
+constexpr size_t kLongestRowBytes = 64u << 20;   // Of an encoded row.
 constexpr size_t kKeptBufferBytes = 256u << 10;  // Larger buffers are freed after use, as a job may hold many schemas.
 constexpr int kLongestDecimalDigits = 153;       // So many digits always fit into kLongestDecimalBytes.
 
@@ -41,6 +42,7 @@ DataType decimal_type(int precision, int scale);  // Returns kJson if kDecimal c
 std::string quoted_json(std::string_view text);
 void prepend_member(std::string_view member, std::string* path);  // A long path loses its end.
 Status value_error(const std::string& path, std::string_view fault);
+Status schema_error(const std::string& fault);  // The fault completes "the schema ".
 
 constexpr uint64_t to_zigzag(int64_t number) {
   return static_cast<uint64_t>(number) << 1 ^ static_cast<uint64_t>(number >> 63);

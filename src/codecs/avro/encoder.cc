@@ -8,7 +8,6 @@
 namespace rs::codecs::avro {
 namespace {
 using Kind = DataType::Kind;
-constexpr size_t kLongestRowBytes = 64u << 20;
 
 bool is_null_type(const Type* type) { return type->base == Base::kNull; }
 bool takes_null(const Type& type) {

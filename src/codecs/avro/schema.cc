@@ -42,10 +42,6 @@ constexpr Spelled kLogicalTypes[] = {
     {"local-timestamp-micros", Base::kLong, Kind::kTimestamp, Logical::kLocalTimestamp, 6},
     {"local-timestamp-nanos", Base::kLong, Kind::kTimestampNanos, Logical::kLocalTimestamp, 9}};
 
-Status invalid_schema(const std::string& fault) {
-  return absl::InvalidArgumentError("the schema " + fault.substr(0, 300));
-}
-
 std::string content_of(const JsonValue& value) {
   std::string scratch;
   return is_missing(value) ? "" : std::string(value.content(&scratch));
@@ -109,7 +105,7 @@ class Parser {
 
   Status read_text(std::string_view text, const Type** to) {
     JsonScanner scanner({});
-    if (!scanner.scan(text)) return invalid_schema("is not JSON: " + scanner.fault());
+    if (!scanner.scan(text)) return schema_error("is not JSON: " + scanner.fault());
     defined_.clear();
     return read({scanner.whole().kind, scanner.whole().in(text)}, "", 0, to);
   }
@@ -118,7 +114,7 @@ class Parser {
     for (const Reference& reference : references_) {
       auto found = named_.find(full_name(reference.name, reference.space));
       if (found == named_.end()) found = named_.find(reference.name);
-      if (found == named_.end()) return invalid_schema("does not define the type " + reference.name);
+      if (found == named_.end()) return schema_error("does not define the type " + reference.name);
       *reference.to = found->second;
     }
     return Ok();
@@ -128,7 +124,7 @@ class Parser {
     if (named_.contains(name)) return named_.at(name);
     const auto matches = [&](const auto& entry) { return entry.first.ends_with('.' + name); };
     const auto count = std::ranges::count_if(named_, matches);
-    if (count != 1) return invalid_schema((count == 0 ? "has no type named " : "has several types named ") + name);
+    if (count != 1) return schema_error((count == 0 ? "has no type named " : "has several types named ") + name);
     return std::ranges::find_if(named_, matches)->second;
   }
 
@@ -156,13 +152,13 @@ class Parser {
 
   Status read(const JsonValue& json, std::string_view space, size_t depth, const Type** to) {
     constexpr size_t kMostTypes = 100'000;
-    if (depth > kValueDepthLimit) return invalid_schema("is nested too deeply");
-    if (schema_.types.size() + references_.size() > kMostTypes) return invalid_schema("has too many types");
+    if (depth > kValueDepthLimit) return schema_error("is nested too deeply");
+    if (schema_.types.size() + references_.size() > kMostTypes) return schema_error("has too many types");
     if (json.is_array()) return read_union(list(json), space, depth, to);
     const Attributes attributes{json.is_object() ? list(json) : std::vector<JsonValue>()};
     const JsonValue inner = json.is_object() ? attributes["type"] : json;
     if (inner.is_object() || inner.is_array()) return read(inner, space, depth + 1, to);
-    if (!inner.is_string()) return invalid_schema("lacks a type in " + content_of(json));
+    if (!inner.is_string()) return schema_error("lacks a type in " + content_of(json));
     const std::string name = content_of(inner);
     const Spelled* primitive = std::ranges::find(kPrimitives, name, &Spelled::name);
     const Spelled* complex = std::ranges::find(kComplexTypes, name, &Spelled::name);
@@ -186,7 +182,7 @@ class Parser {
     for (size_t i = 0; i < branches.size(); ++i) {
       RS_RETURN_IF_ERROR(read(branches[i], space, depth + 1, &type->children[i]));
       if (type->children[i] != nullptr && type->children[i]->base == Base::kUnion)
-        return invalid_schema("has a union directly within a union");
+        return schema_error("has a union directly within a union");
     }
     return Ok();
   }
@@ -194,7 +190,7 @@ class Parser {
   Status read_complex(const Attributes& attributes, std::string_view space, size_t depth, Type* type) {
     if (type->base == Base::kArray || type->base == Base::kMap) {
       const char* const key = type->base == Base::kArray ? "items" : "values";
-      if (is_missing(attributes[key])) return invalid_schema(absl::StrCat("lacks the ", key, " of its ", type->title));
+      if (is_missing(attributes[key])) return schema_error(absl::StrCat("lacks the ", key, " of its ", type->title));
       return read(attributes[key], space, depth + 1, &type->children.emplace_back());
     }
     RS_ASSIGN_OR_RETURN(inner_space, define(attributes, space, type));
@@ -203,36 +199,36 @@ class Parser {
     RS_CHECK(type->base == Base::kFixed, "three kinds of types have names");
     const int size = attributes.number("size", -1);
     type->size = static_cast<size_t>(size);
-    return size >= 0 ? Ok() : invalid_schema("lacks the size of " + type->title);
+    return size >= 0 ? Ok() : schema_error("lacks the size of " + type->title);
   }
 
   // Returns the namespace of the type. If several texts define a name, references mean the first definition.
   StatusOr<std::string_view> define(const Attributes& attributes, std::string_view space, Type* type) {
     constexpr size_t kLongestNameBytes = 1000;
-    if (!attributes["name"].is_string()) return invalid_schema("lacks the name of its " + type->title);
+    if (!attributes["name"].is_string()) return schema_error("lacks the name of its " + type->title);
     const std::string name =
         full_name(attributes.text("name"),
                   attributes["namespace"].is_string() ? attributes.text("namespace") : std::string(space));
-    if (name.size() > kLongestNameBytes) return invalid_schema("has too long a name: " + name);
+    if (name.size() > kLongestNameBytes) return schema_error("has too long a name: " + name);
     const std::string_view kept = named_.emplace(name, type).first->first;
-    if (!defined_.insert(kept).second) return invalid_schema("has two types named " + name);
+    if (!defined_.insert(kept).second) return schema_error("has two types named " + name);
     const size_t dot = kept.rfind('.');
     absl::StrAppend(&type->title, " ", name.substr(dot + 1));
     return kept.substr(0, dot == kept.npos ? 0 : dot);
   }
 
   Status read_fields(const JsonValue& json, std::string_view space, size_t depth, Type* type) {
-    if (!json.is_array()) return invalid_schema("lacks the fields of " + type->title);
+    if (!json.is_array()) return schema_error("lacks the fields of " + type->title);
     const std::vector<JsonValue> fields = list(json);
     if (!std::ranges::all_of(fields, &JsonValue::is_object))
-      return invalid_schema("has a field that is no object in " + type->title);
+      return schema_error("has a field that is no object in " + type->title);
     type->fields.reserve(fields.size());  // References point into this vector.
     for (const JsonValue& field : fields) {
       const Attributes attributes{list(field)};
       if (!attributes["name"].is_string() || is_missing(attributes["type"]))
-        return invalid_schema("lacks the name or the type of a field of " + type->title);
+        return schema_error("lacks the name or the type of a field of " + type->title);
       const std::string name = attributes.text(attributes[kNameAttribute].is_string() ? kNameAttribute : "name");
-      if (type->names.find(name, 0)) return invalid_schema("has two fields named " + name + " in " + type->title);
+      if (type->names.find(name, 0)) return schema_error("has two fields named " + name + " in " + type->title);
       const JsonValue initial = attributes["default"];
       type->fields.push_back(
           {nullptr, Literal::of_key(name, type->names.add(name) == 0), initial.kind, std::string(initial.text)});
@@ -242,11 +238,11 @@ class Parser {
   }
 
   Status read_symbols(const JsonValue& json, Type* type) {
-    if (!json.is_array()) return invalid_schema("lacks the symbols of " + type->title);
+    if (!json.is_array()) return schema_error("lacks the symbols of " + type->title);
     for (const JsonValue& symbol : list(json)) {
       const std::string name = content_of(symbol);
       if (!symbol.is_string() || type->names.find(name, 0))
-        return invalid_schema("needs distinct strings as the symbols of " + type->title);
+        return schema_error("needs distinct strings as the symbols of " + type->title);
       type->names.add(name);
       type->symbols.push_back(Literal::of_string(name));
     }
@@ -265,7 +261,7 @@ StatusOr<std::unique_ptr<Schema>> parse(const SchemaText& text) {
   std::multimap<std::string_view, std::string_view> imports;  // Sorted, so that their order has no effect.
   size_t bytes = text.text.size();
   for (const SchemaText::Import& other : text.imports) bytes += imports.emplace(other.name, other.text)->second.size();
-  if (bytes > kSchemaLimitBytes) return invalid_schema("has more than 8 MiB");
+  if (bytes > kSchemaLimitBytes) return schema_error("has more than 8 MiB");
   auto schema = std::make_unique<Schema>();
   Parser parser(schema.get());
   RS_RETURN_IF_ERROR(parser.read_text(text.text, &schema->declared));
