@@ -33,6 +33,11 @@ struct KafkaMessage {
   std::string_view topic = {};  // It is empty without KafkaConsumerOptions::names_topics.
 };
 
+// Such a value may be refused as binary, so a consumer always passes the headers and the timestamp of its message.
+inline bool starts_with_control(std::string_view value) {
+  return !value.empty() && static_cast<uint8_t>(value[0]) < ' ';
+}
+
 // What the user may do with a topic. Everything counts as allowed if the broker does not say.
 struct KafkaRights {
   bool read = true, write = true;
@@ -107,6 +112,7 @@ class KafkaConsumer {
     // All messages before this offset have been passed, and no later one is readable yet.
     virtual void reached_end(uint32_t number, int64_t offset) = 0;
     virtual void out_of_range(uint32_t number) = 0;  // The partition yields nothing more until it is started again.
+    virtual bool is_full() const { return false; }   // If true, the poll should leave further events for the next.
   };
   virtual ~KafkaConsumer() = default;
 
@@ -139,6 +145,7 @@ struct KafkaConsumerOptions {
   bool details = false;  // Messages need their headers and timestamps even if their value is a line.
   bool follows = false;  // It waits for new messages, so a prompt reached_end() matters less than few requests.
   bool names_topics = false;
+  bool samples = false;  // Only the first messages are needed, so it should fetch few.
 };
 
 // Any thread may call it. Errors: kConnectionsFile.

@@ -87,11 +87,14 @@ bool is_unicode_text(std::string_view text) {
   return true;
 }
 
-void put_envelope(const KafkaMessage& message, std::string* out) {
+void put_envelope(const KafkaMessage& message, std::string* out, std::string_view decoded) {
   out->push_back('{');
   put_bytes_member("key", message.key, out);
   out->push_back(',');
-  put_bytes_member("value", message.value, out);
+  if (decoded.empty())
+    put_bytes_member("value", message.value, out);
+  else
+    out->append("\"value\":").append(decoded);
   out->append(",\"headers\":[");
   for (const KafkaHeader& header : message.headers) {
     out->append(out->back() == '[' ? "{" : ",{");

@@ -10,8 +10,9 @@
 #include "format/json/scanner.h"
 
 namespace rs {
-bool is_unicode_text(std::string_view text);                       // True if it is well-formed UTF-8.
-void put_envelope(const KafkaMessage& message, std::string* out);  // Without a line end.
+bool is_unicode_text(std::string_view text);  // True if it is well-formed UTF-8.
+// It adds no line end. Unless `decoded` is empty, that JSON object stands for the value.
+void put_envelope(const KafkaMessage& message, std::string* out, std::string_view decoded = {});
 
 // Owns the bytes of messages that do not lie in their lines.
 struct MessageStore {

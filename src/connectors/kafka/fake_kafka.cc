@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "connectors/kafka/cluster.h"
+#include "connectors/kafka/schemas/framing.h"
 
 namespace rs {
 namespace {
@@ -220,7 +221,7 @@ StatusOr<std::unique_ptr<KafkaProducer>> FakeKafka::producer(const Connection&, 
 }
 
 ExternalAccess FakeKafka::access(io::CallThreads* threads) {
-  return {threads, std::make_shared<FixedConnections>(), {.kafka = this}};
+  return {threads, std::make_shared<FixedConnections>(), {.kafka = this, .s3 = &registry}};
 }
 
 FakeKafka::Topic& FakeKafka::create(const std::string& topic, uint32_t partitions) {
@@ -248,8 +249,11 @@ void FakeKafka::delete_before(const std::string& topic, uint32_t number, int64_t
 std::string FakeKafka::committed_lines(const std::string& topic) const {
   std::string lines;
   for (const Partition& partition : topics.at(topic).partitions)
-    for (const Record& record : partition.records)
-      if (is_committed(record)) absl::StrAppend(&lines, record.value.value_or("null"), "\n");
+    for (const Record& record : partition.records) {
+      if (!is_committed(record)) continue;
+      const std::string value = record.value.value_or("null");
+      absl::StrAppend(&lines, has_schema_prefix(value) ? registry.decode(value) : value, "\n");
+    }
   return lines;
 }
 

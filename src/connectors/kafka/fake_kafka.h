@@ -11,6 +11,7 @@
 
 #include "connectors/external/external.h"
 #include "connectors/kafka/client.h"
+#include "connectors/kafka/schemas/fake_registry.h"
 
 namespace rs {
 class FakeKafka final : public KafkaLibrary {
@@ -47,6 +48,7 @@ class FakeKafka final : public KafkaLibrary {
   std::string committed_lines(const std::string& topic) const;  // The values, one partition after the other.
   void time_out_transactions();                                 // Aborts them, and fences their producers.
 
+  FakeRegistry registry;  // committed_lines() decodes the values that name one of its schemas.
   std::map<std::string, Topic> topics;
   std::map<std::string, KafkaOffsets> groups;
   std::function<Status(const KafkaNewTopic&)> create_policy;  // It may refuse a topic.

@@ -6,12 +6,15 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/topics.h"
 #include "engine/source.h"
 
 namespace rs {
 namespace {
-constexpr int kQuietPollsPerCheck = 20;  // A quiet topic is checked for new partitions about every two seconds.
+constexpr int kQuietPollsPerCheck = 20;          // A quiet topic is checked for new partitions about every two seconds.
+constexpr size_t kMostFetchedBytes = 16u << 20;  // Of one call. A short message may be decoded to a long line.
+constexpr uint64_t kExaminedMessages = 100;
 }  // namespace
 
 std::string kafka_range_text(const std::string& partition_name, int64_t first, int64_t end) {
@@ -27,8 +30,13 @@ Status kafka_range_deleted(const std::string& range_text) {
                       "retention or the number of tasks"}});
 }
 
-KafkaFetcher::KafkaFetcher(KafkaCluster cluster, KafkaReading reading, OffsetsByNumber offsets)
-    : cluster_(std::move(cluster)), reading_(std::move(reading)), returned_(std::move(offsets)) {}
+KafkaFetcher::KafkaFetcher(const ExternalEnd& end, const ExternalAccess& access, KafkaReading reading,
+                           OffsetsByNumber offsets, const WriterSchemas& known)
+    : cluster_(end.url, access),
+      reading_(std::move(reading)),
+      maker_(reading_.format, known, std::make_unique<SchemaRegistry>(end, access)),
+      returned_(std::move(offsets)),
+      warns_(!reading_.format.envelope && reading_.format.codec == nullptr) {}
 
 // The next call starts a new consumer where the last result ended.
 void KafkaFetcher::forget_reading() {
@@ -40,6 +48,8 @@ void KafkaFetcher::forget_reading() {
 
 StatusOr<KafkaFetched> KafkaFetcher::fetch(bool seeks_topics) {
   fetched_ = {};
+  fetched_bytes_ = 0;
+  failure_ = Ok();
   if (Status status = read(seeks_topics); !status.ok()) {
     forget_reading();
     return status;
@@ -50,13 +60,17 @@ StatusOr<KafkaFetched> KafkaFetcher::fetch(bool seeks_topics) {
     RS_CHECK(partition.next >= known->second, "a partition never goes back");
     if (is_new || partition.next > known->second) known->second = fetched_.offsets[number] = partition.next;
   }
+  warns_ &= fetched_.warning.empty();
   return std::move(fetched_);
 }
 
 Status KafkaFetcher::read(bool seeks_topics) {
+  // No consumer starts while the registry is away, because an empty poll would look like the end of the outage.
+  if (maker_.decoder() != nullptr) RS_RETURN_IF_ERROR(maker_.decoder()->refresh());
   const bool is_first = consumer_ == nullptr;
   RS_RETURN_IF_ERROR(start_partitions());
   RS_RETURN_IF_ERROR(consumer_->poll(this));
+  RS_RETURN_IF_ERROR(failure_);
   const bool has_news = std::ranges::any_of(partitions_, [this](const auto& entry) {
     const auto known = returned_.find(entry.first);
     RS_CHECK(known != returned_.end(), "a partition is returned before it is read");
@@ -171,21 +185,40 @@ Status KafkaFetcher::explain_out_of_range(uint32_t number, Partition* partition)
 
 void KafkaFetcher::message(uint32_t number, const KafkaMessage& message) {
   Partition& partition = partitions_.at(number);
-  if (message.offset < partition.next) return;
+  if (message.offset < partition.next || !failure_.ok()) return;
   partition.next = std::min(message.offset + 1, partition.end);
-  if (message.offset >= partition.end || reading_.format.skips(message)) return;
-  const KafkaRefusal refusal = refusal_of(message, reading_.format);
-  const bool is_refused = refusal != KafkaRefusal::kNone;
+  if (message.offset >= partition.end) return;
+  MessageLines made;
+  failure_ = maker_.make(message, &made);
+  if (!failure_.ok() || made.count == 0) return;
+  if (warns_) warn_if_binary(number, message, made);
+  const bool is_refused = made.refusal != KafkaRefusal::kNone;
   std::vector<KafkaRun>& runs = fetched_.runs;
-  const size_t bytes = message.value ? message.value->size() + 1 : 1;
-  const bool is_full = partition.run != SIZE_MAX && runs[partition.run].lines.size() + bytes > kReadBytes;
-  if (is_refused || is_full || partition.run == SIZE_MAX) {
+  const size_t bytes = made.text.size() + 1;
+  const bool overflows = partition.run != SIZE_MAX && runs[partition.run].lines.size() + bytes > kReadBytes;
+  if (is_refused || overflows || partition.run == SIZE_MAX) {
     partition.run = runs.size();
-    runs.push_back({.partition = number, .refusal = refusal});
-    if (is_full && !is_refused) runs.back().lines.reserve(kReadBytes);
+    runs.push_back({.partition = number, .refusal = made.refusal, .reason = std::string(made.reason)});
+    if (overflows && !is_refused) runs.back().lines.reserve(kReadBytes);
   }
-  runs[partition.run].add(message, reading_.format.envelope || is_refused);
+  KafkaRun& run = runs[partition.run];
+  const size_t schemas = run.schemas.size();
+  run.add(message.offset, made);
+  fetched_bytes_ += bytes + (run.schemas.size() > schemas ? run.schemas.back()->bytes() : 0);
   if (is_refused) partition.run = SIZE_MAX;
+}
+
+bool KafkaFetcher::is_full() const { return fetched_bytes_ >= kMostFetchedBytes; }
+
+// After the first messages, only those are examined that stand out anyway. The error of a bad message names its format.
+void KafkaFetcher::warn_if_binary(uint32_t number, const KafkaMessage& message, const MessageLines& made) {
+  const bool is_refused = made.refusal == KafkaRefusal::kNoLine;
+  if (++text_messages_ > kExaminedMessages && !is_refused && !made.text.starts_with('\0')) return;
+  if (!fetched_.warning.empty()) return;
+  const std::string binary = describe_binary_value(is_refused ? *message.value : made.text);
+  if (binary.empty()) return;
+  fetched_.warning = kafka_range_text(reading_.catalog.name_of(number), message.offset, message.offset + 1) +
+                     " is read as text, but is " + binary;
 }
 
 // Control records and aborted messages take offsets, so the last message may lie well before the end.

@@ -11,6 +11,7 @@
 
 #include "connectors/kafka/catalog.h"
 #include "connectors/kafka/cluster.h"
+#include "connectors/kafka/line_maker.h"
 #include "connectors/kafka/run.h"
 #include "connectors/kafka/stored.h"
 
@@ -34,12 +35,14 @@ struct KafkaFetched {
   std::set<uint32_t> exhausted = {};         // Partitions that had no further readable message.
   std::vector<std::string> skipped = {};     // For the user: the ranges and the topics that were missing.
   std::optional<KafkaChanges> changes = {};  // All changes of the catalog, if there are new ones.
+  std::string warning = {};                  // For the user, if binary messages are read as text.
 };
 
 // Errors: kSourceVanished, and those of the clients. After kServerAway a call can be repeated.
 class KafkaFetcher final : KafkaConsumer::Events {
  public:
-  KafkaFetcher(KafkaCluster cluster, KafkaReading reading, OffsetsByNumber offsets);
+  KafkaFetcher(const ExternalEnd& end, const ExternalAccess& access, KafkaReading reading, OffsetsByNumber offsets,
+               const WriterSchemas& known);
   StatusOr<KafkaFetched> fetch(bool seeks_topics);  // Returns what has arrived, or nothing after a short wait.
 
  private:
@@ -56,6 +59,8 @@ class KafkaFetcher final : KafkaConsumer::Events {
   void message(uint32_t number, const KafkaMessage& message) override;
   void reached_end(uint32_t number, int64_t offset) override;
   void out_of_range(uint32_t number) override;
+  bool is_full() const override;
+  void warn_if_binary(uint32_t number, const KafkaMessage& message, const MessageLines& made);
   void forget_reading();
   Status read(bool seeks_topics);
   Status start_partitions();
@@ -67,10 +72,15 @@ class KafkaFetcher final : KafkaConsumer::Events {
 
   KafkaCluster cluster_;
   KafkaReading reading_;
+  KafkaLineMaker maker_;
   OffsetsByNumber returned_;  // Where the partitions stand after the calls that succeeded.
   std::map<uint32_t, Partition> partitions_;
   std::unique_ptr<KafkaConsumer> consumer_;
   KafkaFetched fetched_;
+  size_t fetched_bytes_ = 0;
+  Status failure_;  // Why a message of this poll could not be handled.
+  uint64_t text_messages_ = 0;
+  bool warns_;  // The job reads text, and no warning has been returned yet.
   int polls_until_check_ = 0;
 };
 

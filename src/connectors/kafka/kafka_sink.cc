@@ -21,11 +21,14 @@ KafkaSink::KafkaSink(const ExternalSinkContext& context) : context_(context), ba
   const std::optional<KafkaOutput> output = decode_kafka<KafkaOutput>(end.config);
   auto maker = output ? KafkaMessageMaker::for_sink(end.settings, context.content, output->is_compacted)
                       : make_error(ErrorId::kStateDamaged, "could not read the settings of " + end.url.text());
-  if (!maker.ok()) {
-    status_ = maker.status();
+  auto encoder = maker.ok() ? ValueEncoder::for_sink(end, context.content, context.access) : maker.status();
+  if (!encoder.ok()) {
+    status_ = encoder.status();
     phase_ = Phase::kFailed;
     return;
   }
+  has_registry_ = lacks_schema_ = *encoder && !(*encoder)->has_schema();
+  (*maker)->set_encoder(*std::move(encoder));
   auto writer =
       std::make_unique<KafkaWriter>(KafkaCluster(end.url, context.access), *output, context.writer, *std::move(maker));
   queue_.emplace(context.access.threads, "kafka-sink", std::move(writer), context.woken);
@@ -79,6 +82,13 @@ Status KafkaSink::take(Outcome outcome) {
       if (!reads_first) return resume();
       fence(0);
       return Ok();
+    case Phase::kObserving:
+      return observe_next();
+    case Phase::kRegistering:
+      lacks_schema_ = !outcome.has_schema;
+      transaction_.epoch = transaction_.piece = 0;
+      if (outcome.has_new_schema) searches_ = false;  // The old one may have been the only cause of the rejection.
+      return searches_ ? try_next() : send();
     case Phase::kSending:
       return send();
     case Phase::kTrying:
@@ -166,6 +176,7 @@ Status KafkaSink::begin_transaction(size_t epochs) {
   const bool has_new_token = epochs > 0 && !(broken(Variant::kKafkaMarkerApart) && committed_ % 2 == 0);
   const std::string& token = has_new_token ? waiting_[epochs - 1].token : last_.token;
   transaction_ = {.epochs = epochs, .marker = {context_.incarnation, committed_ + epochs, token}};
+  if (has_registry_ && epochs > 0 && (lacks_schema_ || searches_)) return observe_next();
   return searches_ && epochs > 0 ? try_next() : send();
 }
 
@@ -185,6 +196,22 @@ StatusOr<std::vector<NumberedPiece>> KafkaSink::next_pieces() {
     next.push_back({open.epoch, open.piece++, std::move(piece)});
   }
   return next;
+}
+
+// Shows the next pieces to the encoder, which chooses its schema after the last ones. No transaction is open yet.
+Status KafkaSink::observe_next() {
+  RS_CHECK(!transaction_.has_marker, "nothing has been sent");
+  RS_ASSIGN_OR_RETURN(pieces, next_pieces());
+  const bool is_last = transaction_.epoch == transaction_.epochs;
+  phase_ = is_last ? Phase::kRegistering : Phase::kObserving;
+  call_ = queue_->call([pieces = std::move(pieces), is_last](KafkaWriter& writer) {
+    for (const NumberedPiece& piece : pieces) writer.maker().observe(*piece.lines);
+    ValueEncoder& encoder = *writer.maker().encoder();
+    const StatusOr<bool> changed = is_last ? encoder.choose_schema() : false;
+    return Outcome{
+        .status = changed.status(), .has_schema = encoder.has_schema(), .has_new_schema = changed.value_or(false)};
+  });
+  return Ok();
 }
 
 // Searches the next pieces of the transaction. After the last ones, a new producer aborts it.

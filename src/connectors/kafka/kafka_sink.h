@@ -1,6 +1,7 @@
 // The sink `kafka://` (E12, docs/design/0059-kafka.md). A transaction holds whole epochs and a marker with the token of
 // the last one. Whenever the outcome of a call is in doubt, the sink fences again, and the marker says what to resend.
-// After a message was rejected, a transaction that is never committed searches for such messages (E21).
+// After a message was rejected, a transaction that is never committed searches for such messages (E21). The
+// schema of the values is chosen before the first transaction, and again before each search.
 #pragma once
 #include <cstdint>
 #include <deque>
@@ -32,13 +33,14 @@ class KafkaSink final : public Sink {
 
  private:
   // The call that is running.
-  enum class Phase { kFencing, kSearching, kSending, kTrying, kCommitting, kIdle, kFailed };
+  enum class Phase { kFencing, kSearching, kObserving, kRegistering, kSending, kTrying, kCommitting, kIdle, kFailed };
   struct Outcome {
     Status status;
-    KafkaMarker marker = {};                 // After kSearching.
-    bool was_retried = false;                // After kCommitting.
-    std::vector<RejectedRow> rejected = {};  // After kTrying.
-    std::vector<std::string> key = {};       // The same.
+    KafkaMarker marker = {};                          // After kSearching.
+    bool was_retried = false;                         // After kCommitting.
+    std::vector<RejectedRow> rejected = {};           // After kTrying.
+    std::vector<std::string> key = {};                // The same.
+    bool has_schema = false, has_new_schema = false;  // After kRegistering.
   };
   struct EpochLines {
     std::vector<StoredPtr> pieces = {};  // Those of a long epoch are on disk.
@@ -62,6 +64,7 @@ class KafkaSink final : public Sink {
   Status begin_transaction(size_t epochs);
   size_t next_epochs() const;
   StatusOr<std::vector<NumberedPiece>> next_pieces();
+  Status observe_next();
   Status send();
   Status try_next();
   void finish_transaction();
@@ -82,8 +85,10 @@ class KafkaSink final : public Sink {
   int64_t next_check_ns_ = 0;     // When the ids of the topics are compared again.
   uint32_t timeouts_ = 0;         // Transactions in a row that outlasted their timeout.
   std::vector<std::string> key_;  // As of the last search.
-  bool searches_ = false;         // The next transaction with messages searches for rejected ones.
-  uint32_t vain_searches_ = 0;    // Since the last commit, so many searches have found nothing.
+  bool has_registry_ = false;
+  bool lacks_schema_ = false;   // None has been chosen yet.
+  bool searches_ = false;       // The next transaction with messages searches for rejected ones.
+  uint32_t vain_searches_ = 0;  // Since the last commit, so many searches have found nothing.
   size_t most_rejected_ = 1;
   std::vector<RejectedRow> rejected_;  // The result of a search, until the task takes it.
 };

@@ -10,7 +10,7 @@ namespace rs {
 namespace {
 constexpr uint64_t kFetchAheadBytes = 4u << 20;    // No fetch starts while so much is waiting to be handed out.
 constexpr uint64_t kKafkaBacklogBytes = 4u << 20;  // With more unread input, epochs are long (E1).
-constexpr uint64_t kLoggedEpochBytes = 2u << 20;   // The lines of a compacted topic in one record of the log.
+constexpr uint64_t kLoggedEpochBytes = 2u << 20;   // See KafkaSplitStore::logged_bytes().
 constexpr uint64_t kAssumedMessageBytes = 100;     // Until a message has been read.
 constexpr int64_t kSeekTopicsNs = 2 * kSecond;     // For a pattern, a broker lists all topics of the cluster each time.
 
@@ -18,7 +18,7 @@ KafkaReading kafka_reading(const SourceContext& context, const ExternalEnd& end)
   const std::vector<TaskId>& sources = context.graph.sources;
   const auto reader = static_cast<uint32_t>(std::ranges::find(sources, context.task) - sources.begin());
   return {.catalog = {end.url, end.config, reader, static_cast<uint32_t>(std::max<size_t>(sources.size(), 1))},
-          .format = kafka_line_format(end.settings),
+          .format = kafka_line_format(end, context.graph.revision),
           .skips_missing = context.graph.source.skip_missing};
 }
 
@@ -31,11 +31,11 @@ std::string lag_group(const ExternalEnd& end) {
 
 KafkaSource::KafkaSource(const SourceContext& context, const ExternalEnd& end, const ExternalAccess& access)
     : context_(context),
-      url_(end.url),
+      end_(end),
       access_(access),
       reading_(kafka_reading(context, end)),
-      splits_(context, url_, access, &reading_, waits_of(kReplaying)),
-      monitor_(context, url_, access, lag_group(end), waits_of(kMonitoring)),
+      splits_(context, end_.url, access, &reading_, waits_of(kReplaying)),
+      monitor_(context, end_.url, access, lag_group(end), waits_of(kMonitoring)),
       backoff_(context.clock, waits_of(kFetching)) {}
 
 // The task shows one cause for as long as any of its parts waits.
@@ -63,18 +63,20 @@ KafkaSource::Partition& KafkaSource::partition(uint32_t number) {
 Status KafkaSource::restore(std::span<const LoggedSource> records) {
   KafkaCatalog& catalog = reading_.catalog;
   const auto damaged = [this] {
-    return make_error(ErrorId::kStateDamaged, "could not read the job's position in " + url_.text());
+    return make_error(ErrorId::kStateDamaged, "could not read the job's position in " + end_.url.text());
   };
   if (catalog.topics().empty()) return damaged();
   for (const auto& [number, listed] : catalog.partitions()) partition(number).fetched = listed.begin;
   for (const LoggedSource& logged : records) {
-    std::optional<KafkaPosition> position = catalog.restore_position(logged.record.position);
+    const std::string& bytes = logged.record.position;
+    KafkaSchemasPosition stored = decode_kafka<KafkaSchemasPosition>(bytes).value_or(KafkaSchemasPosition{bytes});
+    std::optional<KafkaPosition> position = catalog.restore_position(stored.position);
     if (!position) return damaged();
     for (const KafkaCursor& cursor : position->cursors) {
       partition(cursor.partition).fetched = cursor.offset;
       partition(cursor.partition).bytes = cursor.bytes;
     }
-    splits_.restore(std::move(position->splits));
+    splits_.restore(std::move(position->splits), std::move(stored.schemas));
   }
   if (partitions_.size() != catalog.partitions().size()) return damaged();
   OffsetsByNumber offsets;
@@ -83,7 +85,7 @@ Status KafkaSource::restore(std::span<const LoggedSource> records) {
     if (is_finite()) each.end = catalog.partitions().at(number).end;
   }
   measure_backlog();
-  auto fetcher = std::make_unique<KafkaFetcher>(KafkaCluster(url_, access_), reading_, std::move(offsets));
+  auto fetcher = std::make_unique<KafkaFetcher>(end_, access_, reading_, std::move(offsets), splits_.schemas());
   queue_.emplace(access_.threads, "kafka-fetch", std::move(fetcher), context_.woken);
   return Ok();
 }
@@ -96,8 +98,14 @@ std::string KafkaSource::position() {
     position.cursors.push_back({number, each.recorded, each.bytes});
   }
   moved_ = false;
-  return reading_.catalog.encode_position(std::move(position));
+  KafkaSchemasPosition stored{reading_.catalog.encode_position(std::move(position))};
+  if (splits_.schemas().empty()) return std::move(stored.position);
+  for (const WriterSchemaPtr& schema : splits_.schemas()) stored.schemas.push_back(*schema);
+  return encode_kafka(std::move(stored));
 }
+
+// An epoch whose record is full takes no more, so it should close soon.
+bool KafkaSource::is_caught_up() const { return caught_up_ || splits_.logged_bytes() >= kLoggedEpochBytes; }
 
 void KafkaSource::acknowledge(const Split& split) { splits_.acknowledge(split); }
 
@@ -198,6 +206,7 @@ void KafkaSource::take_fetched(KafkaFetched fetched) {
     partition(run.partition).runs.push_back(std::move(run));
   }
   for (const std::string& range : fetched.skipped) context_.note("skipped deleted messages: " + range);
+  if (!fetched.warning.empty()) context_.note(fetched.warning);
   measure_backlog();
 }
 
@@ -228,8 +237,9 @@ StatusOr<Offer> KafkaSource::poll(const Demand& demand) {
   KafkaRun& front = from.runs.front();
   if (front.count == 1 && front.lines.size() - 1 > context_.graph.read_line_bytes)
     return line_too_long(kafka_range_text(from.name, front.first, front.end), context_.graph.read_line_bytes);
-  const bool is_whole = front.count <= demand.lines;
-  KafkaRun run = is_whole ? std::move(front) : front.take_first(static_cast<uint32_t>(demand.lines));
+  const uint32_t lines = front.whole_messages(demand.lines);
+  const bool is_whole = lines == front.count;
+  KafkaRun run = is_whole ? std::move(front) : front.take_first(lines);
   if (is_whole) from.runs.pop_front();
   if (from.runs.empty()) ready_.erase(number);
   const uint64_t begin = from.bytes;
@@ -256,7 +266,7 @@ void KafkaSource::partitions(const std::function<void(const PartitionInfo&)>& ea
 
 Status KafkaSource::refusal(const Split& split) {
   const KafkaRun* const run = splits_.run_of(split);
-  return run == nullptr ? Ok() : refusal_error(run->refusal, reading_.format);
+  return run == nullptr ? Ok() : refusal_error(run->refusal, reading_.format, run->reason);
 }
 
 std::string KafkaSource::place(const Split& split, const Fault& fault) {

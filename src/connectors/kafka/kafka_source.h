@@ -25,7 +25,7 @@ class KafkaSource final : public Source {
   Status restore(std::span<const LoggedSource> records) override;
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
-  bool is_caught_up() const override { return caught_up_; }
+  bool is_caught_up() const override;
   bool has_moved() const override { return moved_; }
   bool is_acknowledging() const override { return is_input_done(0) && !lag_committed_; }
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
@@ -67,7 +67,7 @@ class KafkaSource final : public Source {
   KafkaOffsets acknowledged_offsets() const;
 
   const SourceContext context_;
-  const Url url_;
+  const ExternalEnd end_;
   const ExternalAccess access_;
   KafkaReading reading_;                      // Its catalog follows that of the fetcher.
   std::array<std::string, kWaiters> causes_;  // Why each part waits for the server.

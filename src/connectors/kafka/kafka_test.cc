@@ -184,7 +184,7 @@ TEST(KafkaRun, ItKnowsTheOffsetOfEachLineWhereverItIsCut) {
     std::vector<int64_t> offsets;
     for (int64_t offset = 5; offsets.size() < 10; offset += random.coin() ? 1 : 3) {
       offsets.push_back(offset);
-      run.add({.value = absl::StrCat(offset, random.coin() ? "\n" : ""), .offset = offset}, false);
+      run.add(offset, {absl::StrCat(offset, random.coin() ? "\n" : "")});
     }
     const auto taken = static_cast<uint32_t>(random.between(1, 9));
     const KafkaRun front = run.take_first(taken);

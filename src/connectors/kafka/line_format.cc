@@ -4,7 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "base/error.h"
+#include "base/revision.h"
+#include "connectors/external/csv_layout.h"
 #include "connectors/kafka/envelope.h"
 #include "connectors/kafka/stored.h"
 #include "format/json/text.h"
@@ -49,6 +52,22 @@ KafkaLineFormat kafka_line_format(const Settings& settings) {
   return format;
 }
 
+// The dialect of CSV is not known yet when a sample is taken, so that has the values as they are.
+KafkaLineFormat kafka_line_format(const ExternalEnd& end, uint32_t revision) {
+  KafkaLineFormat format = kafka_line_format(end.settings);
+  if (!end.codec.empty()) {
+    format.codec = find_codec(end.codec);
+    RS_CHECK(format.codec != nullptr, "a job runs only on releases that have its formats");
+    format.settings = end.settings;
+  } else if (revision >= kFormatRevision && end.is_json) {
+    format.records = RecordLayout{.kind = RecordLayout::Kind::kJson};
+    format.drops_prefix = end.settings.contains("registry") || (!format.envelope && format.copy == Copy::kNone);
+  } else if (revision >= kFormatRevision && end.is_csv) {
+    format.records = csv_layout_of(end).value_or(RecordLayout());
+  }
+  return format;
+}
+
 KafkaRefusal refusal_of(const KafkaMessage& message, const KafkaLineFormat& format) {
   if (format.envelope) return KafkaRefusal::kNone;
   if (!message.value) return KafkaRefusal::kNull;
@@ -62,8 +81,10 @@ KafkaRefusal refusal_of(const KafkaMessage& message, const KafkaLineFormat& form
   return is_whole ? KafkaRefusal::kNone : KafkaRefusal::kNoLine;
 }
 
-Status refusal_error(KafkaRefusal refusal, const KafkaLineFormat& format) {
+Status refusal_error(KafkaRefusal refusal, const KafkaLineFormat& format, std::string_view reason) {
   if (refusal == KafkaRefusal::kNone) return Ok();
+  if (refusal == KafkaRefusal::kBadMessage)
+    return make_error(ErrorId::kBadMessage, reason, {{"next", "--on-error quarantine sets such messages aside"}});
   if (refusal == KafkaRefusal::kNull)
     return make_error(
         ErrorId::kKafkaValue, "the value of a message is null",

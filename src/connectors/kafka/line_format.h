@@ -1,10 +1,13 @@
 // Which messages become lines, and which are refused. A replay must decide as the first read did, so the decision
-// depends only on the message and on the settings that were stored when the job first started.
+// depends only on the message, its schema, and the settings that were stored when the job first started.
 #pragma once
 #include <cstdint>
+#include <optional>
 
-#include "connectors/connector.h"
+#include "codecs/codec.h"
+#include "connectors/external/external.h"
 #include "connectors/kafka/client.h"
+#include "format/table/dialect.h"
 
 namespace rs {
 struct KafkaLineFormat {
@@ -17,15 +20,24 @@ struct KafkaLineFormat {
   bool skips_tombstones = false;
   Newline newline = Newline::kDrop;
   Copy copy = Copy::kNone;
+  std::optional<RecordLayout> records = {};  // If it is set, a value is read like a file of JSON or CSV.
+  bool drops_prefix = false;                 // The id of a schema may stand before JSON.
+  const Codec* codec = nullptr;
+  Settings settings = {};  // With a codec, they say where its schemas are.
 
   bool skips(const KafkaMessage& message) const { return skips_tombstones && !message.value; }
   // See KafkaConsumerOptions::details. A refused message is set aside as an envelope.
-  bool needs_details() const { return envelope || newline != Newline::kDrop || copy != Copy::kNone; }
+  bool needs_details() const {
+    return envelope || newline != Newline::kDrop || copy != Copy::kNone || codec != nullptr;
+  }
 };
-KafkaLineFormat kafka_line_format(const Settings& settings);
+KafkaLineFormat kafka_line_format(const Settings& settings);  // For plain lines.
+KafkaLineFormat kafka_line_format(const ExternalEnd& end, uint32_t revision);
 
-// Why a message is refused. With kNoLine, its value would not stay whole as a line. The numbers are stored.
-enum class KafkaRefusal : uint8_t { kNone, kNull, kNoLine };
+// Why a message is refused. With kNoLine, its value would not stay whole as a line, and with kBadMessage it is not
+// in the format of the source. The numbers are stored.
+enum class KafkaRefusal : uint8_t { kNone, kNull, kNoLine, kBadMessage };
 KafkaRefusal refusal_of(const KafkaMessage& message, const KafkaLineFormat& format);
-Status refusal_error(KafkaRefusal refusal, const KafkaLineFormat& format);  // It is OK for kNone.
+// It is OK for kNone. See KafkaRun for the reason.
+Status refusal_error(KafkaRefusal refusal, const KafkaLineFormat& format, std::string_view reason);
 }  // namespace rs

@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/stored.h"
 #include "connectors/table_shape.h"
 #include "format/table/cells.h"
@@ -118,19 +119,9 @@ StatusOr<std::span<const KafkaMessage>> KafkaMessageMaker::make(std::string_view
   store_.headers.clear();
   Status status;
   for_each_line(lines, [&](std::string_view line) {
-    if (!writes_keys()) {
-      messages_.push_back({.value = line});
-    } else if (!status.ok()) {
-      return;
-    } else if (envelopes_) {
-      const StatusOr<KafkaMessage> message = envelopes_->read(line, &store_);
-      status = message.status();
-      if (message.ok()) messages_.push_back(*message);
-    } else {
-      const StatusOr<std::optional<std::string_view>> key = key_of(line);
-      status = key.status();
-      if (key.ok()) messages_.push_back({.key = *key, .value = line});
-    }
+    if (!writes_keys() && !encoder_) return messages_.push_back({.value = line});
+    if (!status.ok()) return;
+    status = add(line);
     if (status.ok()) return;
     ErrorReport report = report_of(status);
     report.details.insert(report.details.begin(), {"tuple", shown_line(line)});
@@ -138,6 +129,39 @@ StatusOr<std::span<const KafkaMessage>> KafkaMessageMaker::make(std::string_view
   });
   RS_RETURN_IF_ERROR(status);
   return std::span<const KafkaMessage>(messages_);
+}
+
+Status KafkaMessageMaker::add(std::string_view line) {
+  RS_ASSIGN_OR_RETURN(message, envelopes_ ? envelopes_->read(line, &store_) : KafkaMessage{.value = line});
+  if (!envelopes_ && writes_keys()) {
+    RS_ASSIGN_OR_RETURN(key, key_of(line));
+    message.key = key;
+  }
+  if (encoder_ && message.value) RS_RETURN_IF_ERROR(encode(&message));
+  messages_.push_back(message);
+  return Ok();
+}
+
+// A header that was copied from the input would name the wrong schema.
+Status KafkaMessageMaker::encode(KafkaMessage* message) {
+  value_.clear();
+  RS_RETURN_IF_ERROR(encoder_->encode(*message->value, &value_));
+  message->value = store_.texts.emplace_back(value_);
+  if (message->headers.empty()) return Ok();
+  std::vector<KafkaHeader>& headers = store_.headers.back();
+  RS_CHECK(headers.data() == message->headers.data(), "the store has the headers of the last envelope");
+  std::erase_if(headers, [](const KafkaHeader& header) { return header.name == kSchemaIdHeader; });
+  message->headers = headers;
+  return Ok();
+}
+
+void KafkaMessageMaker::observe(std::string_view lines) {
+  RS_CHECK(encoder_ != nullptr, "only a schema depends on the rows");
+  MessageStore store;
+  for_each_line(lines, [&](std::string_view line) {
+    const StatusOr<KafkaMessage> message = envelopes_ ? envelopes_->read(line, &store) : KafkaMessage{.value = line};
+    if (message.ok() && message->value) encoder_->observe(*message->value);
+  });
 }
 
 // The values of several columns are joined by tabs.

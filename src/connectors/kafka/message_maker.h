@@ -10,6 +10,7 @@
 
 #include "connectors/external/external.h"
 #include "connectors/kafka/envelope.h"
+#include "connectors/kafka/schemas/encoder.h"
 
 namespace rs {
 class KafkaMessageMaker {
@@ -29,7 +30,13 @@ class KafkaMessageMaker {
   // One message for each line. They are valid until the next call, and borrow from the lines. Errors: kKafkaRejected.
   StatusOr<std::span<const KafkaMessage>> make(std::string_view lines);
 
+  void set_encoder(std::unique_ptr<ValueEncoder> encoder) { encoder_ = std::move(encoder); }
+  ValueEncoder* encoder() const { return encoder_.get(); }  // Null if the values are written as they are.
+  void observe(std::string_view lines);                     // Shows their values to the encoder.
+
  private:
+  Status add(std::string_view line);
+  Status encode(KafkaMessage* message);
   StatusOr<std::optional<std::string_view>> key_of(std::string_view line);
   std::optional<std::string_view> key_part(std::string_view line, size_t index);
 
@@ -40,6 +47,8 @@ class KafkaMessageMaker {
   std::vector<size_t> parts_;             // The indexes of the key's columns that are in use.
   bool is_csv_ = false;
   char separator_ = ',';
+  std::unique_ptr<ValueEncoder> encoder_;
+  std::string value_;  // The one that is being encoded.
   MessageStore store_;
   std::vector<KafkaMessage> messages_;
 };

@@ -9,10 +9,21 @@
 
 namespace rs {
 namespace {
+WriterSchemas schemas_of_runs(const std::vector<KafkaRun>& runs) {
+  WriterSchemas all;
+  for (const KafkaRun& run : runs) all.insert(all.end(), run.schemas.begin(), run.schemas.end());
+  return all;
+}
+
+// It has no registry: the records say which messages were bad, and hold the schemas of the others.
 class KafkaReplay final : KafkaConsumer::Events {
  public:
   KafkaReplay(KafkaCluster& cluster, const KafkaReading& reading, const std::vector<KafkaRun>& wanted)
-      : cluster_(cluster), reading_(reading), wanted_(wanted), found_(wanted.size()) {
+      : cluster_(cluster),
+        reading_(reading),
+        wanted_(wanted),
+        found_(wanted.size()),
+        maker_(reading.format, schemas_of_runs(wanted), nullptr) {
     for (size_t i = 0; i < wanted.size(); ++i) {
       if (reading.catalog.is_gone(wanted[i].partition)) continue;
       Range& range = ranges_.try_emplace(wanted[i].partition, Range{wanted[i].first, 0, i}).first->second;
@@ -28,6 +39,7 @@ class KafkaReplay final : KafkaConsumer::Events {
       RS_RETURN_IF_ERROR(consumer->start(partition, reading_.catalog.address_of(partition), range.next));
     for (; !ranges_.empty(); ++quiet_polls_) {
       RS_RETURN_IF_ERROR(consumer->poll(this));
+      RS_RETURN_IF_ERROR(failure_);
       for (auto& [partition, range] : ranges_)
         if (range.out_of_range || quiet_polls_ >= kKafkaPatiencePolls)
           RS_RETURN_IF_ERROR(skip_deleted(*consumer, partition, &range));
@@ -88,11 +100,15 @@ class KafkaReplay final : KafkaConsumer::Events {
     Range& range = found->second;
     range.next = message.offset + 1;
     quiet_polls_ = 0;
-    if (message.offset >= range.end || reading_.format.skips(message)) return;
+    if (message.offset >= range.end) return;
     while (wanted_[range.run].end <= message.offset) ++range.run;
     if (message.offset < wanted_[range.run].first) return;
-    const bool is_refused = refusal_of(message, reading_.format) != KafkaRefusal::kNone;
-    found_[range.run].add(message, reading_.format.envelope || is_refused);
+    MessageLines made;
+    if (wanted_[range.run].refusal == KafkaRefusal::kBadMessage)
+      made = maker_.refuse(message, KafkaRefusal::kBadMessage);
+    else
+      failure_.Update(maker_.make(message, &made));
+    if (failure_.ok() && made.count > 0) found_[range.run].add(message.offset, made);
   }
   void reached_end(uint32_t partition, int64_t offset) override {
     const auto found = ranges_.find(partition);
@@ -107,6 +123,8 @@ class KafkaReplay final : KafkaConsumer::Events {
   const KafkaReading& reading_;
   const std::vector<KafkaRun>& wanted_;
   std::vector<KafkaRun> found_;
+  KafkaLineMaker maker_;
+  Status failure_;
   std::map<uint32_t, Range> ranges_;  // Of the partitions that are still being read.
   std::set<std::string> topics_;      // Those that are read.
   int quiet_polls_ = 0;

@@ -4,14 +4,14 @@
 
 #include "absl/strings/numbers.h"
 #include "base/check.h"
-#include "connectors/kafka/fetcher.h"
+#include "connectors/kafka/catalog.h"
 #include "connectors/kafka/message_maker.h"
+#include "connectors/kafka/sample.h"
 #include "connectors/kafka/topics.h"
 #include "storage/start.h"
 
 namespace rs {
 namespace {
-constexpr size_t kKafkaSampleBytes = 64u << 10;
 constexpr KafkaNeeds kProgressNeeds = {.read = true, .write = true};
 
 std::string setting_or(const ExternalEnd& end, const std::string& name, const std::string& otherwise) {
@@ -48,26 +48,6 @@ StatusOr<KafkaExtent> present_extent(KafkaCluster& cluster, const ExternalReques
   RS_ASSIGN_OR_RETURN(ends, all_offsets(cluster, name, topic.partitions, KafkaAdmin::kStableEnd));
   RS_ASSIGN_OR_RETURN(begins, first_offsets(cluster, request, name, ends));
   return KafkaExtent{topic.id, logs_lines, begins, ends};
-}
-
-// The first lines of the first partition that has any.
-StatusOr<std::string> read_sample(const ExternalRequest& request, const KafkaExtents& extents) {
-  const Url& url = request.end.url;
-  const KafkaReading reading{{url, encode_kafka_extents(url, extents), 0, 1}, kafka_line_format(request.end.settings)};
-  for (const auto& [number, partition] : reading.catalog.partitions()) {
-    int64_t next = partition.begin;
-    if (next >= partition.end) continue;
-    KafkaFetcher fetcher(KafkaCluster(url, request.access), reading, {{number, next}});
-    std::string sample;
-    for (int polls = 0; sample.empty() && next < partition.end && polls < kKafkaPatiencePolls; ++polls) {
-      RS_ASSIGN_OR_RETURN(fetched, fetcher.fetch(false));
-      if (fetched.offsets.contains(number)) next = fetched.offsets.at(number);
-      for (const KafkaRun& run : fetched.runs)
-        if (run.refusal == KafkaRefusal::kNone && sample.size() < kKafkaSampleBytes) sample += run.lines;
-    }
-    if (!sample.empty()) return sample.substr(0, sample.rfind('\n', kKafkaSampleBytes - 1) + 1);
-  }
-  return std::string();
 }
 
 Status unfit_for_progress(const KafkaCluster& cluster, const std::string& topic) {
@@ -159,8 +139,7 @@ StatusOr<ExternalInput> resolve_kafka_source(const ExternalRequest& request) {
   }
   if (request.only_checks)
     RS_RETURN_IF_ERROR(check_lag_group(cluster, setting_or(request.end, "group", "none"), *names.begin()));
-  RS_ASSIGN_OR_RETURN(sample, request.wants_sample ? read_sample(request, extents) : std::string());
-  input.sample = std::move(sample);
+  RS_RETURN_IF_ERROR(sample_kafka_source(request, extents, &input));
   if (!request.end.settings.contains("until"))
     for (auto& [name, extent] : extents.topics) extent.end.clear();
   input.config = encode_kafka_extents(request.end.url, std::move(extents));
@@ -171,6 +150,8 @@ StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {
   const ExternalEnd& end = request.end;
   KafkaCluster cluster(end.url, request.access);
   RS_ASSIGN_OR_RETURN(maker, KafkaMessageMaker::for_sink(end.settings, request.content, true));
+  RS_ASSIGN_OR_RETURN(encoder, ValueEncoder::for_sink(end, request.content, request.access));
+  if (encoder) RS_RETURN_IF_ERROR(encoder->check(!request.only_checks));
   const bool names_progress = end.settings.contains("progress");
   const std::string name = setting_or(end, "progress", std::string(kProgressPrefix) + uuid_text(end.job));
   if (name == cluster.topic()) return unfit_for_progress(cluster, name);

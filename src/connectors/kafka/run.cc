@@ -3,23 +3,29 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "connectors/kafka/envelope.h"
 #include "engine/source.h"
 
 namespace rs {
-void KafkaRun::add(const KafkaMessage& message, bool as_envelope) {
-  RS_CHECK(count == 0 || message.offset >= end, "the messages of a partition arrive in order");
+void KafkaRun::add(int64_t offset, const MessageLines& made) {
+  RS_CHECK(made.count > 0 && (count == 0 || offset >= end), "the messages of a partition arrive in order");
   if (count == 0)
-    first = message.offset;
-  else if (message.offset != end)
-    jumps.emplace_back(count, message.offset);
-  end = message.offset + 1;
-  ++count;
-  if (as_envelope)
-    put_envelope(message, &lines);
-  else
-    lines.append(*message.value);
-  if (as_envelope || !message.value->ends_with('\n')) lines.push_back('\n');
+    first = offset;
+  else if (offset != end)
+    jumps.emplace_back(count, offset);
+  for (uint32_t line = 1; line < made.count; ++line) jumps.emplace_back(count + line, offset);
+  end = offset + 1;
+  count += made.count;
+  lines.append(made.text);
+  if (!made.text.ends_with('\n')) lines.push_back('\n');
+  if (made.schema != nullptr && *made.schema != nullptr && std::ranges::find(schemas, *made.schema) == schemas.end())
+    schemas.push_back(*made.schema);
+}
+
+uint32_t KafkaRun::whole_messages(uint64_t wanted) const {
+  RS_CHECK(wanted > 0, "a split has lines");
+  auto taken = static_cast<uint32_t>(std::min<uint64_t>(wanted, count));
+  while (taken < count && offset_of(taken) == offset_of(taken - 1)) ++taken;
+  return taken;
 }
 
 int64_t KafkaRun::offset_of(uint32_t line) const {
@@ -30,7 +36,9 @@ int64_t KafkaRun::offset_of(uint32_t line) const {
 KafkaRun KafkaRun::take_first(uint32_t taken) {
   RS_CHECK(taken > 0 && taken < count, "both parts have lines");
   KafkaRun front{partition, first, offset_of(taken - 1) + 1, taken, refusal, std::string(first_lines(lines, taken))};
+  front.schemas = schemas;
   first = offset_of(taken);
+  RS_CHECK(front.end <= first, "a position never lies within a message");
   count -= taken;
   lines.erase(0, front.lines.size());
   for (const auto& [line, offset] : std::exchange(jumps, {})) {

@@ -8,6 +8,8 @@
 
 namespace rs {
 namespace {
+constexpr size_t kCarriedSchemaBytes = 32u << 10;  // A record repeats schemas that it does not need up to this size.
+
 // If another input of the job is remote, the engine fetches, counts and releases adjacent splits as one.
 template <class Entries>
 auto entries_within(const Entries& entries, const Split& range) {
@@ -28,8 +30,11 @@ KafkaSplitStore::KafkaSplitStore(const SourceContext& context, const Url& url, c
       note_(context.note),
       backoff_(context.clock, std::move(waits)) {}
 
-void KafkaSplitStore::restore(std::vector<KafkaSplit> epoch) {
+void KafkaSplitStore::restore(std::vector<KafkaSplit> epoch, std::vector<WriterSchema> schemas) {
+  schemas_.clear();
+  for (WriterSchema& schema : schemas) schemas_.push_back(std::make_shared<const WriterSchema>(std::move(schema)));
   for (KafkaSplit& split : epoch) {
+    split.run.schemas = schemas_;
     Entry& entry = entries_[{split.run.partition, split.begin}];
     entry = {.split = std::move(split), .epoch = epochs_};
     entry.is_logged = !entry.split.run.lines.empty();
@@ -43,6 +48,9 @@ std::string_view KafkaSplitStore::add(uint64_t begin, KafkaRun run) {
   const Key key{run.partition, begin};
   const bool is_logged = reading_.catalog.topic_of(run.partition).logs_lines && !broken(Variant::kKafkaBytesNotLogged);
   if (is_logged) logged_bytes_ += run.lines.size();
+  logged_bytes_ += run.reason.size();
+  for (const WriterSchemaPtr& schema : run.schemas)
+    if (open_schemas_.emplace(schema->id, schema).second) logged_bytes_ += schema->bytes();
   const uint64_t digest = hash64(run.lines);
   const auto [entry, is_new] = entries_.emplace(key, Entry{{begin, digest, std::move(run)}, epochs_, is_logged, Ok()});
   RS_CHECK(is_new, "each split of a partition begins where the one before it ends");
@@ -60,7 +68,21 @@ std::vector<KafkaSplit> KafkaSplitStore::close_epoch() {
   }
   ++epochs_;
   logged_bytes_ = 0;
+  close_schemas();
   return splits;
+}
+
+// Recent schemas are carried on, so that a job can usually restart while the registry is away.
+void KafkaSplitStore::close_schemas() {
+  const WriterSchemas earlier = std::exchange(schemas_, {});
+  for (const auto& [id, schema] : open_schemas_) schemas_.push_back(schema);
+  size_t bytes = 0;
+  for (const WriterSchemaPtr& schema : earlier) {
+    if (open_schemas_.contains(schema->id) || bytes + schema->bytes() > kCarriedSchemaBytes) continue;
+    bytes += schema->bytes();
+    schemas_.push_back(schema);
+  }
+  open_schemas_.clear();
 }
 
 void KafkaSplitStore::acknowledge(const Split& split) {

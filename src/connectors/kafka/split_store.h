@@ -19,11 +19,13 @@ class KafkaSplitStore {
   KafkaSplitStore(const SourceContext& context, const Url& url, const ExternalAccess& access,
                   const KafkaReading* reading, Backoff::Waits waits);
 
-  void restore(std::vector<KafkaSplit> epoch);
+  void restore(std::vector<KafkaSplit> epoch, std::vector<WriterSchema> schemas);
   // Adds a split to the open epoch, and returns its lines. They are valid until the next call of add() or release().
   std::string_view add(uint64_t begin, KafkaRun run);
   std::vector<KafkaSplit> close_epoch();                   // Returns the splits of the open epoch as they are stored.
-  uint64_t logged_bytes() const { return logged_bytes_; }  // The size of the lines that close_epoch() would return.
+  uint64_t logged_bytes() const { return logged_bytes_; }  // The lines, reasons and schemas of the open epoch.
+  // What the record of the last closed epoch holds: the schemas of its splits, and some that were used before.
+  const WriterSchemas& schemas() const { return schemas_; }
   void acknowledge(const Split& split);
   void forget_acknowledged();  // Until then, the lines of such splits can still be counted.
   std::optional<int64_t> first_unacknowledged(uint32_t partition) const;
@@ -43,6 +45,7 @@ class KafkaSplitStore {
     std::optional<Status> fetched;  // Set while its lines are at hand, or are known to be lost.
     bool acknowledged = false;
   };
+  void close_schemas();
   void drop_lines(const Key& key);
   void request(uint64_t epoch);
   void take_replay(const StatusOr<std::vector<KafkaRun>>& runs);
@@ -57,6 +60,8 @@ class KafkaSplitStore {
 
   std::map<Key, Entry> entries_;
   std::vector<Key> open_, acknowledged_;
+  std::map<std::string, WriterSchemaPtr> open_schemas_;  // By id.
+  WriterSchemas schemas_;
   std::optional<Key> last_added_;
   uint64_t epochs_ = 0, logged_bytes_ = 0;
 

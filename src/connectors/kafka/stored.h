@@ -58,8 +58,9 @@ struct KafkaSplit {
 template <class Fields>
 void fields_of(KafkaSplit& split, Fields& f) {
   KafkaRun& run = split.run;
-  f(run.partition, split.begin, run.first, run.end, run.count, split.digest, choice(run.refusal, KafkaRefusal::kNoLine),
-    run.lines, run.jumps);
+  f(run.partition, split.begin, run.first, run.end, run.count, split.digest,
+    choice(run.refusal, KafkaRefusal::kBadMessage), run.lines, run.jumps);
+  if (run.refusal == KafkaRefusal::kBadMessage) f(run.reason);
 }
 
 // In the record of an epoch: where all of the task's partitions stand, and the splits of that epoch.
@@ -111,6 +112,17 @@ struct KafkaTopicsPosition {
 template <class Fields>
 void fields_of(KafkaTopicsPosition& stored, Fields& f) {
   f(stored.position, stored.changes);
+}
+
+// It encloses either position of a source that has met schemas of a registry.
+struct KafkaSchemasPosition {
+  static constexpr std::string_view kMark = "KFP3";
+  std::string position = {};
+  std::vector<WriterSchema> schemas = {};  // They include all that the splits of this epoch need.
+};
+template <class Fields>
+void fields_of(KafkaSchemasPosition& stored, Fields& f) {
+  f(stored.position, stored.schemas);
 }
 
 // What a sink found or created when the job first started.

@@ -23,6 +23,7 @@ class KafkaWriter {
   Status send(std::string_view lines);
   Status try_send(std::string_view lines);  // See TryLines. The next step after a search is fence().
   std::vector<std::string> key() const { return maker_->key(); }
+  KafkaMessageMaker& maker() { return *maker_; }
   Status send_marker(const KafkaMarker& marker);
   StatusOr<KafkaProducer::Committed> commit();
 

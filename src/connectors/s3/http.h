@@ -1,5 +1,5 @@
-// One blocking HTTP exchange. This is all that the S3 connector needs from libcurl, and all that its fake server
-// implements.
+// One blocking HTTP exchange. This is all that the S3 connector and the client of schema registries need from libcurl,
+// and all that their fake servers implement.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -44,6 +44,8 @@ class Http {
 
 struct HttpOptions {
   std::string ca_file = {};  // Empty: the certificates of the system.
+  // For messages: what the server is, and where users name the certificate of its authority.
+  std::string service = "S3", ca_setting = "AWS_CA_BUNDLE, or in the connection's ca_file";
 };
 }  // namespace s3
 

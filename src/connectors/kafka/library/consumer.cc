@@ -34,7 +34,7 @@ class RdConsumer final : public KafkaConsumer {
                                                   {"fetch.error.backoff.ms", "100"},
                                                   {"fetch.queue.backoff.ms", "2"},
                                                   {"fetch.max.bytes", fetch_bytes},
-                                                  {"queued.min.messages", "50000"},
+                                                  {"queued.min.messages", options_.samples ? "1" : "50000"},
                                                   {"queued.max.messages.kbytes", "8192"}},
                                      .forced = {{"isolation.level", "read_committed"},
                                                 {"auto.offset.reset", "error"},
@@ -104,8 +104,11 @@ class RdConsumer final : public KafkaConsumer {
       if (options_.names_topics) message.topic = topic_of(raw);
       if (raw.key != nullptr) message.key.emplace(static_cast<const char*>(raw.key), raw.key_len);
       if (raw.payload != nullptr) message.value.emplace(static_cast<const char*>(raw.payload), raw.len);
-      if (options_.details || !message.value || message.value->find('\n') < raw.len - 1) add_details(raw, &message);
+      if (options_.details || !message.value || message.value->find('\n') < raw.len - 1 ||
+          starts_with_control(*message.value))
+        add_details(raw, &message);
       if (failure_.ok() && is_started) events_->message(number->second, message);
+      if (events_->is_full()) rd_kafka_yield(handle_.get());
     } else if (raw.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
       if (is_started) events_->reached_end(number->second, raw.offset);
     } else if (absl::StrContains(rd_kafka_message_errstr(&raw), "log truncation detected")) {

@@ -94,7 +94,7 @@ class CurlHttp final : public Http {
   ~CurlHttp() override { ::curl_easy_cleanup(curl_); }
 
   StatusOr<HttpResponse> send(const HttpRequest& request) override {
-    RS_CHECK(request.body.empty() || request.method == "PUT", "only an upload has a body");
+    RS_CHECK(request.body.empty() || request.method == "PUT" || request.method == "POST", "only these have a body");
     RS_CHECK(request.silence_ns > 0, "an exchange has a time limit");
     const std::string server = absl::StrCat(request.tls ? "https://" : "http://", request.host);
     const std::string url = absl::StrCat(server, request.path, request.query.empty() ? "" : "?", request.query);
@@ -155,6 +155,10 @@ class CurlHttp final : public Http {
       set(data, exchange);
     if (request.method == "HEAD") set(CURLOPT_NOBODY, 1L);
     if (request.method == "DELETE") set(CURLOPT_CUSTOMREQUEST, "DELETE");
+    if (request.method == "POST") {
+      set(CURLOPT_POST, 1L);
+      set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    }
     if (request.method != "PUT") return;
     set(CURLOPT_UPLOAD, 1L);
     set(CURLOPT_UPLOAD_BUFFERSIZE, kBufferBytes);
@@ -165,13 +169,14 @@ class CurlHttp final : public Http {
     std::string why = detail_[0] != '\0' ? detail_ : ::curl_easy_strerror(code);
     if (code == CURLE_ABORTED_BY_CALLBACK) why = absl::StrCat("no response for ", silence_ns / kSecond, " s");
     if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
-      return make_error(
-          ErrorId::kServerCertificate, absl::StrCat("the certificate of ", server, " was not accepted: ", why),
-          {{"next", "name the authority's certificate in AWS_CA_BUNDLE, or in the connection's ca_file"}});
+      return make_error(ErrorId::kServerCertificate,
+                        absl::StrCat("the certificate of ", server, " was not accepted: ", why),
+                        {{"next", "name the authority's certificate in " + options_.ca_setting}});
     if (code == CURLE_SSL_CONNECT_ERROR && why.find("wrong version number") != std::string::npos)
       return make_error(ErrorId::kServerCertificate, server + " does not use TLS",
                         {{"next", "check the endpoint's port, or write it with http://"}});
-    return make_error(ErrorId::kServerAway, absl::StrCat("could not reach S3 at ", server, ": ", why));
+    return make_error(ErrorId::kServerAway,
+                      absl::StrCat("could not reach ", options_.service, " at ", server, ": ", why));
   }
 
   const HttpOptions options_;

@@ -1,0 +1,118 @@
+#include "connectors/kafka/line_maker.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/kafka/envelope.h"
+#include "connectors/kafka/schemas/framing.h"
+#include "format/table/json_records.h"
+#include "format/table/record_view.h"
+#include "format/text/scan.h"
+#include "format/text/utf8_bytes.h"
+
+namespace rs {
+namespace {
+constexpr size_t kMostRefusalReasonBytes = 1000;
+
+// The first byte that is not white space, or a space if there is none.
+char first_json_byte(std::string_view text) {
+  for (const char c : text)
+    if (c != ' ' && c != '\t' && c != '\r' && c != '\n') return c;
+  return ' ';
+}
+
+// Avro may begin with a brace too, so the end is examined as well.
+std::string_view without_json_prefix(std::string_view value) {
+  if (!has_schema_prefix(value)) return value;
+  const std::string_view rest = value.substr(kSchemaIdBytes);
+  const char first = first_json_byte(rest);
+  const size_t last = rest.find_last_not_of(" \t\r\n");
+  return (first == '{' && rest[last] == '}') || (first == '[' && rest[last] == ']') ? rest : value;
+}
+}  // namespace
+
+KafkaLineMaker::KafkaLineMaker(const KafkaLineFormat& format, const WriterSchemas& known,
+                               std::unique_ptr<SchemaRegistry> registry)
+    : format_(format) {
+  if (format.codec != nullptr) decoder_.emplace(*format.codec, format.settings, known, std::move(registry));
+}
+
+Status KafkaLineMaker::make(const KafkaMessage& message, MessageLines* lines) {
+  text_.clear();
+  if (format_.skips(message)) {
+    *lines = {.count = 0};
+  } else if (decoder_ && message.value) {
+    return decode(message, lines);
+  } else if (format_.envelope) {
+    KafkaMessage shown = message;
+    if (format_.drops_prefix && message.value) shown.value = without_json_prefix(*message.value);
+    put_envelope(shown, &text_);
+    *lines = {text_};
+  } else {
+    *lines = message.value ? text_lines(message) : refuse(message, KafkaRefusal::kNull);
+  }
+  return Ok();
+}
+
+MessageLines KafkaLineMaker::refuse(const KafkaMessage& message, KafkaRefusal refusal, std::string reason) {
+  RS_CHECK(refusal != KafkaRefusal::kNone, "a refusal has a cause");
+  reason_ = std::move(reason);
+  text_.clear();
+  put_envelope(message, &text_);
+  return {.text = text_, .refusal = refusal, .reason = std::string_view(reason_).substr(0, kMostRefusalReasonBytes)};
+}
+
+Status KafkaLineMaker::decode(const KafkaMessage& message, MessageLines* lines) {
+  scratch_.clear();
+  if (Status decoded = decoder_->decode(message, &scratch_); !decoded.ok()) {
+    if (error_id(decoded) != ErrorId::kBadMessage) return decoded;
+    *lines = refuse(message, KafkaRefusal::kBadMessage, report_of(decoded).message);
+    return Ok();
+  }
+  RS_CHECK(scratch_.ends_with('}'), "a row is an object");
+  if (format_.envelope) put_envelope(message, &text_, scratch_);
+  *lines = {.text = format_.envelope ? text_ : scratch_, .schema = &decoder_->schema()};
+  return Ok();
+}
+
+MessageLines KafkaLineMaker::text_lines(const KafkaMessage& message) {
+  const std::string_view value = format_.drops_prefix ? without_json_prefix(*message.value) : *message.value;
+  const KafkaRefusal refusal = refusal_of({.value = value}, format_);
+  if (format_.records) {
+    const bool is_json = format_.records->kind == RecordLayout::Kind::kJson;
+    const bool is_line = refusal == KafkaRefusal::kNone;
+    if (is_json ? !is_line || starts_with_control(value) : has_schema_prefix(value)) {
+      const std::string binary = describe_binary_value(value);
+      if (!binary.empty()) return refuse(message, KafkaRefusal::kBadMessage, "the value of a message is " + binary);
+    }
+    const bool may_change = format_.copy == KafkaLineFormat::Copy::kNone &&
+                            !(format_.newline == KafkaLineFormat::Newline::kRefuse && value.ends_with('\n'));
+    if (may_change && (!is_line || (is_json && first_json_byte(value) == '[')))
+      if (const std::optional<MessageLines> records = split_records(value)) return *records;
+  }
+  return refusal == KafkaRefusal::kNone ? MessageLines{value} : refuse(message, refusal);
+}
+
+// Treats the value as a file. Returns nothing unless all of its records are whole, so that it is refused in one piece.
+std::optional<MessageLines> KafkaLineMaker::split_records(std::string_view value) {
+  RS_CHECK(text_.empty(), "no line of this message has been made");
+  if (value.starts_with(kByteOrderMark)) value.remove_prefix(kByteOrderMark.size());
+  scratch_.assign(value).append(value.ends_with('\n') ? "" : "\n");
+  RecordScanner scanner(*format_.records);
+  scanner.rewrite(scratch_);
+  if (scanner.in_array() || !scratch_.ends_with('\n')) return std::nullopt;
+  bool is_whole = true;
+  if (format_.records->kind != RecordLayout::Kind::kJson) {
+    text_.swap(scratch_);
+  } else {
+    for_each_line(scratch_, [&](std::string_view line) {
+      if (first_json_byte(line) == ' ') return;
+      is_whole = is_whole && split_objects(line, &objects_);
+      for (size_t i = 0; is_whole && i < objects_.size(); ++i) text_.append(objects_[i]).push_back('\n');
+    });
+  }
+  if (!is_whole) return std::nullopt;
+  return MessageLines{text_, static_cast<uint32_t>(count_newlines(text_))};
+}
+}  // namespace rs

@@ -1,0 +1,34 @@
+// Turns a message into the lines that a job reads. The first read and a replay share it, so they cannot differ.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/kafka/line_format.h"
+#include "connectors/kafka/run.h"
+#include "connectors/kafka/schemas/decoder.h"
+
+namespace rs {
+class KafkaLineMaker {
+ public:
+  // The last two are as for ValueDecoder, and are ignored unless the format has a codec.
+  KafkaLineMaker(const KafkaLineFormat& format, const WriterSchemas& known, std::unique_ptr<SchemaRegistry> registry);
+
+  // *lines borrows from the message and from this object, until the next call. An error is not the message's fault.
+  Status make(const KafkaMessage& message, MessageLines* lines);
+  MessageLines refuse(const KafkaMessage& message, KafkaRefusal refusal, std::string reason = "");
+  ValueDecoder* decoder() { return decoder_ ? &*decoder_ : nullptr; }
+
+ private:
+  Status decode(const KafkaMessage& message, MessageLines* lines);
+  MessageLines text_lines(const KafkaMessage& message);
+  std::optional<MessageLines> split_records(std::string_view value);
+
+  const KafkaLineFormat format_;
+  std::optional<ValueDecoder> decoder_;
+  std::string text_, scratch_, reason_;
+  std::vector<std::string_view> objects_;
+};
+}  // namespace rs

@@ -1,0 +1,138 @@
+#include "connectors/kafka/sample.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/check.h"
+#include "base/revision.h"
+#include "connectors/kafka/fetcher.h"
+#include "connectors/kafka/schemas/framing.h"
+#include "connectors/kafka/schemas/widen.h"
+
+namespace rs {
+namespace {
+constexpr size_t kKafkaSampleBytes = 64u << 10;
+constexpr size_t kMostSampledRefusals = 100, kMostTypedMessages = 200;
+
+// Reads the first lines of the first partition that has any.
+class KafkaSampler final : KafkaConsumer::Events {
+ public:
+  KafkaSampler(const ExternalRequest& request, const KafkaReading& reading)
+      : cluster_(request.end.url, request.access),
+        reading_(reading),
+        maker_(reading.format, {}, std::make_unique<SchemaRegistry>(request.end, request.access)) {}
+
+  Status read() {
+    KafkaConsumerOptions options = reading_.consumer_options(false);
+    options.samples = true;
+    for (const auto& [number, partition] : reading_.catalog.partitions()) {
+      if (partition.begin >= partition.end || !lines.empty() || is_full()) continue;
+      next_ = partition.begin;
+      end_ = partition.end;
+      RS_ASSIGN_OR_RETURN(consumer, cluster_.consumer(options));
+      RS_RETURN_IF_ERROR(consumer->start(number, reading_.catalog.address_of(number), next_));
+      for (int polls = 0; lines.empty() && next_ < end_ && !is_full() && polls < kKafkaPatiencePolls; ++polls)
+        RS_RETURN_IF_ERROR(consumer->poll(this));
+    }
+    lines.resize(lines.rfind('\n', kKafkaSampleBytes - 1) + 1);
+    return failure_;
+  }
+
+  std::string lines;
+  DataType row_type{DataType::Kind::kStruct};  // It has the fields of all messages that were examined.
+  std::string first_payload;                   // That of the first message with a registered schema.
+  std::string first_reason;                    // Why the first bad message is one.
+
+ private:
+  bool is_full() const override {
+    return !failure_.ok() || lines.size() >= kKafkaSampleBytes || bad_messages_ >= kMostSampledRefusals;
+  }
+  void message(uint32_t, const KafkaMessage& message) override {
+    next_ = message.offset + 1;
+    if (message.offset >= end_ || is_full()) return;
+    MessageLines made;
+    failure_ = maker_.make(message, &made);
+    if (made.refusal == KafkaRefusal::kBadMessage && bad_messages_++ == 0) first_reason = made.reason;
+    if (!failure_.ok() || made.count == 0 || made.refusal != KafkaRefusal::kNone) return;
+    lines.append(made.text).append(made.text.ends_with('\n') ? "" : "\n");
+    if (made.schema == nullptr || *made.schema == nullptr) return;
+    RS_CHECK(maker_.decoder() != nullptr, "only a decoded message has a schema");
+    std::string scratch;
+    if (ids_.empty()) first_payload = unframe(message, &scratch).value().payload;
+    if (ids_.insert((*made.schema)->id).second || ++typed_messages_ < kMostTypedMessages)
+      widen_type(maker_.decoder()->row_type(message), &row_type);
+  }
+  void reached_end(uint32_t, int64_t offset) override { next_ = std::max(next_, offset); }
+  void out_of_range(uint32_t) override { next_ = end_; }  // The job itself reports the loss.
+
+  KafkaCluster cluster_;
+  const KafkaReading& reading_;
+  KafkaLineMaker maker_;
+  int64_t next_ = 0, end_ = 0;
+  size_t bad_messages_ = 0, typed_messages_ = 0;
+  std::set<std::string> ids_;
+  Status failure_;
+};
+
+// The latest schemas only tell which columns to expect. A subject that cannot be used matters only once a message
+// names its schema.
+StatusOr<DataType> expected_row_type(const ExternalRequest& request, const Codec& codec, const KafkaExtents& extents,
+                                     const KafkaSampler& sample) {
+  if (request.end.settings.contains("schema")) {
+    RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(codec, request.end.settings));
+    return compiled->row_type();
+  }
+  SchemaRegistry registry(request.end, request.access);
+  DataType row_type{DataType::Kind::kStruct};
+  for (const auto& [topic, extent] : extents.topics) {
+    const SchemaRegistry::Found latest = registry.latest(topic + "-value");
+    if (error_id(latest.status()) == ErrorId::kBadSchema) continue;
+    RS_RETURN_IF_ERROR(latest.status());
+    if (!*latest) continue;
+    if ((*latest)->type != codec.messages->registry_type && request.wants_sample && sample.lines.empty())
+      return make_error(ErrorId::kBadSchema,
+                        "the subject " + topic + "-value is " + describe_other_format((*latest)->type));
+    if (const auto compiled = codec.messages->compile((*latest)->schema); compiled.ok())
+      widen_type((*compiled)->row_type_of(sample.first_payload), &row_type);
+  }
+  widen_type(sample.row_type, &row_type);
+  return row_type;
+}
+
+DataType envelope_type(DataType value, bool names_topic) {
+  RS_CHECK(value.kind == DataType::Kind::kStruct, "a value is a row");
+  using Kind = DataType::Kind;
+  value.name = "value";
+  DataType envelope{.kind = Kind::kStruct,
+                    .children = {{Kind::kText, "key"},
+                                 {Kind::kText, "key_base64"},
+                                 std::move(value),
+                                 {Kind::kJson, "headers"},
+                                 {Kind::kTimestampUtc, "timestamp"},
+                                 {Kind::kText, "topic"},
+                                 {Kind::kInt32, "partition"},
+                                 {Kind::kInt64, "offset"}}};
+  if (!names_topic) std::erase_if(envelope.children, [](const DataType& column) { return column.name == "topic"; });
+  return envelope;
+}
+}  // namespace
+
+Status sample_kafka_source(const ExternalRequest& request, const KafkaExtents& extents, ExternalInput* input) {
+  const ExternalEnd& end = request.end;
+  const KafkaReading reading{{end.url, encode_kafka_extents(end.url, extents), 0, 1},
+                             kafka_line_format(end, kCurrentRevision)};
+  RS_CHECK(reading.catalog.is_finite(), "a sample never waits for new messages");
+  KafkaSampler sample(request, reading);
+  if (request.wants_sample) RS_RETURN_IF_ERROR(sample.read());
+  if (end.is_csv && sample.lines.empty() && !sample.first_reason.empty())
+    return make_error(ErrorId::kBadMessage, sample.first_reason);
+  input->sample = sample.lines;
+  if (reading.format.codec == nullptr) return Ok();
+  RS_ASSIGN_OR_RETURN(row_type, expected_row_type(request, *reading.format.codec, extents, sample));
+  if (!request.wants_sample || row_type.children.empty()) return Ok();
+  input->schema =
+      schema_text(reading.format.envelope ? envelope_type(row_type, reading.catalog.is_several()) : row_type);
+  return Ok();
+}
+}  // namespace rs

@@ -1,0 +1,127 @@
+#include "connectors/kafka/schemas/decoder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/kafka/schemas/framing.h"
+#include "format/line_limit.h"
+
+namespace rs {
+namespace {
+constexpr size_t kMostCachedSchemas = 1000, kMostCachedSchemaBytes = 8u << 20;
+
+Status unframed_message(const KafkaMessage& message) {
+  const auto is_apicurio = [](const KafkaHeader& header) { return header.name.starts_with("apicurio.value."); };
+  const char* const advice = std::ranges::any_of(message.headers, is_apicurio)
+                                 ? "Apicurio's own headers are not supported, so read it with schema=FILE"
+                             : message.value->starts_with('{') ? "it looks like JSON, which json: reads"
+                                                               : "if its producer uses none, read it with schema=FILE";
+  return make_error(ErrorId::kBadMessage, absl::StrCat("a message names no schema of a registry; ", advice));
+}
+}  // namespace
+
+std::string describe_other_format(const std::string& registry_type) {
+  for (const Codec* const codec : all_codecs())
+    if (codec->messages != nullptr && codec->messages->registry_type == registry_type)
+      return absl::StrCat(std::string(codec->title), ", which needs ", std::string(codec->name), ": before the topic");
+  return registry_type == "JSON" ? "JSON, which needs json: before the topic" : "in an unknown format";
+}
+
+ValueDecoder::ValueDecoder(const Codec& codec, Settings settings, const WriterSchemas& known,
+                           std::unique_ptr<SchemaRegistry> registry)
+    : codec_(codec),
+      settings_(std::move(settings)),
+      has_file_(settings_.contains("schema")),
+      registry_(std::move(registry)) {
+  RS_CHECK(codec.messages != nullptr, "the parser has checked that the format has messages");
+  for (const WriterSchemaPtr& writer : known) entries_[writer->id].writer = writer;
+}
+
+Status ValueDecoder::decode(const KafkaMessage& message, std::string* json) {
+  if (has_file_) return decode_bare(*message.value, json);
+  const std::optional<FramedValue> framed = unframe(message, &scratch_);
+  if (!framed) return unframed_message(message);
+  if (last_ == nullptr || last_->writer->id != framed->id) RS_RETURN_IF_ERROR(select(framed->id));
+  const Status decoded =
+      last_->compiled->decode(framed->payload, MessageSchema::Framing::kRegistry, kLargestLineLimitBytes / 2, json);
+  if (decoded.ok()) return Ok();
+  return make_error(ErrorId::kBadMessage,
+                    absl::StrCat("a message does not match its ", std::string(codec_.title), " schema ",
+                                 schema_id_text(framed->id), ": ", decoded.message()));
+}
+
+Status ValueDecoder::decode_bare(std::string_view value, std::string* json) {
+  if (last_ == nullptr) {
+    RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(codec_, settings_));
+    last_ = &entries_[""];
+    last_->compiled = std::move(compiled);
+  }
+  const Status decoded =
+      last_->compiled->decode(value, MessageSchema::Framing::kBare, kLargestLineLimitBytes / 2, json);
+  if (decoded.ok()) return Ok();
+  return make_error(ErrorId::kBadMessage,
+                    absl::StrCat("a message does not match ", settings_.at("schema"), ": ", decoded.message(),
+                                 has_schema_prefix(value) ? "; it may name a schema, which needs registry=URL" : ""));
+}
+
+DataType ValueDecoder::row_type(const KafkaMessage& message) {
+  RS_CHECK(last_ != nullptr, "the message has been decoded");
+  if (has_file_) return last_->compiled->row_type();
+  return last_->compiled->row_type_of(unframe(message, &scratch_).value().payload);
+}
+
+Status ValueDecoder::select(std::string_view id) {
+  last_ = nullptr;
+  auto found = entries_.find(id);
+  if (found == entries_.end()) {
+    RS_ASSIGN_OR_RETURN(fetched, look_up(id));
+    if (registry_ && (entries_.size() >= kMostCachedSchemas || fetched_bytes_ >= kMostCachedSchemaBytes)) {
+      entries_.clear();
+      fetched_bytes_ = 0;
+    }
+    if (fetched.writer) fetched_bytes_ += fetched.writer->bytes();
+    found = entries_.emplace(id, std::move(fetched)).first;
+  }
+  Entry& entry = found->second;
+  if (!entry.compiled && entry.fault.empty()) {
+    RS_CHECK(entry.writer != nullptr, "an entry has a schema or a fault");
+    StatusOr<std::unique_ptr<MessageSchema>> compiled = codec_.messages->compile(entry.writer->schema);
+    if (compiled.ok())
+      entry.compiled = *std::move(compiled);
+    else
+      entry.fault = absl::StrCat("cannot be used: ", compiled.status().message());
+  }
+  if (!entry.compiled)
+    return make_error(ErrorId::kBadMessage, "schema " + schema_id_text(id) + " of a message " + entry.fault);
+  last_ = &entry;
+  return Ok();
+}
+
+// Ids are positive numbers of 31 bits. Registries answer a request for a larger one as they do for a wrong path.
+StatusOr<ValueDecoder::Entry> ValueDecoder::look_up(std::string_view id) {
+  const bool can_exist = id.size() != kSchemaIdBytes || static_cast<uint8_t>(id[1]) < 0x80;
+  awaited_.clear();
+  SchemaRegistry::Found found = registry_ && can_exist ? registry_->by_id(id) : std::optional<RegisteredSchema>();
+  if (error_id(found.status()) == ErrorId::kBadSchema)
+    return Entry{.fault = "cannot be used: " + report_of(found.status()).message};
+  if (!found.ok()) {
+    awaited_ = id;
+    return found.status();
+  }
+  if (!*found) return Entry{.fault = "is not in the registry"};
+  RegisteredSchema& registered = **found;
+  if (registered.type != codec_.messages->registry_type)
+    return Entry{.fault = "is " + describe_other_format(registered.type)};
+  return Entry{std::make_shared<const WriterSchema>(WriterSchema{std::string(id), std::move(registered.schema)})};
+}
+
+Status ValueDecoder::refresh() {
+  std::erase_if(entries_, [](const auto& entry) { return !entry.second.writer && !entry.second.compiled; });
+  if (awaited_.empty()) return Ok();
+  const Status selected = select(std::exchange(awaited_, ""));
+  return error_id(selected) == ErrorId::kBadMessage ? Ok() : selected;
+}
+}  // namespace rs

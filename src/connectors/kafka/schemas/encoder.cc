@@ -1,0 +1,232 @@
+#include "connectors/kafka/schemas/encoder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/kafka/schemas/decoder.h"
+#include "connectors/kafka/schemas/framing.h"
+#include "connectors/kafka/schemas/widen.h"
+#include "connectors/kafka/stored.h"
+#include "rows/value/convert.h"
+
+namespace rs {
+struct ValueEncoder::Version {
+  uint32_t id = 0;  // It is 0 if the subject has no version.
+  std::unique_ptr<MessageSchema> compiled = nullptr;
+  // A sink would derive this very schema from its row type. Extending any other would lose its names and numbers.
+  bool is_derived = true;
+};
+
+StatusOr<std::unique_ptr<ValueEncoder>> ValueEncoder::for_sink(const ExternalEnd& end, const SinkContent& content,
+                                                               const ExternalAccess& access) {
+  const Settings& settings = end.settings;
+  if (end.codec.empty() && !settings.contains("registry")) return std::unique_ptr<ValueEncoder>();
+  auto encoder = std::make_unique<ValueEncoder>();
+  encoder->codec_ = find_codec(end.codec);
+  RS_CHECK(end.codec.empty() || encoder->codec_ != nullptr, "a job runs only on releases that have its formats");
+  encoder->settings_ = settings;
+  encoder->subject_ = settings.contains("subject") ? settings.at("subject") : end.url.path + "-value";
+  if (settings.contains("registry") || !settings.contains("schema")) encoder->registry_.emplace(end, access);
+  RS_RETURN_IF_ERROR(encoder->read_columns(content));
+  if (!settings.contains("schema")) return encoder;
+  RS_ASSIGN_OR_RETURN(file, pinned_schema(settings));
+  encoder->file_ = std::move(file);
+  if (encoder->codec_ == nullptr) return encoder;
+  RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(*encoder->codec_, settings));
+  encoder->compiled_ = std::move(compiled);
+  return encoder;
+}
+
+Status ValueEncoder::read_columns(const SinkContent& content) {
+  RS_ASSIGN_OR_RETURN(shape, decode_table_shape(content.table_shape));
+  RS_ASSIGN_OR_RETURN(planned, parse_schema(shape.schema));
+  RS_ASSIGN_OR_RETURN(declared, parse_schema(setting_of(settings_, "types")));
+  hints_.fixed = std::move(declared);
+  if (setting_of(settings_, "format") != "envelope") {
+    shape_ = std::move(shape);
+    hints_.preferred = std::move(planned);
+  } else if (const DataType* value = planned.member("value"); value != nullptr && value->kind == planned.kind) {
+    hints_.preferred.children = value->children;
+  }
+  return Ok();
+}
+
+Status ValueEncoder::check_columns(const DataType& row_type, const std::string& owner, ErrorId id) const {
+  for (const TableShape::Column& column : shape_.columns)
+    if (row_type.member(column.name) == nullptr)
+      return make_error(id, absl::StrCat(owner, " has no field for the column `", column.name, "`"),
+                        {{"fields", schema_text(row_type)},
+                         {"next", "rename or drop the column with `select`, or add the field to the schema"}});
+  for (const DataType& column : hints_.fixed.children)
+    if (const DataType* const field = row_type.member(column.name); field == nullptr || *field != column)
+      return make_error(id, absl::StrCat(owner, " does not have `", column.name, "` as types= declares it"),
+                        {{"fields", schema_text(row_type)}, {"next", "omit types=, or name another subject="}});
+  return Ok();
+}
+
+Status ValueEncoder::check(bool may_register) {
+  for (const DataType& column : hints_.fixed.children)
+    if (!shape_.open && std::ranges::count(shape_.columns, column.name, &TableShape::Column::name) == 0)
+      return make_error(ErrorId::kNoColumn, "types= names `" + column.name + "`, but the result has no such column");
+  if (file_ && compiled_)
+    RS_RETURN_IF_ERROR(check_columns(compiled_->row_type(), settings_.at("schema"), ErrorId::kBadSchema));
+  if (!registry_) return Ok();
+  if (file_) return may_register ? register_file() : registry_->latest(subject_).status();
+  RS_ASSIGN_OR_RETURN(version, latest_version());
+  if (version.is_derived) return Ok();
+  return check_columns(version.compiled->row_type(), "the subject " + subject_, ErrorId::kSchemaRefused);
+}
+
+StatusOr<ValueEncoder::Version> ValueEncoder::latest_version() {
+  RS_ASSIGN_OR_RETURN(latest, registry_->latest(subject_));
+  if (!latest) return Version();
+  if (latest->type != registry_type())
+    return make_error(ErrorId::kSchemaRefused,
+                      "the subject " + subject_ + " is " + describe_other_format(latest->type));
+  if (codec_ == nullptr) return Version{latest->id};
+  StatusOr<std::unique_ptr<MessageSchema>> compiled = codec_->messages->compile(latest->schema);
+  if (!compiled.ok())
+    return make_error(ErrorId::kBadSchema, absl::StrCat("cannot use the schema of the subject ", subject_, ": ",
+                                                        compiled.status().message()));
+  Version version{latest->id, *std::move(compiled), false};
+  const StatusOr<std::string> derived = codec_->messages->schema_for(version.compiled->row_type());
+  version.is_derived = derived.ok() && *derived == latest->schema.text;
+  if (!derived.ok() || version.is_derived) return version;
+  // A registry may store a schema in a spelling of its own.
+  const SchemaRegistry::Found same = registry_->find({subject_, registry_type(), *derived});
+  if (error_id(same.status()) != ErrorId::kSchemaRefused) RS_RETURN_IF_ERROR(same.status());
+  version.is_derived = same.ok() && *same && (*same)->id == version.id;
+  return version;
+}
+
+// A row that is not an object has no columns, and encode() rejects it.
+void ValueEncoder::observe(std::string_view row) {
+  if (file_ || codec_ == nullptr) return;
+  if (!observed_) observed_.emplace(hints_);
+  has_rows_ |= observed_->add_row(row).ok();
+}
+
+StatusOr<bool> ValueEncoder::choose_schema() {
+  const uint32_t before = id_;
+  if (file_ || codec_ == nullptr) {
+    if (!has_schema()) RS_RETURN_IF_ERROR(file_ ? register_file() : register_json());
+  } else if (std::exchange(has_rows_, false)) {
+    DataType observed = observed_->columns();
+    observed_.reset();
+    RS_RETURN_IF_ERROR(register_rows(std::move(observed)));
+  }
+  return id_ != before;
+}
+
+// Registers the imports of the text first. *versions has those that are done.
+StatusOr<ProposedSchema> ValueEncoder::propose_file(const std::string& subject, const std::string& text,
+                                                    std::map<std::string, uint32_t>* versions) {
+  ProposedSchema proposed{subject, registry_type(), text};
+  if (codec_ == nullptr || codec_->messages->imports_of == nullptr) return proposed;
+  RS_ASSIGN_OR_RETURN(names, codec_->messages->imports_of(text));
+  for (const std::string& name : names) {
+    const auto imported = std::ranges::find(file_->imports, name, &SchemaText::Import::name);
+    if (imported == file_->imports.end()) continue;
+    if (versions->emplace(name, 0).second) {
+      RS_ASSIGN_OR_RETURN(part, propose_file(name, imported->text, versions));
+      RS_RETURN_IF_ERROR(registry_->add(part).status());
+      RS_ASSIGN_OR_RETURN(found, registry_->find(part));
+      if (!found) return make_error(ErrorId::kServerAway, "the schema registry does not list " + name + " yet");
+      (*versions)[name] = found->version;
+    }
+    proposed.references.push_back({name, versions->at(name)});
+  }
+  return proposed;
+}
+
+Status ValueEncoder::register_file() {
+  RS_CHECK(file_ && registry_, "the sink names both");
+  std::map<std::string, uint32_t> versions;
+  RS_ASSIGN_OR_RETURN(proposed, propose_file(subject_, file_->text, &versions));
+  RS_ASSIGN_OR_RETURN(id, registry_->add(proposed));
+  id_ = id;
+  return Ok();
+}
+
+// The schema for a new subject names the columns, and admits every row that this job or an update of it can write.
+Status ValueEncoder::register_json() {
+  RS_ASSIGN_OR_RETURN(version, latest_version());
+  std::string text = R"({"title":"Row","type":"object","properties":{)";
+  for (const TableShape::Column& column : shape_.columns) {
+    rows::put_json_string(column.name, &text.append(text.ends_with('{') ? "" : ","));
+    text += ":{}";
+  }
+  RS_ASSIGN_OR_RETURN(id, version.id != 0 ? version.id : registry_->add({subject_, registry_type(), text + "}}"}));
+  id_ = id;
+  return Ok();
+}
+
+// If the subject cannot be extended, its schema still serves the rows that fit it, unless none can.
+Status ValueEncoder::register_rows(DataType observed) {
+  std::erase_if(observed.children, [](const DataType& column) { return column.name == codecs::kMoreColumns; });
+  if (settings_.contains(kKafkaEndless)) remove_unknown_members(&observed);
+  RS_ASSIGN_OR_RETURN(version, latest_version());
+  Status extended = extend(observed, &version);
+  while (error_id(extended) == ErrorId::kSchemaRefused) {
+    RS_ASSIGN_OR_RETURN(again, latest_version());  // Another task may have been faster.
+    if (again.id == version.id) break;
+    version = std::move(again);
+    extended = extend(observed, &version);
+  }
+  const bool is_refused = error_id(extended) == ErrorId::kSchemaRefused || error_id(extended) == ErrorId::kBadSchema;
+  if (!is_refused || version.id == 0) RS_RETURN_IF_ERROR(extended);
+  RS_CHECK(version.compiled != nullptr, "the subject has a version by now");
+  if (is_refused || !version.is_derived) {
+    const Status fits = check_columns(version.compiled->row_type(), "the subject " + subject_, ErrorId::kSchemaRefused);
+    if (!fits.ok()) return is_refused ? extended : fits;
+  }
+  refusal_ = is_refused ? report_of(extended).message : "";
+  id_ = version.id;
+  compiled_ = std::move(version.compiled);
+  return Ok();
+}
+
+Status ValueEncoder::extend(const DataType& observed, Version* version) {
+  RS_CHECK(observed.kind == DataType::Kind::kStruct, "rows have columns");
+  if (!version->is_derived) return Ok();
+  DataType wanted = version->compiled ? version->compiled->row_type() : observed;
+  widen_type(observed, &wanted);
+  for (DataType& column : wanted.children)
+    if (const DataType* const declared = hints_.fixed.member(column.name)) column = *declared;
+  if (version->compiled && wanted == version->compiled->row_type()) return Ok();
+  StatusOr<std::string> text = codec_->messages->schema_for(wanted);
+  if (text.ok() && text->size() > kMostRegisteredBytes / 2) text = absl::InvalidArgumentError("there are too many");
+  StatusOr<std::unique_ptr<MessageSchema>> compiled = text.ok() ? codec_->messages->compile({*text}) : text.status();
+  if (!compiled.ok())
+    return make_error(ErrorId::kBadSchema,
+                      absl::StrCat("the columns of the result have no ", std::string(codec_->title),
+                                   " schema: ", compiled.status().message()),
+                      {{"next", "rename or drop columns with `select`"}});
+  RS_ASSIGN_OR_RETURN(id, registry_->add({subject_, registry_type(), *text}));
+  *version = {id, *std::move(compiled)};
+  return Ok();
+}
+
+Status ValueEncoder::encode(std::string_view row, std::string* value) {
+  using Framing = MessageSchema::Framing;
+  if (!has_schema()) return make_error(ErrorId::kKafkaRejected, "the value of a result is not a JSON object");
+  if (registry_) value->append(schema_prefix(id_));
+  if (codec_ == nullptr) {
+    value->append(row);
+    return Ok();
+  }
+  RS_CHECK(compiled_ != nullptr, "the schema in use is compiled");
+  const Status encoded = compiled_->encode(row, registry_ ? Framing::kRegistry : Framing::kBare, value);
+  if (encoded.ok()) return Ok();
+  const std::string schema =
+      file_ ? settings_.at("schema") : absl::StrCat("schema ", id_, " of the subject ", subject_);
+  return make_error(
+      ErrorId::kKafkaRejected,
+      absl::StrCat("a result does not fit ", schema, ": ", encoded.message(), refusal_.empty() ? "" : "; ", refusal_),
+      {{"next", absl::StrCat("convert the value in a stage, ", file_ ? "" : "declare its column with types=, ",
+                             "or use --on-error quarantine")}});
+}
+}  // namespace rs

@@ -1,0 +1,222 @@
+#include "connectors/kafka/schemas/registry.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/external/backoff.h"
+#include "connectors/external/settings_files.h"
+#include "connectors/kafka/envelope.h"
+#include "connectors/kafka/schemas/framing.h"
+#include "connectors/s3/signature.h"
+#include "rows/value/convert.h"
+
+namespace rs {
+namespace {
+constexpr size_t kMostSchemaReferences = 1000, kMostRegistryMessageBytes = 500;
+constexpr uint32_t kSubjectNotFound = 40401, kSchemaNotFound = 40403;  // The code between them is for a version.
+
+// The result is empty unless the text is a JSON object with that member.
+std::string reply_member(std::string_view object, const char* name) {
+  JsonScanner scanner({JsonPath{{.name = name}}});
+  MessageStore store;
+  return std::string(scanner.scan(object) ? json_value_bytes(scanner.found(0), object, &store).value_or("") : "");
+}
+
+uint32_t reply_number(std::string_view object, const char* name) {
+  uint32_t number = 0;
+  return absl::SimpleAtoi(reply_member(object, name), &number) ? number : 0;
+}
+
+std::string subject_path(const std::string& subject) {
+  return "/subjects/" + absl::StrReplaceAll(s3::encode_path(subject), {{"/", "%2F"}});
+}
+
+std::string proposal_body(const ProposedSchema& proposed) {
+  RS_CHECK(!proposed.subject.empty() && !proposed.type.empty(), "a schema is proposed with its subject and its type");
+  std::string body = absl::StrCat(R"({"schemaType":")", proposed.type, R"(","schema":)");
+  rows::put_json_string(proposed.text, &body);
+  body += R"(,"references":[)";
+  for (const ProposedSchema::Reference& reference : proposed.references) {
+    std::string name;
+    rows::put_json_string(reference.name, &name);
+    absl::StrAppend(&body, body.ends_with('[') ? "" : ",", R"({"name":)", name, R"(,"subject":)", name,
+                    R"(,"version":)", reference.version, "}");
+  }
+  return body + "]}";
+}
+
+Status oversized_schema() {
+  return make_error(ErrorId::kBadSchema, "a schema in the registry has more than 1 MiB or 1000 references");
+}
+}  // namespace
+
+struct SchemaRegistry::Reply {
+  explicit Reply(std::string_view body)
+      : found{reply_member(body, "schemaType"),
+              {reply_member(body, "schema")},
+              reply_number(body, "id"),
+              reply_number(body, "version")} {
+    if (found.type.empty()) found.type = "AVRO";
+    const std::string list = reply_member(body, "references");
+    std::vector<JsonSpan> elements;
+    if (!JsonScanner({}).scan_children(list, &elements)) return;
+    elements.resize(std::min(elements.size(), kMostSchemaReferences + 1));
+    for (const JsonSpan& element : elements) {
+      const std::string_view reference = element.in(list);
+      // Messages outlive the subjects of their schemas, so a deleted version counts too.
+      references.emplace_back(reply_member(reference, "name"),
+                              absl::StrCat(subject_path(reply_member(reference, "subject")), "/versions/",
+                                           reply_number(reference, "version"), "?deleted=true"));
+    }
+  }
+
+  RegisteredSchema found;
+  std::vector<std::pair<std::string, std::string>> references;  // The name of each, and its path in the API.
+};
+
+SchemaRegistry::SchemaRegistry(const ExternalEnd& end, ExternalAccess access)
+    : url_(end.url), named_(setting_of(end.settings, "registry")), access_(std::move(access)) {}
+
+// The password goes only to the connection's own registry, or any job could have it sent elsewhere.
+Status SchemaRegistry::connect() {
+  RS_CHECK(access_.libraries.s3 != nullptr, "a build with Kafka's library also has that for HTTP");
+  RS_ASSIGN_OR_RETURN(connection, access_.connections->find(url_));
+  connection_ = std::move(connection);
+  const std::string urls = connection_.get("schema.registry.url");
+  std::vector<RegistryAddress> own;
+  for (const absl::string_view url : absl::StrSplit(urls, absl::ByAnyChar(", "), absl::SkipEmpty())) {
+    StatusOr<RegistryAddress> address = parse_registry_url({url.data(), url.size()});
+    if (!address.ok())
+      return bad_connection("schema.registry.url must be http(s)://HOST:PORT; put a password in basic.auth.user.info");
+    own.push_back(*std::move(address));
+  }
+  const bool uses_own = named_.empty() || named_ == kConnectionRegistry;
+  if (uses_own && own.empty())
+    return make_error(ErrorId::kNoConnection, "no schema registry is known for " + url_.text(),
+                      {{"next", "add registry=URL or schema=FILE, or set schema.registry.url in the connection"}});
+  RS_ASSIGN_OR_RETURN(address, uses_own ? own[connects_++ % own.size()] : parse_registry_url(named_));
+  address_ = std::move(address);
+  addresses_ = uses_own ? own.size() : 1;
+  const std::string login =
+      connection_.get("schema.registry.basic.auth.user.info", connection_.get("basic.auth.user.info"));
+  authorization_ = !login.empty() && std::ranges::count(own, address_) > 0 ? absl::Base64Escape(login) : "";
+  // A server's message may quote either of these.
+  connection_.settings["registry password"] = login.substr(login.find(':') + 1);
+  connection_.settings["registry token"] = authorization_;
+  http_ = access_.libraries.s3->open({.ca_file = connection_.get("schema.registry.ssl.ca.location"),
+                                      .service = "the schema registry",
+                                      .ca_setting = "the connection's schema.registry.ssl.ca.location"});
+  return Ok();
+}
+
+StatusOr<std::optional<SchemaRegistry::Reply>> SchemaRegistry::ask(const std::string& path, const std::string& body) {
+  StatusOr<std::optional<Reply>> reply = ask_once(path, body);
+  for (size_t tried = 1; tried < addresses_ && is_outage(reply.status()); ++tried) reply = ask_once(path, body);
+  return reply;
+}
+
+// A proxy or a wrong path also yields 404, so only the API's own codes say that something does not exist.
+StatusOr<std::optional<SchemaRegistry::Reply>> SchemaRegistry::ask_once(const std::string& path,
+                                                                        const std::string& body) {
+  RS_CHECK(path.starts_with('/'), "a path follows that of the API");
+  if (!http_) RS_RETURN_IF_ERROR(connect());
+  s3::HttpRequest request{.method = body.empty() ? "GET" : "POST",
+                          .tls = address_.tls,
+                          .host = address_.host,
+                          .path = address_.path + path,
+                          .body = body,
+                          .max_response_bytes = 4 * kMostRegisteredBytes,
+                          .silence_ns = kServerPatienceNs};
+  if (!body.empty()) request.headers["content-type"] = "application/vnd.schemaregistry.v1+json";
+  if (!authorization_.empty()) request.headers["authorization"] = "Basic " + authorization_;
+  const StatusOr<s3::HttpResponse> response = http_->send(request);
+  if (response.ok() && response->status == 200) {
+    if (response->truncated) return oversized_schema();
+    Reply reply(response->body);
+    if (body.empty() ? !reply.found.schema.text.empty() : reply.found.id > 0) return std::optional(std::move(reply));
+  } else if (response.ok() && response->status == 404) {
+    const uint32_t code = reply_number(response->body, "error_code");
+    if (code >= kSubjectNotFound && code <= kSchemaNotFound) return std::optional<Reply>();
+  }
+  http_.reset();
+  RS_RETURN_IF_ERROR(response.status());
+  return failure(response->status, reply_member(response->body, "message"), !body.empty());
+}
+
+Status SchemaRegistry::failure(int http_status, const std::string& message, bool has_schema) {
+  const std::string server = "the schema registry at " + address_.text();
+  std::string why = absl::StrCat("HTTP ", http_status, message.empty() ? "" : ", ",
+                                 connection_.redact(message).substr(0, kMostRegistryMessageBytes));
+  std::ranges::replace_if(
+      why, [](char c) { return static_cast<uint8_t>(c) < ' '; }, ' ');
+  if (http_status == 401 || http_status == 403)
+    return make_error(ErrorId::kServerDenied, server + " denied access: " + why,
+                      {{"next", authorization_.empty()
+                                    ? "set schema.registry.url to this URL, and basic.auth.user.info, in a connection"
+                                    : "check the connection's basic.auth.user.info, and that user's permissions"}});
+  if (has_schema && (http_status == 400 || http_status == 409 || http_status == 413 || http_status == 422))
+    return make_error(ErrorId::kSchemaRefused, server + " refused the schema: " + why,
+                      {{"next", "change the columns, name another subject=, or relax its compatibility rule"}});
+  const bool is_busy = http_status >= 500 || http_status == 408 || http_status == 429;
+  return make_error(ErrorId::kServerAway,
+                    server + (is_busy ? " is unavailable: " : " does not respond as Confluent's API does: ") + why);
+}
+
+SchemaRegistry::Found SchemaRegistry::with_imports(const std::string& path) {
+  RS_ASSIGN_OR_RETURN(reply, ask(path));
+  if (!reply) return std::optional<RegisteredSchema>();
+  SchemaText& schema = reply->found.schema;
+  std::set<std::string> names;
+  std::vector<std::pair<std::string, std::string>> missing;
+  size_t bytes = 0;
+  const auto note = [&](const Reply& each) {
+    bytes += each.found.schema.text.size();
+    for (const auto& reference : each.references) {
+      if (!names.insert(reference.first).second) continue;
+      bytes += reference.first.size() + reference.second.size();
+      missing.push_back(reference);
+    }
+    return bytes > kMostRegisteredBytes || names.size() > kMostSchemaReferences ? oversized_schema() : Ok();
+  };
+  RS_RETURN_IF_ERROR(note(*reply));
+  while (!missing.empty()) {
+    const auto [name, location] = std::move(missing.back());
+    missing.pop_back();
+    RS_ASSIGN_OR_RETURN(imported, ask(location));
+    if (!imported) return make_error(ErrorId::kBadSchema, "the registry lacks " + name + ", to which a schema refers");
+    RS_RETURN_IF_ERROR(note(*imported));
+    schema.imports.push_back({name, std::move(imported->found.schema.text)});
+  }
+  RS_CHECK(schema.imports.size() == names.size(), "each reference is fetched once");
+  return std::optional(std::move(reply->found));
+}
+
+SchemaRegistry::Found SchemaRegistry::by_id(std::string_view id) {
+  return with_imports((id.size() == kSchemaIdBytes ? "/schemas/ids/" : "/schemas/guids/") + schema_id_text(id));
+}
+
+SchemaRegistry::Found SchemaRegistry::latest(const std::string& subject) {
+  return with_imports(subject_path(subject) + "/versions/latest");
+}
+
+SchemaRegistry::Found SchemaRegistry::find(const ProposedSchema& proposed) {
+  RS_ASSIGN_OR_RETURN(reply, ask(subject_path(proposed.subject), proposal_body(proposed)));
+  return reply ? std::optional(std::move(reply->found)) : std::nullopt;
+}
+
+StatusOr<uint32_t> SchemaRegistry::add(const ProposedSchema& proposed) {
+  RS_ASSIGN_OR_RETURN(known, find(proposed));
+  if (known) return known->id;
+  RS_ASSIGN_OR_RETURN(reply, ask(subject_path(proposed.subject) + "/versions", proposal_body(proposed)));
+  if (reply) return reply->found.id;
+  return make_error(ErrorId::kSchemaRefused, "the registry lacks a reference of the schema for " + proposed.subject);
+}
+}  // namespace rs

@@ -1,0 +1,148 @@
+// What sources and sinks do with schemas when the registry changes or is away. test/connectors/schemas has real
+// servers.
+#include <gtest/gtest.h>
+
+#include "base/revision.h"
+#include "connectors/kafka/fake_kafka.h"
+#include "connectors/kafka/kafka_sink.h"
+#include "connectors/kafka/line_maker.h"
+#include "connectors/kafka/resolve.h"
+#include "connectors/kafka/schemas/framing.h"
+#include "connectors/kafka/schemas/widen.h"
+#include "connectors/source_rig.h"
+
+namespace rs {
+namespace {
+std::string avro_schema_of(std::string_view columns) {
+  return find_codec("avro")->messages->schema_for(parse_schema(columns).value()).value();
+}
+
+class KafkaSchemasTest : public SourceRig {
+ protected:
+  KafkaSchemasTest() {
+    server_.create("t", 1);
+    external_ = server_.access(&threads_);
+  }
+  void open_source() {
+    end_.config = resolve_kafka_source({end_, external_}).value().config;
+    graph_.revision = kFormatRevision;
+    graph_.source = {.connector = "kafka", .endless = true};
+    graph_.source.config = encode_end(end_);
+    ASSERT_EQ(start(), Ok());
+  }
+  void expect_same_replays() {
+    ASSERT_EQ(start(), Ok());
+    for (size_t i = 0; i < records_.size(); ++i) EXPECT_EQ(read(split_of(records_[i])).value(), first_reads_[i]);
+  }
+  void open_sink() {
+    end_.config = resolve_kafka_sink({end_, external_}).value();
+    sink_.emplace(ExternalSinkContext{.end = end_,
+                                      .access = external_,
+                                      .writer = "w",
+                                      .incarnation = 1,
+                                      .clock = &world_.clock,
+                                      .last_token = &token_});
+    settle();
+  }
+  void settle() {
+    sink_->step();
+    for (int calls = 0; calls < 30 && threads_.answer(); ++calls) sink_->step();
+  }
+  void write(const std::string& row) {
+    sink_->append(row, {std::make_shared<const std::string>(row + "\n")});
+    settle();
+  }
+
+  FakeKafka server_;
+  FakeRegistry& registry_ = server_.registry;
+  ExternalEnd end_{.job = derived_uuid("job"),
+                   .url = {.scheme = "kafka", .host = "fake", .path = "t"},
+                   .settings = {{"registry", FakeRegistry::kUrl}},
+                   .is_json = true,
+                   .codec = "avro"};
+  std::string token_;
+  std::optional<KafkaSink> sink_;
+
+  void TearDown() override { source_.reset(); }
+};
+
+TEST_F(KafkaSchemasTest, AReplayNeedsNoRegistryAndStillRefusesAnIdThatWasUnknown) {
+  const std::string message = schema_prefix(1) + "\2\2";
+  open_source();
+  server_.append("t", 0, message);
+  EXPECT_TRUE(rest().starts_with("{\"key\":null"));
+  const Status refusal = source_->refusal(split_of(records_.at(0)));
+  EXPECT_EQ(error_id(refusal), ErrorId::kBadMessage);
+  ASSERT_EQ(registry_.add("t-value", avro_schema_of("n:bigint")), 1u);
+  server_.append("t", 0, message);
+  EXPECT_EQ(rest(), "{\"n\":1}\n");
+  for (const bool is_down : {false, true}) {
+    registry_.is_down = is_down;
+    expect_same_replays();
+    EXPECT_EQ(source_->refusal(split_of(records_[0])), refusal);
+  }
+}
+
+TEST_F(KafkaSchemasTest, TheRecordsOfOneMessageStayInOneSplit) {
+  end_.codec.clear();
+  for (const char* value : {"{}", "[{},\n{},{}]", "[]", "{\n}"}) server_.append("t", 0, value);
+  open_source();
+  EXPECT_EQ(next({.lines = 2}).value(), "{}\n{}\n{}\n{}\n");
+  expect_same_replays();
+  EXPECT_EQ(rest(), "{ }\n");
+}
+
+TEST_F(KafkaSchemasTest, TruncatedRecordsAndThoseOfReleasedJobsAreRefusedWhole) {
+  end_.codec.clear();
+  const auto refusal = [this](std::string_view value, uint32_t revision) {
+    MessageLines made;
+    EXPECT_EQ(KafkaLineMaker(kafka_line_format(end_, revision), {}, nullptr).make({.value = value}, &made), Ok());
+    return made.refusal;
+  };
+  for (const char* value : {"[{},\n{}", "{}\n{", "{\"a\":\"\n\"}", "[{},\n1]"})
+    EXPECT_EQ(refusal(value, kFormatRevision), KafkaRefusal::kNoLine) << value;
+  EXPECT_EQ(refusal("{\n}", 0), KafkaRefusal::kNoLine);
+  EXPECT_EQ(refusal(schema_prefix(1), 0), KafkaRefusal::kNone);
+}
+
+TEST_F(KafkaSchemasTest, NoTransactionIsOpenWhileASinkWaitsForTheRegistry) {
+  end_.settings[kKafkaEndless] = "true";
+  open_sink();
+  write(R"({"a":1,"b":null})");
+  registry_.is_down = true;
+  sink_->write({std::make_shared<const std::string>("{\"a\":2}\n")});
+  write(R"({"b":3})");
+  const FakeKafka::Partition& output = server_.topics.at("t").partitions[0];
+  EXPECT_EQ(output.stable_end(), output.end);
+  EXPECT_TRUE(sink_->status().ok() && sink_->take_rejected().empty());
+  registry_.is_down = false;
+  settle();
+  EXPECT_EQ(server_.committed_lines("t"), "{\"a\":1}\n{\"a\":2,\"b\":null}\n{\"a\":null,\"b\":3}\n");
+}
+
+TEST_F(KafkaSchemasTest, ARowIsRejectedIfTheRegistryRefusesItsNewColumn) {
+  registry_.refuses_versions = true;
+  open_sink();
+  write(R"({"a":1})");
+  write(R"({"b":2})");
+  const std::vector<RejectedRow> rejected = sink_->take_rejected();
+  ASSERT_EQ(rejected.size(), 1u);
+  EXPECT_TRUE(report_of(rejected[0].why).message.ends_with("HTTP 409")) << rejected[0].why;
+  write(R"({"a":3})");
+  EXPECT_EQ(server_.committed_lines("t"), "{\"a\":1}\n{\"a\":3}\n");
+}
+
+TEST(KafkaSchemas, ATypeGainsMembersAndDigitsButNeverAnotherKind) {
+  DataType type = parse_schema("a:bigint,b:bigint,c:list(struct(x:date)),d:decimal(9,2)").value();
+  widen_type(parse_schema("e:text,d:decimal(38,1),c:list(struct(y:blob,x:text)),b:text,a:double").value(), &type);
+  EXPECT_EQ(schema_text(type), "a:double,b:bigint,c:list(struct(x:date,y:blob)),d:decimal(9,2),e:text");
+}
+
+TEST(KafkaSchemas, TheStoredFormsNeverChange) {
+  using std::string_literals::operator""s;
+  const KafkaRun run{.end = 1, .count = 1, .refusal = KafkaRefusal::kBadMessage, .reason = "r"};
+  EXPECT_EQ(encode_kafka(KafkaPosition{{}, {{5, 6, run}}}), "KFP1\0\1\0\5\0\2\1\6\3\0\0\1r"s);
+  EXPECT_EQ(encode_kafka(KafkaSchemasPosition{"p", {{"i", {"t", {{"n", "u"}}}}}}), "KFP3\1p\1\1i\1t\1\1n\1u");
+}
+}  // namespace
+}  // namespace rs
