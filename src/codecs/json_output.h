@@ -62,7 +62,7 @@ class JsonOutput {
   }
 
   // REQUIRES: 16 bytes after the text can be read.
-  char* string(std::string_view text, char* to) {
+  [[gnu::always_inline]] char* string(std::string_view text, char* to) {
     to = reserve(text.size(), to);
     if (to == nullptr) return nullptr;
     *to = '"';

@@ -50,7 +50,7 @@ constexpr uint64_t to_zigzag(int64_t number) {
 constexpr int64_t from_zigzag(uint64_t bits) { return static_cast<int64_t>(bits >> 1 ^ -(bits & 1)); }
 
 // Returns the end of the varint, or null if it has more than 64 bits. REQUIRES: ten bytes can be read.
-inline const char* read_padded_varint(const char* at, uint64_t* number) {
+[[gnu::always_inline]] inline const char* read_padded_varint(const char* at, uint64_t* number) {
   *number = static_cast<uint8_t>(*at++);
   if (*number < 0x80) return at;
   *number &= 0x7f;

@@ -14,29 +14,35 @@
 
 namespace rs::codecs {
 namespace {
-constexpr uint64_t kEightDigits = 100'000'000, kAsciiZeros = 0x3030303030303030;
+// For each number below 1000: its three digits in the low bytes, and the count of its leading zeros in the highest.
+constexpr std::array<uint32_t, 1000> kDigitGroups = [] {
+  std::array<uint32_t, 1000> groups = {};
+  for (uint32_t n = 0; n < groups.size(); ++n)
+    groups[n] = 0x303030 | n / 100 | n / 10 % 10 << 8 | n % 10 << 16 | ((n < 100) + (n < 10)) << 24;
+  return groups;
+}();
 
-// Returns the digits of a number below kEightDigits, one in each byte, and the first in the lowest byte. Each step
-// divides all lanes of the word at once.
-inline uint64_t digit_bytes(uint64_t number) {
-  const uint64_t fours = number / 10'000 | number % 10'000 << 32;
-  const uint64_t hundreds = fours * 10'486 >> 20 & 0x7f0000007f;
-  const uint64_t twos = hundreds | (fours - hundreds * 100) << 16;
-  const uint64_t tens = twos * 103 >> 10 & 0x000f000f000f000f;
-  return tens | (twos - tens * 10) << 8;
-}
-
-inline char* spell_last_digits(uint64_t digits, int count, char* to) {
-  const uint64_t text = (digits | kAsciiZeros) >> 8 * (8 - count);
+inline char* spell_group(uint64_t number, char* to, uint32_t skipped_digits = 0) {
+  const uint32_t text = kDigitGroups[number] >> 8 * skipped_digits;
   std::memcpy(to, &text, sizeof text);
-  return to + count;
+  return to + 3 - skipped_digits;
 }
 
-inline char* spell_unsigned(uint64_t number, char* to) {
-  if (number >= kEightDigits)
-    return spell_last_digits(digit_bytes(number % kEightDigits), 8, spell_unsigned(number / kEightDigits, to));
-  const uint64_t digits = digit_bytes(number);
-  return spell_last_digits(digits, 8 - std::countr_zero(digits | uint64_t{1} << 56) / 8, to);
+inline char* spell_first_group(uint64_t number, char* to) {
+  return spell_group(number, to, kDigitGroups[number] >> 24);
+}
+
+char* spell_millions(uint64_t number, char* to);
+
+[[gnu::always_inline]] inline char* spell_unsigned(uint64_t number, char* to) {
+  if (number < 1000) return spell_first_group(number, to);
+  if (number < 1'000'000) return spell_group(number % 1000, spell_first_group(number / 1000, to));
+  return spell_millions(number, to);
+}
+
+[[gnu::noinline]] char* spell_millions(uint64_t number, char* to) {
+  const auto low = static_cast<uint32_t>(number % 1'000'000);
+  return spell_group(low % 1000, spell_group(low / 1000, spell_unsigned(number / 1'000'000, to)));
 }
 
 constexpr std::array<uint64_t, kShortDecimalScale + 1> kSpelledPowers = [] {
@@ -51,17 +57,14 @@ char* spell_any_padded(int64_t number, int width, char* to) {
   return std::copy(text, end, std::fill_n(to, width - (end - text), '0'));
 }
 
-inline char* spell_padded(int64_t number, int width, char* to) {
+[[gnu::always_inline]] inline char* spell_padded(int64_t number, int width, char* to) {
   const auto bits = static_cast<uint64_t>(number);
-  if (width > 8 || bits >= kSpelledPowers[width]) return spell_any_padded(number, width, to);
-  if (width != 2) return spell_last_digits(digit_bytes(bits), width, to);
-  const uint64_t tens = bits * 103 >> 10;
-  to[0] = static_cast<char>('0' + tens);
-  to[1] = static_cast<char>('0' + bits - tens * 10);
-  return to + 2;
+  if (width > 6 || bits >= kSpelledPowers[width]) return spell_any_padded(number, width, to);
+  return width <= 3 ? spell_group(bits, to, 3 - width)
+                    : spell_group(bits % 1000, spell_group(bits / 1000, to, 6 - width));
 }
 
-inline char* spell_after(char separator, int64_t number, int width, char* to) {
+[[gnu::always_inline]] inline char* spell_after(char separator, int64_t number, int width, char* to) {
   *to = separator;
   return spell_padded(number, width, to + 1);
 }
@@ -129,8 +132,10 @@ char* spell_real(double number, char* to) {
   *to = '-';
   to = spell_unsigned(static_cast<uint64_t>(millionths) / 1'000'000, to + (number < 0));
   *to = '.';
-  const uint64_t fraction = digit_bytes(static_cast<uint64_t>(millionths) % 1'000'000);
-  return spell_last_digits(fraction, 6, to + 1) - std::countl_zero(fraction | 1 << 16) / 8;
+  const auto fraction = static_cast<uint32_t>(millionths % 1'000'000);
+  const uint64_t digits = (kDigitGroups[fraction / 1000] & 0xffffff) | uint64_t{kDigitGroups[fraction % 1000]} << 24;
+  std::memcpy(to + 1, &digits, sizeof digits);
+  return to + 9 - std::countl_zero((digits & 0x0f0f0f0f0f0f) | 1) / 8;  // This drops the trailing zeros.
 }
 
 char* spell_decimal(int64_t unscaled, int scale, char* to) {

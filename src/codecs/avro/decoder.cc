@@ -68,6 +68,16 @@ char* Decoder::binary(const Type& type, std::string_view bytes, char* to) {
     if (static_cast<uint64_t>(number) >= type->children.size()) return fail("chooses a branch that its union lacks");
     type = type->children[static_cast<size_t>(number)];
   }
+  // The most common types avoid the indirect jump of the switch.
+  if (type->base == Base::kString) [[likely]] {
+    if (!read_long(&at, &number) || !read_bytes(&at, number, &bytes)) return {};
+    return {at.in, type->logical == Logical::kNone ? out_.string(bytes, at.to) : binary(*type, bytes, at.to)};
+  }
+  if (type->base == Base::kInt || type->base == Base::kLong) [[likely]] {
+    if (!read_long(&at, &number)) return {};
+    if (type->base == Base::kInt && number != static_cast<int32_t>(number)) return fail("has more than 32 bits");
+    return {at.in, type->logical == Logical::kNone ? spell_integer(number, at.to) : put_temporal(*type, number, at.to)};
+  }
   switch (type->base) {
     case Base::kNull:
       return {at.in, put_null(at.to)};
@@ -79,15 +89,6 @@ char* Decoder::binary(const Type& type, std::string_view bytes, char* to) {
       return real<float>(at);
     case Base::kDouble:
       return real<double>(at);
-    case Base::kInt:
-    case Base::kLong:
-      if (!read_long(&at, &number)) return {};
-      if (type->base == Base::kInt && number != static_cast<int32_t>(number)) return fail("has more than 32 bits");
-      return {at.in,
-              type->logical == Logical::kNone ? spell_integer(number, at.to) : put_temporal(*type, number, at.to)};
-    case Base::kString:
-      if (!read_long(&at, &number) || !read_bytes(&at, number, &bytes)) return {};
-      return {at.in, type->logical == Logical::kNone ? out_.string(bytes, at.to) : binary(*type, bytes, at.to)};
     case Base::kFixed:
     case Base::kBytes:
       number = static_cast<int64_t>(type->size);
