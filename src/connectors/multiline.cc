@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -11,11 +12,12 @@
 #include "format/file_view.h"
 #include "format/line_limit.h"
 #include "format/table/dialect.h"
+#include "format/table/live_records.h"
 #include "format/text/scan.h"
 
 namespace rs {
 namespace {
-constexpr std::string_view kIndentRule = "indent";
+constexpr std::string_view kIndentRule = "indent", kTableRule = "table:";
 
 // The lines of stack traces that are not indented.
 constexpr std::string_view kTraceLines =
@@ -119,8 +121,16 @@ std::unique_ptr<const Multiline> Multiline::of(std::string_view rule) {
 }
 
 Multiline::Multiline(std::string_view rule)
-    : indent_(rule == kIndentRule), pattern_(anchored(indent_ ? kTraceLines : rule)) {
+    : table_(rule.starts_with(kTableRule)
+                 ? decode_table_layout(absl::HexStringToBytes(std::string(rule.substr(kTableRule.size()))))
+                 : std::nullopt),
+      indent_(rule == kIndentRule),
+      pattern_(anchored(indent_ ? kTraceLines : rule)) {
   RS_CHECK(!rule.empty(), "a source without a rule reads lines");
+}
+
+std::string Multiline::rule_of_table(const RecordLayout& layout) {
+  return std::string(kTableRule) + absl::BytesToHexString(encode_table_layout({layout}));
 }
 
 bool Multiline::starts_record(std::string_view text) const {
@@ -134,6 +144,7 @@ bool Multiline::starts_record(std::string_view text) const {
 
 size_t Multiline::join(std::span<char> text, bool ended) const {
   const std::string_view all(text.data(), text.size());
+  if (table_) return join_live_records(table_->records, all, ended, text.data());
   for (size_t feed = all.find('\n'); feed != all.npos; feed = all.find('\n', feed + 1)) {
     const std::string_view next = all.substr(feed + 1);
     if (!ended && !has_whole_head(next)) return feed;
@@ -143,6 +154,7 @@ size_t Multiline::join(std::span<char> text, bool ended) const {
 }
 
 size_t Multiline::complete_bytes(std::string_view text, bool quiet) const {
+  if (table_) return join_live_records(table_->records, text, quiet, nullptr);
   for (size_t begin = line_begin(text, text.size()); begin > 0; begin = line_begin(text, begin - 1)) {
     const std::string_view next = text.substr(begin);
     if (next.empty() ? quiet : (quiet || has_whole_head(next)) && starts_record(next)) return begin;

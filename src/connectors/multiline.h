@@ -10,6 +10,7 @@
 
 #include "base/time.h"
 #include "connectors/connector.h"
+#include "format/table/table_view.h"
 #include "format/text/regex.h"
 #include "io/clock.h"
 #include "io/file.h"
@@ -26,6 +27,9 @@ class Multiline {
 
   static std::unique_ptr<const Multiline> of(std::string_view rule);  // Null for the empty rule.
   explicit Multiline(std::string_view rule);
+  // The rule for the records of a live table (format/table/live_records.h). It serves only readers that start at a
+  // record, and that call neither starts_record() nor the views below.
+  static std::string rule_of_table(const RecordLayout& layout);
 
   // `text` starts with the line, and may go on after it.
   bool starts_record(std::string_view text) const;
@@ -39,6 +43,7 @@ class Multiline {
   size_t complete_bytes(std::string_view text, bool quiet) const;
 
  private:
+  const std::optional<TableLayout> table_;
   const bool indent_;
   const Regex pattern_;  // With indent_ it matches the lines that continue a record, and otherwise the first lines.
 };

@@ -30,7 +30,7 @@ class SourceRig : public testing::Test {
       for (const InputPath& input : inputs) graph_.files.push_back({input.path, input.stat});
     }
     if (connector.external != nullptr) {
-      RS_ASSIGN_OR_RETURN(input, resolve_external(address, false, {derived_uuid("job"), "", external_}));
+      RS_ASSIGN_OR_RETURN(input, resolve_external(address, {}, {derived_uuid("job"), "", external_}));
       graph_.files = input.files;
       graph_.source.config = input.config;
     }

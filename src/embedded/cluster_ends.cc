@@ -12,7 +12,6 @@
 #include "io/real/host.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "plan/bind/kafka_ends.h"
 #include "plan/lowering/cluster_check.h"
 
 namespace rs {
@@ -69,7 +68,7 @@ ExternalEnds& ClusterEnds::external() {
 
 Status ClusterEnds::check_external(const JobSpec& job) {
   for (size_t input = 0; input < job.inputs(); ++input)
-    if (job.source_of(input).is_external()) RS_RETURN_IF_ERROR(external().check_source(job.source_of(input)));
+    if (job.source_of(input).is_external()) RS_RETURN_IF_ERROR(external().check_source(job, input));
   for (const uint32_t branch : job.sinks())
     if (job.sink_of(branch).is_external()) RS_RETURN_IF_ERROR(external().resolve_sink(job, branch, true).status());
   return Ok();
@@ -79,9 +78,9 @@ Status ClusterEnds::resolve_sources(StateJob* record) {
   for (size_t input = 0; input < options_.job.inputs(); ++input) {
     const SourceSpec& source = options_.job.source_of(input);
     if (source.is_external()) {
-      RS_ASSIGN_OR_RETURN(found, external().resolve(source_to_resolve(options_.job, input)));
-      record->input(input).files = std::move(found.files);
-      record->input(input).config = std::move(found.config);
+      RS_ASSIGN_OR_RETURN(found, resolve_external_source(input));
+      record->input(input).files = std::move(found.input.files);
+      record->input(input).config = std::move(found.input.config);
     }
     if (!source.on_cluster() || source.is_external()) continue;
     const auto resolve = [&source](Resolver* resolver) { return source.connector().resolve(source, resolver); };

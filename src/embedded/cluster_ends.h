@@ -24,6 +24,7 @@ class ClusterEnds {
   StatusOr<std::string> resolve_sink(const JobSpec& job, uint32_t branch, StateJob* record);
   Status check_external(const JobSpec& job);  // Tries the ends in other systems, and creates nothing.
   ExternalEnds& external();
+  StatusOr<ExternalTable> resolve_external_source(size_t input) { return external().resolve(options_.job, input); }
   // For requests that wait in the same way. No guardian may be forked while the result exists, since it has threads.
   StatusOr<StorageCall> connect();
 

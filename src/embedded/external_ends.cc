@@ -12,7 +12,6 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/bind/schema_files.h"
-#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {
@@ -34,6 +33,14 @@ StatusOr<End> with_schema_file(End end, const Codec* codec) {
   RS_RETURN_IF_ERROR(pin_schema_file(codec, io::real_directory().get(), &end.settings));
   return end;
 }
+
+StatusOr<ExternalTable> resolve_until_signal(JobSpec job, size_t input, const ExternalJob& shared) {
+  RS_CHECK(job.source_of(input).is_external(), "other sources are resolved elsewhere");
+  RS_ASSIGN_OR_RETURN(pinned, with_schema_file(job.source_of(input), job.source_of(input).codec));
+  job.source_of(input) = std::move(pinned);
+  return call_until_signal(
+      [job = std::move(job), input, shared] { return resolve_external_table(job, input, shared); });
+}
 }  // namespace
 
 ExternalAccess own_access(io::CallThreads* threads) {
@@ -50,22 +57,16 @@ ExternalEnds::ExternalEnds(std::string name, bool only_checks, io::Clock* clock,
   job_.id = random_uuid(high, random->next());
 }
 
-StatusOr<ExternalInput> ExternalEnds::resolve(const SourceSpec& source) {
-  RS_CHECK(source.is_external(), "other sources are resolved elsewhere");
-  const std::string text = one_line({.source = source});
-  if (const auto known = inputs_.find(text); known != inputs_.end()) return known->second;
-  RS_ASSIGN_OR_RETURN(pinned, with_schema_file(source, source.codec));
-  RS_ASSIGN_OR_RETURN(input, call_until_signal([address = SourceAddress(pinned), sample = needs_sample(source),
-                                                job = job_] { return resolve_external(address, sample, job); }));
-  return inputs_.emplace(text, std::move(input)).first->second;
+StatusOr<ExternalTable> ExternalEnds::resolve(const JobSpec& job, size_t input) {
+  if (const auto known = inputs_.find(input); known != inputs_.end()) return known->second;
+  RS_ASSIGN_OR_RETURN(found, resolve_until_signal(job, input, job_));
+  return inputs_.emplace(input, std::move(found)).first->second;
 }
 
-Status ExternalEnds::check_source(const SourceSpec& source) {
+Status ExternalEnds::check_source(const JobSpec& job, size_t input) {
   ExternalJob shared = job_;
   shared.only_checks = true;
-  RS_ASSIGN_OR_RETURN(pinned, with_schema_file(source, source.codec));
-  return call_until_signal(
-      [address = SourceAddress(pinned), shared] { return resolve_external(address, false, shared).status(); });
+  return resolve_until_signal(job, input, shared).status();
 }
 
 StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job, uint32_t branch, bool only_checks) {
@@ -77,9 +78,10 @@ StatusOr<std::string> ExternalEnds::resolve_sink(const JobSpec& job, uint32_t br
   shared.only_checks = only_checks;
   RS_ASSIGN_OR_RETURN(content, sink_content(job, branch));
   RS_ASSIGN_OR_RETURN(pinned, with_schema_file(sink_to_resolve(job, branch), job.sink_of(branch).codec));
-  return call_until_signal([address = std::move(pinned), content = std::move(content), shared] {
-    return resolve_external(address, content, shared);
-  });
+  return call_until_signal(
+      [address = std::move(pinned), content = std::move(content), shared, codec = sink_codec(job, branch)] {
+        return resolve_external(address, content, shared, codec);
+      });
 }
 
 void end_external_sink(const std::string& sink_config, const std::function<void(const std::string&)>& warn) {

@@ -8,7 +8,7 @@
 
 #include "connectors/external/resolve.h"
 #include "io/clock.h"
-#include "plan/job.h"
+#include "plan/table/external_table.h"
 
 namespace rs {
 class ExternalEnds {
@@ -16,8 +16,9 @@ class ExternalEnds {
   // `name` is that of the job or its state. `only_checks` is for `check --connect`, which tries more than a start does.
   ExternalEnds(std::string name, bool only_checks, io::Clock* clock, io::Random* random);
 
-  StatusOr<ExternalInput> resolve(const SourceSpec& source);  // Each source is asked only once.
-  Status check_source(const SourceSpec& source);              // Also tests what the job will need later.
+  StatusOr<ExternalTable> resolve(const JobSpec& job, size_t input);  // Each source is asked only once.
+  Status check_source(const JobSpec& job, size_t input);              // Also tests what the job will need later.
+  StatusOr<ExternalTable> resolve(const SourceSpec& only_source) { return resolve({.source = only_source}, 0); }
   // With `only_checks`, nothing is created.
   StatusOr<std::string> resolve_sink(const JobSpec& job, uint32_t branch,
                                      bool only_checks);  // REQUIRES: the job's tables have been recognized.
@@ -25,7 +26,7 @@ class ExternalEnds {
  private:
   io::Random& random_;
   ExternalJob job_;
-  std::map<std::string, ExternalInput> inputs_;  // By the text of the source.
+  std::map<size_t, ExternalTable> inputs_;
 };
 
 ExternalAccess own_access(io::CallThreads* threads);  // With the user's own connections.

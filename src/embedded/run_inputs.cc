@@ -14,15 +14,15 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "operators/registry.h"
+#include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
-#include "plan/bind/kafka_ends.h"
 #include "plan/bind/pending_time.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {
 RunInputs::RunInputs(const Deps& deps, StateJob* record)
-    : deps_(deps), record_(*record), stdin_(as_text(io::std_in(), "standard input")) {}
+    : deps_(deps), record_(*record), stdin_(as_text(io::std_in(), "standard input", "FILE", &stdin_schema_)) {}
 
 Status RunInputs::sample_stdin() {
   const JobSpec& job = deps_.site.job;
@@ -41,6 +41,7 @@ Status RunInputs::sample_stdin() {
     RS_CHECK(!stdin_sample_, "a job reads standard input once");
     RS_ASSIGN_OR_RETURN(sample, take_sample(*stdin_, "standard input", UINT64_MAX, patient));
     stdin_ = std::make_unique<RewoundFile>(std::move(stdin_), sample.text, sample.whole);
+    sample.schema = stdin_schema_;
     stdin_sample_ = std::move(sample);
   }
   return Ok();
@@ -63,11 +64,36 @@ StatusOr<SourceTable> RunInputs::recognize(Start start, const JobSpec& alone, si
   }
   if (records_table(alone.source) && start == Start::kResumed)
     return recorded_table(alone.source.format, record_.input(input).table, files.size());
+  if (start == Start::kOnlyPlanned && !deps_.options.only_connects && alone.source.is_external()) {
+    // A plan is shown without the server, unless the job needs the columns.
+    JobSpec job = deps_.site.job;
+    StatusOr<SourceTable> table = recognize_table(alone, 0, nullptr);
+    if (table.ok() && table->format == TableFormat::kJson) job.source_of(input).table = *table;
+    if (job.source_of(input).table && bind_job(job).ok()) return table;
+  }
   if (records_table(alone.source))
-    return recognize_first_start({alone, files, deps_.directory, deps_.cluster, deps_.watch, start == Start::kFirst});
-  return recognize_table(alone, files.size(), [&](size_t file) {
-    return sample_file(files[file].path, files[file].at_start.size, deps_.directory);
-  });
+    return recognize_first_start(
+        {alone, files, deps_.directory, deps_.cluster, deps_.watch, start == Start::kFirst, input});
+  const bool decodes_all = alone.source.codec == nullptr || alone.revision < kFormatRevision;
+  RS_ASSIGN_OR_RETURN(table, recognize_table(alone, files.size(), [&](size_t file) {
+                        return sample_file(files[file].path, files[file].at_start.size, deps_.directory,
+                                           decodes_all || file == 0);
+                      }));
+  if (!alone.source.is_stdin()) add_directory_columns(alone, typed_paths(input), &table);
+  return std::move(table);
+}
+
+// The recorded paths are absolute, but the working directory gives no columns unless the job spells it.
+std::vector<std::string> RunInputs::typed_paths(size_t input) const {
+  const bool is_absolute =
+      std::ranges::any_of(source(input).paths, [](const PathPattern& path) { return path.text.starts_with('/'); });
+  const std::string base = is_absolute ? "" : deps_.options.working_directory + "/";
+  std::vector<std::string> paths;
+  for (const InputFile& file : record_.input(input).files) {
+    const std::string_view shared(file.path.begin(), std::ranges::mismatch(file.path, base).in1);
+    paths.push_back(file.path.substr(shared.rfind('/') + 1));
+  }
+  return paths;
 }
 
 Status RunInputs::recognize_tables(Start start, JobSpec* job) {
@@ -86,8 +112,8 @@ Status RunInputs::find_dates(int64_t wall_ns, JobSpec* job) {
   for (size_t input = 0; input < count(); ++input) {
     std::vector<int64_t> of_objects;
     if (source(input).is_external() && !record_.input(input).config.empty()) {  // It has been resolved, and is cached.
-      RS_ASSIGN_OR_RETURN(found, deps_.cluster.external().resolve(source_to_resolve(deps_.options.job, input)));
-      of_objects = std::move(found.dates);
+      RS_ASSIGN_OR_RETURN(found, deps_.cluster.resolve_external_source(input));
+      of_objects = std::move(found.input.dates);
     }
     std::vector<InputFile> files = record_.input(input).files;
     // Without a state, a file on standard input is read like a pipe, and is not listed.

@@ -46,6 +46,7 @@ class RunInputs {
 
  private:
   StatusOr<SourceTable> recognize(Start start, const JobSpec& alone, size_t input);
+  std::vector<std::string> typed_paths(size_t input) const;
   bool has_fixed_local_files(size_t input) const;
   Status check_same_stdin(size_t input) const;
   void warn_of_growth(size_t input) const;
@@ -54,6 +55,7 @@ class RunInputs {
 
   const Deps deps_;
   StateJob& record_;
+  std::string stdin_schema_;  // Set when a container file on standard input is first read.
   std::unique_ptr<io::File> stdin_;
   std::optional<TableSample> stdin_sample_;
   bool stdin_has_view_ = false;  // It already yields the records of its table.

@@ -10,7 +10,6 @@
 #include "connectors/partitioned/partition_writer.h"
 #include "connectors/tail/tail.h"
 #include "embedded/check.h"
-#include "format/parquet/converter.h"
 #include "io/path.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -38,8 +37,7 @@ Status RunSite::look() {
   if (!options_.state || options_.update) RS_RETURN_IF_ERROR(unread_table);
   recognize_operators(&job, &directory_);
   listed.assign(job.inputs(), {});
-  for (size_t input = 0; input < job.inputs(); ++input)
-    RS_RETURN_IF_ERROR(look_at_input(job.source_of(input), &listed[input]));
+  for (size_t input = 0; input < job.inputs(); ++input) RS_RETURN_IF_ERROR(look_at_input(input, &listed[input]));
   if (!options_.quarantine.empty()) RS_RETURN_IF_ERROR(look_at_quarantine());
   if (!options_.picture.empty()) RS_RETURN_IF_ERROR(look_at_picture());
   std::set<std::string> files;
@@ -62,8 +60,9 @@ bool RunSite::is_output(const std::string& path) const {
   return job.any_sink([&](const SinkSpec& spec) { return spec.is_local_file() && absolute(spec.path) == path; });
 }
 
-Status RunSite::look_at_input(const SourceSpec& source, Listed* found) {
-  StatusOr<std::vector<InputPath>> inputs = list_inputs(source, directory_);
+Status RunSite::look_at_input(size_t number, Listed* found) {
+  const SourceSpec& source = job.source_of(number);
+  StatusOr<std::vector<InputPath>> inputs = list_needed_inputs(job, number, directory_);
   if (!inputs.ok() && !options_.state) return inputs.status();
   found->missing = inputs.status();  // A state that has begun knows its files, and may be finished.
   missing.Update(found->missing);

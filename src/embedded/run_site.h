@@ -49,7 +49,7 @@ class RunSite {
  private:
   Status check_streams() const;
   Status check_temp_folder() const;
-  Status look_at_input(const SourceSpec& source, Listed* found);
+  Status look_at_input(size_t number, Listed* found);
   Status look_at_stdin(Listed* found);
   Status check_not_input(const std::string& path) const;
   Status look_at_quarantine();

@@ -6,7 +6,6 @@
 #include "connectors/file/inputs.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "plan/bind/external_plan.h"
 #include "plan/table/ends.h"
 
 namespace rs {
@@ -31,8 +30,7 @@ StatusOr<SourceTable> recognize_live(const TableSearch& search, const std::funct
   constexpr int64_t kPollNs = 100 * kMillisecond;
   for (bool told = false;; told = true) {
     RS_ASSIGN_OR_RETURN(samples, take());
-    if (!search.waits || !awaits_header(search.job, samples))
-      return recognize_table(search.job, samples.size(), [&](size_t file) { return samples[file]; });
+    if (!search.waits || !awaits_header(search.job, samples)) return recognize_followed(search.job, samples);
     if (!told && search.watch.note) search.watch.note("the table is empty; waiting for its header");
     io::nap_ns(kPollNs);
     if (io::caught_signals() > 0) return absl::CancelledError("the table has no header yet");
@@ -43,17 +41,18 @@ StatusOr<SourceTable> recognize_on_cluster(const TableSearch& search, const Stor
   const JobSpec& job = search.job;
   if (is_live(job.source)) return recognize_live(search, [&] { return sample_live_source(job, call); });
   RS_ASSIGN_OR_RETURN(files, search.files.empty() ? list_cluster_files(job.source, call) : search.files);
-  RS_ASSIGN_OR_RETURN(table, recognize_in_place(job, files.size(),
-                                                [&](size_t file) { return sample_cluster_file(files[file], call); }));
-  return std::move(table);
+  std::vector<std::string> names;
+  for (const InputFile& file : files) names.push_back(file.path);
+  return recognize_in_place(
+      job, names, [&](size_t file) { return sample_cluster_file(files[file], call); }, call);
 }
 
 StatusOr<SourceTable> recognize_in_source(const TableSearch& search) {
   const SourceSpec& source = search.job.source;
   if (!source.on_cluster()) return recognize_live(search, [&] { return sample_logs(source, search.directory); });
   if (source.is_external()) {
-    RS_ASSIGN_OR_RETURN(input, needs_sample(source) ? search.cluster.external().resolve(source) : ExternalInput());
-    return recognize_external(search.job, std::move(input.sample));
+    RS_ASSIGN_OR_RETURN(found, search.cluster.resolve_external_source(search.input));
+    return std::move(found.table.value());
   }
   RS_ASSIGN_OR_RETURN(call, search.cluster.connect());
   return recognize_on_cluster(search, call);

@@ -14,6 +14,7 @@ struct TableSearch {
   ClusterEnds& cluster;
   const RunWatch& watch;
   bool waits = true;  // For the header of a live table. A signal ends the wait with kCancelled.
+  size_t input = 0;   // Its number in the whole job.
 };
 StatusOr<SourceTable> recognize_first_start(const TableSearch& search);
 }  // namespace rs

@@ -45,6 +45,14 @@ std::string name_of(const std::string& path) {
   return name;
 }
 
+// The directories that give columns to a table stay in the name of its upload.
+std::string directories_of(const std::string& path) {
+  std::string directories;
+  for (size_t begin = 0, end = path.find('/'); end != path.npos; begin = end + 1, end = path.find('/', begin))
+    if (path.find('=', begin) < end) directories += path.substr(begin, end + 1 - begin);
+  return directories.empty() ? "" : "in/" + directories;
+}
+
 class Shipping {
  public:
   Shipping(const ShipOptions& options, const Console& console, const ClientBackend& backend, ApiClient* client,
@@ -110,22 +118,25 @@ class Shipping {
                                       bool with_dates, std::optional<LocalInput>* stream) {
     std::vector<std::string> paths = {"-"};
     if (!source.is_stdin()) {
-      const auto inputs = list_inputs(source, *backend_.directory);
+      SourceSpec fixed = source;  // A pattern may match more files by now.
+      if (!sampled.empty()) fixed = {{"file"}};
+      for (const std::string& path : sampled) fixed.paths.push_back({path});
+      const auto inputs = list_inputs(fixed, *backend_.directory);
       if (!inputs.ok()) return inputs.status();
       paths.clear();
       for (const InputPath& input : *inputs) {
         paths.push_back(input.path);
         total_ += input.packed ? 0 : input.stat.size;
       }
-      if (paths.empty()) paths = {"/dev/null"};               // a folder without files is an empty input, as for `run`
-      if (source.table && !sampled.empty()) paths = sampled;  // A pattern may match more files by now.
+      if (paths.empty()) paths = {"/dev/null"};  // a folder without files is an empty input, as for `run`
     }
     RS_CHECK(!source.table || source.table->files.size() <= paths.size(), "each file of the table is uploaded");
     const std::string folder = ".jobs/uploads/" + hex_text(backend_.random()) + "/";
     for (size_t i = 0; i < paths.size(); ++i) {
       char number[24] = "";
       if (paths.size() > 1) std::snprintf(number, sizeof number, "%06zu-", i + 1);
-      std::string name = folder + number + (paths[i] == "-" ? "stdin" : name_of(paths[i]));
+      std::string name = folder + number + (source.table ? directories_of(paths[i]) : "") +
+                         (paths[i] == "-" ? "stdin" : name_of(paths[i]));
       const StatusOr<io::FileStat> file = backend_.directory->stat(paths[i] == "-" ? "/dev/stdin" : paths[i]);
       if (with_dates && file.ok()) name += upload_date_suffix(*file);
       auto input =

@@ -30,6 +30,7 @@
 #include "plan/syntax/job_text.h"
 #include "plan/table/ends.h"
 #include "plan/table/input_files.h"
+#include "plan/table/parquet_ends.h"
 
 namespace rs {
 namespace {
@@ -188,7 +189,7 @@ class Submission {
     for (size_t input = 0; input < job_.inputs(); ++input) {
       const SourceSpec& source = job_.source_of(input);
       if (source.on_cluster()) continue;
-      const auto inputs = list_inputs(source, *backend_.directory);
+      const auto inputs = list_needed_inputs(job_, input, *backend_.directory);
       if (!inputs.ok()) return inputs.status();
       RS_RETURN_IF_ERROR(
           check_output(job_.sink.path, source, *inputs, console_.working_directory, *backend_.directory));

@@ -17,7 +17,9 @@
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
+#include "plan/table/external_table.h"
 #include "plan/table/input_files.h"
+#include "plan/table/select_files.h"
 
 namespace rs {
 namespace {
@@ -43,45 +45,57 @@ StatusOr<SourceTable> recognize_in_hydfs(JobSpec* job, ApiClient* client) {
     for (const InputFile& file : files) names.push_back({file.path});
     if (job->source.format == TableFormat::kCsv) job->source.paths = names;
   }
-  return recognize_in_place(*job, names.size(), [&](size_t file) { return download_sample(names[file].text, client); });
+  std::vector<std::string> paths;
+  for (const PathPattern& name : names) paths.push_back(name.text);
+  return recognize_in_place(
+      *job, paths, [&](size_t file) { return download_sample(paths[file], client); }, storage_calls(client));
 }
 
 // A job that exists keeps the table that was recognized for it, because the header may be gone by now.
-StatusOr<SourceTable> recognize_live(const JobSpec& job, const SourceSpec& earlier, ApiClient* client) {
+StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> filters, const SourceSpec& earlier,
+                                     ApiClient* client) {
   if (job.source.format == TableFormat::kCsv && earlier.format == TableFormat::kCsv &&
       earlier.scheme == job.source.scheme && earlier.paths == job.source.paths) {
     TableWords words = job.source.options;
     words.insert(earlier.options.begin(), earlier.options.end());
     if (StatusOr<SourceTable> table = table_of(TableFormat::kCsv, words); table.ok()) return table;
   }
-  if (job.source.is_external() && !needs_sample(job.source)) return recognize_external(job, "");
   if (job.source.is_external()) {  // The node has the connection.
-    RS_ASSIGN_OR_RETURN(found, check_connections(one_line({.source = job.source}), client));
-    return table_of(found.source.format, found.source.options);
+    const JobSpec question{.source = job.source, .stages = std::move(filters), .sink = {.csv = job.sink.csv}};
+    const StatusOr<JobSpec> found = check_connections(one_line(question), client, kOnlySample);
+    if (found.ok()) return table_of(found->source.format, found->source.options);
+    // A job that exists can be resumed or attached to while its server is away.
+    const bool exists = earlier.format == TableFormat::kJson && earlier.paths == job.source.paths;
+    return exists ? recognize_table(job, 0, nullptr) : found.status();
   }
   RS_ASSIGN_OR_RETURN(samples, sample_live_source(job, storage_calls(client)));
-  return recognize_table(job, samples.size(), [&](size_t file) { return samples[file]; });
+  return recognize_followed(job, samples);
 }
 
 StatusOr<SourceTable> recognize_in_stream(const JobSpec& job, const ClientBackend& backend,
                                           const std::function<bool()>& cancelled, SubmittedTable* found) {
-  found->stream = LocalInput::of("standard input", as_text(backend.std_in(), "standard input"));
+  found->stream =
+      LocalInput::of("standard input", as_text(backend.std_in(), "standard input", "FILE", found->stream_schema.get()));
   const StatusOr<std::string> head = found->stream->read(kSampleBytes, cancelled);
   if (!head.ok()) return head.status();
   found->stream->rewind(*head);
   return recognize_table(job, 1, [&](size_t) {
-    return TableSample{"standard input", *head, head->size() < kSampleBytes};
+    return TableSample{
+        .name = "standard input", .text = *head, .whole = head->size() < kSampleBytes, .schema = *found->stream_schema};
   });
 }
 
-StatusOr<SourceTable> recognize_in_files(const JobSpec& job, io::Directory& directory,
+StatusOr<SourceTable> recognize_in_files(const JobSpec& job, size_t input, io::Directory& directory,
                                          std::vector<std::string>* paths) {
-  const auto inputs = list_inputs(job.source, directory);
-  if (!inputs.ok()) return inputs.status();
-  for (const InputPath& input : *inputs) paths->push_back(input.path);
-  return recognize_table(job, inputs->size(), [&](size_t file) {
-    return sample_file((*paths)[file], (*inputs)[file].stat.size, directory);
-  });
+  const JobSpec alone = input_job(job, input);
+  RS_ASSIGN_OR_RETURN(files, list_needed_inputs(job, input, directory));
+  for (const InputPath& file : files) paths->push_back(file.path);
+  RS_ASSIGN_OR_RETURN(table, recognize_table(alone, files.size(), [&](size_t file) {
+                        return sample_file(files[file].path, files[file].stat.size, directory,
+                                           alone.source.codec == nullptr || file == 0);
+                      }));
+  add_directory_columns(alone, *paths, &table);
+  return std::move(table);
 }
 
 // A node needs the names of JSON only to flatten records, and to tell a column from a word in a condition. Older nodes
@@ -90,9 +104,11 @@ void write_options(size_t input, JobSpec* job) {
   SourceSpec& source = job->source_of(input);
   RS_CHECK(source.table.has_value(), "the table was recognized");
   SourceTable table = *source.table;
-  if (!job->any_sink([](const SinkSpec& sink) { return sink.csv || sink.is_container(); }))
-    table.schema.clear();  // Only these sinks use them.
-  if (table.format == TableFormat::kJson && table.schema.empty() && !flattens_records(*job)) {
+  if (!source.on_cluster()) table.multiline.reset();  // An upload has one record in each line.
+  const auto uses_types = [](const SinkSpec& sink) { return sink.csv || sink.codec != nullptr || sink.is_external(); };
+  if (!source.is_external() && !job->any_sink(uses_types)) table.schema.clear();
+  if (table.format == TableFormat::kJson && table.schema.empty() && table.syntax.directories.empty() &&
+      !flattens_records(*job)) {
     const bool has_rows = needs_rows(*job);
     std::erase_if(table.names, [&](const std::string& name) {
       const std::string lower = absl::AsciiStrToLower(name);
@@ -155,11 +171,11 @@ StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_
     if (source.format == TableFormat::kNone) continue;
     if (source.unbounded() && !source.on_cluster()) return cannot_follow_local_file();
     const SourceSpec before = input < earlier.inputs() ? earlier.source_of(input) : SourceSpec();
-    RS_ASSIGN_OR_RETURN(table, is_live(source)       ? recognize_live(alone, before, client)
+    RS_ASSIGN_OR_RETURN(table, is_live(source) ? recognize_live(alone, leading_filters(*job, input), before, client)
                                : source.on_cluster() ? recognize_in_hydfs(&alone, client)
                                : source.is_stdin()
                                    ? recognize_in_stream(alone, backend, cancelled, &found)
-                                   : recognize_in_files(alone, *backend.directory, &found.paths[input]));
+                                   : recognize_in_files(*job, input, *backend.directory, &found.paths[input]));
     alone.source.table = std::move(table);
     job->source_of(input) = source;
     write_options(input, job);

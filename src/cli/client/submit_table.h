@@ -11,8 +11,9 @@
 namespace rs {
 struct SubmittedTable {
   std::map<size_t, std::vector<std::string>> paths;  // By input: the local files that were sampled, in their order.
-  std::optional<LocalInput> stream;                  // Standard input, with the beginning that was looked at.
-  std::string header;                                // Of a csv: sink. The submitter writes it.
+  std::unique_ptr<std::string> stream_schema = std::make_unique<std::string>();  // The reads of `stream` set it.
+  std::optional<LocalInput> stream;  // Standard input, with the beginning that was looked at.
+  std::string header;                // Of a csv: sink. The submitter writes it.
   // If a source is a live CSV table, the job with the options that were recognized. The cluster keeps it in place of
   // the typed text, which is how a later update finds them.
   std::string typed;

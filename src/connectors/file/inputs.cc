@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "codecs/packed_file.h"
+#include "connectors/leftovers.h"
 
 namespace rs {
 namespace {
@@ -125,7 +126,7 @@ Status Expansion::folder(const std::string& path) {
   RS_CHECK(std::is_sorted(names->begin(), names->end()), "a directory lists in byte order");
   bool has_subdirectories = false;
   for (const std::string& name : *names) {
-    if (name.starts_with('.')) continue;
+    if (name.starts_with('.') || has_leftover(name)) continue;
     const std::string whole = joined(path, name);
     const auto entry = files_.stat(whole);
     if (!entry.ok()) return unread(entry.status(), whole);
@@ -145,8 +146,9 @@ Status Expansion::match(const std::string& folder, std::string_view component, s
     if (absl::IsPermissionDenied(names.status()) && !follows_) return unread(names.status(), folder);
     return Ok();
   }
+  const bool is_spelled = component.starts_with('_') || component.starts_with('.');
   for (const std::string& name : *names)
-    if (matches(component, name)) out->push_back(joined(folder, name));
+    if (matches(component, name) && (is_spelled || !has_leftover(name))) out->push_back(joined(folder, name));
   return Ok();
 }
 
@@ -206,7 +208,7 @@ Status Expansion::logs(const PathPattern& path) {
   RS_ASSIGN_OR_RETURN(opened, files_.open(path.text, io::OpenMode::kRead));
   RS_ASSIGN_OR_RETURN(packing, packing_of(*opened));
   const char* const kind = packing == Packing::kUtf16       ? " is UTF-16"
-                           : packing == Packing::kContainer ? " is Parquet"
+                           : packing == Packing::kContainer ? " is Parquet or Avro"
                                                             : " is compressed";
   return make_error(ErrorId::kInputKind, quote_word(path.text) + kind + ", but tail: follows only plain text",
                     {{"next", "file:" + quote_word(path.text) + " reads its current contents"}});
@@ -232,6 +234,21 @@ StatusOr<std::vector<InputPath>> list_files(const SourceAddress& source, io::Dir
   for (const PathPattern& path : source.paths)
     RS_RETURN_IF_ERROR(path.glob ? expansion.pattern(path.text) : expansion.file(path.text));
   return expansion.take();
+}
+
+StatusOr<std::vector<std::string>> list_paths(const SourceAddress& source, io::Directory& files) {
+  Expansion expansion(files, false);
+  std::vector<std::string> all;
+  for (const PathPattern& path : source.paths) {
+    RS_ASSIGN_OR_RETURN(paths, path.glob ? expansion.matching(path.text) : std::vector{path.text});
+    std::erase_if(paths, [&](const std::string& each) {
+      const auto stat = files.stat(each);
+      return stat.ok() ? stat->type == Type::kDirectory : absl::IsNotFound(stat.status());
+    });
+    if (paths.empty()) return make_error(ErrorId::kNoInput, "no file matches " + path.text);
+    all.insert(all.end(), paths.begin(), paths.end());
+  }
+  return all;
 }
 
 StatusOr<std::vector<InputPath>> list_folder(const SourceAddress& source, io::Directory& files) {

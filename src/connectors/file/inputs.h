@@ -18,6 +18,9 @@ StatusOr<std::vector<InputPath>> list_folder(const SourceAddress& source, io::Di
 // As list_files, but only plain text, and a pattern may match nothing yet.
 StatusOr<std::vector<InputPath>> list_plain_files(const SourceAddress& source, io::Directory& files);
 
+// The paths that list_files() would return, without opening a file.
+StatusOr<std::vector<std::string>> list_paths(const SourceAddress& source, io::Directory& files);
+
 // Calls the source's own function of that kind. Standard input and the sources in a cluster have no local files.
 StatusOr<std::vector<InputPath>> expand_inputs(const SourceAddress& source, io::Directory& files);
 

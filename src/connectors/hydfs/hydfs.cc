@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "connectors/file/file_source.h"
 #include "connectors/hydfs/lookup.h"
+#include "connectors/hydfs/ordered_files.h"
 #include "connectors/hydfs/remote_files.h"
 #include "connectors/partitioned/partitioned_sink.h"
 #include "connectors/registry.h"
@@ -66,6 +67,7 @@ StatusOr<ResolvedSource> resolve_files(const SourceAddress& source, Resolver* re
   std::map<std::string, storage::FileChange> first;
   for (const PathPattern& path : source.paths) {
     RS_ASSIGN_OR_RETURN(found, look_up_files(path.text, resolver));
+    drop_leftovers(path.text, &found);
     if (found.empty()) return no_such_input(path.text);
     for (const storage::FileChange& each : found) {
       const storage::FileChange& file = first.try_emplace(each.name, each).first->second;
@@ -115,6 +117,7 @@ const SourceConnector kHydfsSource = {
     .settings = kMultilineSettings,
     .resolve = resolve_files,
     .open = [](const SourceContext& context, StorageClient* storage) -> std::unique_ptr<Source> {
+      if (context.graph.source.packed) return open_ordered_files(context, storage);
       return std::make_unique<HydfsSource>(context,
                                            std::make_unique<RemoteFiles>(context.graph, storage, context.woken));
     },

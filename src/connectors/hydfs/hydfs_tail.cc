@@ -8,8 +8,10 @@
 #include "base/error.h"
 #include "base/fields.h"
 #include "base/hash.h"
+#include "base/revision.h"
 #include "connectors/hydfs/lookup.h"
 #include "connectors/hydfs/remote_files.h"
+#include "connectors/leftovers.h"
 #include "connectors/registry.h"
 
 namespace rs {
@@ -98,6 +100,10 @@ StatusOr<int64_t> HydfsTail::discover() {
 void HydfsTail::take_changes(const storage::FileChanges& changes) {
   watch_.cursor = changes.cursor;
   for (const storage::FileChange& change : changes.files) {
+    const auto is_data_of = [&](const std::string& name) {
+      return change.name.starts_with(name) && !has_leftover(change.name.substr(name.size()));
+    };
+    if (context_.graph.revision >= kFormatRevision && std::ranges::none_of(watch_.names, is_data_of)) continue;
     const auto known = numbers_.find(change.id);
     File& file = known != numbers_.end() ? files_.at(known->second) : file_of({next_number_, change.id, change.name});
     if (file.removed || change.size <= file.size) continue;

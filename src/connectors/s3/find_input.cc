@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/packed_file.h"
+#include "connectors/external/table_inspector.h"
 #include "connectors/s3/key_pattern.h"
 #include "connectors/s3/object_queue.h"
 #include "connectors/s3/settings.h"
@@ -16,51 +17,61 @@
 namespace rs::s3 {
 namespace {
 constexpr size_t kMaxConfigBytes = 8'000'000;  // A job stores its list of objects.
-constexpr size_t kTableSampleBytes = 64u << 10;
+constexpr size_t kBlockingBytes = 256u << 10;  // One request of this size gets the sample of a table.
 constexpr size_t kSniffedObjects = 16;
-constexpr size_t kTriedObjects = 16;  // So many unreadable objects may precede the one that is sampled.
+constexpr size_t kTriedObjects = 16;  // So many unreadable objects may precede the one that is tried.
 
-// Each read is a blocking request.
+// Its reads block. The bytes of the last request are kept.
 class BlockingObject final : public FileView {
  public:
   BlockingObject(Bucket* bucket, Object object) : FileView(nullptr), bucket_(*bucket), object_(std::move(object)) {}
   void await_data(int64_t) override {}
+  StatusOr<uint64_t> size() override { return object_.size; }
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
     if (offset >= object_.size) return io::ReadResult{};
-    RS_ASSIGN_OR_RETURN(bytes, bucket_.read(object_, offset, std::min<uint64_t>(to.size(), object_.size - offset)));
-    return io::ReadResult{io::ReadResult::Kind::kData, bytes.copy(to.data(), to.size())};
+    if (offset < begin_ || offset >= begin_ + held_.size()) {
+      const uint64_t length = std::min<uint64_t>(std::max(to.size(), kBlockingBytes), object_.size - offset);
+      RS_ASSIGN_OR_RETURN(bytes, bucket_.read(object_, offset, length));
+      held_ = std::move(bytes);
+      begin_ = offset;
+    }
+    return io::ReadResult{io::ReadResult::Kind::kData, held_.copy(to.data(), to.size(), offset - begin_)};
   }
 
  private:
   Bucket& bucket_;
   const Object object_;
+  std::string held_;
+  uint64_t begin_ = 0;
 };
 
-StatusOr<std::string> sample_text(Bucket* bucket, const Url& url, const Object& object) {
-  const auto text = as_text(std::make_unique<BlockingObject>(bucket, object), object_url(url, object.key));
-  std::string sample(kTableSampleBytes, '\0');
-  for (size_t held = 0; held < sample.size();) {
-    RS_ASSIGN_OR_RETURN(got, text->read(held, {sample.data() + held, sample.size() - held}));
-    held += got.size;
-    if (got.kind == io::ReadResult::Kind::kEof) sample.resize(held);
-    if (got.kind == io::ReadResult::Kind::kEof && !sample.ends_with('\n') && held > 0) return sample + "\n";
-  }
-  return sample;
+// Removes the objects that a job on a table does not need. Returns true if the others must be read in order.
+StatusOr<bool> inspect_table(Bucket* bucket, const ExternalRequest& request, std::vector<Object>* objects) {
+  if (request.inspector == nullptr) return false;
+  TableInspector::Files files{.open = [&](size_t i) { return std::make_unique<BlockingObject>(bucket, (*objects)[i]); },
+                              .most_samples = sampled_objects(request.end.settings)};
+  for (const Object& object : *objects) files.names.push_back(object_url(request.end.url, object.key));
+  RS_ASSIGN_OR_RETURN(choice, request.inspector->inspect(files));
+  RS_CHECK(std::ranges::is_sorted(choice.files), "the objects keep their order");
+  std::vector<Object> needed;
+  for (const size_t i : choice.files) needed.push_back(std::move(objects->at(i)));
+  *objects = std::move(needed);
+  return choice.in_order;
 }
 
 // Reads from the first of the objects that can be read. An archived or deleted one is left to the running job, which
 // may have --skip-missing. Returns false if no object was read.
-StatusOr<bool> read_first(Bucket* bucket, const ExternalRequest& request, std::vector<Object> objects,
-                          ExternalInput* input) {
+StatusOr<bool> read_first(Bucket* bucket, const ExternalRequest& request, std::vector<Object> objects) {
   std::ranges::stable_sort(objects, {}, &Object::in_archive);
   objects.resize(std::min(objects.size(), kTriedObjects));
   for (const Object& object : objects) {
-    StatusOr<std::string> text = request.wants_sample || request.only_checks
-                                     ? sample_text(bucket, request.end.url, object)
-                                     : bucket->read(object, 0, 1);
-    if (error_id(text.status()) == ErrorId::kSourceVanished) continue;
-    RS_RETURN_IF_ERROR(text.status());
-    if (request.wants_sample) input->sample = *std::move(text);
+    char byte = 0;
+    const auto text =
+        as_text(std::make_unique<BlockingObject>(bucket, object), object_url(request.end.url, object.key));
+    const Status status =
+        request.only_checks ? text->read(0, {&byte, 1}).status() : bucket->read(object, 0, 1).status();
+    if (error_id(status) == ErrorId::kSourceVanished) continue;
+    RS_RETURN_IF_ERROR(status);
     return true;
   }
   return false;
@@ -156,33 +167,28 @@ Status skip_existing(Bucket* bucket, const KeyPattern& pattern, SourceConfig* co
 
 // Reads from an object that the job will read. If there is none yet, the newest ignored one gives the header of a
 // table.
-Status try_followed(Bucket* bucket, const ExternalRequest& request, const SourceConfig& config, ExternalInput* input) {
+Status try_followed(Bucket* bucket, const ExternalRequest& request, const SourceConfig& config) {
   const KeyPattern pattern(request.end.url.path, request.end.glob);
   const bool ignores_all = start_of(request.end.settings).kind == storage::Start::Kind::kLatest;
   std::vector<Object> wanted, ignored;
-  size_t listed = 0, unarchived = 0;
   RS_RETURN_IF_ERROR(for_each_match(bucket, pattern, [&](Object object) {
     if (object.size == 0) return true;
     if (!ignores_all && object.modified_ns >= config.from_ns) {
-      ++listed;
-      unarchived += object.in_archive ? 0 : 1;
-      if (object.in_archive || unarchived <= kTriedObjects) wanted.push_back(std::move(object));
+      wanted.push_back(std::move(object));
     } else if (!object.in_archive && (ignored.empty() || object.modified_ns > ignored[0].modified_ns)) {
       ignored = {std::move(object)};
     }
-    return listed <= kMaxFollowedObjects &&
-           (request.only_checks || (request.wants_sample && unarchived < kTriedObjects));
+    return wanted.size() <= kMaxFollowedObjects && (request.only_checks || request.inspector != nullptr);
   }));
-  if (listed > kMaxFollowedObjects) return too_many_followed(request.end.url);
+  if (wanted.size() > kMaxFollowedObjects) return too_many_followed(request.end.url);
+  const bool samples_ignored = std::ranges::all_of(wanted, &Object::in_archive) && !ignored.empty();
+  RS_RETURN_IF_ERROR(inspect_table(bucket, request, samples_ignored ? &ignored : &wanted).status());
   if (request.only_checks) RS_RETURN_IF_ERROR(check_restored(bucket, wanted));
-  RS_ASSIGN_OR_RETURN(has_read, read_first(bucket, request, std::move(wanted), input));
-  if (has_read || !(request.wants_sample || request.only_checks)) return Ok();
-  if (!request.wants_sample && !ignored.empty()) {
-    const Status status = bucket->read(ignored[0], 0, 1).status();
-    return error_id(status) == ErrorId::kSourceVanished ? Ok() : status;
-  }
-  RS_ASSIGN_OR_RETURN(has_header, read_first(bucket, request, std::move(ignored), input));
-  return has_header || !request.only_checks ? Ok() : check_missing_key(bucket, pattern);
+  RS_ASSIGN_OR_RETURN(has_read, read_first(bucket, request, std::move(wanted)));
+  if (has_read || !request.only_checks) return Ok();
+  if (ignored.empty()) return check_missing_key(bucket, pattern);
+  const Status status = bucket->read(ignored[0], 0, 1).status();
+  return error_id(status) == ErrorId::kSourceVanished ? Ok() : status;
 }
 }  // namespace
 
@@ -198,6 +204,7 @@ StatusOr<ExternalInput> find_objects(const ExternalRequest& request) {
   Bucket bucket(request.access, end.url, Bucket::Phase::kFirstStart);
   RS_ASSIGN_OR_RETURN(objects, list_input(&bucket, end));
   std::erase_if(objects, [](const Object& object) { return object.size == 0; });
+  RS_ASSIGN_OR_RETURN(in_order, inspect_table(&bucket, request, &objects));
   ExternalInput input;
   uint64_t bytes = 0;
   for (Object& object : objects) {
@@ -206,11 +213,10 @@ StatusOr<ExternalInput> find_objects(const ExternalRequest& request) {
     object.modified_ns = 0;  // A finite job does not need it, and stores every object.
   }
   if (request.only_checks) RS_RETURN_IF_ERROR(check_restored(&bucket, objects));
-  RS_ASSIGN_OR_RETURN(has_read, read_first(&bucket, request, objects, &input));
-  if (!has_read && request.wants_sample) RS_RETURN_IF_ERROR(check_restored(&bucket, objects));
+  if (!request.wants_sample) RS_RETURN_IF_ERROR(read_first(&bucket, request, objects).status());
   // A task that starts in the middle of a CSV object cannot tell whether it is within quotes.
   const bool allows_ranges = end.settings.contains("read") ? end.settings.at("read") == "ranges" : !end.is_csv;
-  RS_ASSIGN_OR_RETURN(in_ranges, allows_ranges ? suits_ranges(&bucket, objects, bytes) : false);
+  RS_ASSIGN_OR_RETURN(in_ranges, allows_ranges && !in_order ? suits_ranges(&bucket, objects, bytes) : false);
   for (size_t i = 0; in_ranges && i < objects.size(); ++i)
     input.files.push_back({.path = object_url(end.url, objects[i].key),
                            .at_start = {.type = io::FileStat::Type::kRegular, .size = objects[i].size}});
@@ -234,7 +240,7 @@ StatusOr<ExternalInput> find_followed(const ExternalRequest& request) {
   ExternalInput input{.partitions = 1};
   if (start.kind == storage::Start::Kind::kLatest) RS_RETURN_IF_ERROR(skip_existing(&bucket, pattern, &config));
   if (config.objects.size() > kMaxObjects) return too_many_objects(end.url, kMaxObjects);
-  RS_RETURN_IF_ERROR(try_followed(&bucket, request, config, &input));
+  RS_RETURN_IF_ERROR(try_followed(&bucket, request, config));
   input.config = encode_config(std::move(config));
   if (input.config.size() > kMaxConfigBytes) return too_many_objects(end.url, kMaxObjects);
   return input;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "connectors/file/inputs.h"
+#include "connectors/leftovers.h"
 
 namespace rs::s3 {
 namespace {
@@ -20,7 +21,7 @@ std::vector<std::string_view> components_of(std::string_view path) {
 }
 
 bool is_wildcard(char c) { return c == '*' || c == '?' || c == '['; }
-bool is_hidden(std::string_view name) { return name.starts_with('.') || name.starts_with('_'); }
+bool is_hidden(std::string_view name) { return name.starts_with('.') || name.starts_with('_') || has_leftover(name); }
 
 bool matches_component(std::string_view pattern, std::string_view name) {
   return !(is_hidden(name) && !pattern.empty() && is_wildcard(pattern[0])) && rs::matches(pattern, name);

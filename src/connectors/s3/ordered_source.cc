@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "connectors/external/csv_layout.h"
 #include "connectors/s3/find_input.h"
+#include "connectors/s3/object_file.h"
 #include "connectors/s3/settings.h"
 
 namespace rs::s3 {
@@ -27,11 +28,13 @@ OrderedSource::OrderedSource(const SourceContext& context, const ExternalEnd& en
       pattern_(end.url.path, end.glob),
       interval_ns_(listing_interval_ns(end.settings)),
       multiline_(Multiline::of(context.graph.source.multiline)),
-      rules_{context.graph.read_line_bytes, multiline_.get(), csv_layout_of(end)},
+      rules_{context.graph.read_line_bytes, multiline_.get(), csv_layout_of(end), table_layout_of(end)},
       url_(object_url(end.url, end.url.path)),
+      filter_(file_filter_in(end)),
       client_(access, end.url, Backoff(context.clock, context.waits), context.woken),
       queue_(std::move(config).value_or(SourceConfig())),
-      replays_(&client_, rules_, context.woken) {}
+      replays_([this](const Split& run) { return open(queue_.find(run.file), run.begin); }, Client::kConnections,
+               context.woken) {}
 
 Status OrderedSource::restore(std::span<const LoggedSource> records) {
   if (has_config_ && queue_.restore(records)) return Ok();
@@ -68,7 +71,8 @@ void OrderedSource::request_page(std::string token) {
 
 Status OrderedSource::take_page(Page page) {
   for (const Object& object : page.objects)
-    if (pattern_.matches(object.key) && queue_.add_listed(object) == ObjectQueue::Listed::kReplaced)
+    if (pattern_.matches(object.key) && filter_.keeps(object.key) &&
+        queue_.add_listed(object) == ObjectQueue::Listed::kReplaced)
       context_.note(object_url(client_.url(), object.key) +
                     " was replaced after it had been read, and is not read again");
   if (queue_.listed() > kMaxFollowedObjects) return too_many_followed(client_.url());
@@ -82,11 +86,17 @@ Status OrderedSource::take_page(Page page) {
   return Ok();
 }
 
+std::unique_ptr<OrderedLines> OrderedSource::open(const Object* object, uint64_t offset) {
+  if (object == nullptr) return nullptr;
+  return std::make_unique<OrderedLines>(open_object(&client_, *object), object_url(client_.url(), object->key), offset,
+                                        rules_);
+}
+
 void OrderedSource::open_readers() {
   RS_CHECK(queue_.current() + readers_.size() <= queue_.end(), "each reader has an unread object");
   while (readers_.size() < Client::kConnections && queue_.current() + readers_.size() < queue_.end()) {
     const Object& object = queue_.at(queue_.current() + readers_.size());
-    readers_.push_back(std::make_unique<ObjectLines>(&client_, object, readers_.empty() ? queue_.offset() : 0, rules_));
+    readers_.push_back(open(&object, readers_.empty() ? queue_.offset() : 0));
   }
 }
 
@@ -98,7 +108,7 @@ bool OrderedSource::skips(const Status& status, uint32_t file) {
 
 StatusOr<Offer> OrderedSource::poll(const Demand& demand) {
   for (open_readers(); !readers_.empty(); open_readers()) {
-    ObjectLines& reader = *readers_.front();
+    OrderedLines& reader = *readers_.front();
     const StatusOr<std::optional<std::string_view>> block = reader.peek();
     const uint32_t file = ObjectQueue::file_of(queue_.current());
     if (!block.ok() && !skips(block.status(), file)) return with_skip_hint(block.status());

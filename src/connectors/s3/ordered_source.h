@@ -6,11 +6,12 @@
 #include <optional>
 #include <string>
 
+#include "connectors/file_filter.h"
+#include "connectors/ordered_lines.h"
+#include "connectors/replays.h"
 #include "connectors/s3/client.h"
 #include "connectors/s3/key_pattern.h"
-#include "connectors/s3/object_lines.h"
 #include "connectors/s3/object_queue.h"
-#include "connectors/s3/replays.h"
 #include "engine/source.h"
 
 namespace rs::s3 {
@@ -31,7 +32,7 @@ class OrderedSource final : public Source {
   void require_complete_position() override { queue_.require_complete_position(); }
   void acknowledge(const Split& split) override { queue_.acknowledge(split); }
 
-  bool fetch(const Split& split) override { return replays_.fetch(split, queue_.find(split.file)); }
+  bool fetch(const Split& split) override { return replays_.fetch(split); }
   void release(const Split& split) override { replays_.release(split); }
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
   const std::string& name(uint32_t file) override;
@@ -39,6 +40,7 @@ class OrderedSource final : public Source {
  private:
   void request_page(std::string token);
   Status take_page(Page page);
+  std::unique_ptr<OrderedLines> open(const Object* object, uint64_t offset);  // Null if `object` is.
   void open_readers();
   bool skips(const Status& status, uint32_t file);
 
@@ -49,11 +51,12 @@ class OrderedSource final : public Source {
   const std::unique_ptr<const Multiline> multiline_;
   const LineRules rules_;
   const std::string url_;
+  FileFilter filter_;
   Client client_;
   ObjectQueue queue_;
   Replays replays_;
-  std::deque<std::unique_ptr<ObjectLines>> readers_;  // Of the current object and the next ones.
-  std::unique_ptr<ObjectLines> finished_;             // It holds the lines that were offered last.
+  std::deque<std::unique_ptr<OrderedLines>> readers_;  // Of the current object and the next ones.
+  std::unique_ptr<OrderedLines> finished_;             // It holds the lines that were offered last.
   std::string name_;
 
   std::optional<Call<Page>> listing_;

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/time.h"
@@ -25,6 +26,12 @@ std::optional<int64_t> parse_period_ns(std::string_view text) {
   return ns >= 10 * kMillisecond && ns <= 24 * 3600 * kSecond ? std::optional(ns) : std::nullopt;
 }
 
+std::optional<size_t> parse_sample(std::string_view text) {
+  size_t objects = SIZE_MAX;
+  return text == "all" || (absl::SimpleAtoi(std::string(text), &objects) && objects > 0) ? std::optional(objects)
+                                                                                         : std::nullopt;
+}
+
 Status require(bool is_valid, const char* name, std::string_view value, const char* next) {
   if (is_valid) return Ok();
   return make_error(ErrorId::kBadValue, absl::StrCat(name, "=", std::string(value), ": invalid value"),
@@ -38,6 +45,9 @@ Status check_read(std::string_view value) {
 }
 Status check_followed_read(std::string_view value) {
   return require(value == "lines", "read", value, "use read=lines, or omit it");
+}
+Status check_sample(std::string_view value) {
+  return require(parse_sample(value).has_value(), "sample", value, "use a number of objects, or sample=all");
 }
 Status check_from(std::string_view value) { return storage::parse_start(value).status(); }
 Status check_every(std::string_view value) {
@@ -56,6 +66,8 @@ Status check_compress(std::string_view value) {
 storage::Start start_of(const Settings& settings) {
   return storage::parse_start(value_of(settings, "from")).value_or(storage::Start());
 }
+
+size_t sampled_objects(const Settings& settings) { return parse_sample(value_of(settings, "sample")).value_or(16); }
 
 int64_t listing_interval_ns(const Settings& settings) {
   return parse_period_ns(value_of(settings, "every")).value_or(10 * kSecond);

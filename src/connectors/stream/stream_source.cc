@@ -283,26 +283,41 @@ StatusOr<Offer> StreamSource::read_in_order(uint64_t lines) {
   if (partitions_) run = *partitions_->next();
   RS_CHECK(from >= ordered_offset_ && from < run.end, "the stream is read in order");
   if (from >= ordered_offset_ + ordered_.size()) {
-    const auto whole = cache_.lines_from(from, known_end_, context_.graph.read_line_bytes, &buffer_);
+    const bool quiet = extent_.end || (unfinished_end_ == known_end_ && context_.clock->now_ns() >= quiet_ns_);
+    const auto whole =
+        cache_.lines_from(from, known_end_, context_.graph.read_line_bytes, &buffer_, records_.get(), quiet);
     if (meets_deleted_bytes()) return Offer{.kind = Offer::Kind::kWait};
     RS_RETURN_IF_ERROR(cache_status());
     RS_RETURN_IF_ERROR(whole.status());
     if (!whole->fetched) return Offer{.kind = Offer::Kind::kWait};
+    if (records_ && whole->text.empty()) return await_rest_of_record();
     RS_CHECK(!whole->text.empty(), "a stream ends with a whole line");
     buffer_.resize(whole->text.size());
     ordered_.swap(buffer_);
     ordered_offset_ = from;
+    if (records_) records_->join(joined_.assign(ordered_), true);
   }
-  const std::string_view rest = std::string_view(ordered_).substr(from - ordered_offset_);
+  const std::string_view rest = std::string_view(records_ ? joined_ : ordered_).substr(from - ordered_offset_);
   const bool skips = !next_.at_line;
   // The split is no longer than the first block that read() would make of it.
   const size_t last_byte = std::min<uint64_t>(kReadBytes, run.end - from) - 1;
   const size_t block_end = std::min(rest.find('\n', last_byte), rest.size() - 1) + 1;
-  const std::string_view text = first_lines(rest.substr(0, block_end), skips ? 1 : lines);
+  std::string_view text = first_lines(rest.substr(0, block_end), skips ? 1 : lines);
+  if (records_) {  // As in a replay, only the split's own bytes decide how its lines are joined.
+    records_->join(offered_.assign(ordered_, from - ordered_offset_, text.size()), true);
+    text = offered_;
+  }
   next_ = {from + text.size()};
   if (skips) return poll({.lines = lines});
   if (partitions_) partitions_->seek(next_.offset);
   return Offer{Offer::Kind::kSplit, run.number, from, next_.offset, text, false, run.appended_ns};
+}
+
+Offer StreamSource::await_rest_of_record() {
+  RS_CHECK(!extent_.end, "the end of a finite input ends its last record");
+  if (std::exchange(unfinished_end_, known_end_) != known_end_)
+    quiet_ns_ = context_.clock->now_ns() + Multiline::kQuietNs;
+  return {.kind = Offer::Kind::kRetry};
 }
 
 bool StreamSource::fetch(const Split& split) {
@@ -349,7 +364,7 @@ Status StreamSource::read(const Split& split, Purpose purpose, const Lines& line
   const size_t longest = context_.graph.read_line_bytes;
   while (at < split.end) {
     // A block ends with the line that holds its last nominal byte.
-    const uint64_t nominal = std::min(split.end, at + kReadBytes);
+    const uint64_t nominal = records_ ? split.end : std::min(split.end, at + kReadBytes);
     const uint64_t newline = cache_.find_newline(nominal - 1, split.end);
     const uint64_t upto = newline < split.end ? newline + 1 : end;
     if (upto - nominal > longest) {
@@ -357,6 +372,7 @@ Status StreamSource::read(const Split& split, Purpose purpose, const Lines& line
       return line_too_long(absl::StrCat(name_, ", byte ", at + buffer_.rfind('\n') + 1), longest);
     }
     cache_.copy(at, upto, &buffer_);
+    if (records_) records_->join(buffer_, true);
     RS_RETURN_IF_ERROR(lines(at, buffer_));
     at = upto;
   }

@@ -34,7 +34,8 @@ class StreamSource final : public Source {
   StreamSource(const SourceContext& context, StorageClient* client);
 
   SourceTraits traits() const override {
-    return {.sequential = context_.graph.policy.rate > 0 || context_.sequential || partitions_, .remote = true};
+    return {.sequential = context_.graph.policy.rate > 0 || context_.sequential || partitions_ || records_,
+            .remote = true};
   }
   Status restore(std::span<const LoggedSource> records) override;
   StatusOr<int64_t> discover() override;
@@ -70,6 +71,7 @@ class StreamSource final : public Source {
   Status take_range(const storage::Range& range);
   void report_lag();
   StatusOr<Offer> read_in_order(uint64_t lines);
+  Offer await_rest_of_record();
   std::optional<uint64_t> fetch_last_line(const Split& split);
   Status cache_status() const;
 
@@ -96,6 +98,12 @@ class StreamSource final : public Source {
   // The whole lines that were fetched for reading in order, and the offset of the first one.
   std::string ordered_;
   uint64_t ordered_offset_ = 0;
+
+  // Only for a table whose records span lines. Each split then holds whole records, and is one block.
+  const std::unique_ptr<const Multiline> records_ = Multiline::of(context_.graph.source.multiline);
+  std::string joined_, offered_;  // ordered_ and the last split, with one line for each record.
+  uint64_t unfinished_end_ = 0;   // The stream ended here within a record,
+  int64_t quiet_ns_ = 0;          // whose lines are passed on as they are from this time on.
 
   StreamPosition next_;
   uint64_t known_end_ = 0, acknowledged_ = 0;

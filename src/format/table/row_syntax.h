@@ -1,10 +1,14 @@
 // What the rows of a source need, beyond their dialect, to become the rows that stages see. Values only.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
 
 namespace rs {
+constexpr uint32_t kAbsentColumn = UINT32_MAX;  // In RowSyntax::orders: the file lacks this column.
+constexpr char kAnyDirectories[] = "*";         // For JSON of which no file existed when the job first started.
+
 struct RowSyntax {
   char comment = '\0';  // Lines that start with it are comments.
   // The comments were detected, not declared. A line that also fits the table is refused instead of being dropped.
@@ -17,6 +21,11 @@ struct RowSyntax {
   // Only the form ReadLogTable stores these two (format/table/log_fields.h).
   bool spaces = false;      // Runs of spaces separate the cells of the input. Stages see tabs instead.
   bool has_fields = false;  // A #Fields: line names the columns, so a later one must name the same.
+  // The columns that directories add to each row, in the notation of format/data_type.h, or kAnyDirectories.
+  std::string directories = {};
+  bool lacks_columns() const {
+    return std::ranges::any_of(orders, [](const auto& order) { return std::ranges::count(order, kAbsentColumn) > 0; });
+  }
   bool is_log() const { return spaces || has_fields; }
 };
 template <class Fields>

@@ -8,6 +8,7 @@
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/syntax/job_text.h"
+#include "plan/table/external_table.h"
 
 namespace rs {
 namespace {
@@ -26,22 +27,29 @@ StatusOr<SinkContent> content_of_sink(JobSpec job, uint32_t branch, const std::s
   return sink_content(job, branch);
 }
 
-// `submit` sends a CSV source alone to learn its columns. That is part of a start, so it is not checked any further.
+// `submit` asks for the columns of a source. That is part of a start, so nothing else is checked. Earlier releases ask
+// by sending a CSV source alone, and do not know the options of kFormatRevision.
 StatusOr<std::string> try_connections(const std::string& text, const std::string& given_content, ExternalJob shared) {
   RS_ASSIGN_OR_RETURN(job, parse_job(text));
-  shared.only_checks = !needs_sample(job.source) || text != one_line({.source = job.source});
+  const bool only_samples = given_content == kOnlySample;
+  const bool is_former_request =
+      !only_samples && job.source.format == TableFormat::kCsv && text == one_line({.source = job.source});
+  shared.only_checks = !only_samples && !is_former_request;
+  if (is_former_request) job.revision = 0;
   for (size_t input = 0; input < job.inputs(); ++input) {
     SourceSpec& source = job.source_of(input);
     if (!source.is_external()) continue;
-    RS_ASSIGN_OR_RETURN(found, resolve_external(source, needs_sample(source), shared));
-    if (source.format == TableFormat::kNone) continue;
-    RS_ASSIGN_OR_RETURN(table, recognize_external(input_job(job, input), std::move(found.sample)));
-    source.options = words_of(table);
+    RS_ASSIGN_OR_RETURN(found, resolve_external_table(job, input, shared));
+    if (!found.table) continue;
+    source.options = words_of(*found.table);
+    if (only_samples && source.format == TableFormat::kJson && found.table->has_all_names)
+      source.options["complete"] = "true";
   }
   for (const uint32_t branch : job.sinks()) {
     if (!job.sink_of(branch).is_external()) continue;
     RS_ASSIGN_OR_RETURN(content, content_of_sink(job, branch, branch == 0 ? given_content : ""));
-    RS_RETURN_IF_ERROR(resolve_external(sink_to_resolve(job, branch), content, shared).status());
+    RS_RETURN_IF_ERROR(
+        resolve_external(sink_to_resolve(job, branch), content, shared, sink_codec(job, branch)).status());
   }
   return one_line(job);
 }

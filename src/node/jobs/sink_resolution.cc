@@ -34,8 +34,9 @@ Status SinkResolution::begin(uint32_t branch) {
   }
   RS_ASSIGN_OR_RETURN(content, sink_content(job_, branch));
   const auto resolve = [address = sink_to_resolve(job_, branch), content = std::move(content),
+                        codec = sink_codec(job_, branch),
                         job = branch == 0 ? external_.value() : external_job(deps_, name_)] {
-    return resolve_external(address, content, job);
+    return resolve_external(address, content, job, codec);
   };
   call_.emplace(deps_.external.threads, resolve, deps_.wake);
   return Ok();

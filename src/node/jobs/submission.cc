@@ -20,7 +20,8 @@
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
-#include "plan/bind/kafka_ends.h"
+#include "plan/table/ends.h"
+#include "plan/table/external_table.h"
 
 namespace rs {
 namespace {
@@ -120,9 +121,11 @@ Resolver Submission::new_resolver() {
 void Submission::begin_source() {
   const SourceSpec& source = parsed_.source_of(sources_.size());
   if (source.is_external()) {
-    const auto resolve = [address = SourceAddress(source_to_resolve(parsed_, sources_.size())),
-                          sample = needs_sample(source),
-                          job = external_.value()] { return resolve_external(address, sample, job); };
+    const auto resolve = [job = parsed_, input = sources_.size(),
+                          shared = external_.value()]() -> StatusOr<ExternalInput> {
+      RS_ASSIGN_OR_RETURN(found, resolve_external_table(job, input, shared));
+      return std::move(found.input);
+    };
     source_call_.emplace(host_.deps().external.threads, resolve, host_.deps().wake);
   } else {
     source_resolver_.emplace(new_resolver());
@@ -188,7 +191,8 @@ void Submission::choose_rules() {
   if (undecided && now_ns - choosing_since_ns_ < kNewNodeNs) return;  // step() comes back
   choosing_since_ns_ = kNever;
   parsed_.former_ends = !host_.check_releases("this job", &ClusterNode::lacks_release_6).ok();
-  if (!host_.check_releases("this job", &ClusterNode::lacks_release_8).ok()) parsed_.revision = 0;
+  if (!host_.check_releases("this job", &ClusterNode::lacks_release_8).ok() && !needs_format_revision(parsed_))
+    parsed_.revision = 0;
   begin_source();
 }
 

@@ -29,6 +29,7 @@ class ReadTableVerb final : public VerbOf<Form> {
   using VerbOf<Form>::VerbOf;
   using VerbOf<Form>::options;
   std::unique_ptr<Operator> make() const override { return make_read_table(options()); }
+  RowInput row_input() const override { return {.reads_table = true, .directories = options().syntax.directories}; }
   uint64_t preamble_bytes(uint32_t file) const override {
     const std::vector<uint64_t>& offsets = options().rows.offsets;
     return !options().live && file < offsets.size() ? offsets[file] : 0;
@@ -57,6 +58,7 @@ class CheckParquetTypesVerb final : public VerbOf<CheckParquetTypes> {
 }  // namespace
 
 const ReadTable* read_table_of(const OperatorSpec& spec) {
+  if (const ReadTable* united = options_of<ReadUnitedTable>(spec)) return united;
   if (const ReadTable* log = options_of<ReadLogTable>(spec)) return log;
   const ReadTable* const marked = options_of<ReadMarkedTable>(spec);
   return marked != nullptr ? marked : options_of<ReadTable>(spec);
@@ -74,7 +76,7 @@ std::string reading_form(const OperatorSpec& spec) {
   form.rows.offsets.clear();
   form.syntax.orders.clear();
   form.parsed_next = false;
-  return write_fields(std::move(form));
+  return write_fields(form) + (form.rows.names.empty() ? "" : form.syntax.directories);
 }
 
 OperatorSpecPtr with_files_of(const OperatorSpecPtr& reader, const OperatorSpecPtr& old) {
@@ -87,6 +89,8 @@ OperatorSpecPtr with_files_of(const OperatorSpecPtr& reader, const OperatorSpecP
 }
 
 VerbPtr read_table_verb(ReadTable table) {
+  if (!table.syntax.directories.empty() || table.syntax.lacks_columns())
+    return make_verb<ReadTableVerb<ReadUnitedTable>>({{{std::move(table)}}});
   if (table.syntax.is_log()) return make_verb<ReadTableVerb<ReadLogTable>>({{std::move(table)}});
   if (table.knows_marks) return make_verb<ReadTableVerb<ReadMarkedTable>>({std::move(table)});
   return make_verb<ReadTableVerb<ReadTable>>(std::move(table));
@@ -100,7 +104,7 @@ VerbPtr write_rows_verb(WriteRows rows) { return make_verb<WriteRowsVerb>(rows);
 OperatorDescriptor describe_rows() {
   return {.decoders = {decoder_of<ReadRowsVerb>(), decoder_of<WriteRowsVerb>(), decoder_of<ReadTableVerb<ReadTable>>(),
                        decoder_of<ReadTableVerb<ReadMarkedTable>>(), decoder_of<ReadTableVerb<ReadLogTable>>(),
-                       decoder_of<WriteTableVerb>(), decoder_of<CheckParquetTypesVerb>(),
-                       decoder_of<WriteStreamRowsVerb>()}};
+                       decoder_of<ReadTableVerb<ReadUnitedTable>>(), decoder_of<WriteTableVerb>(),
+                       decoder_of<CheckParquetTypesVerb>(), decoder_of<WriteStreamRowsVerb>()}};
 }
 }  // namespace rs

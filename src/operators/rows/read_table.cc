@@ -9,7 +9,10 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/selection.h"
+#include "format/json/scanner.h"
+#include "format/json/text.h"
 #include "format/table/cells.h"
+#include "format/table/directory_columns.h"
 #include "format/table/irregular_lines.h"
 #include "format/table/json_records.h"
 #include "format/table/log_fields.h"
@@ -24,12 +27,21 @@ namespace {
 // its neighbours, because SourcePipeline tells refused lines apart by that.
 class TableReading : public Operator {
  public:
-  explicit TableReading(const ReadTable& spec) : spec_(spec) {}
+  explicit TableReading(const ReadTable& spec)
+      : spec_(spec),
+        directory_types_(parse_schema(spec.syntax.directories).value_or(DataType{DataType::Kind::kStruct})) {}
 
   Status process(const Batch& in, Emitter& out) final {
     RS_CHECK(!in.keyed, "rows come straight from the source");
+    if (in.typed != nullptr) return out.emit(in);
     in_ = &in;
     out_ = &out;
+    if (!spec_.syntax.directories.empty() && in.file_name != file_name_) {
+      file_name_ = in.file_name;
+      directories_ = spec_.syntax.directories == kAnyDirectories ? directory_columns(in.file_name)
+                                                                 : directory_columns(in.file_name, directory_types_);
+      begin_file();
+    }
     for (const Run& run : in.runs) {
       if (status_.ok()) read(text_of(in, run));
     }
@@ -39,18 +51,29 @@ class TableReading : public Operator {
 
  protected:
   virtual void read(std::string_view lines) = 0;
+  virtual void begin_file() = 0;  // directories() has changed.
+  virtual void put_with_directories(std::string_view row, std::string* out) = 0;
+  const std::vector<DirectoryColumn>& directories() const { return directories_; }
 
   // Passes on the input from `begin` to `end`, which are the borders of lines.
   void keep(const char* begin, const char* end) {
     if (begin == end) return;
+    if (!directories_.empty()) return for_each_line({begin, end}, [this](std::string_view line) { pass(line, line); });
     if (!copies_.empty()) flush();
     add_run({static_cast<uint32_t>(begin - in_->text.data()), static_cast<uint32_t>(end - in_->text.data())}, &kept_);
   }
   // Passes on `row`, which was made from `line`.
   void pass(std::string_view row, std::string_view line) {
+    if (!directories_.empty()) {
+      put_with_directories(row, &copies_);
+      copies_ += '\n';
+      if (copies_.size() >= kMostCopiedBytes) flush();
+      return;
+    }
     if (row.data() == line.data() && row.size() == line.size()) return keep(line.data(), line.data() + line.size() + 1);
     if (!kept_.empty()) flush();
     copies_.append(row).push_back('\n');
+    if (lacks_columns_ && copies_.size() >= kMostCopiedBytes) flush();
   }
   // The rows before it go first, so that the earliest fault is the one that is reported.
   void refuse(std::string_view row, const Status& why) {
@@ -89,7 +112,12 @@ class TableReading : public Operator {
     kept_.clear();
   }
 
+  static constexpr size_t kMostCopiedBytes = size_t{1} << 20;  // Added columns can make short rows many times as long.
   const ReadTable spec_;
+  const bool lacks_columns_ = spec_.syntax.lacks_columns();
+  const DataType directory_types_;
+  std::optional<std::string> file_name_;
+  std::vector<DirectoryColumn> directories_;  // Of that file.
   const Batch* in_ = nullptr;
   Emitter* out_ = nullptr;
   Status status_;
@@ -127,6 +155,41 @@ class JsonReading final : public TableReading {
     for (const std::string_view object : objects_) pass(object, line);
   }
 
+  void begin_file() override {
+    keys_.clear();
+    std::ranges::transform(directories(), std::back_inserter(keys_), json_key_of);
+  }
+
+  // A line that is no object stays as it is, and the next operator refuses it.
+  void put_with_directories(std::string_view row, std::string* out) override {
+    RS_CHECK(keys_.size() == directories().size(), "each directory has its key");
+    const size_t close = row.find_last_not_of(" \t");
+    const size_t last = row.substr(0, close).find_last_not_of(" \t");
+    if (last == row.npos || row[close] != '}') return void(out->append(row));
+    out->append(row.substr(0, last + 1));
+    for (size_t i = 0; i < keys_.size(); ++i)
+      if (!has_member(row, i))
+        out->append(out->back() == '{' ? "" : ",").append(keys_[i]).append(":").append(directories()[i].json);
+    out->push_back('}');
+  }
+
+  bool has_member(std::string_view row, size_t column) {
+    const std::string& name = directories()[column].name;
+    if (row.find(name) == row.npos && row.find('\\') == row.npos) return false;
+    members_.clear();
+    if (!scanner_.scan_children(row, &members_) || row[row.find_first_not_of(" \t")] != '{') return true;
+    for (size_t i = 0; i < members_.size(); i += 2) {
+      const std::string_view key = members_[i].in(row);
+      key_.resize(key.size());
+      if (std::string_view(key_.data(), unescape_json(key.substr(1, key.size() - 2), key_.data())) == name) return true;
+    }
+    return false;
+  }
+
+  std::vector<std::string> keys_;  // Of directories(), in quotes.
+  JsonScanner scanner_{std::vector<JsonPath>()};
+  std::vector<JsonSpan> members_;
+  std::string key_;
   LineViews irregular_, objects_;
   std::string opened_;
 };
@@ -152,6 +215,8 @@ class CsvReading final : public TableReading {
   void read(std::string_view lines) override {
     const auto& orders = spec().syntax.orders;
     order_ = input().file < orders.size() ? std::span(orders[input().file]) : std::span<const uint32_t>();
+    width_ = names_.size() - std::ranges::count(order_, kAbsentColumn);
+    if (width_ != names_.size()) of_path_ = directory_columns(input().file_name);
     find_lines_to_convert(lines, spec().syntax.backslashes, &irregular_, spec().removes_guards);
     const char* const first = spec().live && input().starts_file ? input().text.data() : nullptr;
     const bool trusts = spec().parsed_next && order_.empty() && !spec().syntax.spaces;
@@ -169,6 +234,23 @@ class CsvReading final : public TableReading {
     keep(unexamined, lines.data() + lines.size());
   }
 
+  void begin_file() override {
+    suffix_.clear();
+    for (const DirectoryColumn& column : directories())
+      put_cell(column.cell, dialect_, &suffix_.append(1, dialect_.separator));
+  }
+
+  // In a ragged row, the cells without a name come after those of the directories.
+  void put_with_directories(std::string_view row, std::string* out) override {
+    if (!spec().rows.ragged) return void(out->append(row).append(suffix_));
+    std::vector<std::string> cells = split_cells(row, dialect_);
+    cells.resize(std::max(cells.size(), names_.size()));
+    for (size_t i = 0; i < cells.size(); ++i) {
+      put_cell(cells[i], dialect_, &out->append(i > 0 ? 1 : 0, dialect_.separator));
+      if (i + 1 == names_.size()) out->append(suffix_);
+    }
+  }
+
   // False if the first byte shows that the row is not blank, a comment, a title or a header.
   bool is_special(std::string_view row) const { return row.empty() || starts_special_[static_cast<uint8_t>(row[0])]; }
 
@@ -177,10 +259,10 @@ class CsvReading final : public TableReading {
     const bool like_comment = starts_comment(row);
     if (like_comment && spec().syntax.has_fields) return check_fields(row);
     if (spec().syntax.spaces) {
-      separate_by_tabs(row, names_.size(), &with_tabs_);
+      separate_by_tabs(row, width_, &with_tabs_);
       row = with_tabs_;
     }
-    if (like_comment && (!spec().syntax.guessed_comment || split_cells(row, dialect_).size() != names_.size())) return;
+    if (like_comment && (!spec().syntax.guessed_comment || split_cells(row, dialect_).size() != width_)) return;
     const bool is_marked = spec().knows_marks && is_marked_row(row, dialect_);
     if (spec().syntax.backslashes && row.find('\\') != row.npos) {
       unescaped_.clear();
@@ -188,6 +270,7 @@ class CsvReading final : public TableReading {
       row = unescaped_;
     }
     if (spec().removes_guards && row.find('\'') != row.npos) row = without_guards(row);
+    if (width_ != names_.size() && !is_row_of_file(row, is_marked)) return;
     if (!order_.empty()) row = reordered(row);
     if ((is_special(row) || starts_log) && !is_marked && !is_data(row, starts_log)) return;
     if (like_comment)
@@ -205,10 +288,10 @@ class CsvReading final : public TableReading {
   // IIS writes the names again whenever it restarts, and its settings may have changed by then.
   void check_fields(std::string_view comment) {
     const std::vector<std::string> fields = declared_fields(comment);
-    bool same = fields.size() == names_.size();
+    bool same = fields.size() == width_;
     for (size_t i = 0; same && i < names_.size(); ++i) {
       const size_t from = i < order_.size() ? order_[i] : i;
-      same = from < fields.size() && fields[from] == names_[i];
+      same = from == kAbsentColumn || (from < fields.size() && fields[from] == names_[i]);
     }
     if (same || fields.empty()) return;
     fail(make_error(ErrorId::kTableUnclear,
@@ -230,6 +313,23 @@ class CsvReading final : public TableReading {
     return found && !reader.broken() ? std::string_view(unguarded_).substr(0, unguarded_.size() - 1) : row;
   }
 
+  // For a file that lacks columns. Drops its repeated header, and refuses a row that does not fit that header.
+  bool is_row_of_file(std::string_view row, bool is_marked) {
+    CellReader reader(row, dialect_);
+    size_t cells = 0, names = 0, blanks = 0;
+    for (std::string_view cell; (names == cells || blanks == cells) && reader.next(&scratch_, &cell); ++cells) {
+      const auto column = std::ranges::find(order_, cells);
+      names += column != order_.end() && cell == names_.at(column - order_.begin());
+      blanks += cell.empty();
+    }
+    cells += reader.skip(SIZE_MAX, &scratch_);
+    if (reader.broken()) return true;
+    if (!is_marked && cells > 1 && (blanks == cells || (names == cells && cells == width_))) return false;
+    if (cells == width_ || spec().rows.ragged) return true;
+    refuse(row, wrong_row_width(row, cells, width_));
+    return false;
+  }
+
   // A row that is going to be refused is returned as it is.
   std::string_view reordered(std::string_view row) {
     CellReader reader(row, dialect_);
@@ -238,11 +338,14 @@ class CsvReading final : public TableReading {
       if (count == cells_.size()) cells_.emplace_back();
       cells_[count] = cell;
     }
-    if (reader.broken() || (count != order_.size() && !spec().rows.ragged)) return row;
+    if (reader.broken() || (count != width_ && !spec().rows.ragged)) return row;
     reordered_.clear();
-    for (size_t column = 0; column < std::max(count, order_.size()); ++column) {
-      const size_t from = column < order_.size() ? order_[column] : column;
+    for (size_t column = 0; column < order_.size() + count - std::min(count, width_); ++column) {
+      const size_t from = column < order_.size() ? order_[column] : column - order_.size() + width_;
       if (from < count) put_cell(cells_[from], dialect_, &reordered_);
+      for (const DirectoryColumn& directory : of_path_)
+        if (from == kAbsentColumn && directory.name == names_.at(column))
+          put_cell(directory.cell, dialect_, &reordered_);
       reordered_ += dialect_.separator;
     }
     reordered_.pop_back();
@@ -290,7 +393,10 @@ class CsvReading final : public TableReading {
   const CsvDialect dialect_;
   const std::unordered_set<std::string_view> known_names_, skipped_;
   std::array<bool, 256> starts_special_ = {};
-  std::span<const uint32_t> order_;  // Of the current file.
+  std::span<const uint32_t> order_;       // Of the current file.
+  size_t width_ = 0;                      // How many of the columns it has.
+  std::vector<DirectoryColumn> of_path_;  // These stand in for the columns that it lacks.
+  std::string suffix_;                    // The cells of directories(), each after a separator.
   LineViews irregular_;
   std::vector<std::string> cells_;
   std::string scratch_, unescaped_, unguarded_, reordered_, with_tabs_;

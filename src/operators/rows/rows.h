@@ -38,6 +38,8 @@ struct ReadTable {
   // Only ReadMarkedTable stores these two.
   bool knows_marks = false;     // A marked row is always data (format/table/marks.h).
   bool removes_guards = false;  // The apostrophe before a formula is removed.
+  // Only ReadUnitedTable stores this: the FileFilter by which the source skips files. An update must keep it.
+  std::string file_filter = {};
 };
 template <class Fields>
 void fields_of(ReadTable& table, Fields& f) {
@@ -62,6 +64,17 @@ template <class Fields>
 void fields_of(ReadLogTable& table, Fields& f) {
   fields_of(static_cast<ReadMarkedTable&>(table), f);
   f(table.syntax.spaces, table.syntax.has_fields);
+}
+
+// Reads a table whose directories give columns, or of whose columns a file lacks some. ReadRows::names has only those
+// of the files.
+struct ReadUnitedTable : ReadLogTable {
+  static constexpr StoredForm kForm = {.name = "read-table", .version = 4};
+};
+template <class Fields>
+void fields_of(ReadUnitedTable& table, Fields& f) {
+  fields_of(static_cast<ReadLogTable&>(table), f);
+  f(table.syntax.directories, table.file_filter);
 }
 const ReadTable* read_table_of(const OperatorSpec& spec);  // Of any form. Null for another operator.
 

@@ -26,6 +26,7 @@
 #include "operators/where/where.h"
 #include "plan/bind/bind_sink.h"
 #include "plan/bind/dates.h"
+#include "plan/table/select_files.h"
 
 namespace rs {
 namespace {
@@ -109,7 +110,9 @@ class RowBinder {
 
   VerbPtr reader(size_t input) const {
     if (!job_.source_of(input).table) return nullptr;
-    return table_reader(input_job(job_, input), parsed_next_[input].value_or(false));
+    return table_reader(
+        input_job(job_, input), parsed_next_[input].value_or(false),
+        skips_files(job_.source_of(input)) ? file_filter_of(job_, input, *job_.source_of(input).table) : "");
   }
 
   void note_output() {

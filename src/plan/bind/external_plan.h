@@ -11,12 +11,7 @@ namespace rs {
 bool has_external_end(const JobSpec& job);
 bool reaches_cluster(const JobSpec& job);  // One of its ends is a stream or a file of a cluster.
 
-// Only CSV is sampled. Its columns are needed to plan the job, whereas JSON accepts any name.
-bool needs_sample(const SourceSpec& source);
-// Recognizes the table of `job.source` from ExternalInput::sample, which is ignored unless it was needed.
-StatusOr<SourceTable> recognize_external(const JobSpec& job, std::string sample);
-RecordLayout csv_layout(const SourceTable& table);
-
+const Codec* sink_codec(const JobSpec& job, uint32_t branch);  // For ExternalEnd::codec, which revision 0 lacks.
 StatusOr<SinkContent> sink_content(const JobSpec& job, uint32_t branch = 0);
 // For a node that checks a job without the tables of its lookups, and so cannot work out the content itself.
 std::string encode_sink_content(SinkContent content);

@@ -31,6 +31,15 @@ Status flatten_records(const JobSpec& job, RowBuilder* rows) {
   return Ok();
 }
 
+void refuse_other_members(const JobSpec& job, const std::vector<RowColumn>& columns, RowBuilder* rows) {
+  RS_CHECK(rows->is_open() && !columns.empty(), "records are about to get fixed columns");
+  if (job.revision < kFormatRevision || !job.source.is_external() || rows->knows_all_names()) return;
+  std::vector<rows::Expression> checked = {rows::column_expression(rows->json(), "record")};
+  for (const RowColumn& column : columns)
+    checked.push_back(rows::constant_expression(rows::Value::of_text(column.name)));
+  rows->add_step(rows::Filter{rows::call_expression("fits_members", checked)});
+}
+
 bool flattens_records(const JobSpec& job) {
   const StatusOr<LogicalPlan> plan = bind_job(job);
   return plan.ok() && std::ranges::any_of(plan->nodes, [](const LogicalNode& node) {

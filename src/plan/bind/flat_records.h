@@ -11,4 +11,7 @@ Status flatten_records(const JobSpec& job, RowBuilder* rows);
 
 // True if the job does that, so that a node needs all names of its sample.
 bool flattens_records(const JobSpec& job);
+
+// Precedes the selection of a schema's columns. If later objects or messages may have others, their rows are refused.
+void refuse_other_members(const JobSpec& job, const std::vector<RowColumn>& columns, RowBuilder* rows);
 }  // namespace rs

@@ -75,6 +75,9 @@ StatusOr<JobSpec> recognize_lookup(const LookupWords& words, io::Directory* dire
   RS_CHECK(table.files.size() == inputs.size(), "each file of the table was looked at");
   for (size_t i = 0; i < inputs.size(); ++i)
     files->push_back({.path = inputs[i].path, .at_start = inputs[i].stat, .records = table.files[i]});
+  std::vector<std::string> paths;
+  for (const InputPath& input : inputs) paths.push_back(input.path);
+  add_directory_columns(job, paths, &table);
   job.source.table = std::move(table);
   return job;
 }
@@ -98,8 +101,9 @@ StatusOr<std::string> read_lookup_rows(const JobSpec& job, const std::vector<Inp
       const bool has_mark = offset == 0 && block.starts_with(kByteOrderMark);
       const std::string_view text = block.substr(has_mark ? kByteOrderMark.size() : 0);
       const Run all{0, static_cast<uint32_t>(text.size())};
-      const Status status =
-          cleaner->process({.text = text, .runs = {&all, 1}, .file = file, .starts_file = offset == 0}, rows);
+      const Status status = cleaner->process(
+          {.text = text, .runs = {&all, 1}, .file = file, .starts_file = offset == 0, .file_name = files[file].path},
+          rows);
       if (!status.ok()) return in_lookup_table(status, files[file].path);
       offset += block.size();
     }

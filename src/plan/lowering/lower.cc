@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/variants.h"
-#include "connectors/external/csv_layout.h"
 #include "connectors/external/external.h"
 #include "engine/chunk.h"
 #include "engine/framed/operator_process.h"
@@ -24,6 +23,7 @@
 #include "plan/bind/kafka_ends.h"
 #include "plan/bind/multiline.h"
 #include "plan/bind/pending_time.h"
+#include "plan/bind/table_records.h"
 #include "plan/lowering/advice.h"
 #include "plan/lowering/carried_partitions.h"
 #include "plan/lowering/finish_segment.h"
@@ -244,8 +244,7 @@ class Planner {
     if (source.is_external() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
-    if (source.is_external() && source.format == TableFormat::kCsv && source.table && !job_.former_ends)
-      bound.source.config = with_csv_layout(std::move(bound.source.config), csv_layout(*source.table));
+    bind_table_records(job_, input, &bound.source);
     if (!source.table || cluster_ || is_live(source) || bound.files.empty()) return bound;
     RS_CHECK(bound.files.size() == source.table->files.size(), "each file of the table was looked at");
     for (size_t i = 0; i < bound.files.size(); ++i) bound.files[i].records = source.table->files[i];
@@ -303,6 +302,7 @@ class Planner {
       partitioned += source.connector().partitioned ? 1 : 0;
       const bool file_on_stdin = source.is_stdin() && !found.files.empty();
       const bool pinned = has_clock(logical_.nodes[input]) && !source.connector().partitioned;
+      if (reads_table_in_order(job_, input)) return 1;
       if (found.packed || !(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
       // One task reports to a stream whether all partitions have arrived there.
       if (carries_partitions() && lists_partitions({.connector = source.scheme, .endless = source.unbounded()}) &&

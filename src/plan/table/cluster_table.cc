@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "base/quote.h"
 #include "codecs/packed_file.h"
 #include "connectors/hydfs/lookup.h"
+#include "format/file_view.h"
 #include "format/table/record_view.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
@@ -16,12 +16,29 @@ namespace rs {
 namespace {
 using TargetKind = storage::Target::Kind;
 
-// Tasks read parts of a file in HyDFS without the bytes before them, so each record has to be a line.
-Status needs_conversion(const std::string& name, const char* why, TableFormat format) {
-  return make_error(
-      ErrorId::kInputKind, "hydfs:" + name + why,
-      {{"next", "pipe it into run or submit: rainstorm fs cat " + quote_word(name) + " | rainstorm submit '" +
-                    (format == TableFormat::kCsv ? "csv" : "json") + ":- | ...'"}});
+// Each read is a blocking request.
+class StoredFile final : public FileView {
+ public:
+  StoredFile(storage::FileChange file, const StorageCall& call)
+      : FileView(nullptr), stored_(std::move(file)), call_(call) {}
+  StatusOr<uint64_t> size() override { return stored_.size; }
+  StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
+    if (offset >= stored_.size) return io::ReadResult{};
+    const uint64_t end = std::min<uint64_t>(stored_.size, offset + to.size());
+    RS_ASSIGN_OR_RETURN(bytes, read_stored({TargetKind::kFile, stored_.name, stored_.id}, offset, end, call_));
+    if (bytes.empty()) return io::ReadResult{};
+    return io::ReadResult{io::ReadResult::Kind::kData, bytes.copy(to.data(), to.size())};
+  }
+
+ private:
+  const storage::FileChange stored_;
+  const StorageCall& call_;
+};
+
+StatusOr<TableSample> sample_packed_file(const std::string& name, bool decodes_rows, const StorageCall& call) {
+  RS_ASSIGN_OR_RETURN(found, reply_as<storage::FileChanges>(call(storage::ListFiles{name})));
+  if (found.files.empty()) return no_such_input(name);
+  return sample_file(std::make_unique<StoredFile>(found.files[0], call), name, found.files[0].size, decodes_rows);
 }
 
 // A header that is deleted between the two requests fails the second one.
@@ -72,6 +89,7 @@ StatusOr<std::vector<InputFile>> list_cluster_files(const SourceSpec& source, co
   std::vector<InputFile> files;
   for (const PathPattern& path : source.paths) {
     RS_ASSIGN_OR_RETURN(found, reply_as<storage::FileChanges>(call(storage::ListFiles{path.text})));
+    drop_leftovers(path.text, &found.files);
     if (found.files.empty() && !source.unbounded()) return no_such_input(path.text);
     for (const storage::FileChange& file : found.files)
       files.push_back({.path = file.name, .at_start = {.size = file.size}, .id = file.id});
@@ -86,30 +104,50 @@ StatusOr<TableSample> sample_cluster_file(const InputFile& file, const StorageCa
   return TableSample{file.path, std::move(text), size <= kSampleBytes};
 }
 
-StatusOr<SourceTable> recognize_in_place(const JobSpec& job, size_t files,
-                                         const std::function<StatusOr<TableSample>(size_t)>& sample) {
+StatusOr<SourceTable> recognize_in_place(const JobSpec& job, std::span<const std::string> names,
+                                         const std::function<StatusOr<TableSample>(size_t)>& sample,
+                                         const StorageCall& call) {
+  const size_t files = names.size();
+  bool in_order = false;
   std::vector<TableSample> kept;  // The samples of further files are fetched again, which bounds the memory.
   const auto text_sample = [&](size_t file) -> StatusOr<TableSample> {
     if (file < kept.size()) return kept[file];
     RS_ASSIGN_OR_RETURN(taken, sample(file));
-    if (packing_of(taken.text) != Packing::kNone)
-      return needs_conversion(taken.name, " is compressed, binary or in UTF-16", job.source.format);
+    taken.schema = "";
+    if (packing_of(taken.text) != Packing::kNone) {
+      RS_ASSIGN_OR_RETURN(decoded, sample_packed_file(names[file], job.source.codec == nullptr, call));
+      taken = std::move(decoded);
+      in_order = true;
+    }
     if (file == kept.size() && file < kMostSamples) kept.push_back(taken);
     return std::move(taken);
   };
   // JSON needs no offsets, and a line of another file that is not a record is refused when it is read.
-  const size_t sampled = job.source.format == TableFormat::kJson ? std::min(files, kMostSamples) : files;
+  const size_t sampled =
+      job.source.format == TableFormat::kJson && job.source.codec == nullptr ? std::min(files, kMostSamples) : files;
   RS_ASSIGN_OR_RETURN(table, recognize_table(job, sampled, text_sample));
   RS_CHECK(table.files.size() == sampled, "each sampled file has a layout");
-  for (size_t file = 0; file < sampled; ++file) {
+  for (size_t file = 0; file < sampled && !in_order; ++file) {
     RS_ASSIGN_OR_RETURN(taken, text_sample(file));
     std::string records = taken.text;
     RecordScanner(table.files[file]).rewrite(records);
-    if (records != taken.text)
-      return needs_conversion(taken.name, " does not have exactly one record per line", job.source.format);
+    in_order = records != taken.text;
   }
+  if (in_order) table.multiline = true;
+  add_directory_columns(job, names, &table);
   table.has_all_names &= sampled == files;
   table.files.resize(files);
+  return std::move(table);
+}
+
+// While there is no file, a pattern such as host=*/app.log names the directories.
+StatusOr<SourceTable> recognize_followed(const JobSpec& job, const std::vector<TableSample>& samples) {
+  RS_ASSIGN_OR_RETURN(table, recognize_table(job, samples.size(), [&](size_t file) { return samples[file]; }));
+  std::vector<std::string> paths;
+  for (const TableSample& sample : samples) paths.push_back(sample.name);
+  for (const PathPattern& path : job.source.paths)
+    if (samples.empty()) paths.push_back(path.text);
+  if (job.source.scheme != "stream") add_directory_columns(job, paths, &table);
   return std::move(table);
 }
 

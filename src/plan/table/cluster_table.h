@@ -18,9 +18,11 @@ StatusOr<std::string> read_stored(const storage::Target& target, uint64_t begin,
 StatusOr<std::vector<InputFile>> list_cluster_files(const SourceSpec& source, const StorageCall& call);
 StatusOr<TableSample> sample_cluster_file(const InputFile& file, const StorageCall& call);
 
-// As recognize_table(), for files that tasks read in parts. Errors: also kInputKind, unless each record is one line.
-StatusOr<SourceTable> recognize_in_place(const JobSpec& job, size_t files,
-                                         const std::function<StatusOr<TableSample>(size_t)>& sample);
+// As recognize_table(), for the files with these names. `sample` returns their first bytes as they are stored.
+StatusOr<SourceTable> recognize_in_place(const JobSpec& job, std::span<const std::string> names,
+                                         const std::function<StatusOr<TableSample>(size_t)>& sample,
+                                         const StorageCall& call);
+StatusOr<SourceTable> recognize_followed(const JobSpec& job, const std::vector<TableSample>& samples);
 
 // The samples of a stream: or tail:hydfs: source. Errors: also kTableUnclear if retention has deleted a needed header.
 StatusOr<std::vector<TableSample>> sample_live_source(const JobSpec& job, const StorageCall& call);

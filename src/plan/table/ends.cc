@@ -3,13 +3,38 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "format/data_type.h"
 #include "format/table/marks.h"
 #include "operators/table/run_rows.h"
+#include "plan/bind/kafka_ends.h"
 #include "plan/table/columns.h"
 
 namespace rs {
 bool is_live(const SourceSpec& source) {
   return source.unbounded() || source.scheme == "stream" || source.is_external();
+}
+
+std::vector<std::string> names_in_files(const SourceTable& table) {
+  const auto added = std::ssize(parse_schema(table.syntax.directories).value_or(DataType()).children);
+  RS_CHECK(added <= std::ssize(table.names), "the columns of directories are the last ones");
+  return {table.names.begin(), table.names.end() - added};
+}
+
+bool matches_headers(const SourceTable& table) {
+  return table.has_header && table.syntax.skipped.empty() && !table.syntax.is_log();
+}
+
+bool needs_format_revision(const JobSpec& job) {
+  const auto needs_it = [](const SourceSpec& source) {
+    if (source.codec != nullptr && source.codec != &kParquetCodec) return true;
+    if (!source.table) return false;
+    const RowSyntax& syntax = source.table->syntax;
+    return source.table->multiline == true || syntax.lacks_columns() ||
+           (!syntax.directories.empty() && syntax.directories != kAnyDirectories);
+  };
+  const auto is_new = [](const SinkSpec& sink) { return sink.codec != nullptr && sink.codec != &kParquetCodec; };
+  return has_message_schemas(job) || job.any_sink(is_new) || needs_it(job.source) ||
+         std::ranges::any_of(job.joined, needs_it);
 }
 
 std::string new_feature_of_ends(const JobSpec& job) {
@@ -26,18 +51,21 @@ std::string new_feature_of_ends(const JobSpec& job) {
   return "";
 }
 
-VerbPtr table_reader(const JobSpec& job, bool parsed_next) {
+VerbPtr table_reader(const JobSpec& job, bool parsed_next, std::string file_filter) {
   RS_CHECK(job.source.table.has_value(), "the table was looked at");
   const SourceTable& table = *job.source.table;
   ReadRows rows{
       .dialect = table.dialect, .encoding = table.encoding, .ragged = table.ragged, .has_header = table.has_header};
-  if (table.format == TableFormat::kCsv) rows.names = table.names;
+  if (table.format == TableFormat::kCsv) rows.names = names_in_files(table);
   for (const RecordLayout& file : table.files) rows.offsets.push_back(file.offset);
   if (job.former_tables) return read_rows_verb(std::move(rows));
   const bool knows_marks = !job.former_ends && table.format == TableFormat::kCsv;
   const bool removes_guards = knows_marks && table.guards_formulas && table.dialect.quote == '"';
-  return read_table_verb(
-      {std::move(rows), table.syntax, is_live(job.source), parsed_next, knows_marks, removes_guards});
+  RowSyntax syntax = table.syntax;
+  if (job.revision < kFormatRevision && table.format == TableFormat::kJson) syntax.directories.clear();
+  parsed_next &= syntax.directories.empty();  // A malformed row is refused as it stands in its file.
+  return read_table_verb({std::move(rows), std::move(syntax), is_live(job.source), parsed_next, knows_marks,
+                          removes_guards, std::move(file_filter)});
 }
 
 VerbPtr csv_writer(const JobSpec& job, const WriteRows& rows, const std::vector<std::string>& names) {

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "connectors/file/inputs.h"
 #include "connectors/partitioned/partitioning.h"
+#include "plan/table/select_files.h"
 
 namespace rs {
 namespace {
@@ -25,7 +27,7 @@ bool is_leftover(const std::string& path, const SourceSpec& source) {
   const std::vector<std::string> names = absl::StrSplit(path, '/');
   return std::ranges::any_of(names, [&](const std::string& name) {
     if (!name.starts_with('_') || is_spelled(name)) return false;
-    if (&name == &names.back()) return !name.ends_with(".parquet");
+    if (&name == &names.back()) return !name.ends_with("." + std::string(source.codec->name));
     return name.find('=') == std::string::npos && !is_parquet_part(names.back());
   });
 }
@@ -39,5 +41,23 @@ StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Direc
   const std::string& path = source.paths[0].text;
   return make_error(ErrorId::kNoInput, path + " has only files whose paths have a name that starts with an underscore",
                     {{"next", "spell such a name in the pattern, or read subdirectories with DIRECTORY/**/*.parquet"}});
+}
+
+// list_inputs() reports whatever is wrong with the paths.
+StatusOr<std::vector<InputPath>> list_needed_inputs(const JobSpec& job, size_t input, io::Directory& files) {
+  const SourceSpec& source = job.source_of(input);
+  if (source.format == TableFormat::kNone || source.scheme != "file" || leading_filters(job, input).empty())
+    return list_inputs(source, files);
+  std::vector<std::string> paths = list_paths(source, files).value_or(std::vector<std::string>());
+  if (source.is_container()) std::erase_if(paths, [&](const std::string& path) { return is_leftover(path, source); });
+  const std::vector<size_t> kept = select_files(job, input, paths, [&](size_t file) -> StatusOr<TableSample> {
+    RS_ASSIGN_OR_RETURN(found, list_files({source.scheme, {{paths[file]}}}, files));
+    return sample_file(paths[file], found.at(0).stat.size, files, source.codec == nullptr);
+  });
+  if (kept.size() == paths.size()) return list_inputs(source, files);
+  RS_CHECK(!kept.empty(), "one file remains to name the columns");
+  SourceAddress needed{source.scheme};
+  for (const size_t file : kept) needed.paths.push_back({paths[file]});
+  return list_files(needed, files);
 }
 }  // namespace rs

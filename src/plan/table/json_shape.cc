@@ -102,6 +102,7 @@ StatusOr<JsonShape> find_json_shape(const TableSample& sample, const JsonRules& 
   if (reading.open_array && (sample.whole || (last != std::string::npos && sample.end[last] != ']')))
     return make_error(ErrorId::kBrokenJson, sample.name + " ends inside a JSON array");
   names->complete &= reading.names.complete && sample.whole;
+  JsonShape shape{.layout = reading.layout, .paths = reading.names.paths};
   constexpr size_t kMostNames = 10'000;
   if (names->paths.size() < kMostNames) {
     for (std::string& path : reading.names.in_order)
@@ -110,7 +111,6 @@ StatusOr<JsonShape> find_json_shape(const TableSample& sample, const JsonRules& 
   } else {
     names->complete = false;
   }
-  JsonShape shape{reading.layout};
   if (!rules.former && !rules.live && has_long_glued_line(sample.text)) shape.layout.kind = LayoutKind::kGluedJson;
   if (shape.layout.kind != LayoutKind::kLines)
     shape.description = sample.text.starts_with('[') ? "a JSON array" : "JSON objects";

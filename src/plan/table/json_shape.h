@@ -13,6 +13,7 @@ struct JsonRules {
 struct JsonShape {
   RecordLayout layout;
   const char* description = "JSON Lines";
+  std::set<std::string> paths = {};  // Those of this sample alone.
 };
 // The sample starts at its first byte that is not white space. Errors: kBrokenJson for a truncated array.
 StatusOr<JsonShape> find_json_shape(const TableSample& sample, const JsonRules& rules, JsonNames* names);

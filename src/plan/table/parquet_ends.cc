@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "format/data_type.h"
+#include "plan/bind/flat_records.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/columns.h"
 #include "storage/start.h"
@@ -138,6 +139,7 @@ Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
   }
   for (const RowColumn& added : rows->columns())
     if (source.member(added.name) == nullptr) columns.push_back(added);
+  refuse_other_members(job, columns, rows);
   rows->select(std::move(columns));
   return Ok();
 }

@@ -2,25 +2,33 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <set>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "codecs/container.h"
 #include "codecs/packed_file.h"
-#include "format/parquet/converter.h"
+#include "format/binary_input.h"
 #include "format/table/cells.h"
+#include "format/table/directory_columns.h"
+#include "format/table/live_records.h"
 #include "format/table/record_view.h"
+#include "format/table/table_view.h"
 #include "format/text/json_field.h"
 #include "format/text/regex.h"
 #include "format/text/scan.h"
+#include "format/text/utf8_bytes.h"
 #include "plan/table/columns.h"
 #include "plan/table/csv_shape.h"
 #include "plan/table/ends.h"
 #include "plan/table/json_shape.h"
+#include "plan/table/united_schema.h"
 
 namespace rs {
 namespace {
@@ -41,8 +49,9 @@ StatusOr<TableOptions> typed_options(const JobSpec& job) {
     return make_error(ErrorId::kBadValue, "offset= is only for jobs submitted directly to a node's API",
                       {{"next", "use header=N to specify the line on which the table starts"}});
   if (options.syntax.glued || !options.syntax.orders.empty() || !options.syntax.skipped.empty() ||
-      options.syntax.has_fields)
-    return make_error(ErrorId::kBadValue, "fields=, glued=, order= and preamble= are detected, and cannot be given",
+      options.syntax.has_fields || options.has_all_names)
+    return make_error(ErrorId::kBadValue,
+                      "complete=, fields=, glued=, order= and preamble= are detected, and cannot be given",
                       {{"next", "omit the option"}});
   options.former_ends = job.former_ends || job.former_tables;
   options.reads_logs = job.revision >= kTimeRevision && !options.former_ends;
@@ -68,16 +77,45 @@ std::vector<std::string> leaf_names(const std::set<std::string>& paths) {
   return leaves;
 }
 
+// Such a source has the whole of each object at hand, and finds its layout when it opens it (table_view.h).
+bool reads_objects(const JobSpec& job) { return job.revision >= kFormatRevision && job.source.scheme.ends_with("s3"); }
+
+// Makes one line of each record in the sample of a log or stream, as the job will. Returns true if any had several.
+bool join_sample(const JobSpec& job, const RecordLayout& layout, std::string* text) {
+  if (!is_live(job.source) || job.source.is_external() || job.revision < kFormatRevision) return false;
+  const std::string lines = *text;
+  join_live_records(layout, lines, true, text->data());
+  return *text != lines;
+}
+
+// `counts` has the number of files in which each name occurs.
+std::vector<std::string> partial_names(const std::map<std::string, size_t>& counts, size_t files) {
+  std::vector<std::string> names;
+  for (const auto& [name, count] : counts)
+    if (count < files) names.push_back(name);
+  return names;
+}
+
 StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Samples& samples) {
   RS_ASSIGN_OR_RETURN(options, typed_options(job));
   const bool live = is_live(job.source);
   SourceTable table{.format = TableFormat::kJson, .syntax = {.comment = options.syntax.comment}};
   table.description = "JSON Lines";
+  table.multiline = options.multiline;
+  const bool by_lines = options.multiline == false || (live && !reads_objects(job));
+  std::map<std::string, size_t> counts;
   JsonNames names{.paths = {options.columns.begin(), options.columns.end()}, .in_order = options.columns};
   for (size_t file = 0; file < files; ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
     sample.text.erase(0, sample.text.find_first_not_of(" \t\r\n", mark_bytes(sample.text)));
-    RS_ASSIGN_OR_RETURN(shape, find_json_shape(sample, {job.former_tables, live, table.syntax.comment}, &names));
+    if (options.multiline != false && join_sample(job, {RecordLayout::Kind::kJson}, &sample.text))
+      table.multiline = true;
+    RS_ASSIGN_OR_RETURN(
+        shape,
+        find_json_shape(sample, {job.former_tables, by_lines && !job.former_tables, table.syntax.comment}, &names));
+    if (live && shape.layout.kind != RecordLayout::Kind::kLines) table.multiline = true;
+    for (const std::string& path : shape.paths)
+      if (names.paths.contains(path)) ++counts[path];
     table.files.push_back(shape.layout);
     table.syntax.glued |= shape.layout.kind == RecordLayout::Kind::kGluedJson;
     if (file == 0) table.numeric_dates = members_with_numeric_dates(sample);
@@ -86,32 +124,58 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
   if (live) table.files.assign(1, {});
   table.names.assign(names.paths.begin(), names.paths.end());
   if (job.sink.csv && job.revision >= kTimeRevision && !job.former_tables) table.names = names.in_order;
-  table.has_all_names = names.complete && !live && !names.paths.empty();
+  table.has_all_names = names.complete && !job.source.unbounded() && !names.paths.empty();
+  table.partial_names = partial_names(counts, files);
   table.description += "; columns: " + names_text(leaf_names(names.paths));
   return table;
 }
 
-// Each sample costs a run of the converter, so the first file that is not empty stands for all.
-StatusOr<SourceTable> recognize_parquet(const JobSpec& job, size_t files, const Samples& samples) {
+Status other_format(const TableSample& sample, const std::string& wanted) {
+  const std::string kind(binary_input_kind(sample.text));
+  const std::string found = sample.codec != nullptr ? "; it is " + std::string(sample.codec->title)
+                            : kind.empty()          ? ""
+                                                    : "; it seems to be " + kind;
+  return make_error(ErrorId::kInputKind,
+                    sample.name + (wanted[0] == 'A' ? " is not an " : " is not a ") + wanted + " file" + found,
+                    {{"next", sample.codec != nullptr ? "read it with " + std::string(sample.codec->name) + ":"
+                              : kind.empty()          ? "narrow the pattern, or read it with csv:, json: or file:"
+                                                      : "narrow the pattern, or convert the file first"}});
+}
+
+// In a job of revision 0, the first file that is not empty stands for all.
+StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const Samples& samples) {
+  const std::string title(job.source.codec->title);
+  const bool unites = job.revision >= kFormatRevision;
   TableSample first;
-  for (size_t file = 0; file < files && first.text.empty() && first.schema.value_or("").empty(); ++file) {
+  DataType columns{DataType::Kind::kStruct};
+  std::vector<std::string> conflicts;
+  std::map<std::string, size_t> counts;
+  size_t seen = 0;
+  for (size_t file = 0; file < files && (unites || seen == 0); ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
-    first = std::move(sample);
+    if (sample.text.empty() && sample.schema.value_or("").empty()) continue;
+    if (sample.codec != nullptr ? sample.codec != job.source.codec : sample.schema == "")
+      return other_format(sample, title);
+    RS_ASSIGN_OR_RETURN(own, parse_schema(sample.schema.value_or("")));
+    unite_types(own, &columns, &conflicts);
+    for (const DataType& column : own.children) ++counts[column.name];
+    if (first.text.empty()) first = std::move(sample);
+    ++seen;
   }
-  if (first.schema == "" && !first.text.empty())
-    return make_error(ErrorId::kInputKind, first.name + " is not a Parquet file",
-                      {{"next", "narrow the pattern to *.parquet, or read it with csv:, json: or file:"}});
   RS_ASSIGN_OR_RETURN(table, recognize_json(job, std::min<size_t>(files, 1), [&](size_t) { return first; }));
-  table.schema = first.schema.value_or("");
-  RS_ASSIGN_OR_RETURN(columns, parse_schema(table.schema));
+  table.schema = schema_text(columns);
+  table.partial_names = partial_names(counts, seen);
   if (!is_live(job.source)) table.files.assign(files, {});
   std::set<std::string> names(table.names.begin(), table.names.end());
-  for (const DataType& column : columns.children) names.insert(column.name);
+  for (const std::string& path : member_paths(columns))
+    if (unites || counts.contains(path)) names.insert(path);
   table.names.assign(names.begin(), names.end());
-  const auto has_members = [](const DataType& type) { return type.is_nested() || type.kind == DataType::Kind::kJson; };
-  const bool is_flat = !columns.children.empty() && std::ranges::none_of(columns.children, has_members);
-  table.has_all_names = files == 1 && (is_flat || (table.has_all_names && !first.text.empty()));
-  table.description = "Parquet; columns: " + names_text(leaf_names(names));
+  const bool is_listed = unites && !counts.empty() && lists_all_names(columns) && job.source.is_container();
+  table.has_all_names = (is_listed && !job.source.unbounded()) || (files == 1 && table.has_all_names);
+  table.description = title + "; columns: " + names_text(leaf_names(names));
+  if (!conflicts.empty())
+    table.notes.push_back("the files disagree on the type of " + names_text(conflicts) +
+                          "; each value keeps the type that it has in its file");
   return std::move(table);
 }
 
@@ -183,30 +247,35 @@ Status unnamed_cells(const std::string& what, const CsvShape& shape) {
                                   : "name all of the columns: csv:FILE " + header + "A,B,C"}});
 }
 
-// Returns the position in `names` of each of the table's columns, or nothing if they are not the same set.
-std::vector<uint32_t> column_order(const std::vector<std::string>& names, const std::vector<std::string>& table) {
-  std::map<std::string, uint32_t> positions;
-  for (uint32_t i = 0; i < names.size(); ++i) positions.emplace(names[i], i);
-  std::vector<uint32_t> order;
-  for (const std::string& name : table) {
-    if (const auto found = positions.extract(name)) order.push_back(found.mapped());
-  }
-  if (order.size() != names.size() || order.size() != table.size()) order.clear();
-  return order;
+// The name of a column has a space where its header has a line break, so such a header is dropped by its text.
+void skip_broken_header(std::string text, SourceTable* table) {
+  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
+  RecordScanner(csv_layout(*table)).rewrite(text);
+  std::vector<std::string>& skipped = table->syntax.skipped;
+  bool is_header = table->has_header && skipped.empty();  // Otherwise `skipped` has each line above the rows.
+  for_each_line(std::string_view(text).substr(0, line_begin(text, text.size())), [&](std::string_view record) {
+    const auto trimmed = [](std::string_view line) { return line.substr(0, line.find_last_not_of('\r') + 1); };
+    const size_t end = record.find(kCellBreak);
+    const bool is_first = std::exchange(is_header, false);
+    if (end != record.npos && (is_first || std::ranges::count(skipped, trimmed(record.substr(0, end))) > 0))
+      put_as_utf8(trimmed(record), table->encoding, &skipped.emplace_back());
+  });
 }
 
 // Combines the shapes of the files of one CSV table.
 class CsvRecognizer {
  public:
   CsvRecognizer(const JobSpec& job, const TableOptions& options)
-      : options_(options),
+      : job_(job),
+        options_(options),
         former_(job.former_tables),
         live_(is_live(job.source)),
         wanted_(names_in_job(job)),
         table_{.encoding = options.encoding,
                .ragged = options.ragged,
                .syntax = options.syntax,
-               .guards_formulas = options.guards_formulas} {}
+               .guards_formulas = options.guards_formulas,
+               .multiline = options.multiline} {}
 
   Status add(const TableSample& sample) {
     table_.files.emplace_back();
@@ -214,7 +283,12 @@ class CsvRecognizer {
     if (blank) blank_file_ = sample.name;
     if (live_ ? !has_first_row(sample) : sample.whole && blank) return Ok();
     RS_ASSIGN_OR_RETURN(shape, find_csv_shape(sample, options_, wanted_));
+    if (reads_objects(job_) && table_.has_header && shape.header_line == 0) return Ok();  // It continues another.
     table_.files.back() = shape.layout;
+    if (options_.multiline == false && !shape.layout.cr_ends_rows)
+      table_.files.back().kind = RecordLayout::Kind::kLines;
+    if (std::string text = live_ ? sample.text : ""; !table_.multiline && join_sample(job_, shape.layout, &text))
+      table_.multiline = true;
     table_.syntax.backslashes |= shape.layout.backslashes;
     if (!shape.layout.backslashes && sample.text.find("\\\\") != std::string::npos) literal_backslashes_ = sample.name;
     if (!live_ && ends_with_totals(sample))
@@ -222,6 +296,7 @@ class CsvRecognizer {
                              " seems to end with a row of totals, which counts as data unless a `where` excludes it");
     if (table_.names.empty()) {
       table_.names = shape.names;
+      if (live_) first_text_ = sample.text;
       table_.numeric_dates = shape.numeric_dates;
       table_.has_header = shape.header_line > 0;
       table_.syntax.spaces = shape.spaces;
@@ -244,6 +319,8 @@ class CsvRecognizer {
 
   StatusOr<SourceTable> finish() && {
     if (table_.names.empty()) RS_RETURN_IF_ERROR(begin_without_rows());
+    if (job_.source.scheme.ends_with("s3") || table_.multiline == true) skip_broken_header(first_text_, &table_);
+    RS_RETURN_IF_ERROR(complete_orders());
     if (live_) table_.files.assign(1, {});
     if (live_ && !options_.columns.empty() && !options_.header) table_.has_header = true;  // It may arrive later.
     for (RecordLayout& file : table_.files) {
@@ -281,21 +358,63 @@ class CsvRecognizer {
     return Ok();
   }
 
+  // Headers that share less than half of the shorter one probably belong to different tables.
+  bool may_unite(const CsvShape& shape) const {
+    const std::set<std::string> own(shape.names.begin(), shape.names.end()),
+        known(table_.names.begin(), table_.names.end());
+    if (former_ || (live_ && !reads_objects(job_)) || own.size() != shape.names.size() ||
+        known.size() != table_.names.size())
+      return false;
+    const auto shared = std::ranges::count_if(own, [&](const std::string& name) { return known.contains(name); });
+    return own == known || (job_.revision >= kFormatRevision && table_.has_header && shape.header_line > 0 &&
+                            shared * 2 >= std::min(std::ssize(own), std::ssize(known)));
+  }
+
   Status add_columns(const TableSample& sample, const CsvShape& shape) {
     const bool same = shape.names == table_.names;
-    const std::vector<uint32_t> order =
-        same || former_ || live_ ? std::vector<uint32_t>() : column_order(shape.names, table_.names);
-    if ((!same && order.empty()) || shape.layout.dialect != table_.dialect || shape.spaces != table_.syntax.spaces)
+    if ((!same && !may_unite(shape)) || shape.layout.dialect != table_.dialect || shape.spaces != table_.syntax.spaces)
       return other_table(sample.name, shape, table_);
-    RS_CHECK(shape.marks.size() == seen_.size(), "all files have the same columns");
+    RS_CHECK(shape.marks.size() == shape.names.size(), "each column has its marks");
+    std::vector<uint32_t> order(shape.names.size());
+    std::iota(order.begin(), order.end(), 0);
+    if (!same) {
+      first_difference_.Update(other_table(sample.name, shape, table_));
+      const std::vector<uint32_t> known = column_positions(shape.names, table_.names);
+      for (size_t i = 0; i < known.size(); ++i)
+        if (known[i] == kAbsentColumn) table_.names.push_back(shape.names[i]);
+      order = column_positions(table_.names, shape.names);
+    }
+    seen_.resize(order.size());
     for (size_t i = 0; i < seen_.size(); ++i) {
-      const MarksSeen& marks = shape.marks[same ? i : order[i]];
+      const MarksSeen marks = order[i] == kAbsentColumn ? MarksSeen() : shape.marks[order[i]];
       seen_[i] = {seen_[i].point || marks.point, seen_[i].comma || marks.comma};
     }
-    if (same) return Ok();
     table_.syntax.orders.resize(table_.files.size());
-    table_.syntax.orders.back() = order;
+    table_.syntax.orders.back() = std::move(order);
     return Ok();
+  }
+
+  // A file that has all columns in the table's order needs no positions.
+  Status complete_orders() {
+    std::vector<std::vector<uint32_t>>& orders = table_.syntax.orders;
+    std::set<std::string> lacked;
+    for (std::vector<uint32_t>& order : orders) {
+      if (order.empty()) continue;
+      order.resize(table_.names.size(), kAbsentColumn);
+      for (size_t i = 0; i < order.size(); ++i)
+        if (order[i] == kAbsentColumn) lacked.insert(table_.names[i]);
+      if (std::ranges::is_sorted(order) && order.back() != kAbsentColumn) order.clear();
+    }
+    while (!orders.empty() && (live_ || orders.back().empty())) orders.pop_back();
+    if (!lacked.empty()) {
+      const std::string names = names_text({lacked.begin(), lacked.end()});
+      table_.notes.push_back("the headers of the files differ; these columns are null where a file lacks them: " +
+                             names);
+      table_.description += "; only in some files: " + names;
+    }
+    if (!live_ || first_difference_.ok()) return Ok();
+    if (!table_.multiline) table_.multiline = true;
+    return matches_headers(table_) ? Ok() : first_difference_;
   }
 
   // Nothing in the file says whether the cells without a name come first, as R's row names do, or last.
@@ -347,13 +466,15 @@ class CsvRecognizer {
     skipped.erase(std::unique(skipped.begin(), skipped.end()), skipped.end());
   }
 
+  const JobSpec& job_;
   const TableOptions& options_;
   const bool former_, live_;
   const std::vector<std::string> wanted_;
   SourceTable table_;
   std::vector<MarksSeen> seen_;
   std::string literal_backslashes_;  // A file that has two backslashes in a row, and no sign of escapes.
-  std::string blank_file_;
+  std::string blank_file_, first_text_;
+  Status first_difference_;  // Between two headers.
   bool warned_of_width_ = false, warned_of_comments_ = false;
 };
 
@@ -362,6 +483,7 @@ StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samp
   CsvRecognizer recognizer(job, options);
   for (size_t file = 0; file < files; ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
+    if (job.revision >= kFormatRevision && !sample.schema.value_or("").empty()) return other_format(sample, "CSV");
     RS_RETURN_IF_ERROR(recognizer.add(sample));
   }
   return std::move(recognizer).finish();
@@ -386,21 +508,33 @@ StatusOr<TableSample> take_sample(io::File& text, std::string name, uint64_t siz
   return sample;
 }
 
-StatusOr<TableSample> sample_file(const std::string& path, uint64_t size, io::Directory& directory) {
+StatusOr<TableSample> sample_file(const std::string& path, uint64_t size, io::Directory& directory, bool decodes_rows) {
   StatusOr<std::unique_ptr<io::File>> file = directory.open(path, io::OpenMode::kRead);
-  const StatusOr<Packing> packing = file.ok() ? packing_of(**file) : file.status();
-  if (!packing.ok())
-    return make_error(ErrorId::kInputUnread, absl::StrCat("could not read ", path, ": ", packing.status().message()));
-  const bool plain = *packing == Packing::kNone;
-  const std::unique_ptr<io::File> text = unpacked(*std::move(file), *packing, path);
-  StatusOr<TableSample> sample = take_sample(*text, path, plain ? size : UINT64_MAX);
-  if (!sample.ok()) return sample;
-  sample->utf16 = *packing == Packing::kUtf16;
-  sample->schema = "";
-  if (*packing == Packing::kContainer) {
-    RS_ASSIGN_OR_RETURN(columns, parquet_columns(path));
-    sample->schema = schema_text(columns);
+  StatusOr<TableSample> sample = file.ok() ? sample_file(*std::move(file), path, size, decodes_rows) : file.status();
+  if (sample.ok() || error_id(sample.status())) return sample;
+  return make_error(ErrorId::kInputUnread, absl::StrCat("could not read ", path, ": ", sample.status().message()));
+}
+
+StatusOr<TableSample> sample_file(std::unique_ptr<io::File> file, const std::string& name, uint64_t size,
+                                  bool decodes_rows) {
+  char first[kSignatureBytes] = {};
+  RS_ASSIGN_OR_RETURN(got, file->read(0, first));
+  const Packing packing = packing_of({first, got.size});
+  const Codec* const codec = codec_of_file({first, got.size});
+  std::string schema;
+  if (codec != nullptr) {
+    RS_ASSIGN_OR_RETURN(columns, container_schema(*file, name));
+    RS_CHECK(columns.has_value(), "a container has columns");
+    schema = schema_text(*columns);
+    if (!decodes_rows && lists_all_names(*columns)) return TableSample{.name = name, .schema = schema, .codec = codec};
   }
+  const bool plain = packing == Packing::kNone;
+  const std::unique_ptr<io::File> text = plain ? std::move(file) : as_text(std::move(file), name, "FILE", &schema);
+  StatusOr<TableSample> sample = take_sample(*text, name, plain ? size : UINT64_MAX);
+  if (!sample.ok()) return sample;
+  sample->utf16 = packing == Packing::kUtf16;
+  sample->schema = schema;
+  sample->codec = codec;
   if (char end[4096]; plain && !sample->whole) {
     RS_CHECK(size > sizeof end, "the file is longer than its sample");
     sample->end.assign(end, text->read(size - sizeof end, end).value_or(io::ReadResult{}).size);
@@ -430,8 +564,59 @@ bool awaits_header(const JobSpec& job, const std::vector<TableSample>& samples) 
 
 StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Samples& sample) {
   RS_CHECK(job.source.format != TableFormat::kNone, "the source is a table");
-  if (job.source.is_container()) return recognize_parquet(job, files, sample);
-  return job.source.format == TableFormat::kJson ? recognize_json(job, files, sample)
-                                                 : recognize_csv(job, files, sample);
+  if (job.source.codec != nullptr) return recognize_binary(job, files, sample);
+  std::string warning;
+  const auto noted = [&](size_t file) {
+    StatusOr<TableSample> taken = sample(file);
+    if (taken.ok() && warning.empty()) warning = binary_warning(taken->text, taken->name);
+    return taken;
+  };
+  StatusOr<SourceTable> table =
+      (job.source.format == TableFormat::kJson ? recognize_json : recognize_csv)(job, files, noted);
+  if (table.ok()) table->syntax.directories.clear();
+  if (warning.empty() || job.revision < kFormatRevision || job.source.connector().has_messages) return table;
+  // The job itself warns when it reads the input, but it starts only if the columns that it uses were found.
+  const bool starts =
+      table.ok() &&
+      (job.source.format == TableFormat::kJson || std::ranges::all_of(names_in_job(job), [&](const std::string& name) {
+         return std::ranges::any_of(table->names,
+                                    [&](const std::string& known) { return absl::EqualsIgnoreCase(known, name); });
+       }));
+  if (starts) return table;
+  return make_error(ErrorId::kInputKind, warning, {{"next", "narrow the pattern, or convert the file first"}});
 }
+
+void add_directory_columns(const JobSpec& job, std::span<const std::string> paths, SourceTable* table) {
+  RS_CHECK(table->syntax.directories.empty(), "the columns are added once");
+  const TableOptions options = typed_options(job).value_or(TableOptions());
+  if (job.revision < kFormatRevision || options.ignores_directories) return;
+  const bool is_csv = table->format == TableFormat::kCsv;
+  DataType columns = parse_schema(options.syntax.directories).value_or(DataType());
+  if (columns.children.empty()) columns = directory_schema(paths);
+  std::erase_if(columns.children, [&](const DataType& column) {
+    return std::ranges::count(table->names, column.name) > std::ranges::count(table->partial_names, column.name);
+  });
+  table->syntax.directories = schema_text(columns);
+  if (columns.children.empty() && paths.empty() && !is_csv && reads_objects(job) && job.source.unbounded())
+    table->syntax.directories = kAnyDirectories;
+  if (columns.children.empty()) return;
+  table->description += "; from directories: " + names_text(member_paths(columns));
+  if (table->names.empty()) return;  // Nothing was sampled, so every name is accepted.
+  DataType schema = parse_schema(table->schema).value_or(DataType());
+  for (const DataType& column : columns.children) {
+    if (std::ranges::count(table->names, column.name) > 0) continue;
+    table->names.push_back(column.name);
+    schema.children.push_back(column);
+    if (is_csv) table->decimals.push_back(DecimalMark::kPlain);
+  }
+  if (!table->schema.empty()) table->schema = schema_text(schema);
+}
+
+RecordLayout csv_layout(const SourceTable& table) {
+  return {.kind = RecordLayout::Kind::kCsv,
+          .dialect = table.dialect,
+          .comment = table.syntax.comment,
+          .backslashes = table.syntax.backslashes};
+}
+
 }  // namespace rs

@@ -34,6 +34,7 @@ constexpr Named<Encoding> kEncodingNames[] = {{"auto", Encoding::kAuto},
                                               {"utf8", Encoding::kUtf8}};
 constexpr Named<bool> kTruthNames[] = {{"true", true}, {"false", false}};
 constexpr Named<bool> kEscapeNames[] = {{"backslash", true}, {"none", false}, {"\\", true}};
+constexpr Named<bool> kRecordNames[] = {{"multiline", true}, {"lines", false}};
 constexpr Named<bool> kFormulaNames[] = {{"escape", true}, {"keep", false}};
 
 template <class Value, size_t N>
@@ -53,7 +54,7 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
 
 // The options that only words_of() writes. Messages do not offer them.
 constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields"},
-                           kWrittenJsonOptions[] = {"columns", "glued", "schema"};
+                           kWrittenJsonOptions[] = {"columns", "glued", "schema", "complete"};
 
 bool read_comment(const std::string& value, TableOptions* to) {
   to->syntax.guessed_comment = value == "auto";
@@ -62,14 +63,27 @@ bool read_comment(const std::string& value, TableOptions* to) {
   return value == "none" || (value.size() == 1 && std::string_view("#;%!/*-@$&~").find(value[0]) != value.npos);
 }
 
-// Files are separated by commas, and the positions of one file by points.
+// Files are separated by commas, and the positions of one file by points. An x stands for kAbsentColumn.
 bool read_orders(const std::string& value, std::vector<std::vector<uint32_t>>* orders) {
   for (const absl::string_view file : absl::StrSplit(value, ',')) {
     std::vector<uint32_t>& order = orders->emplace_back();
-    for (const absl::string_view position : absl::StrSplit(file, '.', absl::SkipEmpty()))
-      if (!absl::SimpleAtoi(position, &order.emplace_back())) return false;
+    for (const absl::string_view position : absl::StrSplit(file, '.', absl::SkipEmpty())) {
+      order.push_back(kAbsentColumn);
+      if (position != "x" && !absl::SimpleAtoi(position, &order.back())) return false;
+    }
   }
   return true;
+}
+
+bool read_directories(const std::string& value, TableOptions* to) {
+  to->ignores_directories = value == "none";
+  if (!to->ignores_directories) to->syntax.directories = value;
+  if (to->ignores_directories || value == kAnyDirectories) return true;
+  const DataType columns = parse_schema(value).value_or(DataType());
+  return !columns.children.empty() && std::ranges::all_of(columns.children, [](const DataType& column) {
+    using Kind = DataType::Kind;
+    return column.kind == Kind::kInt64 || column.kind == Kind::kDate || column.kind == Kind::kText;
+  });
 }
 
 std::string cells_text(const std::vector<std::string>& cells) {
@@ -95,6 +109,10 @@ std::string read_option(const std::string& name, const std::string& value, Table
   if (name == "escape") return unless(choose(kEscapeNames, value, &to->backslashes.emplace()), "backslash or none");
   if (name == "comment") return unless(read_comment(value, to), "none, or one of the characters # ; % ! / * - @ $ & ~");
   if (name == "glued") return unless(choose(kTruthNames, value, &to->syntax.glued), "true or false");
+  if (name == "complete") return unless(choose(kTruthNames, value, &to->has_all_names), "true or false");
+  if (name == "records") return unless(choose(kRecordNames, value, &to->multiline.emplace()), "multiline or lines");
+  if (name == "directories")
+    return unless(read_directories(value, to), "none, or columns of these types: day:date,hour:bigint,zip:text");
   if (name == "order") return unless(read_orders(value, &to->syntax.orders), "the positions of each file's columns");
   if (name == "types") return unless(parse_schema(value).ok(), "the types of a parquet: sink");
   if (name == "schema") {
@@ -125,16 +143,18 @@ std::string read_option(const std::string& name, const std::string& value, Table
 }  // namespace
 
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format) {
-  static constexpr std::string_view kOfSource[] = {"separator", "decimal", "header",  "columns", "encoding", "quote",
-                                                   "ragged",    "offset",  "comment", "escape",  "formulas"};
-  static constexpr std::string_view kOfSink[] = {"separator", "formulas"}, kOfJson[] = {"comment"};
-  if (format == TableFormat::kJson) return std::span(kOfJson).first(of_sink ? 0 : 1);
+  static constexpr std::string_view kOfSource[] = {"separator", "decimal", "header",     "columns", "encoding",
+                                                   "quote",     "ragged",  "offset",     "comment", "escape",
+                                                   "formulas",  "records", "directories"};
+  static constexpr std::string_view kOfSink[] = {"separator", "formulas"},
+                                    kOfJson[] = {"comment", "records", "directories"};
+  if (format == TableFormat::kJson) return std::span(kOfJson).first(of_sink ? 0 : std::size(kOfJson));
   if (of_sink) return kOfSink;
   return kOfSource;
 }
 
 bool is_released_option(std::string_view name) {
-  return name != "comment" && name != "escape" && name != "formulas" &&
+  return name != "comment" && name != "escape" && name != "formulas" && name != "records" && name != "directories" &&
          std::ranges::count(kWrittenCsvOptions, name) == 0;
 }
 
@@ -182,10 +202,15 @@ TableWords words_of(const SourceTable& table) {
   if (syntax.comment != '\0') words["comment"] = syntax.guessed_comment ? "auto" : std::string(1, syntax.comment);
   if (syntax.glued) words["glued"] = "true";
   if (!table.schema.empty()) words["schema"] = table.schema;
+  if (!syntax.directories.empty()) words["directories"] = syntax.directories;
+  if (table.multiline) words["records"] = name_in(kRecordNames, *table.multiline);
   if (table.format != TableFormat::kCsv) return words;
   const auto mark = [](std::string* out, DecimalMark each) { *out += name_in(kMarkNames, each); };
   const auto offset = [](std::string* out, const RecordLayout& file) { *out += std::to_string(file.offset); };
-  const auto order = [](std::string* out, const std::vector<uint32_t>& file) { *out += absl::StrJoin(file, "."); };
+  const auto position = [](std::string* out, uint32_t at) { *out += at == kAbsentColumn ? "x" : std::to_string(at); };
+  const auto order = [&](std::string* out, const std::vector<uint32_t>& file) {
+    *out += absl::StrJoin(file, ".", position);
+  };
   if (syntax.backslashes) words["escape"] = "backslash";
   if (!table.guards_formulas) words["formulas"] = "keep";
   if (!syntax.orders.empty()) words["order"] = absl::StrJoin(syntax.orders, ",", order);
@@ -207,15 +232,20 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
   if (format == TableFormat::kJson)
     return SourceTable{.format = format,
                        .names = options.columns,
-                       .has_all_names = false,
+                       .has_all_names = options.has_all_names,
                        .syntax = options.syntax,
-                       .schema = options.schema};
+                       .schema = options.schema,
+                       .multiline = options.multiline};
   if (!options.separator || options.columns.empty() || options.offsets.empty())
     return make_error(ErrorId::kBadSource,
                       "a node does not inspect a table, so separator=, columns= and offset= are required",
                       {{"next", "use rainstorm submit, which detects them"}});
+  const StatusOr<DataType> directories = parse_schema(options.syntax.directories);
+  if (!directories.ok() || directories->children.size() >= options.columns.size())
+    return make_error(ErrorId::kBadValue, "columns= does not end with the columns of directories=",
+                      {{"next", "use rainstorm submit, which detects them"}});
   for (const std::vector<uint32_t>& order : options.syntax.orders) {
-    if (!order.empty() && order.size() != options.columns.size())
+    if (!order.empty() && order.size() + directories->children.size() != options.columns.size())
       return make_error(ErrorId::kBadValue, "order= does not have a position for each column",
                         {{"next", "use rainstorm submit, which detects it"}});
   }
@@ -226,7 +256,8 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
                     .names = options.columns,
                     .decimals = options.decimals,
                     .syntax = options.syntax,
-                    .guards_formulas = options.guards_formulas};
+                    .guards_formulas = options.guards_formulas,
+                    .multiline = options.multiline};
   table.decimals.resize(table.names.size(), options.decimals.size() == 1 ? options.decimals[0] : DecimalMark::kAuto);
   for (const uint64_t offset : options.offsets) table.files.push_back({.offset = offset});
   return table;

@@ -30,6 +30,8 @@ struct TableOptions {
   std::optional<bool> backslashes;
   RowSyntax syntax;  // With what only words_of() writes.
   std::string schema;
+  std::optional<bool> multiline;  // See SourceTable.
+  bool ignores_directories = false, has_all_names = false;
 };
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format = TableFormat::kCsv);
 bool is_released_option(std::string_view name);  // Of a csv: source, in the releases before rows.
@@ -49,9 +51,13 @@ struct SourceTable {
   RowSyntax syntax;
   std::string description;         // What was recognized, for --plan.
   std::vector<std::string> notes;  // Warnings: the guesses that may make the result wrong.
-  std::string schema = {};         // Of Parquet: the columns of its first file (format/data_type.h), if known.
+  std::string schema = {};         // Of a binary format: the columns of all files (format/data_type.h), if known.
   bool guards_formulas = true;     // See TableOptions.
   std::vector<std::string> numeric_dates = {};  // Columns of CSV whose sampled numbers could all be dates.
+  // True if records span lines or files are compressed, so that a stream or remote files must be read in order. False
+  // if the job declares that each line is a record.
+  std::optional<bool> multiline = {};
+  std::vector<std::string> partial_names = {};  // Of JSON: the names that some sampled file lacks. It is not recorded.
 };
 
 // Writes down what was recognized as options, for a node, which reads no files to plan a job, and for a state whose

@@ -288,6 +288,23 @@ Status check_time_is_kept(const ComparedJob& before, const Stages& old_stages, c
   return check_source_clocks(before.graph, after.graph);
 }
 
+// Files that a filter has skipped are not among the job's inputs, and positions depend on how the files are read.
+Status check_same_files(const Graph& before, const Graph& after) {
+  const auto filter_of = [](const Graph& graph, size_t input) {
+    const std::vector<OperatorSpecPtr>& chain = chain_of(graph.tasks[0], input);
+    const ReadTable* const table = chain.empty() ? nullptr : read_table_of(*chain[0]);
+    return table == nullptr ? "" : table->file_filter;
+  };
+  for (size_t input = 0; input < std::min(before.inputs(), after.inputs()); ++input) {
+    if (!filter_of(before, input).empty() && filter_of(before, input) != filter_of(after, input))
+      return update_refused(
+          "the conditions on the columns of directories cannot change, because they have skipped files");
+    if (before.source_of(input).packed != after.source_of(input).packed)
+      return update_refused("the files of the source would be read differently");
+  }
+  return Ok();
+}
+
 // How the rows of each table are read, without the offsets of its files. A source that is no table has an empty text.
 std::vector<std::string> table_form(const Graph& graph) {
   const auto form_of = [](const std::vector<OperatorSpecPtr>& chain) {
@@ -448,6 +465,7 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   RS_RETURN_IF_ERROR(check_time_is_kept(before, old_stages, after, new_stages, change.stages));
   if (table_form(before.graph) != table_form(after.graph))
     return update_refused("the columns or the format of the source would be read differently");
+  RS_RETURN_IF_ERROR(check_same_files(before.graph, after.graph));
   change.groups.resize(group_starts(after.graph).size());
   RS_CHECK(change.groups.size() >= 2, "a job has sources and sinks");
   change.groups.front() = 0;

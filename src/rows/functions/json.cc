@@ -1,6 +1,7 @@
 // Functions of arrays and objects. They also accept a text that holds one.
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/revision.h"
@@ -221,8 +222,41 @@ class FitsColumns {
   uint64_t record_ = 0;
 };
 
+// fits_members(record, name, ...) is the same for columns that each hold a whole member of the record.
+class FitsMembers {
+ public:
+  bool compile(Operands& in) {
+    names_.clear();
+    for (size_t i = 1; i < in.size(); ++i) names_.emplace(in.text(i));
+    return true;
+  }
+  Value operator()(Operands& in) {
+    members_.clear();
+    if (!in.text(0).starts_with('{') || !scanner_.scan_children(in.text(0), &members_)) return Value::of_boolean(true);
+    RS_CHECK(members_.size() % 2 == 0, "each key has a value");
+    for (size_t i = 0; i < members_.size(); i += 2) {
+      const std::string_view key = members_[i].in(in.text(0));
+      name_.resize(key.size());
+      const std::string_view name(name_.data(), unescape_json(key.substr(1, key.size() - 2), name_.data()));
+      if (members_[i + 1].kind != JsonSpan::Kind::kNull && !names_.contains(name))
+        return in.refuse(0,
+                         {"has the key " + std::string(key) + ", for which the CSV header has no column",
+                          "the header comes from the first schemas; select the columns: ... | select A,B > csv:FILE"});
+    }
+    return Value::of_boolean(true);
+  }
+
+ private:
+  std::set<std::string, std::less<>> names_;
+  JsonScanner scanner_{std::vector<JsonPath>()};
+  std::vector<JsonSpan> members_;
+  std::string name_;
+};
+
 constexpr Function kJsonFunctions[] = {
     {"fits_columns", 2, kAnyCount, "", "", Type::kBoolean, with_state<FitsColumns, Need::kText, Need::kSetting>,
+     kTimeRevision},
+    {"fits_members", 2, kAnyCount, "", "", Type::kBoolean, with_state<FitsMembers, Need::kText, Need::kSetting>,
      kTimeRevision},
     {"length", 1, 1, "length(x)", "the characters of a text, or elements of an array", Type::kInteger,
      with_state<LengthOf, Need::kAny>},

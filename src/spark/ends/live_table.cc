@@ -9,6 +9,7 @@
 #include "embedded/run_table.h"
 #include "io/path.h"
 #include "io/real/real.h"
+#include "operators/spark_writer.h"
 #include "plan/bind/inputs.h"
 #include "plan/syntax/job_text.h"
 #include "spark/ends/live.h"
@@ -58,7 +59,12 @@ StatusOr<SourceTable> live_table(const EndContext& context, size_t input) {
   const auto random = io::real_random();
   const RunWatch silent;
   ClusterEnds ends(context.options, silent, clock.get(), random.get());
-  RS_ASSIGN_OR_RETURN(table, recognize_first_start({alone, {}, context.files, ends, silent, false}));
+  RS_ASSIGN_OR_RETURN(table, recognize_first_start({alone, {}, context.files, ends, silent, false, input}));
+  if (!table.syntax.directories.empty())
+    return not_in_spark("taking columns from directories", "Spark reads only the files",
+                        "add directories=none after the source");
+  if (table.multiline == true)
+    return not_in_spark("following records that span lines", "Spark reads each line alone", "use the embedded engine");
   if (is_kept) RS_RETURN_IF_ERROR(keep_table(table, path, context.files));
   return std::move(table);
 }

@@ -75,6 +75,14 @@ TypedColumn column_of_parquet(const DataType& type) {
   const auto* const found = std::ranges::find(kTypes, type.kind, &std::pair<Kind, Type>::first);
   return {type.name, found == std::end(kTypes) ? Type::kText : found->second};
 }
+
+void note_directories(const JobSpec& job, const std::vector<std::string>& paths, SourceTable* table) {
+  SourceTable extended = *table;
+  add_directory_columns(job, paths, &extended);
+  if (!extended.syntax.directories.empty() && !paths.empty())
+    table->notes.push_back("on Spark, directories give no columns, so the rows lack " + extended.syntax.directories +
+                           "; to accept that, add directories=none after the source");
+}
 }  // namespace
 
 FileSource::FileSource(const EndContext& context, size_t input)
@@ -88,8 +96,17 @@ Status FileSource::look() {
   if (!source_.is_external() && paths_.empty())
     return not_in_spark("a table on standard input", "the program is generated for the columns of a specific file",
                         "specify the file: csv:FILE, json:FILE or parquet:FILE");
-  if (source_.is_container()) return look_at_parquet();
-  return source_.is_external() ? look_at_remote_table() : look_at_local_table();
+  RS_RETURN_IF_ERROR(source_.is_container()  ? look_at_parquet()
+                     : source_.is_external() ? look_at_remote_table()
+                                             : look_at_local_table());
+  SourceTable& table = source_.table.value();
+  if (table.syntax.lacks_columns() || (source_.is_external() && table.multiline == true))
+    return not_in_spark("reading files with different headers, or remote JSON that spans lines",
+                        "Spark reads all files by the same lines and positions", "use the embedded engine");
+  std::vector<std::string> paths;
+  for (const InputPath& path : paths_) paths.push_back(path.path);
+  if (!source_.is_stdin()) note_directories(input_job(context_.job, input_), paths, &table);
+  return Ok();
 }
 
 Status FileSource::look_at_local_files() {
@@ -152,6 +169,9 @@ Status FileSource::look_at_remote_table() {
   for (size_t i = 0; i < fields.size(); i += 2) samples.push_back(live_sample({fields[i], fields[i + 1]}));
   RS_ASSIGN_OR_RETURN(
       table, recognize_table(input_job(context_.job, input_), samples.size(), [&](size_t i) { return samples[i]; }));
+  std::vector<std::string> names;
+  for (const TableSample& sample : samples) names.push_back(sample.name);
+  note_directories(input_job(context_.job, input_), names, &table);
   if (table.format == TableFormat::kCsv) arguments_ = header_lines(input_job(context_.job, input_), samples);
   source_.table = std::move(table);
   if (source_.format == TableFormat::kJson && !samples.empty()) note_json(samples[0]);

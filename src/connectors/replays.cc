@@ -1,22 +1,20 @@
-#include "connectors/s3/replays.h"
+#include "connectors/replays.h"
 
 #include "base/check.h"
 #include "base/error.h"
 
-namespace rs::s3 {
+namespace rs {
 // The engine asks for all runs of an epoch in each of its steps, so those that find no free connection start later.
-bool Replays::fetch(const Split& run, const Object* object) {
+bool Replays::fetch(const Split& run) {
   RS_CHECK(run.begin < run.end, "a split has lines");
   const Range range{run.file, run.begin, run.end};
   if (texts_.contains(range)) return true;
-  if (object == nullptr) {
-    texts_.emplace(range, make_error(ErrorId::kStateDamaged, "the job's position lacks an object that it has read"));
-    return true;
-  }
-  if (!downloads_.contains(range) && downloads_.size() < Client::kConnections) {
+  if (!downloads_.contains(range) && downloads_.size() < most_downloads_) {
     const bool continues = spare_ && spare_file_ == run.file && spare_->offset() == run.begin;
-    downloads_[range].reader =
-        continues ? std::move(spare_) : std::make_unique<ObjectLines>(client_, *object, run.begin, rules_);
+    if (std::unique_ptr<OrderedLines> reader = continues ? std::move(spare_) : open_(run))
+      downloads_[range].reader = std::move(reader);
+    else
+      texts_.emplace(range, make_error(ErrorId::kStateDamaged, "the job's position lacks an object that it has read"));
   }
   advance_all();
   return texts_.contains(range);
@@ -42,7 +40,7 @@ void Replays::advance_all() {
 }
 
 StatusOr<bool> Replays::advance(uint64_t end, Download* download) {
-  for (ObjectLines& reader = *download->reader; reader.offset() < end;) {
+  for (OrderedLines& reader = *download->reader; reader.offset() < end;) {
     RS_ASSIGN_OR_RETURN(block, reader.peek());
     if (!block) return false;
     const std::string_view lines = block->substr(0, end - reader.offset());
@@ -69,4 +67,4 @@ StatusOr<std::string_view> Replays::text(const Split& split) const {
     return std::string_view(*text).substr(split.begin - begin, split.end - split.begin);
   }
 }
-}  // namespace rs::s3
+}  // namespace rs

@@ -1,8 +1,7 @@
-#include "connectors/s3/object_lines.h"
+#include "connectors/ordered_lines.h"
 
 #include <algorithm>
 #include <cstring>
-#include <deque>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,72 +9,20 @@
 #include "base/error.h"
 #include "codecs/packed_file.h"
 #include "engine/source.h"
-#include "format/file_view.h"
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
 
-namespace rs::s3 {
-namespace {
-constexpr uint64_t kRangeBytes = uint64_t{2} << 20;  // Of one request.
-constexpr size_t kRangesAhead = 6;
-
-// An object as a file whose reads return kWait until their bytes have arrived. Only the first range is requested before
-// the first read, so that many objects can wait for their turn.
-class ObjectFile final : public FileView {
- public:
-  ObjectFile(Client* client, Object object) : FileView(nullptr), client_(client), object_(std::move(object)) {
-    request_from(0, 1);
-  }
-  void await_data(int64_t) override {}
-
-  StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
-    if (offset >= object_.size) return io::ReadResult{};
-    while (!ranges_.empty() && ranges_.front().end <= offset) ranges_.pop_front();
-    if (!ranges_.empty() && ranges_.front().begin > offset) ranges_.clear();
-    request_from(offset, offset == 0 ? 1 : kRangesAhead);  // After the first bytes, the reader may jump ahead.
-    Range& range = ranges_.front();
-    if (!range.bytes) range.bytes = range.call.take();
-    if (!range.bytes) return io::ReadResult{io::ReadResult::Kind::kWait};
-    RS_RETURN_IF_ERROR(range.bytes->status());
-    RS_CHECK(range.begin <= offset && (*range.bytes)->size() == range.end - range.begin, "the range has the offset");
-    return io::ReadResult{io::ReadResult::Kind::kData,
-                          (*range.bytes)->copy(to.data(), to.size(), offset - range.begin)};
-  }
-
- private:
-  struct Range {
-    uint64_t begin = 0, end = 0;
-    Call<std::string> call;
-    std::optional<StatusOr<std::string>> bytes = {};
-  };
-
-  void request_from(uint64_t offset, size_t ranges) {
-    if (!ranges_.empty()) offset = ranges_.back().end;
-    for (; ranges_.size() < ranges && offset < object_.size; offset = ranges_.back().end) {
-      const uint64_t length = std::min(kRangeBytes, object_.size - offset);
-      const auto get = [object = object_, offset, length](Bucket& bucket) {
-        return bucket.read(object, offset, length);
-      };
-      ranges_.push_back({offset, offset + length, Call<std::string>(client_, get)});
-    }
-  }
-
-  Client* const client_;
-  const Object object_;
-  std::deque<Range> ranges_;  // Adjacent ones.
-};
-}  // namespace
-
-ObjectLines::ObjectLines(Client* client, const Object& object, uint64_t offset, LineRules rules)
-    : name_(object_url(client->url(), object.key)),
-      rules_(rules),
-      text_(as_text(std::make_unique<ObjectFile>(client, object), name_)),
-      offset_(offset) {
-  if (rules_.csv) scanner_.emplace(*rules_.csv);
+namespace rs {
+OrderedLines::OrderedLines(std::unique_ptr<io::File> file, std::string name, uint64_t offset, LineRules rules)
+    : name_(std::move(name)), rules_(std::move(rules)), text_(as_text(std::move(file), name_)), offset_(offset) {
+  if (rules_.table)
+    text_ = table_view(std::move(text_), *rules_.table, name_);
+  else if (rules_.csv)
+    scanner_.emplace(*rules_.csv);
 }
 
 // Returns false if the task has to wait.
-StatusOr<bool> ObjectLines::fill(size_t wanted) {
+StatusOr<bool> OrderedLines::fill(size_t wanted) {
   RS_CHECK(taken_ == 0, "the consumed bytes have been removed");
   constexpr size_t kFirstBytes = 16u << 10;  // The buffer grows by doubling, since most objects are small.
   while (held_ < wanted && !ended_) {
@@ -95,7 +42,7 @@ StatusOr<bool> ObjectLines::fill(size_t wanted) {
 
 // Before the end of the text, a block never takes the last byte of the buffer. The end is therefore known before the
 // last line is passed on, and a restart after that line does not need the object.
-StatusOr<std::optional<std::string_view>> ObjectLines::peek() {
+StatusOr<std::optional<std::string_view>> OrderedLines::peek() {
   if (taken_ < whole_) return std::string_view(buffer_).substr(taken_, whole_ - taken_);
   RS_CHECK(whole_ <= held_ && held_ <= buffer_.size(), "the whole lines lie in the buffer");
   std::memmove(buffer_.data(), buffer_.data() + taken_, held_ - taken_);
@@ -119,18 +66,18 @@ StatusOr<std::optional<std::string_view>> ObjectLines::peek() {
   return lines;
 }
 
-Status ObjectLines::too_long(size_t at) const {
+Status OrderedLines::too_long(size_t at) const {
   const std::string place = absl::StrCat(name_, ", byte ", offset_ + at);
-  if (scanner_)
+  if (rules_.csv)
     return make_error(ErrorId::kLineTooLong,
                       absl::StrCat("a row is longer than ", rules_.max_line_bytes, " bytes, or has an unclosed quote"),
                       {{"where", place}, {"next", "if no cell spans lines, add read=lines after the source"}});
   return (rules_.records != nullptr ? record_too_long : line_too_long)(place, rules_.max_line_bytes);
 }
 
-void ObjectLines::consume(size_t bytes) {
+void OrderedLines::consume(size_t bytes) {
   RS_CHECK(taken_ + bytes <= whole_, "only whole lines are consumed");
   taken_ += bytes;
   offset_ += bytes;
 }
-}  // namespace rs::s3
+}  // namespace rs

@@ -1,0 +1,59 @@
+#include "plan/bind/table_records.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "connectors/external/csv_layout.h"
+#include "connectors/multiline.h"
+#include "plan/table/ends.h"
+#include "plan/table/select_files.h"
+
+namespace rs {
+namespace {
+TableLayout layout_of_table(const SourceTable& table) {
+  TableLayout layout{.records = csv_layout(table), .encoding = table.encoding, .ragged = table.ragged};
+  if (table.format == TableFormat::kJson)
+    layout.records.kind = table.syntax.glued ? RecordLayout::Kind::kGluedJson : RecordLayout::Kind::kJson;
+  return layout;
+}
+
+std::optional<TableLayout> layout_of_objects(const SourceSpec& source) {
+  RS_CHECK(source.table.has_value(), "the table was recognized");
+  const auto read = source.settings.find("read");
+  const bool by_lines =
+      source.table->multiline == false || (read != source.settings.end() && read->second != "in-order");
+  TableLayout layout = layout_of_table(*source.table);
+  if (source.format == TableFormat::kJson)
+    return by_lines || source.codec != nullptr ? std::nullopt : std::optional(layout);
+  if (by_lines) layout.records.kind = RecordLayout::Kind::kLines;
+  if (matches_headers(*source.table)) layout.names = names_in_files(*source.table);
+  return layout;
+}
+}  // namespace
+
+bool reads_table_in_order(const JobSpec& job, size_t input) {
+  const SourceSpec& source = job.source_of(input);
+  return job.revision >= kFormatRevision && source.table && source.table->multiline == true &&
+         (source.scheme == "hydfs" || source.scheme == "stream");
+}
+
+void bind_table_records(const JobSpec& job, size_t input, SourceBinding* bound) {
+  const SourceSpec& source = job.source_of(input);
+  if (!source.table) return;
+  RS_CHECK(bound->multiline.empty(), "a table takes no multiline=");
+  const SourceTable& table = *source.table;
+  if (source.is_external() && source.format == TableFormat::kCsv && !job.former_ends)
+    bound->config = with_csv_layout(std::move(bound->config), csv_layout(table));
+  if (job.revision < kFormatRevision || source.connector().has_messages) return;
+  const bool in_order = reads_table_in_order(job, input);
+  if (source.is_external()) {
+    bound->config =
+        with_table_layout(std::move(bound->config), layout_of_objects(source), file_filter_of(job, input, table));
+  } else if (in_order && !is_live(source)) {
+    bound->packed = true;
+    bound->config = encode_table_layout(layout_of_table(table));
+  } else if (in_order || (source.unbounded() && source.scheme != "stream" && table.multiline != false)) {
+    bound->multiline = Multiline::rule_of_table(layout_of_table(table).records);
+  }
+}
+}  // namespace rs

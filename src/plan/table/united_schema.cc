@@ -1,0 +1,69 @@
+#include "plan/table/united_schema.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/check.h"
+
+namespace rs {
+namespace {
+// Returns the digits before the point of an integer or a decimal.
+int whole_digits(const DataType& type) {
+  constexpr int kOfIntegers[] = {3, 5, 10, 19, 3, 5, 10, 20};
+  if (type.kind == DataType::Kind::kDecimal) return type.precision - type.scale;
+  RS_CHECK(type.kind >= DataType::Kind::kInt8 && type.kind <= DataType::Kind::kUint64, "the type is exact");
+  return kOfIntegers[static_cast<int>(type.kind) - static_cast<int>(DataType::Kind::kInt8)];
+}
+
+DataType wider_type(const DataType& low, const DataType& high) {
+  using enum DataType::Kind;
+  RS_CHECK(low.kind <= high.kind, "the types are in the order of their kinds");
+  if (low.kind == kAny || (low.kind == kTimestamp && high.kind == kTimestampNanos) ||
+      (low.kind == kTimestampUtc && high.kind == kTimestampNanosUtc))
+    return high;
+  if (low.kind < kInt8 || high.kind > kDecimal) return {};
+  if (high.kind <= kInt64 || (low.kind >= kUint8 && high.kind <= kUint64)) return high;
+  if (high.kind < kUint64) return {kInt64};
+  if (low.kind == kFloat || low.kind == kDouble || high.kind == kFloat || high.kind == kDouble) return {kDouble};
+  const int scale = std::max(low.scale, high.scale), digits = std::max(whole_digits(low), whole_digits(high)) + scale;
+  return {kDecimal, "", std::min(digits, kDecimalTypeDigits), scale};
+}
+}  // namespace
+
+void unite_types(const DataType& other, DataType* all, std::vector<std::string>* conflicts) {
+  if (other == *all || (all->kind == DataType::Kind::kAny && std::ranges::count(*conflicts, all->name) > 0)) return;
+  if (other.kind != all->kind || !other.is_nested()) {
+    *all = other.kind < all->kind ? wider_type(other, *all) : wider_type(*all, other);
+    all->name = other.name;
+    if (all->kind == DataType::Kind::kAny) conflicts->push_back(all->name);
+    return;
+  }
+  std::map<std::string, size_t> positions;
+  for (size_t i = 0; i < all->children.size(); ++i) positions.emplace(all->children[i].name, i);
+  for (size_t i = 0; i < other.children.size(); ++i) {
+    const auto found = positions.find(other.children[i].name);
+    if (other.kind != DataType::Kind::kStruct)
+      unite_types(other.children[i], &all->children.at(i), conflicts);
+    else if (found != positions.end())
+      unite_types(other.children[i], &all->children[found->second], conflicts);
+    else
+      all->children.push_back(other.children[i]);
+  }
+}
+
+std::vector<std::string> member_paths(const DataType& columns) {
+  RS_CHECK(columns.kind == DataType::Kind::kStruct, "only a struct has members");
+  std::vector<std::string> paths;
+  for (const DataType& column : columns.children) {
+    paths.push_back(column.name);
+    if (column.kind != DataType::Kind::kStruct) continue;
+    for (const std::string& path : member_paths(column)) paths.push_back(column.name + "." + path);
+  }
+  return paths;
+}
+
+bool lists_all_names(const DataType& type) {
+  if (type.kind == DataType::Kind::kStruct) return std::ranges::all_of(type.children, lists_all_names);
+  return type.kind != DataType::Kind::kMap && type.kind != DataType::Kind::kJson;
+}
+}  // namespace rs
