@@ -15,7 +15,7 @@ namespace rs {
 class ColumnarFile {
  public:
   struct Group {
-    uint64_t rows = 0;
+    uint64_t rows = 0;         // It is never zero.
     uint64_t plain_bytes = 0;  // The size of all its columns without compression.
   };
   struct Extent {

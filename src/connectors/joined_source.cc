@@ -33,9 +33,11 @@ Graph graph_of_input(const Graph& job, size_t input) {
   // As with ticks, all epochs that the log holds may be without a split of this input, so a position must stand alone.
   graph.policy.tick_ns = std::max<int64_t>(graph.policy.tick_ns, 1);
   for (const TaskId source : graph.sources) {
-    std::vector<OutputSpec>& outputs = graph.tasks[source.value].outputs;
-    std::erase_if(outputs, [input](const OutputSpec& output) { return output.input != input; });
-    for (OutputSpec& output : outputs) output.input = 0;
+    TaskSpec& task = graph.tasks[source.value];
+    if (input > 0 && input <= task.joined_chains.size()) task.chain = task.joined_chains[input - 1];
+    for (Fork& fork : task.forks) fork.input = fork.input == input ? 0 : 1;
+    std::erase_if(task.outputs, [input](const OutputSpec& output) { return output.input != input && !output.refused; });
+    for (OutputSpec& output : task.outputs) output.input = 0;
   }
   return graph;
 }

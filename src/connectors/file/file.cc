@@ -1,4 +1,5 @@
 // The descriptors of `file:` and `dir:`.
+#include "connectors/columnar/columnar_source.h"
 #include "connectors/file/file_source.h"
 #include "connectors/file/inputs.h"
 #include "connectors/registry.h"
@@ -6,6 +7,7 @@
 namespace rs {
 namespace {
 std::unique_ptr<Source> open_files(const SourceContext& context, StorageClient*) {
+  if (!context.graph.source.columnar.empty()) return open_columnar_source(context);
   return std::make_unique<FileSource>(context.graph, context.directory, context.sequential);
 }
 }  // namespace

@@ -219,6 +219,7 @@ class DedupOperator final : public StatefulOperator {
 class DedupWithinVerb final : public VerbOf<DedupWithinSpec> {
  public:
   using VerbOf::VerbOf;
+  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
   Status check() const override {
     const DedupWithinSpec& spec = options();
     if (spec.keys.empty() || spec.within_micros < 0 || spec.within_micros > kMaxSpanMicros)

@@ -25,6 +25,7 @@ char* put_sized(std::string_view bytes, char* to) {
 Status RowSender::add(const Batch& in, Emitter& to) {
   to_ = &to;
   input_ = in.text;
+  runner_.read_from(in.typed);
   for (const Run& run : in.runs) RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
   return runner_.flush(*this);
 }

@@ -244,6 +244,7 @@ class DedupVerb final : public VerbOf<DedupSpec> {
     traits.passes_rows = !options().keep_last;
     return traits;
   }
+  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
   Status check() const override { return rows::check_program(options().program, used_slots(options())); }
 
   std::unique_ptr<Combiner> make_combiner() const override {

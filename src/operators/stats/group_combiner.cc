@@ -33,6 +33,7 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   Status add(const Batch& in, Emitter& to) override {
     to_ = &to;
     input_ = in.text;
+    runner_.read_from(in.typed);
     for (const Run& run : in.runs)
       RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
     return runner_.flush(*this);

@@ -99,6 +99,7 @@ class StatsVerb final : public VerbOf<StatsSpec> {
     return traits;
   }
 
+  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
   Status check() const override {
     const StatsSpec& spec = options();
     if ((spec.keys.empty() && spec.aggregations.empty()) ||

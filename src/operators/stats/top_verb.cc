@@ -43,6 +43,7 @@ class TopVerb final : public VerbOf<TopSpec> {
     return traits;
   }
 
+  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
   Status check() const override {
     if (options().limit == 0) return make_error(ErrorId::kStateDamaged, "the plan of `top` has no limit");
     return rows::check_program(options().program, used_slots(options()));

@@ -28,6 +28,7 @@ class RunRowsOperator final : public Operator, private rows::RowReceiver {
     out_ = &out;
     selection_.runs.clear();
     text_.clear();
+    runner_.read_from(in.typed);
     for (const Run& run : in.runs) RS_RETURN_IF_ERROR(runner_.add(text_of(in, run), *this));
     RS_RETURN_IF_ERROR(runner_.flush(*this));
     if (!selection_.runs.empty()) return out.emit(selection_.of(in));
@@ -92,6 +93,9 @@ class RunRowsVerb final : public VerbOf<RunRows> {
     return {.keys = selects ? KeyEffect::kKeeps : KeyEffect::kDrops, .keeps_lines = selects};
   }
   std::unique_ptr<Operator> make() const override { return std::make_unique<RunRowsOperator>(options()); }
+  RowInput row_input() const override {
+    return {&options().program, {options().line, options().key.value_or(options().line)}};
+  }
   Status check() const override {
     const RunRows& run = options();
     return rows::check_program(run.program, std::vector{run.line, run.key.value_or(rows::kLineSlot)});

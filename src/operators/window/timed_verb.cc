@@ -78,6 +78,7 @@ class TimedVerb final : public VerbOf<TimedSpec> {
     return fixed;
   }
 
+  RowInput row_input() const override { return {&options().program(), used_slots(options())}; }
   Status check() const override {
     const TimedSpec& spec = options();
     if (!has_valid_timing(spec) || spec.order.size() > 3 || (spec.emits_early && why_not_early(spec) != nullptr) ||

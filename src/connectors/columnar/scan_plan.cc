@@ -1,0 +1,47 @@
+#include "connectors/columnar/scan_plan.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+
+namespace rs::columnar {
+namespace {
+void add_reader(const RowInput& input, ScanPlan* plan) {
+  plan->programs.push_back(input.program);
+  const auto paths = input.program != nullptr ? rows::typed_paths(*input.program, input.results) : std::nullopt;
+  if (!paths) plan->paths.reset();
+  if (!plan->paths) return;
+  for (const JsonPath& path : *paths)
+    if (std::ranges::find(*plan->paths, path) == plan->paths->end()) plan->paths->push_back(path);
+}
+
+void add_readers(const TaskSpec& task, uint32_t fork, ScanPlan* plan) {
+  for (const OperatorSpecPtr& spec : chain_of(task, chain_number(0, fork))) {
+    const RowInput input = spec->row_input();
+    if (!input.reads_table) return add_reader(input, plan);
+    plan->directories = parse_schema(input.directories).value_or(DataType());
+  }
+  for (uint32_t next = fork + 1; next <= task.forks.size(); ++next)
+    if (task.forks[next - 1].input == 0 && task.forks[next - 1].from == fork) add_readers(task, next, plan);
+  for (const OutputSpec& output : task.outputs) {
+    if (!output.refused && output.input == 0 && output.fork == fork)
+      add_reader(output.combine ? output.combine->row_input() : RowInput(), plan);
+  }
+}
+}  // namespace
+
+bool ScanPlan::may_select(const rows::RangeOfPath& range_of) const {
+  RS_CHECK(!programs.empty(), "the rows of an input go somewhere");
+  return std::ranges::any_of(programs, [&](const rows::Program* program) {
+    return program == nullptr || rows::may_select(*program, range_of);
+  });
+}
+
+ScanPlan plan_scan(const TaskSpec& task) {
+  RS_CHECK(task.kind == TaskKind::kSource, "only a source reads files");
+  ScanPlan plan;
+  if (std::ranges::none_of(task.outputs, &OutputSpec::refused)) plan.paths.emplace();  // A quarantine keeps whole rows.
+  add_readers(task, 0, &plan);
+  return plan;
+}
+}  // namespace rs::columnar

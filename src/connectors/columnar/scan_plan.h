@@ -1,0 +1,23 @@
+// What the operators of a source task need from a columnar input. It follows from the graph alone, so a replay reads
+// the same columns (docs/design/0067-formats.md).
+#pragma once
+#include <optional>
+#include <vector>
+
+#include "engine/graph.h"
+#include "format/data_type.h"
+#include "rows/program/pushdown.h"
+
+namespace rs::columnar {
+struct ScanPlan {
+  std::optional<std::vector<JsonPath>>
+      paths;  // The values that are passed as typed rows. If not set, lines are passed.
+  std::vector<const rows::Program*> programs;  // One for each reader of the lines. It is null for other operators.
+  DataType directories;                        // The columns that come from the paths of the files.
+
+  bool may_select(const rows::RangeOfPath& range_of) const;
+};
+
+// The result refers to the task's operators. `task` has the chain, forks and outputs of this input as those of input 0.
+ScanPlan plan_scan(const TaskSpec& task);
+}  // namespace rs::columnar

@@ -1,0 +1,19 @@
+// What a source can leave unread for a program whose lines are JSON objects.
+#pragma once
+#include <functional>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "rows/program/program.h"
+#include "rows/program/value_range.h"
+
+namespace rs::rows {
+// Returns the paths that the program parses, or nothing if it or one of the `results` needs the whole line.
+std::optional<std::vector<JsonPath>> typed_paths(const Program& program, std::span<const Slot> results);
+
+// False only if the program's filters reject every row whose values lie in these ranges. Filters after an EventTime
+// step do not count, because the rows that they reject have advanced the clock.
+using RangeOfPath = std::function<ValueRange(const JsonPath&)>;
+bool may_select(const Program& program, const RangeOfPath& range_of);
+}  // namespace rs::rows
