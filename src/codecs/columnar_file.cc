@@ -63,11 +63,13 @@ class ColumnarDecoder final : public FileDecoder {
     const std::span<const ColumnarFile::Group> groups = file_->groups();
     for (; group_ < groups.size() && row_ == groups[group_].rows; row_ = 0) ++group_;
     if (group_ == groups.size()) return io::ReadResult::Kind::kEof;
-    if (!is_on_disk_ && std::exchange(held_group_, group_) != group_) bytes_.hold(file_->extents(group_));
+    if (!is_on_disk_ && std::exchange(held_group_, group_) != group_) {
+      RS_RETURN_IF_ERROR(check_held_size(file_->extents(group_)));
+      bytes_.hold(file_->extents(group_));
+    }
     RS_ASSIGN_OR_RETURN(is_loaded, bytes_.load());
     if (!is_loaded) return io::ReadResult::Kind::kWait;
-    RS_RETURN_IF_ERROR(file_->seek(group_, row_));
-    RS_ASSIGN_OR_RETURN(rows, file_->read_lines(groups[group_].rows - row_, lines));
+    RS_ASSIGN_OR_RETURN(rows, file_->read_lines({group_, row_, groups[group_].rows - row_}, lines));
     RS_CHECK(rows > 0, "each read advances");
     row_ += rows;
     return io::ReadResult::Kind::kData;
@@ -85,6 +87,13 @@ class ColumnarDecoder final : public FileDecoder {
 std::unique_ptr<FileDecoder> open_columnar_decoder(const FileCodec& codec, io::File* file) {
   RS_CHECK(codec.open_columns != nullptr, "the format is columnar");
   return std::make_unique<ColumnarDecoder>(codec, file);
+}
+
+Status check_held_size(std::span<const ColumnarFile::Extent> extents) {
+  uint64_t bytes = 0;
+  for (const ColumnarFile::Extent& extent : extents) bytes += extent.end - extent.begin;
+  if (bytes <= uint64_t{2} << 30) return Ok();
+  return absl::DataLossError("a row group has more than 2 GiB, which only a local file may have");
 }
 
 StatusOr<bool> fill_from(io::File& file, uint64_t offset, size_t size, std::string* bytes) {

@@ -22,6 +22,10 @@ class ColumnarFile {
     uint64_t begin = 0, end = 0;
     uint64_t plain_bytes = 0;
   };
+  struct Rows {  // Consecutive rows of one group.
+    size_t group = 0;
+    uint64_t first = 0, count = 0;
+  };
   virtual ~ColumnarFile() = default;
 
   // Reads the metadata, which all other functions need. Returns false if a read has to wait, and is then called again.
@@ -33,21 +37,24 @@ class ColumnarFile {
 
   // Chooses the values that read_values() returns. Until then, whole rows are chosen.
   virtual void select(std::span<const JsonPath> paths) = 0;
-  // The bytes that hold the chosen values of a group. The next three functions read no others, and cannot wait for
+  // The bytes that hold the chosen values of a group. The next two functions read no others, and cannot wait for
   // them.
   virtual std::vector<Extent> extents(size_t group) const = 0;
 
-  virtual Status seek(size_t group, uint64_t row) = 0;  // Moving forwards within a group decodes nothing twice.
-  // Each reads at least one of the next `rows` rows of the group, and returns how many. That number depends only on the
-  // position and the arguments. read_lines() appends JSON Lines, and requires that whole rows are chosen.
-  virtual StatusOr<size_t> read_lines(uint64_t rows, std::string* lines) = 0;
+  // Each reads at least the first of the rows, and returns how many. That number depends only on the arguments. Moving
+  // forwards within a group decodes nothing twice. read_lines() appends JSON Lines, and requires that whole rows are
+  // chosen.
+  virtual StatusOr<size_t> read_lines(const Rows& rows, std::string* lines) = 0;
   // Fills one column for each path with the values that parsing those lines would give. They are valid until the next
   // call, or until the arena is cleared.
-  virtual StatusOr<size_t> read_values(size_t rows, std::span<rows::Column> columns, rows::Arena* arena) = 0;
+  virtual StatusOr<size_t> read_values(const Rows& rows, std::span<rows::Column> columns, rows::Arena* arena) = 0;
 };
 
 // Reads all rows of a columnar file. Unless the file is on a disk, the bytes of one group are held in memory.
 std::unique_ptr<FileDecoder> open_columnar_decoder(const FileCodec& codec, io::File* file);
+
+// Fails with kDataLoss if the extents of one group are too large to be held in memory.
+Status check_held_size(std::span<const ColumnarFile::Extent> extents);
 
 // Continues to fill `bytes` up to `size` with the file's bytes from `offset` on. Returns false if a read has to wait.
 StatusOr<bool> fill_from(io::File& file, uint64_t offset, size_t size, std::string* bytes);

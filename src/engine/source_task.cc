@@ -8,6 +8,7 @@
 #include "base/variants.h"
 #include "engine/place.h"
 #include "engine/spill/scratch.h"
+#include "format/binary_input.h"
 #include "format/text/scan.h"
 
 namespace rs {
@@ -295,6 +296,7 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetC
   const Status refusal = source_->refusal(split);
   Fault fault;
   const auto process_block = [&](uint64_t offset, std::string_view block) {
+    if (offset == 0) warn_if_binary(split, block);
     tuples->add(count_newlines(block));
     Status status = refusal.ok() ? pipeline->lines(split.file, offset, block, source_->typed_rows(split))
                                  : pipeline->refuse_record(offset, block, refusal);
@@ -308,6 +310,14 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetC
   if (!read.ok()) return placed(read, source_->place(split, fault));
   pipeline->end_split();
   return Ok();
+}
+
+// The output of a program may be anything, and a source that names its lines knows their format itself.
+void SourceTask::warn_if_binary(const Split& split, std::string_view beginning) {
+  if (has_warned_of_binary_ || graph_.stages_before > 0 || source_->names_lines(split)) return;
+  const std::string warning = binary_warning(beginning, source_->name(split.file));
+  has_warned_of_binary_ = !warning.empty();
+  if (has_warned_of_binary_) world_.events->task_noted(id_, warning);
 }
 
 void SourceTask::report_time() {

@@ -103,6 +103,7 @@ class SourceTask : public Task, ChunkSink {
   // `text` holds the lines that a sequential source offered; if it is empty, the split is read. `tuples` counts them.
   Status make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks, std::string_view text,
               Counter* tuples);
+  void warn_if_binary(const Split& split, std::string_view beginning);
   void report_time();
   void write_record(SourceRecord record, uint64_t done_inputs);
   void close_outbox(const SourceRecord& record);
@@ -121,6 +122,7 @@ class SourceTask : public Task, ChunkSink {
   void report_drained();
   void trim();
 
+  bool has_warned_of_binary_ = false;
   SourcePipeline pipeline_;
   const std::unique_ptr<Source> source_;
   const SourceTraits traits_;

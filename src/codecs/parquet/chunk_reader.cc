@@ -106,7 +106,8 @@ bool ChunkReader::read_dictionary(const PageHeader& header) {
   if (dictionary.size() > 0 || chunk_left_ != chunk_->entries || field_->leaf->physical == Physical::kBoolean ||
       (header.encoding != PageEncoding::kPlain && header.encoding != PageEncoding::kPlainDictionary))
     return fail("is an unexpected dictionary");
-  if (!hold(header.entries * kDictionaryEntryBytes, &dictionary_bytes_) || !read_body(header, &dictionary_page_, &body))
+  if (!hold(header.entries * (kDictionaryEntryBytes + field_->leaf->scale), &dictionary_bytes_) ||
+      !read_body(header, &dictionary_page_, &body))
     return false;
   return read_plain_values(*field_->leaf, header.entries, &body, &dictionary) || fail("has a malformed dictionary");
 }

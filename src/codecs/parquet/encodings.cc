@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "codecs/parquet/thrift_reader.h"
+#include "codecs/message_types.h"
 
 namespace rs::codecs {
 namespace {

@@ -95,7 +95,6 @@ struct SchemaElement {
 };
 
 SchemaElement read_schema_element(ThriftReader& in) {
-  constexpr int kMostDecimalDigits = 1000;
   SchemaElement element{{.repetition = Repetition::kRequired}};
   SchemaNode &plain = element.node, annotated;
   std::optional<SchemaNode> logical;
@@ -115,8 +114,9 @@ SchemaElement read_schema_element(ThriftReader& in) {
   if (plain.physical == Physical::kFixedBytes && plain.length <= 0) in.fail();
   apply_converted_type(converted, &annotated);
   if (logical) annotated = *logical;
-  if (annotated.logical == Logical::kDecimal && (annotated.scale < 0 || annotated.precision > kMostDecimalDigits ||
-                                                 annotated.precision < std::max(annotated.scale, 1)))
+  const int most_digits = plain.physical >= Physical::kBytes ? 1000 : kDecimalTypeDigits;
+  if (annotated.logical == Logical::kDecimal &&
+      (annotated.scale < 0 || annotated.precision > most_digits || annotated.precision < std::max(annotated.scale, 1)))
     in.fail();
   annotated.name = plain.name;
   annotated.repetition = plain.repetition;

@@ -112,32 +112,22 @@ class ParquetFile final : public ColumnarFile {
     return all;
   }
 
-  Status seek(size_t group, uint64_t row) override {
-    RS_CHECK(group < groups_.size() && row < groups_[group].rows, "the row exists");
-    const bool starts_over = group != group_ || row < next_row_;
-    if (starts_over) next_row_ = 0;
-    for (const auto& [index, reader] : chosen_) {
-      if (starts_over) reader->open(metadata_.groups[group]);
-      if (row > next_row_) reader->skip_rows(row - next_row_);
-    }
-    group_ = group;
-    next_row_ = row;
-    return pages_.status;
-  }
-
-  StatusOr<size_t> read_lines(uint64_t rows, std::string* lines) override {
+  StatusOr<size_t> read_lines(const Rows& rows, std::string* lines) override {
     RS_CHECK(chosen_.size() == 1 && chosen_[0].reader->field().defined == 0, "whole rows are chosen");
+    RS_RETURN_IF_ERROR(seek(rows.group, rows.first));
     size_t count = 0;
-    for (const size_t end = lines->size() + kBlockBytes; count < rows && lines->size() < end && pages_.status.ok();
-         ++count) {
+    for (const size_t end = lines->size() + kBlockBytes;
+         count < rows.count && lines->size() < end && pages_.status.ok(); ++count) {
       chosen_[0].reader->print_row(lines);
       lines->push_back('\n');
     }
     return advance(count);
   }
 
-  StatusOr<size_t> read_values(size_t rows, std::span<rows::Column> columns, rows::Arena* arena) override {
+  StatusOr<size_t> read_values(const Rows& wanted, std::span<rows::Column> columns, rows::Arena* arena) override {
     RS_CHECK(columns.size() == chosen_.size() + absent_.size(), "each path has a column");
+    RS_RETURN_IF_ERROR(seek(wanted.group, wanted.first));
+    size_t rows = wanted.count;
     bool has_nested = false;
     for (const auto& [index, reader] : chosen_) {
       has_nested |= !reader->is_flat();
@@ -169,6 +159,19 @@ class ParquetFile final : public ColumnarFile {
     if (length > size - kTrailerBytes) return absl::DataLossError("its footer is malformed");
     if (length > kMostFooterBytes) return absl::DataLossError("its footer has more than 256 MiB");
     return fill_from(*pages_.file, size - kTrailerBytes - length, length, &footer_);
+  }
+
+  Status seek(size_t group, uint64_t row) {
+    RS_CHECK(group < groups_.size() && row < groups_[group].rows, "the row exists");
+    const bool starts_over = group != group_ || row < next_row_;
+    if (starts_over) next_row_ = 0;
+    for (const auto& [index, reader] : chosen_) {
+      if (starts_over) reader->open(metadata_.groups[group]);
+      if (row > next_row_) reader->skip_rows(row - next_row_);
+    }
+    group_ = group;
+    next_row_ = row;
+    return pages_.status;
   }
 
   // Nested values can have any size, so they are read a row at a time until the block is full.

@@ -5,10 +5,9 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "codecs/message_types.h"
 
 namespace rs::codecs {
-inline int64_t from_zigzag(uint64_t bits) { return static_cast<int64_t>(bits >> 1 ^ -(bits & 1)); }
-
 // The reader stands before one value, at first a struct. Reading it as another type gives zero, and leaves it unread.
 class ThriftReader {
  public:

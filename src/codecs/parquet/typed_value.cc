@@ -57,7 +57,7 @@ bool set_short_decimal(std::string_view bytes, size_t scale, rows::Value* value)
 }
 }  // namespace
 
-ValueMaker::ValueMaker(JsonPath within) : reader_(within_first_element(std::move(within))) {}
+ValueMaker::ValueMaker(JsonPath within) : path_(within_first_element(std::move(within))) {}
 
 rows::Value ValueMaker::of_json(std::string_view json, rows::Arena* arena) {
   char* to = arena->reserve(json.size() + 2);
@@ -65,7 +65,8 @@ rows::Value ValueMaker::of_json(std::string_view json, rows::Arena* arena) {
   to += json.copy(to, json.size());
   *to++ = ']';
   rows::Value value;
-  reader_.member(rows::Value::of_json(arena->commit(to)), arena, &value);
+  if (!reader_) reader_.emplace(path_);
+  reader_->member(rows::Value::of_json(arena->commit(to)), arena, &value);
   return value;
 }
 

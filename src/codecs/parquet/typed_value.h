@@ -1,6 +1,7 @@
 // Turns the values of Parquet columns into those of rows. Each equals what parsing its JSON text (print_value.h) gives,
 // so a result does not depend on whether the job reads whole rows. Common types never become text.
 #pragma once
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,7 +22,8 @@ class ValueMaker {
  private:
   rows::Value through_text(const SchemaNode& leaf, const PlainValues& values, size_t index, rows::Arena* arena);
 
-  rows::JsonReader reader_;
+  const JsonPath path_;
+  std::optional<rows::JsonReader> reader_;  // It is large, and most columns never need it.
   std::string text_;
 };
 }  // namespace rs::codecs

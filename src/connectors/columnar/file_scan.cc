@@ -119,12 +119,11 @@ void FileScan::release_unused() {
 }
 
 StatusOr<size_t> FileScan::read_block(size_t group, uint64_t row, uint64_t rows) {
-  RS_RETURN_IF_ERROR(file_->seek(group, row));
   block_.clear();
-  if (!plan_.paths) return file_->read_lines(rows, &block_);
+  if (!plan_.paths) return file_->read_lines({group, row, rows}, &block_);
   texts_.clear();
   const size_t most = std::min({rows, kBlockRows, divided_up(kBlockValues, columns_.size() + 1)});
-  RS_ASSIGN_OR_RETURN(count, file_->read_values(most, columns_, &texts_));
+  RS_ASSIGN_OR_RETURN(count, file_->read_values({group, row, most}, columns_, &texts_));
   for (size_t i = 0; i < columns_.size(); ++i)
     if (const std::optional<rows::Value> value = directory_value((*plan_.paths)[i]))
       std::fill_n(columns_[i].begin(), count, *value);

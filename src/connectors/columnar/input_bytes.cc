@@ -41,6 +41,7 @@ StatusOr<io::ReadResult> InputBytes::read(uint64_t offset, std::span<char> to) {
 }
 
 bool InputBytes::fetch(size_t group, std::vector<ColumnarFile::Extent> extents) {
+  failure_.Update(check_held_size(extents));
   std::ranges::sort(extents, {}, &ColumnarFile::Extent::begin);
   bool is_ready = true;
   size_t& ranges = held_[group] = 0;

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/columnar/columnar_source.h"
 #include "connectors/file/file_source.h"
 #include "connectors/hydfs/lookup.h"
 #include "connectors/hydfs/ordered_files.h"
@@ -117,6 +118,7 @@ const SourceConnector kHydfsSource = {
     .settings = kMultilineSettings,
     .resolve = resolve_files,
     .open = [](const SourceContext& context, StorageClient* storage) -> std::unique_ptr<Source> {
+      if (!context.graph.source.columnar.empty()) return open_columnar_source(context, storage);
       if (context.graph.source.packed) return open_ordered_files(context, storage);
       return std::make_unique<HydfsSource>(context,
                                            std::make_unique<RemoteFiles>(context.graph, storage, context.woken));

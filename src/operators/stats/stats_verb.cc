@@ -136,7 +136,9 @@ std::optional<rows::Slot> required_slot(const StatsSpec& spec) {
 std::vector<rows::Slot> used_slots(const StatsSpec& spec) {
   std::vector<rows::Slot> slots = spec.keys;
   for (const Aggregation& aggregation : spec.aggregations) {
-    slots.insert(slots.end(), {aggregation.argument, aggregation.order});
+    using enum Aggregation::Kind;
+    if (aggregation.kind != kCountRows) slots.push_back(aggregation.argument);
+    if (aggregation.kind == kArgMin || aggregation.kind == kArgMax) slots.push_back(aggregation.order);
     slots.insert(slots.end(), aggregation.place.begin(), aggregation.place.end());
   }
   return slots;

@@ -20,6 +20,7 @@ bool may_compare(const ValueRange& range, std::string_view sign, const Value& co
   const Reading wanted = read_value(constant);
   if (range.is_text) {  // Texts such as 9 and 10 are not ordered by their bytes, so only equality can be ruled out.
     if (sign != "=" || constant.type != Type::kText || may_equal_other_text(wanted)) return true;
+    if (constant.text().find("\ufffd") != std::string_view::npos) return true;  // It stands for any invalid byte.
     return (range.least.is_null() || range.least.text() <= constant.text()) &&
            (range.greatest.is_null() || range.greatest.text() >= constant.text());
   }
