@@ -43,7 +43,7 @@ class Multiline {
   size_t complete_bytes(std::string_view text, bool quiet) const;
 
  private:
-  const std::optional<TableLayout> table_;
+  const std::optional<FileLayout> table_;
   const bool indent_;
   const Regex pattern_;  // With indent_ it matches the lines that continue a record, and otherwise the first lines.
 };

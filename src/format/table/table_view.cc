@@ -50,7 +50,7 @@ void split_written_cells(std::string_view row, const RecordLayout& layout, std::
 // Moves the cells of each row to the table's columns. The file's header becomes a blank line.
 class ReorderedCsv final : public FileView {
  public:
-  ReorderedCsv(std::unique_ptr<io::File> records, const TableLayout& layout, const std::vector<std::string>& header,
+  ReorderedCsv(std::unique_ptr<io::File> records, const FileLayout& layout, const std::vector<std::string>& header,
                uint64_t first_row, const std::string& name)
       : FileView(std::move(records)),
         layout_(layout),
@@ -106,7 +106,7 @@ class ReorderedCsv final : public FileView {
     rows_.back() = '\n';
   }
 
-  const TableLayout layout_;
+  const FileLayout layout_;
   const std::vector<uint32_t> order_;
   const size_t width_;
   std::vector<std::string> absent_;  // For each column, the cell that it has if the file lacks it.
@@ -119,7 +119,7 @@ class ReorderedCsv final : public FileView {
 // Chooses the view by the first bytes. Most files need none that has to start at their beginning after a restart.
 class TableView final : public FileView {
  public:
-  TableView(std::unique_ptr<io::File> text, TableLayout layout, std::string name)
+  TableView(std::unique_ptr<io::File> text, FileLayout layout, std::string name)
       : FileView(std::move(text)), layout_(std::move(layout)), name_(std::move(name)) {}
 
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
@@ -197,7 +197,7 @@ class TableView final : public FileView {
                       {{"tuple", shown_line(utf8)}, {"next", "add sample=all after the source, and start over"}});
   }
 
-  const TableLayout layout_;
+  const FileLayout layout_;
   const std::string name_;
   std::string head_;
   std::optional<Status> chosen_;
@@ -206,16 +206,16 @@ class TableView final : public FileView {
 }  // namespace
 
 template <class Fields>
-void fields_of(TableLayout& layout, Fields& f) {
+void fields_of(FileLayout& layout, Fields& f) {
   RecordLayout& records = layout.records;
   f(choice(records.kind, RecordLayout::Kind::kGluedJson), records.dialect, records.comment, records.backslashes,
     layout.names, choice(layout.encoding, Encoding::kWindows1252), layout.ragged);
 }
 
-std::string encode_table_layout(TableLayout layout) { return write_fields(std::move(layout)); }
+std::string encode_table_layout(FileLayout layout) { return write_fields(std::move(layout)); }
 
-std::optional<TableLayout> decode_table_layout(std::string_view bytes) {
-  TableLayout layout;
+std::optional<FileLayout> decode_table_layout(std::string_view bytes) {
+  FileLayout layout;
   const CsvDialect& dialect = layout.records.dialect;
   if (!read_fields(bytes, &layout) || dialect.quote == dialect.separator || dialect.separator == ' ')
     return std::nullopt;
@@ -234,7 +234,7 @@ std::vector<uint32_t> column_positions(const std::vector<std::string>& names, co
   return order;
 }
 
-std::unique_ptr<io::File> table_view(std::unique_ptr<io::File> text, const TableLayout& layout, std::string name) {
+std::unique_ptr<io::File> table_view(std::unique_ptr<io::File> text, const FileLayout& layout, std::string name) {
   return std::make_unique<TableView>(std::move(text), layout, std::move(name));
 }
 }  // namespace rs

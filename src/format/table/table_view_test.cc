@@ -12,7 +12,7 @@ namespace rs {
 namespace {
 constexpr RecordLayout kViewedCsv{RecordLayout::Kind::kCsv}, kViewedJson{RecordLayout::Kind::kJson};
 
-StatusOr<std::string> viewed(const std::string& text, const TableLayout& layout, size_t offset = 0) {
+StatusOr<std::string> viewed(const std::string& text, const FileLayout& layout, size_t offset = 0) {
   const auto view = table_view(std::make_unique<RewoundFile>(nullptr, text, true), layout, "c=9/x");
   std::string all;
   for (char piece[7];;) {
@@ -35,7 +35,7 @@ std::string random_table_text(std::mt19937* random) {
 }
 
 TEST(TableViewTest, MovesCellsToTheColumnsOfTheTable) {
-  const TableLayout layout{kViewedCsv, {"a", "b", "c"}};
+  const FileLayout layout{kViewedCsv, {"a", "b", "c"}};
   EXPECT_EQ(viewed("b,a\r\n\"x,\ny\",1\r\n1,2,3\n4,5", layout).value(), "\n\n1,\"x,\vy\",9\n1,2,3,\n5,4,9\n");
   EXPECT_EQ(viewed("1,2,3\r4,5,6\r", layout).value(), "1,2,3\n4,5,6\n");
   EXPECT_EQ(error_id(viewed("a,b,d\n1,2,3\n", layout).status()), ErrorId::kTableUnclear);
@@ -44,7 +44,7 @@ TEST(TableViewTest, MovesCellsToTheColumnsOfTheTable) {
 TEST(TableViewTest, GivesTheSameTextFromEveryRecordOn) {
   std::mt19937 random(1);
   for (int round = 0; round < 600; ++round) {
-    const TableLayout layout{round % 3 == 0 ? kViewedJson : kViewedCsv, {"a", "b"}};
+    const FileLayout layout{round % 3 == 0 ? kViewedJson : kViewedCsv, {"a", "b"}};
     const std::string text = std::array{"", "a,b\n", "b,a\n"}.at(round % 3) + random_table_text(&random);
     const std::string all = viewed(text, layout).value_or("");
     for (size_t end = all.find('\n'); end != all.npos; end = all.find('\n', end + 1))

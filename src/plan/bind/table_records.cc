@@ -10,19 +10,19 @@
 
 namespace rs {
 namespace {
-TableLayout layout_of_table(const SourceTable& table) {
-  TableLayout layout{.records = csv_layout(table), .encoding = table.encoding, .ragged = table.ragged};
+FileLayout layout_of_table(const SourceTable& table) {
+  FileLayout layout{.records = csv_layout(table), .encoding = table.encoding, .ragged = table.ragged};
   if (table.format == TableFormat::kJson)
     layout.records.kind = table.syntax.glued ? RecordLayout::Kind::kGluedJson : RecordLayout::Kind::kJson;
   return layout;
 }
 
-std::optional<TableLayout> layout_of_objects(const SourceSpec& source) {
+std::optional<FileLayout> layout_of_objects(const SourceSpec& source) {
   RS_CHECK(source.table.has_value(), "the table was recognized");
   const auto read = source.settings.find("read");
   const bool by_lines =
       source.table->multiline == false || (read != source.settings.end() && read->second != "in-order");
-  TableLayout layout = layout_of_table(*source.table);
+  FileLayout layout = layout_of_table(*source.table);
   if (source.format == TableFormat::kJson)
     return by_lines || source.codec != nullptr ? std::nullopt : std::optional(layout);
   if (by_lines) layout.records.kind = RecordLayout::Kind::kLines;
