@@ -45,8 +45,8 @@ constexpr Setting kRegistrySetting = {"registry", "URL|connection", "the schema 
                                         return value == kConnectionRegistry ? Ok() : parse_registry_url(value).status();
                                       }};
 constexpr Setting kSchemaSetting = {"schema", "FILE", "the schema of avro: or protobuf: messages"};
-constexpr Setting kMessageSetting = {"message", "NAME", "the type in that file (default: the first)"};
-constexpr Setting kPinnedSetting = {kPinnedSchema, "TEXT", "the content of that file, which submit adds"};
+constexpr Setting kMessageSetting = {"message", "NAME", "the type in the schema (default: the first)"};
+constexpr Setting kPinnedSetting = {kPinnedSchema, "TEXT", "the content of schema=, which submit adds"};
 
 constexpr Setting kKafkaSourceSettings[] = {
     {"from", "oldest|latest|TIME|10m", "where to start (default: the oldest message)",

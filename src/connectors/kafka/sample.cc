@@ -93,8 +93,13 @@ StatusOr<DataType> expected_row_type(const ExternalRequest& request, const Codec
     if ((*latest)->type != codec.messages->registry_type && request.wants_sample && sample.lines.empty())
       return make_error(ErrorId::kBadSchema,
                         "the subject " + topic + "-value is " + describe_other_format((*latest)->type));
-    if (const auto compiled = codec.messages->compile((*latest)->schema); compiled.ok())
-      widen_type((*compiled)->row_type_of(sample.first_payload), &row_type);
+    const StatusOr<std::unique_ptr<MessageSchema>> compiled = codec.messages->compile((*latest)->schema);
+    const bool is_chosen = request.end.settings.contains("message");
+    if (compiled.ok())
+      widen_type(is_chosen ? (*compiled)->row_type() : (*compiled)->row_type_of(sample.first_payload), &row_type);
+    else if (is_chosen)
+      return make_error(ErrorId::kBadSchema,
+                        "the subject " + topic + "-value: " + std::string(compiled.status().message()));
   }
   widen_type(sample.row_type, &row_type);
   return row_type;

@@ -30,10 +30,11 @@ StatusOr<std::string> read_schema_file(const std::string& path, io::Directory* f
 }
 
 // An import is relative to the root of its project: the directory of the schema, or one above it in the given path.
-std::string path_of_import(const std::string& schema_path, const std::string& name, io::Directory* files) {
+std::optional<std::string> path_of_import(const std::string& schema_path, const std::string& name,
+                                          io::Directory* files) {
   for (std::string folder = io::folder_of(schema_path);; folder = io::folder_of(folder)) {
     if (files->stat(folder + "/" + name).ok()) return folder + "/" + name;
-    if (folder == io::folder_of(folder)) return io::folder_of(schema_path) + "/" + name;
+    if (folder == io::folder_of(folder)) return std::nullopt;
   }
 }
 
@@ -65,7 +66,9 @@ Status pin_schema_file(const Codec* codec, io::Directory* files, Settings* setti
       return bad_schema_file(next == 0 ? path : schema.imports[next - 1].name, std::string(names.status().message()));
     for (const std::string& name : *names) {
       if (std::ranges::count(schema.imports, name, &SchemaText::Import::name) > 0) continue;
-      RS_ASSIGN_OR_RETURN(imported, read_schema_file(path_of_import(path, name, files), files, &bytes_left));
+      const std::optional<std::string> found = path_of_import(path, name, files);
+      if (!found) continue;  // It may define only options. Otherwise the codec reports it.
+      RS_ASSIGN_OR_RETURN(imported, read_schema_file(*found, files, &bytes_left));
       schema.imports.push_back({name, std::move(imported)});
     }
   }

@@ -76,6 +76,9 @@ Status ValueEncoder::check(bool may_register) {
   if (!registry_) return Ok();
   if (file_) return may_register ? register_file() : registry_->latest(subject_).status();
   RS_ASSIGN_OR_RETURN(version, latest_version());
+  if (version.id == 0 && settings_.contains("message"))
+    return make_error(ErrorId::kBadSchema, "message= chooses a type, but the subject " + subject_ + " has no schema",
+                      {{"next", "add schema=FILE, or omit message="}});
   if (version.is_derived) return Ok();
   return check_columns(version.compiled->row_type(), "the subject " + subject_, ErrorId::kSchemaRefused);
 }
@@ -186,6 +189,8 @@ Status ValueEncoder::register_rows(DataType observed) {
   refusal_ = is_refused ? report_of(extended).message : "";
   id_ = version.id;
   compiled_ = std::move(version.compiled);
+  exact_.reset();
+  if (version.is_derived) exact_.emplace(compiled_->row_type(), hints_.fixed);
   return Ok();
 }
 
@@ -219,7 +224,8 @@ Status ValueEncoder::encode(std::string_view row, std::string* value) {
     return Ok();
   }
   RS_CHECK(compiled_ != nullptr, "the schema in use is compiled");
-  const Status encoded = compiled_->encode(row, registry_ ? Framing::kRegistry : Framing::kBare, value);
+  Status encoded = compiled_->encode(row, registry_ ? Framing::kRegistry : Framing::kBare, value);
+  if (encoded.ok() && exact_) encoded = exact_->check(row);
   if (encoded.ok()) return Ok();
   const std::string schema =
       file_ ? settings_.at("schema") : absl::StrCat("schema ", id_, " of the subject ", subject_);

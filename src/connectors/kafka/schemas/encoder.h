@@ -7,6 +7,7 @@
 #include <string>
 
 #include "codecs/infer_types.h"
+#include "connectors/kafka/schemas/exact_values.h"
 #include "connectors/kafka/schemas/registry.h"
 #include "connectors/table_shape.h"
 
@@ -51,7 +52,8 @@ class ValueEncoder {
   std::optional<codecs::TypeInference> observed_;
   bool has_rows_ = false;  // It has seen one.
   std::unique_ptr<MessageSchema> compiled_;
-  uint32_t id_ = 0;      // That of the schema in use, or 0 if it has none.
-  std::string refusal_;  // Why the last attempt to extend the schema has failed.
+  std::optional<ExactValues> exact_;  // It is set if that schema is a derived one.
+  uint32_t id_ = 0;                   // That of the schema in use, or 0 if it has none.
+  std::string refusal_;               // Why the last attempt to extend the schema has failed.
 };
 }  // namespace rs

@@ -21,6 +21,7 @@
 namespace rs {
 namespace {
 constexpr size_t kMostSchemaReferences = 1000, kMostRegistryMessageBytes = 500;
+constexpr char kGuidsPath[] = "/schemas/guids/";
 constexpr uint32_t kSubjectNotFound = 40401, kSchemaNotFound = 40403;  // The code between them is for a version.
 
 // The result is empty unless the text is a JSON object with that member.
@@ -83,7 +84,10 @@ struct SchemaRegistry::Reply {
 };
 
 SchemaRegistry::SchemaRegistry(const ExternalEnd& end, ExternalAccess access)
-    : url_(end.url), named_(setting_of(end.settings, "registry")), access_(std::move(access)) {}
+    : url_(end.url),
+      named_(setting_of(end.settings, "registry")),
+      message_(setting_of(end.settings, "message")),
+      access_(std::move(access)) {}
 
 // The password goes only to the connection's own registry, or any job could have it sent elsewhere.
 Status SchemaRegistry::connect() {
@@ -144,7 +148,9 @@ StatusOr<std::optional<SchemaRegistry::Reply>> SchemaRegistry::ask_once(const st
     if (body.empty() ? !reply.found.schema.text.empty() : reply.found.id > 0) return std::optional(std::move(reply));
   } else if (response.ok() && response->status == 404) {
     const uint32_t code = reply_number(response->body, "error_code");
-    if (code >= kSubjectNotFound && code <= kSchemaNotFound) return std::optional<Reply>();
+    // An older registry has no GUIDs, and reports the path as unknown.
+    const bool lacks_guid = path.starts_with(kGuidsPath) && !reply_member(response->body, "error_code").empty();
+    if (lacks_guid || (code >= kSubjectNotFound && code <= kSchemaNotFound)) return std::optional<Reply>();
   }
   http_.reset();
   RS_RETURN_IF_ERROR(response.status());
@@ -200,11 +206,13 @@ SchemaRegistry::Found SchemaRegistry::with_imports(const std::string& path) {
 }
 
 SchemaRegistry::Found SchemaRegistry::by_id(std::string_view id) {
-  return with_imports((id.size() == kSchemaIdBytes ? "/schemas/ids/" : "/schemas/guids/") + schema_id_text(id));
+  return with_imports((id.size() == kSchemaIdBytes ? "/schemas/ids/" : kGuidsPath) + schema_id_text(id));
 }
 
 SchemaRegistry::Found SchemaRegistry::latest(const std::string& subject) {
-  return with_imports(subject_path(subject) + "/versions/latest");
+  Found found = with_imports(subject_path(subject) + "/versions/latest");
+  if (found.ok() && *found) (*found)->schema.message = message_;
+  return found;
 }
 
 SchemaRegistry::Found SchemaRegistry::find(const ProposedSchema& proposed) {

@@ -37,8 +37,8 @@ class SchemaRegistry {
   using Found = StatusOr<std::optional<RegisteredSchema>>;
   SchemaRegistry(const ExternalEnd& end, ExternalAccess access);
 
-  Found by_id(std::string_view id);  // See FramedValue::id.
-  Found latest(const std::string& subject);
+  Found by_id(std::string_view id);            // See FramedValue::id.
+  Found latest(const std::string& subject);    // The result has the type that message= chooses.
   Found find(const ProposedSchema& proposed);  // The result lacks the imports.
   // Returns the id. A schema that the subject has needs no permission to write. Errors: also kSchemaRefused.
   StatusOr<uint32_t> add(const ProposedSchema& proposed);
@@ -52,7 +52,7 @@ class SchemaRegistry {
   Found with_imports(const std::string& path);
 
   const Url url_;
-  const std::string named_;  // The value of registry=.
+  const std::string named_, message_;  // The values of registry= and message=.
   const ExternalAccess access_;
   Connection connection_;
   RegistryAddress address_;

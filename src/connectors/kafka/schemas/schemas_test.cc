@@ -132,6 +132,19 @@ TEST_F(KafkaSchemasTest, ARowIsRejectedIfTheRegistryRefusesItsNewColumn) {
   EXPECT_EQ(server_.committed_lines("t"), "{\"a\":1}\n{\"a\":3}\n");
 }
 
+TEST_F(KafkaSchemasTest, OnlyADeclaredTypeMayChangeAValue) {
+  end_.settings["types"] = "f:float";
+  open_sink();
+  write(R"({"n":1,"d":[0.5],"o":{"t":"2026-03-01T12:00:00Z"}})");
+  for (const char* row : {R"({"n":"007"})", R"({"d":[1,9007199254740993]})", R"({"d":[0.1234567890123456789]})",
+                          R"({"o":{"t":"2026-03-01T12:00:00.123456789Z"}})"}) {
+    write(row);
+    EXPECT_EQ(sink_->take_rejected().size(), 1u) << row;
+  }
+  write(R"({"f":0.123456789012,"d":[3,0.10000000000000001,1e300,null],"o":null})");
+  EXPECT_EQ(sink_->committed(), 2u);
+}
+
 TEST(KafkaSchemas, ATypeGainsMembersAndDigitsButNeverAnotherKind) {
   DataType type = parse_schema("a:bigint,b:bigint,c:list(struct(x:date)),d:decimal(9,2)").value();
   widen_type(parse_schema("e:text,d:decimal(38,1),c:list(struct(y:blob,x:text)),b:text,a:double").value(), &type);

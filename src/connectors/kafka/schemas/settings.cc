@@ -74,7 +74,7 @@ Status check_schema_settings(const Settings& settings, const Codec* codec, bool 
       {"schema", codec != nullptr || (of_sink && names_registry), "needs avro: or protobuf: before the topic"},
       {"schema", of_sink || !names_registry, "cannot be used with registry=, whose messages name their own schema"},
       {kPinnedSchema, has_file, "needs schema="},
-      {"message", has_file && codec != nullptr, "chooses a type in the file of schema="},
+      {"message", codec != nullptr, "needs avro: or protobuf: before the topic"},
       {"subject", names_registry || (codec != nullptr && !has_file), "needs registry="},
       {"types", !has_file, "cannot be used with schema=, which has the types"},
       {"newline", codec == nullptr, "applies only to text"},

@@ -11,6 +11,7 @@ bool is_wider_number(const DataType& more, const DataType& type) {
   using Kind = DataType::Kind;
   if (type.kind == Kind::kDecimal)
     return more.kind == Kind::kDecimal && more.scale >= type.scale && more.precision >= type.precision;
+  if (type.kind == Kind::kFloat) return more.kind == Kind::kDouble;
   if (type.kind < Kind::kInt8 || type.kind > Kind::kUint64) return false;
   return more.kind == Kind::kDouble || more.kind == Kind::kDecimal ||
          (more.kind == Kind::kInt64 && type.kind != Kind::kUint64);
