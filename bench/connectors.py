@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Measures exactly-once jobs from Kafka to Kafka beside Flink, Kafka Streams and a bare librdkafka loop, and loading a
-PostgreSQL table beside psql. It starts the servers on loopback, and checks every result.
+"""Measures exactly-once jobs from Kafka to Kafka beside Flink, Kafka Streams and a bare librdkafka loop, Avro beside
+JSON, and loading a PostgreSQL table beside psql. It starts the servers on loopback, and checks every result.
 
 It takes about ten minutes, and needs Maven, Java 17 and PostgreSQL. To tune RainStorm without waiting for the peers:
 
@@ -23,6 +23,7 @@ sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__f
 from clients import require  # noqa: E402
 from connectors_engines import (PARTITIONS, STAGES, BareLoop, Engine, Flink, KafkaStreams, OnCluster, OneProcess,  # noqa: E402
                                 build_bare_loop)
+from connectors_formats import avro  # noqa: E402
 from connectors_runs import LATENCY_RATE, PAGES, Clicks, Run, latencies_ms, throughput_run  # noqa: E402
 from job_times import NODES, RunningCluster  # noqa: E402
 from kafka_server import KafkaServer  # noqa: E402
@@ -163,7 +164,7 @@ def engines_of(text: str) -> list[str]:
 
 
 def main() -> int:
-    parser = command_line("connectors", __doc__, [filter, count, latency, postgres])
+    parser = command_line("connectors", __doc__, [filter, count, latency, avro, postgres])
     parser.add_argument("--messages", type=int, default=0, help=f"number of messages or rows ({MESSAGES})")
     parser.add_argument("--runs", type=int, default=0, help="measured runs of each contestant (3)")
     parser.add_argument("--engines", type=engines_of, default=ENGINES, metavar=",".join(ENGINES))
