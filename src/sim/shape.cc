@@ -174,6 +174,10 @@ class Builder {
       for (const uint64_t size = random_.below(6) == 0 ? 0 : knob("bytes"); texts[p].size() < size;)
         absl::StrAppend(&texts[p], p, ".", texts[p].size(), " ", make_line(false, 0), "\n");
     }
+    job_.has_schemas = workload_.knob("schemas").high > 0;
+    for (size_t p = 0; job_.has_schemas && p < texts.size(); ++p)  // Each row has one of several columns.
+      for (const std::string& line : lines_of(std::exchange(texts[p], "")))
+        absl::StrAppend(&texts[p], "{\"c", random_.below(4), "\":\"", line, "\"}\n");
     job_.topics = {texts};
     job_.topic_partitions = workload_.knob("topic_partitions");
     put_files({});

@@ -42,6 +42,7 @@ struct Job {
   std::vector<std::string> objects;              // The texts of an input in S3.
   std::vector<std::vector<std::string>> topics;  // For each input in Kafka: the texts of its partitions.
   Range topic_partitions = {0, 0};               // The knob of that name.
+  bool has_schemas = false;                      // See the knob `schemas`.
   std::string stream, other_stream;              // the other one is not what a state has begun with
   uint64_t state_bytes = 0;                      // A task spills what exceeds this. Zero: it has no scratch space.
   std::set<std::string> checked_outputs;         // Their servers reject each line with kRejectedWord.

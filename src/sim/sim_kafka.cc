@@ -7,18 +7,38 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "codecs/codec.h"
+#include "codecs/message_codec.h"
 #include "connectors/registry.h"
 #include "io/sim/call_threads.h"
+#include "re2/re2.h"
 
 namespace rs::sim {
 namespace {
 constexpr const char* kFirstTopic = "in0";
 constexpr int64_t kProducingNs = 60 * kMillisecond;  // A topic that is followed gets its messages within this time.
 
-ExternalEnd end_in_kafka(std::string topic, Settings settings) {
+ExternalEnd end_in_kafka(std::string topic, Settings settings, bool has_schemas) {
+  if (has_schemas) settings["registry"] = FakeRegistry::kUrl;
   return {.job = derived_uuid("job"),
           .url = {.scheme = "kafka", .host = "fake", .path = std::move(topic)},
-          .settings = std::move(settings)};
+          .settings = std::move(settings),
+          .is_json = has_schemas,
+          .codec = has_schemas ? "avro" : ""};
+}
+
+// The row has one column of text, and gets a schema with just that.
+std::string avro_message(const std::string& topic, const std::string& row, FakeRegistry* registry) {
+  RS_CHECK(row.starts_with("{\""), "the row is JSON");
+  const DataType type = parse_schema(row.substr(2, row.find('"', 2) - 2) + ":text").value();
+  return registry->encode(registry->add(topic + "-value", find_codec("avro")->messages->schema_for(type).value()), row);
+}
+
+// Which other columns a row of the output has depends on how far the sink's schema had grown.
+std::string without_null_columns(std::string rows) {
+  static const auto& null_column = *new RE2(R"(,"c\d":null|"c\d":null,)");
+  RE2::GlobalReplace(&rows, null_column, "");
+  return rows;
 }
 }  // namespace
 
@@ -121,7 +141,7 @@ void SimKafka::bind_source(const std::string& input, const std::vector<std::stri
   }
   const bool is_pattern = topic_partitions_ > 0 && (at_first < partitions || random_.coin());
   ExternalEnd end = end_in_kafka(is_pattern ? input + "-*" : absl::StrJoin(topics, ","),
-                                 source->endless ? Settings() : Settings{{"until", "end"}});
+                                 source->endless ? Settings() : Settings{{"until", "end"}}, job_.has_schemas);
   end.config = kKafkaSource.external->resolve({end, server_.access(nullptr)}).value().config;
   source->config = encode_end(end);
   if (!source->endless && random_.coin()) produce(address_of(input, 0), "a message after the end");
@@ -132,14 +152,15 @@ void SimKafka::produce(const KafkaPartition& partition, const std::string& line)
   if (input_replaced_) return;
   create_partition(partition);
   const auto& [topic, index] = partition;
-  server_.append(topic, index, line,
+  server_.append(topic, index,
+                 job_.has_schemas && line.starts_with('{') ? avro_message(topic, line, &server_.registry) : line,
                  random_.below(3) == 0 ? std::optional(FakeKafka::Outcome::kCommitted) : std::nullopt);
   if (random_.below(8) == 0) server_.append(topic, index, "an aborted message", FakeKafka::Outcome::kAborted);
 }
 
 void SimKafka::bind_sink(SinkSpecPhysical* sink) {
   is_used_ = true;
-  ExternalEnd end = end_in_kafka(sink->path, {});
+  ExternalEnd end = end_in_kafka(sink->path, {}, job_.has_schemas);
   end.config = kKafkaSink.external->resolve({end, server_.access(nullptr)}).value();
   sink->config = encode_end(end);
   world_.disk.put(sink->path, "");
@@ -160,7 +181,8 @@ void SimKafka::run_in(io::ProcessId process) {
 void SimKafka::show_outputs() {
   for (const Output& output : job_.outputs) {
     if (!server_.topics.contains(output.path)) continue;
-    const std::string lines = server_.committed_lines(output.path);
+    std::string lines = server_.committed_lines(output.path);
+    if (job_.has_schemas) lines = without_null_columns(std::move(lines));
     if (lines != world_.disk.contents(output.path)) world_.disk.put(output.path, lines);
     compact_input(lines);
   }
@@ -179,13 +201,15 @@ void SimKafka::compact_input(const std::string& committed) {
 
 void SimKafka::crash(int64_t down_ns) {
   if (!is_used_) return;
-  server_.is_down = true;
-  world_.scheduler.post(world_.clock.now_ns() + down_ns, [this] { server_.is_down = false; });
+  bool* const is_down = job_.has_schemas && random_.below(4) > 0 ? &server_.registry.is_down : &server_.is_down;
+  *is_down = true;
+  world_.scheduler.post(world_.clock.now_ns() + down_ns, [is_down] { *is_down = false; });
 }
 
 bool SimKafka::break_request() {
   if (!is_used_) return false;
   const uint64_t fault = random_.below(job_.checked_outputs.empty() ? 9 : 8);  // Only bad lines may be quarantined.
+  if (fault < 4 && job_.has_schemas) ++server_.registry.lost_responses;
   if (fault < 2) ++server_.lost_requests;
   if (fault == 2 || fault == 3) ++server_.lost_commit_responses;
   if (fault == 4 || fault == 5) ++server_.delayed_commits;

@@ -32,6 +32,7 @@ const std::map<std::string, Range>& knob_table() {
       {"horizon_ms", {5, 60}},    // faults happen until then
       {"sync_us", {20, 600}},
       {"topic_partitions", {0, 0}},  // Unless it is 0, an input in Kafka is spread over topics of so many partitions.
+      {"schemas", {0, 0}},           // 1: the topics hold Avro, and their lines are JSON.
       {"late_channel",
        {0, 0}},  // 1: the quarantine gets its channel from the sink only after a row has failed the job.
       // Only for a workload that names queries.
