@@ -22,6 +22,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   avro::put_bytes(avro::kBlockCodecs[size % 4].name, &file);
   avro::put_long(2, &file.append(1 + avro::kMarkerBytes, '\0'));
   avro::put_bytes(bytes, &file);
-  avro_file_text(bytes.starts_with("Obj") ? bytes : file.append(avro::kMarkerBytes, '\0'), 1 + size % 97, 1 << 16);
+  avro_file_text(bytes.starts_with("Obj") ? bytes : file.append(avro::kMarkerBytes, '\0'), 1 + size / 2, 1 << 16);
   return 0;
 }

@@ -26,6 +26,20 @@ std::optional<int64_t> split_decimal(std::string_view text, std::string* digits)
   return std::ssize(fraction) - exponent;
 }
 
+// Keeps `length` digits, and rounds half away from zero.
+void round_digits(int64_t length, std::string* digits) {
+  RS_CHECK(length < std::ssize(*digits), "a digit is dropped");
+  const bool rounds_up = length >= 0 && (*digits)[static_cast<size_t>(length)] >= '5';
+  digits->resize(static_cast<size_t>(std::max<int64_t>(length, 0)));
+  if (!rounds_up) return;
+  auto digit = digits->rbegin();
+  for (; digit != digits->rend() && *digit == '9'; ++digit) *digit = '0';
+  if (digit != digits->rend())
+    ++*digit;
+  else
+    digits->insert(digits->begin(), '1');
+}
+
 void to_twos_complement(std::string_view digits, bool negative, std::string* bytes) {
   bytes->assign(digits.size() / 2 + 1, '\0');
   for (const char digit : digits) {
@@ -81,11 +95,11 @@ bool JsonInput::cast(DataType::Kind kind, const JsonValue& value) {
 }
 
 std::optional<int64_t> JsonInput::integer(DataType::Kind kind, const JsonValue& value) {
-  const bool is_date = kind == DataType::Kind::kDate;
-  if (!cast(is_date ? DataType::Kind::kTimestamp : kind, value)) return std::nullopt;
+  const bool is_strict_date = kind == DataType::Kind::kDate && rounding_ == Rounding::kRefused;
+  if (!cast(is_strict_date ? DataType::Kind::kTimestamp : kind, value)) return std::nullopt;
   RS_CHECK(batch_.integers.size() == 1, "the type is stored as an integer");
   const int64_t number = batch_.integers[0];
-  if (!is_date) return number;
+  if (!is_strict_date) return number;
   if (std::abs(number) == INT64_MAX) return number < 0 ? -INT32_MAX : INT32_MAX;
   return number % rows::kDayMicros == 0 ? std::optional(number / rows::kDayMicros) : std::nullopt;
 }
@@ -120,10 +134,10 @@ std::optional<JsonInput::Decimal> JsonInput::decimal(const JsonValue& value, int
   const int chosen = scale.value_or(static_cast<int>(*written));
   if (!digits_.empty()) {
     const int64_t length = std::ssize(digits_) + chosen - *written;
-    if (length <= static_cast<int64_t>(digits_.find_last_not_of('0')) ||
-        length > std::min(precision, kLongestDecimalDigits))
-      return std::nullopt;
-    digits_.resize(static_cast<size_t>(length), '0');
+    const bool loses_digits = length <= static_cast<int64_t>(digits_.find_last_not_of('0'));
+    if (length > kLongestDecimalDigits || (loses_digits && rounding_ == Rounding::kRefused)) return std::nullopt;
+    loses_digits ? round_digits(length, &digits_) : digits_.resize(static_cast<size_t>(length), '0');
+    if (std::ssize(digits_) > precision) return std::nullopt;
   }
   to_twos_complement(digits_, negative, &unscaled_);
   return Decimal{without_sign_extension(unscaled_), chosen, std::max(static_cast<int>(digits_.size()), 1)};

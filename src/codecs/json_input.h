@@ -16,8 +16,12 @@ namespace rs::codecs {
 inline bool is_absent(const JsonValue& value) { return value.kind == JsonValue::Kind::kAbsent; }
 inline bool is_missing(const JsonValue& value) { return is_absent(value) || value.is_null(); }
 
+// Whether a cast may round a decimal, or drop the time of day from a date.
+enum class Rounding : uint8_t { kRefused, kAllowed };
+
 class JsonInput {
  public:
+  explicit JsonInput(Rounding rounding = Rounding::kRefused) : rounding_(rounding) {}
   using Values = std::span<const JsonValue>;  // Valid until the next call with the same depth.
 
   // These return nothing after a failure. children() lists elements, or keys and values in turn. members() has one
@@ -25,8 +29,8 @@ class JsonInput {
   std::optional<Values> children(const JsonValue& value, size_t depth);
   std::optional<Values> members(const JsonValue& object, const MemberIndex& index, size_t depth, bool exact = false);
 
-  // The casts are those of types=, but they round no decimal and drop no time of day. Each returns nothing if the type
-  // cannot hold the value, and its bytes are valid until the next cast. REQUIRES: the value is not missing.
+  // The casts are those of types=. Each returns nothing if the type cannot hold the value, and its bytes are valid
+  // until the next cast. REQUIRES: the value is not missing.
   std::optional<int64_t> integer(DataType::Kind kind, const JsonValue& value);  // Also for booleans, dates and times.
   std::optional<double> real(DataType::Kind kind, const JsonValue& value);
   std::optional<std::string_view> bytes(DataType::Kind kind, const JsonValue& value);  // For blobs and UUIDs.
@@ -51,6 +55,7 @@ class JsonInput {
  private:
   bool cast(DataType::Kind kind, const JsonValue& value);
 
+  const Rounding rounding_;
   JsonLevels levels_;
   std::deque<std::vector<JsonValue>> members_;
   ColumnBatch batch_;

@@ -46,7 +46,7 @@ inline std::string compiled_columns(const Codec& codec, const SchemaText& text) 
 // Takes any bytes as a message and as a row.
 inline void exercise_schema(MessageSchema& schema, std::string_view bytes) {
   decoded(schema, bytes, Framing::kRegistry, 500);
-  for (const std::string& row : {decoded(schema, bytes), std::string(bytes)}) {
+  for (const std::string& row : {decoded(schema, bytes, Framing::kBare, 2000), std::string(bytes)}) {
     if (std::string message; schema.encode(row, Framing::kBare, &message).ok()) {
       const std::string again = decoded(schema, message);
       RS_CHECK(

@@ -34,7 +34,7 @@ class CompiledSchema final : public MessageSchema {
 
   Status encode(std::string_view json_object, Framing framing, std::string* message) override {
     if (is_wrong_choice(framing)) return wrong_choice();
-    if (encoder_ == nullptr) encoder_ = std::make_unique<Encoder>();
+    if (encoder_ == nullptr) encoder_ = std::make_unique<Encoder>(Rounding::kRefused);
     const size_t begin = message->size();
     RS_RETURN_IF_ERROR(encoder_->encode(*schema_->row, json_object, message));
     if (!omits_length(framing)) return Ok();

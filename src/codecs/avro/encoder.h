@@ -16,6 +16,7 @@ inline void put_bytes(std::string_view bytes, std::string* out) {
 
 class Encoder {
  public:
+  explicit Encoder(Rounding rounding) : in_(rounding) {}
   // Appends the record. Errors: plain kInvalidArgument, after which `out` is as it was.
   Status encode(const Type& row, std::string_view json_object, std::string* out);
 
