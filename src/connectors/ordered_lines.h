@@ -15,8 +15,8 @@
 namespace rs {
 struct LineRules {
   size_t max_line_bytes = 0;
-  const Multiline* records = nullptr;     // If it is set, each record is read as one line.
-  std::optional<RecordLayout> csv = {};   // If it is set, a line feed within quotes becomes kCellBreak.
+  const Multiline* records = nullptr;    // If it is set, each record is read as one line.
+  std::optional<RecordLayout> csv = {};  // If it is set, a line feed within quotes becomes kCellBreak.
   std::optional<FileLayout> table = {};  // It takes the place of `csv` from kFormatRevision on.
 };
 

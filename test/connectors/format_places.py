@@ -3,12 +3,14 @@ import collections
 import gzip
 import itertools
 import json
+import re
+import signal
 import subprocess
 
 from kafka_server import KafkaServer
 from kafka_topics import Client, Topics
 from postgres_server import PostgresServer
-from real_cluster import eventually
+from real_cluster import check, eventually
 from registry_server import MockRegistry
 from s3_server import S3Server
 
@@ -31,6 +33,7 @@ SOURCES = {
     "stream": Source("kStreamSource", "stream:{} until=end", "stream", 0),
     "s3": Source("kS3Source", f"s3://{BUCKET}/{{}}/", "s3", 2),
     "s3 on a cluster": Source("kS3Source", f"s3://{BUCKET}/{{}}/", "s3", 2, command="submit"),
+    "s3 in ranges": Source("kS3Source", f"s3://{BUCKET}/{{}}/ read=ranges", "s3", 2),
     "tail:s3": Source("kS3TailSource", f"tail:s3://{BUCKET}/{{}}/", "s3", 2, True),
     "kafka": Source("kKafkaSource", KAFKA.url("{}") + " until=end", "kafka", 0),
     "hdfs": Source("kHdfsSource", "hdfs:///{}/", "nowhere", 0),
@@ -89,11 +92,14 @@ class Site(Client):
                                or f"{out.read_bytes()} {err.read_bytes()}")
             finally:
                 process.kill()
-        return Outcome(out.read_text(errors="replace").splitlines(), err.read_text(errors="replace"), process.returncode > 0)
+        check(process.returncode >= 0 or process.returncode == -signal.SIGKILL, f"{words} crashed: {err.read_bytes()}")
+        said = re.sub("warning: the meta store is embedded.*\n", "", err.read_text(errors="replace"))
+        return Outcome(out.read_text(errors="replace").splitlines(), said, process.returncode > 0)
 
     def job(self, source, form, files, rest, enough=1):
         """Runs the job `form`:`source` `rest` on the files."""
-        job = f"{form}{':' if form else ''}{source.address.format(self.place(source, files))}{options(form, source.store)} {rest}"
+        address = source.address.format(self.place(source, files))
+        job = f"{form}{':' if form else ''}{address}{options(form, source.store)} {rest}"
         given = b"".join(*files.values()) if source.store == "pipe" else b""
         return self.attempt([source.command, "-q", job], given, enough if source.endless else None)
 

@@ -13,8 +13,11 @@
 #include "cli/client/meter.h"
 #include "cli/client/upload.h"
 #include "cli/format.h"
+#include "cli/notes.h"
 #include "connectors/file/inputs.h"
 #include "control/shipment.h"
+#include "format/binary_input.h"
+#include "format/packing.h"
 #include "operators/lookup/lookup.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/lookup_tables.h"
@@ -142,6 +145,10 @@ class Shipping {
       auto input =
           source.is_stdin() && *stream ? std::move(**stream) : LocalInput::open_text(paths[i], console_, backend_);
       if (!input.ok()) return input.status();
+      RS_ASSIGN_OR_RETURN(head, input->read(kSignatureBytes, cancelled_));
+      if (const std::string warning = binary_warning(head, paths[i]); !warning.empty())
+        shipped_.notes.push_back(warning_line(warning, false));
+      input->rewind(std::move(head));
       if (source.table && i < source.table->files.size()) input->read_as(source.table->files[i]);
       RS_RETURN_IF_ERROR(send(name, &*input));
       shipped_.uploads.push_back(name);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/cluster_call.h"
@@ -51,6 +52,12 @@ StatusOr<SourceTable> recognize_in_hydfs(JobSpec* job, ApiClient* client) {
       *job, paths, [&](size_t file) { return download_sample(paths[file], client); }, storage_calls(client));
 }
 
+StatusOr<SourceTable> table_sampled_by_node(const SourceSpec& source) {
+  StatusOr<SourceTable> table = table_of(source.format, source.options);
+  if (table.ok() && source.options.contains("notes")) table->notes = absl::StrSplit(source.options.at("notes"), '\n');
+  return table;
+}
+
 // A job that exists keeps the table that was recognized for it, because the header may be gone by now.
 StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> filters, const SourceSpec& earlier,
                                      ApiClient* client) {
@@ -63,7 +70,7 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> 
   if (job.source.is_external()) {  // The node has the connection.
     const JobSpec question{.source = job.source, .stages = std::move(filters), .sink = {.csv = job.sink.csv}};
     const StatusOr<JobSpec> found = check_connections(one_line(question), client, kOnlySample);
-    if (found.ok()) return table_of(found->source.format, found->source.options);
+    if (found.ok()) return table_sampled_by_node(found->source);
     // A job that exists can be resumed or attached to while its server is away.
     const bool exists = earlier.format == TableFormat::kJson && earlier.paths == job.source.paths;
     return exists ? recognize_table(job, 0, nullptr) : found.status();

@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/codec.h"
+#include "codecs/file_codec.h"
 #include "codecs/packed_file.h"
 #include "connectors/external/table_inspector.h"
 #include "connectors/s3/key_pattern.h"
@@ -155,6 +157,16 @@ StatusOr<bool> suits_ranges(Bucket* bucket, const std::vector<Object>& objects, 
   return true;
 }
 
+// Columns and row groups are worth requests of their own unless the objects are small. Only a job from kFormatRevision
+// on has ExternalEnd::codec.
+bool suits_columns(const ExternalEnd& end, const std::vector<Object>& objects, uint64_t bytes) {
+  const Codec* const codec = find_codec(end.codec);
+  if (codec == nullptr || codec->files == nullptr || codec->files->open_columns == nullptr || objects.empty())
+    return false;
+  return std::ranges::none_of(objects, &Object::in_archive) &&
+         (bytes / objects.size() >= kReadBytes || end.settings.contains("read"));
+}
+
 // Times in a listing may be whole seconds, so the objects of the last one are named one by one.
 Status skip_existing(Bucket* bucket, const KeyPattern& pattern, SourceConfig* config) {
   return for_each_match(bucket, pattern, [config](Object object) {
@@ -216,11 +228,13 @@ StatusOr<ExternalInput> find_objects(const ExternalRequest& request) {
   if (!request.wants_sample) RS_RETURN_IF_ERROR(read_first(&bucket, request, objects).status());
   // A task that starts in the middle of a CSV object cannot tell whether it is within quotes.
   const bool allows_ranges = end.settings.contains("read") ? end.settings.at("read") == "ranges" : !end.is_csv;
-  RS_ASSIGN_OR_RETURN(in_ranges, allows_ranges && !in_order ? suits_ranges(&bucket, objects, bytes) : false);
+  RS_ASSIGN_OR_RETURN(in_ranges, !allows_ranges || in_order ? false
+                                 : end.codec.empty()        ? suits_ranges(&bucket, objects, bytes)
+                                                            : suits_columns(end, objects, bytes));
   for (size_t i = 0; in_ranges && i < objects.size(); ++i)
     input.files.push_back({.path = object_url(end.url, objects[i].key),
                            .at_start = {.type = io::FileStat::Type::kRegular, .size = objects[i].size}});
-  input.bytes = in_ranges ? bytes : 0;  // Progress counts the bytes of the text.
+  input.bytes = in_ranges && end.codec.empty() ? bytes : 0;  // Progress counts the bytes of the text.
   input.partitions = in_ranges ? 0 : 1;
   input.config = encode_config(
       {.mode = in_ranges ? SourceConfig::Mode::kRanges : SourceConfig::Mode::kInOrder, .objects = std::move(objects)});

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "plan/bind/external_plan.h"
@@ -42,6 +43,7 @@ StatusOr<std::string> try_connections(const std::string& text, const std::string
     RS_ASSIGN_OR_RETURN(found, resolve_external_table(job, input, shared));
     if (!found.table) continue;
     source.options = words_of(*found.table);
+    if (only_samples && !found.table->notes.empty()) source.options["notes"] = absl::StrJoin(found.table->notes, "\n");
     if (only_samples && source.format == TableFormat::kJson && found.table->has_all_names)
       source.options["complete"] = "true";
   }

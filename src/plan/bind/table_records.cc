@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "codecs/file_codec.h"
 #include "connectors/external/csv_layout.h"
 #include "connectors/multiline.h"
 #include "plan/table/ends.h"
@@ -31,13 +32,18 @@ std::optional<FileLayout> layout_of_objects(const SourceSpec& source) {
 }
 }  // namespace
 
-bool reads_table_in_order(const JobSpec& job, size_t input) {
+// `submit` uploads the rows of a container file as JSON Lines.
+TableAccess table_access(const JobSpec& job, size_t input, std::span<const InputFile> files) {
   const SourceSpec& source = job.source_of(input);
-  return job.revision >= kFormatRevision && source.table && source.table->multiline == true &&
-         (source.scheme == "hydfs" || source.scheme == "stream");
+  if (job.revision < kFormatRevision || !source.table || source.is_stdin()) return TableAccess::kAsText;
+  const bool has_containers = source.is_container() && !files.empty() && !files[0].path.starts_with(".jobs/uploads/");
+  const bool is_multiline = source.table->multiline == true;
+  if (has_containers && source.codec->files->open_columns != nullptr && !is_multiline) return TableAccess::kColumnar;
+  const bool has_ranges = source.scheme == "hydfs" || source.scheme == "stream";
+  return has_ranges && (has_containers || is_multiline) ? TableAccess::kInOrder : TableAccess::kAsText;
 }
 
-void bind_table_records(const JobSpec& job, size_t input, SourceBinding* bound) {
+void bind_table_records(const JobSpec& job, size_t input, std::span<const InputFile> files, SourceBinding* bound) {
   const SourceSpec& source = job.source_of(input);
   if (!source.table) return;
   RS_CHECK(bound->multiline.empty(), "a table takes no multiline=");
@@ -45,8 +51,12 @@ void bind_table_records(const JobSpec& job, size_t input, SourceBinding* bound) 
   if (source.is_external() && source.format == TableFormat::kCsv && !job.former_ends)
     bound->config = with_csv_layout(std::move(bound->config), csv_layout(table));
   if (job.revision < kFormatRevision || source.connector().has_messages) return;
-  const bool in_order = reads_table_in_order(job, input);
-  if (source.is_external()) {
+  const TableAccess access = table_access(job, input, files);
+  const bool in_order = access == TableAccess::kInOrder;
+  if (access == TableAccess::kColumnar) {
+    bound->packed = true;
+    bound->columnar = source.codec->name;
+  } else if (source.is_external()) {
     bound->config =
         with_table_layout(std::move(bound->config), layout_of_objects(source), file_filter_of(job, input, table));
   } else if (in_order && !is_live(source)) {

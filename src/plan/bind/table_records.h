@@ -4,7 +4,11 @@
 #include "plan/job.h"
 
 namespace rs {
-// True for a stream or for files in HyDFS if one task has to read all of the table.
-bool reads_table_in_order(const JobSpec& job, size_t input);
-void bind_table_records(const JobSpec& job, size_t input, SourceBinding* bound);
+enum class TableAccess {
+  kAsText,    // As its source reads any lines.
+  kInOrder,   // One task reads all of a stream or of the files in HyDFS.
+  kColumnar,  // Tasks read columns of ranges of rows (connectors/columnar/).
+};
+TableAccess table_access(const JobSpec& job, size_t input, std::span<const InputFile> files);
+void bind_table_records(const JobSpec& job, size_t input, std::span<const InputFile> files, SourceBinding* bound);
 }  // namespace rs

@@ -244,7 +244,7 @@ class Planner {
     if (source.is_external() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
-    bind_table_records(job_, input, &bound.source);
+    bind_table_records(job_, input, bound.files, &bound.source);
     if (!source.table || cluster_ || is_live(source) || bound.files.empty()) return bound;
     RS_CHECK(bound.files.size() == source.table->files.size(), "each file of the table was looked at");
     for (size_t i = 0; i < bound.files.size(); ++i) bound.files[i].records = source.table->files[i];
@@ -302,8 +302,9 @@ class Planner {
       partitioned += source.connector().partitioned ? 1 : 0;
       const bool file_on_stdin = source.is_stdin() && !found.files.empty();
       const bool pinned = has_clock(logical_.nodes[input]) && !source.connector().partitioned;
-      if (reads_table_in_order(job_, input)) return 1;
-      if (found.packed || !(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
+      const TableAccess access = table_access(job_, input, found.files);
+      if (access == TableAccess::kColumnar ? pinned : found.packed || access == TableAccess::kInOrder) return 1;
+      if (!(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
       // One task reports to a stream whether all partitions have arrived there.
       if (carries_partitions() && lists_partitions({.connector = source.scheme, .endless = source.unbounded()}) &&
           (partitions_reach_stream(logical_, logical_.nodes[input]) ||

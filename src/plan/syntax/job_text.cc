@@ -17,7 +17,9 @@ constexpr std::string_view kActs = "*?[\\";  // in a pattern
 
 // `submit` uploads the rows of a container file as JSON Lines.
 std::string format_text(const SourceSpec& source) {
-  if (source.codec != nullptr && source.scheme != "hydfs") return std::string(source.codec->name);
+  const bool is_upload =
+      source.scheme == "hydfs" && (source.paths.empty() || source.paths[0].text.starts_with(".jobs/uploads/"));
+  if (source.codec != nullptr && !is_upload) return std::string(source.codec->name);
   return source.format == TableFormat::kCsv ? "csv" : "json";
 }
 

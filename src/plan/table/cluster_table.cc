@@ -117,7 +117,7 @@ StatusOr<SourceTable> recognize_in_place(const JobSpec& job, std::span<const std
     if (packing_of(taken.text) != Packing::kNone) {
       RS_ASSIGN_OR_RETURN(decoded, sample_packed_file(names[file], job.source.codec == nullptr, call));
       taken = std::move(decoded);
-      in_order = true;
+      in_order |= job.source.codec == nullptr;
     }
     if (file == kept.size() && file < kMostSamples) kept.push_back(taken);
     return std::move(taken);

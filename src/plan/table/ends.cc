@@ -26,7 +26,7 @@ bool matches_headers(const SourceTable& table) {
 
 bool needs_format_revision(const JobSpec& job) {
   const auto needs_it = [](const SourceSpec& source) {
-    if (source.codec != nullptr && source.codec != &kParquetCodec) return true;
+    if (source.codec != nullptr && (source.codec != &kParquetCodec || source.scheme == "hydfs")) return true;
     if (!source.table) return false;
     const RowSyntax& syntax = source.table->syntax;
     return source.table->multiline == true || syntax.lacks_columns() ||

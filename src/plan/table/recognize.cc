@@ -151,6 +151,7 @@ StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const S
   std::vector<std::string> conflicts;
   std::map<std::string, size_t> counts;
   size_t seen = 0;
+  bool is_compressed = false;
   for (size_t file = 0; file < files && (unites || seen == 0); ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
     if (sample.text.empty() && sample.schema.value_or("").empty()) continue;
@@ -159,11 +160,13 @@ StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const S
     RS_ASSIGN_OR_RETURN(own, parse_schema(sample.schema.value_or("")));
     unite_types(own, &columns, &conflicts);
     for (const DataType& column : own.children) ++counts[column.name];
+    is_compressed |= sample.codec == nullptr;
     if (first.text.empty()) first = std::move(sample);
     ++seen;
   }
   RS_ASSIGN_OR_RETURN(table, recognize_json(job, std::min<size_t>(files, 1), [&](size_t) { return first; }));
   table.schema = schema_text(columns);
+  if (is_compressed && job.source.is_container()) table.multiline = true;
   table.partial_names = partial_names(counts, seen);
   if (!is_live(job.source)) table.files.assign(files, {});
   std::set<std::string> names(table.names.begin(), table.names.end());

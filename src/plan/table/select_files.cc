@@ -103,6 +103,7 @@ std::vector<size_t> select_files(const JobSpec& job, size_t input, std::span<con
   add_directory_columns(alone, paths, &unseen);
   std::vector<size_t> likely = files_kept_by(file_filter_of(job, input, unseen), paths);
   if (likely.size() == paths.size()) return likely;
+  for (size_t file = 0; file < paths.size() && likely.size() < kMostSamples; ++file) likely.push_back(file);
   for (const size_t file : std::span(likely).first(std::min(likely.size(), kMostSamples))) {
     StatusOr<SourceTable> table = recognize_table(alone, 1, [&](size_t) { return sample(file); });
     if (!table.ok() || table->names.empty()) continue;

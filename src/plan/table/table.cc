@@ -53,8 +53,8 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
 }
 
 // The options that only words_of() writes. Messages do not offer them.
-constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields"},
-                           kWrittenJsonOptions[] = {"columns", "glued", "schema", "complete"};
+constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields", "notes"},
+                           kWrittenJsonOptions[] = {"columns", "glued", "schema", "complete", "notes"};
 
 bool read_comment(const std::string& value, TableOptions* to) {
   to->syntax.guessed_comment = value == "auto";
@@ -109,6 +109,7 @@ std::string read_option(const std::string& name, const std::string& value, Table
   if (name == "escape") return unless(choose(kEscapeNames, value, &to->backslashes.emplace()), "backslash or none");
   if (name == "comment") return unless(read_comment(value, to), "none, or one of the characters # ; % ! / * - @ $ & ~");
   if (name == "glued") return unless(choose(kTruthNames, value, &to->syntax.glued), "true or false");
+  if (name == "notes") return "";  // The warnings of a node that has sampled the table for `submit`, one in each line.
   if (name == "complete") return unless(choose(kTruthNames, value, &to->has_all_names), "true or false");
   if (name == "records") return unless(choose(kRecordNames, value, &to->multiline.emplace()), "multiline or lines");
   if (name == "directories")

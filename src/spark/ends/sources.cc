@@ -100,7 +100,7 @@ Status FileSource::look() {
                      : source_.is_external() ? look_at_remote_table()
                                              : look_at_local_table());
   SourceTable& table = source_.table.value();
-  if (table.syntax.lacks_columns() || (source_.is_external() && table.multiline == true))
+  if (table.syntax.lacks_columns() || (source_.is_external() && !source_.is_container() && table.multiline == true))
     return not_in_spark("reading files with different headers, or remote JSON that spans lines",
                         "Spark reads all files by the same lines and positions", "use the embedded engine");
   std::vector<std::string> paths;

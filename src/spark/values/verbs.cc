@@ -83,6 +83,8 @@ constexpr Function kVerbFunctions[] = {
     {"order_key", [](Arguments arguments) -> StatusOr<Value> { return arguments[0]; }},
     {"where", short_where},
     {"fits_columns", refuse_flattening},
+    // Spark has merged the schemas of all objects.
+    {"fits_members", [](Arguments) -> StatusOr<Value> { return Value{.type = Type::kBoolean, .code = "F.lit(True)"}; }},
 };
 }  // namespace
 
