@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "cli/json.h"
 #include "cli/render.h"
+#include "codecs/codec.h"
 #include "connectors/connector.h"
 
 namespace rs {
@@ -77,7 +78,8 @@ SchemaPart schema_part(std::span<const Connector* const> connectors) {
 
 template <class Connector>
 std::vector<std::string> prefixes_of(std::span<const Connector* const> connectors) {
-  std::vector<std::string> prefixes = {"csv:", "json:", "parquet:"};
+  std::vector<std::string> prefixes = {"csv:", "json:"};
+  for (const Codec* codec : all_codecs()) prefixes.push_back(std::string(codec->name) + ":");
   for (const Connector* connector : connectors) prefixes.push_back(std::string(connector->scheme) + ":");
   return prefixes;
 }

@@ -27,6 +27,7 @@
 #include "cli/help_web_pages.h"
 #include "cli/render.h"
 #include "cli/stream/help_page.h"
+#include "codecs/codec.h"
 #include "operators/registry.h"
 #include "rows/expr/help.h"
 
@@ -135,7 +136,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == "stats" || topic == "parse" || topic == "dedup" || topic == "lookup" || topic == "unnest")
     topic = kRowsPage.topic;
   if (topic == "window" || topic == "windows" || topic == "join" || topic == "expire") topic = kTimePage.topic;
-  if (topic == "csv" || topic == "json" || topic == "parquet") topic = kTablesPage.topic;
+  if (topic == "csv" || topic == "json" || find_codec(topic) != nullptr) topic = kTablesPage.topic;
   if (topic == "tee" || topic == "union") topic = kBranchesPage.topic;
   if (topic == "check") topic = kJobFilePage.topic;
   if (topic == "stop" || topic == "rescale" || topic == "events" || topic == "tasks" || topic == "top")

@@ -49,10 +49,13 @@ input, one for each change of a key. For names, end with > csv:- or > json:-.
 inline constexpr HelpPage kExpressionsPage = {"expressions", "the operators and functions of where, set and stats",
                                               "$EXPRESSIONS"};
 
-inline constexpr HelpPage kTablesPage = {"tables", "read and write CSV, JSON and Parquet",
+inline constexpr HelpPage kTablesPage = {"tables", "read and write CSV, JSON and binary formats",
                                          R"(csv:PATH [OPTION=VALUE ...]  CSV or TSV, as saved by spreadsheets
 json:PATH                    JSON Lines, or an array or a sequence of objects
-parquet:PATH                 Parquet; it needs the program rainstorm-parquet
+parquet:PATH                 Parquet files
+avro:PATH                    Avro container files
+avro:kafka://BROKER/TOPIC    Avro messages, with registry=URL or schema=FILE
+protobuf:kafka://...         Protobuf messages, with the same options
 
 PATH can be a pattern, - for standard input, or any other source, as in
 json:tail:app.log, json:stream:web and csv:hydfs:NAME. Verbs then refer to the
@@ -80,8 +83,11 @@ turns off either.
 
   > parquet:FILE   write one Parquet file when the job ends
   > parquet:DIR/   write several, also to DIR/{day}/ and s3://BUCKET/PREFIX/
+  > avro:PATH      the same for Avro
+  > avro:kafka://BROKER/TOPIC and protobuf:kafka://... write messages
 
-The parquet: sink chooses the type of each column from all of its values.
+Columns of a binary source keep their types. In a file, the type of any other
+column is chosen from all of its values.
 
   types=id:bigint,price:decimal(10,2)  set the types of some columns
   compression=zstd|snappy|gzip|none

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "format/data_type.h"
 #include "io/file.h"
+#include "rows/parquet/json_value.h"
 
 namespace rs {
 class ColumnarFile;  // See columnar_file.h.
@@ -33,6 +34,10 @@ class FileEncoder {
   using Output = std::function<Status(std::string_view bytes)>;
   virtual ~FileEncoder() = default;
   virtual Status add_row(std::string_view json_object) = 0;
+  // The same for a caller that has the keys and values of the row already.
+  virtual Status add_parsed_row(std::string_view json_object, std::span<const codecs::JsonValue>) {
+    return add_row(json_object);
+  }
   virtual Status close() = 0;
 };
 

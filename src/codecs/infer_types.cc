@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
+#include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "codecs/member_index.h"
 #include "codecs/parquet/fields.h"
@@ -26,11 +26,23 @@ struct NumberRange {
   int whole_digits = 1, scale = 0;
 
   void add(const JsonValue& number, ColumnBatch* scratch) {
-    const bool is_integer = number.kind == JsonValue::Kind::kInteger;
-    if (is_integer && number.text.size() <= 15) {
+    if (number.kind == JsonValue::Kind::kInteger && number.text.size() <= 15) {
       whole_digits = std::max(whole_digits, static_cast<int>(number.text.size()));
       return;
     }
+    if (number.kind != JsonValue::Kind::kNumber || !is_covered(number.text)) widen(number, scratch);
+  }
+
+  // True for a short number with a point that cannot change the range.
+  bool is_covered(std::string_view text) const {
+    if (all_int64 || text.size() > 15) return false;
+    int point = static_cast<int>(text.size()) - 1;
+    while (point > 0 && absl::ascii_isdigit(text[point])) --point;
+    return text[point] == '.' && point - (text[0] == '-') <= whole_digits && std::ssize(text) - point - 1 <= scale;
+  }
+
+  void widen(const JsonValue& number, ColumnBatch* scratch) {
+    const bool is_integer = number.kind == JsonValue::Kind::kInteger;
     all_int64 = all_int64 && is_integer && fits_exactly({Kind::kInt64}, number, scratch);
     const bool is_double = (all_double || all_printed_doubles) && survives_as_double(number.text);
     all_double = all_double && is_double;
@@ -57,8 +69,7 @@ struct StringRange {
   TimeSpelling times = {.fits_nanos = true};
 
   void add(const JsonValue& string) {
-    const std::optional<TimeSpelling> time =
-        all_times ? time_spelling(string.text.substr(1, string.text.size() - 2)) : std::nullopt;
+    const std::optional<TimeSpelling> time = time_spelling(string.text.substr(1, string.text.size() - 2));
     all_times = time.has_value();
     if (!time) return;
     times = {times.has_clock || time->has_clock, times.has_zone || time->has_zone, times.has_nanos || time->has_nanos,
@@ -149,9 +160,10 @@ class TypeInference::Rows {
   Status add(std::string_view line) {
     const std::vector<JsonValue>* members = json_.members_of_row(line);
     if (members == nullptr) return absl::InvalidArgumentError("a row is not a JSON object");
-    add_members(*members, 0, &row_);
+    add(*members);
     return Ok();
   }
+  void add(std::span<const JsonValue> members) { add_members(members, 0, &row_); }
 
   DataType columns() const {
     DataType all = chosen_struct(row_);
@@ -213,18 +225,26 @@ class TypeInference::Rows {
     }
   }
 
-  void add_value(const JsonValue& value, size_t depth, Seen* seen) {
+  [[gnu::always_inline]] void add_value(const JsonValue& value, size_t depth, Seen* seen) {
     if (value.is_null() || seen->is_fixed) return;
     if (seen->preferred != nullptr && !seen->preferred->is_nested() && seen->fits)
       seen->fits = (hints_.continues && seen->prefers(Kind::kText)) || fits_exactly(*seen->preferred, value, &scratch_);
-    seen->booleans |= value.is_boolean();
-    seen->numbers |= value.is_number();
-    seen->strings |= value.is_string();
-    seen->arrays |= value.is_array();
-    seen->objects |= value.is_object();
-    if (value.is_number()) seen->number_range.add(value, &scratch_);
-    if (value.is_string()) seen->string_range.add(value);
-    if (!value.is_array() && !value.is_object()) return;
+    if (value.is_string()) {
+      seen->strings = true;
+      if (seen->string_range.all_times) seen->string_range.add(value);
+    } else if (value.is_number()) {
+      seen->numbers = true;
+      seen->number_range.add(value, &scratch_);
+    } else if (value.is_boolean()) {
+      seen->booleans = true;
+    } else {
+      add_nested(value, depth, seen);
+    }
+  }
+
+  void add_nested(const JsonValue& value, size_t depth, Seen* seen) {
+    RS_CHECK(value.is_array() || value.is_object(), "no other kind of value is left");
+    (value.is_array() ? seen->arrays : seen->objects) = true;
     seen->is_opaque |= depth > kInferredDepthLimit;
     if (seen->is_opaque) return;
     const std::span<const JsonValue> children = json_.children(value, depth);
@@ -246,5 +266,6 @@ class TypeInference::Rows {
 TypeInference::TypeInference(TypeHints hints) : rows_(std::make_unique<Rows>(std::move(hints))) {}
 TypeInference::~TypeInference() = default;
 Status TypeInference::add_row(std::string_view line) { return rows_->add(line); }
+void TypeInference::add_parsed_row(std::span<const JsonValue> members) { rows_->add(members); }
 DataType TypeInference::columns() const { return rows_->columns(); }
 }  // namespace rs::codecs

@@ -5,6 +5,7 @@
 
 #include "base/status.h"
 #include "format/data_type.h"
+#include "rows/parquet/json_value.h"
 
 namespace rs::codecs {
 constexpr size_t kMaxColumns = 10'000;             // Of a row, and also of all structs within it together.
@@ -25,7 +26,8 @@ class TypeInference {
   explicit TypeInference(TypeHints hints);
   ~TypeInference();
   Status add_row(std::string_view line);  // Errors: kInvalidArgument.
-  DataType columns() const;               // There is at least one.
+  void add_parsed_row(std::span<const JsonValue> members);
+  DataType columns() const;  // There is at least one.
 
  private:
   class Rows;

@@ -19,7 +19,7 @@ struct TableShape {
   std::vector<Column> columns = {};   // Every row has these members.
   bool open = true;                   // Rows may have further members. Otherwise theirs are in the order of `columns`.
   std::vector<std::string> key = {};  // If it is not empty, a row replaces an earlier one with equal values here.
-  // The types that the columns probably have (format/data_type.h). Those of a binary source are exact, such as blob.
+  // The types that a binary source or an expression has given to the columns (format/data_type.h), or `any`.
   std::string schema = {};
 };
 

@@ -4,56 +4,34 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/bytes.h"
 #include "base/check.h"
+#include "codecs/write_container.h"
 #include "connectors/partitioned/partitioning.h"
 #include "engine/batch.h"
-#include "format/parquet/converter.h"
-#include "format/parquet/protocol.h"
 #include "format/text/scan.h"
 
 namespace rs::sim {
 namespace {
 constexpr char kDirectoryEnding[] = ".d";
 
-const io::SimDisk* converter_disk = nullptr;
+constexpr char kNumbered[] = "numbered";  // The sink of a directory passes this as its compression.
+
 uint64_t conversions = 0;
 
 // A file of a directory begins with the number of its conversion, so a reader notices if it is published again.
-class CopyingConverter final : public io::Filter {
+class CopyingEncoder final : public FileEncoder {
  public:
-  bool write(std::string_view bytes) override {
-    input_ += bytes;
-    return true;
+  CopyingEncoder(bool is_numbered, Output output)
+      : content_(is_numbered ? absl::StrCat(++conversions, "\n") : ""), output_(std::move(output)) {}
+  Status add_row(std::string_view line) override {
+    content_.append(line).push_back('\n');
+    return Ok();
   }
-  void close_input() override {
-    if (!output_.empty()) return;
-    ByteReader in(input_);
-    in.raw(in.fixed<ParquetFrameLength>());
-    add_frame("line:text");
-    while (!in.done()) {
-      const std::string path(in.string());
-      RS_CHECK(in.ok() && converter_disk->exists(path), "the staged rows exist");
-      if (path.ends_with(kPartitionFiles[0])) add_frame(absl::StrCat(++conversions, "\n"));
-      if (const std::string rows = converter_disk->contents(path); !rows.empty()) add_frame(rows);
-      add_frame("");
-    }
-  }
-  size_t read(std::span<char> to) override {
-    const size_t size = output_.copy(to.data(), to.size(), read_);
-    read_ += size;
-    return size;
-  }
-  io::FilterExit wait() override { return {}; }
+  Status close() override { return content_.empty() ? Ok() : output_(content_); }
 
  private:
-  void add_frame(std::string_view bytes) {
-    put_fixed(&output_, static_cast<ParquetFrameLength>(bytes.size()));
-    output_ += bytes;
-  }
-
-  std::string input_, output_;
-  size_t read_ = 0;
+  std::string content_;
+  const Output output_;
 };
 
 class PartitionPrefix final : public Operator {
@@ -70,7 +48,8 @@ class PartitionPrefix final : public Operator {
 }  // namespace
 
 void plan_parquet_sink(bool is_directory, io::SimRandom* random, SinkSpecPhysical* sink) {
-  sink->parquet = encode_parquet_options({.roll_bytes = random->between(1, 600),
+  sink->parquet = encode_parquet_options({.compression = is_directory ? kNumbered : "none",
+                                          .roll_bytes = random->between(1, 600),
                                           .roll_ns = random->between(1, 200) * static_cast<uint64_t>(kMillisecond)});
   if (is_directory) sink->partitioning = encode_partitioning({std::string(kPartitionFiles[0])});
 }
@@ -99,15 +78,16 @@ SimParquet::SimParquet(const Job& job, io::SimDisk* disk, Verdict* verdict) : di
     disk_.put(output.path, "");
   }
   if (!is_used_) return;
-  converter_disk = disk;
+  RS_CHECK(simulated_encoder == nullptr, "one simulation runs at a time");
   conversions = 0;
-  start_converter = [](const std::vector<std::string>&) -> StatusOr<std::unique_ptr<io::Filter>> {
-    return std::make_unique<CopyingConverter>();
+  simulated_encoder = [](const DataType&, std::string_view compression,
+                         FileEncoder::Output output) -> StatusOr<std::unique_ptr<FileEncoder>> {
+    return std::make_unique<CopyingEncoder>(compression == kNumbered, std::move(output));
   };
 }
 
 SimParquet::~SimParquet() {
-  if (is_used_) start_converter = nullptr;
+  if (is_used_) simulated_encoder = nullptr;
 }
 
 void SimParquet::look() {

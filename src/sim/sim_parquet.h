@@ -1,4 +1,4 @@
-// Runs the local Parquet sinks of a simulated job with a converter that copies its input. The files that a reader has
+// Runs the local Parquet sinks of a simulated job with an encoder that copies its input. The files that a reader has
 // seen in a directory are shown, in order, as one file of the simulated disk.
 #pragma once
 #include <map>
@@ -15,7 +15,7 @@ void connect_parquet_sinks(Job* job);
 
 class SimParquet {
  public:
-  SimParquet(const Job& job, io::SimDisk* disk, Verdict* verdict);  // Installs the converter until it is destroyed.
+  SimParquet(const Job& job, io::SimDisk* disk, Verdict* verdict);  // Installs the encoder until it is destroyed.
   ~SimParquet();
   void look();      // After every event.
   void finished();  // After the power loss that follows FINISHED.

@@ -87,7 +87,11 @@ class ProgramWriter {
   JobCode code_;
 };
 
-Status check_end(const std::string& scheme, const Settings& settings) {
+Status check_end(const std::string& scheme, const Settings& settings, const Codec* codec) {
+  if (codec != nullptr && codec != &kParquetCodec)
+    return not_in_spark(std::string(codec->name) + ":", "it has no translation", "use Parquet, or the embedded engine");
+  if (settings.contains("registry"))
+    return not_in_spark("registry=", "Spark has no client for a schema registry", "use the embedded engine");
   if (scheme == "postgres")
     return not_in_spark("postgres:", "Spark's JDBC sink cannot write each row exactly once",
                         "write to Parquet or CSV, and load that with the embedded engine");
@@ -104,9 +108,11 @@ Status check_end(const std::string& scheme, const Settings& settings) {
 
 Status check_for_spark(const RunOptions& options) {
   const JobSpec& job = options.job;
-  for (size_t input = 0; input < job.inputs(); ++input)
-    RS_RETURN_IF_ERROR(spark::check_end(job.source_of(input).scheme, job.source_of(input).settings));
-  RS_RETURN_IF_ERROR(spark::check_end(job.sink.scheme, job.sink.settings));
+  for (size_t input = 0; input < job.inputs(); ++input) {
+    const SourceSpec& source = job.source_of(input);
+    RS_RETURN_IF_ERROR(spark::check_end(source.scheme, source.settings, source.codec));
+  }
+  RS_RETURN_IF_ERROR(spark::check_end(job.sink.scheme, job.sink.settings, job.sink.codec));
   const struct {
     bool applies;
     const char *what, *why, *next = "omit it, or use the embedded engine";

@@ -32,9 +32,8 @@ def awkward_values_survive_each_format_and_compression(place):
     source = "json:" + place.file(json_lines(rows)).removeprefix("file:")
     sinks = [(kind, f"{option} {compression}") for kind, option in (("json", ""), ("csv", ""), ("csv", "separator=tab"))
              for compression in COMPRESSIONS]
-    if Path(place.cluster.binary).with_name("rainstorm-parquet").exists():
-        names = ("zstd", "snappy", "gzip", "none") if place.cluster.long else ("zstd",)
-        sinks += [("parquet", f"compression={name}") for name in names]
+    names = ("zstd", "snappy", "gzip", "none") if place.cluster.long else ("zstd",)
+    sinks += [(kind, f"compression={name}") for kind in ("parquet", "avro") for name in names]
     for number, (kind, options) in enumerate(sinks):
         url = f"{place.url}/{number}/"
         place.run("--state", f"{place.state}{number}", f"{source} | select id, note > {kind}:{url} size=500kB {options}")

@@ -7,7 +7,6 @@
 #include "codecs/packed_file.h"
 #include "connectors/parquet/parquet_files.h"
 #include "format/file_view.h"
-#include "format/parquet/converter.h"
 #include "format/table/record_view.h"
 
 namespace rs {
@@ -135,7 +134,7 @@ Status LocalOutput::write(std::string_view bytes) {
 Status LocalOutput::convert_to_parquet(std::string_view options) {
   RS_ASSIGN_OR_RETURN(decoded, decode_parquet_options(options));
   parquet_ = std::move(decoded);
-  return check_converter();
+  return Ok();
 }
 
 // Replaces the rows in the temporary file by their Parquet file.

@@ -159,8 +159,10 @@ class Submission {
   Status read_table() {
     const bool is_one_file = job_.sink.partitions.empty() && !job_.unbounded() && !command_.detach;
     if (job_.sink.is_container() && job_.sink.is_local_file() && !is_one_file)
-      return make_error(ErrorId::kBadSink, "submit writes local Parquet only as one file, when the job has finished",
-                        {{"next", "use > parquet:s3://BUCKET/PREFIX/, or rainstorm run"}});
+      return make_error(
+          ErrorId::kBadSink,
+          "submit writes local " + std::string(job_.sink.codec->title) + " only as one file, when the job has finished",
+          {{"next", "use > " + std::string(job_.sink.codec->name) + ":s3://BUCKET/PREFIX/, or rainstorm run"}});
     const std::string format = job_.sink.csv ? "csv:" : "json:";
     if (job_.sink.is_local_file() && !job_.sink.partitions.empty())
       return make_error(ErrorId::kBadSink, "a job on a cluster cannot write a partitioned output to this machine",
@@ -200,6 +202,7 @@ class Submission {
     if (job_.sink.is_container()) {
       RS_ASSIGN_OR_RETURN(layout, bind_sink(job_));
       RS_RETURN_IF_ERROR(local_output_->convert_to_parquet(layout.parquet));
+      if (keeps_nan(job_)) job_.sink.options.emplace("types", "");
       plan_parquet_as_json(&job_);
     }
     job_.sink.scheme = "stdout";

@@ -415,7 +415,8 @@ class DlqCommand {
     if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
       return cannot_append("a later stage needs all lines at once");
     if (!job_.sink.partitions.empty()) return cannot_append("the output is partitioned");
-    if (job_.sink.is_container()) return cannot_append("the output is a Parquet file");
+    if (job_.sink.is_container())
+      return cannot_append("the output is in the format " + std::string(job_.sink.codec->title));
     if (replays_keyed_operator(stages)) return cannot_append("the replay would run without an operator's state");
     return job_.sink.is_table() && !stages.sink.json ? cannot_append("the output is a table")
                                                      : store_.claim_output().status();

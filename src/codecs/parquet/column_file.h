@@ -1,10 +1,7 @@
 // A Parquet file as its specification describes it: a tree of fields, and for each leaf a column of values with
-// definition and repetition levels. Apache Arrow implements these interfaces (main/parquet_library.cc). It handles
-// pages, encodings and compression; what a value means and how it is spelled is decided in this module alone.
+// definition and repetition levels.
 #pragma once
 #include <cstdint>
-#include <functional>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,19 +40,4 @@ struct SchemaNode {
   bool is_unsigned = false, is_utc = false;
   std::vector<SchemaNode> children = {};
 };
-
-class ColumnWriter {
- public:
-  virtual ~ColumnWriter() = default;
-  virtual Status write(const std::vector<ColumnBatch>& columns) = 0;  // Adds whole rows to the open row group.
-  virtual Status end_row_group() = 0;
-  virtual Status close() = 0;
-};
-
-using Output = std::function<Status(std::string_view bytes)>;
-
-// These three are defined by the program that links Arrow.
-StatusOr<std::unique_ptr<ColumnWriter>> open_writer(const SchemaNode& schema, const std::string& compression,
-                                                    Output output);
-std::string library_version();
 }  // namespace rs::codecs

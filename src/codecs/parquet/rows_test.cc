@@ -1,7 +1,10 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/civil_time.h"
+#include "codecs/parquet/fields.h"
 #include "codecs/parquet/test_columns.h"
+#include "codecs/write_container.h"
 #include "io/sim/random.h"
 
 namespace rs::codecs {
@@ -89,7 +92,7 @@ TEST(RowWriter, ADeclaredTypeCasts) {
   EXPECT_EQ(cast(R"({"c":1})", "struct(b:bigint)"), "refused") << "a member is never dropped";
 }
 
-TEST(ReadRows, ListsOfOlderWritersAreRecognized) {
+TEST(ParquetFields, ListsOfOlderWritersAreRecognized) {
   const auto number = [](const char* name, Repetition repetition) {
     return SchemaNode{name, repetition, Physical::kInt32};
   };
@@ -98,15 +101,32 @@ TEST(ReadRows, ListsOfOlderWritersAreRecognized) {
   };
   const SchemaNode tuple{
       .name = "array", .repetition = Repetition::kRepeated, .children = {number("x", Repetition::kRequired)}};
-  MemoryColumns file;
-  file.root.children = {number("bare", Repetition::kRepeated), list("short", number("e", Repetition::kRepeated)),
-                        list("tuples", tuple)};
-  ASSERT_TRUE(file.write({{{1, 1, 0}, {0, 1, 0}, {1, 2}}, {{2, 0}, {0, 0}, {3}}, {{1, 2}, {0, 0}, {4}}}).ok());
-  EXPECT_EQ(file.text().value(),
-            "{\"bare\":[1,2],\"short\":[3],\"tuples\":[]}\n{\"bare\":[],\"short\":null,\"tuples\":[{\"x\":4}]}\n");
-  for (const int64_t rows : {1, 3}) {
-    file.rows = rows;
-    EXPECT_TRUE(absl::IsDataLoss(file.text().status())) << rows;
+  const SchemaNode root{.name = "schema",
+                        .children = {number("bare", Repetition::kRepeated),
+                                     list("short", number("e", Repetition::kRepeated)), list("tuples", tuple)}};
+  EXPECT_EQ(schema_text(type_of(fields_of(root).value())),
+            "bare:list(integer),short:list(integer),tuples:list(struct(x:integer))");
+}
+
+TEST(ParquetEncoder, ValuesSurviveTheEndsOfDictionariesAndPages) {
+  std::string lines;
+  for (int i = 0; i < 21'000; ++i)
+    absl::StrAppend(&lines, "{\"run\":", i / 37, ",\"day\":\"",
+                    absl::FormatCivilTime(absl::CivilDay(1600, 1, 1) + 11 * i), "\",\"real\":", i - 9000,
+                    ".3,\"late\":", i < 20'900 ? "null" : "\"x\"", "}\n");
+  EXPECT_TRUE(round_trip(lines, columns_of("run:bigint,day:date,real:double,late:text")).value() == lines);
+  EXPECT_EQ(round_trip("", columns_of("a:text")).value(), "");
+  EXPECT_EQ(cast(R"("2026-02-29")", "date"), "refused");
+  for (const char* real : {"NaN", "-Infinity", "-0.0"}) EXPECT_EQ(cast(real, "double"), real);
+}
+
+TEST(ContainerWriter, ALateRowThatChangesTheTypesDiscardsTheDraft) {
+  const std::string padding = ",\"pad\":\"" + std::string(size_t{1} << 20, 'x') + "\"";
+  for (const char* late : {"2", "2.5", "\"3\"", "[4]", "5,\"b\":null", "9007199254740993.5"}) {
+    const std::string lines = rows_of({"1" + padding, late, "6"});
+    const StatusOr<std::string> file = encode_container(lines, encode_parquet_options({}));
+    EXPECT_TRUE(rows_of_parquet(file.value()).value() == round_trip(lines, inferred_columns(lines).value()).value())
+        << late;
   }
 }
 
@@ -144,7 +164,8 @@ TEST(RowWriter, RandomNestedRowsComeBackUnchanged) {
     const DataType columns = random_type(&random, 0);
     std::string lines;
     for (uint64_t row = seed == 1 ? 5000 : 20; row > 0; --row) lines += random_value(columns, &random, false) + "\n";
-    ASSERT_EQ(round_trip(lines, columns).value(), lines) << seed;
+    ASSERT_EQ(round_trip(lines, columns, std::array{"none", "zstd", "snappy", "gzip"}[seed % 4]).value(), lines)
+        << seed;
     ASSERT_EQ(inferred_columns(lines, {.preferred = columns}).value(), columns) << seed;
     ASSERT_EQ(type_of(fields_of(schema_of(columns)).value()), columns) << seed;
     ASSERT_TRUE(round_trip(lines, inferred_columns(lines).value()).ok()) << seed;

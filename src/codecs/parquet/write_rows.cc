@@ -10,19 +10,15 @@
 
 namespace rs::codecs {
 namespace {
-// Bytes are those of the JSON. A row group stays in memory, compressed, until it ends.
-constexpr size_t kBatchRows = 2048, kBatchBytes = size_t{4} << 20;
-constexpr size_t kGroupRows = 60 * kBatchRows, kGroupBytes = size_t{128} << 20;
-
-Status misfit(const std::string& path, const Field& field, std::string_view value) {
+[[gnu::cold]] Status misfit(const std::string& path, const Field& field, std::string_view value) {
   constexpr size_t kShownBytes = 80;
   return absl::InvalidArgumentError(absl::StrCat("the column ", path, " has the type ", data_type_text(type_of(field)),
                                                  ", which cannot hold ", std::string(value.substr(0, kShownBytes))));
 }
 }  // namespace
 
-RowWriter::RowWriter(const SchemaNode& schema, ColumnWriter* file)
-    : file_(*file), row_(fields_of(schema).value()), root_(place_of(row_, "")), columns_(row_.end_column) {}
+RowWriter::RowWriter(const SchemaNode& schema)
+    : row_(fields_of(schema).value()), root_(place_of(row_, "")), columns_(row_.end_column) {}
 
 RowWriter::Place RowWriter::place_of(const Field& field, std::string path) {
   Place place{&field, std::move(path)};
@@ -35,8 +31,9 @@ RowWriter::Place RowWriter::place_of(const Field& field, std::string path) {
   return place;
 }
 
-void RowWriter::add_levels(const Field& field, int definition, int16_t repetition) {
+inline void RowWriter::add_levels(const Field& field, int definition, int16_t repetition) {
   RS_CHECK(definition >= 0, "a row is never null");
+  levels_ += field.end_column - field.first_column;
   for (size_t column = field.first_column; column < field.end_column; ++column) {
     columns_[column].definitions.push_back(static_cast<int16_t>(definition));
     columns_[column].repetitions.push_back(repetition);
@@ -47,8 +44,38 @@ void RowWriter::add_more_column(std::string_view key, std::string_view value) {
   more_columns_.append(more_columns_.empty() ? "{" : ",").append(key).append(":").append(value);
 }
 
-// Of equal keys the last one counts, as everywhere in a job.
+[[gnu::always_inline]] inline Status RowWriter::add(const JsonValue& value, int16_t repetition, size_t depth,
+                                                    Place* place) {
+  const Field& field = *place->field;
+  if (value.is_null()) {
+    add_levels(field, field.defined - 1, repetition);
+    return Ok();
+  }
+  if (field.leaf != nullptr) {
+    ColumnBatch& column = columns_[field.first_column];
+    column.definitions.push_back(field.defined);
+    if (depth > 1) column.repetitions.push_back(repetition);  // Those of a flat column are never written.
+    ++levels_;
+    return parse_value(field.type, value, &column) ? Ok() : misfit(place->path, field, value.text);
+  }
+  return add_nested(value, repetition, depth, place);
+}
+
 Status RowWriter::add_members(std::span<const JsonValue> members, int16_t repetition, size_t depth, Place* place) {
+  const std::vector<std::string>& names = place->index.names();
+  const size_t count = names.size();
+  bool is_in_order = members.size() == 2 * count;
+  for (size_t i = 0; i < count && is_in_order; ++i)
+    is_in_order = is_same_short_text(members[2 * i].content(&key_), names[i]);
+  if (!is_in_order) RS_RETURN_IF_ERROR(arrange(members, depth, place));
+  for (size_t i = 0; i < count; ++i)
+    RS_RETURN_IF_ERROR(
+        add(is_in_order ? members[2 * i + 1] : place->values[i], repetition, depth + 1, &place->children[i]));
+  return Ok();
+}
+
+// Puts the values in the order of the schema. Of equal keys the last one counts, as everywhere in a job.
+Status RowWriter::arrange(std::span<const JsonValue> members, size_t depth, Place* place) {
   place->values.assign(place->children.size(), {});
   size_t likely = 0;
   for (size_t i = 0; i < members.size(); i += 2) {
@@ -66,22 +93,11 @@ Status RowWriter::add_members(std::span<const JsonValue> members, int16_t repeti
     if (!more.is_null()) add_more_column("\"" + std::string(kMoreColumns) + "\"", more.text);
     more = {JsonValue::Kind::kObject, more_columns_ += '}'};
   }
-  for (size_t i = 0; i < place->children.size(); ++i)
-    RS_RETURN_IF_ERROR(add(place->values[i], repetition, depth + 1, &place->children[i]));
   return Ok();
 }
 
-Status RowWriter::add(const JsonValue& value, int16_t repetition, size_t depth, Place* place) {
+Status RowWriter::add_nested(const JsonValue& value, int16_t repetition, size_t depth, Place* place) {
   const Field& field = *place->field;
-  if (value.is_null()) {
-    add_levels(field, field.defined - 1, repetition);
-    return Ok();
-  }
-  if (field.leaf != nullptr) {
-    add_levels(field, field.defined, repetition);
-    return parse_value(field.type, value, &columns_[field.first_column]) ? Ok()
-                                                                         : misfit(place->path, field, value.text);
-  }
   if (field.type.kind == Kind::kList ? !value.is_array() : !value.is_object())
     return misfit(place->path, field, value.text);
   const std::span<const JsonValue> children = json_.children(value, depth);
@@ -94,29 +110,9 @@ Status RowWriter::add(const JsonValue& value, int16_t repetition, size_t depth, 
   return Ok();
 }
 
-Status RowWriter::add_row(std::string_view line) {
-  const std::vector<JsonValue>* members = json_.members_of_row(line);
-  if (members == nullptr) return absl::InvalidArgumentError("a row is not a JSON object");
+Status RowWriter::add_row(std::span<const JsonValue> members) {
+  RS_CHECK(members.size() % 2 == 0, "each key has a value");
   more_columns_.clear();
-  RS_RETURN_IF_ERROR(add_members(*members, 0, 0, &root_));
-  batch_bytes_ += line.size() + columns_.size() * 4;  // Absent values have levels too.
-  if (++batch_rows_ < kBatchRows && batch_bytes_ < kBatchBytes) return Ok();
-  RS_RETURN_IF_ERROR(flush());
-  if (group_rows_ < kGroupRows && group_bytes_ < kGroupBytes) return Ok();
-  group_rows_ = group_bytes_ = 0;
-  return file_.end_row_group();
-}
-
-Status RowWriter::flush() {
-  if (batch_rows_ > 0) RS_RETURN_IF_ERROR(file_.write(columns_));
-  std::ranges::for_each(columns_, &ColumnBatch::clear);
-  group_rows_ += std::exchange(batch_rows_, 0);
-  group_bytes_ += std::exchange(batch_bytes_, 0);
-  return Ok();
-}
-
-Status RowWriter::close() {
-  RS_RETURN_IF_ERROR(flush());
-  return file_.close();
+  return add_members(members, 0, 0, &root_);
 }
 }  // namespace rs::codecs

@@ -2,19 +2,24 @@
 #pragma once
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "codecs/member_index.h"
 #include "codecs/parquet/fields.h"
+#include "rows/parquet/column_batch.h"
 #include "rows/parquet/json_value.h"
 
 namespace rs::codecs {
 class RowWriter {
  public:
-  // `schema` comes from schema_of(). Both arguments outlive the writer.
-  RowWriter(const SchemaNode& schema, ColumnWriter* file);
-  Status add_row(std::string_view line);  // Errors: kInvalidArgument, which names the column and the value.
-  Status close();
+  explicit RowWriter(const SchemaNode& schema);  // The schema comes from schema_of(), and outlives the writer.
+  // Takes the keys and values of a row. Errors: kInvalidArgument, which names the column and the value.
+  Status add_row(std::span<const JsonValue> members);
+  std::vector<ColumnBatch>& columns() { return columns_; }  // The caller empties them between rows.
+  // The room that the levels have taken. Absent values have levels too, so the length of the rows does not bound it.
+  size_t level_bytes() const { return levels_ * 2 * sizeof(int16_t); }
+  size_t take_level_bytes() { return std::exchange(levels_, 0) * 2 * sizeof(int16_t); }
 
  private:
   struct Place {
@@ -27,18 +32,18 @@ class RowWriter {
   static Place place_of(const Field& field, std::string path);
 
   Status add(const JsonValue& value, int16_t repetition, size_t depth, Place* place);
+  Status add_nested(const JsonValue& value, int16_t repetition, size_t depth, Place* place);
   Status add_members(std::span<const JsonValue> members, int16_t repetition, size_t depth, Place* place);
+  Status arrange(std::span<const JsonValue> members, size_t depth, Place* place);
   void add_levels(const Field& field, int definition, int16_t repetition);
   void add_more_column(std::string_view key, std::string_view value);  // Both are JSON.
-  Status flush();
 
-  ColumnWriter& file_;
   const Field row_;
   Place root_;
   std::vector<ColumnBatch> columns_;
   JsonLevels json_;
   std::string key_;
   std::string more_columns_;  // The value of kMoreColumns in the current row.
-  size_t batch_rows_ = 0, batch_bytes_ = 0, group_rows_ = 0, group_bytes_ = 0;
+  size_t levels_ = 0;
 };
 }  // namespace rs::codecs

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
-#include "connectors/parquet/parquet_files.h"
 #include "io/path.h"
 
 namespace rs {
@@ -109,10 +108,12 @@ Status FileWriter::open_temporary(uint64_t job_id) {
   StatusOr<std::unique_ptr<io::File>> file = directory_->open_like(path, io::OpenMode::kCreateNew, spec_.path);
   if (!file.ok()) return file.status();
   file_ = *std::move(file);
-  return state ? Ok() : file_->lock("").status();
+  if (!state) RS_RETURN_IF_ERROR(file_->lock("").status());
+  return stages_one_file() ? open_converter() : Ok();
 }
 
 Status FileWriter::write(std::string_view bytes) {
+  if (converter_) RS_RETURN_IF_ERROR(converter_->preview(bytes));
   return partitions() ? partitions()->write(bytes) : (file_ ? file_.get() : stream_)->append(bytes);
 }
 
@@ -144,10 +145,16 @@ Status FileWriter::sync() {
   return directory_->sync(folder());
 }
 
-Status FileWriter::convert_staged_file() {
+Status FileWriter::open_converter() {
   if (temporary_.empty()) temporary_ = result_path(spec_.path, SinkMode::kFinal, job_id_);
   RS_ASSIGN_OR_RETURN(options, decode_parquet_options(spec_.parquet));
-  return convert_files({{temporary_ + kStagedEnding, temporary_, spec_.path}}, options, "", directory_).status();
+  const FileConversion file{temporary_ + kStagedEnding, temporary_, spec_.path};
+  return converter_.emplace(std::vector{file}, directory_).open(options, "");
+}
+
+Status FileWriter::convert_staged_file() {
+  if (!converter_) RS_RETURN_IF_ERROR(open_converter());
+  return converter_->finish().status();
 }
 
 StatusOr<FinalRecord> FileWriter::seal_temporary(uint64_t digest) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "connectors/parquet/parquet_directory.h"
+#include "connectors/parquet/parquet_files.h"
 #include "connectors/partitioned/partition_writer.h"
 #include "engine/graph.h"
 #include "engine/task_log.h"
@@ -49,6 +50,7 @@ class FileWriter {
  private:
   PartitionWriter* lines() { return partitions_ ? &*partitions_ : nullptr; }
   Status open_partitions(const std::string& root);
+  Status open_converter();
   Status convert_staged_file();
   Status remove_temporary();
   std::string folder() const;
@@ -61,6 +63,7 @@ class FileWriter {
   std::unique_ptr<io::File> file_;
   std::optional<PartitionWriter> partitions_;
   std::optional<ParquetDirectory> parquet_;
+  std::optional<FileConverter> converter_;  // See stages_one_file().
   std::string temporary_;
   bool directory_synced_ = false;
 };

@@ -10,9 +10,9 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "codecs/codec.h"
 #include "connectors/parquet/parquet_files.h"
 #include "format/data_type.h"
-#include "format/parquet/protocol.h"
 #include "io/clock.h"
 #include "io/durable_file.h"
 #include "io/path.h"
@@ -21,6 +21,7 @@ namespace rs {
 namespace {
 // The name of a partition never begins with a dot, and neither of these ends in .parquet, which readers look for.
 constexpr char kConvertedName[] = "/.converted", kColumnsName[] = "/.columns";
+constexpr size_t kMostColumnsBytes = size_t{256} << 20;
 
 // Lists everything below `path`, each directory after its content.
 Status list_staged(const std::string& path, io::Directory* directory, std::vector<std::string>* found) {
@@ -197,7 +198,7 @@ Status ParquetDirectory::convert(uint64_t batch) {
   if (staged.empty()) return Ok();
   std::vector<FileConversion> files;
   for (const std::string& rows : staged) files.push_back({rows, io::folder_of(rows) + kConvertedName});
-  const StatusOr<std::string> earlier = io::read_whole(staging_ + kColumnsName, kParquetFrameBytes, directory_);
+  const StatusOr<std::string> earlier = io::read_whole(staging_ + kColumnsName, kMostColumnsBytes, directory_);
   if (!earlier.ok() && !absl::IsNotFound(earlier.status())) return earlier.status();
   RS_ASSIGN_OR_RETURN(columns, convert_files(files, options_, earlier.value_or(""), directory_));
   RS_RETURN_IF_ERROR(note_columns(earlier.value_or(""), columns));
@@ -215,15 +216,16 @@ Status ParquetDirectory::note_columns(const std::string& earlier, const std::str
   RS_ASSIGN_OR_RETURN(now, parse_schema(columns));
   const auto changed = std::ranges::mismatch(before.children, now.children).in2;
   if (!earlier.empty() && changed != now.children.end())
-    warnings_.push_back(absl::StrCat("from now on the Parquet files have the column ", changed->name, " as ",
-                                     data_type_text(*changed), ", unlike the earlier ones; read them with ",
+    warnings_.push_back(absl::StrCat("from now on the ", std::string(find_codec(options_.codec)->title),
+                                     " files have the column ", changed->name, " as ", data_type_text(*changed),
+                                     ", unlike the earlier ones; read them with ",
                                      "union_by_name=true, and declare such columns with types="));
   return replace_durably(staging_, kColumnsName, columns, directory_);
 }
 
 // The removal of the staged rows is durable before the rename, so a file that a reader has moved never comes back.
 Status ParquetDirectory::publish(uint64_t batch, bool replaces) {
-  const std::string path = path_of(batch), name = parquet_part_name(batch);
+  const std::string path = path_of(batch), name = parquet_part_name(batch, options_.codec);
   RS_ASSIGN_OR_RETURN(converted, staged_files(path, kConvertedName, directory_));
   for (const std::string& file : converted) {
     const std::string folder = io::folder_of(file), partition = folder.substr(path.size());
@@ -244,7 +246,7 @@ Status ParquetDirectory::publish(uint64_t batch, bool replaces) {
 Status ParquetDirectory::remove_older_parts(const std::string& partition, const std::string& name) {
   RS_ASSIGN_OR_RETURN(names, directory_->list(root_ + partition));
   for (const std::string& other : names)
-    if (other != name && is_parquet_part(other))
+    if (other != name && is_parquet_part(other) && other.ends_with(options_.codec))
       RS_RETURN_IF_ERROR(directory_->remove(absl::StrCat(root_, partition, "/", other)));
   return Ok();
 }

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/codec.h"
 #include "format/table/dialect.h"
 
 namespace rs {
@@ -30,14 +31,15 @@ StatusOr<Partitioning> decode_partitioning(std::string_view bytes) {
   return make_error(ErrorId::kStateDamaged, "the description of the partitioned output is damaged");
 }
 
-std::string parquet_part_name(uint64_t epoch) {
-  return absl::StrCat("part-", absl::Dec(epoch, absl::kZeroPad10), ".parquet");
+std::string parquet_part_name(uint64_t epoch, std::string_view extension) {
+  return absl::StrCat("part-", absl::Dec(epoch, absl::kZeroPad10), ".", std::string(extension));
 }
 
 bool is_parquet_part(std::string_view name) {
   uint64_t epoch = 0;
   if (name.starts_with("part-")) std::from_chars(name.data() + 5, name.data() + name.size(), epoch);
-  return epoch > 0 && name == parquet_part_name(epoch);
+  const Codec* const codec = find_codec(name.substr(name.rfind('.') + 1));
+  return epoch > 0 && codec != nullptr && codec->files != nullptr && name == parquet_part_name(epoch, codec->name);
 }
 
 bool is_partition_file(std::string_view path) {

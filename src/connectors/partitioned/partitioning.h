@@ -26,8 +26,8 @@ StatusOr<Partitioning> decode_partitioning(std::string_view bytes);  // Errors: 
 // The value of SinkAddress::partitions for a directory of Parquet files that is not divided any further.
 constexpr std::string_view kSinglePartition = "./";
 
-// A local directory has any number of Parquet files, each named after its first epoch: part-0000000017.parquet.
-std::string parquet_part_name(uint64_t epoch);
+// A local directory has any number of container files, each named after its first epoch: part-0000000017.parquet.
+std::string parquet_part_name(uint64_t epoch, std::string_view extension);
 bool is_parquet_part(std::string_view name);
 
 // True if a path below the output, with a leading slash, is that of a partition's file.

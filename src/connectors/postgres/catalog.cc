@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "connectors/postgres/row_reader.h"
 #include "connectors/postgres/statements.h"
+#include "format/data_type.h"
 
 namespace rs::postgres {
 namespace {
@@ -122,6 +123,7 @@ TableColumn column_from(const std::vector<std::string>& facts) {
                      .is_fixed_identity = facts[kIsFixedIdentity] == "t",
                      .may_insert = facts[kMayInsertColumn] == "t",
                      .is_text = (type == "text" || type == "varchar") && facts[kComparesBytes] == "t"};
+  column.is_bytea = type == "bytea";
   int modifier = 0;
   if (category == "S" && absl::SimpleAtoi(facts[kModifier], &modifier) && modifier > kLengthOffset)
     column.max_characters = static_cast<uint32_t>(modifier - kLengthOffset);
@@ -159,6 +161,19 @@ StatusOr<bool> find_unique_index(SqlSession* session, const TableName& table, co
 
 Status generated_column(const Table& table, const std::string& name) {
   return unfit_table(table.name, "computes its column " + name + " itself", "drop it from the rows with `select`");
+}
+
+void apply_declared_types(const Target& target, Table* table) {
+  const DataType declared = parse_schema(target.shape.schema).value_or(DataType());
+  for (const DataType& each : declared.children) {
+    const std::optional<uint32_t> found = find_column(table->columns, each.name, !target.creates_table);
+    if (!found) continue;
+    TableColumn& column = table->columns[*found];
+    const DataType* type = &each;
+    while (type->kind == DataType::Kind::kList && column.array_delimiter != '\0') type = &type->children.at(0);
+    if (type->kind == DataType::Kind::kBlob && column.is_bytea) column.conversion = Conversion::kBlob;
+    column.gets_declared_times = type->kind >= DataType::Kind::kDate && !type->is_nested();
+  }
 }
 
 // Finds the mismatches for which the table would reject every row.
@@ -224,6 +239,7 @@ StatusOr<std::optional<Table>> read_table(SqlSession* session, const TableName& 
 
 StatusOr<TableMapping> match_table(SqlSession* session, const Target& target, Table table) {
   RS_RETURN_IF_ERROR(check_planned_columns(target, table));
+  apply_declared_types(target, &table);
   TableMapping mapping{.table = std::move(table),
                        .is_own = target.creates_table,
                        .fills_columns = target.shape.open,

@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "connectors/postgres/statements.h"
 #include "connectors/postgres/value_converter.h"
+#include "format/data_type.h"
 #include "rows/value/convert.h"
 #include "rows/value/times.h"
 
@@ -72,13 +73,42 @@ const char* sampled_type(unsigned seen, bool is_key) {
   return has_only(kSeenDate | kSeenTime) ? "timestamptz" : "text";
 }
 
+// Numbers get wide types, because a schema may evolve. Returns null if the sample must decide.
+const char* declared_sql_type(const DataType& type, bool is_key) {
+  using Kind = DataType::Kind;
+  constexpr struct {
+    Kind first, last;
+    const char* name;
+    bool suits_keys = true;
+  } kTypes[] = {{Kind::kBoolean, Kind::kBoolean, "boolean"},
+                {Kind::kInt8, Kind::kUint32, "bigint"},
+                {Kind::kUint64, Kind::kUint64, "numeric"},
+                {Kind::kFloat, Kind::kDouble, "double precision", false},
+                {Kind::kDecimal, Kind::kDecimal, "numeric"},
+                {Kind::kText, Kind::kText, "text"},
+                {Kind::kJson, Kind::kJson, "jsonb", false},
+                {Kind::kBlob, Kind::kBlob, "bytea"},
+                {Kind::kUuid, Kind::kUuid, "uuid"},
+                {Kind::kDate, Kind::kDate, "date"},
+                {Kind::kTime, Kind::kTime, "time"},
+                {Kind::kTimestamp, Kind::kTimestamp, "timestamp"},
+                {Kind::kTimestampUtc, Kind::kTimestampUtc, "timestamptz"},
+                {Kind::kTimestampNanos, Kind::kTimestampNanos, "timestamp", false},
+                {Kind::kTimestampNanosUtc, Kind::kTimestampNanosUtc, "timestamptz", false},
+                {Kind::kList, Kind::kStruct, "jsonb", false}};
+  for (const auto& each : kTypes)
+    if (type.kind >= each.first && type.kind <= each.last) return each.suits_keys || !is_key ? each.name : nullptr;
+  RS_CHECK(type.kind == Kind::kAny, "each type has a counterpart");
+  return nullptr;
+}
+
 struct NewColumn {
   std::string name;
   ColumnType planned = ColumnType::kUnknown;
   unsigned seen = 0;
   size_t rank = SIZE_MAX;  // Its place in the order in which the sample has its first values.
 
-  const char* type(bool is_key) const {
+  const char* type(const DataType* declared, bool is_key) const {
     switch (planned) {
       case ColumnType::kUnknown:
         break;
@@ -99,7 +129,8 @@ struct NewColumn {
       case ColumnType::kJson:
         return "jsonb";
     }
-    return sampled_type(seen, is_key);
+    const char* const name = declared != nullptr ? declared_sql_type(*declared, is_key) : nullptr;
+    return name != nullptr ? name : sampled_type(seen, is_key);
   }
 };
 
@@ -175,9 +206,11 @@ StatusOr<TableColumns> missing_columns(const TableColumns& existing, const Table
     if (columns.find(name) == nullptr && !columns.has(name)) return no_column_error(ErrorId::kTableUnfit, name);
   add_sample(sample, &columns);
   if (shape.open) std::ranges::stable_sort(columns.found, {}, &NewColumn::rank);
+  const DataType declared = parse_schema(shape.schema).value_or(DataType());
   TableColumns missing;
   for (const NewColumn& column : columns.found)
-    missing.push_back({column.name, column.type(std::ranges::count(shape.key, column.name) > 0)});
+    missing.push_back(
+        {column.name, column.type(declared.member(column.name), std::ranges::count(shape.key, column.name) > 0)});
   return missing;
 }
 }  // namespace rs::postgres

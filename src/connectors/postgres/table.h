@@ -10,8 +10,9 @@ struct TableName {
   std::string text() const { return schema.empty() ? name : schema + "." + name; }  // For messages.
 };
 
-// How values are converted for a column. The server parses all of them from text.
-enum class Conversion : uint8_t { kNone, kBoolean, kInteger, kNumber, kDate, kTime, kDuration, kJson };
+// How values are converted for a column. The server parses all of them from text. kBlob applies to a bytea column that
+// gets the blobs of a binary source, which are in Base64.
+enum class Conversion : uint8_t { kNone, kBoolean, kInteger, kNumber, kDate, kTime, kDuration, kJson, kBlob };
 
 // Its types are SQL. They come from the server or from column_types.h, and never from a user.
 struct TableColumn {
@@ -26,8 +27,10 @@ struct TableColumn {
   bool is_generated = false;       // The server computes it from other columns.
   bool is_fixed_identity = false;  // It is GENERATED ALWAYS AS IDENTITY, so an update cannot assign it.
   bool may_insert = true;
-  bool is_text = false;          // It stores any text as it is, and compares by bytes.
-  bool has_exotic_type = false;  // Its type may report a malformed value with any SQLSTATE.
+  bool is_text = false;              // It stores any text as it is, and compares by bytes.
+  bool has_exotic_type = false;      // Its type may report a malformed value with any SQLSTATE.
+  bool is_bytea = false;             // It holds bytea, or arrays of that.
+  bool gets_declared_times = false;  // A binary source has declared its values as dates or times.
 };
 using TableColumns = std::vector<TableColumn>;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -111,11 +112,21 @@ void put_array_element(Field element, std::string* out) {
 }
 
 Status ValueConverter::convert(const JsonSpan& value, std::string_view json, const TableColumn& column, Field* field) {
+  has_bad_blob_ = false;
+  RS_RETURN_IF_ERROR(convert_value(value, json, column, field));
+  if (!has_bad_blob_) return Ok();
+  return rejected_value(value.in(json), column, "the source has declared a blob, but this is not Base64",
+                        "give the column the same type in all files or schemas of the source");
+}
+
+Status ValueConverter::convert_value(const JsonSpan& value, std::string_view json, const TableColumn& column,
+                                     Field* field) {
   if (column.array_delimiter == '\0' || value.kind <= SpanKind::kNull) {
     *field = convert_scalar(value, json, column.conversion);
     if (!types_are_guessed_ || !is_string(value) || !*field || column.conversion == Conversion::kNone ||
         !alters_value(value.in(json).substr(1, value.in(json).size() - 2), column.conversion))
       return Ok();
+    if (column.gets_declared_times && (*field == "infinity" || *field == "-infinity")) return Ok();
     return rejected_value(value.in(json), column, kValueWouldChange,
                           "change the type of the column, for example to text");
   }
@@ -156,6 +167,12 @@ Field ValueConverter::convert_scalar(const JsonSpan& value, std::string_view jso
   if (conversion == Conversion::kJson) return without_escaped_zeros(value.in(json), &text_);
   const std::string_view text = text_of(value, json);
   if (conversion == Conversion::kNone) return text;
+  if (conversion == Conversion::kBlob) {
+    std::string bytes;
+    has_bad_blob_ |= !absl::Base64Unescape({text.data(), text.size()}, &bytes);
+    converted_ = "\\x" + absl::BytesToHexString(bytes);
+    return converted_;
+  }
   if (is_string(value) && rows::is_missing_text(text)) return std::nullopt;
   if (conversion == Conversion::kDuration && is_string(value)) {
     const std::optional<rows::Ticks> duration = rows::parse_duration(text);

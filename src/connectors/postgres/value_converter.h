@@ -28,11 +28,13 @@ class ValueConverter {
   Status convert_key(const JsonSpan& value, std::string_view json, const TableColumn& column, Field* field);
 
  private:
+  Status convert_value(const JsonSpan& value, std::string_view json, const TableColumn& column, Field* field);
   Field convert_scalar(const JsonSpan& value, std::string_view json, Conversion conversion);
   std::string_view text_of(const JsonSpan& value, std::string_view json);
   bool put_array(std::string_view json, const TableColumn& column, size_t depth);
 
   const bool types_are_guessed_;
+  bool has_bad_blob_ = false;
   JsonScanner scanner_{{}};
   std::string text_, converted_, array_;
   std::vector<size_t> lengths_;  // One for each dimension of the array.

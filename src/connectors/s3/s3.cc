@@ -2,13 +2,13 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "codecs/codec.h"
 #include "connectors/registry.h"
 #include "connectors/s3/find_input.h"
 #include "connectors/s3/ordered_source.h"
 #include "connectors/s3/range_reads.h"
 #include "connectors/s3/settings.h"
 #include "connectors/s3/sink_task.h"
-#include "format/parquet/converter.h"
 
 namespace rs::s3 {
 namespace {
@@ -40,8 +40,11 @@ bool follows_own_output(const SourceAddress& source, const SinkAddress& sink) {
   for (auto depth = std::ranges::count(sink.partitions, '/'); depth > 0; --depth) directory += "0/";
   const auto compress = sink.settings.find("compress");
   const char* const packing = compress == sink.settings.end() ? "" : compress->second == "gzip" ? ".gz" : ".zst";
-  return std::ranges::any_of(std::array{".txt", ".csv", ".jsonl", ".parquet"}, [&](const char* extension) {
-    return pattern.matches(directory + "part-0" + extension + packing);
+  std::vector<std::string> extensions = {"txt", "csv", "jsonl"};
+  for (const Codec* codec : all_codecs())
+    if (codec->files != nullptr) extensions.emplace_back(codec->name);
+  return std::ranges::any_of(extensions, [&](const std::string& extension) {
+    return pattern.matches(directory + "part-0." + extension + packing);
   });
 }
 
@@ -54,9 +57,8 @@ StatusOr<std::string> prepare_output(const ExternalRequest& request) {
                       {{"next", "write " + object_url(end.url, root)}});
   if (root.size() > kMaxRootBytes) return make_error(ErrorId::kBadSink, "the prefix is longer than 512 bytes");
   if (!request.content.parquet.empty() && compression_of(end.settings) != Compression::kNone)
-    return make_error(ErrorId::kBadSink, "compress= does not apply to Parquet, which compresses its own columns",
-                      {{"next", "omit compress="}});
-  if (!request.content.parquet.empty()) RS_RETURN_IF_ERROR(check_converter());
+    return make_error(ErrorId::kBadSink, "compress= does not apply to a format that compresses its own data",
+                      {{"next", "omit it, or use compression="}});
   RS_RETURN_IF_ERROR(Bucket(request.access, end.url, Bucket::Phase::kFirstStart)
                          .probe(root + "_rainstorm-probe-" + uuid_text(end.job)));
   return "";

@@ -11,8 +11,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "codecs/write_container.h"
 #include "format/packing.h"
-#include "format/parquet/converter.h"
 #include "format/text/utf8_bytes.h"
 #include "io/digests.h"
 
@@ -47,8 +47,8 @@ std::string zstd_of(std::string_view text) {
   return packed.substr(0, size);
 }
 
-const char* extension_of(const SinkContent& content) {
-  if (!content.parquet.empty()) return ".parquet";
+std::string extension_of(const SinkContent& content) {
+  if (!content.parquet.empty()) return "." + decode_parquet_options(content.parquet).value_or(ParquetOptions()).codec;
   if (content.format == SinkContent::Format::kLines) return ".txt";
   return content.format == SinkContent::Format::kCsv ? ".csv" : ".jsonl";
 }
@@ -111,7 +111,7 @@ struct Uploader::Upload {
     const uint64_t hash = hash64(content);
     if (parquet.empty() && needs_mark(content)) content.insert(0, kByteOrderMark);
     if (!parquet.empty()) {
-      RS_ASSIGN_OR_RETURN(file, encode_parquet(content, parquet));
+      RS_ASSIGN_OR_RETURN(file, encode_container(content, parquet));
       content = std::move(file);
     } else if (compression != Compression::kNone) {
       content = compression == Compression::kGzip ? gzip_of(content) : zstd_of(content);

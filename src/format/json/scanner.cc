@@ -317,13 +317,39 @@ bool JsonScanner::scan(std::string_view text) {
   return offset(end) == size_ || offset(after_space(end)) == size_ || fail(end, Fault::kTrailingText);
 }
 
+// Lists the first members of the object at `at`, as long as they are strings or numbers without white space, as
+// programs write them. Returns the end of the last one, or that of the brace.
+const char* JsonScanner::read_flat_members(const char* at, std::vector<JsonSpan>* children) {
+  RS_CHECK(*at == '{' && children->empty(), "the object begins here");
+  const auto add = [children, text = text_.data()](const char* begin, const char* end, SpanKind kind) {
+    JsonSpan& span = children->emplace_back();
+    span.begin = static_cast<uint32_t>(begin - text);
+    span.end = static_cast<uint32_t>(end - text);
+    span.kind = kind;
+    span.nested = true;
+  };
+  while (at[1] == '"') {
+    SpanKind key_kind = SpanKind::kAbsent, kind = SpanKind::kAbsent;
+    const char* const colon = after_string(at + 1, &key_kind);
+    if (colon == nullptr || *colon != ':') break;
+    const char* const value = colon + 1;
+    const char* const end = *value == '"' ? after_string(value, &kind) : after_number(value + (*value == '-'), &kind);
+    if (end == nullptr) break;
+    add(at + 1, colon, key_kind);
+    add(value, end, kind);
+    at = end;
+    if (*at != ',') break;
+  }
+  return children->empty() ? at + 1 : at;
+}
+
 bool JsonScanner::scan_children(std::string_view text, std::vector<JsonSpan>* children) {
   children->clear();
   const char* at = start(text);
   if (*at != '[' && *at != '{') return fail(at);
   const bool is_object = *at == '{';
   whole_ = {offset(at), 0, is_object ? SpanKind::kObject : SpanKind::kArray};
-  for (at = after_space(at + 1);; at = after_space(at)) {
+  for (at = after_space(is_object ? read_flat_members(at, children) : at + 1);; at = after_space(at)) {
     const bool follows_key = is_object && children->size() % 2 == 1;
     if (!follows_key && *at == (is_object ? '}' : ']')) break;
     if (!children->empty()) {

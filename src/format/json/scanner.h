@@ -68,6 +68,7 @@ class JsonScanner {
   enum class Fault : uint8_t { kSyntax, kDepth, kTrailingText };
 
   const char* start(std::string_view text);
+  const char* read_flat_members(const char* at, std::vector<JsonSpan>* children);
   const char* read_value(const char* at, PathState* state, JsonSpan* span);
   bool open(Cursor& cursor);
   bool advance(Cursor& cursor, JsonSpan* span);

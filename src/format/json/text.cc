@@ -90,13 +90,13 @@ char* unescape_json(std::string_view escaped, char* to) {
   return to;
 }
 
-void put_strict_json(std::string_view json, std::string* out) {
+void put_strict_json(std::string_view json, std::string* out, bool keeps_nan) {
   bool in_string = false;
   size_t copied = 0;
   for (size_t at = 0; at < json.size();) {
     in_string ^= json[at] == '"';
     const JsonPiece piece = in_string ? piece_in_string(json.substr(at)) : piece_between_strings(json.substr(at));
-    if (!piece.replacement.empty()) {
+    if (!piece.replacement.empty() && !(keeps_nan && piece.replacement == "null")) {
       out->append(json.substr(copied, at - copied)).append(piece.replacement);
       copied = at + piece.size;
     }

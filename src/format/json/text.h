@@ -10,7 +10,8 @@ char* unescape_json(std::string_view escaped, char* to);
 
 // Appends a text that JsonScanner accepts as one line that follows RFC 8259. NaN and the infinities become null; lone
 // surrogates and bytes that are not UTF-8 become U+FFFD; line breaks and tabs between tokens become spaces.
-void put_strict_json(std::string_view json, std::string* out);
+// With `keeps_nan`, NaN and the infinities stay.
+void put_strict_json(std::string_view json, std::string* out, bool keeps_nan = false);
 
 // False only if put_strict_json() would change nothing but NaN and the infinities. Much faster than that function.
 bool may_need_strict_json(std::string_view json);

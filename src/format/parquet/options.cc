@@ -16,6 +16,7 @@ std::string encode_parquet_options(const ParquetOptions& options) {
   put_string(&bytes, options.compression);
   put_varint(&bytes, options.roll_bytes);
   put_varint(&bytes, options.roll_ns);
+  if (options.codec != ParquetOptions().codec) put_string(&bytes, options.codec);
   return bytes;
 }
 
@@ -28,6 +29,7 @@ StatusOr<ParquetOptions> decode_parquet_options(std::string_view bytes) {
   options.compression = in.string();
   options.roll_bytes = in.varint();
   options.roll_ns = in.varint();
+  if (!in.done()) options.codec = in.string();
   if (in.ok() && in.done() && version == kParquetOptionsVersion) return options;
   return make_error(ErrorId::kStateDamaged, "the description of the Parquet output is damaged");
 }

@@ -1,4 +1,4 @@
-// How a sink writes Parquet. The encoded form is SinkSpecPhysical::parquet (docs/formats/parquet.md).
+// How a sink writes container files. The encoded form is SinkSpecPhysical::parquet (docs/formats/parquet.md).
 #pragma once
 #include <cstdint>
 #include <string>
@@ -9,12 +9,13 @@
 
 namespace rs {
 struct ParquetOptions {
-  std::string types = {};      // Columns that must have these types (types.h).
+  std::string types = {};      // Columns that must have these types (data_type.h).
   std::string preferred = {};  // Columns that exist in any case, and keep these types if all their values fit.
   std::string compression = "zstd";
   // In a local directory, the files of a job with a state end after so many bytes of JSON, or at this age.
   uint64_t roll_bytes = uint64_t{128} << 20;
   uint64_t roll_ns = 60 * kSecond;
+  std::string codec = "parquet";  // See Codec::name.
 };
 std::string encode_parquet_options(const ParquetOptions& options);
 StatusOr<ParquetOptions> decode_parquet_options(std::string_view bytes);  // Errors: kStateDamaged.

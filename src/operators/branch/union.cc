@@ -20,8 +20,20 @@ void unite_records(UnionInputs inputs, const EndProgram& end_program) {
     names.complete &= input->knows_all_names();
   }
   if (std::ranges::any_of(inputs, &RowBuilder::accepts_any_name)) names = {};
-  for (const size_t side : {0, 1})
-    end_program(side, inputs[side]->is_json() ? inputs[side]->line() : inputs[side]->json());
+  const DeclaredType second = inputs[1]->declared_columns();
+  if (const DeclaredType both = inputs[0]->declared_with(*inputs[1], [](const DataType&, DataType*) {})) {
+    DataType types = *both;
+    for (DataType& column : types.children) {
+      const DataType* const other = second != nullptr ? second->member(column.name) : nullptr;
+      if (other != nullptr ? *other != column : inputs[1]->has_column(column.name)) column = {.name = column.name};
+    }
+    names.types = std::make_shared<const DataType>(std::move(types));
+  }
+  for (const size_t side : {0, 1}) {
+    RowBuilder& rows = *inputs[side];
+    const bool has_types = names.types != nullptr;
+    end_program(side, rows.is_json() && (rows.is_input() || !has_types) ? rows.line() : rows.json(has_types));
+  }
   inputs[0]->read_source({}, {}, std::move(names));
 }
 
@@ -82,6 +94,7 @@ void unite_columns(UnionInputs inputs, const EndProgram& end_program) {
     use_point(second, inputs[0], &first);
     use_point(first, inputs[1], &second);
     if (first.type != second.type) result[i].type.reset();
+    result[i].declared = common_declared(first.declared, second.declared);
     result[i].mark = first.mark == second.mark ? first.mark : DecimalMark::kAuto;
   }
   for (const size_t side : {0, 1}) end_program(side, inputs[side]->write(rows::Write::Kind::kTyped, values[side]));

@@ -80,8 +80,8 @@ StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
     words.pin = argv.back();
     argv = argv.first(argv.size() - 1);
   }
-  if (argv.size() < 2 ||
-      !(argv[1].starts_with("csv:") || argv[1].starts_with("json:") || argv[1].starts_with("parquet:")))
+  if (argv.size() < 2 || !(argv[1].starts_with("csv:") || argv[1].starts_with("json:") ||
+                           argv[1].starts_with("parquet:") || argv[1].starts_with("avro:")))
     return wrong_lookup("expected a table, csv:PATH or json:PATH");
   const auto on = std::ranges::find(argv, "on");
   if (on == argv.end()) return wrong_lookup("expected `on` and the key after the table");

@@ -107,6 +107,7 @@ StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows) 
   if (takes_number) {
     spec.aggregations = {simple_aggregation(verb, named->front(), rows)};
     columns.push_back({.name = verb + "_" + named->front().name});
+    if (verb == "min" || verb == "max") columns.back().declared = named->front().declared;
   } else if (verb == "count") {
     spec.aggregations.emplace_back();
     columns.push_back({.name = verb, .type = rows::Type::kInteger});

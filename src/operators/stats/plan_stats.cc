@@ -301,7 +301,22 @@ class StatsPlanner {
       return expression_error(item.begin, "the result already has a column `" + name + "`",
                               "remove this one, or give it another name: NAME = " + typed(item.value));
     results_.push_back({name, rows_.compute(std::move(bound.expression)), bound.type});
+    results_.back().declared = declared_result(item.value);
     return Ok();
+  }
+
+  // An aggregate that picks or lists values of its argument keeps their type.
+  DeclaredType declared_result(const Syntax& call) const {
+    constexpr Kind kPicking[] = {Kind::kMin, Kind::kMax, Kind::kArgMin, Kind::kArgMax, Kind::kFirst, Kind::kLast};
+    const auto* const form = std::ranges::find(kForms, std::string_view(call.text), &AggregateForm::name);
+    if (call.kind != Syntax::Kind::kCall || form == std::end(kForms) || call.arguments.empty()) return nullptr;
+    const auto argument = columns_.find(typed(call.arguments[0]));
+    if (argument == columns_.end() || argument->second.declared == nullptr) return nullptr;
+    if (form->kind != Kind::kList)
+      return std::ranges::count(kPicking, form->kind) > 0 ? argument->second.declared : nullptr;
+    DataType list{.kind = DataType::Kind::kList, .children = {*argument->second.declared}};
+    list.children[0].name.clear();
+    return std::make_shared<const DataType>(std::move(list));
   }
 
   const std::string_view text_;

@@ -49,7 +49,7 @@ StatusOr<VerbPtr> plan_unnest(const VerbCall& call, RowBuilder* rows) {
                      "unnest tags");
   RS_ASSIGN_OR_RETURN(array, rows->compile_item(item, call.arguments));
   RS_RETURN_IF_ERROR(check_not_key(array, item, *rows));
-  const RowColumn element{.name = array.name, .slot = rows->new_slot()};
+  const RowColumn element{.name = array.name, .slot = rows->new_slot(), .declared = declared_element(array.declared)};
   const std::string typed(call.arguments.substr(item.value.begin, item.value.end - item.value.begin));
   rows->add_step(rows::Unnest{.array = array.slot, .name = typed, .slot = element.slot});
   rows->set(element);

@@ -182,7 +182,7 @@ rows::Slot RowBuilder::write(rows::Write::Kind kind, std::span<const RowColumn> 
   return slot;
 }
 
-rows::Slot RowBuilder::json() {
+rows::Slot RowBuilder::json(bool keeps_nan) {
   std::vector<rows::Slot> objects;
   objects.reserve(objects_.size());
   for (Object& object : objects_) objects.push_back(member_of(object, {}));
@@ -194,7 +194,7 @@ rows::Slot RowBuilder::json() {
                                                        rows::column_expression(objects.front(), "row"), text(""),
                                                        text("window_start"), text("window_end")}));
   }
-  const rows::Slot slot = write(rows::Write::Kind::kJson, columns_);
+  const rows::Slot slot = write(keeps_nan ? rows::Write::Kind::kJsonWithNan : rows::Write::Kind::kJson, columns_);
   std::get<rows::Write>(program_.steps.back()).objects = std::move(objects);
   return slot;
 }
@@ -262,7 +262,7 @@ rows::Slot RowBuilder::pack() {
   // The record still has the array that was unnested, and a copy of it for each element would take quadratic space.
   if (unnests() > 0 && objects_.size() == 1 && objects_[0].format.kind == FormatKind::kJson &&
       objects_[0].inputs.empty()) {
-    objects_[0].text = json();
+    objects_[0].text = json(declared_columns() != nullptr);
     objects_[0].step.reset();
   }
   std::vector<RowColumn> values;
@@ -324,6 +324,7 @@ void RowBuilder::read_lines_from(rows::Slot text) {
   if (!record_ && is_open()) {
     SampledNames sample{.complete = objects_.size() == 1 && objects_[0].sample.complete && columns_.empty()};
     if (!accepts_any_name()) sample.names = known_names();
+    sample.types = declared_columns();
     objects_ = {{.format = {}, .sample = std::move(sample)}};
     columns_.clear();
     record_ = Record{.format = rows::InputFormat{}};

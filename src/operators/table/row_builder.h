@@ -11,6 +11,7 @@
 
 #include "base/revision.h"
 #include "base/status.h"
+#include "format/data_type.h"
 #include "operators/table/time_use.h"
 #include "operators/table_columns.h"
 #include "operators/verb.h"
@@ -20,18 +21,27 @@
 namespace rs {
 constexpr CsvDialect kUnquotedTabs = {'\t', '\0'};  // How rows that come from plain lines are written.
 
+// The type that a binary source has given to values which no stage has changed since, or null. Sinks need it, because
+// the spelling of a value does not tell a blob from a text. The copies of a builder share these types.
+using DeclaredType = std::shared_ptr<const DataType>;
+DeclaredType declared_row(const std::string& schema, uint32_t revision);  // See SourceTable::schema.
+DeclaredType declared_element(const DeclaredType& list);
+DeclaredType common_declared(const DeclaredType& first, const DeclaredType& second);  // Null if they differ.
+
 // A column of the program that is being built. Its slot has no meaning after RowBuilder::take_program().
 struct RowColumn {
   std::string name;
   rows::Slot slot = 0;
   std::optional<rows::Type> type = {};     // Set only if every value that is not null has this type.
   DecimalMark mark = DecimalMark::kPlain;  // How its cells write numbers.
+  DeclaredType declared = nullptr;
 };
 
 // What is known about the keys of JSON or logfmt records before the job runs.
 struct SampledNames {
   std::vector<std::string> names = {};  // Paths, joined by dots. If there are none, every name is accepted.
   bool complete = false;                // No record has any other.
+  DeclaredType types = nullptr;         // A kStruct.
 };
 
 // A sample lists the paths of members, so the name of an object may occur only as the beginning of such a path.
@@ -60,6 +70,12 @@ class RowBuilder {
   bool is_plain() const;  // The rows are still unchanged lines without named columns.
   // The rows come from plain lines, in which a quote is ordinary text.
   bool is_unquoted() const { return from_lines_; }
+
+  // Returns a kStruct, in which the other columns are kAny, or null if no column has a declared type.
+  DeclaredType declared_columns() const;
+  // The same, followed by the columns of `right`. For one whose name is taken, `on_shared` edits the result instead.
+  using SharedColumn = std::function<void(const DataType& column, DataType* all)>;
+  DeclaredType declared_with(const RowBuilder& right, const SharedColumn& on_shared) const;
 
   // Resolves the names of an expression against the current columns. It refers to this builder.
   rows::Scope scope();
@@ -111,8 +127,8 @@ class RowBuilder {
   void forget_time_marks() { time_marks_.clear(); }
 
   // Each of these returns a slot that holds one kText without a line feed.
-  rows::Slot line();  // What a program or a plain sink sees of the row.
-  rows::Slot json();  // The row as a JSON object.
+  rows::Slot line();                        // What a program or a plain sink sees of the row.
+  rows::Slot json(bool keeps_nan = false);  // The row as a JSON object.
   rows::Slot write(rows::Write::Kind kind, std::span<const RowColumn> columns, CsvDialect dialect = kResultDialect);
 
   // A stateful verb ends the program in one of two ways. Afterwards the builder describes the lines that it emits.
@@ -208,6 +224,7 @@ class RowBuilder {
     std::vector<std::string> shared_keys = {};  // Both inputs have a key with this name.
     bool is_named = false;                      // The user has written `as NAME`.
     bool follows_window = false;                // Of the left input: window_start and window_end come first.
+    DeclaredType types = nullptr;
   };
   // The text that all columns were parsed from, as long as no stage has changed them.
   struct Record {
@@ -239,6 +256,10 @@ class RowBuilder {
   void note_if_ambiguous(const std::string& name);
   std::vector<rows::Step> computable_join_steps(std::vector<RowColumn>* members, std::vector<bool>* known);
   void complete_join(rows::Program* program, std::span<const rows::Slot> results);
+
+  // These are defined in row_types.cc.
+  DeclaredType declared_at(const JsonPath& path, const std::string& name) const;
+  DeclaredType declared_of(const rows::Syntax& tree) const;
 
   TimeMark& mark_of(rows::Slot slot);
   void read_packed();

@@ -102,7 +102,8 @@ RowBuilder::JoinedInput RowBuilder::carry_input(size_t side, PendingJoin* pendin
                     .used = join.inputs[side].used,
                     .shared_keys = join.shared_keys,
                     .is_named = join.is_named,
-                    .follows_window = side == 0 && join.windowed};
+                    .follows_window = side == 0 && join.windowed,
+                    .types = from.declared_columns()};
   for_each_object(&input.objects, [](Object& object) { object.step.reset(); });
   std::vector<rows::Slot*> slots;
   add_slots(&input.objects, &input.columns, &input.qualified, &slots);
@@ -179,6 +180,11 @@ void RowBuilder::join_records(std::vector<JoinedInput> inputs, const RowJoin& jo
     for (const RowBuilder* rows : {&left, &right})
       for (const Object& object : rows->objects_) sample.complete &= object.sample.complete;
   }
+  sample.types = left.declared_with(right, [&](const DataType& column, DataType* all) {
+    const std::string name = join.right_name + "." + column.name;
+    if (!contains_name(join.shared_keys, column.name) && all->member(name) == nullptr)
+      all->children.emplace_back(column).name = name;
+  });
   ambiguous_.clear();
   objects_.push_back({.format = {}, .sample = std::move(sample), .inputs = std::move(inputs)});
 }
@@ -201,7 +207,8 @@ std::optional<rows::Slot> RowBuilder::input_member(JoinedInput& input, const Jso
 
 rows::Slot RowBuilder::input_json(JoinedInput& input) {
   swap_names(input);
-  const rows::Slot slot = objects_.size() == 1 && columns_.empty() ? member_of(objects_[0], {}) : json();
+  const rows::Slot slot =
+      objects_.size() == 1 && columns_.empty() ? member_of(objects_[0], {}) : json(input.types != nullptr);
   swap_names(input);
   return slot;
 }

@@ -188,7 +188,8 @@ StatusOr<RowColumn> RowBuilder::find_member(std::string name) {
   if (named_prefix(*path)) return compile({.kind = rows::Syntax::Kind::kColumn, .text = name, .path = *path}, name);
   if (!is_open()) return no_column(name);
   if (!forced) RS_RETURN_IF_ERROR(check_member(has_index(*path) ? name.substr(0, name.find('[')) : name, false));
-  return RowColumn{.name = name, .slot = member(*path, name), .mark = DecimalMark::kPoint};
+  return RowColumn{
+      .name = name, .slot = member(*path, name), .mark = DecimalMark::kPoint, .declared = declared_at(*path, name)};
 }
 
 StatusOr<RowColumn> RowBuilder::find_field(const std::string& name) {
@@ -267,7 +268,8 @@ StatusOr<RowColumn> RowBuilder::compile(const rows::Syntax& tree, std::string_vi
   const bool is_column = tree.kind == rows::Syntax::Kind::kColumn;
   RowColumn column{.name = is_column ? tree.text : std::string(text.substr(tree.begin, tree.end - tree.begin)),
                    .slot = compute(std::move(bound.expression)),
-                   .type = bound.type};
+                   .type = bound.type,
+                   .declared = declared_of(tree)};
   const auto same = std::ranges::find(columns_, column.slot, &RowColumn::slot);
   if (same == columns_.end()) return column;
   column.mark = same->mark;

@@ -139,7 +139,9 @@ class RowBinder {
     builder().notes = table.notes;
     builder().numeric_dates = table.numeric_dates;
     pipeline().ragged = table.ragged;
-    if (table.format == TableFormat::kJson) return builder().read_source({}, {}, {table.names, table.has_all_names});
+    if (table.format == TableFormat::kJson)
+      return builder().read_source({}, {},
+                                   {table.names, table.has_all_names, declared_row(table.schema, job_.revision)});
     RS_CHECK(table.decimals.size() == table.names.size(), "each column has its decimal mark");
     std::vector<RowColumn> columns;
     for (size_t i = 0; i < table.names.size(); ++i)

@@ -72,15 +72,17 @@ class SinkBinder {
     const bool has_schema = job_.sink.is_external() && job_.revision >= kFormatRevision;
     if (sink_has_key() || has_schema) {
       TableShape shape = table_shape_of(builder(), *std::move(key));
-      if (has_schema) shape.schema = schema_text(preferred_columns(job_, builder()));
+      if (has_schema) shape.schema = schema_text(known_columns(builder()));
       layout_.table_shape = encode_table_shape(shape);
     }
     if (job_.sink.is_container()) {
       RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
       layout_.parquet = std::move(options);
     }
-    flush_result(builder().json());
-    if (const auto types = job_.sink.options.find("types"); types != job_.sink.options.end() && !job_.former_ends)
+    flush_result(builder().json(keeps_nan(job_)));
+    const auto types = job_.sink.options.find("types");
+    if (types == job_.sink.options.end() || job_.former_ends) return Ok();
+    if (!types->second.empty() || job_.revision < kFormatRevision)
       writer_ = check_parquet_types_verb({types->second, partition_.has_value()});
     return Ok();
   }

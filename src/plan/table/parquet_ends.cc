@@ -63,6 +63,26 @@ DataType::Kind parquet_kind_of(std::optional<rows::Type> type) {
   return type == rows::Type::kText ? DataType::Kind::kText : DataType::Kind::kAny;
 }
 
+// A column that has the name of one in the source probably still has its type, unless more is known. The sink checks
+// that.
+DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
+  const DataType source = source_columns(job.source);
+  DataType all{DataType::Kind::kStruct};
+  for (const DataType& column : source.children)
+    if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
+  for (const RowColumn& column : rows.columns()) {
+    const bool is_path = rows.is_open() && column.name.find_first_of(".[") != std::string::npos;
+    if (is_path || all.member(column.name) != nullptr) continue;
+    const DataType* const known = column.type ? nullptr : source.member(column.name);
+    all.children.push_back(known != nullptr ? *known : DataType{parquet_kind_of(column.type), column.name});
+  }
+  if (job.revision < kFormatRevision) return all;
+  DataType known = known_columns(rows);
+  for (DataType& column : known.children)
+    if (column.kind == DataType::Kind::kAny && all.member(column.name) != nullptr) column = *all.member(column.name);
+  return known;
+}
+
 std::string advice_on_places(const Codec& codec, const std::string& for_files) {
   if (codec.files != nullptr) return for_files;
   return std::string(codec.title) + " has no files, only messages: use " + std::string(codec.name) +
@@ -144,19 +164,25 @@ Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
   return Ok();
 }
 
-// A column that has the name of one in a Parquet source probably still has its type. The converter checks that.
-DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
-  const DataType source = source_columns(job.source);
-  DataType all{DataType::Kind::kStruct};
-  for (const DataType& column : source.children)
-    if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
+DataType known_columns(const RowBuilder& rows) {
+  const DeclaredType declared = rows.declared_columns();
+  DataType all = declared != nullptr ? *declared : DataType{DataType::Kind::kStruct};
   for (const RowColumn& column : rows.columns()) {
-    const bool is_path = rows.is_open() && column.name.find_first_of(".[") != std::string::npos;
-    if (is_path || all.member(column.name) != nullptr) continue;
-    const DataType* const known = column.type ? nullptr : source.member(column.name);
-    all.children.push_back(known != nullptr ? *known : DataType{parquet_kind_of(column.type), column.name});
+    if (rows.is_open() && column.name.find_first_of(".[") != std::string::npos) continue;
+    const auto found = std::ranges::find(all.children, column.name, &DataType::name);
+    DataType& type = found != all.children.end() ? *found : all.children.emplace_back();
+    if (type.kind == DataType::Kind::kAny) type = {parquet_kind_of(column.type), column.name};
   }
   return all;
+}
+
+bool keeps_nan(const JobSpec& job) {
+  const auto is_binary = [](const SourceSpec& source) {
+    return source.codec != nullptr || (source.table && !source.table->schema.empty());
+  };
+  // With `submit`, the rows for a local file go to a json: sink that has types=.
+  return job.revision >= kFormatRevision && (job.sink.codec != nullptr || job.sink.options.contains("types")) &&
+         (is_binary(job.source) || std::ranges::any_of(job.joined, is_binary));
 }
 
 StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows) {
@@ -175,6 +201,7 @@ StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& ro
       return make_error(ErrorId::kNoColumn, "types= names `" + column.name + "`, but the result has no such column",
                         {{"columns", names_text(rows.known_names())}});
   }
+  options.codec = job.sink.codec->name;
   options.preferred = schema_text(preferred);
   return encode_parquet_options(options);
 }

@@ -1,4 +1,5 @@
-// What the planner needs for the parquet: ends of a job. To the stages between them, both are JSON Lines.
+// What the planner needs for the ends of a job that hold container files, such as parquet:. To the stages between them,
+// both are JSON Lines.
 #pragma once
 #include <span>
 #include <string>
@@ -25,8 +26,11 @@ Status check_same_parquet_types(const JobSpec& job, const std::string& line, boo
 // Gives open rows the columns of the job's Parquet source, so that a csv: sink can write them.
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows);
 
-// Returns the types that the columns probably have.
-DataType preferred_columns(const JobSpec& job, const RowBuilder& rows);
+// Returns the columns with the types that a binary source or an expression has given them. The others are kAny.
+DataType known_columns(const RowBuilder& rows);
+
+// True if NaN and the infinities pass from a binary source to a binary sink. In other JSON they become null.
+bool keeps_nan(const JobSpec& job);
 
 // The value of SinkSpecPhysical::parquet for these rows. Errors: kBadSink, kNoColumn.
 StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows);

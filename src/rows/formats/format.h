@@ -56,7 +56,8 @@ struct WrittenColumn {
 };
 
 struct Write {
-  enum class Kind : uint8_t { kCsv, kJson, kTyped };
+  // kJsonWithNan is like kJson, but keeps NaN and the infinities instead of writing null.
+  enum class Kind : uint8_t { kCsv, kJson, kTyped, kJsonWithNan };
   Kind kind = Kind::kCsv;
   CsvDialect dialect = {};  // Of kCsv, which writes a line feed within a cell as kCellBreak.
   std::vector<WrittenColumn> columns = {};
@@ -112,6 +113,6 @@ void fields_of(WrittenColumn& column, Fields& f) {
 }
 template <class Fields>
 void fields_of(Write& write, Fields& f) {
-  f(choice(write.kind, Write::Kind::kTyped), write.dialect, write.columns, write.objects, write.slot);
+  f(choice(write.kind, Write::Kind::kJsonWithNan), write.dialect, write.columns, write.objects, write.slot);
 }
 }  // namespace rs::rows

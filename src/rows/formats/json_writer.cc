@@ -2,6 +2,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
+#include "rows/formats/json_columns_writer.h"
 #include "rows/formats/parse_step.h"
 
 namespace rs::rows {
@@ -143,12 +144,12 @@ class JsonWriter final : public FormatStep {
       }
       const Value& value = slots[write_.columns[edit.column].slot][row];
       may_be_lax |= value.type == Type::kJson;
-      put_json(value, &line_);
+      put_json_member(value, write_.kind, &line_);
     }
     line_.append(object_.data() + copied, scanner_.whole().end - copied);
     if (!may_be_lax && !may_need_strict_json(line_)) return arena->copy(line_);
     strict_.clear();
-    put_strict_json(line_, &strict_);
+    put_strict_json(line_, &strict_, write_.kind == Write::Kind::kJsonWithNan);
     return arena->copy(strict_);
   }
 
@@ -165,5 +166,8 @@ class JsonWriter final : public FormatStep {
 };
 }  // namespace
 
-std::unique_ptr<FormatStep> make_json_writer(const Write& write) { return std::make_unique<JsonWriter>(write); }
+std::unique_ptr<FormatStep> make_json_writer(const Write& write) {
+  if (write.objects.empty() && !write.columns.empty()) return make_json_columns_writer(write);
+  return std::make_unique<JsonWriter>(write);
+}
 }  // namespace rs::rows

@@ -1,4 +1,4 @@
-// The values of one Parquet column, in the form that the library reads and writes.
+// The values of one Parquet column, between their pages and their rows.
 #pragma once
 #include <cstdint>
 #include <string>

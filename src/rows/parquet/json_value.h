@@ -24,10 +24,14 @@ struct JsonValue {
   bool is_array() const { return kind == Kind::kArray; }
 
   // The characters of a string, and the text of any other value. The result may lie in *scratch.
-  std::string_view content(std::string* scratch) const {
+  [[gnu::always_inline]] std::string_view content(std::string* scratch) const {
     if (!is_string()) return text;
-    const std::string_view inside = text.substr(1, text.size() - 2);
-    if (inside.find('\\') == inside.npos) return inside;
+    const std::string_view inside = {text.data() + 1, text.size() - 2};
+    return kind == Kind::kString ? inside : unescaped(inside, scratch);
+  }
+
+ private:
+  [[gnu::noinline]] static std::string_view unescaped(std::string_view inside, std::string* scratch) {
     scratch->resize(inside.size());
     return {scratch->data(), unescape_json(inside, scratch->data())};
   }
@@ -41,8 +45,9 @@ class JsonLevels {
     if (!scanner_.scan_children(text, &spans_)) return nullptr;
     if (levels_.size() <= depth) levels_.resize(depth + 1);
     std::vector<JsonValue>& values = levels_[depth];
-    values.clear();
-    for (const JsonSpan& span : spans_) values.push_back({span.kind, span.in(text)});
+    values.resize(spans_.size());
+    JsonValue* value = values.data();
+    for (const JsonSpan& span : spans_) *value++ = {span.kind, span.in(text)};
     return &values;
   }
 

@@ -11,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "base/check.h"
+#include "rows/value/short_number.h"
 #include "rows/value/times.h"
 
 namespace rs::codecs {
@@ -55,6 +56,26 @@ bool survives_as(std::string_view text) {
     return error == std::errc() && exact == exact_number({again, end});
   };
   return printed_as(std::chars_format::scientific) || printed_as(std::chars_format::fixed);
+}
+
+// Reads YYYY-MM-DD as days since 1970, much faster than parse_time(). It leaves February 29 and the year 0 to that.
+inline bool read_plain_date(std::string_view text, int64_t* days) {
+  static constexpr int kDaysBefore[] = {0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365};
+  if (text.size() != 10 || text[4] != '-' || text[7] != '-') return false;
+  bool has_digits = true;
+  const auto pair_at = [&](size_t at) {
+    has_digits &= absl::ascii_isdigit(text[at]) && absl::ascii_isdigit(text[at + 1]);
+    return (text[at] - '0') * 10 + text[at + 1] - '0';
+  };
+  const int year = pair_at(0) * 100 + pair_at(2), month = pair_at(5), day = pair_at(8);
+  if (!has_digits || year < 1 || month < 1 || month > 12 || day < 1 ||
+      day > kDaysBefore[month] - kDaysBefore[month - 1])
+    return false;
+  constexpr int kLeapDaysBefore1970 = 477;
+  const int februaries = year - (month <= 2);
+  const int leap_days = februaries / 4 - februaries / 100 + februaries / 400 - kLeapDaysBefore1970;
+  *days = (year - 1970) * 365 + leap_days + kDaysBefore[month - 1] + day - 1;
+  return true;
 }
 
 bool add_integer(Kind kind, std::string_view text, ColumnBatch* batch) {
@@ -171,7 +192,7 @@ std::optional<ExactNumber> exact_number(std::string_view text) {
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);
   ExactNumber number;
-  const size_t mark = text.find_first_of("eE");
+  const size_t mark = std::min(text.find('e'), text.find('E'));
   if (mark != text.npos) {
     int16_t exponent = 0;
     if (!read_all(text.substr(mark + (text.substr(mark + 1).starts_with('+') ? 2 : 1)), &exponent)) return std::nullopt;
@@ -201,6 +222,8 @@ bool survives_as_double(std::string_view number) {
 }
 
 std::optional<TimeSpelling> time_spelling(std::string_view text) {
+  if (int64_t days = 0; read_plain_date(text, &days))
+    return TimeSpelling{.fits_nanos = fits_nanos(days * rows::kDayMicros)};
   const bool is_iso = text.size() >= 10 && text[4] == '-' && text[7] == '-' && (text.size() == 10 || text.size() >= 16);
   const bool is_logged = text.size() == 26 && text[2] == '/' && text[6] == '/' && text[11] == ':';
   const std::optional<rows::Ticks> time = is_iso || is_logged ? rows::parse_time(text) : std::nullopt;
@@ -211,7 +234,7 @@ std::optional<TimeSpelling> time_spelling(std::string_view text) {
                       .fits_nanos = fits_nanos(time->micros)};
 }
 
-bool parse_value(const DataType& type, const JsonValue& value, ColumnBatch* batch) {
+[[gnu::noinline]] static bool cast_value(const DataType& type, const JsonValue& value, ColumnBatch* batch) {
   RS_CHECK(!type.is_nested() && !value.is_null(), "only a leaf that is not null has a value");
   std::string scratch;
   const std::string_view text = type.kind == Kind::kJson ? value.text : value.content(&scratch);
@@ -239,6 +262,29 @@ bool parse_value(const DataType& type, const JsonValue& value, ColumnBatch* batc
       return type.kind <= Kind::kUint64 ? add_integer(type.kind, text, batch)
                                         : add_time(type.kind, text, value.is_number(), batch);
   }
+}
+
+// The most common values need no cast.
+bool parse_value(const DataType& type, const JsonValue& value, ColumnBatch* batch) {
+  static constexpr double kPowers[] = {1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14};
+  const bool is_plain = value.kind == JsonValue::Kind::kString;
+  rows::Value number;
+  const bool is_short = value.is_number() && value.text.size() <= std::size(kPowers) &&
+                        rows::parse_short_number(value.text, DecimalMark::kPlain, &number);
+  const auto digits = static_cast<int64_t>(number.mantissa);
+  if (is_plain && type.kind == Kind::kText) {
+    batch->add_bytes(value.content(nullptr));
+  } else if (is_short && type.kind == Kind::kInt64 && number.scale == 0) {
+    batch->integers.push_back(digits);
+  } else if (is_short && type.kind == Kind::kDouble && digits != 0) {
+    // Both operands are exact, so the quotient is rounded correctly.
+    batch->reals.push_back(static_cast<double>(digits) / kPowers[number.scale]);
+  } else if (int64_t days = 0; is_plain && type.kind == Kind::kDate && read_plain_date(value.content(nullptr), &days)) {
+    batch->integers.push_back(days);
+  } else {
+    return cast_value(type, value, batch);
+  }
+  return true;
 }
 
 bool fits_exactly(const DataType& type, const JsonValue& value, ColumnBatch* scratch) {

@@ -99,7 +99,7 @@ class StepTranslator {
                                 "give the value a name of its own");
     }
     for (const rows::Slot slot : write.objects) objects.push_back(slots_[slot]);
-    if (write.kind == rows::Write::Kind::kJson)
+    if (write.kind == rows::Write::Kind::kJson || write.kind == rows::Write::Kind::kJsonWithNan)
       slots_[write.slot] = edited_object(std::move(objects), names, std::move(parts));
     else if (write.kind == rows::Write::Kind::kTyped)
       slots_[write.slot] = Datum::tuple(std::move(parts));

@@ -1,0 +1,132 @@
+#include "codecs/parquet/write_file.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "codecs/parquet/write_chunk.h"
+#include "codecs/parquet/write_rows.h"
+#include "codecs/parquet/write_schema.h"
+#include "io/background.h"
+
+namespace rs::codecs {
+namespace {
+class ParquetEncoder final : public FileEncoder {
+ public:
+  ParquetEncoder(SchemaNode schema, Compression compression, Output output)
+      : schema_(std::move(schema)), compression_(compression), output_(std::move(output)), rows_(schema_) {
+    for (const SchemaNode& column : schema_.children) add_leaves(column, {});
+    RS_CHECK(leaves_.size() == rows_.columns().size(), "each leaf is a column");
+  }
+
+  Status add_row(std::string_view json_object) override {
+    const std::vector<JsonValue>* members = json_.members_of_row(json_object);
+    if (members == nullptr) return absl::InvalidArgumentError("a row is not a JSON object");
+    return add_parsed_row(json_object, *members);
+  }
+
+  Status add_parsed_row(std::string_view json_object, std::span<const JsonValue> members) override {
+    RS_RETURN_IF_ERROR(rows_.add_row(members));
+    batch_bytes_ += json_object.size();
+    if (++batch_rows_ < kBatchRows && batch_bytes_ + rows_.level_bytes() < kBatchBytes) return Ok();
+    end_batch();
+    return group_rows_ < kGroupRows && group_bytes_ < kGroupBytes ? Ok() : end_group();
+  }
+
+  Status close() override {
+    end_batch();
+    RS_RETURN_IF_ERROR(end_group());
+    ThriftStruct file;
+    file.int32(1, 2).list(2, schema_elements(schema_)).int64(3, file_rows_).list(4, groups_);
+    file.list(5, std::vector{ThriftStruct().binary(1, "rainstorm.version").binary(2, RAINSTORM_VERSION)});
+    file.binary(6, "rainstorm version " RAINSTORM_VERSION);
+    file.list(7, std::vector(leaves_.size(), ThriftStruct().nested(1, {})));  // Bounds follow the order of each type.
+    std::string footer = file.bytes();
+    if (footer.size() > INT32_MAX) return absl::InvalidArgumentError("the footer of the file exceeds 2 GiB");
+    put_fixed(&footer, static_cast<uint32_t>(footer.size()));
+    return write(footer + "PAR1");
+  }
+
+ private:
+  // Bytes are those of the JSON and of the levels. A row group stays in memory, compressed, until it ends.
+  static constexpr int64_t kBatchRows = 4096, kGroupRows = 30 * kBatchRows;
+  static constexpr size_t kBatchBytes = size_t{4} << 20, kGroupBytes = size_t{128} << 20;
+
+  void add_leaves(const SchemaNode& node, WrittenLeaf place) {
+    place.node = &node;
+    place.path.push_back(node.name);
+    place.definition += node.repetition != Repetition::kRequired;
+    place.repetition += node.repetition == Repetition::kRepeated;
+    for (const SchemaNode& child : node.children) add_leaves(child, place);
+    if (node.physical != Physical::kGroup) leaves_.push_back(std::move(place));
+  }
+
+  void end_batch() {
+    if (batch_rows_ == 0) return;
+    encoding_.reset();
+    while (chunks_.size() < leaves_.size()) chunks_.emplace_back(&leaves_[chunks_.size()], compression_);
+    batch_.resize(leaves_.size());
+    batch_.swap(rows_.columns());
+    encoding_ = io::in_background([this] {
+      for (size_t i = 0; i < chunks_.size(); ++i) chunks_[i].add(&batch_[i]);
+    });
+    group_rows_ += std::exchange(batch_rows_, 0);
+    group_bytes_ += std::exchange(batch_bytes_, 0) + rows_.take_level_bytes();
+  }
+
+  Status end_group() {
+    RS_CHECK(batch_rows_ == 0, "the chunks have all rows");
+    encoding_.reset();
+    if (offset_ == 0) RS_RETURN_IF_ERROR(write("PAR1"));
+    if (group_rows_ == 0) return Ok();
+    const int64_t begin = offset_;
+    int64_t plain_bytes = 0;
+    std::vector<ThriftStruct> columns;
+    for (ChunkWriter& writer : chunks_) {
+      ChunkWriter::Chunk chunk = writer.finish(offset_);
+      for (const std::string& page : chunk.pages) RS_RETURN_IF_ERROR(write(page));
+      plain_bytes += chunk.plain_bytes;
+      columns.push_back(std::move(chunk.metadata));
+    }
+    ThriftStruct& group = groups_.emplace_back();
+    group.list(1, columns).int64(2, plain_bytes).int64(3, group_rows_).int64(5, begin).int64(6, offset_ - begin);
+    chunks_.clear();
+    batch_.clear();
+    rows_.columns() = std::vector<ColumnBatch>(leaves_.size());  // This frees the room that long values took.
+    file_rows_ += std::exchange(group_rows_, 0);
+    group_bytes_ = 0;
+    return Ok();
+  }
+
+  Status write(std::string_view bytes) {
+    offset_ += std::ssize(bytes);
+    return output_(bytes);
+  }
+
+  const SchemaNode schema_;
+  const Compression compression_;
+  const Output output_;
+  JsonLevels json_;
+  RowWriter rows_;
+  std::vector<WrittenLeaf> leaves_;
+  std::vector<ChunkWriter> chunks_;  // Those of the open row group.
+  std::vector<ThriftStruct> groups_;
+  int64_t offset_ = 0, batch_rows_ = 0, group_rows_ = 0, file_rows_ = 0;
+  size_t batch_bytes_ = 0, group_bytes_ = 0;
+  std::vector<ColumnBatch> batch_;
+  std::unique_ptr<io::Background> encoding_;  // It moves `batch_` into `chunks_`, so it must be destroyed first.
+};
+}  // namespace
+
+StatusOr<std::unique_ptr<FileEncoder>> open_parquet_encoder(const DataType& schema, std::string_view compression,
+                                                            FileEncoder::Output output) {
+  constexpr std::pair<std::string_view, Compression> kNames[] = {{"zstd", Compression::kZstd},
+                                                                 {"snappy", Compression::kSnappy},
+                                                                 {"gzip", Compression::kGzip},
+                                                                 {"none", Compression::kNone}};
+  SchemaNode root = schema_of(schema);
+  if (!fields_of(root).ok()) return absl::InvalidArgumentError("the columns are nested too deeply");
+  for (const auto& [name, kind] : kNames)
+    if (name == compression) return std::make_unique<ParquetEncoder>(std::move(root), kind, std::move(output));
+  return absl::InvalidArgumentError("Parquet has no compression " + std::string(compression));
+}
+}  // namespace rs::codecs
