@@ -69,15 +69,17 @@ StatusOr<SourceTable> RunInputs::recognize(Start start, const JobSpec& alone, si
     JobSpec job = deps_.site.job;
     StatusOr<SourceTable> table = recognize_table(alone, 0, nullptr);
     if (table.ok() && table->format == TableFormat::kJson) job.source_of(input).table = *table;
-    if (job.source_of(input).table && bind_job(job).ok()) return table;
+    if (job.source_of(input).table && bind_job(job).ok()) {
+      table->description = "not sampled";
+      return table;
+    }
   }
   if (records_table(alone.source))
     return recognize_first_start(
         {alone, files, deps_.directory, deps_.cluster, deps_.watch, start == Start::kFirst, input});
   const bool decodes_all = alone.source.codec == nullptr || alone.revision < kFormatRevision;
   RS_ASSIGN_OR_RETURN(table, recognize_table(alone, files.size(), [&](size_t file) {
-                        return sample_file(files[file].path, files[file].at_start.size, deps_.directory,
-                                           decodes_all || file == 0);
+                        return sample_file(files[file].path, files[file].at_start.size, deps_.directory, decodes_all);
                       }));
   if (!alone.source.is_stdin()) add_directory_columns(alone, typed_paths(input), &table);
   return std::move(table);

@@ -99,7 +99,7 @@ StatusOr<SourceTable> recognize_in_files(const JobSpec& job, size_t input, io::D
   for (const InputPath& file : files) paths->push_back(file.path);
   RS_ASSIGN_OR_RETURN(table, recognize_table(alone, files.size(), [&](size_t file) {
                         return sample_file(files[file].path, files[file].stat.size, directory,
-                                           alone.source.codec == nullptr || file == 0);
+                                           alone.source.codec == nullptr);
                       }));
   add_directory_columns(alone, *paths, &table);
   return std::move(table);

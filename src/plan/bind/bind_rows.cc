@@ -247,7 +247,7 @@ class RowBinder {
   // or before a sink that takes rows.
   bool words_reach_rows() const {
     const bool named =
-        reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows || sink.is_container(); });
+        reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows || sink.codec != nullptr; });
     const auto step = [named](const LogicalNode& later, size_t, bool* timed) -> std::optional<bool> {
       const StageSpec& stage = later.stage;
       if (later.is_sink() || stage.link == StageSpec::Link::kUnion) return false;

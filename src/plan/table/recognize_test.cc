@@ -94,7 +94,9 @@ TEST(ReadingCsv, FilesMayOrderTheirColumnsDifferently) {
   EXPECT_EQ(rows_read("csv:a csv:b csv:c", {"k,n\na,1\n", "", "n,k\r\n2,\"b,c\"\r\nn,k\r\n3\r\n"}),
             "a,1\n\"b,c\",2\nrefused 3\n");
   EXPECT_EQ(rows_read("csv:a csv:b ragged=true", {"k,n\na,1\n", "n,k\n2,b\n3\n4,c\n"}), "a,1\nb,2\n,3\nc,4\n");
-  EXPECT_TRUE(rows_read("csv:a csv:b", {"k,n\na,1\n", "n,m\n2,3\n"}).starts_with("error: in has different columns"));
+  EXPECT_EQ(rows_read("csv:a csv:b", {"k,n\na,1\n", "n,m\n2,3\nn,m\n4,5\n6,7,8\n"}),
+            "a,1,\n,2,3\n,4,5\nrefused 6,7,8\n");
+  EXPECT_TRUE(rows_read("csv:a csv:b", {"k,n\na,1\n", "l,m\n2,3\n"}).starts_with("error: in has different columns"));
   EXPECT_TRUE(
       rows_read("csv:-", {"id,k,n\n7,a,1\nid,n,k\n8,2,b\n"}).starts_with("7,a,1\nerror: the input has a new header"));
 }
