@@ -12,6 +12,8 @@ namespace rs::codecs {
 namespace {
 constexpr size_t kDecodedEntries = 512;
 constexpr size_t kDictionaryEntryBytes = 64;  // This includes the typed value that a FieldReader keeps for it.
+// The typed values of a larger dictionary would miss the cache, so its numbers are looked up first and converted then.
+constexpr size_t kMostIndexedNumbers = 16'384;
 
 std::optional<Compression> compression_numbered(int64_t number) {
   constexpr std::optional<Compression> kKinds[] = {
@@ -132,9 +134,10 @@ bool ChunkReader::begin_levels(const PageHeader& header, std::string_view* body)
 
 bool ChunkReader::begin_values(const PageHeader& header, std::string_view body) {
   const bool is_boolean = field_->leaf->physical == Physical::kBoolean;
-  is_indexed = header.encoding == PageEncoding::kDictionary || header.encoding == PageEncoding::kPlainDictionary;
+  has_indexes_ = header.encoding == PageEncoding::kDictionary || header.encoding == PageEncoding::kPlainDictionary;
+  is_indexed = has_indexes_ && dictionary.numbers.size() <= kMostIndexedNumbers;
   ByteReader in(body);
-  if (is_indexed) {
+  if (has_indexes_) {
     const auto bits = in.fixed<uint8_t>();
     if (bits > 32) return fail("has malformed values");
     value_runs_ = RunDecoder(in.raw(in.remaining()), bits);
@@ -173,15 +176,17 @@ bool ChunkReader::begin_page(uint64_t* rows_to_skip) {
 }
 
 bool ChunkReader::decode_values(size_t count) {
-  if (!is_indexed && field_->leaf->physical != Physical::kBoolean)
+  if (!has_indexes_ && field_->leaf->physical != Physical::kBoolean)
     return read_plain_values(*field_->leaf, count, &plain_bytes_, &plain);
   indexes.resize(count);
-  if (is_indexed)
-    return count == 0 ||
-           (dictionary.size() > 0 && value_runs_.read(indexes, static_cast<uint32_t>(dictionary.size() - 1)));
-  const bool ok = value_runs_.read(indexes, 1);
-  plain.numbers.assign(indexes.begin(), indexes.end());
-  return ok;
+  const size_t choices = has_indexes_ ? dictionary.size() : 2;
+  if (count > 0 && (choices == 0 || !value_runs_.read(indexes, static_cast<uint32_t>(choices - 1)))) return false;
+  if (is_indexed) return true;
+  plain.numbers.resize(count);
+  const int64_t* const numbers = has_indexes_ ? dictionary.numbers.data() : nullptr;
+  std::ranges::transform(indexes, plain.numbers.begin(),
+                         [numbers](int64_t i) { return numbers != nullptr ? numbers[i] : i; });
+  return true;
 }
 
 bool ChunkReader::decode_batch() {

@@ -70,6 +70,7 @@ class ChunkReader {
   Buffer page_, dictionary_page_;
   std::string rewritten_;
   size_t rewritten_bytes_ = 0, dictionary_bytes_ = 0;  // These count towards the limit of the source.
+  bool has_indexes_ = false;                           // The page refers to the dictionary.
   RunDecoder definition_runs_, repetition_runs_, value_runs_;
   std::string_view plain_bytes_;
 };

@@ -1,12 +1,12 @@
 #include "codecs/parquet/typed_value.h"
 
 #include <bit>
-#include <charconv>
 #include <cmath>
 #include <utility>
 
 #include "base/check.h"
 #include "codecs/parquet/print_value.h"
+#include "codecs/spelling.h"
 #include "rows/value/characters.h"
 #include "rows/value/convert.h"
 #include "rows/value/short_number.h"
@@ -21,9 +21,7 @@ JsonPath within_first_element(JsonPath path) {
 
 // Integers are often keys, and keys are compared by their spelling.
 bool set_spelled_integer(int64_t number, rows::Arena* arena, rows::Value* value) {
-  constexpr size_t kDigits = 20;
-  char* const text = arena->reserve(kDigits);
-  rows::set_exact(number, 0, arena->commit(std::to_chars(text, text + kDigits, number).ptr), value);
+  rows::set_exact(number, 0, arena->commit(spell_integer(number, arena->reserve(kSpellingBytes))), value);
   return true;
 }
 
