@@ -31,7 +31,7 @@ class ColumnarFile {
   // Reads the metadata, which all other functions need. Returns false if a read has to wait, and is then called again.
   virtual StatusOr<bool> open() = 0;
   virtual DataType schema() const = 0;
-  virtual std::span<const Group> groups() const = 0;
+  std::span<const Group> groups() const { return groups_; }
   // What the statistics say about the values at a path. Texts are put into the arena.
   virtual rows::ValueRange range_of(size_t group, const JsonPath& path, rows::Arena* arena) const = 0;
 
@@ -48,6 +48,9 @@ class ColumnarFile {
   // Fills one column for each path with the values that parsing those lines would give. They are valid until the next
   // call, or until the arena is cleared.
   virtual StatusOr<size_t> read_values(const Rows& rows, std::span<rows::Column> columns, rows::Arena* arena) = 0;
+
+ protected:
+  std::vector<Group> groups_;
 };
 
 // Reads all rows of a columnar file. Unless the file is on a disk, the bytes of one group are held in memory.

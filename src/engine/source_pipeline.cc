@@ -96,7 +96,6 @@ uint64_t SourcePipeline::preamble_bytes(uint32_t file, uint64_t offset, std::str
 }
 
 Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view text, const TypedRows* typed) {
-  RS_CHECK(typed == nullptr || !router().has_quarantine(), "a quarantine keeps whole rows");
   RS_CHECK(!fault_, "the line that ended the job was the last one");
   RS_CHECK(!text.empty() && text.back() == '\n', "a block is whole lines");
   if (inputs_.size() > 1) file = file_in_input(file);
@@ -107,6 +106,7 @@ Status SourcePipeline::lines(uint32_t file, uint64_t offset, std::string_view te
   offset += skipped;
   offset_ = offset;
   text_ = text;
+  typed_ = typed;
   refused_changed_ = false;
   if (router().has_quarantine() || graph_.sink_keeps_logs || sink_rejects_rows_)
     router().set_place(block_place(), text);
@@ -138,6 +138,7 @@ Status SourcePipeline::refuse_record(uint64_t offset, std::string_view line, con
   RS_CHECK(line.find('\n') == line.size() - 1, "one line describes the record");
   offset_ = offset;
   text_ = line;
+  typed_ = nullptr;
   return refuse(line.substr(0, line.size() - 1), why);
 }
 
@@ -185,7 +186,9 @@ Status SourcePipeline::refuse(std::string_view line, const Status& why, uint32_t
     return Ok();
   }
   const uint64_t at = unchanged ? offset_of(line) : *traced_;
-  router().keep(line, why, at, place(at), fork);
+  const bool is_typed = unchanged && typed_ != nullptr;
+  RS_ASSIGN_OR_RETURN(whole, is_typed ? typed_->whole_row(at - offset_) : std::string());
+  router().keep(is_typed ? whole : line, why, at, place(at), fork);
   return Ok();
 }
 

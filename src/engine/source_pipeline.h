@@ -64,6 +64,7 @@ class SourcePipeline {
   std::string first_line_;  // What place_of_ calls the first line of the split.
   uint64_t offset_ = 0;
   std::string_view text_;
+  const TypedRows* typed_ = nullptr;
   bool refused_changed_ = false;    // a line that a stage had changed
   std::optional<uint64_t> traced_;  // where the line stands that goes through the chain by itself
   std::optional<uint64_t> fault_;

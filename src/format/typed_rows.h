@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 
+#include "base/status.h"
 #include "format/field_spec.h"
 
 namespace rs {
@@ -17,5 +18,7 @@ class TypedRows {
   virtual const char* first_line() const = 0;
   virtual const rows::Value* column(const JsonPath& path) const = 0;  // REQUIRES: the program parses this path.
   virtual std::string json(size_t row) const = 0;  // For people: an object with the columns that have been read.
+  // For a quarantine: reads the other columns too, and returns the row's text without a line feed.
+  virtual StatusOr<std::string> whole_row(size_t row) const = 0;
 };
 }  // namespace rs

@@ -72,7 +72,6 @@ class ParquetFile final : public ColumnarFile {
   }
 
   DataType schema() const override { return type_of(row_); }
-  std::span<const Group> groups() const override { return groups_; }
 
   // Writers leave NaN out of their statistics, but it is greater than every number.
   rows::ValueRange range_of(size_t group, const JsonPath& path, rows::Arena* arena) const override {
@@ -197,7 +196,6 @@ class ParquetFile final : public ColumnarFile {
   bool is_open_ = false;
   FileMetadata metadata_;
   Field row_;
-  std::vector<Group> groups_;
   std::vector<Chosen> chosen_;
   std::vector<size_t> absent_;  // The places of the paths that the file does not have.
   size_t group_ = SIZE_MAX;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/container.h"
@@ -38,6 +39,10 @@ FileScan::FileScan(const ScanPlan& plan, const Codec& codec, std::string path, s
 StatusOr<bool> FileScan::open() {
   if (is_open_.value_or(true)) return is_open_;
   is_open_ = file_->open();
+  if (is_open_.value_or(false) && plan_.paths && plan_.has_quarantine) {
+    whole_ = codec_.files->open_columns(bytes_.get());
+    is_open_ = whole_->open();
+  }
   if (!is_open_.ok()) is_open_ = container_error(is_open_.status(), codec_, path_);
   if (!is_open_.value_or(false)) return is_open_;
   uint64_t offset = 0, row = 0;
@@ -102,7 +107,7 @@ bool FileScan::fetch(Holder holder, uint64_t begin, uint64_t end) {
   release_unused();
   bool is_ready = true;
   for (size_t group = group_at(begin); group < groups_.size() && groups_[group].begin < end; ++group)
-    is_ready &= bytes_->fetch(group, file_->extents(group));
+    is_ready &= bytes_->fetch(group, (whole_ ? whole_ : file_)->extents(group));
   return is_ready;
 }
 
@@ -127,6 +132,8 @@ StatusOr<size_t> FileScan::read_block(size_t group, uint64_t row, uint64_t rows)
   for (size_t i = 0; i < columns_.size(); ++i)
     if (const std::optional<rows::Value> value = directory_value((*plan_.paths)[i]))
       std::fill_n(columns_[i].begin(), count, *value);
+  typed_rows_ = {group, row, count};
+  whole_rows_.clear();
   block_.assign(count, '\n');
   return count;
 }
@@ -169,6 +176,31 @@ const rows::Value* FileScan::column(const JsonPath& path) const {
     const size_t index = next_column_++ % columns_.size();
     if ((*plan_.paths)[index] == path) return columns_[index].data();
   }
+}
+
+// Refusals do not come in the order of the rows, and going back in a file is slow, so a block is read from its start.
+StatusOr<std::string> FileScan::whole_row(size_t row) const {
+  RS_CHECK(whole_ != nullptr && row < typed_rows_.count, "the job has a quarantine, and the row is in the block");
+  if (whole_rows_.empty() || row < first_whole_) {
+    whole_rows_.clear();
+    first_whole_ = 0;
+  }
+  while (row >= first_whole_ + whole_rows_.size()) {
+    first_whole_ += std::exchange(whole_rows_, {}).size();
+    const ColumnarFile::Rows rest{typed_rows_.group, typed_rows_.first + first_whole_,
+                                  typed_rows_.count - first_whole_};
+    std::string lines;
+    RS_RETURN_IF_ERROR(container_error(whole_->read_lines(rest, &lines).status(), codec_, path_));
+    whole_rows_ = absl::StrSplit(lines, '\n', absl::SkipEmpty());
+  }
+  std::string text = whole_rows_[row - first_whole_];
+  for (const auto& [name, value] : directory_values_) {
+    text.back() = ',';
+    rows::put_json_string(name, &text);
+    rows::put_json(value, &text.append(":"));
+    text += '}';
+  }
+  return text;
 }
 
 std::string FileScan::json(size_t row) const {

@@ -40,6 +40,7 @@ class FileScan final : public TypedRows {
   const char* first_line() const override { return block_.data(); }
   const rows::Value* column(const JsonPath& path) const override;
   std::string json(size_t row) const override;
+  StatusOr<std::string> whole_row(size_t row) const override;
 
  private:
   struct Group {
@@ -56,6 +57,7 @@ class FileScan final : public TypedRows {
   const std::string path_;
   const std::unique_ptr<InputBytes> bytes_;
   const std::unique_ptr<ColumnarFile> file_;
+  std::unique_ptr<ColumnarFile> whole_;  // A second reader, for the typed rows that go to a quarantine.
   StatusOr<bool> is_open_ = false;
   std::vector<Group> groups_;
   std::map<Holder, Range> holders_;
@@ -68,5 +70,8 @@ class FileScan final : public TypedRows {
   std::vector<rows::Column> columns_;
   mutable size_t next_column_ = 0;  // Programs ask for their columns in order, so the search starts here.
   rows::Arena texts_;
+  ColumnarFile::Rows typed_rows_;
+  mutable std::vector<std::string> whole_rows_;  // The text of some of them, from index `first_whole_` on.
+  mutable size_t first_whole_ = 0;
 };
 }  // namespace rs::columnar

@@ -40,7 +40,8 @@ bool ScanPlan::may_select(const rows::RangeOfPath& range_of) const {
 ScanPlan plan_scan(const TaskSpec& task) {
   RS_CHECK(task.kind == TaskKind::kSource, "only a source reads files");
   ScanPlan plan;
-  if (std::ranges::none_of(task.outputs, &OutputSpec::refused)) plan.paths.emplace();  // A quarantine keeps whole rows.
+  plan.paths.emplace();
+  plan.has_quarantine = std::ranges::any_of(task.outputs, &OutputSpec::refused);
   add_readers(task, 0, &plan);
   return plan;
 }

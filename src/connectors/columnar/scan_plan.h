@@ -14,6 +14,9 @@ struct ScanPlan {
       paths;  // The values that are passed as typed rows. If not set, lines are passed.
   std::vector<const rows::Program*> programs;  // One for each reader of the lines. It is null for other operators.
   DataType directories;                        // The columns that come from the paths of the files.
+  // Refused rows are then read whole. Nothing else may depend on this, because a job can gain a quarantine before a
+  // replay.
+  bool has_quarantine = false;
 
   bool may_select(const rows::RangeOfPath& range_of) const;
 };
