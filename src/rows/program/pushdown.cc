@@ -113,7 +113,8 @@ std::optional<std::vector<JsonPath>> typed_paths(const Program& program, std::sp
 bool may_select(const Program& program, const RangeOfPath& range_of) {
   RangeTest test(range_of);
   for (const Step& step : program.steps) {
-    if (std::holds_alternative<EventTime>(step)) break;
+    const bool refuses_nothing = parse_of_json_line(step) != nullptr || std::holds_alternative<Lookup>(step);
+    if (!refuses_nothing && !std::holds_alternative<Filter>(step)) break;
     if (const Parse* const parse = parse_of_json_line(step)) test.add_columns(*parse);
     if (const auto* filter = std::get_if<Filter>(&step); filter != nullptr && !test.may_hold(filter->condition))
       return false;

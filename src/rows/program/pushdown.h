@@ -12,8 +12,8 @@ namespace rs::rows {
 // Returns the paths that the program parses, or nothing if it or one of the `results` needs the whole line.
 std::optional<std::vector<JsonPath>> typed_paths(const Program& program, std::span<const Slot> results);
 
-// False only if the program's filters reject every row whose values lie in these ranges. Filters after an EventTime
-// step do not count, because the rows that they reject have advanced the clock.
+// False only if the program's first filters reject every row whose values lie in these ranges. Later filters do not
+// count, because a row that they reject may have been refused, or have advanced a clock.
 using RangeOfPath = std::function<ValueRange(const JsonPath&)>;
 bool may_select(const Program& program, const RangeOfPath& range_of);
 }  // namespace rs::rows
