@@ -47,10 +47,6 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
             COMMAND ${CMAKE_SOURCE_DIR}/bench/connectors.py --short --binary $<TARGET_FILE:rainstorm>
             --folder ${CMAKE_BINARY_DIR}/bench)
   endif()
-  if(RS_ARROW)
-    rs_test(bench_tpch_short TIMEOUT 300 LABEL bench LONG ALONE
-            COMMAND ${CMAKE_SOURCE_DIR}/bench/tpch.py --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
-  endif()
   rs_test(bench_rows_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/rows.py --short --binary $<TARGET_FILE:rainstorm>
           --simdjson $<TARGET_FILE:micro_json> --folder ${CMAKE_BINARY_DIR}/bench)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares queries on JSON Lines, an access log and CSV with DuckDB and Polars. It takes about ten minutes.
+"""Compares queries on JSON Lines, an access log, CSV and Parquet with DuckDB and Polars. It takes about 15 minutes.
 
 The inputs are generated once, into data/ of the working directory. All contestants must give the same answer.
 """
@@ -24,6 +24,7 @@ from place import ROOT, Place  # noqa: E402
 from report import flattened, number, spread, table  # noqa: E402
 from row_inputs import write_access_log, write_bids, write_sales  # noqa: E402
 from throughput import BATCH_PEERS, embedded, rounds_of, workspace  # noqa: E402
+from tpch import JOBS, tpch  # noqa: E402
 
 Races = dict[str, dict[str, list[float]]]
 Writer = Callable[[str, int], None]
@@ -158,13 +159,16 @@ def sinks(options: argparse.Namespace) -> Result:
 
 
 def main() -> int:
-    parser = command_line("rows", __doc__, [queries, sinks])
-    parser.add_argument("--rounds", type=int, default=0, help="measured runs of each contestant (5)")
+    parser = command_line("rows", __doc__, [queries, sinks, tpch])
+    parser.add_argument("--rounds", type=int, default=0, help="measured runs of each contestant (5, and 3 in tpch)")
     parser.add_argument("--mb", type=int, default=0, help="size of each input (1000)")
-    parser.add_argument("--only-task", choices=[query.task for query in QUERIES])
+    parser.add_argument("--only-task", choices=[query.task for query in QUERIES] + [job.task for job in JOBS])
+    parser.add_argument("--scale", type=float, default=0, help="scale factor of the tables of TPC-H (1)")
     parser.add_argument("--simdjson", type=absolute, default=os.path.join(ROOT, "build", "release", "bench", "micro_json"))
     options = parser.parse_args()
-    return measure_parts("rows", options, is_standard=not options.mb and not options.only_task)
+    if options.only_task:
+        options.parts = [tpch if any(job.task == options.only_task for job in JOBS) else queries]
+    return measure_parts("rows", options, is_standard=not options.mb and not options.scale and not options.only_task)
 
 
 if __name__ == "__main__":
