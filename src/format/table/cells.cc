@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "format/table/marks.h"
+#include "format/text/byte_vector.h"
 #include "format/text/utf8_bytes.h"
 
 namespace rs {
@@ -23,6 +24,17 @@ uint64_t bytes_equal(uint64_t word, char c) {
   return ~(((word & kLowBits) + kLowBits) | word | kLowBits);
 }
 
+bool has_quote_or_break(std::string_view value) {
+  if (value.size() < 16)
+    return std::ranges::any_of(value, [](char c) { return c == '"' || c == '\r' || c == kCellBreak; });
+  ByteTests found = {};
+  for (size_t at = 0; at < value.size(); at += 16) {
+    const ByteVector bytes = load_bytes(value.data() + std::min(at, value.size() - 16));
+    found |= (bytes == '"') | (bytes == '\r') | (bytes == kCellBreak);
+  }
+  return bits_of(found) != 0;
+}
+
 void put_quoted(std::string_view value, char quote, std::string* out) {
   RS_CHECK(quote != '\0', "the dialect has quotes");
   *out += quote;
@@ -36,7 +48,8 @@ void put_quoted(std::string_view value, char quote, std::string* out) {
 
 bool CellReader::quoted(const char* begin, std::string* scratch, std::string_view* value) {
   const char quote = dialect_.quote;
-  const char* at = std::find(begin, end_, quote);
+  const std::string_view rest(begin, end_);
+  const char* at = begin + std::min(rest.find(quote), rest.size());
   *value = {begin, at};
   for (bool first = true; end_ - at >= 2 && at[1] == quote; first = false) {  // A doubled quote stands for one.
     if (first) scratch->assign(*value);
@@ -99,8 +112,7 @@ void put_cell(std::string_view value, CsvDialect dialect, std::string* out) {
 
 void put_file_cell(std::string_view value, char separator, bool guard, std::string* out) {
   if (guard && is_formula(value)) return put_file_cell(std::string("'").append(value), separator, false, out);
-  if (std::ranges::any_of(value, [](char c) { return c == '"' || c == '\r' || c == kCellBreak; }))
-    return put_quoted(value, '"', out);
+  if (has_quote_or_break(value)) return put_quoted(value, '"', out);
   put_cell(value, {separator}, out);
 }
 

@@ -134,6 +134,13 @@ void find_lines_to_convert(std::string_view text, bool backslashes, LineViews* l
 void find_glued_json(std::string_view text, LineViews* lines) { find_lines_by(text, GluedJsonRule(), lines); }
 void find_irregular_json(std::string_view text, LineViews* lines) { find_lines_by(text, JsonLineRule(), lines); }
 
+size_t copyable_prefix(std::string_view row, CsvDialect dialect) {
+  const RewriteRule rule{as_signed(dialect.separator), as_signed(dialect.quote), '"'};
+  size_t hit = row.npos;
+  for (size_t at = 0; at < row.size() && hit == row.npos; at += sizeof(NarrowBytes)) hit = find_nearby(row, at, rule);
+  return row.substr(0, hit).rfind(dialect.separator) + 1;
+}
+
 void find_rows_to_rewrite(std::string_view text, CsvDialect dialect, char separator, LineViews* lines) {
   RS_CHECK(separator != '\n' && dialect.separator != '\n', "a line feed ends a row");
   const char new_separator = separator == dialect.separator ? '"' : separator;

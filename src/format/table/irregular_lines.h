@@ -18,4 +18,6 @@ void find_glued_json(std::string_view text, LineViews* lines);
 void find_irregular_json(std::string_view text, LineViews* lines);
 // The rows of `dialect` that put_file_cell() may change by more than their separator.
 void find_rows_to_rewrite(std::string_view text, CsvDialect dialect, char separator, LineViews* lines);
+// Returns the size of the leading cells, each with its separator, that need no rewriting if the separator stays.
+size_t copyable_prefix(std::string_view row, CsvDialect dialect);
 }  // namespace rs

@@ -1,6 +1,7 @@
 #include "format/table/record_view.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <deque>
 #include <utility>
@@ -8,6 +9,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "format/file_view.h"
+#include "format/text/bit_masks.h"
+#include "format/text/kernels.h"
 
 namespace rs {
 namespace {
@@ -47,6 +50,29 @@ class RecordView final : public FileView {
   std::deque<RecordScanner> marks_;  // The scanner as it was before each recent read, for readers that go back.
   std::string skipped_;
 };
+
+// Returns the offset of the last closing quote in the block, if no line feed is quoted and each opening quote directly
+// follows a separator, a line feed or a closing quote. Otherwise it returns 0. REQUIRES: the block begins within
+// quotes.
+size_t skip_regular_quotes(const char* block, size_t size, CsvDialect dialect) {
+  RS_CHECK(size <= kMaskBlock, "the masks cover the block");
+  uint64_t quotes[kMasks], feeds[kMasks], separators[kMasks];
+  kernels().equal(block, size, dialect.quote, quotes);
+  kernels().equal(block, size, '\n', feeds);
+  kernels().equal(block, size, dialect.separator, separators);
+  uint64_t quoted = UINT64_MAX, may_open = 0;
+  const size_t count = (size + 63) / 64;
+  for (size_t i = 0; i < count; ++i) {
+    quoted = quoted_bits(quotes[i], quoted);
+    const uint64_t borders = quotes[i] | feeds[i] | separators[i];
+    if ((quoted & (feeds[i] | (quotes[i] & ~(borders << 1 | may_open)))) != 0) return 0;
+    may_open = borders >> 63;
+    quotes[i] &= ~quoted;
+  }
+  for (size_t i = count; i-- > 0;)
+    if (quotes[i] != 0) return 64 * i + 63 - static_cast<size_t>(std::countl_zero(quotes[i]));
+  return 0;
+}
 }  // namespace
 
 void RecordScanner::rewrite(std::span<char> piece) {
@@ -68,8 +94,14 @@ void RecordScanner::rewrite_csv(char* at, char* const end) {
     return;
   }
   State state = state_;
+  const char* tested_end = at;  // No byte is tested twice for regular quotes.
   for (; at != end && quote != '\0'; ++at) {
     if (state == State::kQuoted) {
+      if (at >= tested_end) {
+        const size_t size = std::min(kMaskBlock, static_cast<size_t>(end - at));
+        tested_end = at + size;
+        at += skip_regular_quotes(at, size, layout_.dialect);
+      }
       for (; at != end && *at != quote; ++at)
         if (*at == '\n') *at = kCellBreak;
       if (at == end) break;

@@ -105,7 +105,7 @@ class WriteTableOperator final : public WriteRowsOperator {
     RS_CHECK(next == to_quote_.end(), "each irregular line is a line of the block");
   }
 
-  // REQUIRES: the line has no quotes.
+  // REQUIRES: the first cell has no quotes.
   bool may_need_mark(std::string_view line) const {
     const char separator = table_.rows.dialect.separator;
     if (table_.partitioned) line.remove_prefix(line.find(separator) + 1);
@@ -113,6 +113,14 @@ class WriteTableOperator final : public WriteRowsOperator {
       return true;
     if (table_.names.size() == 1) return line.find_first_of(",;|\t") != line.npos;
     return starts_name_[static_cast<uint8_t>(line[0])] && names_.contains(line.substr(0, line.find(separator)));
+  }
+
+  // Often only a late cell, such as a comment, needs attention.
+  size_t bytes_to_copy(std::string_view line) const {
+    if (table_.partitioned || table_.names.size() == 1 || table_.rows.separator != table_.rows.dialect.separator)
+      return 0;
+    const size_t bytes = copyable_prefix(line, table_.rows.dialect);
+    return bytes == 0 || may_need_mark(line) ? 0 : bytes;
   }
 
   // True if a reader would take the cells for a blank row or for a header.
@@ -127,12 +135,14 @@ class WriteTableOperator final : public WriteRowsOperator {
 
   Status rewrite(std::string_view line, std::string* text) override {
     const WriteRows& rows = table_.rows;
-    CellReader reader(line, rows.dialect);
+    const size_t copied = bytes_to_copy(line);
+    CellReader reader(line.substr(copied), rows.dialect);
     std::string_view cell;
     if (table_.partitioned && reader.next(&cell_, &cell)) text->append(cell).push_back(rows.separator);
     const size_t begin = text->size();
-    const bool marks = needs_mark(reader);
-    CellPlace place = table_.names.size() == 1 ? CellPlace::kOnly : CellPlace::kFirst;
+    const bool marks = copied == 0 && needs_mark(reader);
+    text->append(line.substr(0, copied));
+    CellPlace place = copied > 0 ? CellPlace::kLater : table_.names.size() == 1 ? CellPlace::kOnly : CellPlace::kFirst;
     for (; reader.next(&cell_, &cell); place = CellPlace::kLater) {
       put_exact_cell(cell, place, rows.separator, rows.guards_formulas, marks && place == CellPlace::kFirst, text);
       *text += rows.separator;

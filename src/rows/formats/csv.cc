@@ -4,8 +4,10 @@
 #include "base/error.h"
 #include "format/table/cells.h"
 #include "format/table/row_errors.h"
+#include "format/text/bit_masks.h"
 #include "format/text/byte_vector.h"
 #include "format/text/field.h"
+#include "format/text/short_copy.h"
 #include "rows/formats/parse_step.h"
 
 namespace rs::rows {
@@ -16,6 +18,7 @@ class CsvFormat {
     for (uint32_t i = 0; i < parse.columns.size(); ++i)
       wanted_.push_back({parse.columns[i].position, i, parse.columns[i].mark});
     std::ranges::sort(wanted_, {}, &Wanted::position);
+    needed_cells_ = wanted_.empty() ? 0 : size_t{wanted_.back().position} + 1;
   }
 
   bool read(std::string_view text, ParsedRow row, Arena* arena) {
@@ -25,7 +28,9 @@ class CsvFormat {
     auto next = wanted_.cbegin();
     for (const auto last = wanted_.cend(); next != last && next->position < plain_cells; ++next) {
       const uint32_t begin = starts[next->position], end = starts[next->position + 1] - 1;
-      row[next->column] = cell_or_null(without_spaces({text.data() + begin, end - begin}), next->mark);
+      const std::string_view cell(text.data() + begin, end - begin);
+      const bool is_quoted = cell.starts_with(quote_);
+      row[next->column] = cell_or_null(is_quoted ? cell.substr(1, cell.size() - 2) : without_spaces(cell), next->mark);
     }
     is_broken_ = false;
     if (!is_plain) {
@@ -56,70 +61,81 @@ class CsvFormat {
     DecimalMark mark;
   };
 
-  // Finds the cells that end before the first block with a quote or a kCellBreak, and the start of the next cell.
-  // Returns true if that covers the whole row.
+  struct BlockMasks {
+    uint64_t separators = 0, quotes = 0;
+    bool has_break = false;
+  };
+
+  // Tests up to 64 bytes from `block` on. REQUIRES: the text has at least 16 bytes.
+  BlockMasks masks_at(std::string_view text, size_t block) const {
+    const ByteVector separator = each_byte(dialect_.separator), quote = each_byte(quote_);
+    BlockMasks masks;
+    ByteTests breaks = {};
+    const auto test = [&](size_t at, size_t shift) {
+      const ByteVector part = load_bytes(text.data() + at);
+      masks.separators |= uint64_t{bits_of(part == separator)} << shift;
+      masks.quotes |= uint64_t{bits_of(part == quote)} << shift;
+      breaks |= part == kCellBreak;
+    };
+    // The last block, or the last part of a short text, overlaps the one before it.
+    if (text.size() >= 64) {
+      const size_t at = std::min(block, text.size() - 64);
+#pragma GCC unroll 4
+      for (size_t i = 0; i < 64; i += 16) test(at + i, i);
+      masks.separators >>= block - at;
+      masks.quotes >>= block - at;
+    } else {
+      for (size_t i = 0; i + 16 < text.size(); i += 16) test(i, i);
+      test(text.size() - 16, text.size() - 16);
+    }
+    masks.has_break = bits_of(breaks) != 0;
+    return masks;
+  }
+
+  // A row is plain if it has no kCellBreak, and quotes only as the first and last bytes of cells. Returns true for such
+  // a row, after counting its cells and finding the needed ones. Otherwise it finds some leading cells, and the start
+  // of the next one.
   bool find_plain_cells(std::string_view text) {
-    const size_t size = text.size();
-    if (starts_.size() < size + 2) starts_.resize(2 * size + 2);
-    const ByteVector separator = each_byte(dialect_.separator);
-    const ByteVector quote = each_byte(dialect_.quote != '\0' ? dialect_.quote : kCellBreak);
-    uint32_t* last = starts_.data();
+    const size_t size = text.size(), most = std::min(needed_cells_, size + 1);
+    if (starts_.size() < most + 2) starts_.resize(most + 2);
+    uint32_t* const starts = starts_.data();
+    size_t found = 0, skipped = 0;
+    uint64_t quoted = 0, starts_cell = 1, follows_quote = 0;  // Carried from block to block.
     bool is_plain = size >= sizeof(ByteVector);
     for (size_t block = 0; is_plain && block < size; block += 64) {
-      uint64_t ends = 0;
-      ByteTests stops = {};
-#pragma GCC unroll 4
-      for (size_t i = 0; i < 64; i += 16) {
-        if (block + i >= size) break;
-        const size_t at = std::min(block + i, size - 16);  // The last part overlaps the one before it.
-        const ByteVector part = load_bytes(text.data() + at);
-        ends |= uint64_t{bits_of(part == separator)} >> (block + i - at) << i;
-        stops |= (part == quote) | (part == kCellBreak);
+      const BlockMasks masks = masks_at(text, block);
+      uint64_t ends = masks.separators, misplaced = 0;
+      if ((masks.quotes | quoted | follows_quote) != 0) {
+        quoted = quoted_bits(masks.quotes, quoted);
+        ends &= ~quoted;
+        const uint64_t closing = masks.quotes & ~quoted,
+                       in_row = UINT64_MAX >> (64 - std::min<size_t>(size - block, 64));
+        misplaced =
+            (masks.quotes & quoted & ~(ends << 1 | starts_cell)) | ((closing << 1 | follows_quote) & ~ends & in_row);
+        follows_quote = closing >> 63;
       }
-      is_plain = bits_of(stops) == 0;
-      for (; is_plain && ends != 0; ends &= ends - 1)
-        *++last = static_cast<uint32_t>(block + std::countr_zero(ends) + 1);
+      starts_cell = ends >> 63;
+      is_plain = !masks.has_break && misplaced == 0;
+      for (; is_plain && found < most && ends != 0; ends &= ends - 1)
+        starts[++found] = static_cast<uint32_t>(block + std::countr_zero(ends) + 1);
+      skipped += count_mask_bits(ends);
     }
-    if (is_plain) *++last = static_cast<uint32_t>(size) + 1;
-    cells_ = static_cast<size_t>(last - starts_.data());
+    is_plain &= quoted >> 63 == 0;
+    starts[found + 1] = static_cast<uint32_t>(size) + 1;
+    cells_ = is_plain ? found + skipped + 1 : found;
     return is_plain;
   }
 
   const CsvDialect dialect_;
+  const char quote_ = dialect_.quote != '\0' ? dialect_.quote : kCellBreak;
   const uint32_t width_;
+  size_t needed_cells_ = 0;       // Up to the last wanted one.
   std::vector<Wanted> wanted_;    // By position.
   std::vector<uint32_t> starts_;  // The offset of each cell. The first is always 0.
   size_t cells_ = 0;
   bool is_broken_ = false;
   std::string scratch_;
 };
-
-// Copies the text, and returns whether it contains `a` or `b`, neither of which is zero. Short texts are moved in two
-// overlapping words, so that no byte outside them is touched.
-inline bool copy_and_find(std::string_view text, char* to, char a, char b) {
-  using Words = uint64_t __attribute__((vector_size(16)));
-  const char* const from = text.data();
-  const size_t size = text.size();
-  const auto move = [&](auto word, size_t at) {
-    std::memcpy(&word, from + at, sizeof word);
-    std::memcpy(to + at, &word, sizeof word);
-    return word;
-  };
-  const auto test = [&](ByteVector bytes) { return (bytes == each_byte(a)) | (bytes == each_byte(b)); };
-  Words words = {};
-  if (size > 16) {
-    ByteTests found = test(move(ByteVector{}, size - 16));
-    for (size_t at = 0; at + 16 < size; at += 16) found |= test(move(ByteVector{}, at));
-    return bits_of(found) != 0;
-  }
-  if (size >= 8)
-    words = Words{move(uint64_t{}, 0), move(uint64_t{}, size - 8)};
-  else if (size >= 4)
-    words = Words{move(uint32_t{}, 0), move(uint32_t{}, size - 4)};
-  else if (size > 0)
-    words = Words{move(uint8_t{}, 0) | uint64_t{move(uint8_t{}, size / 2)} << 8, move(uint8_t{}, size - 1)};
-  return bits_of(test(std::bit_cast<ByteVector>(words))) != 0;
-}
 
 class CsvWriter final : public FormatStep {
  public:
@@ -145,10 +161,11 @@ class CsvWriter final : public FormatStep {
   char* write_plain(char* to) const {
     const char separator = write_.dialect.separator, quote = write_.dialect.quote;
     char* const begin = to;
+    const auto is_special = [separator](ByteVector bytes) { return (bytes == each_byte(separator)) | (bytes == '\n'); };
     bool is_plain = true;
     for (const std::string_view cell : cells_) {
       if (!cell.empty()) is_plain &= cell.front() != quote && cell.front() != ' ' && cell.back() != ' ';
-      is_plain &= !copy_and_find(cell, to, separator, '\n');
+      is_plain &= !copy_and_find(cell, to, is_special);
       to += cell.size();
       *to++ = separator;
     }

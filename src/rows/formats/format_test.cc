@@ -157,6 +157,37 @@ TEST(CsvFormat, ReadsLikeCellReader) {
   }
 }
 
+TEST(CsvFormat, ReadsLongRowsWithQuotesLikeCellReader) {
+  std::mt19937_64 dice(5);
+  for (int round = 0; round < 10'000; ++round) {
+    std::string line = round % 2 == 0 ? "xx" : "\"x\"";
+    for (size_t count = dice() % 9; count > 0; --count)
+      line += dice() % 2 == 0 ? "," + random_text(dice, "a ", 20) : ",\"" + random_text(dice, "a, ", 80) + "\"";
+    if (round % 3 == 0) line[dice() % line.size()] = "\", a"[dice() % 4];
+    const std::vector<std::string> cells = split_cells(line, {});
+    Parse parse = by_position({Kind::kCsv, {}, static_cast<uint32_t>(cells.size())}, 1);
+    std::string expected = OneRow::error(ErrorId::kBrokenCsv);
+    if (!cells.empty()) {
+      parse.columns[0].position = static_cast<uint32_t>(dice() % cells.size());
+      expected = cells[parse.columns[0].position];
+    }
+    ASSERT_EQ(OneRow().parse(parse, line), expected.empty() ? "~" : expected) << line;
+  }
+}
+
+TEST(TypedFormat, ReadsCellsAndDecimalsLikeReadTyped) {
+  for (const char* text : {"c:a", "c0:1,5", "c2:", "c3:a", "c4:a", "c1a", "c:a\\tb", "d:1.50", "d:-0.05", "d:7",
+                           "d=1.5", "d:1.5 +1.5", "d:12345678901234567890.5", "d:x"}) {
+    OneRow row;
+    Arena arena;
+    row.parse(by_position({Kind::kTyped, {}, 1}, 1), text);
+    std::string fast, slow;
+    put_typed(row[1], &fast);
+    put_typed(read_typed(text, &arena).value_or(Value()), &slow);
+    EXPECT_EQ(fast, slow) << text;
+  }
+}
+
 TEST(CsvFormat, ReadsQuotedCells) {
   EXPECT_EQ(OneRow().parse(by_position({Kind::kCsv}, 4), "a, \"b,\"\"c\"\"\" ,\"d\"\"\v\",\"\"\r"),
             "a|b,\"c\"|d\"\n|~");

@@ -37,6 +37,12 @@ class AggregateInput final : public Kernel {
         set_exact(value.integer, 0, {}, &result);
         continue;
       }
+      if (value.type == Type::kDecimal) {
+        set_exact(0, value.scale, {}, &result);
+        result.type = Type::kDecimal;
+        result.mantissa = value.mantissa;
+        continue;
+      }
       const bool is_text = value.type == Type::kText || value.type == Type::kCell;
       if (value.is_number() || value.is_null()) {
         result = value;

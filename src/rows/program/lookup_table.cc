@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "format/text/scan.h"
 #include "rows/value/convert.h"
+#include "rows/value/typed.h"
 
 namespace rs::rows {
 namespace {
@@ -35,13 +36,17 @@ Value lookup_value(const Value& value, Arena* arena) {
   return read && !read->is_null() && read->type != Type::kFloat ? *read : value;
 }
 
+[[gnu::flatten]] void put_integer_key(int64_t number, std::string* out) {
+  out->push_back('i');
+  put_fixed(out, static_cast<uint64_t>(number));
+}
+
 void put_decimal_key(aggregate::Decimal number, std::string* out) {
   for (; number.scale > 0 && number.mantissa % 10 == 0; --number.scale) number.mantissa /= 10;
   const auto low = static_cast<int64_t>(number.mantissa);
-  const bool is_integer = number.scale == 0 && low == number.mantissa;
-  out->push_back(is_integer ? 'i' : 'd');
+  if (number.scale == 0 && low == number.mantissa) return put_integer_key(low, out);
+  out->push_back('d');
   put_fixed(out, static_cast<uint64_t>(low));
-  if (is_integer) return;
   put_fixed(out, static_cast<uint64_t>(number.mantissa >> 64));
   out->push_back(static_cast<char>(number.scale));
 }
@@ -61,6 +66,14 @@ bool read_table_row(std::string_view line, Arena* arena, std::vector<Value>* val
 }  // namespace
 
 bool put_lookup_key(const Value& value, std::string* out) {
+  const bool may_be_digits = value.type == Type::kCell && value.size > 0 && value.data[0] != '0';
+  const int64_t number = value.type == Type::kInteger ? value.integer
+                         : may_be_digits              ? value_of_digits(value.text())
+                                                      : -1;
+  if (number >= 0) {  // This is the usual key.
+    put_integer_key(number, out);
+    return true;
+  }
   if (is_absent(value)) return false;
   Arena arena;  // Only computed floats, durations and booleans need it.
   const Value key = lookup_value(value, &arena);

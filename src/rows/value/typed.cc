@@ -13,7 +13,7 @@
 
 #include "absl/strings/charconv.h"
 #include "base/check.h"
-#include "format/text/byte_vector.h"
+#include "format/text/short_copy.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/times.h"
@@ -23,28 +23,14 @@ namespace {
 constexpr std::string_view kTypeLetters = " bidftuscj";
 constexpr std::string_view kEscapedBytes = "\t\n\r\\", kEscapeLetters = "tnr\\";
 
-bool has_escaped_byte(ByteVector bytes) {
-  return bits_of((bytes <= each_byte('\r')) | (bytes == each_byte('\\'))) != 0;
-}
-
-char* put_escaped(std::string_view text, char* to) {
-  const char* at = text.data();
-  const char* const end = at + text.size();
-  for (; end - at >= 16; at += 16, to += 16) {
-    const ByteVector bytes = load_bytes(at);
-    if (has_escaped_byte(bytes)) break;
-    std::memcpy(to, &bytes, sizeof bytes);
-  }
-  // If nothing was escaped so far, the last 16 bytes may overlap those before them.
-  if (text.size() >= 16 && end - at < 16 && !has_escaped_byte(load_bytes(end - 16))) {
-    std::memcpy(to + (end - at) - 16, end - 16, 16);
-    return to + (end - at);
-  }
-  for (; at < end; ++at) {
-    const bool is_plain = static_cast<unsigned char>(*at) > '\r' && *at != '\\';
-    const size_t which = is_plain ? kEscapedBytes.npos : kEscapedBytes.find(*at);
+[[gnu::always_inline]] inline char* put_escaped(std::string_view text, char* to) {
+  const auto may_be_escaped = [](ByteVector bytes) { return (bytes - '\t' <= '\r' - '\t') | (bytes == '\\'); };
+  if (!copy_and_find(text, to, may_be_escaped)) return to + text.size();
+  for (const char c : text) {
+    const bool is_plain = static_cast<unsigned char>(c) > '\r' && c != '\\';
+    const size_t which = is_plain ? kEscapedBytes.npos : kEscapedBytes.find(c);
     if (which != kEscapedBytes.npos) *to++ = '\\';
-    *to++ = which == kEscapedBytes.npos ? *at : kEscapeLetters[which];
+    *to++ = which == kEscapedBytes.npos ? c : kEscapeLetters[which];
   }
   return to;
 }
