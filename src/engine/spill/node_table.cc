@@ -13,6 +13,9 @@ namespace rs::spill {
 namespace {
 constexpr size_t kFewestSlots = 256;
 constexpr size_t kMallocOverhead = 8, kMallocStep = 16;
+// The heap takes longer to free millions of small nodes than a join takes to match them, so those of a large table come
+// from a pool. A node that grows moves to the heap, because the pool reuses a block only for the same size.
+constexpr size_t kFewestNodesForPool = size_t{32} << 10, kMostPooledBytes = 96;
 
 size_t allocation_bytes(const Node& node) { return sizeof(Node) + node.key_bytes + node.capacity; }
 }  // namespace
@@ -33,25 +36,39 @@ void NodeTable::prefetch_node(uint64_t hash) const {
   }
 }
 
-Node* NodeTable::make_node(std::string_view key, std::string_view value, size_t capacity) {
+Node* NodeTable::make_node(std::string_view key, std::string_view value, size_t capacity, bool is_pooled) {
   RS_CHECK(key.size() <= UINT32_MAX && value.size() <= capacity, "the node can hold the key and the value");
-  capacity += (kMallocStep - (sizeof(Node) + key.size() + capacity + kMallocOverhead) % kMallocStep) % kMallocStep;
-  Node* const node = new (::operator new(sizeof(Node) + key.size() + capacity))
-      Node{.value_bytes = value.size(), .capacity = capacity, .key_bytes = static_cast<uint32_t>(key.size())};
+  const size_t overhead = is_pooled ? 0 : kMallocOverhead;
+  capacity += (kMallocStep - (sizeof(Node) + key.size() + capacity + overhead) % kMallocStep) % kMallocStep;
+  const size_t bytes = sizeof(Node) + key.size() + capacity;
+  Node* const node = new (is_pooled ? pool_.allocate(bytes) : ::operator new(bytes))
+      Node{.value_bytes = value.size(),
+           .capacity = capacity,
+           .key_bytes = static_cast<uint32_t>(key.size()),
+           .is_pooled = is_pooled};
   key.copy(node->data(), key.size());
   value.copy(node->data() + key.size(), value.size());
-  node_bytes_ += allocation_bytes(*node) + kMallocOverhead;
+  if (is_pooled)
+    ++pooled_nodes_;
+  else
+    node_bytes_ += bytes + overhead;
   return node;
 }
 
 void NodeTable::free_node(Node* node) {
+  if (node->is_pooled) {
+    RS_CHECK(pooled_nodes_ > 0, "the node belongs to this table");
+    pool_.release(node, allocation_bytes(*node));
+    if (--pooled_nodes_ == 0) pool_.release_all();
+    return;
+  }
   node_bytes_ -= allocation_bytes(*node) + kMallocOverhead;
   ::operator delete(node);
 }
 
 void NodeTable::move_node(Slot* slot, std::string_view value, size_t capacity) {
   Node* const old = slot->node;
-  Node* const node = make_node(old->key(), value, capacity);
+  Node* const node = make_node(old->key(), value, capacity, false);
   node->due = old->due;
   node->queued = old->queued;
   node->kind = old->kind;
@@ -64,7 +81,8 @@ NodeTable::Slot* NodeTable::insert(uint64_t hash, std::string_view key, std::str
   if (size_ >= (mask_ + 1) / 8 * 5) resize(2 * (mask_ + 1));
   size_t at = hash & mask_;
   while (slots_[at].node != nullptr) at = (at + 1) & mask_;
-  slots_[at] = {hash, make_node(key, value, value.size())};
+  const bool is_pooled = size_ >= kFewestNodesForPool && key.size() + value.size() <= kMostPooledBytes;
+  slots_[at] = {hash, make_node(key, value, value.size(), is_pooled)};
   ++size_;
   return &slots_[at];
 }
@@ -107,7 +125,7 @@ void NodeTable::clear() {
     slots_[at] = {};
     --size_;
   }
-  RS_CHECK(size_ == 0 && node_bytes_ == 0, "every node has a slot");
+  RS_CHECK(size_ == 0 && node_bytes_ == 0 && pooled_nodes_ == 0, "every node has a slot");
   if (mask_ >= kFewestSlots) resize(kFewestSlots);
 }
 

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/spill/block_pool.h"
 #include "engine/spill/sorted_run.h"
 
 namespace rs::spill {
@@ -15,6 +16,7 @@ struct Node {
   uint32_t key_bytes = 0;
   Record::Kind kind = Record::Kind::kPut;  // With kAppend, the runs may hold the beginning of the value.
   bool is_dirty = true;                    // Otherwise it is a copy of what the runs hold.
+  bool is_pooled = false;
 
   char* data() { return reinterpret_cast<char*>(this + 1); }
   std::string_view key() const { return {reinterpret_cast<const char*>(this + 1), key_bytes}; }
@@ -54,17 +56,20 @@ class NodeTable {
 
   std::vector<Slot> sorted() const;  // In the order of (hash, key).
   size_t size() const { return size_; }
-  size_t bytes() const { return (mask_ + 1) * sizeof(Slot) + node_bytes_; }
+  size_t bytes() const { return (mask_ + 1) * sizeof(Slot) + node_bytes_ + pool_.bytes(); }
   // About what growing the table or writing it out takes in addition.
   size_t reserve_bytes() const { return 2 * size_ * sizeof(Slot); }
 
  private:
-  Node* make_node(std::string_view key, std::string_view value, size_t capacity);
+  Node* make_node(std::string_view key, std::string_view value, size_t capacity, bool is_pooled);
   void free_node(Node* node);
   void move_node(Slot* slot, std::string_view value, size_t capacity);
   void resize(size_t slots);
 
   Slot* slots_ = nullptr;
-  size_t mask_ = 0, size_ = 0, node_bytes_ = 0;
+  size_t mask_ = 0, size_ = 0;
+  size_t node_bytes_ = 0;  // Of the nodes on the heap.
+  BlockPool pool_;
+  size_t pooled_nodes_ = 0;
 };
 }  // namespace rs::spill

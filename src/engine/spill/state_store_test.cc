@@ -135,6 +135,20 @@ TEST(StateStore, DiskSpaceFollowsTheLiveKeys) {
   EXPECT_EQ(scanned(store).size(), size_t{kLive});
 }
 
+TEST(StateStore, ALargeTableKeepsGrowingValuesAndReturnsItsMemory) {
+  constexpr int kKeys = 50'000;
+  StateStore store(nullptr);
+  const std::string more(40, 'x');
+  for (int i = 0; i < kKeys; ++i) store.append({std::to_string(i)}, std::to_string(i));
+  for (int i = 0; i < kKeys; i += 3) store.append({std::to_string(i)}, more);
+  for (int i = 0; i < kKeys; ++i) {
+    const std::string key = std::to_string(i);
+    ASSERT_EQ(store.get({key}).value().value, i % 3 == 0 ? key + more : key);
+    store.erase({key});
+  }
+  EXPECT_LT(store.bytes(), size_t{100} << 10);
+}
+
 TEST(StateStore, AWriteErrorIsSpillFailed) {
   TestScratch space(1);
   StateStore store(&space.scratch);

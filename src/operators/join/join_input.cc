@@ -18,25 +18,46 @@ class JoinSender final : public RowSender {
   explicit JoinSender(const JoinInputSpec& spec) : RowSender(spec.program), spec_(spec) {}
 
  private:
-  void encode(const rows::RowBatch& batch, std::string_view) override {
+  // All rows are written before the first is sent, because reading bytes right after writing them in small parts would
+  // stall the processor.
+  [[gnu::flatten]] void encode(const rows::RowBatch& batch, std::string_view) override {
+    keys_.clear();
+    bodies_.clear();
+    ends_.clear();
     for (const uint32_t row : batch.rows) {
-      key_.clear();
-      const auto put_key = [&](rows::Slot slot) { return rows::put_lookup_key(batch.slots[slot][row], &key_); };
-      if (!std::ranges::all_of(spec_.keys, put_key)) {
-        if (!spec_.keeps_null_keys) continue;
-        key_.clear();
-      }
+      if (!put_key(batch, row) && !spec_.keeps_null_keys) continue;
       const int64_t time = spec_.time ? batch.slots[*spec_.time][row].integer : 0;
-      char* const body = body_.room(sizeof time + rows::most_typed_bytes(batch.slots, spec_.carried, row));
+      char* const body = bodies_.room(sizeof time + rows::most_typed_bytes(batch.slots, spec_.carried, row));
       std::memcpy(body, &time, sizeof time);
-      const char* const end = rows::put_typed(batch.slots, spec_.carried, row, body + sizeof time);
-      send(key_, std::string_view(spec_.is_timed ? body : body + sizeof time, end));
+      const char* const end =
+          rows::put_typed(batch.slots, spec_.carried, row, spec_.is_timed ? body + sizeof time : body);
+      bodies_.added(static_cast<size_t>(end - body));
+      ends_.emplace_back(keys_.size(), bodies_.size());
     }
+    size_t key = 0, body = 0;
+    for (const auto& [key_end, body_end] : ends_) {
+      send({keys_.data() + key, key_end - key}, {bodies_.view().data() + body, body_end - body});
+      key = key_end;
+      body = body_end;
+    }
+    RS_CHECK(key == keys_.size() && body == bodies_.size(), "a dropped row leaves no bytes");
+  }
+
+  // Returns false, and appends nothing, if one of the values is null.
+  bool put_key(const rows::RowBatch& batch, uint32_t row) {
+    const size_t begin = keys_.size();
+    for (const rows::Slot slot : spec_.keys) {
+      if (rows::put_lookup_key(batch.slots[slot][row], &keys_)) continue;
+      keys_.resize(begin);
+      return false;
+    }
+    return true;
   }
 
   const JoinInputSpec& spec_;
-  std::string key_;
-  TextBuffer body_;
+  std::string keys_;
+  TextBuffer bodies_;
+  std::vector<std::pair<size_t, size_t>> ends_;  // Of each row, in those two.
 };
 
 class JoinInputVerb final : public VerbOf<JoinInputSpec> {

@@ -18,6 +18,11 @@
 namespace rs {
 namespace joins {
 namespace {
+// The key of one integer has nine bytes, and a comparison of a constant size needs no call.
+bool is_same_key(std::string_view a, std::string_view b) {
+  return a.size() == 9 && b.size() == 9 ? std::memcmp(a.data(), b.data(), 9) == 0 : a == b;
+}
+
 class JoinOperator final : public StatefulOperator {
  public:
   JoinOperator(const JoinSpec& spec, const StatefulContext& context)
@@ -81,7 +86,7 @@ class JoinOperator final : public StatefulOperator {
     while (phase_ == Phase::kFirstSide || phase_ == Phase::kSecondSide) {
       if (out_.is_step_full()) return false;
       if (!rest_.empty()) {
-        RS_RETURN_IF_ERROR(take_batch());
+        RS_RETURN_IF_ERROR(only_probes() ? probe_batch() : take_batch());
       } else if (next_chunk_ < closing_[side_].size()) {
         rest_ = *closing_[side_][next_chunk_++].payload;
       } else {
@@ -95,7 +100,45 @@ class JoinOperator final : public StatefulOperator {
     return done;
   }
 
-  Status take_batch() {
+  // True if the rows of this side change no state. That holds for nearly all rows of the larger of two finite inputs.
+  bool only_probes() const {
+    return !spec_.is_timed() && watermarks_[1 - side_] == kEndOfTime && closing_[1 - side_].empty() &&
+           (!spec_.is_left || side_ == kLeftSide);
+  }
+
+  // Does what take_batch() would, and looks up adjacent rows with the same key only once.
+  [[gnu::flatten]] Status probe_batch() {
+    std::array<StateStore::Key, kBatchRows> keys;
+    std::array<const char*, kBatchRows> ends = {};  // Of the last entry with each key.
+    size_t count = 0;
+    for (std::string_view rest = rest_; count < kBatchRows && !rest.empty();) {
+      const size_t bytes = aggregate::sized_entry_bytes(rest);
+      if (bytes == 0) return aggregate::malformed_payload();
+      const std::string_view key = aggregate::entry_key(rest);
+      if (count == 0 || !is_same_key(key, keys[count - 1].bytes)) keys[count++] = key;
+      rest.remove_prefix(bytes);
+      ends[count - 1] = rest.data();
+    }
+    StateStore& others = state_.store(1 - side_);
+    others.prefetch({keys.data(), count});
+    const bool is_left = side_ == kLeftSide;
+    for (size_t i = 0; i < count && !out_.is_step_full(); ++i) {
+      const std::optional<StateStore::Entry> found = others.get(keys[i]);
+      RS_CHECK(!found || !keys[i].bytes.empty(), "a row with a null key is never stored");
+      while (rest_.data() != ends[i] && !out_.is_step_full()) {
+        take_record(&rest_, false);  // The key is framed as a record is.
+        const std::string_view own = take_record(&rest_, false).values;
+        if (!found && spec_.is_left) state_.emit_unmatched(own, &out_);
+        for (std::string_view records = found ? found->value : ""; !records.empty();) {
+          const std::string_view other = take_record(&records, false).values;
+          state_.emit_pair(is_left ? own : other, is_left ? other : own, &out_);
+        }
+      }
+    }
+    return state_.make_room();
+  }
+
+  [[gnu::flatten]] Status take_batch() {
     std::array<StateStore::Key, 2 * kBatchRows> buckets;
     size_t rows = 0, count = 0;
     for (std::string_view rest = rest_; rows < kBatchRows && !rest.empty(); ++rows) {

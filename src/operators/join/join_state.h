@@ -16,6 +16,7 @@
 #include "engine/aggregate.h"
 #include "engine/entries.h"
 #include "engine/spill/state_store.h"
+#include "format/text/short_copy.h"
 #include "operators/join/epoch_output.h"
 #include "operators/join/specs.h"
 
@@ -80,8 +81,11 @@ class JoinState final : public AggregateState {
   void emit_pair(std::string_view left, std::string_view right, EpochOutput* out) const {
     TextBuffer& line = out->line();
     if (!bounds_.empty()) line.append(bounds_);
-    line.append(left).push_back('\t');
-    line.append(right);
+    const size_t bytes = left.size() + 1 + right.size();
+    char* const tab = copy_short(left, line.room(bytes));
+    *tab = '\t';
+    copy_short(right, tab + 1);
+    line.added(bytes);
     out->end_line();
   }
   void emit_unmatched(std::string_view left, EpochOutput* out) const { emit_pair(left, right_nulls_, out); }

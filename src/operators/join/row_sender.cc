@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "engine/chunk.h"
 #include "engine/entries.h"
+#include "format/text/short_copy.h"
 
 namespace rs::joins {
 namespace {
@@ -18,7 +19,7 @@ char* put_sized(std::string_view bytes, char* to) {
   size_t size = bytes.size();
   for (; size >= 0x80; size >>= 7) *to++ = static_cast<char>(size | 0x80);
   *to++ = static_cast<char>(size);
-  return to + bytes.copy(to, bytes.size());
+  return copy_short(bytes, to);
 }
 }  // namespace
 
@@ -38,12 +39,15 @@ Status RowSender::take(const rows::RowBatch& batch) {
                     {{"next", "shorten them first, as in: set text = left(text, 1000)"}});
 }
 
-void RowSender::send(std::string_view key, std::string_view body) {
+[[gnu::flatten]] void RowSender::send(std::string_view key, std::string_view body) {
   char* const begin = entries_.room(2 * aggregate::kMaxVarint + key.size() + body.size());
   const auto size = static_cast<size_t>(put_sized(body, put_sized(key, begin)) - begin);
   entries_.added(size);
   longest_entry_ = std::max(longest_entry_, size);
-  routes_.push_back({static_cast<uint32_t>(size), key_group(hash64(key))});
+  const KeyGroup group = key_group(hash64(key));
+  if (routes_.empty() || routes_.back().group != group || routes_.back().bytes >= kChunkBytes)
+    routes_.emplace_back(Route{0, group});
+  routes_.back().bytes += static_cast<uint32_t>(size);
 }
 
 void RowSender::flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) {

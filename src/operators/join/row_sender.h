@@ -26,7 +26,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
   void send(std::string_view key, std::string_view body);
 
  private:
-  struct Route {
+  struct Route {  // Of adjacent entries in one key group.
     uint32_t bytes = 0;
     KeyGroup group;
   };

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "operators/stats/page_allocator.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
 
@@ -111,7 +112,7 @@ class PerGroup : public Interface {
     states_.resize(groups);
   }
   void clear() final {
-    if (states_.size() < states_.capacity() / 16) states_ = std::vector<State>();
+    if (states_.size() < states_.capacity() / 16) states_ = States();
     states_.clear();
     heap_bytes_ = this->longest_part_ = 0;
   }
@@ -134,7 +135,8 @@ class PerGroup : public Interface {
     this->longest_part_ = std::max(this->longest_part_, after);
   }
 
-  std::vector<State> states_;
+  using States = std::vector<State, PageAllocator<State>>;
+  States states_;
   size_t heap_bytes_ = 0;
 };
 

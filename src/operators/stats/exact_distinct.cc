@@ -8,8 +8,8 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "engine/spill/block_pool.h"
 #include "operators/stats/aggregates.h"
-#include "operators/stats/block_pool.h"
 #include "rows/value/convert.h"
 
 namespace rs::stats {
@@ -163,7 +163,7 @@ class TextSets {
 
   std::vector<Set> sets_;
   std::vector<Waiting> waiting_;
-  BlockPool pool_;
+  spill::BlockPool pool_;
   std::string texts_;
 };
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "format/table/cells.h"
 #include "format/text/field.h"
+#include "format/text/short_copy.h"
 #include "rows/value/convert.h"
 
 namespace rs::stats {
@@ -111,13 +112,40 @@ StagedKey KeyBuilder::joined(std::span<const rows::Column> columns, uint32_t row
   return aggregate::stage_long(arena->copy(row_));
 }
 
+// Keys that fit into a slot of the table are joined a column at a time. Reading a key right after writing its parts
+// would stall the processor.
+void KeyBuilder::build_joined(std::span<const rows::Column> columns, rows::Selected selected, rows::Arena* arena,
+                              StagedKey* keys) {
+  constexpr size_t kNotShort = sizeof(aggregate::Key) + 1;
+  const auto is_break = [](ByteVector bytes) { return (bytes & 0xfc) == 8; };
+  short_keys_.assign(selected.size(), {});
+  for (const rows::Slot slot : slots_) {
+    const Value* const values = columns[slot].data();
+    ShortKey* next = short_keys_.data();
+    for (const uint32_t row : selected) {
+      ShortKey& key = *next++;
+      const Value& value = values[row];
+      const std::string_view text = value.text();
+      const size_t end = key.size + text.size();
+      const bool is_short = !value.is_null() && value.data != nullptr && end <= aggregate::kInlineKeyBytes &&
+                            has_plain_ends(text) && !copy_and_find(text, key.bytes + key.size, is_break);
+      if (is_short) key.bytes[end] = kResultDialect.separator;
+      key.size = is_short ? end + 1 : kNotShort;
+    }
+  }
+  for (size_t i = 0; i < selected.size(); ++i) {
+    const ShortKey& key = short_keys_[i];
+    if (key.size == kNotShort)
+      keys[i] = joined(columns, selected[i], arena);
+    else
+      keys[i] = aggregate::stage_short(key.bytes, key.size - 1);
+  }
+}
+
 void KeyBuilder::build(std::span<const rows::Column> columns, rows::Selected selected, std::string_view input,
                        rows::Arena* arena, StagedKey* keys) {
   RS_CHECK(!slots_.empty(), "rows without a key need no table");
-  if (slots_.size() > 1) {
-    for (const uint32_t row : selected) *keys++ = joined(columns, row, arena);
-    return;
-  }
+  if (slots_.size() > 1) return build_joined(columns, selected, arena, keys);
   const Value* const values = columns[slots_[0]].data();
   const std::string_view readable =
       input.substr(0, input.size() - std::min<size_t>(input.size(), aggregate::kReadable));

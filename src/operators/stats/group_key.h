@@ -26,6 +26,13 @@ class KeyBuilder {
   size_t longest_key() const { return longest_key_; }
 
  private:
+  struct ShortKey {
+    char bytes[aggregate::kReadable] = {};
+    size_t size = 0;  // With a separator after each column.
+  };
+
+  void build_joined(std::span<const rows::Column> columns, rows::Selected selected, rows::Arena* arena,
+                    aggregate::StagedKey* keys);
   std::optional<aggregate::StagedKey> joined_plain(std::span<const rows::Column> columns, uint32_t row,
                                                    rows::Arena* arena);
   aggregate::StagedKey joined(std::span<const rows::Column> columns, uint32_t row, rows::Arena* arena);
@@ -34,6 +41,7 @@ class KeyBuilder {
   const bool null_is_empty_;
   size_t longest_key_ = aggregate::kInlineKeyBytes;
   std::string row_;
+  std::vector<ShortKey> short_keys_;
 };
 
 // Remembers the type of one column of the key. If a key has had several types, text wins.

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "format/text/buffer.h"
 #include "format/text/field.h"
 #include "operators/second_version.h"
 #include "operators/stats/aggregates.h"
@@ -11,6 +12,7 @@
 #include "operators/stats/groups.h"
 #include "operators/stats/results.h"
 #include "rows/value/convert.h"
+#include "rows/value/typed.h"
 
 namespace rs {
 namespace stats {
@@ -29,22 +31,25 @@ class StatsResults final : public GroupResults {
     line_.clear();
     arena_.clear();
     std::string_view rest = key;
-    for (const KeyType* column : keys_) {
-      rows::put_typed(column->take_column(group, &rest, &arena_), &line_);
-      line_ += '\t';
-    }
+    for (const KeyType* column : keys_) put(column->take_column(group, &rest, &arena_));
     for (const Aggregate* column : aggregates_) {
       const std::optional<rows::Value> value = column->result(group, &arena_);
       if (!value) return mixed_units(key);
-      rows::put_typed(*value, &line_);
-      line_ += '\t';
+      put(*value);
     }
     RS_CHECK(!line_.empty(), "a result has a column");
-    rows->emplace_back(line_.data(), line_.size() - 1);
+    rows->emplace_back(line_.view().data(), line_.size() - 1);
     return Ok();
   }
 
  private:
+  void put(const rows::Value& value) {
+    char* const begin = line_.room(rows::most_typed_bytes(value));
+    char* const end = rows::put_typed(value, begin);
+    *end = '\t';
+    line_.added(static_cast<size_t>(end + 1 - begin));
+  }
+
   Status mixed_units(std::string_view key) const {
     const std::string place = keys_.empty() ? "" : absl::StrCat(" for the key \"", shown_line(key), "\"");
     return make_error(ErrorId::kValueType,
@@ -54,7 +59,7 @@ class StatsResults final : public GroupResults {
 
   std::vector<const KeyType*> keys_;
   std::vector<const Aggregate*> aggregates_;
-  std::string line_;
+  TextBuffer line_;
   rows::Arena arena_;
 };
 

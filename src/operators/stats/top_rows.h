@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/spill/block_pool.h"
 #include "operators/stats/accumulator.h"
-#include "operators/stats/block_pool.h"
 #include "operators/stats/postponed_writes.h"
 #include "operators/stats/specs.h"
 
@@ -63,7 +63,7 @@ class TopRows final : public Accumulator {
   const TopSpec& spec_;
   std::optional<PostponedWrites> writes_;  // Only a combiner needs it.
   std::vector<Leaders> leaders_;
-  BlockPool pool_;
+  spill::BlockPool pool_;
   std::string rank_;
   mutable std::vector<Kept> sorting_;
   mutable std::vector<RankedRow> sorted_;

@@ -1,4 +1,4 @@
-// Memory for the rows and sets of an accumulator. It is faster than the heap, because blocks of one size share a free
+// Memory for the many small blocks of a state. It is faster than the heap, because blocks of one size share a free
 // list, and because all blocks are freed at once.
 #pragma once
 #include <array>
@@ -10,7 +10,7 @@
 
 #include "absl/container/flat_hash_map.h"
 
-namespace rs::stats {
+namespace rs::spill {
 class BlockPool {
  public:
   BlockPool() = default;
@@ -38,6 +38,7 @@ class BlockPool {
   }
   // Releases all blocks. Huge pages are kept for the blocks until the next call, so a second call frees everything.
   void clear();
+  void release_all();                      // Like clear(), but it keeps no pages.
   size_t bytes() const { return bytes_; }  // Without the pages that are only kept.
 
  private:
@@ -64,4 +65,4 @@ class BlockPool {
   absl::flat_hash_map<void*, std::unique_ptr<char[]>> large_;
   size_t bytes_ = 0;
 };
-}  // namespace rs::stats
+}  // namespace rs::spill

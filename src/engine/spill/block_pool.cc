@@ -1,11 +1,11 @@
-#include "operators/stats/block_pool.h"
+#include "engine/spill/block_pool.h"
 
 #include <algorithm>
 
 #include "base/check.h"
 #include "io/pages.h"
 
-namespace rs::stats {
+namespace rs::spill {
 namespace {
 constexpr size_t kSmallestSlab = size_t{4} << 10, kLargestHeapSlab = size_t{512} << 10;
 constexpr size_t kHugeSlab = size_t{2} << 20;  // One huge page.
@@ -42,6 +42,11 @@ BlockPool::~BlockPool() {
   for (void* const slab : huge_slabs_) io::release_pages(slab, kHugeSlab);
 }
 
+void BlockPool::release_all() {
+  used_huge_slabs_ = 0;
+  clear();
+}
+
 void BlockPool::clear() {
   for (; huge_slabs_.size() > used_huge_slabs_; huge_slabs_.pop_back())
     io::release_pages(huge_slabs_.back(), kHugeSlab);
@@ -52,4 +57,4 @@ void BlockPool::clear() {
   next_ = end_ = nullptr;
   bytes_ = 0;
 }
-}  // namespace rs::stats
+}  // namespace rs::spill
