@@ -1,4 +1,4 @@
-// sort: always the program, which merges on disk what exceeds its share of the memory.
+// The words of `sort`. With options it is the program, which merges on disk what exceeds its share of the memory.
 #include "operators/sort/sort.h"
 
 #include <algorithm>
@@ -10,7 +10,10 @@
 #include "operators/options.h"
 #include "operators/parse_words.h"
 #include "operators/registry.h"
+#include "operators/sort/sort_verb.h"
+#include "operators/table/run_rows.h"
 #include "rows/expr/caret.h"
+#include "rows/value/convert.h"
 
 namespace rs {
 namespace {
@@ -82,6 +85,29 @@ StatusOr<rows::Slot> plan_sort_keys(const VerbCall& call, RowBuilder* builder) {
   return builder->compute(rows::call_expression("concat", parts));
 }
 
+VerbPtr built_in_sort(const Verb& prefixer) {
+  const RunRows* const run = options_of<RunRows>(prefixer);
+  RS_CHECK(run != nullptr && !run->program.steps.empty(), "a row program computes the prefixed line");
+  SortSpec spec{.program = run->program};
+  const rows::Compute line = std::get<rows::Compute>(spec.program.steps.back());
+  spec.program.steps.pop_back();
+  const std::vector<rows::Node>& nodes = line.value.nodes;
+  const std::span<const uint32_t> parts = nodes.back().arguments;
+  RS_CHECK(line.slot == run->line && parts.size() >= 3, "the last step joins the keys, a tab and the row");
+  rows::Arena arena;
+  for (const uint32_t part : parts.first(parts.size() - 2)) {
+    const rows::Node& key = nodes[part];
+    const rows::Node& column = nodes[nodes[key.arguments.at(0)].arguments.at(0)];
+    const std::optional<rows::Value> descending = rows::read_typed(nodes[key.arguments.at(1)].text, &arena);
+    RS_CHECK(column.kind == rows::Node::Kind::kColumn && descending, "a key has a column and a direction");
+    spec.keys.push_back({.slot = spec.program.slots++, .ascending = !descending->is_true()});
+    spec.program.steps.emplace_back(rows::Compute{
+        rows::call_expression("sortable", {rows::column_expression(column.slot, column.text)}), spec.keys.back().slot});
+  }
+  spec.row = nodes[parts.back()].slot;
+  return sort_verb(std::move(spec));
+}
+
 Status check_sort_options(VerbWords argv, RowBuilder* builder) {
   if (builder->revision < kTimeRevision || argv.size() < 2 || !argv[1].starts_with('-')) return Ok();
   const std::string name = argv[1].substr(1);
@@ -117,6 +143,7 @@ OperatorDescriptor describe_sort() {
                      .row_use = sort_row_use,
                      .reads_text = true}},
           .help = {{"sort [OPTIONS]", "like LC_ALL=C sort; the input must end"},
-                   {"sort A [desc], ...", "orders rows by the values of columns or expressions"}}};
+                   {"sort A [desc], ...", "orders rows by the values of columns or expressions"}},
+          .decoders = {sort_decoder()}};
 }
 }  // namespace rs

@@ -16,6 +16,7 @@
 #include "operators/by/by.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
+#include "operators/sort/sort.h"
 #include "operators/words/words.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/effects.h"
@@ -27,6 +28,7 @@
 #include "plan/lowering/advice.h"
 #include "plan/lowering/carried_partitions.h"
 #include "plan/lowering/finish_segment.h"
+#include "plan/lowering/sort_choice.h"
 #include "plan/lowering/task_graph.h"
 #include "plan/lowering/time_flow.h"
 #include "plan/programs/beyond_line.h"
@@ -41,6 +43,7 @@ constexpr int64_t kProgramEpochNs = 20 * 1'000'000;  // E1: 20 x the time of a s
 constexpr uint64_t kProgramEpochBytes = 16u << 20;   // E1: an epoch that feeds a batch program or an operator
 constexpr int64_t kTimerTickNs = 500 * 1'000'000;    // How often an idle job gives timers and `expire` an epoch.
 constexpr int64_t kWindowTickNs = 100 * 1'000'000;   // The same for windows, which close on quiet input too (T5).
+constexpr uint64_t kRowEpochBytes = 4u << 20;
 constexpr size_t kMaxForks = 2048;
 constexpr uint64_t kClusterMemoryBytes = 1u << 30;  // Half of it is for `sort`, which spills into the job's directory.
 
@@ -139,10 +142,14 @@ class Planner {
                             .id = node().id,
                             .output = node().output});
     add_clock_tasks();
-    append_row_verbs(node().before);
     const size_t segments = plan_.segments.size();
-    RS_RETURN_IF_ERROR(stage(spec));
-    if (node().after) append(node().after);
+    if (has_built_in_sort(node(), job_, options_)) {
+      sort_rows();
+    } else {
+      append_row_verbs(node().before);
+      RS_RETURN_IF_ERROR(stage(spec));
+      if (node().after) append(node().after);
+    }
     place_output(index_ + 1);
     if (plan_.segments.size() > segments) return Ok();  // The stage is a program between two segments, and has no task.
     const bool is_linked = spec.link != StageSpec::Link::kNone;
@@ -432,24 +439,10 @@ class Planner {
     if (stage.kind == StageSpec::Kind::kProgram) return program(stage, stage.argv, nullptr);
     if (const std::optional<StandIn>& stand_in = node().stand_in) {
       planned().note = stand_in->why;
-      return program(stage, bounded(*stand_in), &*stand_in);
+      return program(stage, bounded_command(*stand_in, logical_, options_), &*stand_in);
     }
     planned().kind = "verb";
     return node().is_stateless() ? stateless(stage, node().verb) : aggregate(stage, node().verb);
-  }
-
-  // The programs that spill to disk share half of the memory.
-  std::vector<std::string> bounded(const StandIn& program) const {
-    std::vector<std::string> argv = program.argv;
-    if (program.spill_options == nullptr) return argv;
-    const auto sharers = std::ranges::count_if(logical_.nodes, [](const LogicalNode& each) {
-      return each.stand_in && each.stand_in->spill_options != nullptr;
-    });
-    RS_CHECK(sharers > 0, "one of the stages is this one");
-    const uint64_t share = options_.memory_bytes / 2 / static_cast<uint64_t>(sharers);
-    const std::vector<std::string> limits = program.spill_options(share, options_.temp_folder);
-    argv.insert(argv.begin() + 1, limits.begin(), limits.end());
-    return argv;
   }
 
   bool next_groups_by_key() const {
@@ -566,6 +559,7 @@ class Planner {
     const bool written = stage.parallel != 0 && !stage.by_default;
     const bool single = traits.one_task != nullptr || (traits.one_task_by_default && !written);
     const uint32_t count = single ? 1 : keyed_task_count(stage);
+    if (stage.is_join()) shorten_epochs();
     connect(TaskKind::kDurable, count, output, name);
     if (stage.is_join()) RS_RETURN_IF_ERROR(connect_right_input(stage, *spec));
     for (TaskId id : group()) {
@@ -656,8 +650,7 @@ class Planner {
       return Ok();
     }
     const bool sorts = in_batches && !job_.former_tables && (spec.spills || pipeline().sorted);
-    const bool single = stage.parallel_most == 0 && (stage.parallel <= 1 || stage.by_default);
-    if (sorts && single && !emits_changes()) return whole_input_program(std::move(spec), name);
+    if (sorts && has_one_task(stage) && !emits_changes()) return whole_input_program(std::move(spec), name);
     if (looks_beyond_a_line(argv)) {
       std::string command;
       for (const std::string& word : argv) absl::StrAppend(&command, command.empty() ? "" : " ", quote_word(word));
@@ -674,16 +667,36 @@ class Planner {
     return add_program_tasks(stage, spec, name);
   }
 
+  // Sources combine nothing for a sort or a join, so long epochs would only push their rows out of the cache. With a
+  // state, each epoch costs a commit.
+  void shorten_epochs() {
+    if (job_.revision >= kTimeRevision && !options_.state && group() == graph_.sources)
+      graph_.policy.epoch_made_bytes = kRowEpochBytes;
+  }
+
+  void sort_rows() {
+    RS_CHECK(!node().before.empty(), "a program computes the keys");
+    append_row_verbs({node().before.begin(), node().before.end() - 1});
+    shorten_epochs();
+    const VerbPtr sort = built_in_sort(*node().before.back());
+    add_collecting_task({.routing = Routing::kHash, .combine = sort}, "sort", "verb").fold = sort;
+  }
+
   // Under a state, `sort` and the programs after it run once, on all lines that their task has logged.
   Status whole_input_program(ProgramSpec spec, const std::string& name) {
-    spec.whole_input = pipeline().sorted = segment_.aggregates = pipeline().is_aggregated = true;
-    connect(TaskKind::kDurable, 1, {OutputSpec()}, name);
+    spec.whole_input = true;
+    add_collecting_task({}, name, "program, one process at the end of the input").program = std::move(spec);
+    return Ok();
+  }
+
+  TaskSpec& add_collecting_task(const OutputSpec& output, const std::string& name, const char* kind) {
+    pipeline().sorted = segment_.aggregates = pipeline().is_aggregated = true;
+    connect(TaskKind::kDurable, 1, {output}, name);
     pipeline().senders[0].time.pass_task(false);
-    task(group()[0]).program = std::move(spec);
-    planned().kind = "program, one process at the end of the input";
+    planned().kind = kind;
     planned().durable = true;
     pipeline().keyed = false;
-    return Ok();
+    return task(group()[0]);
   }
 
   // An operator has state exactly if its lines are routed by key (engine/framed/operator_work.h).

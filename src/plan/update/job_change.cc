@@ -16,6 +16,7 @@
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/rows/rows.h"
+#include "operators/sort/sort_verb.h"
 #include "operators/stats/specs.h"
 #include "plan/bind/inputs.h"
 #include "plan/update/continued_clocks.h"
@@ -40,7 +41,7 @@ struct Stage {
   bool stateful = false;
 
   bool is_program() const { return head != nullptr && head->program; }
-  bool sorts() const { return is_program() && head->program->whole_input; }
+  bool sorts() const { return form == SortSpec::kForm.name || (is_program() && head->program->whole_input); }
   bool has_clock() const {
     return head != nullptr &&
            std::ranges::any_of(head->outputs, [](const OutputSpec& output) { return output.clock.has_value(); });
