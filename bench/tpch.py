@@ -72,7 +72,7 @@ def generated(place: Place, scale: float) -> str:
 def contestants_of(place: Place, job: Job, directory: str) -> list[Contestant]:
     output, answer = f"scratch/out.{job.sink}", "scratch/answer"
     text = f"{job.source.split('.')[1]}:{directory}/{job.source} {job.stages.format(directory)} > {job.sink}:{output}"
-    text += " compression=snappy" if job.sink == "parquet" else ""
+    text += " compression=snappy" if job.sink == "parquet" else " formulas=keep"  # These are the defaults of DuckDB.
     peer = [f"{PROGRAMS}/python", place.source("peers", "duckdb_tpch.py"), job.task, directory, output]
     commands = {"RainStorm": [place.binary, "run", "-q", "--temp-dir", "scratch", text], f"DuckDB {DUCKDB}": peer}
 
