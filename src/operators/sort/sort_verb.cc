@@ -25,6 +25,7 @@ class SortSender final : public Combiner, private rows::RowReceiver {
 
   Status add(const Batch& in, Emitter& to) override {
     to_ = &to;
+    runner_.read_from(in.typed);
     for (const Run& run : in.runs)
       RS_RETURN_IF_ERROR(runner_.add(in.text.substr(run.begin, run.end - run.begin), *this));
     return runner_.flush(*this);
@@ -90,10 +91,11 @@ class SortOperator final : public stats::EpochOperator {
 class SortVerb final : public VerbOf<SortSpec> {
  public:
   using VerbOf::VerbOf;
-  Status check() const override {
+  Status check() const override { return rows::check_program(options().program, row_input().results); }
+  RowInput row_input() const override {
     std::vector<rows::Slot> slots = {options().row};
     for (const RankColumn& key : options().keys) slots.push_back(key.slot);
-    return rows::check_program(options().program, slots);
+    return {&options().program, std::move(slots)};
   }
   std::unique_ptr<Combiner> make_combiner() const override { return std::make_unique<SortSender>(options()); }
   std::unique_ptr<AggregateState> make_state() const override { return make_sorted_rows(nullptr); }

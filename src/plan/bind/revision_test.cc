@@ -33,6 +33,12 @@ TEST(Revision, OlderJobsCompareAddressesAsBefore) {
   expect_only_in_new_plans("order_addresses", "stdin: | where line between '::1' and '::2'");
 }
 
+TEST(Revision, OlderJobsSortWithTheProgram) {
+  const std::string_view job = "stdin: | sort length(line)";
+  EXPECT_NE(plan_at_revision(0, job).value().find("order_key"), std::string::npos);
+  EXPECT_EQ(plan_at_revision(kFormatRevision, job).value().find("order_key"), std::string::npos);
+}
+
 TEST(Revision, OlderJobsMayStillMerge) { EXPECT_TRUE(plan_at_revision(0, "stdin: | sort -ms").ok()); }
 
 TEST(Revision, OlderJobsHaveNeitherSpacesNorFields) {

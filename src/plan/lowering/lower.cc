@@ -670,7 +670,7 @@ class Planner {
   // Sources combine nothing for a sort or a join, so long epochs would only push their rows out of the cache. With a
   // state, each epoch costs a commit.
   void shorten_epochs() {
-    if (job_.revision >= kTimeRevision && !options_.state && group() == graph_.sources)
+    if (job_.revision >= kFormatRevision && !options_.state && group() == graph_.sources)
       graph_.policy.epoch_made_bytes = kRowEpochBytes;
   }
 

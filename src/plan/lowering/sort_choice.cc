@@ -10,7 +10,7 @@ bool has_one_task(const StageSpec& stage) {
 }
 
 bool has_built_in_sort(const LogicalNode& node, const JobSpec& job, const PlanOptions& options) {
-  return job.revision >= kTimeRevision && node.on_rows && node.stand_in && node.stage.type() == VerbType::kSort &&
+  return job.revision >= kFormatRevision && node.on_rows && node.stand_in && node.stage.type() == VerbType::kSort &&
          has_one_task(node.stage) && !options.emit_changes && !job.unbounded();
 }
 
