@@ -18,6 +18,7 @@ struct ValueEncoder::Version {
   std::unique_ptr<MessageSchema> compiled = nullptr;
   // A sink would derive this very schema from its row type. Extending any other would lose its names and numbers.
   bool is_derived = true;
+  DataType type = {};  // That row type.
 };
 
 StatusOr<std::unique_ptr<ValueEncoder>> ValueEncoder::for_sink(const ExternalEnd& end, const SinkContent& content,
@@ -95,7 +96,8 @@ StatusOr<ValueEncoder::Version> ValueEncoder::latest_version() {
     return make_error(ErrorId::kBadSchema, absl::StrCat("cannot use the schema of the subject ", subject_, ": ",
                                                         compiled.status().message()));
   Version version{latest->id, *std::move(compiled), false};
-  const StatusOr<std::string> derived = codec_->messages->schema_for(version.compiled->row_type());
+  version.type = derived_row_type(version.compiled.get());
+  const StatusOr<std::string> derived = codec_->messages->schema_for(version.type);
   version.is_derived = derived.ok() && *derived == latest->schema.text;
   if (!derived.ok() || version.is_derived) return version;
   // A registry may store a schema in a spelling of its own.
@@ -105,11 +107,12 @@ StatusOr<ValueEncoder::Version> ValueEncoder::latest_version() {
   return version;
 }
 
-// A row that is not an object has no columns, and encode() rejects it.
+// A row that is not an object has no columns, and encode() rejects it. A row that no extension can hold is left
+// out, because its odd value would hide the type that the other rows need.
 void ValueEncoder::observe(std::string_view row) {
   if (file_ || codec_ == nullptr) return;
   if (!observed_) observed_.emplace(hints_);
-  has_rows_ |= observed_->add_row(row).ok();
+  has_rows_ |= (exact_ && !exact_->could_fit(row)) || observed_->add_row(row).ok();
 }
 
 StatusOr<bool> ValueEncoder::choose_schema() {
@@ -170,7 +173,11 @@ Status ValueEncoder::register_json() {
 // If the subject cannot be extended, its schema still serves the rows that fit it, unless none can.
 Status ValueEncoder::register_rows(DataType observed) {
   std::erase_if(observed.children, [](const DataType& column) { return column.name == codecs::kMoreColumns; });
-  if (settings_.contains(kKafkaEndless)) remove_unknown_members(&observed);
+  if (exact_) exact_->set_decimals(&observed);
+  if (!settings_.contains(kKafkaEndless) && !has_schema())
+    for (DataType& column : observed.children)
+      if (column.kind == DataType::Kind::kAny) column.kind = DataType::Kind::kText;
+  remove_unknown_members(&observed);
   RS_ASSIGN_OR_RETURN(version, latest_version());
   Status extended = extend(observed, &version);
   while (error_id(extended) == ErrorId::kSchemaRefused) {
@@ -190,18 +197,18 @@ Status ValueEncoder::register_rows(DataType observed) {
   id_ = version.id;
   compiled_ = std::move(version.compiled);
   exact_.reset();
-  if (version.is_derived) exact_.emplace(compiled_->row_type(), hints_.fixed);
+  if (version.is_derived) exact_.emplace(version.type, hints_.fixed, hints_.preferred);
   return Ok();
 }
 
 Status ValueEncoder::extend(const DataType& observed, Version* version) {
   RS_CHECK(observed.kind == DataType::Kind::kStruct, "rows have columns");
   if (!version->is_derived) return Ok();
-  DataType wanted = version->compiled ? version->compiled->row_type() : observed;
+  DataType wanted = version->compiled ? version->type : observed;
   widen_type(observed, &wanted);
   for (DataType& column : wanted.children)
     if (const DataType* const declared = hints_.fixed.member(column.name)) column = *declared;
-  if (version->compiled && wanted == version->compiled->row_type()) return Ok();
+  if (version->compiled && wanted == version->type) return Ok();
   StatusOr<std::string> text = codec_->messages->schema_for(wanted);
   if (text.ok() && text->size() > kMostRegisteredBytes / 2) text = absl::InvalidArgumentError("there are too many");
   StatusOr<std::unique_ptr<MessageSchema>> compiled = text.ok() ? codec_->messages->compile({*text}) : text.status();
@@ -212,6 +219,7 @@ Status ValueEncoder::extend(const DataType& observed, Version* version) {
                       {{"next", "rename or drop columns with `select`"}});
   RS_ASSIGN_OR_RETURN(id, registry_->add({subject_, registry_type(), *text}));
   *version = {id, *std::move(compiled)};
+  version->type = derived_row_type(version->compiled.get());
   return Ok();
 }
 

@@ -1,57 +1,118 @@
 #include "connectors/kafka/schemas/exact_values.h"
 
+#include <algorithm>
+#include <charconv>
+
+#include "absl/strings/ascii.h"
 #include "base/check.h"
+#include "connectors/kafka/schemas/widen.h"
 
 namespace rs {
-ExactValues::ExactValues(const DataType& row_type, const DataType& declared) : row_(field_of(row_type)) {
+namespace {
+// Programs print up to 17 digits of a double, although fewer may identify it.
+bool is_long_spelling_of_double(std::string_view number) {
+  constexpr int kPrintedDigits = 17;
+  const std::optional<codecs::ExactNumber> exact = codecs::exact_number(number);
+  double real = 0;
+  if (!exact || exact->length > kPrintedDigits) return false;
+  if (std::from_chars(number.data(), number.data() + number.size(), real).ec != std::errc()) return false;
+  char again[32];
+  const auto printed = std::to_chars(again, again + sizeof again, real, std::chars_format::general, exact->length);
+  RS_CHECK(printed.ec == std::errc(), "there is room for the digits and an exponent");
+  return exact == codecs::exact_number({again, printed.ptr});
+}
+}  // namespace
+
+ExactValues::ExactValues(const DataType& row_type, const DataType& declared, const DataType& planned)
+    : row_(field_of(row_type, &planned)) {
   RS_CHECK(row_type.kind == DataType::Kind::kStruct, "rows have columns");
   for (const DataType& column : declared.children) row_.positions.erase(column.name);
 }
 
-ExactValues::Field ExactValues::field_of(const DataType& type) {
-  Field field{type.kind};
+ExactValues::Field ExactValues::field_of(const DataType& type, const DataType* planned) {
+  const DataType own{type.kind, type.name, type.precision, type.scale};
+  Field field{own, own, planned != nullptr && planned->kind == type.kind};
   for (const DataType& child : type.children) {
+    const DataType* within = nullptr;
+    if (field.is_planned)
+      within = type.kind == DataType::Kind::kStruct ? planned->member(child.name) : &planned->children.back();
     field.positions.emplace(child.name, field.children.size());
-    field.children.push_back(field_of(child));
+    field.children.push_back(field_of(child, within));
   }
   return field;
 }
 
 Status ExactValues::check(std::string_view row) {
-  if (keeps(row_, {JsonSpan::Kind::kObject, row}, 0)) return Ok();
+  if (keeps(&row_, {JsonSpan::Kind::kObject, row}, 0, false)) return Ok();
   return absl::InvalidArgumentError("the type of `" + column_ + "` would change its value");
 }
 
-bool ExactValues::keeps(const Field& field, const codecs::JsonValue& value, size_t depth) {
-  if (field.children.empty()) return keeps_scalar(field.kind, value);
-  const std::vector<codecs::JsonValue>* const children = json_.children(value.text, depth);
+bool ExactValues::could_fit(std::string_view row) {
+  return json_.members_of_row(row) != nullptr && keeps(&row_, {JsonSpan::Kind::kObject, row}, 0, true);
+}
+
+void ExactValues::set_decimals(const Field& field, DataType* observed) {
+  if (field.type.kind == DataType::Kind::kDecimal) *observed = field.needed;
+  if (field.type.kind != observed->kind || !observed->is_nested()) return;
+  if (observed->kind != DataType::Kind::kStruct) return set_decimals(field.children.back(), &observed->children.back());
+  for (DataType& member : observed->children)
+    if (const auto found = field.positions.find(member.name); found != field.positions.end())
+      set_decimals(field.children[found->second], &member);
+}
+
+bool ExactValues::keeps(Field* field, const codecs::JsonValue& value, size_t depth, bool may_widen) {
+  if (value.is_null()) return true;
+  if (!field->type.is_nested()) return keeps_scalar(*field, value) || (may_widen && can_widen(field, value));
+  if (field->type.kind == DataType::Kind::kList ? !value.is_array() : !value.is_object()) return false;
+  const std::span<const codecs::JsonValue> children = json_.children(value, depth);
   const size_t step = value.is_object() ? 2 : 1;
-  for (size_t i = 0; children != nullptr && i < children->size(); i += step) {
-    size_t position = field.children.size() - 1;
-    if (field.kind == DataType::Kind::kStruct) {
-      const auto found = field.positions.find((*children)[i].content(&text_));
-      if (found == field.positions.end()) continue;
+  RS_CHECK(children.size() % step == 0, "each key has a value");
+  for (size_t i = 0; i < children.size(); i += step) {
+    size_t position = field->children.size() - 1;
+    if (field->type.kind == DataType::Kind::kStruct) {
+      const auto found = field->positions.find(children[i].content(&text_));
+      if (found == field->positions.end()) continue;
       position = found->second;
     }
-    if (keeps(field.children[position], children->at(i + step - 1), depth + 1)) continue;
-    column_ = (*children)[i].content(&text_);
+    if (keeps(&field->children[position], children[i + step - 1], depth + 1, may_widen)) continue;
+    column_ = children[i].content(&text_);
     return false;
   }
   return true;
 }
 
-bool ExactValues::keeps_scalar(DataType::Kind kind, const codecs::JsonValue& value) {
+bool ExactValues::keeps_scalar(const Field& field, const codecs::JsonValue& value) {
   using Kind = DataType::Kind;
-  constexpr int kPrintedDoubleDigits = 17;  // Programs print so many, although fewer may give the same double.
-  if (value.is_string() && kind >= Kind::kInt8 && kind <= Kind::kDecimal)
-    return !codecs::exact_number(value.content(&text_));
-  if (value.is_string() && (kind == Kind::kTimestamp || kind == Kind::kTimestampUtc))
-    return !codecs::time_spelling(value.content(&text_)).value_or(codecs::TimeSpelling()).has_nanos;
-  if (!value.is_number() || value.kind == JsonSpan::Kind::kNotFinite) return true;
-  if (kind == Kind::kDouble && value.kind == JsonSpan::Kind::kNumber) {
+  if (codecs::fits_exactly(field.type, value, &scratch_)) return true;
+  const Kind kind = field.type.kind;
+  // Text is also the type of a column of mixed scalars, such as the codes A1 and 12 in CSV.
+  if (kind == Kind::kText) return value.is_number() || value.is_boolean();
+  if (kind == Kind::kDouble && value.kind == JsonSpan::Kind::kNumber)
+    return !field.is_planned && is_long_spelling_of_double(value.text);
+  // An integer may be spelled 2.0, and strict JSON has NaN and the infinities in quotes.
+  const bool is_other_spelling = kind == Kind::kFloat || kind == Kind::kDouble
+                                     ? std::ranges::none_of(value.text, absl::ascii_isdigit)
+                                     : kind >= Kind::kInt8 && kind <= Kind::kUint64 && value.is_number();
+  scratch_.clear();
+  return is_other_spelling && codecs::parse_value(field.type, value, &scratch_);
+}
+
+bool ExactValues::can_widen(Field* field, const codecs::JsonValue& value) {
+  using Kind = DataType::Kind;
+  RS_CHECK(field->needed.kind == field->type.kind, "only digits are noted");
+  if (!value.is_number()) return false;
+  DataType more{Kind::kDouble};
+  if (field->type.kind == Kind::kDecimal || !codecs::survives_as_double(value.text)) {
     const std::optional<codecs::ExactNumber> exact = codecs::exact_number(value.text);
-    return exact && exact->length <= kPrintedDoubleDigits;
+    if (!exact) return false;
+    const int scale = std::max(-exact->exponent, 0);
+    more = {.kind = Kind::kDecimal, .precision = std::max(exact->length + exact->exponent, 0) + scale, .scale = scale};
+    if (more.precision > kDecimalTypeDigits) return false;
   }
-  return (kind != Kind::kFloat && kind != Kind::kDouble) || codecs::fits_exactly({kind}, value, &scratch_);
+  DataType wider = field->needed;
+  widen_type(more, &wider);
+  if (!codecs::fits_exactly(wider, value, &scratch_)) return false;
+  if (field->type.kind == Kind::kDecimal) field->needed = wider;
+  return true;
 }
 }  // namespace rs

@@ -12,18 +12,26 @@
 namespace rs {
 class ExactValues {
  public:
-  ExactValues(const DataType& row_type, const DataType& declared);  // The declared columns are not checked.
+  // The declared columns are not checked. `planned` has the types that the source and the stages have given.
+  ExactValues(const DataType& row_type, const DataType& declared, const DataType& planned);
   Status check(std::string_view row);  // Errors: as those of MessageSchema. REQUIRES: the row has been encoded.
+  // Returns false if neither new members nor wider numbers can make the row fit. It notes the digits of decimals.
+  bool could_fit(std::string_view row);
+  // Gives those members of *observed that have a decimal field the digits that could_fit() has noted.
+  void set_decimals(DataType* observed) const { set_decimals(row_, observed); }
 
  private:
   struct Field {
-    DataType::Kind kind = DataType::Kind::kAny;
+    DataType type, needed;  // They have no children, and differ only in the digits of a decimal.
+    bool is_planned = false;
     std::vector<Field> children = {};
     std::map<std::string, size_t, std::less<>> positions = {};  // Of the members of a struct among its children.
   };
-  static Field field_of(const DataType& type);
-  bool keeps(const Field& field, const codecs::JsonValue& value, size_t depth);
-  bool keeps_scalar(DataType::Kind kind, const codecs::JsonValue& value);
+  static Field field_of(const DataType& type, const DataType* planned);
+  static void set_decimals(const Field& field, DataType* observed);
+  bool keeps(Field* field, const codecs::JsonValue& value, size_t depth, bool may_widen);
+  bool keeps_scalar(const Field& field, const codecs::JsonValue& value);
+  bool can_widen(Field* field, const codecs::JsonValue& value);
 
   Field row_;
   codecs::JsonLevels json_;

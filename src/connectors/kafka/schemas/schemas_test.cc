@@ -7,6 +7,7 @@
 #include "connectors/kafka/kafka_sink.h"
 #include "connectors/kafka/line_maker.h"
 #include "connectors/kafka/resolve.h"
+#include "connectors/kafka/schemas/encoder.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/schemas/widen.h"
 #include "connectors/source_rig.h"
@@ -51,6 +52,15 @@ class KafkaSchemasTest : public SourceRig {
   void write(const std::string& row) {
     sink_->append(row, {std::make_shared<const std::string>(row + "\n")});
     settle();
+  }
+  size_t count_rejected(const std::string& rows) {
+    write(rows);
+    return sink_->take_rejected().size();
+  }
+  std::string last_row() {
+    std::string lines = "\n" + server_.committed_lines("t");
+    lines.pop_back();
+    return lines.substr(lines.rfind('\n') + 1);
   }
 
   FakeKafka server_;
@@ -145,10 +155,86 @@ TEST_F(KafkaSchemasTest, OnlyADeclaredTypeMayChangeAValue) {
   EXPECT_EQ(sink_->committed(), 2u);
 }
 
+TEST_F(KafkaSchemasTest, AnOddValueDoesNotKeepAFieldFromWidening) {
+  registry_.add("t-value", avro_schema_of("a:bigint,b:bigint,o:struct(x:bigint)"));
+  open_sink();
+  for (const char* rows : {"{\"a\":1.5}\n{\"a\":2.5}\n{\"a\":\"n/a\"}", "{\"b\":1.5}\n{\"b\":[\"n/a\"]}",
+                           "{\"o\":{\"y\":1}}\n{\"o\":\"n/a\"}"}) {
+    write(rows);
+    const std::vector<RejectedRow> rejected = sink_->take_rejected();
+    ASSERT_EQ(rejected.size(), 1u) << rows;
+    EXPECT_NE(report_of(rejected[0].why).message.find("n/a"), std::string::npos) << rejected[0].why;
+  }
+}
+
+TEST_F(KafkaSchemasTest, ValuesOfUnknownTypeDoNotBecomeText) {
+  open_sink();
+  write(R"({"items":[],"geo":{"lat":null},"s":"a"})");
+  const std::string row = R"({"items":[{"n":1},2],"geo":{"lat":1.5},"s":"b"})";
+  write(row);
+  EXPECT_EQ(last_row(), row);
+  EXPECT_EQ(registry_.add("t-value", avro_schema_of("items:list(json),geo:struct(lat:double),s:text")), 2u);
+  EXPECT_EQ(count_rejected(R"({"s":{"n":1}})"), 1u);
+}
+
+TEST_F(KafkaSchemasTest, AnEndlessJobMayBeginWithOnlyNulls) {
+  end_.settings[kKafkaEndless] = "true";
+  open_sink();
+  write(R"({"a":null})");
+  write(R"({"a":1})");
+  EXPECT_EQ(server_.committed_lines("t"), "{}\n{\"a\":1}\n");
+}
+
+TEST_F(KafkaSchemasTest, ADecimalGainsScaleButKeepsRoomBeforeThePoint) {
+  registry_.add("t-value", avro_schema_of("d:decimal(38,2)"));
+  open_sink();
+  EXPECT_EQ(count_rejected(R"({"d":1.125})"), 0u);
+  EXPECT_EQ(last_row(), R"({"d":1.125})");
+  EXPECT_EQ(count_rejected(R"({"d":1e-37})"), 1u);
+  write(R"({"d":100.0625})");
+  EXPECT_EQ(last_row(), R"({"d":100.0625})");
+}
+
+TEST_F(KafkaSchemasTest, AnInferredTypeCastsNothing) {
+  open_sink();
+  write(R"({"t":"2026-03-01T12:00:00","b":true,"d":0.5,"n":1})");
+  for (const char* row : {R"({"t":"2026-03-01T12:00:00+02:00"})", R"({"t":7})", R"({"b":"y"})", R"({"b":0})",
+                          R"({"d":1e999})", R"({"d":9007199254740993.0})"})
+    EXPECT_EQ(count_rejected(row), 1u) << row;
+  EXPECT_EQ(count_rejected(R"({"t":"2026-03-01T12:00:00.5","b":false,"d":NaN,"n":2.0})"), 0u);
+}
+
+// These are the types of Parquet's INT96 and of its decimals with more than 38 digits.
+TEST_F(KafkaSchemasTest, TheTypeOfASourceRoundsNothing) {
+  TableShape shape;
+  shape.schema = "t:timestamp,d:double";
+  const std::string stored = encode_table_shape(shape);
+  const auto encoder = ValueEncoder::for_sink(end_, {.table_shape = stored}, external_).value();
+  const auto takes = [&](const char* row) {
+    std::string value;
+    encoder->observe(row);
+    return encoder->choose_schema().ok() && encoder->encode(row, &value).ok();
+  };
+  EXPECT_TRUE(takes(R"({"t":"2026-03-01T12:00:00","d":0.50})"));
+  EXPECT_FALSE(takes(R"({"t":"2026-03-01T12:00:00.000000001"})"));
+  EXPECT_FALSE(takes(R"({"d":0.10000000000000001})"));
+  EXPECT_FALSE(takes(R"({"d":1234567890123456789012345678901234567890.5})"));
+}
+
 TEST(KafkaSchemas, ATypeGainsMembersAndDigitsButNeverAnotherKind) {
   DataType type = parse_schema("a:bigint,b:bigint,c:list(struct(x:date)),d:decimal(9,2)").value();
   widen_type(parse_schema("e:text,d:decimal(38,1),c:list(struct(y:blob,x:text)),b:text,a:double").value(), &type);
-  EXPECT_EQ(schema_text(type), "a:double,b:bigint,c:list(struct(x:date,y:blob)),d:decimal(9,2),e:text");
+  EXPECT_EQ(schema_text(type), "a:double,b:bigint,c:list(struct(x:date,y:blob)),d:decimal(38,2),e:text");
+}
+
+TEST(KafkaSchemas, AnEmptyStructIsToldFromJson) {
+  DataType type = parse_schema("j:json,m:map(date,json),o:struct(x:text),l:list(struct(x:text))").value();
+  type.children[2].children.clear();
+  type.children[3].children[0].children.clear();
+  for (const char* format : {"avro", "protobuf"}) {
+    const MessageCodec& codec = *find_codec(format)->messages;
+    EXPECT_TRUE(derived_row_type(codec.compile({codec.schema_for(type).value()}).value().get()) == type) << format;
+  }
 }
 
 TEST(KafkaSchemas, TheStoredFormsNeverChange) {

@@ -1,24 +1,51 @@
 #include "connectors/kafka/schemas/widen.h"
 
+#include <algorithm>
 #include <map>
-#include <utility>
+#include <string>
 
 #include "base/check.h"
+#include "codecs/message_types.h"
 
 namespace rs {
 namespace {
 bool is_wider_number(const DataType& more, const DataType& type) {
   using Kind = DataType::Kind;
-  if (type.kind == Kind::kDecimal)
-    return more.kind == Kind::kDecimal && more.scale >= type.scale && more.precision >= type.precision;
   if (type.kind == Kind::kFloat) return more.kind == Kind::kDouble;
   if (type.kind < Kind::kInt8 || type.kind > Kind::kUint64) return false;
   return more.kind == Kind::kDouble || more.kind == Kind::kDecimal ||
          (more.kind == Kind::kInt64 && type.kind != Kind::kUint64);
 }
+
+// Some digits stay before the point, or one tiny value would leave no room for ordinary ones.
+void widen_decimal_field(const DataType& more, DataType* type) {
+  constexpr int kKeptWholeDigits = 18;
+  RS_CHECK(more.scale <= more.precision && type->scale <= type->precision, "the precision counts all digits");
+  const int whole = type->precision - type->scale, scale = std::max(type->scale, more.scale);
+  if (std::min(whole, kKeptWholeDigits) + scale > kDecimalTypeDigits) return;
+  type->precision = std::min(std::max(whole, more.precision - more.scale) + scale, kDecimalTypeDigits);
+  type->scale = scale;
+}
+
+// A field of JSON takes a number, and an empty struct does not. `before` and `after` make a row of a value of *type.
+void restore_empty_structs(MessageSchema* schema, const std::string& before, const std::string& after, DataType* type) {
+  using Kind = DataType::Kind;
+  if (type->kind == Kind::kJson) {
+    std::string message;
+    if (!schema->encode(before + "0" + after, MessageSchema::Framing::kBare, &message).ok()) type->kind = Kind::kStruct;
+  } else if (type->kind == Kind::kList) {
+    restore_empty_structs(schema, before + "[", "]" + after, &type->children.back());
+  } else if (type->kind == Kind::kMap) {
+    restore_empty_structs(schema, before + R"({"0":)", "}" + after, &type->children.back());
+  } else {
+    for (DataType& member : type->children)
+      restore_empty_structs(schema, before + "{" + codecs::quoted_json(member.name) + ":", "}" + after, &member);
+  }
+}
 }  // namespace
 
 void widen_type(const DataType& more, DataType* type) {
+  if (more.kind == DataType::Kind::kDecimal && type->kind == more.kind) return widen_decimal_field(more, type);
   if (is_wider_number(more, *type)) *type = {more.kind, type->name, more.precision, more.scale};
   if (more.kind != type->kind || !type->is_nested()) return;
   if (type->kind != DataType::Kind::kStruct) {
@@ -36,12 +63,18 @@ void widen_type(const DataType& more, DataType* type) {
   }
 }
 
-// An empty list is a value, and so is an object of nulls, so both need a field.
-bool remove_unknown_members(DataType* type) {
-  std::vector<DataType> known;
-  for (DataType& child : type->children)
-    if (remove_unknown_members(&child)) known.push_back(child);
-  if (type->kind == DataType::Kind::kStruct && !known.empty()) type->children = std::move(known);
-  return type->kind != DataType::Kind::kAny;
+void remove_unknown_members(DataType* type) {
+  using Kind = DataType::Kind;
+  if (type->kind == Kind::kAny) type->kind = Kind::kJson;
+  if (type->kind == Kind::kStruct)
+    std::erase_if(type->children, [](const DataType& member) { return member.kind == Kind::kAny; });
+  for (DataType& child : type->children) remove_unknown_members(&child);
+}
+
+DataType derived_row_type(MessageSchema* schema) {
+  DataType type = schema->row_type();
+  RS_CHECK(type.kind == DataType::Kind::kStruct, "rows have columns");
+  restore_empty_structs(schema, "", "", &type);
+  return type;
 }
 }  // namespace rs

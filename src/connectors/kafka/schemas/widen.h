@@ -1,5 +1,6 @@
 // How the type of a topic's rows grows.
 #pragma once
+#include "codecs/message_codec.h"
 #include "format/data_type.h"
 
 namespace rs {
@@ -8,6 +9,10 @@ namespace rs {
 // no column.
 void widen_type(const DataType& more, DataType* type);
 
-// Removes the members, at any depth, whose type is not known yet. Returns false if nothing is known of *type itself.
-bool remove_unknown_members(DataType* type);
+// Removes the members, at any depth, whose type is not known yet, which may leave a struct empty. The elements of a
+// list and the values of a map cannot be left out, so they become JSON.
+void remove_unknown_members(DataType* type);
+
+// Returns the type from which the schema was derived, if it was. Unlike row_type(), it tells an empty struct from JSON.
+DataType derived_row_type(MessageSchema* schema);
 }  // namespace rs
