@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/variants.h"
 #include "format/text/scan.h"
 
 namespace rs {
@@ -99,7 +100,7 @@ std::string KafkaSource::position() {
   }
   moved_ = false;
   KafkaSchemasPosition stored{reading_.catalog.encode_position(std::move(position))};
-  if (splits_.schemas().empty()) return std::move(stored.position);
+  if (splits_.schemas().empty() || broken(Variant::kKafkaSchemasNotRecorded)) return std::move(stored.position);
   for (const WriterSchemaPtr& schema : splits_.schemas()) stored.schemas.push_back(*schema);
   return encode_kafka(std::move(stored));
 }

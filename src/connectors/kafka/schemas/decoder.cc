@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/variants.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "format/line_limit.h"
 
@@ -105,7 +106,7 @@ StatusOr<ValueDecoder::Entry> ValueDecoder::look_up(std::string_view id) {
   const bool can_exist = id.size() != kSchemaIdBytes || static_cast<uint8_t>(id[1]) < 0x80;
   awaited_.clear();
   SchemaRegistry::Found found = registry_ && can_exist ? registry_->by_id(id) : std::optional<RegisteredSchema>();
-  if (error_id(found.status()) == ErrorId::kBadSchema)
+  if (error_id(found.status()) == ErrorId::kBadSchema || (!found.ok() && broken(Variant::kKafkaOutageIsUnknownId)))
     return Entry{.fault = "cannot be used: " + report_of(found.status()).message};
   if (!found.ok()) {
     awaited_ = id;
