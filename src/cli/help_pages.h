@@ -60,7 +60,8 @@ failure, the same command resumes where the job stopped.
   --grace TIME      time allowed for stopping after Ctrl-C (default: 10s)
   --memory SIZE     limit for the whole process, such as 500MiB. Aggregates,
                     windows, joins and dedup spill to disk to stay within it,
-                    and so does sort unless the job has a state (default: they
+                    and so does sort, but not on lines with a state
+                    (default: they
                     spill beyond a quarter of the machine's memory)
   --temp-dir DIR    where to spill (default: $TMPDIR, or /tmp)
   --profile[=F.svg] report how long each task was busy, blocked and idle, and
