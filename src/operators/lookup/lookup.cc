@@ -25,7 +25,7 @@ void fields_of(LookupTable& table, Fields& f) {
 }
 
 namespace {
-constexpr std::string_view kLookupMark = "RSL1";
+constexpr std::string_view kLookupMark = "RSL1", kTypedLookupMark = "RSL2";
 constexpr size_t kPinBytes = 17;
 
 Status wrong_lookup(std::string_view what) {
@@ -62,9 +62,11 @@ StatusOr<VerbPtr> plan_lookup(const VerbCall& call, RowBuilder* builder) {
     step.keys.push_back(column.slot);
   }
   std::vector<RowColumn> added;
+  const DeclaredType types = declared_row(call.table->schema, kFormatRevision);
   for (const LookupTable::Column& column : call.table->columns) {
     added.push_back({.name = words.prefix + column.name, .slot = builder->new_slot(), .mark = column.mark});
     if (builder->has_column(added.back().name)) return lookup_name_clash(added.back().name, words);
+    if (types != nullptr) added.back().declared = DeclaredType(types, types->member(column.name));
     step.slots.push_back(added.back().slot);
   }
   builder->add_step(std::move(step));
@@ -102,11 +104,18 @@ StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
   return words;
 }
 
-std::string encode_lookup_table(const LookupTable& table) { return std::string(kLookupMark) + write_fields(table); }
+std::string encode_lookup_table(const LookupTable& table) {
+  std::string head(table.schema.empty() ? kLookupMark : kTypedLookupMark);
+  if (!table.schema.empty()) put_string(&head, table.schema);
+  return head + write_fields(table);
+}
 
 std::optional<LookupTable> decode_lookup_table(std::string_view bytes) {
   LookupTable table;
-  if (!bytes.starts_with(kLookupMark) || !read_fields(bytes.substr(kLookupMark.size()), &table)) return std::nullopt;
+  ByteReader in(bytes);
+  const std::string_view mark = in.raw(kLookupMark.size()), schema = mark == kTypedLookupMark ? in.string() : "";
+  if ((mark != kLookupMark && schema.empty()) || !read_fields(in.raw(in.remaining()), &table)) return std::nullopt;
+  table.schema = schema;
   return table;
 }
 

@@ -30,6 +30,7 @@ struct LookupTable {
   uint32_t keys = 0;
   std::vector<Column> columns = {};  // Those that are not keys.
   std::string rows = {};             // See rows::Lookup::table.
+  std::string schema = {};           // The types of the columns, if the stage names a binary format.
 };
 // The format is described in docs/formats/job.md.
 std::string encode_lookup_table(const LookupTable& table);

@@ -219,6 +219,7 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, io::Directory*
   RS_ASSIGN_OR_RETURN(order, lookup_order(words, columns));
 
   LookupTable table{.keys = static_cast<uint32_t>(words.keys.size())};
+  if (job.source.codec != nullptr) table.schema = source.schema;
   using Kind = rows::InputFormat::Kind;
   rows::Parse parse{.format = {.kind = is_json ? Kind::kJson : Kind::kCsv, .dialect = source.dialect}};
   rows::Program program;
