@@ -14,7 +14,6 @@ namespace rs {
 // The planner adds these to the settings of a source and of a sink when a job first starts. Users cannot give them.
 constexpr char kKafkaCopy[] = "copy";            // How the job copies values: `lines`, `records` or `json`.
 constexpr char kKafkaSeparator[] = "separator";  // The byte between the cells of CSV.
-constexpr char kKafkaEndless[] = "endless";      // The job of a sink with a binary format never ends.
 
 // The part of a topic that a job reads, fixed when the job first starts.
 struct KafkaExtent {

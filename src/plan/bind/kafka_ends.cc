@@ -49,7 +49,6 @@ SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
 
 SinkAddress sink_to_resolve(const JobSpec& job, uint32_t branch) {
   SinkAddress sink = job.sink_of(branch);
-  if (has_message_schema(job.sink_of(branch)) && job.unbounded()) sink.settings[kKafkaEndless] = "true";
   if (job.former_ends || sink.scheme != "kafka" || !job.sink_of(branch).csv) return sink;
   if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok())
     sink.settings[kKafkaSeparator] = std::string(1, layout->separator);

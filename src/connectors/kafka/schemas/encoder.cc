@@ -174,9 +174,6 @@ Status ValueEncoder::register_json() {
 Status ValueEncoder::register_rows(DataType observed) {
   std::erase_if(observed.children, [](const DataType& column) { return column.name == codecs::kMoreColumns; });
   if (exact_) exact_->set_decimals(&observed);
-  if (!settings_.contains(kKafkaEndless) && !has_schema())
-    for (DataType& column : observed.children)
-      if (column.kind == DataType::Kind::kAny) column.kind = DataType::Kind::kText;
   remove_unknown_members(&observed);
   RS_ASSIGN_OR_RETURN(version, latest_version());
   Status extended = extend(observed, &version);

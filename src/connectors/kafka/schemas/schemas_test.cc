@@ -116,7 +116,6 @@ TEST_F(KafkaSchemasTest, TruncatedRecordsAndThoseOfReleasedJobsAreRefusedWhole) 
 }
 
 TEST_F(KafkaSchemasTest, NoTransactionIsOpenWhileASinkWaitsForTheRegistry) {
-  end_.settings[kKafkaEndless] = "true";
   open_sink();
   write(R"({"a":1,"b":null})");
   registry_.is_down = true;
@@ -177,8 +176,7 @@ TEST_F(KafkaSchemasTest, ValuesOfUnknownTypeDoNotBecomeText) {
   EXPECT_EQ(count_rejected(R"({"s":{"n":1}})"), 1u);
 }
 
-TEST_F(KafkaSchemasTest, AnEndlessJobMayBeginWithOnlyNulls) {
-  end_.settings[kKafkaEndless] = "true";
+TEST_F(KafkaSchemasTest, AJobMayBeginWithOnlyNulls) {
   open_sink();
   write(R"({"a":null})");
   write(R"({"a":1})");
