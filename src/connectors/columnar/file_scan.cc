@@ -59,7 +59,7 @@ StatusOr<bool> FileScan::open() {
 
 void FileScan::find_directory_values() {
   const DataType own = file_->schema();
-  rows::JsonReader first_element({{.index = 0}});
+  rows::JsonReader first_element(JsonPath{{.name = "", .index = 0}});
   for (const DirectoryColumn& column : directory_columns(path_, plan_.directories)) {
     if (own.member(column.name) != nullptr) continue;
     const rows::Value array = rows::Value::of_json(directory_texts_.copy("[" + column.json + "]"));
