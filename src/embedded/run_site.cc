@@ -159,11 +159,15 @@ Status RunSite::look_at_partitions(const std::string& path, const io::FileStat& 
     return make_error(ErrorId::kOutputPath, path + " is not a directory, so it cannot hold partitions",
                       {{"next", "choose another output"}});
   const std::string prefix = directory_.real_path(path).value_or(path) + "/";
-  for (const Listed& input : listed)
-    for (const InputFile& file : input.files)
-      if (directory_.real_path(file.path).value_or(file.path).starts_with(prefix))
-        return make_error(ErrorId::kOutputIsInput, "the input " + file.path + " is in the directory of the output",
+  for (size_t input = 0; input < listed.size(); ++input) {
+    std::vector<std::string> files;  // With those that a filter skips.
+    if (job.source_of(input).scheme == "file") files = list_paths(job.source_of(input), directory_).value_or(files);
+    for (const InputFile& file : listed[input].files) files.push_back(file.path);
+    for (const std::string& file : files)
+      if (directory_.real_path(file).value_or(file).starts_with(prefix))
+        return make_error(ErrorId::kOutputIsInput, "the input " + absolute(file) + " is in the directory of the output",
                           {{"next", "write to another directory"}});
+  }
   look_again();
   return Ok();
 }

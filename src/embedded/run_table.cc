@@ -15,13 +15,17 @@ using TableSamples = std::vector<TableSample>;
 // A log that is rotated away meanwhile is left out.
 StatusOr<TableSamples> sample_logs(const SourceSpec& source, io::Directory& directory) {
   TableSamples samples;
+  size_t filled = 0;
   for (const std::string& path : list_logs(source, directory)) {
     const StatusOr<io::FileStat> stat = directory.stat(path);
-    if (!stat.ok() || stat->type != io::FileStat::Type::kRegular || stat->size == 0) continue;
+    if (!stat.ok() || stat->type != io::FileStat::Type::kRegular) continue;
+    if (stat->size == 0 || ++filled > kMostSamples) {
+      samples.push_back({path, "", true});
+      continue;
+    }
     StatusOr<TableSample> sample = sample_file(path, stat->size, directory);
     if (!sample.ok() && directory.stat(path).ok()) return sample.status();
     if (sample.ok()) samples.push_back(live_sample(*std::move(sample)));
-    if (samples.size() == kMostSamples) break;
   }
   return samples;
 }

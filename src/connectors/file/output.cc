@@ -33,9 +33,15 @@ Status check_output(const std::string& path, const SourceAddress& source, const 
                     const std::string& working_directory, io::Directory& files) {
   RS_CHECK(!path.empty(), "an output has a name");
   constexpr const char* kOther = "write to another file, and rename it afterwards";
-  if (const auto output = files.stat(path); output.ok())
+  if (const auto output = files.stat(path); output.ok()) {
     for (const InputPath& input : inputs)
       if (same_file(*output, input.stat)) return refused(path, "is also the input " + quote_word(input.path), kOther);
+    // The files that a filter skips are not among `inputs`.
+    if (source.scheme == "file")
+      for (const std::string& input : list_paths(source, files).value_or(std::vector<std::string>()))
+        if (const auto stat = files.stat(input); stat.ok() && same_file(*output, *stat))
+          return refused(path, "is also the input " + quote_word(input), kOther);
+  }
   if (source.connector().list == list_folder) {
     const auto read = files.stat(source.paths.front().text), written = files.stat(io::folder_of(path));
     if (read.ok() && written.ok() && same_file(*read, *written))

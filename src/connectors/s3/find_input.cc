@@ -20,6 +20,7 @@ namespace rs::s3 {
 namespace {
 constexpr size_t kMaxConfigBytes = 8'000'000;  // A job stores its list of objects.
 constexpr size_t kBlockingBytes = 256u << 10;  // One request of this size gets the sample of a table.
+constexpr size_t kHeadBytes = 16u << 10;       // The first request may only show that the schema is in a footer.
 constexpr size_t kSniffedObjects = 16;
 constexpr size_t kTriedObjects = 16;  // So many unreadable objects may precede the one that is tried.
 
@@ -32,7 +33,8 @@ class BlockingObject final : public FileView {
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
     if (offset >= object_.size) return io::ReadResult{};
     if (offset < begin_ || offset >= begin_ + held_.size()) {
-      const uint64_t length = std::min<uint64_t>(std::max(to.size(), kBlockingBytes), object_.size - offset);
+      const size_t least = held_.empty() ? kHeadBytes : kBlockingBytes;
+      const uint64_t length = std::min<uint64_t>(std::max(to.size(), least), object_.size - offset);
       RS_ASSIGN_OR_RETURN(bytes, bucket_.read(object_, offset, length));
       held_ = std::move(bytes);
       begin_ = offset;

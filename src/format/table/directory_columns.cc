@@ -55,11 +55,10 @@ std::vector<NamedDirectory> named_directories(std::string_view path) {
   return found;
 }
 
-// Months, days and hours have two digits. In any other number a leading zero is significant, as in a postal code.
+// A number with a leading zero stays text, which equals both '03' and 3 in a condition.
 DataType::Kind kind_of_directory(std::string_view value) {
   const std::optional<int64_t> number = number_in_directory<int64_t>(value);
-  if (number && (std::to_string(*number) == value || (value.size() == 2 && value[0] == '0')))
-    return DataType::Kind::kInt64;
+  if (number && std::to_string(*number) == value) return DataType::Kind::kInt64;
   if (value.size() != 10 || value[4] != '-' || value[7] != '-') return DataType::Kind::kText;
   const auto part = [value](size_t at, size_t size) {
     return number_in_directory<uint16_t>(value.substr(at, size)).value_or(0);

@@ -19,7 +19,7 @@ Status broken_quotes(std::string_view row) {
                     {{"tuple", shown_line(row)},
                      {"next", has_escape ? "if a backslash escapes quotes, use csv:FILE escape=backslash"
                                          : "double each quote inside a quoted cell; if quotes are ordinary text, use "
-                                           "csv:FILE quote=none; for a table in HyDFS, a stream or a followed log, see "
+                                           "csv:FILE quote=none; if a cell spans lines, add records=multiline; see "
                                            "rainstorm explain RS1030"}});
 }
 
@@ -39,8 +39,8 @@ Status incomplete_object(std::string_view line) {
   return make_error(
       ErrorId::kBrokenJson, "a record is not a complete JSON object",
       {{"tuple", shown_line(line)},
-       {"next",
-        comment_advice(line) +
-            "set such lines aside with --on-error quarantine, or skip them: file:FILE | grep ^{ | parse json"}});
+       {"next", comment_advice(line) +
+                    "set such lines aside with --on-error quarantine, or skip them: file:FILE | grep ^{ | parse json; "
+                    "if a record spans lines, add records=multiline"}});
 }
 }  // namespace rs

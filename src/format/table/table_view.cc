@@ -13,7 +13,6 @@
 #include "format/line_limit.h"
 #include "format/stored_fields.h"
 #include "format/table/cells.h"
-#include "format/table/directory_columns.h"
 #include "format/table/live_records.h"
 #include "format/table/marks.h"
 #include "format/table/record_view.h"
@@ -51,17 +50,12 @@ void split_written_cells(std::string_view row, const RecordLayout& layout, std::
 class ReorderedCsv final : public FileView {
  public:
   ReorderedCsv(std::unique_ptr<io::File> records, const FileLayout& layout, const std::vector<std::string>& header,
-               uint64_t first_row, const std::string& name)
+               uint64_t first_row)
       : FileView(std::move(records)),
         layout_(layout),
         order_(column_positions(layout.names, header)),
         width_(header.size()),
-        absent_(order_.size()),
-        read_(first_row) {
-    for (const DirectoryColumn& column : directory_columns(name))
-      if (const auto found = std::ranges::find(layout.names, column.name); found != layout.names.end())
-        put_cell(column.cell, layout.records.dialect, &absent_[found - layout.names.begin()]);
-  }
+        read_(first_row) {}
 
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
     RS_CHECK(offset >= begin_, "the rows are read forwards");
@@ -80,7 +74,7 @@ class ReorderedCsv final : public FileView {
       read_ += got.size;
       input_.append(got.size == 0 ? "\n" : std::string_view(piece_.data(), got.size));
       // The reader fails at a line of this length.
-      if (input_.size() > kLargestLineLimitBytes + 2 * kTableHeadBytes) rows_.swap(input_);
+      if (input_.size() > kLargestLineLimitBytes + 2 * kTableHeadBytes) rows_ = std::exchange(input_, {});
     }
     return io::ReadResult{io::ReadResult::Kind::kData, rows_.copy(to.data(), to.size(), offset - begin_)};
   }
@@ -100,7 +94,7 @@ class ReorderedCsv final : public FileView {
     const size_t begin = rows_.size();
     if (row.starts_with("\"\"") && row.find_first_not_of(separator, 2) == row.npos) cells_[0] = {};
     for (size_t column = 0; column < order_.size(); ++column)
-      rows_.append(order_[column] < cells_.size() ? cells_[order_[column]] : absent_[column]).push_back(separator);
+      rows_.append(order_[column] < cells_.size() ? cells_[order_[column]] : "").push_back(separator);
     // A marked row of nulls stays marked (marks.h).
     if (row.starts_with('"') && rows_.size() - begin == order_.size()) rows_.insert(begin, "\"\"");
     rows_.back() = '\n';
@@ -109,8 +103,7 @@ class ReorderedCsv final : public FileView {
   const FileLayout layout_;
   const std::vector<uint32_t> order_;
   const size_t width_;
-  std::vector<std::string> absent_;  // For each column, the cell that it has if the file lacks it.
-  uint64_t read_, begin_ = 0;        // The offsets of the end of input_ in the file, and of rows_ in the result.
+  uint64_t read_, begin_ = 0;  // The offsets of the end of input_ in the file, and of rows_ in the result.
   std::string input_, rows_ = "\n", piece_ = std::string(kTableHeadBytes, '\0');
   size_t taken_ = 0;  // Of input_.
   std::vector<std::string_view> cells_;
@@ -154,7 +147,7 @@ class TableView final : public FileView {
     const size_t end = std::min(head.find('\n', begin), head.size());
     RS_ASSIGN_OR_RETURN(header, other_header(std::string_view(head).substr(begin, end - begin)));
     if (!header.empty()) {
-      file_ = std::make_unique<ReorderedCsv>(record_view(std::move(file_), records), layout_, header, end, name_);
+      file_ = std::make_unique<ReorderedCsv>(record_view(std::move(file_), records), layout_, header, end);
       return Ok();
     }
     if (offset > 0) records.offset = 0;

@@ -36,7 +36,7 @@ std::string random_table_text(std::mt19937* random) {
 
 TEST(TableViewTest, MovesCellsToTheColumnsOfTheTable) {
   const FileLayout layout{kViewedCsv, {"a", "b", "c"}};
-  EXPECT_EQ(viewed("b,a\r\n\"x,\ny\",1\r\n1,2,3\n4,5", layout).value(), "\n\n1,\"x,\vy\",9\n1,2,3,\n5,4,9\n");
+  EXPECT_EQ(viewed("b,a\r\n\"x,\ny\",1\r\n1,2,3\n4,5", layout).value(), "\n\n1,\"x,\vy\",\n1,2,3,\n5,4,\n");
   EXPECT_EQ(viewed("1,2,3\r4,5,6\r", layout).value(), "1,2,3\n4,5,6\n");
   EXPECT_EQ(error_id(viewed("a,b,d\n1,2,3\n", layout).status()), ErrorId::kTableUnclear);
 }
@@ -69,7 +69,7 @@ TEST(LiveRecordsTest, ASplitGivesTheSameLinesWithoutTheTextAfterIt) {
 }
 
 TEST(DirectoryColumnsTest, ValuesGetTheTypeThatFitsAll) {
-  const std::string paths[] = {"/m=03/zip=01234/d=2026-02-28/e=%empty/f=1", "m=x/m=12/zip=99999/d=null/e=%0A%4/f"};
+  const std::string paths[] = {"/m=3/zip=01234/d=2026-02-28/e=%empty/f=1", "m=x/m=12/zip=99999/d=null/e=%0A%4/f"};
   const DataType columns = directory_schema(paths);
   EXPECT_EQ(schema_text(columns), "m:bigint,zip:text,d:date,e:text");
   std::string values;

@@ -216,7 +216,6 @@ class CsvReading final : public TableReading {
     const auto& orders = spec().syntax.orders;
     order_ = input().file < orders.size() ? std::span(orders[input().file]) : std::span<const uint32_t>();
     width_ = names_.size() - std::ranges::count(order_, kAbsentColumn);
-    if (width_ != names_.size()) of_path_ = directory_columns(input().file_name);
     find_lines_to_convert(lines, spec().syntax.backslashes, &irregular_, spec().removes_guards);
     const char* const first = spec().live && input().starts_file ? input().text.data() : nullptr;
     const bool trusts = spec().parsed_next && order_.empty() && !spec().syntax.spaces;
@@ -343,9 +342,6 @@ class CsvReading final : public TableReading {
     for (size_t column = 0; column < order_.size() + count - std::min(count, width_); ++column) {
       const size_t from = column < order_.size() ? order_[column] : column - order_.size() + width_;
       if (from < count) put_cell(cells_[from], dialect_, &reordered_);
-      for (const DirectoryColumn& directory : of_path_)
-        if (from == kAbsentColumn && directory.name == names_.at(column))
-          put_cell(directory.cell, dialect_, &reordered_);
       reordered_ += dialect_.separator;
     }
     reordered_.pop_back();
@@ -393,10 +389,9 @@ class CsvReading final : public TableReading {
   const CsvDialect dialect_;
   const std::unordered_set<std::string_view> known_names_, skipped_;
   std::array<bool, 256> starts_special_ = {};
-  std::span<const uint32_t> order_;       // Of the current file.
-  size_t width_ = 0;                      // How many of the columns it has.
-  std::vector<DirectoryColumn> of_path_;  // These stand in for the columns that it lacks.
-  std::string suffix_;                    // The cells of directories(), each after a separator.
+  std::span<const uint32_t> order_;  // Of the current file.
+  size_t width_ = 0;                 // How many of the columns it has.
+  std::string suffix_;               // The cells of directories(), each after a separator.
   LineViews irregular_;
   std::vector<std::string> cells_;
   std::string scratch_, unescaped_, unguarded_, reordered_, with_tabs_;

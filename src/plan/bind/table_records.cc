@@ -62,7 +62,7 @@ void bind_table_records(const JobSpec& job, size_t input, std::span<const InputF
   } else if (in_order && !is_live(source)) {
     bound->packed = true;
     bound->config = encode_table_layout(layout_of_table(table));
-  } else if (in_order || (source.unbounded() && source.scheme != "stream" && table.multiline != false)) {
+  } else if (in_order || (source.unbounded() && table.multiline == true)) {
     bound->multiline = Multiline::rule_of_table(layout_of_table(table).records);
   }
 }

@@ -140,13 +140,21 @@ StatusOr<SourceTable> recognize_in_place(const JobSpec& job, std::span<const std
   return std::move(table);
 }
 
-// While there is no file, a pattern such as host=*/app.log names the directories.
+// A sample that is `whole` stands for a log that was not read, and gives only its path. While there is no log, a
+// pattern such as host=*/app.log names the directories, and one such as */app.log leaves them open.
 StatusOr<SourceTable> recognize_followed(const JobSpec& job, const std::vector<TableSample>& samples) {
-  RS_ASSIGN_OR_RETURN(table, recognize_table(job, samples.size(), [&](size_t file) { return samples[file]; }));
+  std::vector<const TableSample*> read;
   std::vector<std::string> paths;
-  for (const TableSample& sample : samples) paths.push_back(sample.name);
-  for (const PathPattern& path : job.source.paths)
-    if (samples.empty()) paths.push_back(path.text);
+  for (const TableSample& sample : samples) {
+    paths.push_back(sample.name);
+    if (!sample.whole) read.push_back(&sample);
+  }
+  RS_ASSIGN_OR_RETURN(table, recognize_table(job, read.size(), [&](size_t file) { return *read[file]; }));
+  const auto is_open = [](const PathPattern& path) {
+    return path.glob && (path.text.ends_with("**") || path.text.find('/', path.text.find('*')) != std::string::npos);
+  };
+  if (samples.empty() && (table.format == TableFormat::kCsv || std::ranges::none_of(job.source.paths, is_open)))
+    for (const PathPattern& path : job.source.paths) paths.push_back(path.text);
   if (job.source.scheme != "stream") add_directory_columns(job, paths, &table);
   return std::move(table);
 }
@@ -160,8 +168,12 @@ StatusOr<std::vector<TableSample>> sample_live_source(const JobSpec& job, const 
     return samples;
   }
   RS_ASSIGN_OR_RETURN(files, list_cluster_files(job.source, call));
+  size_t filled = 0;
   for (const InputFile& file : files) {
-    if (file.at_start.size == 0 || samples.size() == kMostSamples) continue;
+    if (file.at_start.size == 0 || ++filled > kMostSamples) {
+      samples.push_back({file.path, "", true});
+      continue;
+    }
     RS_ASSIGN_OR_RETURN(sample, sample_cluster_file(file, call));
     samples.push_back(live_sample(std::move(sample)));
   }

@@ -597,17 +597,21 @@ void add_directory_columns(const JobSpec& job, std::span<const std::string> path
   DataType columns = parse_schema(options.syntax.directories).value_or(DataType());
   if (columns.children.empty()) columns = directory_schema(paths);
   std::erase_if(columns.children, [&](const DataType& column) {
-    return std::ranges::count(table->names, column.name) > std::ranges::count(table->partial_names, column.name);
+    if (std::ranges::count(table->partial_names, column.name) > 0)
+      table->notes.push_back("only some files have the column " + column.name +
+                             "; it is null in the others, whatever their directories say");
+    return std::ranges::any_of(table->names, [&](const std::string& name) {
+      return is_csv ? absl::EqualsIgnoreCase(name, column.name) : name == column.name;
+    });
   });
   table->syntax.directories = schema_text(columns);
-  if (columns.children.empty() && paths.empty() && !is_csv && reads_objects(job) && job.source.unbounded())
+  if (columns.children.empty() && paths.empty() && !is_csv && job.source.unbounded())
     table->syntax.directories = kAnyDirectories;
   if (columns.children.empty()) return;
   table->description += "; from directories: " + names_text(member_paths(columns));
   if (table->names.empty()) return;  // Nothing was sampled, so every name is accepted.
   DataType schema = parse_schema(table->schema).value_or(DataType());
   for (const DataType& column : columns.children) {
-    if (std::ranges::count(table->names, column.name) > 0) continue;
     table->names.push_back(column.name);
     schema.children.push_back(column);
     if (is_csv) table->decimals.push_back(DecimalMark::kPlain);

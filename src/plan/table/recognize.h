@@ -41,7 +41,7 @@ bool awaits_header(const JobSpec& job, const std::vector<TableSample>& samples);
 StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files,
                                       const std::function<StatusOr<TableSample>(size_t)>& sample);
 
-// Adds the columns that the directories in these paths give, except those that every sampled file has itself.
+// Adds the columns that the directories in these paths give, except those that a sampled file has itself.
 void add_directory_columns(const JobSpec& job, std::span<const std::string> paths, SourceTable* table);
 RecordLayout csv_layout(const SourceTable& table);
 }  // namespace rs

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
 #include "connectors/file_filter.h"
+#include "format/table/directory_columns.h"
 #include "operators/descriptor.h"
 #include "operators/table/row_builder.h"
 #include "plan/bind/inputs.h"
@@ -55,6 +57,44 @@ std::vector<size_t> files_kept_by(const std::string& stored, std::span<const std
   if (kept.empty() && !paths.empty()) kept.push_back(0);
   return kept;
 }
+
+struct ProbedFile {
+  TableSample sample;
+  SourceTable table;
+};
+
+// Adds the first and the last of `files` that have columns.
+void probe_outer_files(const JobSpec& alone, std::vector<size_t> files,
+                       const std::function<StatusOr<TableSample>(size_t)>& sample,
+                       std::map<size_t, ProbedFile>* probed) {
+  for (int end = 0; end < 2; ++end, std::ranges::reverse(files)) {
+    for (size_t i = 0; i < std::min(files.size(), kMostSamples) && !probed->contains(files[i]); ++i) {
+      StatusOr<TableSample> taken = sample(files[i]);
+      if (!taken.ok()) continue;
+      StatusOr<SourceTable> table = recognize_table(alone, 1, [&](size_t) { return taken; });
+      if (!table.ok() || table->names.empty()) continue;
+      probed->emplace(files[i], ProbedFile{*std::move(taken), *std::move(table)});
+      break;
+    }
+  }
+}
+
+// Unless `kept` gives the same columns of directories as all paths, this returns the first path of each form.
+std::vector<size_t> files_for_directories(std::span<const std::string> paths, const std::set<size_t>& kept) {
+  RS_CHECK(!kept.empty(), "one file always remains");
+  std::vector<std::string> remaining;
+  remaining.reserve(kept.size());
+  for (const size_t file : kept) remaining.push_back(paths[file]);
+  if (schema_text(directory_schema(remaining)) == schema_text(directory_schema(paths))) return {};
+  std::set<std::string> forms;
+  std::vector<size_t> files;
+  for (size_t file = 0; file < paths.size(); ++file) {
+    std::string form = schema_text(directory_schema(paths.subspan(file, 1)));
+    for (const DirectoryColumn& column : directory_columns(paths[file])) form += column.json == "null" ? '-' : '+';
+    if (forms.insert(std::move(form)).second) files.push_back(file);
+  }
+  return files;
+}
 }  // namespace
 
 std::vector<StageSpec> leading_filters(const JobSpec& job, size_t input) {
@@ -103,13 +143,30 @@ std::vector<size_t> select_files(const JobSpec& job, size_t input, std::span<con
   add_directory_columns(alone, paths, &unseen);
   std::vector<size_t> likely = files_kept_by(file_filter_of(job, input, unseen), paths);
   if (likely.size() == paths.size()) return likely;
-  for (size_t file = 0; file < paths.size() && likely.size() < kMostSamples; ++file) likely.push_back(file);
-  for (const size_t file : std::span(likely).first(std::min(likely.size(), kMostSamples))) {
-    StatusOr<SourceTable> table = recognize_table(alone, 1, [&](size_t) { return sample(file); });
-    if (!table.ok() || table->names.empty()) continue;
-    add_directory_columns(alone, paths, &*table);
-    return files_kept_by(file_filter_of(job, input, *table), paths);
+  std::vector<size_t> all = files_kept_by("", paths);
+  std::map<size_t, ProbedFile> probed;
+  probe_outer_files(alone, likely, sample, &probed);
+  probe_outer_files(alone, all, sample, &probed);
+  if (probed.empty()) return all;
+  StatusOr<SourceTable> table = recognize_table(alone, probed.size(), [&](size_t i) {
+    return std::next(probed.begin(), static_cast<ptrdiff_t>(i))->second.sample;
+  });
+  if (!table.ok()) return all;
+  add_directory_columns(alone, paths, &*table);
+  const std::vector<size_t> matching = files_kept_by(file_filter_of(job, input, *table), paths);
+
+  // Each start recognizes the table from the files that remain, so those that shape it remain too.
+  std::set<size_t> kept(matching.begin(), matching.end());
+  const SourceTable& first = probed.begin()->second.table;
+  bool differ = false, keeps_one = false;
+  for (const auto& [file, probe] : probed) {
+    differ |= probe.table.names != first.names || probe.table.schema != first.schema ||
+              probe.table.decimals != first.decimals;
+    keeps_one |= kept.contains(file);
   }
-  return files_kept_by("", paths);
+  if (differ || !keeps_one)
+    for (const auto& each : probed) kept.insert(each.first);
+  for (const size_t file : files_for_directories(paths, kept)) kept.insert(file);
+  return {kept.begin(), kept.end()};
 }
 }  // namespace rs

@@ -17,7 +17,7 @@ std::string file_filter_of(const JobSpec& job, size_t input, const SourceTable& 
 inline bool skips_files(const SourceSpec& source) { return !source.unbounded() || source.is_external(); }
 
 // Returns the indexes of the paths to read. If none matches, the first one remains, so that the table has columns.
-// Unless the source has its table, this samples one matching file, because a column of the files wins over a directory.
+// Unless the source has its table, this samples up to four files, and also returns those that shape the table.
 std::vector<size_t> select_files(const JobSpec& job, size_t input, std::span<const std::string> paths,
                                  const std::function<StatusOr<TableSample>(size_t)>& sample);
 }  // namespace rs

@@ -60,7 +60,7 @@ StatusOr<SourceTable> live_table(const EndContext& context, size_t input) {
   const RunWatch silent;
   ClusterEnds ends(context.options, silent, clock.get(), random.get());
   RS_ASSIGN_OR_RETURN(table, recognize_first_start({alone, {}, context.files, ends, silent, false, input}));
-  if (!table.syntax.directories.empty())
+  if (!table.syntax.directories.empty() && table.syntax.directories != kAnyDirectories)
     return not_in_spark("taking columns from directories", "Spark reads only the files",
                         "add directories=none after the source");
   if (table.multiline == true)
