@@ -9,6 +9,7 @@ import argparse
 import os
 import subprocess
 import sys
+import time
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
@@ -83,6 +84,13 @@ def contestants_of(place: Place, job: Job, directory: str) -> list[Contestant]:
                        warms_up=False, fetch=read_back) for name, command in commands.items()]
 
 
+def peer_start_s(place: Place) -> float:
+    start = time.monotonic()
+    subprocess.run([place.path(PROGRAMS, "python"), "-c", "import duckdb; duckdb.sql('SET enable_progress_bar = false')"],
+                   check=True)
+    return time.monotonic() - start
+
+
 def tpch(options: argparse.Namespace) -> Result:
     """Two aggregates, two joins, a sort and a conversion to Parquet, on the tables of TPC-H"""
     scale, rounds = options.scale or (0.01 if options.short else 1), rounds_of(options, 3)
@@ -91,10 +99,14 @@ def tpch(options: argparse.Namespace) -> Result:
         directory = generated(place, scale)
         races = {job.title: race(place, contestants_of(place, job, directory), rounds, f"{directory}/{job.source}")
                  for job in JOBS if options.only_task in (None, job.task)}
-    rows = [[title, str(rounds), spread(ours), spread(theirs), number(median(theirs) / median(ours))]
+        start_s = median(peer_start_s(place) for _ in range(rounds))
+    rows = [[title, str(rounds), spread(ours), spread(theirs), number(median(theirs) / median(ours)),
+             number(max(median(theirs) - start_s, 0) / median(ours))]
             for title, seconds in races.items() for ours, theirs in [seconds.values()]]
     return Result(f"The tables have scale factor {scale:g}, and come from tpchgen-cli {GENERATOR}. There is no warm-up, and "
-                  "DuckDB's time includes the start of Python. It is given the types of the columns. Each join ends in an "
+                  f"DuckDB's time includes the start of Python, which takes {number(start_s)} s. "
+                  "It is given the types of the columns. Each join ends in an "
                   "aggregate with a few groups. Both write Parquet with Snappy.\n\n"
-                  + table(["job", "runs each", "RainStorm, s", f"DuckDB {DUCKDB}, s", "DuckDB ÷ RainStorm"], rows),
+                  + table(["job", "runs each", "RainStorm, s", f"DuckDB {DUCKDB}, s", "DuckDB ÷ RainStorm",
+                           "without Python's start"], rows),
                   flattened("s", races))

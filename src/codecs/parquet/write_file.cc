@@ -50,6 +50,9 @@ class ParquetEncoder final : public FileEncoder {
   // Bytes are those of the JSON and of the levels. A row group stays in memory, compressed, until it ends.
   static constexpr int64_t kBatchRows = 4096, kGroupRows = 30 * kBatchRows;
   static constexpr size_t kBatchBytes = size_t{4} << 20, kGroupBytes = size_t{128} << 20;
+  // So many batches fill a page of each column. With fewer, the caller would wait whenever those pages are compressed.
+  static constexpr size_t kBatchesAtOnce = 5;
+  using Batch = std::vector<ColumnBatch>;
 
   void add_leaves(const SchemaNode& node, WrittenLeaf place) {
     place.node = &node;
@@ -62,19 +65,27 @@ class ParquetEncoder final : public FileEncoder {
 
   void end_batch() {
     if (batch_rows_ == 0) return;
-    encoding_.reset();
-    while (chunks_.size() < leaves_.size()) chunks_.emplace_back(&leaves_[chunks_.size()], compression_);
-    batch_.resize(leaves_.size());
-    batch_.swap(rows_.columns());
-    encoding_ = io::in_background([this] {
-      for (size_t i = 0; i < chunks_.size(); ++i) chunks_[i].add(&batch_[i]);
-    });
+    waiting_.resize(std::max(waiting_.size(), waiting_batches_ + 1), Batch(leaves_.size()));
+    waiting_[waiting_batches_++].swap(rows_.columns());
     group_rows_ += std::exchange(batch_rows_, 0);
     group_bytes_ += std::exchange(batch_bytes_, 0) + rows_.take_level_bytes();
+    if (waiting_batches_ == kBatchesAtOnce) encode_waiting();
+  }
+
+  void encode_waiting() {
+    if (waiting_batches_ == 0) return;
+    encoding_.reset();
+    while (chunks_.size() < leaves_.size()) chunks_.emplace_back(&leaves_[chunks_.size()], compression_);
+    batches_.swap(waiting_);
+    encoding_ = io::in_background([this, count = std::exchange(waiting_batches_, 0)] {
+      for (size_t i = 0; i < chunks_.size(); ++i)
+        for (size_t batch = 0; batch < count; ++batch) chunks_[i].add(&batches_[batch][i]);
+    });
   }
 
   Status end_group() {
     RS_CHECK(batch_rows_ == 0, "the chunks have all rows");
+    encode_waiting();
     encoding_.reset();
     if (offset_ == 0) RS_RETURN_IF_ERROR(write("PAR1"));
     if (group_rows_ == 0) return Ok();
@@ -90,8 +101,9 @@ class ParquetEncoder final : public FileEncoder {
     ThriftStruct& group = groups_.emplace_back();
     group.list(1, columns).int64(2, plain_bytes).int64(3, group_rows_).int64(5, begin).int64(6, offset_ - begin);
     chunks_.clear();
-    batch_.clear();
-    rows_.columns() = std::vector<ColumnBatch>(leaves_.size());  // This frees the room that long values took.
+    batches_.clear();  // This frees the room that long values took.
+    waiting_.clear();
+    rows_.columns() = Batch(leaves_.size());
     file_rows_ += std::exchange(group_rows_, 0);
     group_bytes_ = 0;
     return Ok();
@@ -112,8 +124,9 @@ class ParquetEncoder final : public FileEncoder {
   std::vector<ThriftStruct> groups_;
   int64_t offset_ = 0, batch_rows_ = 0, group_rows_ = 0, file_rows_ = 0;
   size_t batch_bytes_ = 0, group_bytes_ = 0;
-  std::vector<ColumnBatch> batch_;
-  std::unique_ptr<io::Background> encoding_;  // It moves `batch_` into `chunks_`, so it must be destroyed first.
+  std::vector<Batch> waiting_, batches_;  // Those that have been encoded are kept for their memory.
+  size_t waiting_batches_ = 0;
+  std::unique_ptr<io::Background> encoding_;  // It moves `batches_` into `chunks_`, so it must be destroyed first.
 };
 }  // namespace
 
