@@ -17,7 +17,7 @@ rs_module(hydfs    USES membership meta LIBS absl::btree)
 rs_module(streams  USES hydfs storage)
 rs_module(format   USES io LIBS re2 isal zstd)
 target_link_libraries(format_test PRIVATE simdjson)  # The oracle for the JSON scanner.
-rs_module(engine   USES format)
+rs_module(engine   USES format LIBS absl::flat_hash_map)
 rs_module(rows     USES format LIBS absl::time absl::flat_hash_map)
 rs_module(codecs   UNITS /parquet/ USES rows LIBS snappy lz4 brotlidec protobuf::libprotobuf)
 target_compile_definitions(codecs PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
