@@ -41,12 +41,22 @@ Status check_kafka_format(std::string_view value) {
   return check_kafka_setting(value == "lines" || value == "envelope", "format", value, "use lines or envelope");
 }
 
+bool is_one_word(std::string_view value) { return !value.empty() && value.find(' ') == value.npos; }
+
 constexpr Setting kRegistrySetting = {"registry", "URL|connection", "the schema registry", [](std::string_view value) {
                                         return value == kConnectionRegistry ? Ok() : parse_registry_url(value).status();
                                       }};
-constexpr Setting kSchemaSetting = {"schema", "FILE", "the schema of avro: or protobuf: messages"};
-constexpr Setting kMessageSetting = {"message", "NAME", "the type in the schema (default: the first)"};
-constexpr Setting kPinnedSetting = {kPinnedSchema, "TEXT", "the content of schema=, which submit adds"};
+constexpr Setting kSchemaSetting = {
+    "schema", "FILE", "the schema of avro: or protobuf: messages",
+    [](std::string_view value) { return check_kafka_setting(!value.empty(), "schema", value, "name a file"); }};
+constexpr Setting kMessageSetting = {
+    "message", "NAME", "the type in the schema (default: the first)", [](std::string_view value) {
+      return check_kafka_setting(is_one_word(value), "message", value, "name a type of the schema");
+    }};
+constexpr Setting kPinnedSetting = {
+    kPinnedSchema, "TEXT", "the content of schema=, which submit adds", [](std::string_view value) {
+      return check_kafka_setting(is_one_word(value), kPinnedSchema, value, "use schema=FILE");
+    }};
 
 constexpr Setting kKafkaSourceSettings[] = {
     {"from", "oldest|latest|TIME|10m", "where to start (default: the oldest message)",
