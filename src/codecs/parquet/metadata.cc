@@ -157,6 +157,9 @@ ChunkMetadata read_chunk_metadata(ThriftReader& in, uint64_t file_bytes) {
   ChunkMetadata chunk;
   std::optional<uint64_t> size, first_page;
   uint64_t dictionary = 0;
+  const auto read_sizes = [&](uint64_t field) {
+    if (field == 1) chunk.text_bytes = std::clamp<int64_t>(in.integer(), 0, int64_t{1} << 40);
+  };
   const auto read_field = [&](uint64_t field) {
     if (field == 4) chunk.compression = in.integer();
     if (field == 5) chunk.entries = read_bounded(in, INT64_MAX);
@@ -165,6 +168,7 @@ ChunkMetadata read_chunk_metadata(ThriftReader& in, uint64_t file_bytes) {
     if (field == 9) first_page = read_bounded(in, most);
     if (field == 11) dictionary = static_cast<uint64_t>(in.integer());
     if (field == 12) read_statistics(in, &chunk);
+    if (field == 16) in.fields(read_sizes);
   };
   in.fields([&](uint64_t field) {
     if (field == 3) in.fields(read_field);

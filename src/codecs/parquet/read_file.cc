@@ -105,7 +105,7 @@ class ParquetFile final : public ColumnarFile {
     for (const auto& [index, reader] : chosen_) {
       for (size_t column = reader->field().first_column; column < reader->field().end_column; ++column) {
         const ChunkMetadata& chunk = metadata_.groups.at(group).chunks.at(column);
-        all.push_back({chunk.begin, chunk.end, chunk.plain_bytes});
+        all.push_back({chunk.begin, chunk.end, std::max(chunk.plain_bytes, chunk.text_bytes)});
       }
     }
     return all;
