@@ -5,12 +5,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "codecs/packed_file.h"
 #include "connectors/file/output.h"
 #include "connectors/partitioned/partition_writer.h"
 #include "connectors/tail/tail.h"
 #include "embedded/check.h"
-#include "format/packed_file.h"
-#include "format/parquet/converter.h"
 #include "io/path.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -19,7 +18,7 @@
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
 #include "plan/programs/recognize_operators.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/table/input_files.h"
 
 namespace rs {
 std::string RunSite::absolute(const std::string& path) const {
@@ -38,15 +37,13 @@ Status RunSite::look() {
   if (!options_.state || options_.update) RS_RETURN_IF_ERROR(unread_table);
   recognize_operators(&job, &directory_);
   listed.assign(job.inputs(), {});
-  for (size_t input = 0; input < job.inputs(); ++input)
-    RS_RETURN_IF_ERROR(look_at_input(job.source_of(input), &listed[input]));
+  for (size_t input = 0; input < job.inputs(); ++input) RS_RETURN_IF_ERROR(look_at_input(input, &listed[input]));
   if (!options_.quarantine.empty()) RS_RETURN_IF_ERROR(look_at_quarantine());
   if (!options_.picture.empty()) RS_RETURN_IF_ERROR(look_at_picture());
   std::set<std::string> files;
   for (const uint32_t branch : job.sinks()) {
     const SinkSpec& spec = job.sink_of(branch);
     Output& output = outputs.emplace_back(Output{.branch = branch, .is_stream = spec.is_stdout()});
-    if (spec.parquet) RS_RETURN_IF_ERROR(check_converter());
     if (!spec.is_local_file()) continue;
     RS_RETURN_IF_ERROR(check_not_input(spec.path));
     RS_RETURN_IF_ERROR(look_at_sink(&output));
@@ -63,8 +60,9 @@ bool RunSite::is_output(const std::string& path) const {
   return job.any_sink([&](const SinkSpec& spec) { return spec.is_local_file() && absolute(spec.path) == path; });
 }
 
-Status RunSite::look_at_input(const SourceSpec& source, Listed* found) {
-  StatusOr<std::vector<InputPath>> inputs = list_inputs(source, directory_);
+Status RunSite::look_at_input(size_t number, Listed* found) {
+  const SourceSpec& source = job.source_of(number);
+  StatusOr<std::vector<InputPath>> inputs = list_needed_inputs(job, number, directory_);
   if (!inputs.ok() && !options_.state) return inputs.status();
   found->missing = inputs.status();  // A state that has begun knows its files, and may be finished.
   missing.Update(found->missing);
@@ -144,7 +142,7 @@ Status RunSite::look_at_sink(Output* output) {
   }
   output->exists = true;
   output->is_stream = stat->type == io::FileStat::Type::kOther;
-  if (output->is_stream && spec.parquet)
+  if (output->is_stream && spec.is_container())
     return make_error(ErrorId::kBadSink, "parquet: cannot write to a device or a pipe",
                       {{"next", "write to a regular file"}});
   if (!output->is_stream || !options_.state) return Ok();
@@ -161,11 +159,15 @@ Status RunSite::look_at_partitions(const std::string& path, const io::FileStat& 
     return make_error(ErrorId::kOutputPath, path + " is not a directory, so it cannot hold partitions",
                       {{"next", "choose another output"}});
   const std::string prefix = directory_.real_path(path).value_or(path) + "/";
-  for (const Listed& input : listed)
-    for (const InputFile& file : input.files)
-      if (directory_.real_path(file.path).value_or(file.path).starts_with(prefix))
-        return make_error(ErrorId::kOutputIsInput, "the input " + file.path + " is in the directory of the output",
+  for (size_t input = 0; input < listed.size(); ++input) {
+    std::vector<std::string> files;  // With those that a filter skips.
+    if (job.source_of(input).scheme == "file") files = list_paths(job.source_of(input), directory_).value_or(files);
+    for (const InputFile& file : listed[input].files) files.push_back(file.path);
+    for (const std::string& file : files)
+      if (directory_.real_path(file).value_or(file).starts_with(prefix))
+        return make_error(ErrorId::kOutputIsInput, "the input " + absolute(file) + " is in the directory of the output",
                           {{"next", "write to another directory"}});
+  }
   look_again();
   return Ok();
 }

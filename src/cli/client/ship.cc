@@ -13,8 +13,11 @@
 #include "cli/client/meter.h"
 #include "cli/client/upload.h"
 #include "cli/format.h"
+#include "cli/notes.h"
 #include "connectors/file/inputs.h"
 #include "control/shipment.h"
+#include "format/binary_input.h"
+#include "format/packing.h"
 #include "operators/lookup/lookup.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/lookup_tables.h"
@@ -22,7 +25,7 @@
 #include "plan/lowering/cluster_check.h"
 #include "plan/programs/bundle.h"
 #include "plan/syntax/job_text.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/table/input_files.h"
 
 namespace rs {
 namespace {
@@ -43,6 +46,14 @@ std::string name_of(const std::string& path) {
     if (!plain && c != '.' && c != '-') c = '_';
   }
   return name;
+}
+
+// The directories that give columns to a table stay in the name of its upload.
+std::string directories_of(const std::string& path) {
+  std::string directories;
+  for (size_t begin = 0, end = path.find('/'); end != path.npos; begin = end + 1, end = path.find('/', begin))
+    if (path.find('=', begin) < end) directories += path.substr(begin, end + 1 - begin);
+  return directories.empty() ? "" : "in/" + directories;
 }
 
 class Shipping {
@@ -110,27 +121,34 @@ class Shipping {
                                       bool with_dates, std::optional<LocalInput>* stream) {
     std::vector<std::string> paths = {"-"};
     if (!source.is_stdin()) {
-      const auto inputs = list_inputs(source, *backend_.directory);
+      SourceSpec fixed = source;  // A pattern may match more files by now.
+      if (!sampled.empty()) fixed = {{"file"}};
+      for (const std::string& path : sampled) fixed.paths.push_back({path});
+      const auto inputs = list_inputs(fixed, *backend_.directory);
       if (!inputs.ok()) return inputs.status();
       paths.clear();
       for (const InputPath& input : *inputs) {
         paths.push_back(input.path);
         total_ += input.packed ? 0 : input.stat.size;
       }
-      if (paths.empty()) paths = {"/dev/null"};               // a folder without files is an empty input, as for `run`
-      if (source.table && !sampled.empty()) paths = sampled;  // A pattern may match more files by now.
+      if (paths.empty()) paths = {"/dev/null"};  // a folder without files is an empty input, as for `run`
     }
     RS_CHECK(!source.table || source.table->files.size() <= paths.size(), "each file of the table is uploaded");
     const std::string folder = ".jobs/uploads/" + hex_text(backend_.random()) + "/";
     for (size_t i = 0; i < paths.size(); ++i) {
       char number[24] = "";
       if (paths.size() > 1) std::snprintf(number, sizeof number, "%06zu-", i + 1);
-      std::string name = folder + number + (paths[i] == "-" ? "stdin" : name_of(paths[i]));
+      std::string name = folder + number + (source.table ? directories_of(paths[i]) : "") +
+                         (paths[i] == "-" ? "stdin" : name_of(paths[i]));
       const StatusOr<io::FileStat> file = backend_.directory->stat(paths[i] == "-" ? "/dev/stdin" : paths[i]);
       if (with_dates && file.ok()) name += upload_date_suffix(*file);
       auto input =
           source.is_stdin() && *stream ? std::move(**stream) : LocalInput::open_text(paths[i], console_, backend_);
       if (!input.ok()) return input.status();
+      RS_ASSIGN_OR_RETURN(head, input->read(kSignatureBytes, cancelled_));
+      if (const std::string warning = binary_warning(head, paths[i]); !warning.empty())
+        shipped_.notes.push_back(warning_line(warning, false));
+      input->rewind(std::move(head));
       if (source.table && i < source.table->files.size()) input->read_as(source.table->files[i]);
       RS_RETURN_IF_ERROR(send(name, &*input));
       shipped_.uploads.push_back(name);

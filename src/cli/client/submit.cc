@@ -21,12 +21,15 @@
 #include "cli/render.h"
 #include "cli/result/display.h"
 #include "connectors/file/output.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "control/layout.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/schema_files.h"
 #include "plan/bind/sink_table.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/ends.h"
+#include "plan/table/input_files.h"
 #include "plan/table/parquet_ends.h"
 
 namespace rs {
@@ -126,6 +129,7 @@ class Submission {
       const SourceSpec& source = job_.source_of(input);
       SourceSpec typed = source;
       typed.options.clear();  // The description of the table stands for them.
+      typed.settings.erase(kPinnedSchema);
       return Plan::Joined{one_line({.source = typed}), source.table ? source.table->description : ""};
     };
     Plan plan{.source = describe(0).source,
@@ -154,9 +158,11 @@ class Submission {
 
   Status read_table() {
     const bool is_one_file = job_.sink.partitions.empty() && !job_.unbounded() && !command_.detach;
-    if (job_.sink.parquet && job_.sink.is_local_file() && !is_one_file)
-      return make_error(ErrorId::kBadSink, "submit writes local Parquet only as one file, when the job has finished",
-                        {{"next", "use > parquet:s3://BUCKET/PREFIX/, or rainstorm run"}});
+    if (job_.sink.is_container() && job_.sink.is_local_file() && !is_one_file)
+      return make_error(
+          ErrorId::kBadSink,
+          "submit writes local " + std::string(job_.sink.codec->title) + " only as one file, when the job has finished",
+          {{"next", "use > " + std::string(job_.sink.codec->name) + ":s3://BUCKET/PREFIX/, or rainstorm run"}});
     const std::string format = job_.sink.csv ? "csv:" : "json:";
     if (job_.sink.is_local_file() && !job_.sink.partitions.empty())
       return make_error(ErrorId::kBadSink, "a job on a cluster cannot write a partitioned output to this machine",
@@ -172,7 +178,7 @@ class Submission {
     auto table = prepare_table(&job_, text_in(earlier, "text"), backend_, client_, cancelled_);
     if (!table.ok()) return table.status();
     table_ = *std::move(table);
-    if (!table_.typed.empty()) typed_ = table_.typed;
+    if (!table_.typed.empty()) typed_ = without_schema_pins(table_.typed);
     if (job_.sink.is_local_file() && job_.unbounded())
       return make_error(ErrorId::kBadSink, "a local file is written when the job ends, but this source never ends",
                         {{"next", "use > " + format + "stream:NAME, or > " + format + "- and redirect it"}});
@@ -185,7 +191,7 @@ class Submission {
     for (size_t input = 0; input < job_.inputs(); ++input) {
       const SourceSpec& source = job_.source_of(input);
       if (source.on_cluster()) continue;
-      const auto inputs = list_inputs(source, *backend_.directory);
+      const auto inputs = list_needed_inputs(job_, input, *backend_.directory);
       if (!inputs.ok()) return inputs.status();
       RS_RETURN_IF_ERROR(
           check_output(job_.sink.path, source, *inputs, console_.working_directory, *backend_.directory));
@@ -193,9 +199,10 @@ class Submission {
     auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
     if (!output.ok()) return output.status();
     local_output_.emplace(*std::move(output));
-    if (job_.sink.parquet) {
+    if (job_.sink.is_container()) {
       RS_ASSIGN_OR_RETURN(layout, bind_sink(job_));
       RS_RETURN_IF_ERROR(local_output_->convert_to_parquet(layout.parquet));
+      if (keeps_nan(job_)) job_.sink.options.emplace("types", "");
       plan_parquet_as_json(&job_);
     }
     job_.sink.scheme = "stdout";

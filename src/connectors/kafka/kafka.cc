@@ -3,6 +3,7 @@
 #include "connectors/kafka/kafka_sink.h"
 #include "connectors/kafka/kafka_source.h"
 #include "connectors/kafka/resolve.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "connectors/kafka/selection.h"
 #include "connectors/registry.h"
 #include "storage/start.h"
@@ -40,6 +41,23 @@ Status check_kafka_format(std::string_view value) {
   return check_kafka_setting(value == "lines" || value == "envelope", "format", value, "use lines or envelope");
 }
 
+bool is_one_word(std::string_view value) { return !value.empty() && value.find(' ') == value.npos; }
+
+constexpr Setting kRegistrySetting = {"registry", "URL|connection", "the schema registry", [](std::string_view value) {
+                                        return value == kConnectionRegistry ? Ok() : parse_registry_url(value).status();
+                                      }};
+constexpr Setting kSchemaSetting = {
+    "schema", "FILE", "the schema of avro: or protobuf: messages",
+    [](std::string_view value) { return check_kafka_setting(!value.empty(), "schema", value, "name a file"); }};
+constexpr Setting kMessageSetting = {
+    "message", "NAME", "the type in the schema (default: the first)", [](std::string_view value) {
+      return check_kafka_setting(is_one_word(value), "message", value, "name a type of the schema");
+    }};
+constexpr Setting kPinnedSetting = {
+    kPinnedSchema, "TEXT", "the content of schema=, which submit adds", [](std::string_view value) {
+      return check_kafka_setting(is_one_word(value), kPinnedSchema, value, "use schema=FILE");
+    }};
+
 constexpr Setting kKafkaSourceSettings[] = {
     {"from", "oldest|latest|TIME|10m", "where to start (default: the oldest message)",
      [](std::string_view value) { return storage::parse_start(value).status(); }},
@@ -59,6 +77,10 @@ constexpr Setting kKafkaSourceSettings[] = {
      [](std::string_view value) {
        return check_kafka_setting(is_topic_name(value), "group", value, "use letters, digits, dots and dashes");
      }},
+    kRegistrySetting,
+    kSchemaSetting,
+    kMessageSetting,
+    kPinnedSetting,
 };
 
 constexpr Setting kKafkaSinkSettings[] = {
@@ -82,6 +104,12 @@ constexpr Setting kKafkaSinkSettings[] = {
      [](std::string_view value) {
        return check_kafka_setting(is_topic_name(value), "progress", value, "name a topic");
      }},
+    kRegistrySetting,
+    {"subject", "NAME", "the schema's subject there (default: TOPIC-value)",
+     [](std::string_view value) { return check_kafka_setting(!value.empty(), "subject", value, "name a subject"); }},
+    kSchemaSetting,
+    kMessageSetting,
+    kPinnedSetting,
 };
 
 bool links_kafka(const Libraries& libraries) { return libraries.kafka != nullptr; }
@@ -123,6 +151,7 @@ const SourceConnector kKafkaSource = {
     .names = SourceConnector::Names::kOne,
     .repeatable = false,
     .partitioned = true,
+    .has_messages = true,
     .names_logs = false,
     .settings = kKafkaSourceSettings,
     .check_name = check_kafka_url,
@@ -136,6 +165,7 @@ const SinkConnector kKafkaSink = {
     .argument = "//HOST/TOPIC",
     .summary = "a Kafka topic, in transactions; created if necessary",
     .location = Location::kExternal,
+    .has_messages = true,
     .rejects_rows = true,
     .settings = kKafkaSinkSettings,
     .check_name = check_kafka_sink_url,

@@ -26,6 +26,7 @@
 #include "operators/where/where.h"
 #include "plan/bind/bind_sink.h"
 #include "plan/bind/dates.h"
+#include "plan/table/select_files.h"
 
 namespace rs {
 namespace {
@@ -109,7 +110,9 @@ class RowBinder {
 
   VerbPtr reader(size_t input) const {
     if (!job_.source_of(input).table) return nullptr;
-    return table_reader(input_job(job_, input), parsed_next_[input].value_or(false));
+    return table_reader(
+        input_job(job_, input), parsed_next_[input].value_or(false),
+        skips_files(job_.source_of(input)) ? file_filter_of(job_, input, *job_.source_of(input).table) : "");
   }
 
   void note_output() {
@@ -136,7 +139,9 @@ class RowBinder {
     builder().notes = table.notes;
     builder().numeric_dates = table.numeric_dates;
     pipeline().ragged = table.ragged;
-    if (table.format == TableFormat::kJson) return builder().read_source({}, {}, {table.names, table.has_all_names});
+    if (table.format == TableFormat::kJson)
+      return builder().read_source({}, {},
+                                   {table.names, table.has_all_names, declared_row(table.schema, job_.revision)});
     RS_CHECK(table.decimals.size() == table.names.size(), "each column has its decimal mark");
     std::vector<RowColumn> columns;
     for (size_t i = 0; i < table.names.size(); ++i)
@@ -241,7 +246,8 @@ class RowBinder {
   // After `words` each line is its own key. An operator on rows needs that as a column, and so does `count` in windows
   // or before a sink that takes rows.
   bool words_reach_rows() const {
-    const bool named = reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows || sink.parquet; });
+    const bool named =
+        reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows || sink.codec != nullptr; });
     const auto step = [named](const LogicalNode& later, size_t, bool* timed) -> std::optional<bool> {
       const StageSpec& stage = later.stage;
       if (later.is_sink() || stage.link == StageSpec::Link::kUnion) return false;

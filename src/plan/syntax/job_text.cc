@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "format/text/utf8_bytes.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/plan.h"
@@ -14,9 +15,11 @@ namespace rs {
 namespace {
 constexpr std::string_view kActs = "*?[\\";  // in a pattern
 
-// `submit` uploads the rows of a Parquet file as JSON Lines.
-const char* format_text(const SourceSpec& source) {
-  if (source.parquet && source.scheme != "hydfs") return "parquet";
+// `submit` uploads the rows of a container file as JSON Lines.
+std::string format_text(const SourceSpec& source) {
+  const bool is_upload =
+      source.scheme == "hydfs" && (source.paths.empty() || source.paths[0].text.starts_with(".jobs/uploads/"));
+  if (source.codec != nullptr && !is_upload) return std::string(source.codec->name);
   return source.format == TableFormat::kCsv ? "csv" : "json";
 }
 
@@ -25,7 +28,9 @@ std::string inner_scheme(const std::string& scheme, const std::string& path) {
   return scheme == "file" && path != "-" && !has_known_scheme(path) ? "" : scheme + ":";
 }
 
-std::string sink_format(const SinkSpec& sink) { return sink.parquet ? "parquet" : sink.csv ? "csv" : "json"; }
+std::string sink_format(const SinkSpec& sink) {
+  return sink.codec != nullptr ? std::string(sink.codec->name) : sink.csv ? "csv" : "json";
+}
 
 bool shows_format(const SinkSpec& sink) { return sink.is_table() && !sink.connector().takes_rows; }
 
@@ -73,7 +78,10 @@ std::string source_words(const SourceSpec& source) {
                     : path.text.empty() ? ""
                                         : quote_word(path.text));
   if (source.paths.empty()) line = scheme + (table ? ":-" : ":");
-  return line + options_text(source.options) + options_text(source.settings);
+  TableWords options = source.options;
+  if (options.contains("schema") && source.connector().has_messages)
+    options.emplace(kTypesOfMessages, options.extract("schema").mapped());
+  return line + options_text(options) + options_text(source.settings);
 }
 
 // " > SINK", or nothing for plain lines on standard output.

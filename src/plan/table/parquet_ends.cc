@@ -5,13 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
-#include "connectors/file/inputs.h"
-#include "connectors/partitioned/partitioning.h"
-#include "format/parquet/types.h"
+#include "format/data_type.h"
+#include "plan/bind/flat_records.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/columns.h"
 #include "storage/start.h"
@@ -36,7 +34,7 @@ Status read_parquet_option(const std::string& name, const std::string& value, Pa
   };
   if (name == "types") {
     to->types = value;
-    return parse_parquet_columns(value).status();
+    return parse_schema(value).status();
   }
   if (name == "compression") {
     to->compression = value;
@@ -48,56 +46,47 @@ Status read_parquet_option(const std::string& name, const std::string& value, Pa
     to->roll_ns = static_cast<uint64_t>(storage::parse_duration_ns(value).value_or(0));
     return unless(to->roll_ns > 0, "a duration with its unit, such as 60s or 10m");
   }
-  return make_error(ErrorId::kBadValue, "parquet: has no option `" + name + "` here",
+  return make_error(ErrorId::kBadValue, "this sink has no option `" + name + "`",
                     {{"next", "its options are types, compression, size and age"}});
 }
 
-ParquetType source_columns(const SourceSpec& source) {
-  const std::string text = source.table ? source.table->parquet_columns : "";
-  return parse_parquet_columns(text).value_or(ParquetType{ParquetType::Kind::kStruct});
+DataType source_columns(const SourceSpec& source) {
+  const std::string text = source.table ? source.table->schema : "";
+  return parse_schema(text).value_or(DataType{DataType::Kind::kStruct});
 }
 
-ParquetType::Kind parquet_kind_of(std::optional<rows::Type> type) {
-  if (type == rows::Type::kBoolean) return ParquetType::Kind::kBoolean;
-  if (type == rows::Type::kInteger) return ParquetType::Kind::kInt64;
-  if (type == rows::Type::kFloat) return ParquetType::Kind::kDouble;
-  if (type == rows::Type::kTime) return ParquetType::Kind::kTimestampUtc;
-  return type == rows::Type::kText ? ParquetType::Kind::kText : ParquetType::Kind::kAny;
+DataType::Kind parquet_kind_of(std::optional<rows::Type> type) {
+  if (type == rows::Type::kBoolean) return DataType::Kind::kBoolean;
+  if (type == rows::Type::kInteger) return DataType::Kind::kInt64;
+  if (type == rows::Type::kFloat) return DataType::Kind::kDouble;
+  if (type == rows::Type::kTime) return DataType::Kind::kTimestampUtc;
+  return type == rows::Type::kText ? DataType::Kind::kText : DataType::Kind::kAny;
 }
 
-// A column that has the name of one in a Parquet source probably still has its type. The converter checks that.
-ParquetType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
-  const ParquetType source = source_columns(job.source);
-  ParquetType all{ParquetType::Kind::kStruct};
-  for (const ParquetType& column : source.children)
+// A column that has the name of one in the source probably still has its type, unless more is known. The sink checks
+// that.
+DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
+  const DataType source = source_columns(job.source);
+  DataType all{DataType::Kind::kStruct};
+  for (const DataType& column : source.children)
     if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
   for (const RowColumn& column : rows.columns()) {
     const bool is_path = rows.is_open() && column.name.find_first_of(".[") != std::string::npos;
     if (is_path || all.member(column.name) != nullptr) continue;
-    const ParquetType* const known = column.type ? nullptr : source.member(column.name);
-    all.children.push_back(known != nullptr ? *known : ParquetType{parquet_kind_of(column.type), column.name});
+    const DataType* const known = column.type ? nullptr : source.member(column.name);
+    all.children.push_back(known != nullptr ? *known : DataType{parquet_kind_of(column.type), column.name});
   }
-  return all;
+  if (job.revision < kFormatRevision) return all;
+  DataType known = known_columns(rows);
+  for (DataType& column : known.children)
+    if (column.kind == DataType::Kind::kAny && all.member(column.name) != nullptr) column = *all.member(column.name);
+  return known;
 }
 
-// Hadoop and Spark keep markers and unfinished files under names that start with an underscore. Such a name is data
-// only if the job spells it, or if a sink can have written it: a file NAME.parquet, a directory NAME=VALUE, or a
-// partition of release 0.3.0.
-bool is_leftover(const std::string& path, const SourceSpec& source) {
-  const auto is_spelled = [&](const std::string& name) {
-    return std::ranges::any_of(source.paths, [&](const PathPattern& pattern) {
-      const std::vector<std::string> parts = absl::StrSplit(pattern.text, '/');
-      return std::ranges::any_of(parts, [&](const std::string& part) {
-        return part == name || (pattern.glob && part.starts_with('_') && matches(part, name));
-      });
-    });
-  };
-  const std::vector<std::string> names = absl::StrSplit(path, '/');
-  return std::ranges::any_of(names, [&](const std::string& name) {
-    if (!name.starts_with('_') || is_spelled(name)) return false;
-    if (&name == &names.back()) return !name.ends_with(".parquet");
-    return name.find('=') == std::string::npos && !is_parquet_part(names.back());
-  });
+std::string advice_on_places(const Codec& codec, const std::string& for_files) {
+  if (codec.files != nullptr) return for_files;
+  return std::string(codec.title) + " has no files, only messages: use " + std::string(codec.name) +
+         ":kafka://BROKER/TOPIC";
 }
 
 std::string declared_types(const SinkSpec& sink) {
@@ -105,22 +94,12 @@ std::string declared_types(const SinkSpec& sink) {
 }
 }  // namespace
 
-StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Directory& files) {
-  RS_ASSIGN_OR_RETURN(inputs, expand_inputs(source, files));
-  if (!source.parquet || inputs.empty()) return std::move(inputs);
-  std::erase_if(inputs, [&](const InputPath& input) { return is_leftover(input.path, source); });
-  if (!inputs.empty()) return std::move(inputs);
-  const std::string& path = source.paths[0].text;
-  return make_error(ErrorId::kNoInput, path + " has only files whose paths have a name that starts with an underscore",
-                    {{"next", "spell such a name in the pattern, or read subdirectories with DIRECTORY/**/*.parquet"}});
-}
-
 Status check_same_parquet_types(const JobSpec& job, const std::string& line, bool is_update) {
   const StatusOr<JobSpec> recorded = parse_job(line);
   if (!recorded.ok()) return Ok();
   for (const uint32_t branch : job.sinks()) {
     const bool is_compared = branch == 0 || (!is_update && branch <= recorded->branches.size());
-    if (!is_compared || !job.sink_of(branch).parquet) continue;
+    if (!is_compared || !job.sink_of(branch).is_container()) continue;
     const std::string types = declared_types(recorded->sink_of(branch));
     if (types == declared_types(job.sink_of(branch))) continue;
     return make_error(ErrorId::kJobChanged, "with a quarantine, types= must be as when the state was created",
@@ -142,56 +121,88 @@ StatusOr<ParquetOptions> parse_parquet_options(const TableWords& words, bool unb
   return options;
 }
 
-Status check_parquet_source(const SourceAddress& source) {
-  if (source.is_stdin() || source.scheme == "file" || source.scheme == "dir" || source.scheme.ends_with("s3") ||
-      source.scheme == "hdfs")
-    return Ok();
-  return make_error(ErrorId::kBadSource, "parquet: cannot read from " + source.scheme + ":",
-                    {{"next", source.scheme == "hydfs" ? "rainstorm fs cat NAME | rainstorm submit 'parquet:- | ...'"
-                                                       : "it reads local files, standard input and s3://"}});
+Status check_parquet_source(const SourceSpec& source) {
+  RS_CHECK(source.is_container(), "the source names a binary format, and has no messages");
+  const bool has_files = source.is_stdin() || source.scheme == "file" || source.scheme == "dir" ||
+                         source.scheme.ends_with("s3") || source.scheme == "hdfs" || source.scheme == "hydfs";
+  if (has_files && source.codec->files != nullptr) return Ok();
+  return make_error(
+      ErrorId::kBadSource, std::string(source.codec->name) + ": cannot read from " + source.scheme + ":",
+      {{"next", advice_on_places(*source.codec, "it reads local files, standard input, hydfs: and s3://")}});
 }
 
 Status check_parquet_sink(const SinkSpec& sink) {
-  RS_CHECK(sink.parquet && sink.json, "the rows of a Parquet sink are JSON");
-  if (!sink.is_local_file() && sink.scheme != "s3" && sink.scheme != "hdfs")
-    return make_error(ErrorId::kBadSink, "parquet: cannot write to " + sink.scheme + ":",
-                      {{"next", "use parquet:FILE, parquet:DIRECTORY/ or parquet:s3://BUCKET/PREFIX/"}});
+  RS_CHECK(sink.is_container() && sink.json, "the rows of a container are JSON");
+  const std::string prefix = std::string(sink.codec->name) + ":";
+  if (sink.codec->files == nullptr || (!sink.is_local_file() && sink.scheme != "s3" && sink.scheme != "hdfs")) {
+    const std::string files =
+        absl::StrCat("use ", prefix, "FILE, ", prefix, "DIRECTORY/ or ", prefix, "s3://BUCKET/PREFIX/");
+    return make_error(ErrorId::kBadSink, prefix + " cannot write to " + sink.scheme + ":",
+                      {{"next", advice_on_places(*sink.codec, files)}});
+  }
   const bool rolls = sink.options.contains("size") || sink.options.contains("age");
   if (!rolls || (sink.is_local_file() && !sink.partitions.empty())) return Ok();
-  return make_error(ErrorId::kBadSink, "size= and age= apply only to a directory of Parquet files",
+  return make_error(ErrorId::kBadSink,
+                    "size= and age= apply only to a directory of " + std::string(sink.codec->title) + " files",
                     {{"next", "end the path with a slash, or omit the option"}});
 }
 
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
-  const ParquetType source = source_columns(job.source);
+  const DataType source = source_columns(job.source);
   if (!rows->is_open() || source.children.empty() || std::ranges::any_of(job.stages, &StageSpec::has_second_input))
     return Ok();
   std::vector<RowColumn> columns;
-  for (const ParquetType& column : source.children) {
+  for (const DataType& column : source.children) {
     if (!rows->has_column(column.name)) return Ok();  // A stage has replaced the rows.
     RS_ASSIGN_OR_RETURN(found, rows->find(column.name));
     columns.push_back(std::move(found));
   }
   for (const RowColumn& added : rows->columns())
     if (source.member(added.name) == nullptr) columns.push_back(added);
+  refuse_other_members(job, columns, rows);
   rows->select(std::move(columns));
   return Ok();
 }
 
+DataType known_columns(const RowBuilder& rows) {
+  const DeclaredType declared = rows.declared_columns();
+  DataType all = declared != nullptr ? *declared : DataType{DataType::Kind::kStruct};
+  for (const RowColumn& column : rows.columns()) {
+    if (rows.is_open() && column.name.find_first_of(".[") != std::string::npos) continue;
+    const auto found = std::ranges::find(all.children, column.name, &DataType::name);
+    DataType& type = found != all.children.end() ? *found : all.children.emplace_back();
+    if (type.kind == DataType::Kind::kAny) type = {parquet_kind_of(column.type), column.name};
+  }
+  return all;
+}
+
+bool keeps_nan(const JobSpec& job) {
+  const auto is_binary = [](const SourceSpec& source) {
+    return source.codec != nullptr || (source.table && !source.table->schema.empty());
+  };
+  // With `submit`, the rows for a local file go to a json: sink that has types=.
+  return job.revision >= kFormatRevision && (job.sink.codec != nullptr || job.sink.options.contains("types")) &&
+         (is_binary(job.source) || std::ranges::any_of(job.joined, is_binary));
+}
+
 StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& rows) {
-  RS_CHECK(job.sink.parquet, "the sink writes Parquet");
+  RS_CHECK(job.sink.is_container(), "the sink writes Parquet");
   if (job.unbounded() && job.sink.is_local_file() && job.sink.partitions.empty() && !job.sink.path.ends_with('/'))
-    return make_error(ErrorId::kBadSink, "a Parquet file is written when the job ends, but this source never ends",
-                      {{"next", "write to a directory, which gets a new file every minute: > parquet:DIRECTORY/"}});
+    return make_error(ErrorId::kBadSink,
+                      "a single " + std::string(job.sink.codec->title) +
+                          " file is written when the job ends, but this source never ends",
+                      {{"next", "write to a directory, which gets a new file every minute: > " +
+                                    std::string(job.sink.codec->name) + ":DIRECTORY/"}});
   RS_ASSIGN_OR_RETURN(options, parse_parquet_options(job.sink.options, job.unbounded()));
-  RS_ASSIGN_OR_RETURN(fixed, parse_parquet_columns(options.types));
-  const ParquetType preferred = preferred_columns(job, rows);
-  for (const ParquetType& column : fixed.children) {
+  RS_ASSIGN_OR_RETURN(fixed, parse_schema(options.types));
+  const DataType preferred = preferred_columns(job, rows);
+  for (const DataType& column : fixed.children) {
     if (!rows.is_open() && preferred.member(column.name) == nullptr)
       return make_error(ErrorId::kNoColumn, "types= names `" + column.name + "`, but the result has no such column",
                         {{"columns", names_text(rows.known_names())}});
   }
-  options.preferred = parquet_columns_text(preferred);
+  options.codec = job.sink.codec->name;
+  options.preferred = schema_text(preferred);
   return encode_parquet_options(options);
 }
 }  // namespace rs

@@ -1,0 +1,64 @@
+// A file from which single columns and ranges of rows can be read. Errors are those of a FileDecoder, and are final.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "codecs/file_codec.h"
+#include "format/field_spec.h"
+#include "rows/program/value_range.h"
+#include "rows/value/arena.h"
+
+namespace rs {
+class ColumnarFile {
+ public:
+  struct Group {
+    uint64_t rows = 0;         // It is never zero.
+    uint64_t plain_bytes = 0;  // The size of all its columns without compression.
+  };
+  struct Extent {
+    uint64_t begin = 0, end = 0;
+    uint64_t plain_bytes = 0;
+  };
+  struct Rows {  // Consecutive rows of one group.
+    size_t group = 0;
+    uint64_t first = 0, count = 0;
+  };
+  virtual ~ColumnarFile() = default;
+
+  // Reads the metadata, which all other functions need. Returns false if a read has to wait, and is then called again.
+  virtual StatusOr<bool> open() = 0;
+  virtual DataType schema() const = 0;
+  std::span<const Group> groups() const { return groups_; }
+  // What the statistics say about the values at a path. Texts are put into the arena.
+  virtual rows::ValueRange range_of(size_t group, const JsonPath& path, rows::Arena* arena) const = 0;
+
+  // Chooses the values that read_values() returns. Until then, whole rows are chosen.
+  virtual void select(std::span<const JsonPath> paths) = 0;
+  // The bytes that hold the chosen values of a group. The next two functions read no others, and cannot wait for
+  // them.
+  virtual std::vector<Extent> extents(size_t group) const = 0;
+
+  // Each reads at least the first of the rows, and returns how many. That number depends only on the arguments. Moving
+  // forwards within a group decodes nothing twice. read_lines() appends JSON Lines, and requires that whole rows are
+  // chosen.
+  virtual StatusOr<size_t> read_lines(const Rows& rows, std::string* lines) = 0;
+  // Fills one column for each path with the values that parsing those lines would give. They are valid until the next
+  // call, or until the arena is cleared.
+  virtual StatusOr<size_t> read_values(const Rows& rows, std::span<rows::Column> columns, rows::Arena* arena) = 0;
+
+ protected:
+  std::vector<Group> groups_;
+};
+
+// Reads all rows of a columnar file. Unless the file is on a disk, the bytes of one group are held in memory.
+std::unique_ptr<FileDecoder> open_columnar_decoder(const FileCodec& codec, io::File* file);
+
+// Fails with kDataLoss if the extents of one group are too large to be held in memory.
+Status check_held_size(std::span<const ColumnarFile::Extent> extents);
+
+// Continues to fill `bytes` up to `size` with the file's bytes from `offset` on. Returns false if a read has to wait.
+StatusOr<bool> fill_from(io::File& file, uint64_t offset, size_t size, std::string* bytes);
+}  // namespace rs

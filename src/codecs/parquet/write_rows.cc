@@ -1,0 +1,118 @@
+#include "codecs/parquet/write_rows.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "codecs/infer_types.h"
+#include "rows/parquet/parse_value.h"
+
+namespace rs::codecs {
+namespace {
+[[gnu::cold]] Status misfit(const std::string& path, const Field& field, std::string_view value) {
+  constexpr size_t kShownBytes = 80;
+  return absl::InvalidArgumentError(absl::StrCat("the column ", path, " has the type ", data_type_text(type_of(field)),
+                                                 ", which cannot hold ", std::string(value.substr(0, kShownBytes))));
+}
+}  // namespace
+
+RowWriter::RowWriter(const SchemaNode& schema)
+    : row_(fields_of(schema).value()), root_(place_of(row_, "")), columns_(row_.end_column) {}
+
+RowWriter::Place RowWriter::place_of(const Field& field, std::string path) {
+  Place place{&field, std::move(path)};
+  const bool is_struct = field.type.kind == Kind::kStruct;
+  for (const Field& child : field.children) {
+    if (is_struct) place.index.add(child.type.name);
+    const std::string step = !is_struct ? "[]" : (place.path.empty() ? "" : ".") + child.type.name;
+    place.children.push_back(place_of(child, place.path + step));
+  }
+  return place;
+}
+
+inline void RowWriter::add_levels(const Field& field, int definition, int16_t repetition) {
+  RS_CHECK(definition >= 0, "a row is never null");
+  levels_ += field.end_column - field.first_column;
+  for (size_t column = field.first_column; column < field.end_column; ++column) {
+    columns_[column].definitions.push_back(static_cast<int16_t>(definition));
+    columns_[column].repetitions.push_back(repetition);
+  }
+}
+
+void RowWriter::add_more_column(std::string_view key, std::string_view value) {
+  more_columns_.append(more_columns_.empty() ? "{" : ",").append(key).append(":").append(value);
+}
+
+[[gnu::always_inline]] inline Status RowWriter::add(const JsonValue& value, int16_t repetition, size_t depth,
+                                                    Place* place) {
+  const Field& field = *place->field;
+  if (value.is_null()) {
+    add_levels(field, field.defined - 1, repetition);
+    return Ok();
+  }
+  if (field.leaf != nullptr) {
+    ColumnBatch& column = columns_[field.first_column];
+    column.definitions.push_back(field.defined);
+    if (depth > 1) column.repetitions.push_back(repetition);  // Those of a flat column are never written.
+    ++levels_;
+    return parse_value(field.type, value, &column) ? Ok() : misfit(place->path, field, value.text);
+  }
+  return add_nested(value, repetition, depth, place);
+}
+
+Status RowWriter::add_members(std::span<const JsonValue> members, int16_t repetition, size_t depth, Place* place) {
+  const std::vector<std::string>& names = place->index.names();
+  const size_t count = names.size();
+  bool is_in_order = members.size() == 2 * count;
+  for (size_t i = 0; i < count && is_in_order; ++i)
+    is_in_order = is_same_short_text(members[2 * i].content(&key_), names[i]);
+  if (!is_in_order) RS_RETURN_IF_ERROR(arrange(members, depth, place));
+  for (size_t i = 0; i < count; ++i)
+    RS_RETURN_IF_ERROR(
+        add(is_in_order ? members[2 * i + 1] : place->values[i], repetition, depth + 1, &place->children[i]));
+  return Ok();
+}
+
+// Puts the values in the order of the schema. Of equal keys the last one counts, as everywhere in a job.
+Status RowWriter::arrange(std::span<const JsonValue> members, size_t depth, Place* place) {
+  place->values.assign(place->children.size(), {});
+  size_t likely = 0;
+  for (size_t i = 0; i < members.size(); i += 2) {
+    const std::optional<size_t> position = place->index.find(members[i].content(&key_), likely);
+    if (!position && depth == 0 && place->index.find(kMoreColumns, 0)) {
+      add_more_column(members[i].text, members[i + 1].text);
+      continue;
+    }
+    if (!position) return misfit(place->path, *place->field, "the member " + std::string(members[i].text));
+    place->values[*position] = members[i + 1];
+    likely = *position + 1;
+  }
+  if (depth == 0 && !more_columns_.empty()) {
+    JsonValue& more = place->values[place->index.find(kMoreColumns, 0).value()];
+    if (!more.is_null()) add_more_column("\"" + std::string(kMoreColumns) + "\"", more.text);
+    more = {JsonValue::Kind::kObject, more_columns_ += '}'};
+  }
+  return Ok();
+}
+
+Status RowWriter::add_nested(const JsonValue& value, int16_t repetition, size_t depth, Place* place) {
+  const Field& field = *place->field;
+  if (field.type.kind == Kind::kList ? !value.is_array() : !value.is_object())
+    return misfit(place->path, field, value.text);
+  const std::span<const JsonValue> children = json_.children(value, depth);
+  if (field.type.kind == Kind::kStruct) return add_members(children, repetition, depth, place);
+  if (children.empty()) add_levels(field, field.defined, repetition);
+  const size_t width = place->children.size();  // An entry of a map has a key and a value.
+  for (size_t i = 0; i < children.size(); ++i)
+    RS_RETURN_IF_ERROR(
+        add(children[i], i < width ? repetition : field.repeated, depth + 1, &place->children[i % width]));
+  return Ok();
+}
+
+Status RowWriter::add_row(std::span<const JsonValue> members) {
+  RS_CHECK(members.size() % 2 == 0, "each key has a value");
+  more_columns_.clear();
+  return add_members(members, 0, 0, &root_);
+}
+}  // namespace rs::codecs
