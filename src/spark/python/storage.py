@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 from cells import decoded
 from driver import JobError, Run, as_bytes, require_class, shown
+from py4j.protocol import Py4JJavaError  # type: ignore
 from pyspark.sql import DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 from members import json_records, quoted_fractions
@@ -182,16 +183,23 @@ def scan_files(run: Run, reader: Any, urls: list[str], ordered: bool) -> DataFra
 
 def scan_counter(run: Run) -> Callable:
     """Takes the bytes and the records from the metrics of the stages. A scan that is repeated counts once."""
+    def add(stage: int) -> None:
+        metrics = store.lastStageAttempt(stage)
+        if metrics.inputRecords():
+            graph = run.context._jvm.org.apache.spark.ui.scope.RDDOperationGraph.makeDotFile(
+                store.operationGraphForStage(stage))
+            key = tuple(sorted(re.findall(r"FileScanRDD \[(\d+)", graph)))
+            if key:
+                scans[key] = max(scans.get(key, (0, 0)), (metrics.inputBytes(), metrics.inputRecords()))
+
     def count() -> tuple[int, int]:
         jobs = [job for job in map(tracker.getJobInfo, tracker.getJobIdsForGroup(group)) if job]
         for stage in {stage for job in jobs for stage in job.stageIds if tracker.getStageInfo(stage)}:
-            metrics = store.lastStageAttempt(stage)
-            if metrics.inputRecords():
-                graph = run.context._jvm.org.apache.spark.ui.scope.RDDOperationGraph.makeDotFile(
-                    store.operationGraphForStage(stage))
-                key = tuple(sorted(re.findall(r"FileScanRDD \[(\d+)", graph)))
-                if key:
-                    scans[key] = max(scans.get(key, (0, 0)), (metrics.inputBytes(), metrics.inputRecords()))
+            try:
+                add(stage)
+            except Py4JJavaError as error:  # Spark updates its store on another thread, and may remove a stage at any time.
+                if "NoSuchElementException" not in str(error):
+                    raise
         return sum(size for size, _ in scans.values()), sum(records for _, records in scans.values())
 
     group = run.context.getLocalProperty("spark.jobGroup.id") or run.id
