@@ -52,6 +52,7 @@ struct RunOptions {
   std::optional<uint64_t> retry_for_ms = {};    // How long a failing program is retried. UINT64_MAX: without limit.
   bool only_connects = false;                   // describe_plan() also tries the connections of external ends.
   std::vector<std::string> shipped_files = {};  // The values of --file, which are sent to Spark's executors.
+  std::string query = {};                       // The SQL from which the job was compiled, if any.
 };
 
 struct Progress {

@@ -23,6 +23,10 @@ enum class VerbType : uint8_t {
   kJoin,       // Pairs its rows with those of a second input.
   kUnion,      // Adds the rows of a second input to its own.
   kTee,        // Passes its rows on, and gives a copy of them to a branch.
+  kOver,       // Adds columns that are computed from other rows of the same key.
+  kLimit,      // Passes on a number of consecutive rows.
+  kPivot,      // Turns the values of a column into columns.
+  kQuery,      // Stands for the stages of a SQL query, until the client has compiled it.
 };
 
 // True if such a verb only prepares the next stateful stage with respect to time.
@@ -34,7 +38,7 @@ constexpr bool groups_rows(VerbType type) { return type == VerbType::kAggregate 
 // True if such a verb emits only rows of its input, in any order, and computes no column.
 constexpr bool selects_rows(VerbType type) {
   using enum VerbType;
-  return type == kFilter || type == kTop || type == kDedup || type == kSort || sets_time(type);
+  return type == kFilter || type == kTop || type == kDedup || type == kSort || type == kLimit || sets_time(type);
 }
 
 // True if such a verb takes the options delay= and idle=.
