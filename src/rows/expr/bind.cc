@@ -13,6 +13,7 @@
 #include "rows/expr/caret.h"
 #include "rows/expr/evaluator.h"
 #include "rows/expr/lexer.h"
+#include "rows/expr/over.h"
 #include "rows/expr/spellings.h"
 #include "rows/functions/function.h"
 #include "rows/value/convert.h"
@@ -58,6 +59,13 @@ Status unknown_function_error(const Syntax& call) {
   return expression_error(call.at, "there is no function `" + call.text + "`", next);
 }
 
+Status misplaced_clause_error(const Syntax& clause) {
+  if (clause.text == kOverCall)
+    return expression_error(clause.at, "a window function is not allowed here", "compute it in a `set` stage first");
+  return expression_error(clause.at, "`filter` and `ignore nulls` are only for window functions",
+                          "write count_if(CONDITION) or sum(if(CONDITION, x, null))");
+}
+
 // `hidden` arguments are supplied by the binder.
 Status check_arity(const Syntax& call, const Function& function, uint32_t hidden) {
   RS_CHECK(hidden <= function.least_arguments, "a function takes the arguments that the binder supplies");
@@ -88,6 +96,7 @@ class Binder {
       case Syntax::Kind::kStar:
         return expression_error(tree.at, "expected a value before *", "name a column; only count(*) takes a star");
       case Syntax::Kind::kCall:
+        if (is_call_clause(tree)) return misplaced_clause_error(tree);
         if (const auto test = scope_.revision >= kTimeRevision ? as_address_test(tree) : std::nullopt)
           return call(*test);
         return is_aggregate_name(tree.text) ? aggregate(tree) : call(tree);

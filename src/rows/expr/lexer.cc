@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -17,6 +18,7 @@ namespace {
 constexpr std::string_view kLexedSigns[] = {
     "->>", "->", "==", "::", "**", "//", "||", "<=", ">=", "<>", "!=", "!~", "(", ")",
     "[",   "]",  ",",  "+",  "-",  "*",  "/",  "%",  "^",  "=",  "<",  ">",  "~"};
+constexpr std::string_view kSqlSigns[] = {";", ".", "=>"};
 
 // Signs of other languages.
 struct ForeignSign {
@@ -53,10 +55,10 @@ bool is_name_character(char c) {
 
 class Lexer {
  public:
-  Lexer(std::string_view text, size_t at) : text_(text), at_(at) {}
+  Lexer(std::string_view text, size_t at, Dialect dialect) : text_(text), is_sql_(dialect == Dialect::kSql), at_(at) {}
 
   Lexeme read() {
-    while (at_ < text_.size() && absl::ascii_isspace(static_cast<unsigned char>(text_[at_]))) ++at_;
+    skip_spaces();
     token_.begin = static_cast<uint32_t>(at_);
     if (at_ < text_.size()) read_token();
     token_.end = static_cast<uint32_t>(at_);
@@ -68,6 +70,32 @@ class Lexer {
   char peek(size_t ahead = 0) const { return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0'; }
   bool digit_at(size_t ahead) const { return absl::ascii_isdigit(static_cast<unsigned char>(peek(ahead))); }
 
+  bool opens_name(char c) const { return c == '`' || (is_sql_ && c == '"'); }
+
+  // Stops before a comment that is never closed.
+  void skip_spaces() {
+    while (at_ < text_.size()) {
+      if (absl::ascii_isspace(static_cast<unsigned char>(text_[at_]))) {
+        ++at_;
+      } else if (is_sql_ && peek() == '-' && peek(1) == '-') {
+        at_ = std::min(text_.find('\n', at_), text_.size());
+      } else {
+        const size_t end = is_sql_ && peek() == '/' && peek(1) == '*' ? text_.find("*/", at_ + 2) : text_.npos;
+        if (end == text_.npos) return;
+        at_ = end + 2;
+      }
+    }
+  }
+
+  bool read_sign(std::span<const std::string_view> signs) {
+    const auto sign = std::ranges::find_if(signs, [this](auto each) { return text_.substr(at_).starts_with(each); });
+    if (sign == signs.end()) return false;
+    token_.kind = Lexeme::Kind::kSign;
+    token_.text = token_.keyword = *sign;
+    at_ += sign->size();
+    return true;
+  }
+
   void reject(size_t end, std::string message, std::string_view next) {
     token_.kind = Lexeme::Kind::kInvalid;
     token_.text = std::move(message);
@@ -77,23 +105,19 @@ class Lexer {
 
   void read_token() {
     const std::string_view rest = text_.substr(at_);
+    if (is_sql_ && rest.starts_with("/*")) return reject(text_.size(), "this comment is never closed", "add */");
+    if (is_sql_ && !(peek() == '.' && digit_at(1)) && read_sign(kSqlSigns)) return;
     for (const auto& [sign, next] : kForeignSigns)
       if (rest.starts_with(sign))
         return reject(at_ + sign.size(), absl::StrCat("unexpected ", std::string(sign)), next);
     if (digit_at(0) || (peek() == '.' && digit_at(1))) return read_number();
-    if (is_name_character(peek()) || peek() == '@' || peek() == '`') return read_name();
+    if (is_name_character(peek()) || peek() == '@' || opens_name(peek())) return read_name();
     if (peek() == '\'' || peek() == '"') {
       token_.kind = Lexeme::Kind::kText;
       if (std::optional<std::string> content = read_quoted()) token_.text = *std::move(content);
       return;
     }
-    for (const std::string_view sign : kLexedSigns) {
-      if (!rest.starts_with(sign)) continue;
-      token_.kind = Lexeme::Kind::kSign;
-      token_.text = token_.keyword = sign;
-      at_ += sign.size();
-      return;
-    }
+    if (read_sign(kLexedSigns)) return;
     const auto* stray = std::ranges::find(kStrayCharacters, rest.substr(0, 1), &ForeignSign::sign);
     const bool visible = absl::ascii_isgraph(static_cast<unsigned char>(peek()));
     reject(at_ + 1, visible ? std::string("unexpected ") + peek() : "unexpected control character",
@@ -122,8 +146,8 @@ class Lexer {
     bool more = read_key();
     while (more) {
       if (peek() != '.') {
-        more = read_index();
-      } else if (is_name_character(peek(1)) || peek(1) == '@' || peek(1) == '`') {
+        more = !is_sql_ && read_index();
+      } else if (is_name_character(peek(1)) || peek(1) == '@' || opens_name(peek(1))) {
         token_.text.push_back(text_[at_++]);
         more = read_key();
       } else {
@@ -136,7 +160,7 @@ class Lexer {
 
   bool read_key() {
     std::optional<std::string> key;
-    if (peek() == '`') {
+    if (opens_name(peek())) {
       token_.quoted = true;
       key = read_quoted();
       if (!key) return false;
@@ -174,16 +198,18 @@ class Lexer {
     // These would be valid arithmetic, with a result that nobody wants.
     static const RE2 date(R"(\d+-\d+-\d+|(?:19|20)\d\d-(?:0\d|1[0-2])\b|(?:19|20)\d\d/\d\d?/\d\d?\b|)"
                           R"(\d\d?/\d\d?/(?:19|20)\d\d\b)");
+    static const RE2 iso_date(R"((?:19|20)\d\d-(?:0\d|1[0-2])-[0-3]\d\b)");
     static const RE2 duration(R"((?:\d+(?:\.\d+)?(?:ns|us|ms|s|m|h|d|w))+)");
     static const RE2 number(R"((?:\d+(?:_\d+)*(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?)");
     const size_t as_duration = match(duration);
     const size_t size = std::max(as_duration, match(number));
     RS_CHECK(size > 0, "a digit starts a number");
     const char after = peek(size);
-    if (match(date) > 0) return reject_value(" would be read as arithmetic", "; for arithmetic, add spaces");
+    if (match(is_sql_ ? iso_date : date) > 0)
+      return reject_value(" would be read as arithmetic", "; for arithmetic, add spaces");
     if (is_name_character(after) || after == '.' || (after == ':' && peek(size + 1) != ':'))
       return reject_value(" is neither a number nor a duration", "; durations have the units us, ms, s, m, h, d and w");
-    if (as_duration != size && peek() == '0' && digit_at(1))
+    if (!is_sql_ && as_duration != size && peek() == '0' && digit_at(1))
       return reject_value(" has a leading zero", "; for a number, leave out the zero");
     token_.kind = as_duration == size ? Lexeme::Kind::kDuration : Lexeme::Kind::kNumber;
     token_.text = text_.substr(at_, size);
@@ -197,14 +223,15 @@ class Lexer {
   }
 
   const std::string_view text_;
+  const bool is_sql_;
   size_t at_;
   Lexeme token_;
 };
 }  // namespace
 
-Lexeme next_lexeme(std::string_view text, size_t at) {
+Lexeme next_lexeme(std::string_view text, size_t at, Dialect dialect) {
   RS_CHECK(at <= text.size(), "a token starts within the text");
-  return Lexer(text, at).read();
+  return Lexer(text, at, dialect).read();
 }
 
 std::string_view bare_value_at(std::string_view text, size_t at) {

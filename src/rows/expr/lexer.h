@@ -8,6 +8,9 @@
 #include "format/field_spec.h"
 
 namespace rs::rows {
+// In SQL, double quotes enclose a name, comments are skipped, a path has no indexes, and `;`, `.` and `=>` are signs.
+enum class Dialect : uint8_t { kVerbs, kSql };
+
 struct Lexeme {
   enum class Kind : uint8_t {
     kEnd,
@@ -28,7 +31,7 @@ struct Lexeme {
 };
 
 // The first token at or after `at`. Only kEnd is empty.
-Lexeme next_lexeme(std::string_view text, size_t at);
+Lexeme next_lexeme(std::string_view text, size_t at, Dialect dialect = Dialect::kVerbs);
 
 // What a user who left out the quotes would take for one value: up to the next space, comma or closing parenthesis.
 std::string_view bare_value_at(std::string_view text, size_t at);

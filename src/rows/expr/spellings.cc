@@ -18,7 +18,8 @@ constexpr std::pair<std::string_view, std::string_view> kCastTargets[] = {
     {"numeric", "decimal"},   {"text", "text"},       {"varchar", "text"},   {"string", "text"},
     {"boolean", "boolean"},   {"bool", "boolean"},    {"timestamp", "time"}, {"timestamptz", "time"},
     {"datetime", "time"},     {"time", "time"},       {"date", "date"},      {"interval", "duration"},
-    {"duration", "duration"}, {"json", "json"}};
+    {"duration", "duration"}, {"json", "json"},       {"char", "text"},      {"character", "text"},
+    {"int2", "integer"},      {"float4", "float"}};
 
 constexpr std::pair<std::string_view, IntervalUnit> kIntervalUnits[] = {
     {"microsecond", {.suffix = "us"}}, {"millisecond", {.suffix = "ms"}}, {"second", {.suffix = "s"}},

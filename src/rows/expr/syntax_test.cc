@@ -125,7 +125,7 @@ TEST(ExpressionSyntax, PointsAtSlipsAndSuggestsTheSpelling) {
       {"\"Post code\" = 5", 0, "`Post code`"},
       {"$9 = 500", 0, "field(3)"},
       {"a::intger", 3, "integer"},
-      {"count(*) filter (where a)", 9, "count_if"},
+      {"sum(a) over (rows between 1 following and current row)", 13, "rows between"},
       {"tags[i]", 5, "list_extract"},
       {"a and", 5, "a column"},
   };
