@@ -20,6 +20,7 @@ std::span<const Function> cast_functions();
 std::span<const Function> partition_functions();
 std::span<const Function> verb_functions();
 std::span<const Function> address_functions();
+std::span<const Function> query_functions();
 
 // A time of syslog has no year. A time that is computed from one is spelled without a year too, so that it is still
 // refused in a comparison with a dated time.

@@ -21,21 +21,6 @@ bool is_plain_number(std::string_view text, char point) {
   return text[digits] == point && text.find_first_not_of("0123456789", digits + 1) == std::string_view::npos;
 }
 
-// What a key stands for. Numbers that no decimal holds stay text, because a float would confuse long identifiers.
-Value lookup_value(const Value& value, Arena* arena) {
-  std::optional<Value> read;
-  if (value.type == Type::kFloat) {
-    read = as_number(Value::of_text(to_text(value, arena)));
-  } else if (value.type == Type::kText || value.type == Type::kCell) {
-    const std::string_view text = value.text();
-    if (is_plain_number(text, value.mark == DecimalMark::kComma ? ',' : '.'))
-      read = as_number(value);
-    else if (text.size() >= 10 && text[4] == '-' && text[7] == '-')
-      read = as_time(value);
-  }
-  return read && !read->is_null() && read->type != Type::kFloat ? *read : value;
-}
-
 [[gnu::flatten]] void put_integer_key(int64_t number, std::string* out) {
   out->push_back('i');
   put_fixed(out, static_cast<uint64_t>(number));
@@ -64,6 +49,20 @@ bool read_table_row(std::string_view line, Arena* arena, std::vector<Value>* val
   }
 }
 }  // namespace
+
+Value lookup_value(const Value& value, Arena* arena) {
+  std::optional<Value> read;
+  if (value.type == Type::kFloat) {
+    read = as_number(Value::of_text(to_text(value, arena)));
+  } else if (value.type == Type::kText || value.type == Type::kCell) {
+    const std::string_view text = value.text();
+    if (is_plain_number(text, value.mark == DecimalMark::kComma ? ',' : '.'))
+      read = as_number(value);
+    else if (text.size() >= 10 && text[4] == '-' && text[7] == '-')
+      read = as_time(value);
+  }
+  return read && !read->is_null() && read->type != Type::kFloat ? *read : value;
+}
 
 bool put_lookup_key(const Value& value, std::string* out) {
   const bool may_be_digits = value.type == Type::kCell && value.size > 0 && value.data[0] != '0';

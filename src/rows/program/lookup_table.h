@@ -15,6 +15,8 @@ namespace rs::rows {
 // empty cell, which match nothing. Numbers and ISO times match by value, whether they are typed or text: 7, "7" and 7.0
 // are one key. Text with a leading zero, a plus sign or an exponent is a code, and matches only the same text.
 bool put_lookup_key(const Value& value, std::string* out);
+// What such a key stands for. Numbers that no decimal holds stay text, because a float would confuse long identifiers.
+Value lookup_value(const Value& value, Arena* arena);
 
 // True if each line of the table has a well-formed value for each key and slot.
 bool is_valid_table(const Lookup& lookup);

@@ -1,0 +1,118 @@
+// Aggregates that are distinct, ordered or exact quantiles. Each kind is computed by an aggregate of its own, whose
+// state can spill, and the results are joined by their keys.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "sql/algebra/keys.h"
+#include "sql/algebra/rewrites.h"
+
+namespace rs::sql {
+namespace {
+bool is_quantile(const Call& call) { return call.function.starts_with("value "); }
+
+bool share_input(const Call& a, const Call& b) {
+  if (a.is_distinct != b.is_distinct || is_quantile(a) != is_quantile(b) || a.order != b.order) return false;
+  return (!a.is_distinct && !is_quantile(a)) || a.arguments.at(0) == b.arguments.at(0);
+}
+
+// An aggregate while its input is being prepared.
+struct GroupedCalls {
+  RelationPtr input;
+  std::vector<Output> keys;
+  std::vector<Call> calls;
+};
+
+// Null stays among the values, so that no group disappears.
+void remove_duplicates(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
+  std::vector<Output> distinct;
+  for (Output& key : group->keys) key.value = builder->define(key.value, &distinct);
+  const Expr argument = group->calls[0].arguments[0], value = builder->define(group_key(argument), &distinct);
+  for (Call& call : group->calls) {
+    for (SortKey& key : call.order) {
+      if (key.value != by_bytes(argument))
+        builder->fail(key.value.at, "with DISTINCT, an aggregate can only be ordered by its argument", "");
+      key.value = by_bytes(value);
+    }
+    call.arguments[0] = value;
+    call.is_distinct = false;
+  }
+  group->input = builder->aggregate(group->input, std::move(distinct), {}, at);
+}
+
+void number_values(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
+  const Expr value = group->calls[0].arguments[0];
+  const Expr number = builder->new_column("row_number", Type::kInteger);
+  const Expr count = builder->new_column("count", Type::kInteger), one = integer_expr(1);
+  const std::string all = "rows between unbounded preceding and unbounded following";
+  Relation over{.kind = Relation::Kind::kOver,
+                .at = at,
+                .inputs = {group->input},
+                .calls = {{.id = number.column, .function = "row_number"},
+                          {.id = count.column, .function = "count", .arguments = {value}, .frame = all}},
+                .order = {{by_bytes(value)}}};
+  for (const Output& key : group->keys) over.partition.push_back(key.value);
+  const auto apply = [](const char* function, std::vector<Expr> arguments) {
+    return call_expr(function, Type::kDecimal, std::move(arguments));
+  };
+  for (Call& call : group->calls) {
+    const Expr fraction = call.arguments.at(1), between = apply("*", {fraction, apply("-", {count, one})});
+    const Expr place = call.function == kValueReaching
+                           ? apply("greatest", {one, apply("ceil", {apply("*", {fraction, count})})})
+                           : apply("+", {one, apply(call.function == kValueBelow ? "floor" : "ceil", {between})});
+    call.arguments = {only_if(test_expr("=", {number, place}), value)};
+    call.function = "first";
+  }
+  group->input = builder->make(std::move(over));
+}
+
+RelationPtr aggregate_group(GroupedCalls group, uint32_t at, PlanBuilder* builder) {
+  if (group.calls.empty()) return builder->aggregate(group.input, std::move(group.keys), {}, at);
+  if (group.calls[0].is_distinct) remove_duplicates(&group, at, builder);
+  if (is_quantile(group.calls[0])) number_values(&group, at, builder);
+  if (!group.calls[0].order.empty())
+    group.input = builder->make(
+        {.kind = Relation::Kind::kSort, .at = at, .inputs = {group.input}, .order = group.calls[0].order});
+  for (Call& call : group.calls) call.order.clear();
+  return builder->aggregate(group.input, std::move(group.keys), std::move(group.calls), at);
+}
+
+// Within time windows, the verb's own distinct count keeps the aggregate in one piece.
+std::vector<Call> for_windows(std::vector<Call> calls, TimeWindow::Kind kind, uint32_t at, PlanBuilder* builder) {
+  for (Call& call : calls) {
+    if (call.is_distinct && call.function == "count")
+      call = {.id = call.id, .function = "count_distinct", .arguments = {group_key(call.arguments[0])}};
+    if (kind == TimeWindow::Kind::kSession && (call.is_distinct || is_quantile(call) || !call.order.empty()))
+      builder->fail(at, "in sessions, exact quantiles and aggregates with DISTINCT or ORDER BY are not supported",
+                    "count(DISTINCT x) and approx_quantile(x, 0.5) work, and first(x) and list(x) follow the time");
+  }
+  return calls;
+}
+}  // namespace
+
+RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, const std::vector<Call>& calls,
+                    uint32_t at, PlanBuilder* builder) {
+  std::optional<TimeWindow::Kind> windows;
+  for (const Output& key : keys)
+    if (key.value.is_column() && !windows) windows = builder->facts(key.value.column).bounds;
+  std::vector<GroupedCalls> groups = {{input, keys, {}}};
+  for (const Call& call : windows ? for_windows(calls, *windows, at, builder) : calls) {
+    auto group = std::ranges::find_if(
+        groups, [&](const GroupedCalls& each) { return each.calls.empty() || share_input(each.calls[0], call); });
+    if (group == groups.end()) {
+      group = groups.insert(group, {input, {}, {}});
+      for (const Output& key : keys) builder->define(key.value, &group->keys);
+    }
+    group->calls.push_back(call);
+  }
+  RelationPtr result = aggregate_group(groups[0], at, builder);
+  for (size_t i = 1; i < groups.size() && !builder->failed(); ++i) {
+    Substitution same_keys;
+    for (size_t k = 0; k < keys.size(); ++k) same_keys[keys[k].id] = builder->column(groups[i].keys[k].id);
+    result = builder->join(JoinKind::kInner, result, aggregate_group(groups[i], at, builder),
+                           builder->match_domain(same_keys), at);
+  }
+  RS_CHECK(result != nullptr, "there is at least one aggregate");
+  return result;
+}
+}  // namespace rs::sql

@@ -1,0 +1,195 @@
+#include "sql/algebra/decorrelate.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "sql/algebra/keys.h"
+
+namespace rs::sql {
+namespace {
+ColumnSet correlated_columns(const Relation& outer, const Relation& inner) {
+  ColumnSet shared;
+  const ColumnSet available = columns_of(outer);
+  std::ranges::set_intersection(available, inner.outer, std::inserter(shared, shared.end()));
+  return shared;
+}
+
+bool depends_on(const Relation& relation, const ColumnSet& columns) {
+  return std::ranges::any_of(relation.outer, [&](ColumnId id) { return columns.contains(id); });
+}
+
+bool own_values_use(Relation relation, const ColumnSet& columns) {
+  bool uses = false;
+  for_each_expr(&relation, [&](const Expr* value) { uses |= uses_any(*value, columns); });
+  return uses;
+}
+
+// Over no rows, a count is 0 where a left join gives null.
+Expr result_or_default(const Call& call, Expr result) {
+  if (!call.function.starts_with("count") && call.function != "approx_distinct") return result;
+  return call_expr("coalesce", Type::kInteger, {std::move(result), integer_expr(0)});
+}
+
+// Succeeds if the subquery uses the outer columns only in equalities of its last filters. Those become the keys.
+std::optional<Decorrelated> pull_up_equalities(const RelationPtr& inner, const ColumnSet& outer, PlanBuilder* builder) {
+  if (!depends_on(*inner, outer)) return Decorrelated{inner, {}};
+  const bool is_filter = inner->kind == Relation::Kind::kFilter;
+  if (!is_filter && (inner->kind != Relation::Kind::kProject || own_values_use(*inner, outer))) return std::nullopt;
+  std::optional<Decorrelated> found = pull_up_equalities(inner->input(), outer, builder);
+  if (!found) return std::nullopt;
+  if (is_filter) {
+    JoinConditions split = split_conditions(inner->conditions, outer, columns_of(*inner));
+    if (uses_any(all_of(split.others), outer)) return std::nullopt;
+    found->keys.insert(found->keys.end(), split.keys.begin(), split.keys.end());
+    found->relation = builder->filter(found->relation, std::move(split.others));
+    return found;
+  }
+  std::vector<Output> outputs = inner->outputs;
+  for (auto& [of_outer, of_inner] : found->keys) of_inner = builder->define(of_inner, &outputs);
+  found->relation = builder->project(found->relation, std::move(outputs));
+  return found;
+}
+
+// Joins the leaves of a subquery with the distinct values of the outer columns, and makes each operator above them work
+// on each of those values separately.
+class DomainPusher {
+ public:
+  DomainPusher(const RelationPtr& outer, ColumnSet columns, uint32_t at, PlanBuilder* builder)
+      : builder_(*builder), columns_(std::move(columns)), at_(at), domain_(builder->domain(outer, columns_, at)) {}
+
+  Domain push(const RelationPtr& relation) {
+    if (!builder_.failed() && depends_on(*relation, columns_)) {
+      if (!done_.contains(relation.get())) done_.emplace(relation.get(), push_into(*relation));
+      return done_.at(relation.get());
+    }
+    Domain copy = copy_of_domain();
+    return {builder_.join(JoinKind::kInner, relation, copy.relation, {}, at_), copy.columns};
+  }
+
+ private:
+  Domain copy_of_domain() {
+    std::vector<Output> outputs;
+    Substitution columns = copied(domain_.columns, &outputs);
+    return {builder_.project(domain_.relation, std::move(outputs)), std::move(columns)};
+  }
+
+  Substitution copied(Substitution columns, std::vector<Output>* outputs) {
+    for (auto& [id, value] : columns) value = builder_.define(value, outputs);
+    return columns;
+  }
+
+  static std::vector<Expr> same_values(const Substitution& first, const Substitution& second) {
+    std::vector<Expr> conditions;
+    for (const auto& [id, value] : first)
+      conditions.push_back(test_expr("=", {identity_key(value), identity_key(second.at(id))}));
+    return conditions;
+  }
+
+  Domain push_into(Relation relation) {
+    using enum Relation::Kind;
+    if (relation.kind == kJoin) return push_into_join(std::move(relation));
+    if (relation.kind == kUnion) return push_into_union(relation);
+    if (relation.kind == kLimit && relation.input()->kind == kSort) {
+      const RelationPtr sort = relation.input();
+      relation.order = sort->order;
+      relation.inputs = sort->inputs;
+    }
+    auto [input, columns] = push(relation.input());
+    relation.inputs = {input};
+    const Substitution& copies = columns;
+    for_each_expr(&relation, [&copies](Expr* value) { *value = substituted(*value, copies); });
+    if (relation.kind == kOver || relation.kind == kLimit)
+      for (const auto& [id, value] : columns) relation.partition.push_back(value);
+    if (relation.kind == kLimit) return {builder_.slice(relation, relation.offset, relation.limit), columns};
+    const bool has_one_row = relation.kind == kAggregate && relation.outputs.empty();
+    if (relation.kind == kProject || relation.kind == kAggregate) columns = copied(columns, &relation.outputs);
+    return has_one_row ? with_empty_groups(std::move(relation), columns) : Domain{builder_.make(relation), columns};
+  }
+
+  Domain with_empty_groups(Relation aggregate, const Substitution& keys) {
+    std::vector<Output> outputs;
+    for (Call& call : aggregate.calls) {
+      const Expr result = builder_.new_column(builder_.facts(call.id).name, builder_.facts(call.id).type);
+      outputs.push_back({std::exchange(call.id, result.column), result_or_default(call, result)});
+    }
+    const Domain all = copy_of_domain();
+    Substitution columns = copied(all.columns, &outputs);
+    const RelationPtr joined = builder_.join(JoinKind::kLeft, all.relation, builder_.make(std::move(aggregate)),
+                                             same_values(all.columns, keys), at_);
+    return {builder_.project(joined, std::move(outputs)), std::move(columns)};
+  }
+
+  Domain push_into_join(Relation join) {
+    const bool right_depends = depends_on(*join.inputs[1], columns_);
+    const bool only_right = right_depends && join.join == JoinKind::kInner && !depends_on(*join.inputs[0], columns_);
+    const Domain first = push(join.inputs[only_right]);
+    join.inputs[only_right] = first.relation;
+    for (Expr& condition : join.conditions) condition = substituted(condition, first.columns);
+    if (right_depends && !only_right) {
+      const Domain second = push(join.inputs[1]);
+      join.inputs[1] = second.relation;
+      for (Expr& condition : same_values(first.columns, second.columns))
+        join.conditions.push_back(std::move(condition));
+    }
+    return {builder_.make(std::move(join)), first.columns};
+  }
+
+  Domain push_into_union(const Relation& both) {
+    std::vector<Output> unused;
+    const Substitution columns = copied(domain_.columns, &unused);
+    std::vector<RelationPtr> inputs;
+    for (const RelationPtr& input : both.inputs) {
+      const Domain pushed = push(input);
+      std::vector<Output> outputs;
+      for (const ColumnId id : columns_of(both)) outputs.push_back({id, builder_.column(id)});
+      for (const auto& [id, value] : columns) outputs.push_back({value.column, pushed.columns.at(id)});
+      inputs.push_back(builder_.project(pushed.relation, std::move(outputs)));
+    }
+    return {builder_.with_inputs(both, std::move(inputs)), columns};
+  }
+
+  PlanBuilder& builder_;
+  const ColumnSet columns_;
+  const uint32_t at_;
+  const Domain domain_;
+  std::map<const Relation*, Domain> done_;
+};
+}  // namespace
+
+std::vector<Expr> Decorrelated::conditions() const {
+  std::vector<Expr> equalities;
+  for (const auto& [of_outer, of_inner] : keys) equalities.push_back(test_expr("=", {of_outer, of_inner}));
+  return equalities;
+}
+
+Decorrelated decorrelate(const RelationPtr& outer, const RelationPtr& inner, uint32_t at, PlanBuilder* builder) {
+  const ColumnSet columns = correlated_columns(*outer, *inner);
+  if (std::optional<Decorrelated> simple = pull_up_equalities(inner, columns, builder)) return *std::move(simple);
+  const Domain pushed = DomainPusher(outer, columns, at, builder).push(inner);
+  Decorrelated result{pushed.relation, {}};
+  for (const Expr& condition : builder->match_domain(pushed.columns))
+    result.keys.emplace_back(condition.arguments[0], condition.arguments[1]);
+  return result;
+}
+
+RelationPtr attach_aggregate(const RelationPtr& outer, const RelationPtr& aggregate, Substitution* results,
+                             PlanBuilder* builder) {
+  RS_CHECK(aggregate->kind == Relation::Kind::kAggregate && aggregate->outputs.empty(), "it has exactly one row");
+  if (correlated_columns(*outer, *aggregate).empty())
+    return builder->join(JoinKind::kInner, outer, aggregate, {}, aggregate->at);
+  // The arguments move into the input, because they may use outer columns too.
+  std::vector<Call> calls = aggregate->calls;
+  std::vector<Output> arguments, keys;
+  for (Call& call : calls) {
+    for (Expr& argument : call.arguments)
+      if (!argument.is_literal()) argument = builder->define(argument, &arguments);
+    (*results)[call.id] = result_or_default(call, builder->column(call.id));
+  }
+  Decorrelated rows = decorrelate(outer, builder->project(aggregate->input(), arguments), aggregate->at, builder);
+  for (auto& [of_outer, of_inner] : rows.keys) of_inner = builder->define(match_key(of_inner), &keys);
+  return builder->join(JoinKind::kLeft, outer,
+                       builder->aggregate(rows.relation, std::move(keys), std::move(calls), aggregate->at),
+                       rows.conditions(), aggregate->at);
+}
+}  // namespace rs::sql

@@ -1,0 +1,77 @@
+// A scalar expression whose names have been resolved. Its calls are the operators and functions of rows/functions.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rs::sql {
+// What is known about a value before the job runs.
+enum class Type : uint8_t {
+  kAny,  // An undeclared column, which follows the rules of the verbs (docs/using/values.md).
+  kNull,
+  kBoolean,
+  kInteger,
+  kFixedPoint,  // A decimal whose values all have the same number of places.
+  kDecimal,
+  kFloat,
+  kText,
+  kDate,
+  kTimestamp,
+  kInterval,
+};
+constexpr bool is_number(Type type) { return type >= Type::kInteger && type <= Type::kFloat; }
+
+// An index into PlanBuilder::columns. Within one relation, no two columns have the same.
+using ColumnId = uint32_t;
+using ColumnSet = std::set<ColumnId>;
+
+struct Expr {
+  enum class Kind : uint8_t { kColumn, kLiteral, kCall };
+  Kind kind = Kind::kLiteral;
+  Type type = Type::kNull;
+  // The content of a text, the spelling of another literal, or a function. That may be and, or, case or coalesce.
+  std::string text = "null";
+  ColumnId column = 0;
+  std::vector<Expr> arguments = {};
+  uint32_t at = 0;  // The offset in the script, for errors. Equality ignores it.
+
+  bool operator==(const Expr& other) const;
+  bool is_column() const { return kind == Kind::kColumn; }
+  bool is_literal() const { return kind == Kind::kLiteral; }
+  bool is_call(std::string_view function) const { return kind == Kind::kCall && text == function; }
+};
+using Substitution = std::map<ColumnId, Expr>;
+
+Expr column_expr(ColumnId column, Type type);
+Expr literal_expr(Type type, std::string text);
+Expr integer_expr(int64_t value);
+Expr boolean_expr(bool value);
+Expr interval_expr(int64_t micros);
+Expr call_expr(std::string function, Type type, std::vector<Expr> arguments);
+Expr test_expr(std::string function, std::vector<Expr> arguments);  // A call that gives a boolean.
+Expr is_not_null(Expr value);
+Expr only_if(Expr condition, Expr value);  // Null unless the condition is true.
+Expr numbers_below(int64_t count);         // The array [0, 1, ...].
+Expr all_of(std::vector<Expr> conditions);
+Expr any_of(std::vector<Expr> conditions);
+std::vector<Expr> conjuncts_of(const Expr& condition);
+
+void add_columns(const Expr& value, ColumnSet* columns);
+ColumnSet columns_of(const Expr& value);
+bool uses_any(const Expr& value, const ColumnSet& columns);
+bool uses_only(const Expr& value, const ColumnSet& columns);
+size_t size_of(const Expr& value);  // The number of its nodes.
+Expr substituted(Expr value, const Substitution& substitution);
+
+// Spells the expression for a verb.
+using ColumnSpeller = std::function<std::string(const Expr& column)>;
+std::string expr_text(const Expr& value, const ColumnSpeller& spell);
+std::string duration_text(int64_t micros);
+// Computes an interval that has no columns. Returns nothing for any other expression.
+std::optional<int64_t> constant_micros(const Expr& value);
+}  // namespace rs::sql

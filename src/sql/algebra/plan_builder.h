@@ -1,0 +1,69 @@
+// Makes the columns and relations of one script, and keeps its first error. After an error the results are well formed
+// but meaningless, so a caller needs to check only before it loops or recurses.
+#pragma once
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "sql/algebra/relation.h"
+
+namespace rs::sql {
+struct ColumnFacts {
+  std::string name;
+  Type type = Type::kAny;
+  std::string delay = {};  // Of a declared watermark, as the verbs spell it.
+  bool is_processing_time = false;
+  std::optional<TimeWindow::Kind> bounds = {};  // It is the start or the end of such windows.
+};
+
+// The distinct values of some columns of a relation. `columns` maps each of those to its copy in `relation`.
+struct Domain {
+  RelationPtr relation;
+  Substitution columns;
+};
+
+class PlanBuilder {
+ public:
+  bool failed() const { return !error_.ok(); }
+  const Status& error() const { return error_; }
+  void fail(size_t offset, std::string_view message, std::string_view next);
+  void fail(size_t offset, const Status& error);
+  // Counts work, and fails if a short script asks for an exponential amount of it. Returns false after any error.
+  bool spend(size_t steps, uint32_t at);
+
+  const ColumnFacts& facts(ColumnId id) const { return columns_.at(id); }
+  ColumnFacts& facts(ColumnId id) { return columns_.at(id); }
+  Expr column(ColumnId id) const { return column_expr(id, facts(id).type); }
+  Expr new_column(std::string name, Type type);
+  // Appends a new column with this value, and returns that. A copy of a column inherits its facts.
+  Expr define(Expr value, std::vector<Output>* outputs, const std::string& name = {});
+
+  RelationPtr make(Relation relation);
+  RelationPtr with_inputs(const Relation& relation, std::vector<RelationPtr> inputs);
+  RelationPtr filter(RelationPtr input, std::vector<Expr> conditions);
+  RelationPtr project(RelationPtr input, std::vector<Output> outputs);
+  RelationPtr extend(RelationPtr input, std::vector<Output> outputs);  // Also keeps the columns of the input.
+  RelationPtr aggregate(RelationPtr input, std::vector<Output> keys, std::vector<Call> calls, uint32_t at);
+  RelationPtr join(JoinKind kind, RelationPtr left, RelationPtr right, std::vector<Expr> conditions, uint32_t at);
+  RelationPtr unite(RelationPtr left, RelationPtr right, uint32_t at);
+  // Keeps the rows of each partition whose number, from 1, is above `offset` and at most `offset` + `limit`.
+  RelationPtr slice(Relation over, uint64_t offset, std::optional<uint64_t> limit);
+  // The integers from 0 to count - 1. *value receives their column.
+  RelationPtr range(uint64_t count, Expr* value = nullptr);
+
+  // Gives `columns` new ids, so that a relation can be joined with another use of itself.
+  RelationPtr rename(RelationPtr input, const std::vector<Expr*>& columns);
+  Domain domain(RelationPtr input, const ColumnSet& columns, uint32_t at);
+  // The conditions that pair each row with its own values in a domain.
+  std::vector<Expr> match_domain(const Substitution& columns) const;
+
+ private:
+  std::vector<ColumnFacts> columns_;
+  size_t steps_ = 0;
+  Status error_;
+};
+
+Status needs_retractions(const std::string& reason, const std::string& next);
+double selectivity_of(const Expr& condition);  // The estimated fraction of rows that meet it.
+}  // namespace rs::sql

@@ -1,0 +1,126 @@
+// Relational algebra. Relations are immutable and may have several consumers, so a plan is a directed acyclic graph.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "sql/algebra/expr.h"
+#include "sql/syntax/ast.h"
+
+namespace rs::sql {
+// A string after FROM, with what is known about its rows.
+struct Source {
+  std::string job;                 // A one-liner without a sink.
+  std::vector<std::string> names;  // Of its columns, or of the members that its sampled records have.
+  std::map<std::string, Type> types = {};
+  bool has_records = false;   // Its rows are JSON or logfmt records.
+  bool has_all_names = true;  // No row has a column that `names` lacks.
+  bool is_live = false;
+  bool has_windows = false;  // Its verbs end in the results of windows.
+  bool has_updates = false;  // Its verbs end in rows that replace earlier ones.
+  bool is_reread = false;    // It is a finite columnar source, so each use reads its own columns.
+  double rows = 1;
+};
+
+// One use of a source. Binding adds columns as the query names them.
+struct Scan {
+  std::shared_ptr<const Source> source;
+  std::map<ColumnId, std::vector<std::string>> paths = {};
+};
+
+struct Output {
+  ColumnId id = 0;
+  Expr value = {};
+};
+
+struct SortKey {
+  Expr value = {};
+  bool descending = false, nulls_first = false;
+  bool operator==(const SortKey&) const = default;
+};
+
+// An aggregate or a window function of the verbs.
+struct Call {
+  ColumnId id = 0;
+  std::string function = {};
+  std::vector<Expr> arguments = {};
+  bool is_distinct = false;
+  std::vector<SortKey> order = {};  // Of the arguments. grouped() removes it.
+  // Only window functions have these.
+  std::vector<Expr> filter = {};
+  bool ignores_nulls = false;
+  std::string frame = {};
+};
+
+struct TimeWindow {
+  enum class Kind : uint8_t { kTumble, kHop, kSession };
+  Kind kind = Kind::kTumble;
+  std::string size = {}, step = {};          // As the verb spells them.
+  int64_t size_micros = 0, step_micros = 0;  // Zero for months.
+  std::map<std::string, std::string> options = {};
+  ColumnId start = 0, end = 0;
+};
+
+struct Relation;
+using RelationPtr = std::shared_ptr<const Relation>;
+
+struct Relation {
+  enum class Kind : uint8_t {
+    kScan,
+    kFilter,      // Keeps the rows that meet all `conditions`.
+    kProject,     // Has exactly `outputs`.
+    kAggregate,   // Groups by the text of `outputs`, and adds `calls`.
+    kJoin,        // Is never kRight or kFull. A semi or anti join has only the left columns.
+    kUnion,       // Both inputs have the same columns.
+    kSort,        // By `order`.
+    kLimit,       // Skips `offset` rows, and keeps `limit`.
+    kTop,         // Keeps the first `limit` rows of each `partition` in `order`.
+    kOver,        // Adds `calls` over `partition` and `order`.
+    kUnnest,      // Adds the one of `outputs`, with a row for each element of its value.
+    kTimeWindow,  // Adds the bounds of `window`. The time is the one of `order`, or that of processing.
+  };
+  Kind kind = Kind::kScan;
+  uint32_t at = 0;  // The offset in the script, for errors.
+  std::vector<RelationPtr> inputs = {};
+  std::shared_ptr<Scan> scan = nullptr;
+  std::vector<Expr> conditions = {};
+  std::vector<Output> outputs = {};
+  std::vector<Call> calls = {};
+  std::vector<Expr> partition = {};
+  std::vector<SortKey> order = {};
+  JoinKind join = JoinKind::kInner;
+  std::optional<uint64_t> limit = {};
+  uint64_t offset = 0;
+  bool has_ties = false;  // A kTop also keeps the rows that equal its last one.
+  TimeWindow window = {};
+
+  // PlanBuilder::make() derives these.
+  ColumnSet outer = {};  // The columns of enclosing queries that it or its inputs use.
+  bool is_live = false;
+  bool has_windows = false;         // Its rows may be the results of time windows.
+  double rows = 1, table_rows = 1;  // Estimates: of its rows, and of those of its largest table before any filter.
+  uint32_t height = 1;
+
+  const RelationPtr& input() const { return inputs.at(0); }
+};
+
+ColumnSet columns_of(const Relation& relation);
+void for_each_expr(Relation* relation, const std::function<void(Expr*)>& visit);
+Substitution definitions_of(const std::vector<Output>& outputs);
+// Returns each relation once, after all its inputs.
+std::vector<RelationPtr> in_dependency_order(const std::vector<RelationPtr>& roots);
+// A root counts as one consumer.
+std::map<const Relation*, int> count_consumers(const std::vector<RelationPtr>& roots);
+
+// The equalities of a join that have one input on each side, and its other conditions.
+struct JoinConditions {
+  std::vector<std::pair<Expr, Expr>> keys;
+  std::vector<Expr> others;
+};
+JoinConditions split_conditions(const std::vector<Expr>& conditions, const ColumnSet& left, const ColumnSet& right);
+}  // namespace rs::sql

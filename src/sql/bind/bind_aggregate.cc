@@ -1,0 +1,193 @@
+// The calls of aggregates.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "operators/stats/specs.h"
+#include "rows/expr/syntax.h"
+#include "sql/algebra/keys.h"
+#include "sql/algebra/rewrites.h"
+#include "sql/bind/binder.h"
+#include "sql/bind/functions.h"
+
+namespace rs::sql {
+namespace {
+constexpr std::pair<std::string_view, std::string_view> kAggregateAliases[] = {
+    {"any_value", "first"},
+    {"arbitrary", "first"},
+    {"array_agg", "list"},
+    {"group_concat", "string_agg"},
+    {"listagg", "string_agg"},
+    {"bool_and", "min"},
+    {"every", "min"},
+    {"bool_or", "max"},
+    {"countif", "count_if"},
+    {"mean", "avg"},
+    {"argmin", "arg_min"},
+    {"min_by", "arg_min"},
+    {"argmax", "arg_max"},
+    {"max_by", "arg_max"},
+    {"approx_count_distinct", "approx_distinct"},
+    {"quantile", "quantile_disc"},
+    {"percentile_disc", "quantile_disc"},
+    {"percentile_cont", "quantile_cont"}};
+
+std::string verb_function(const std::string& name) {
+  const auto* alias = std::ranges::find(kAggregateAliases, std::string_view(name), [](auto& row) { return row.first; });
+  return alias == std::end(kAggregateAliases) ? name : std::string(alias->second);
+}
+
+bool takes_fraction(const std::string& function) { return function.find("quantile") != function.npos; }
+}  // namespace
+
+bool is_window_call(const Syntax& tree) { return tree.kind == Syntax::Kind::kCall && tree.text == rows::kOverCall; }
+
+bool is_aggregate_call(const Syntax& tree) {
+  if (tree.kind != Syntax::Kind::kCall || is_window_call(tree)) return false;
+  const Syntax& function = *rows::clauses_of(tree).function;
+  return function.kind == Syntax::Kind::kCall && rows::is_aggregate_name(verb_function(function.text));
+}
+
+Type aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder) {
+  const std::string& name = call.function;
+  const bool takes_two = takes_fraction(name) || name.starts_with("arg_") || name == "string_agg";
+  const bool has_limit = call.arguments.size() == size_t{2} + takes_two && (name == "list" || name == "string_agg");
+  if (call.arguments.size() != size_t{1} + takes_two && !has_limit && !(name == "count" && call.arguments.empty())) {
+    builder->fail(at, "`" + name + (takes_two ? "` takes two arguments" : "` takes one argument"),
+                  name == "min" || name == "max" ? "for the values of one row, use least() or greatest()" : "");
+    return Type::kAny;
+  }
+  if (name.starts_with("count") || name == "approx_distinct") return Type::kInteger;
+  if (name == "string_agg") return Type::kText;
+  const Type argument = call.arguments[0].type;
+  if (name == "list" || name == "median" || takes_fraction(name)) return Type::kAny;
+  if (name == "sum") return is_number(argument) || argument == Type::kInterval ? argument : Type::kAny;
+  const bool is_statistic = name == "avg" || name.starts_with("stddev") || name.starts_with("var");
+  return !is_statistic ? argument : is_number(argument) ? Type::kFloat : Type::kAny;
+}
+
+// The result has the name and the arguments that the verbs expect.
+Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block) {
+  const Syntax& function = *clauses.function;
+  Call call{.function = verb_function(function.text), .is_distinct = function.distinct};
+  const bool counts_rows =
+      call.function == "count" && function.arguments.size() == 1 && function.arguments[0].kind == Syntax::Kind::kStar;
+  for (const Syntax& argument : function.arguments)
+    if (!counts_rows) call.arguments.push_back(value(argument, block));
+  call.order = order_of(clauses.argument_order, block);
+  if (function.text.starts_with("percentile_") && call.order.size() == 1) {
+    if (call.order[0].descending) builder_.fail(function.at, "a descending percentile is not supported", "use 1 - q");
+    call.arguments.insert(call.arguments.begin(), value(*clauses.argument_order[0].value, block));
+  }
+  if (call.function != "list" && call.function != "string_agg" && call.function != "first" && call.function != "last")
+    call.order.clear();
+  if (clauses.filter != nullptr) call.filter = {regrouped(condition(*clauses.filter, block), *block)};
+  if (call.function == "count_distinct")
+    call = {.function = "count", .arguments = call.arguments, .is_distinct = true, .filter = call.filter};
+  if (call.arguments.empty()) return call;
+  if (call.function == "string_agg" && call.arguments.size() == 1)
+    call.arguments.push_back(literal_expr(Type::kText, ","));
+  const bool tests_values = function.text.starts_with("bool_") || function.text == "every";
+  if (tests_values) call.arguments[0] = test_expr("cast_boolean", {call.arguments[0]});
+  if (call.function == "sum" && call.arguments[0].type == Type::kBoolean)
+    call.arguments[0] = call_expr("cast_integer", Type::kInteger, {call.arguments[0]});
+  if (call.function == "min" || call.function == "max" || call.function.starts_with("arg_")) {
+    call.arguments.back() = by_bytes(call.arguments.back());
+    call.is_distinct = false;
+  }
+  const bool takes_constant = call.function == "string_agg" || takes_fraction(call.function);
+  if (takes_constant && call.arguments.size() == 2 && !call.arguments[1].is_literal())
+    builder_.fail(call.arguments[1].at, "the second argument of `" + function.text + "` must be a literal", "");
+  return call;
+}
+
+std::vector<SortKey> Binder::order_of(const std::vector<rows::OrderKey>& keys, Block* block) {
+  std::vector<SortKey> order;
+  for (const rows::OrderKey& key : keys) {
+    Expr bound = by_bytes(value(*key.value, block));
+    if (!uses_only(bound, {})) order.push_back({std::move(bound), key.descending, key.nulls_first});
+  }
+  return order;
+}
+
+// Adds what the call needs to *calls, and returns its value in terms of their results.
+Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block* block) {
+  Call call = call_with_arguments(rows::clauses_of(tree), block);
+  if (call.is_distinct && call.arguments.empty()) builder_.fail(tree.at, "DISTINCT needs a value", "name a column");
+  const Type type = aggregate_type(call, tree.at, &builder_);
+  if (builder_.failed()) return {};
+  const Expr arguments = all_of(call.arguments);
+  if (block->outer != nullptr && !uses_only(arguments, {}) && !uses_any(arguments, columns_of(*block->table.relation)))
+    builder_.fail(tree.at, "an aggregate of only the enclosing query's columns is not supported",
+                  "compute it in that query");
+  for (const Expr& condition : std::exchange(call.filter, {})) {
+    if (call.arguments.empty()) call.arguments = {integer_expr(1)};
+    Expr& counted = call.function.starts_with("arg_") ? call.arguments[1] : call.arguments[0];
+    counted = only_if(condition, counted);
+  }
+  const std::string name = call.function;
+  if (name == "median" || name.starts_with("quantile_")) return quantile_call(std::move(call), calls, tree.at);
+  if (name == "list" || name == "string_agg") return list_call(std::move(call), calls, tree.at);
+  const Expr result = add_call(std::move(call), type, calls);
+  return name == "min" || name == "max" ? from_bytes(result) : result;
+}
+
+Expr Binder::add_call(Call call, Type type, std::vector<Call>* calls) {
+  for (const Call& other : *calls)
+    if (other.function == call.function && other.arguments == call.arguments && other.is_distinct == call.is_distinct &&
+        other.order == call.order)
+      return builder_.column(other.id);
+  call.id = builder_.new_column(call.function, type).column;
+  calls->push_back(std::move(call));
+  return builder_.column(calls->back().id);
+}
+
+// The quantiles of the verbs are approximate, so these are picked from the sorted values.
+Expr Binder::quantile_call(Call call, std::vector<Call>* calls, uint32_t at) {
+  if (call.function == "median") call.arguments.push_back(literal_expr(Type::kFixedPoint, "0.5"));
+  const Expr fraction = call.arguments[1];
+  double number = -1;
+  if (!is_number(fraction.type) || !absl::SimpleAtod(fraction.text, &number) || number > 1)
+    builder_.fail(fraction.at, "expected a number from 0 to 1", "write quantile_cont(x, 0.95)");
+  const Type type = call.arguments[0].type;
+  const auto pick = [&](std::string_view function) {
+    return add_call({.function = std::string(function), .arguments = call.arguments, .is_distinct = call.is_distinct},
+                    type, calls);
+  };
+  if (call.function == "quantile_disc" || type == Type::kText) return pick(kValueReaching);
+  const auto apply = [&](const char* function, std::vector<Expr> arguments) {
+    return bind_function(function, std::move(arguments), at, &builder_);
+  };
+  const Expr below = pick(kValueBelow), above = pick(kValueAbove);
+  const Expr count = add_call({.function = "count", .arguments = {call.arguments[0]}, .is_distinct = call.is_distinct},
+                              Type::kInteger, calls);
+  const Expr place = apply("*", {fraction, apply("-", {count, integer_expr(1)})});
+  const Expr weight = apply("cast_float", {apply("-", {place, apply("floor", {place})})});
+  if (type == Type::kDate)
+    return apply("+", {below, apply("*", {call_expr("-", Type::kInterval, {above, below}), weight})});
+  return apply("+", {below, apply("*", {apply("-", {above, below}), weight})});
+}
+
+// The verbs cut a long list. In SQL, that is an error.
+Expr Binder::list_call(Call call, std::vector<Call>* calls, uint32_t at) {
+  constexpr int64_t kMostBytes = 500'000;  // A list that the verbs have cut by its size is longer than this.
+  const Type type = call.function == "list" ? Type::kAny : Type::kText;
+  if (call.arguments.size() > (call.function == "list" ? 1 : 2))
+    builder_.fail(at, "`" + call.function + "` has too many arguments", "");
+  Call count{
+      .function = "count", .arguments = {call.arguments[0]}, .is_distinct = call.is_distinct, .order = call.order};
+  const std::string name = call.function;
+  const auto limit = [&](Expr list, Expr size, int64_t most, const char* unit) {
+    const Expr problem =
+        literal_expr(Type::kText, absl::StrCat(unit, " are more than the ", most, " that ", name, " can hold"));
+    return call_expr("limited", type, {std::move(list), std::move(size), integer_expr(most), problem});
+  };
+  call.arguments.push_back(integer_expr(Aggregation::kMostValues));
+  const Expr list = add_call(std::move(call), type, calls);
+  const Expr bytes = call_expr("strlen", Type::kInteger, {list});
+  return limit(limit(list, add_call(std::move(count), Type::kInteger, calls), Aggregation::kMostValues, "values"),
+               bytes, kMostBytes, "bytes");
+}
+}  // namespace rs::sql

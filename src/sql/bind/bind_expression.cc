@@ -1,0 +1,228 @@
+// Names, operators and calls.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "rows/expr/spellings.h"
+#include "sql/bind/binder.h"
+#include "sql/bind/functions.h"
+
+namespace rs::sql {
+namespace {
+bool is_named_call(const Syntax& tree, std::string_view name) {
+  return tree.kind == Syntax::Kind::kCall && tree.text == name;
+}
+
+bool wraps_subquery(const Syntax& tree, std::string_view name) {
+  return is_named_call(tree, name) && tree.arguments.size() == 1 && is_named_call(tree.arguments[0], kSubqueryCall);
+}
+
+bool is_comparison_sign(std::string_view name) {
+  constexpr std::string_view kSigns[] = {"=", "!=", "<", "<=", ">", ">="};
+  return std::ranges::count(kSigns, name) > 0;
+}
+
+// Flink names the bounds of a window in GROUP BY by calls such as tumble_start(...). Returns 0 for a start.
+std::optional<size_t> window_bound_named(const std::string& name) {
+  for (const char* kind : {"tumble", "hop", "session"})
+    for (const size_t bound : {0, 1})
+      if (name == absl::StrCat(kind, bound == 0 ? "_start" : "_end")) return bound;
+  return std::nullopt;
+}
+
+// Returns the message for a call that SQL has but that cannot stand here, or nothing.
+std::string misplaced_call(const std::string& name) {
+  if (name == "row") return "a row of several values is only supported in comparisons and in GROUP BY";
+  if (name == "unnest") return "UNNEST takes one array, in FROM or in the select list";
+  if (name == "any" || name == "some" || name == "all" || name == "exists" || name == "array")
+    return absl::AsciiStrToUpper(name) + " is not supported in this form";
+  return is_ranking_or_offset(name) ? "`" + name + "` is a window function, so it needs OVER (...)" : "";
+}
+}  // namespace
+
+Expr Binder::expression(const Syntax& tree, Block* block) {
+  if (const auto known = block->computed.find(&tree); known != block->computed.end())
+    return builder_.spend(size_of(known->second), tree.at) ? known->second : Expr();
+  if (depth_ > 2 * rows::kMaxExpressionDepth) builder_.fail(tree.at, "the aliases are nested too deeply", "");
+  if (!builder_.spend(1, tree.at)) return {};
+  ++depth_;
+  Expr result;
+  if (tree.kind == Syntax::Kind::kColumn) {
+    result = column(tree, block);
+  } else if (tree.kind == Syntax::Kind::kLiteral) {
+    result = bind_literal(tree, &builder_);
+  } else if (tree.kind == Syntax::Kind::kStar) {
+    builder_.fail(tree.at, "expected a value before *", "name a column; only count(*) takes a star");
+  } else if (tree.kind == Syntax::Kind::kCall) {
+    result = call(tree, block);
+  } else {
+    const bool is_case = tree.kind == Syntax::Kind::kCase, is_coalesce = tree.kind == Syntax::Kind::kCoalesce;
+    std::vector<Expr> arguments;
+    for (const Syntax& argument : tree.arguments) {
+      const bool is_test = is_case ? arguments.size() % 2 == 0 && &argument != &tree.arguments.back() : !is_coalesce;
+      arguments.push_back(is_test ? condition(argument, block) : expression(argument, block));
+    }
+    result = bind_function(is_case       ? "case"
+                           : is_coalesce ? "coalesce"
+                                         : tree.text,
+                           std::move(arguments), tree.at, &builder_);
+    if (!is_case && !is_coalesce) result.type = Type::kBoolean;
+  }
+  --depth_;
+  result.at = tree.at;
+  return result;
+}
+
+Expr Binder::value(const Syntax& tree, Block* block) { return regrouped(expression(tree, block), *block); }
+
+Expr Binder::condition(const Syntax& tree, Block* block) {
+  Expr result = expression(tree, block);
+  if (result.type == Type::kBoolean || result.type == Type::kNull) return result;
+  if (result.type != Type::kAny)
+    builder_.fail(tree.at, "expected a condition", "compare the value with something: = <> < > IN LIKE");
+  return test_expr("cast_boolean", {std::move(result)});
+}
+
+Expr Binder::constant(const Syntax& tree) {
+  Block block{.clause = "a constant"};
+  return expression(tree, &block);
+}
+
+// A known column wins, then an alias of the select list, and then a name that a later record may have.
+Expr Binder::column(const Syntax& name, Block* block) {
+  const std::optional<Expr> own = find_column(block->table, name, false, &builder_);
+  const auto is_key = [&](const GroupKey& key) { return uses_any(key.value, columns_of(*own)); };
+  if (name.path.size() == 1 && (!own || (block->ungrouped && std::ranges::none_of(block->keys, is_key)))) {
+    for (const Item& item : block->items)
+      if (item.has_alias && same_name(item.name, name.text) && !block->open_items.contains(item.syntax))
+        return item_value(item, block);
+  }
+  if (own) return *own;
+  for (Block* outer = block->outer; outer != nullptr; outer = outer->outer)
+    if (std::optional<Expr> found = find_column(outer->table, name, false, &builder_)) return regrouped(*found, *outer);
+  return unknown_column(name, block);
+}
+
+Expr Binder::unknown_column(const Syntax& name, Block* block) {
+  std::vector<std::string> names, tables;
+  for (const Block* each = block; each != nullptr; each = each->outer) {
+    for (const NamedColumn& column : each->table.columns) {
+      if (std::ranges::count(tables, column.table) == 0) tables.push_back(column.table);
+      if (column.is_shown() && std::ranges::count(names, column.name()) == 0) names.push_back(column.name());
+    }
+  }
+  const bool is_qualified = name.path.size() > 1 && std::ranges::any_of(tables, [&](auto& table) {
+                              return same_name(table, name.path[0].name);
+                            });
+  const std::string& wanted = name.path[is_qualified].name;
+  const std::string near = nearest_name(wanted, names);
+  for (Block* each = block; each != nullptr && (near.empty() || name.quoted || is_qualified); each = each->outer) {
+    const auto has_table = [&](const NamedColumn& column) { return same_name(column.table, name.path[0].name); };
+    if (is_qualified && std::ranges::none_of(each->table.columns, has_table)) continue;
+    const std::optional<Expr> found = find_column(each->table, name, true, &builder_);
+    if (!found) continue;
+    if (!each->table.shown().empty()) warn("the first records have no `" + wanted + "`, so it may always be null");
+    return each == block ? *found : regrouped(*found, *each);
+  }
+  constexpr size_t kNamesShown = 20;
+  std::string next = names.empty() ? "put text in single quotes" : "the columns are ";
+  next += absl::StrJoin(names.begin(), names.begin() + std::min(names.size(), kNamesShown), ", ");
+  if (name.quoted && !names.empty()) next = "put text in single quotes; " + next;
+  if (!near.empty() && !same_name(near, wanted)) next = "did you mean " + near + "?";
+  if (rows::is_unrepeatable(absl::AsciiStrToLower(wanted)))
+    bind_function(absl::AsciiStrToLower(wanted), {}, name.at, &builder_);
+  builder_.fail(name.at, "there is no column `" + name.text + "`", next);
+  return {};
+}
+
+Expr Binder::call(const Syntax& tree, Block* block) {
+  const std::string& name = tree.text;
+  if (name == kSubqueryCall) return scalar_subquery(tree, block);
+  if (wraps_subquery(tree, "exists")) return exists(tree.arguments[0], block);
+  if (name == "in" && tree.arguments.size() == 2 && is_named_call(tree.arguments[1], kSubqueryCall))
+    return quantified("=", tree.arguments[0], tree.arguments[1], false, block);
+  for (const char* word : {"any", "some", "all"})
+    if (is_comparison_sign(name) && wraps_subquery(tree.arguments[1], word))
+      return quantified(name, tree.arguments[0], tree.arguments[1].arguments[0], word[1] == 'l', block);
+  if (is_aggregate_call(tree) || is_window_call(tree) || rows::is_call_clause(tree) || name == "grouping") {
+    builder_.fail(
+        tree.at,
+        absl::StrCat(is_window_call(tree) ? "a window function" : "an aggregate", " is not allowed in ", block->clause),
+        is_window_call(tree) ? "filter on it with QUALIFY, or compute it in a subquery"
+                             : "filter on it with HAVING, or compute it in a subquery");
+    return {};
+  }
+  if ((is_comparison_sign(name) || name == "in") && is_named_call(tree.arguments[0], "row")) {
+    std::vector<Expr> tests;
+    for (size_t i = 1; i < tree.arguments.size(); ++i)
+      tests.push_back(comparison(name == "in" ? "=" : name, row_of(tree.arguments[0], block),
+                                 row_of(tree.arguments[i], block), tree.at));
+    return any_of(std::move(tests));
+  }
+  if (name == "proctime" && tree.arguments.empty()) return call_expr(name, Type::kTimestamp, {});
+  if (const std::optional<size_t> bound = window_bound_named(name); bound && !block->window_bounds.empty())
+    return block->window_bounds[*bound];
+  if (name == "unnest" && tree.arguments.size() == 1 && block->clause == std::string_view("SELECT")) {
+    if (std::exchange(block->has_unnest, true))
+      builder_.fail(tree.at, "several UNNESTs in a select list are not supported", "join them in FROM");
+    return unnest(tree.arguments[0], tree.at, block);
+  }
+  if (const std::string message = misplaced_call(name); !message.empty()) builder_.fail(tree.at, message, "");
+  if (tree.distinct) builder_.fail(tree.at, "DISTINCT is only allowed in an aggregate", "remove it");
+  std::vector<Expr> arguments;
+  for (const Syntax& argument : tree.arguments)
+    arguments.push_back(name == "not" ? condition(argument, block) : expression(argument, block));
+  const auto may_be_integer = [](const Expr& value) { return value.type <= Type::kInteger; };
+  const bool truncates = name == "/" && integer_division_ && std::ranges::all_of(arguments, may_be_integer);
+  return bind_function(truncates ? "//" : name, std::move(arguments), tree.at, &builder_);
+}
+
+Expr Binder::comparison(const std::string& sign, const std::vector<Expr>& left, const std::vector<Expr>& right,
+                        uint32_t at) {
+  if (left.size() != right.size())
+    builder_.fail(at, absl::StrCat("this compares ", left.size(), " values with ", right.size()), "");
+  if (left.size() > 1 && sign != "=" && sign != "!=")
+    builder_.fail(at, "`" + sign + "` on rows of several values is not supported", "compare the values one by one");
+  std::vector<Expr> tests;
+  for (size_t i = 0; i < left.size() && !builder_.failed(); ++i)
+    tests.push_back(bind_function(sign, {left[i], right[i]}, at, &builder_));
+  return sign == "!=" ? any_of(std::move(tests)) : all_of(std::move(tests));
+}
+
+std::vector<Expr> Binder::row_of(const Syntax& tree, Block* block) {
+  if (!is_named_call(tree, "row")) return {value(tree, block)};
+  std::vector<Expr> values;
+  for (const Syntax& element : tree.arguments) values.push_back(value(element, block));
+  return values;
+}
+
+// Replaces the keys of the block's aggregate by their columns. No other column of its input may remain.
+Expr Binder::regrouped(Expr value, const Block& block) {
+  if (!block.ungrouped || !uses_any(value, *block.ungrouped)) return value;
+  for (const GroupKey& key : block.keys)
+    if (key.value == value) return key.column;
+  if (value.is_column()) {
+    const std::string& name = builder_.facts(value.column).name;
+    if (block.clause == std::string_view("DISTINCT"))
+      builder_.fail(value.at, "with DISTINCT, ORDER BY can only use the select list", "add " + name + " to it");
+    builder_.fail(value.at, "`" + name + "` is neither in GROUP BY nor inside an aggregate",
+                  "add it to GROUP BY, write GROUP BY ALL, or use an aggregate such as max(" + name + ")");
+  }
+  for (Expr& argument : value.arguments) argument = regrouped(std::move(argument), block);
+  return value;
+}
+
+Expr Binder::unnest(const Syntax& array, uint32_t at, Block* block) {
+  const Expr elements = value(array, block);
+  Expr element = builder_.new_column("element", elements.is_call("string_split") ? Type::kText : Type::kAny);
+  RS_CHECK(block->table.relation != nullptr, "the clause has rows");
+  block->table.relation = builder_.make({.kind = Relation::Kind::kUnnest,
+                                         .at = at,
+                                         .inputs = {block->table.relation},
+                                         .outputs = {{element.column, elements}}});
+  return element;
+}
+}  // namespace rs::sql

@@ -1,0 +1,182 @@
+// Sources, named tables and joins.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "sql/algebra/decorrelate.h"
+#include "sql/algebra/rewrites.h"
+#include "sql/bind/binder.h"
+#include "sql/bind/ends.h"
+#include "sql/bind/functions.h"
+
+namespace rs::sql {
+namespace {
+using Visibility = NamedColumn::Visibility;
+
+// As in DuckDB, a file without an alias goes by its name without the directory and the extension.
+std::string table_name_of(const std::string& source) {
+  const std::string path = source.substr(0, source.find_first_of(" |"));
+  const std::string file = path.substr(path.find_last_of("/:") + 1);
+  return file.substr(0, file.find('.'));
+}
+
+Syntax column_named(const Name& name) {
+  return {.kind = Syntax::Kind::kColumn, .text = name.text, .path = {{name.text}}, .begin = name.at, .at = name.at};
+}
+
+bool is_lateral(const Relation& left, const Relation& right) {
+  const ColumnSet columns = columns_of(left);
+  return std::ranges::any_of(right.outer, [&](ColumnId id) { return columns.contains(id); });
+}
+}  // namespace
+
+Table Binder::from(const TableReference& reference, Block* outer) {
+  using enum TableReference::Kind;
+  if (!builder_.spend(1, reference.name.at)) return {builder_.range(1)};
+  Table table = reference.kind == kNamed      ? named_table(reference.name)
+                : reference.kind == kSource   ? source(reference.name)
+                : reference.kind == kSubquery ? query(*reference.query, outer)
+                : reference.kind == kFunction ? table_function(reference, outer)
+                                              : join(reference, outer);
+  std::string name = reference.alias.text;
+  if (name.empty() && reference.kind == kNamed) name = reference.name.text;
+  if (name.empty() && reference.kind == kSource) name = table_name_of(reference.name.text);
+  table = renamed(std::move(table), reference.column_aliases);
+  if (!name.empty() || reference.kind == kSubquery)
+    for (NamedColumn& column : table.columns) column.table = name;
+  return table;
+}
+
+Table Binder::source(const Name& text, bool is_pipe) {
+  std::shared_ptr<const Source>& described = sources_[text.text];
+  if (described == nullptr) {
+    StatusOr<Source> found = describe_source(text.text, is_pipe, inspect_);
+    if (!found.ok()) builder_.fail(text.at, found.status());
+    described = std::make_shared<const Source>(std::move(found).value_or(Source{.names = {"error"}}));
+  }
+  Table table;
+  const auto scan = std::make_shared<Scan>(Scan{described});
+  const auto add = [&](const std::vector<std::string>& path, Visibility visibility) {
+    const auto declared = path.size() == 1 ? described->types.find(path[0]) : described->types.end();
+    const Expr column =
+        builder_.new_column(path.back(), declared != described->types.end() ? declared->second : Type::kAny);
+    scan->paths[column.column] = path;
+    table.columns.push_back({"", path, column, visibility});
+  };
+  for (const std::string& name : described->names) add({name}, Visibility::kShown);
+  if (described->has_records) {
+    const std::set<std::string> names(described->names.begin(), described->names.end());
+    for (const std::vector<std::string>& path : typed_paths_) {
+      if (names.contains(path[0]) ? path.size() > 1 : !described->has_all_names)
+        add(path, names.contains(path[0]) ? Visibility::kMember : Visibility::kUnseen);
+    }
+  }
+  builder_.spend(table.columns.size(), text.at);
+  table.relation = builder_.make({.at = text.at, .scan = scan});
+  return table;
+}
+
+Table Binder::named_table(const Name& name) {
+  std::vector<std::string> names;
+  for (auto definition = definitions_.rbegin(); definition != definitions_.rend(); ++definition) {
+    names.push_back(definition->name);
+    if (!same_name(definition->name, name.text)) continue;
+    Table table = definition->table;
+    std::vector<Expr*> values;
+    for (NamedColumn& column : table.columns) {
+      column.table = name.text;
+      values.push_back(&column.value);
+    }
+    if (std::exchange(definition->is_used, true)) table.relation = builder_.rename(table.relation, values);
+    return table;
+  }
+  const std::string near = nearest_name(name.text, names);
+  builder_.fail(name.at, "there is no table `" + name.text + "`",
+                !near.empty()   ? "did you mean " + near + "?"
+                : pipe_.empty() ? "put a file or another source in single quotes: FROM '" + name.text + ".csv'"
+                                : "the rows of the pipe are the table `input`");
+  return {builder_.range(1)};
+}
+
+Table Binder::join(const TableReference& reference, Block* outer) {
+  Block left{.outer = outer, .table = from(*reference.left, outer), .clause = "FROM"};
+  const TableReference& second = *reference.right;
+  // The elements of an array need no join, which matters on live input.
+  if (second.kind == TableReference::Kind::kFunction && second.name.text == "unnest" &&
+      reference.join == JoinKind::kInner && !reference.is_natural && reference.using_columns.empty()) {
+    NamedColumn element = unnest_column(second, &left);
+    left.table.columns.push_back(std::move(element));
+    if (reference.condition) filter(*reference.condition, "ON", &left);
+    return std::move(left.table);
+  }
+  const Table right = from(second, &left);
+  // A subquery in ON is joined to the pairs, which only an inner join allows.
+  Block both{.outer = outer, .table = {.columns = left.table.columns}, .clause = "ON"};
+  both.table.columns.insert(both.table.columns.end(), right.columns.begin(), right.columns.end());
+  if (reference.join == JoinKind::kInner && !reference.is_asof && reference.condition) {
+    join_relations(reference, left.table, right, {}, &both.table);
+    filter(*reference.condition, "ON", &both);
+    return std::move(both.table);
+  }
+  std::vector<Expr> conditions = reference.condition ? conjuncts_of(condition(*reference.condition, &both))
+                                                     : match_using(reference, left.table, right, &both.table);
+  join_relations(reference, left.table, right, std::move(conditions), &both.table);
+  if (reference.join >= JoinKind::kSemi) both.table.columns = left.table.columns;
+  return std::move(both.table);
+}
+
+// Each column of USING appears once, in the place of the left one.
+std::vector<Expr> Binder::match_using(const TableReference& reference, const Table& left, const Table& right,
+                                      Table* joined) {
+  std::vector<Name> names = reference.using_columns;
+  for (const NamedColumn& column : reference.is_natural ? left.shown() : std::vector<NamedColumn>())
+    if (find_column(right, column_named({column.name()}), false, &builder_))
+      names.push_back({column.name(), reference.name.at});
+  std::vector<Expr> conditions;
+  for (const Name& name : names) {
+    Block first{.table = left}, second{.table = right};
+    const Expr a = column(column_named(name), &first), b = column(column_named(name), &second);
+    const bool is_time = reference.is_asof && &name == &names.back();
+    conditions.push_back(bind_function(is_time ? ">=" : "=", {a, b}, name.at, &builder_));
+    if (builder_.failed()) break;
+    const auto place = std::ranges::find(joined->columns, a, &NamedColumn::value) - joined->columns.begin();
+    for (NamedColumn& column : joined->columns)
+      if (column.value == a || column.value == b) column.visibility = Visibility::kQualified;
+    const Expr shared = reference.join == JoinKind::kFull    ? bind_function("coalesce", {a, b}, name.at, &builder_)
+                        : reference.join == JoinKind::kRight ? b
+                                                             : a;
+    joined->columns.insert(joined->columns.begin() + place, {"", {name.text}, shared});
+  }
+  return conditions;
+}
+
+void Binder::join_relations(const TableReference& reference, const Table& left, const Table& right,
+                            std::vector<Expr> conditions, Table* joined) {
+  const uint32_t at = reference.name.at;
+  RelationPtr second = right.relation;
+  if (is_lateral(*left.relation, *second)) {
+    if (reference.is_asof || reference.join == JoinKind::kRight || reference.join == JoinKind::kFull)
+      builder_.fail(at, "the right side of this join cannot use columns of the left", "use an inner or a left join");
+    const Decorrelated rows = decorrelate(left.relation, second, at, &builder_);
+    second = rows.relation;
+    for (Expr& condition : rows.conditions()) conditions.push_back(std::move(condition));
+  }
+  Substitution moved;
+  if (reference.is_asof)
+    joined->relation = asof_join(reference.join, left.relation, second, conditions, at, &moved, &builder_);
+  else if (reference.join == JoinKind::kFull)
+    joined->relation = full_join(left.relation, second, conditions, at, &moved, &builder_);
+  else if (reference.join == JoinKind::kRight)
+    joined->relation = builder_.join(JoinKind::kLeft, second, left.relation, std::move(conditions), at);
+  else
+    joined->relation = builder_.join(reference.join, left.relation, second, std::move(conditions), at);
+  std::vector<Output> computed;
+  for (NamedColumn& column : joined->columns) {
+    column.value = substituted(column.value, moved);
+    if (!column.value.is_column()) column.value = builder_.define(column.value, &computed, column.name());
+  }
+  joined->relation = builder_.extend(joined->relation, std::move(computed));
+  RS_CHECK(joined->relation != nullptr, "every kind of join is made");
+}
+}  // namespace rs::sql

@@ -1,0 +1,114 @@
+// Window functions.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "sql/algebra/keys.h"
+#include "sql/bind/binder.h"
+#include "sql/bind/functions.h"
+
+namespace rs::sql {
+namespace {
+struct WindowFunction {
+  std::string_view name;
+  size_t least_arguments, most_arguments;
+  std::optional<Type> type;  // Without it, the result has that of the first argument.
+};
+constexpr WindowFunction kWindowFunctions[] = {
+    {"row_number", 0, 0, Type::kInteger}, {"rank", 0, 0, Type::kInteger},    {"dense_rank", 0, 0, Type::kInteger},
+    {"percent_rank", 0, 0, Type::kFloat}, {"cume_dist", 0, 0, Type::kFloat}, {"ntile", 1, 1, Type::kInteger},
+    {"lag", 1, 3, std::nullopt},          {"lead", 1, 3, std::nullopt},      {"first_value", 1, 1, std::nullopt},
+    {"last_value", 1, 1, std::nullopt},   {"nth_value", 2, 2, std::nullopt}};
+
+Type window_type(Call* call, uint32_t at, PlanBuilder* builder) {
+  const auto* found = std::ranges::find(kWindowFunctions, std::string_view(call->function), &WindowFunction::name);
+  if (found == std::end(kWindowFunctions)) {
+    if (rows::is_aggregate_name(call->function)) return aggregate_type(*call, at, builder);
+    std::vector<std::string> names(rows::aggregate_names().begin(), rows::aggregate_names().end());
+    for (const WindowFunction& function : kWindowFunctions) names.emplace_back(function.name);
+    const std::string near = nearest_name(call->function, names);
+    builder->fail(at, "there is no window function `" + call->function + "`",
+                  near.empty() ? "" : "did you mean " + near + "?");
+    return Type::kAny;
+  }
+  std::vector<Expr>& arguments = call->arguments;
+  if (arguments.size() < found->least_arguments || arguments.size() > found->most_arguments) {
+    builder->fail(at, "`" + call->function + "` has the wrong number of arguments", "");
+    return Type::kAny;
+  }
+  if (found->type) return *found->type;
+  return arguments.size() == 3 ? unify({&arguments[0], &arguments[2]}) : arguments[0].type;
+}
+}  // namespace
+
+bool is_ranking_or_offset(std::string_view function) {
+  return std::ranges::count(kWindowFunctions, function, &WindowFunction::name) > 0;
+}
+
+// Calls with the same partition and order share one relation.
+void Binder::window_functions(const Query& query, Block* block) {
+  block->clause = "a window function";
+  std::vector<Relation> stages;
+  std::map<const Syntax*, Expr> results;
+  for (const Syntax* tree : calls_in(query, is_window_call)) {
+    const rows::CallClauses clauses = with_named_window(*tree, *block);
+    Relation over{.kind = Relation::Kind::kOver, .at = tree->at, .order = order_of(clauses.order, block)};
+    for (const Syntax& key : clauses.partition) over.partition.push_back(group_key(value(key, block)));
+    Call call = call_with_arguments(clauses, block);
+    if (!call.order.empty())
+      builder_.fail(tree->at, "ORDER BY among the arguments of a window function is not supported", "put it in OVER");
+    if (call.is_distinct && !call.arguments.empty()) call.arguments[0] = group_key(call.arguments[0]);
+    call.ignores_nulls = clauses.ignores_nulls;
+    if (clauses.frame) call.frame = frame_text(*clauses.frame);
+    const Expr result = builder_.new_column(call.function, window_type(&call, tree->at, &builder_));
+    if (builder_.failed()) return;
+    call.id = result.column;
+    results[tree] = call.function == "min" || call.function == "max" ? from_bytes(result) : result;
+    auto stage = std::ranges::find_if(
+        stages, [&](const Relation& each) { return each.partition == over.partition && each.order == over.order; });
+    if (stage == stages.end()) stage = stages.insert(stage, std::move(over));
+    stage->calls.push_back(std::move(call));
+  }
+  for (Relation& stage : stages) {
+    stage.inputs = {block->table.relation};
+    block->table.relation = builder_.make(std::move(stage));
+  }
+  block->computed.merge(results);
+}
+
+// A window may build on one that the WINDOW clause has defined before it.
+rows::CallClauses Binder::with_named_window(const Syntax& tree, const Block& block) {
+  rows::CallClauses clauses = rows::clauses_of(tree);
+  RS_CHECK(clauses.has_over, "the call is a window function");
+  const std::vector<NamedValue>& windows = block.select->windows;
+  for (auto window = windows.rbegin(); window != windows.rend() && !clauses.window_name.empty(); ++window) {
+    if (!same_name(window->name.text, clauses.window_name)) continue;
+    const rows::CallClauses base = rows::clauses_of(window->value);
+    if (clauses.partition.empty()) clauses.partition = base.partition;
+    if (clauses.order.empty()) clauses.order = base.order;
+    if (!clauses.frame) clauses.frame = base.frame;
+    clauses.window_name = base.window_name;
+  }
+  if (!clauses.window_name.empty())
+    builder_.fail(tree.at, "there is no window `" + clauses.window_name + "`", "define it: WINDOW w AS (ORDER BY x)");
+  return clauses;
+}
+
+std::string Binder::frame_text(const rows::Frame& frame) {
+  const auto bound_text = [this](const rows::FrameBound& bound) {
+    constexpr const char* kWords[] = {"unbounded preceding", " preceding", "current row", " following",
+                                      "unbounded following"};
+    const std::string word = kWords[static_cast<size_t>(bound.kind)];
+    if (bound.offset == nullptr) return word;
+    const Expr offset = constant(*bound.offset);
+    const std::optional<int64_t> micros = constant_micros(offset);
+    if (micros.value_or(0) < 0 || (!micros && (!offset.is_literal() || !is_number(offset.type))))
+      builder_.fail(bound.offset->begin, "expected a number or an interval that is not negative", "");
+    return (micros ? duration_text(*micros) : offset.text) + word;
+  };
+  constexpr const char* kUnits[] = {"rows", "range", "groups"};
+  const std::string start = bound_text(frame.start);
+  return absl::StrCat(kUnits[static_cast<size_t>(frame.unit)], " between ", start, " and ", bound_text(frame.end));
+}
+}  // namespace rs::sql

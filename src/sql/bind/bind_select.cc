@@ -1,0 +1,208 @@
+// One SELECT, clause by clause.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "sql/algebra/keys.h"
+#include "sql/bind/binder.h"
+
+namespace rs::sql {
+namespace {
+bool is_subquery_node(const Syntax& tree) { return tree.kind == Syntax::Kind::kCall && tree.text == kSubqueryCall; }
+
+void add_terms(const Syntax& condition, std::vector<const Syntax*>* terms) {
+  if (condition.kind != Syntax::Kind::kAnd) return terms->push_back(&condition);
+  for (const Syntax& term : condition.arguments) add_terms(term, terms);
+}
+
+// An expression without an alias is named by its text, on one line.
+std::string default_name(const Syntax& value, std::string_view script) {
+  if (value.kind == Syntax::Kind::kColumn) return value.path.back().name;
+  constexpr size_t kLongestName = 200;
+  const std::string typed(script.substr(value.begin, value.end - value.begin));
+  if (typed.size() > kLongestName) return "expression";
+  return absl::StrJoin(absl::StrSplit(typed, absl::ByAnyChar(" \t\r\n"), absl::SkipEmpty()), " ");
+}
+
+bool is_only_star(const Select& select) {
+  const SelectItem& item = select.items.front();
+  return select.items.size() == 1 && item.value.kind == Syntax::Kind::kStar && item.value.path.empty() &&
+         item.excluded.empty() && item.replaced.empty() && !select.is_distinct && select.group_by.empty() &&
+         !select.groups_by_all && !select.having;
+}
+}  // namespace
+
+Table Binder::select(const Query& query, Block* outer) {
+  const Select& select = query.select;
+  Block block{.outer = outer, .select = &select};
+  const bool reads_pipe = !pipe_.empty() && &query == script_.statements.back().definition.query.get();
+  block.table = select.from != nullptr ? from(*select.from, outer)
+                : reads_pipe           ? named_table({"input", query.at})
+                                       : Table{builder_.range(1)};
+  // `SELECT *` changes nothing, so its records keep the members that no sample has shown.
+  const bool passes_rows = is_only_star(select) && (select.from != nullptr || reads_pipe);
+  if (passes_rows)
+    for (const NamedColumn& column : block.table.shown()) block.items.push_back({column.name(), nullptr, column.value});
+  else
+    list_items(&block);
+  if (select.where) filter(*select.where, "WHERE", &block);
+  group(query, &block);
+  if (select.having) filter(*select.having, "HAVING", &block);
+  window_functions(query, &block);
+  if (select.qualify) filter(*select.qualify, "QUALIFY", &block);
+  block.clause = "SELECT";
+  for (Item& item : block.items) {
+    item.value = regrouped(item_value(item, &block), block);
+    if (item.syntax != nullptr) block.computed[item.syntax] = item.value;
+  }
+  std::vector<SortKey> order = sort_keys(query, &block);
+  if (select.is_distinct) keep_distinct(&order, &block);
+  Table result{sort_and_limit(block.table.relation, std::move(order), query)};
+  if (passes_rows && !block.ungrouped && std::ranges::all_of(block.items, &Expr::is_column, &Item::value)) {
+    result.columns = std::move(block.table.columns);
+    std::erase_if(result.columns, [](auto& each) { return each.visibility == NamedColumn::Visibility::kQualified; });
+    return result;
+  }
+  std::vector<Output> outputs;
+  for (const Item& item : block.items) {
+    const bool is_named = item.has_alias || (item.syntax != nullptr && item.syntax->kind == Syntax::Kind::kColumn);
+    result.columns.push_back({"", {item.name}, builder_.define(item.value, &outputs, is_named ? item.name : "")});
+  }
+  result.relation = builder_.project(result.relation, std::move(outputs));
+  return result;
+}
+
+// Conditions without subqueries come first, so that a subquery sees fewer rows. Those that use an enclosing query come
+// last, where decorrelation looks for them.
+void Binder::filter(const Syntax& condition, const char* clause, Block* block) {
+  block->clause = clause;
+  std::vector<const Syntax*> terms;
+  add_terms(condition, &terms);
+  std::vector<Expr> correlated;
+  for (const bool with_subqueries : {false, true}) {
+    std::vector<Expr> own;
+    for (const Syntax* term : terms) {
+      if (contains_call(*term, is_subquery_node) != with_subqueries || builder_.failed()) continue;
+      if (with_subqueries && join_semi(*term, block)) continue;
+      Expr bound = regrouped(this->condition(*term, block), *block);
+      const bool is_own = block->outer == nullptr || uses_only(bound, columns_of(*block->table.relation));
+      (is_own ? own : correlated).push_back(std::move(bound));
+    }
+    block->table.relation = builder_.filter(block->table.relation, std::move(own));
+  }
+  block->table.relation = builder_.filter(block->table.relation, std::move(correlated));
+}
+
+void Binder::list_items(Block* block) {
+  for (const SelectItem& item : block->select->items) {
+    const bool has_alias = !item.alias.text.empty();
+    if (item.value.kind == Syntax::Kind::kStar)
+      expand_star(item, block);
+    else
+      block->items.push_back(
+          {has_alias ? item.alias.text : default_name(item.value, text_), &item.value, {}, has_alias});
+  }
+  if (block->items.empty()) {
+    builder_.fail(block->select->items.front().value.begin, "the query has no columns", "");
+    block->items.push_back({"error"});
+  }
+}
+
+void Binder::expand_star(const SelectItem& star, Block* block) {
+  Table listed = block->table;
+  if (!star.value.path.empty()) {
+    std::erase_if(listed.columns, [&](auto& each) { return !same_name(each.table, star.value.path[0].name); });
+    for (NamedColumn& column : listed.columns)
+      if (column.visibility == NamedColumn::Visibility::kQualified) column.visibility = NamedColumn::Visibility::kShown;
+  }
+  if (listed.columns.empty())
+    builder_.fail(star.value.begin,
+                  star.value.path.empty() ? "`*` needs a table" : "there is no table `" + star.value.path[0].name + "`",
+                  "name the table in FROM");
+  std::vector<Item> items;
+  for (NamedColumn& column : fixed_columns(listed, star.value.begin)) {
+    column.value.at = star.value.begin;
+    items.push_back({column.name(), nullptr, column.value});
+  }
+  const auto edit = [&](const Name& name, const Syntax* replacement) {
+    const auto has_name = [&](const Item& item) { return same_name(item.name, name.text); };
+    const auto found = std::ranges::find_if(items, has_name);
+    if (found == items.end()) return builder_.fail(name.at, "`*` has no column `" + name.text + "`", "");
+    found->syntax = replacement;
+    if (replacement == nullptr) std::erase_if(items, has_name);
+  };
+  for (const Name& name : star.excluded) edit(name, nullptr);
+  for (const NamedValue& replaced : star.replaced) edit(replaced.name, &replaced.value);
+  block->items.insert(block->items.end(), items.begin(), items.end());
+}
+
+Expr Binder::item_value(const Item& item, Block* block) {
+  if (item.syntax == nullptr) return item.value;
+  block->open_items.insert(item.syntax);
+  Expr result = expression(*item.syntax, block);
+  block->open_items.erase(item.syntax);
+  return result;
+}
+
+// In ORDER BY and GROUP BY, a number or a bare name may stand for an element of the select list.
+const Binder::Item* Binder::item_named_by(const Syntax& key, const Block& block, bool prefers_columns) {
+  if (key.kind == Syntax::Kind::kLiteral && key.type == rows::Type::kDecimal) {
+    size_t position = 0;
+    if (absl::SimpleAtoi(key.text, &position) && position >= 1 && position <= block.items.size())
+      return &block.items[position - 1];
+    builder_.fail(key.at, "the select list has no column " + key.text,
+                  absl::StrCat("write a position from 1 to ", block.items.size(), ", or a name"));
+    return nullptr;
+  }
+  if (key.kind != Syntax::Kind::kColumn || key.path.size() > 1) return nullptr;
+  if (prefers_columns && find_column(block.table, key, false, &builder_)) return nullptr;
+  const auto found =
+      std::ranges::find_if(block.items, [&](const Item& item) { return same_name(item.name, key.text); });
+  return found == block.items.end() ? nullptr : &*found;
+}
+
+// The values of the items have been computed.
+std::vector<SortKey> Binder::sort_keys(const Query& query, Block* block) {
+  std::vector<SortKey> order;
+  block->clause = "ORDER BY";
+  for (const rows::OrderKey& key : query.order ? rows::order_keys_of(*query.order) : std::vector<rows::OrderKey>()) {
+    const auto add = [&](Expr value) {
+      order.push_back({by_bytes(std::move(value)), key.descending, key.nulls_first});
+    };
+    if (key.value->kind == Syntax::Kind::kColumn && !key.value->quoted && same_name(key.value->text, "all")) {
+      for (const Item& item : block->items) add(item.value);
+    } else {
+      const Item* item = item_named_by(*key.value, *block, false);
+      add(item != nullptr ? item->value : value(*key.value, block));
+    }
+  }
+  return order;
+}
+
+void Binder::keep_distinct(std::vector<SortKey>* order, Block* block) {
+  const uint32_t at = block->select->items.front().value.begin;
+  if (!block->select->distinct_on.empty()) {
+    Relation first{.at = at, .order = *order};
+    for (const Syntax& key : block->select->distinct_on) {
+      const Item* item = item_named_by(key, *block, false);
+      first.partition.push_back(group_key(item != nullptr ? item->value : value(key, block)));
+    }
+    first.inputs = {block->table.relation};
+    block->table.relation = builder_.slice(std::move(first), 0, 1);
+    return;
+  }
+  Block distinct{.ungrouped = columns_of(*block->table.relation), .clause = "DISTINCT"};
+  std::vector<Output> keys;
+  for (Item& item : block->items) {
+    distinct.keys.push_back({item.value, builder_.define(group_key(item.value), &keys)});
+    item.value = distinct.keys.back().column;
+  }
+  for (SortKey& key : *order) key.value = regrouped(key.value, distinct);
+  block->table.relation = builder_.aggregate(block->table.relation, std::move(keys), {}, at);
+  RS_CHECK(!block->table.relation->outputs.empty(), "a select list has a column");
+}
+}  // namespace rs::sql

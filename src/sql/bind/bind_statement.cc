@@ -1,0 +1,134 @@
+// Statements: definitions, settings and results.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "plan/job.h"
+#include "rows/expr/lexer.h"
+#include "sql/bind/binder.h"
+#include "sql/bind/ends.h"
+
+namespace rs::sql {
+namespace {
+// True if the relation only chooses and orders the rows of one source.
+bool passes_whole_rows(const Relation& relation) {
+  using enum Relation::Kind;
+  if (relation.kind == kScan) return true;
+  return (relation.kind == kFilter || relation.kind == kSort || relation.kind == kLimit) &&
+         passes_whole_rows(*relation.input());
+}
+}  // namespace
+
+Binder::Binder(std::string_view text, const Script& script, const InspectSource& inspect, std::string pipe,
+               PlanBuilder* builder)
+    : text_(text), script_(script), inspect_(inspect), pipe_(std::move(pipe)), builder_(*builder) {
+  for (rows::Lexeme token = next_lexeme(text, 0, rows::Dialect::kSql); token.kind != rows::Lexeme::Kind::kEnd;
+       token = next_lexeme(text, token.end, rows::Dialect::kSql)) {
+    std::vector<std::string> path;
+    for (const JsonStep& step : token.path) path.push_back(step.name);
+    if (path.size() > 1) typed_paths_.emplace(path.begin() + 1, path.end());  // The first may name a table.
+    if (!path.empty()) typed_paths_.insert(std::move(path));
+  }
+}
+
+BoundScript Binder::bind() {
+  if (!pipe_.empty()) definitions_.push_back({"input", source({pipe_}, true)});
+  for (const Statement& each : script_.statements) {
+    const bool is_last = &each == &script_.statements.back();
+    if (!is_last && (each.explains || each.kind == Statement::Kind::kQuery))
+      builder_.fail(each.at, "only the last statement can be a query or EXPLAIN, because a script is one job",
+                    "write COPY (SELECT ...) TO 'SINK' for each further result");
+    if (!pipe_.empty() && (each.explains || each.kind == Statement::Kind::kCopy))
+      builder_.fail(each.at, "the verb `sql` takes neither COPY nor EXPLAIN", "use `> SINK` or --plan");
+    if (!builder_.failed()) statement(each);
+  }
+  std::ranges::stable_partition(result_.sinks, [](const Sink& sink) { return !sink.is_stdout; });
+  for (const Definition& definition : definitions_) {
+    result_.names.push_back(definition.name);
+    for (const NamedColumn& column : definition.table.shown()) result_.names.push_back(column.name());
+  }
+  for (const auto& [text, described] : sources_)
+    result_.names.insert(result_.names.end(), described->names.begin(), described->names.end());
+  return std::move(result_);
+}
+
+void Binder::statement(const Statement& statement) {
+  result_.explains = statement.explains;
+  const Name& name = statement.definition.name;
+  switch (statement.kind) {
+    case Statement::Kind::kTable:
+      return define(statement, declared_table(statement));
+    case Statement::Kind::kView:
+      return define(statement, renamed(query(*statement.definition.query, nullptr), statement.definition.columns));
+    case Statement::Kind::kSet:
+      if (!same_name(name.text, "integer_division"))
+        builder_.fail(name.at, "the setting `" + name.text + "` is not supported", "the only one is integer_division");
+      integer_division_ = statement.text.text == "true" || statement.text.text == "on";
+      if (!integer_division_ && statement.text.text != "false" && statement.text.text != "off")
+        builder_.fail(statement.text.at, "expected true or false", "write SET integer_division = true");
+      return;
+    default:
+      return add_sink(statement);
+  }
+}
+
+void Binder::define(const Statement& statement, Table table) {
+  const Name& name = statement.definition.name;
+  const auto has_name = [&](const Definition& other) { return same_name(other.name, name.text); };
+  if (!statement.replaces && std::ranges::any_of(definitions_, has_name))
+    builder_.fail(name.at, "`" + name.text + "` already exists", "choose another name, or write CREATE OR REPLACE");
+  definitions_.push_back({name.text, std::move(table)});
+}
+
+Table Binder::declared_table(const Statement& statement) {
+  Block block{.table = source(statement.text), .clause = "CREATE TABLE"};
+  if (statement.columns.empty() && !statement.watermark) return block.table;
+  Table table;
+  std::vector<Output> outputs;
+  for (const ColumnDefinition& column : statement.columns)
+    table.columns.push_back({"", {column.name.text}, builder_.define(expression(column.value, &block), &outputs)});
+  table.relation = builder_.project(block.table.relation, std::move(outputs));
+  if (!statement.watermark) return table;
+  const auto& [name, formula] = *statement.watermark;
+  const auto column = std::ranges::find_if(
+      table.columns, [&name = name](const NamedColumn& each) { return same_name(each.name(), name.text); });
+  const bool subtracts = formula.kind == Syntax::Kind::kCall && formula.text == "-";
+  const std::optional<int64_t> delay = subtracts ? constant_micros(constant(formula.arguments[1])) : 0;
+  if (column == table.columns.end() || delay.value_or(-1) < 0 ||
+      !same_name((subtracts ? formula.arguments[0] : formula).text, name.text))
+    builder_.fail(name.at, "a watermark is a declared column less an interval",
+                  "write (ts timestamp, WATERMARK FOR ts AS ts - INTERVAL '5 seconds')");
+  else
+    builder_.facts(column->value.column).delay = duration_text(*delay);
+  return table;
+}
+
+void Binder::add_sink(const Statement& statement) {
+  const Table table = query(*statement.definition.query, nullptr);
+  Sink sink{table.relation};
+  std::set<std::string> taken;
+  for (const NamedColumn& column :
+       passes_whole_rows(*table.relation) ? std::vector<NamedColumn>() : fixed_columns(table, statement.at)) {
+    std::string name = column.name();
+    for (int copy = 1; !taken.insert(absl::AsciiStrToLower(name)).second; ++copy)
+      name = absl::StrCat(column.name(), "_", copy);
+    RS_CHECK(column.value.is_column() || builder_.failed(), "a query has computed its results");
+    sink.columns.emplace_back(name, column.value.column);
+  }
+  if (statement.kind == Statement::Kind::kCopy) {
+    const StatusOr<std::string> text = sink_text(statement.text.text, statement.options);
+    if (!text.ok()) return builder_.fail(statement.text.at, text.status());
+    sink.text = *text;
+    sink.is_stdout = text->empty() || parse_job("stdin: > " + *text)->sink.is_stdout();
+  }
+  if (sink.is_stdout && std::ranges::any_of(result_.sinks, &Sink::is_stdout))
+    builder_.fail(statement.at, "only one result can go to standard output", "COPY the others to files");
+  result_.sinks.push_back(std::move(sink));
+}
+
+void Binder::warn(const std::string& warning) {
+  if (std::ranges::count(result_.warnings, warning) == 0) result_.warnings.push_back(warning);
+}
+}  // namespace rs::sql

@@ -1,0 +1,142 @@
+// Subqueries in expressions. Each becomes a join with the rows of its block.
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "sql/algebra/decorrelate.h"
+#include "sql/bind/binder.h"
+#include "sql/bind/functions.h"
+
+namespace rs::sql {
+namespace {
+bool calls_function(const Syntax& tree, std::string_view name, size_t arguments) {
+  return tree.kind == Syntax::Kind::kCall && tree.text == name && tree.arguments.size() == arguments;
+}
+
+std::vector<Expr> values_of(const Table& table) {
+  std::vector<Expr> values;
+  for (const NamedColumn& column : table.columns) values.push_back(column.value);
+  return values;
+}
+
+// Whether there is a row does not depend on the select list or on the order.
+RelationPtr without_presentation(RelationPtr rows) {
+  while (rows->kind == Relation::Kind::kProject || rows->kind == Relation::Kind::kSort) rows = rows->input();
+  return rows;
+}
+
+Expr is_positive(Expr count) { return test_expr(">", {std::move(count), integer_expr(0)}); }
+}  // namespace
+
+// `columns` is the number that the subquery must have, or 0 if its columns do not matter.
+Table Binder::subquery(const Syntax& tree, Block* block, size_t columns) {
+  size_t index = 0;
+  RS_CHECK(absl::SimpleAtoi(tree.arguments.at(0).text, &index), "the parser has numbered the subquery");
+  if (block->table.relation == nullptr)
+    builder_.fail(tree.at, absl::StrCat("a subquery is not supported in ", block->clause, " here"),
+                  "of all joins, only an inner one takes it in ON; move it into a WITH query");
+  const size_t depth = std::exchange(depth_, 0);
+  Table rows = query(*script_.subqueries.at(index), block);
+  depth_ = depth;
+  if (columns == 0) return {builder_.project(without_presentation(rows.relation), {})};
+  rows.columns = fixed_columns(rows, tree.at);
+  if (rows.columns.size() != columns)
+    builder_.fail(tree.at, absl::StrCat("the subquery has ", rows.columns.size(), " columns instead of ", columns), "");
+  return rows;
+}
+
+// A term of WHERE that only asks whether a subquery has a matching row is a semi join, or an anti join.
+bool Binder::join_semi(const Syntax& condition, Block* block) {
+  const bool is_negated = calls_function(condition, "not", 1);
+  const Syntax& test = is_negated ? condition.arguments[0] : condition;
+  const bool is_exists = calls_function(test, "exists", 1);
+  if ((!is_exists && (is_negated || !calls_function(test, "in", 2))) ||
+      !calls_function(test.arguments.back(), kSubqueryCall, 1))
+    return false;
+  const std::vector<Expr> wanted = is_exists ? std::vector<Expr>() : row_of(test.arguments[0], block);
+  const Table rows = subquery(test.arguments.back(), block, wanted.size());
+  if (builder_.failed()) return true;
+  const Decorrelated all = decorrelate(block->table.relation, rows.relation, test.at, &builder_);
+  std::vector<Expr> conditions = conjuncts_of(comparison("=", wanted, values_of(rows), test.at));
+  for (Expr& equality : all.conditions()) conditions.push_back(std::move(equality));
+  block->table.relation = builder_.join(is_negated ? JoinKind::kAnti : JoinKind::kSemi, block->table.relation,
+                                        all.relation, std::move(conditions), test.at);
+  return true;
+}
+
+// Gives each row of the block these aggregates of its `rows`, and returns their values.
+std::vector<Expr> Binder::attach_calls(const RelationPtr& rows, std::vector<Call> calls, uint32_t at, Block* block) {
+  std::vector<Expr> results;
+  for (Call& call : calls) {
+    results.push_back(builder_.new_column(call.function, aggregate_type(call, at, &builder_)));
+    call.id = results.back().column;
+  }
+  if (builder_.failed()) return results;
+  Substitution values;
+  block->table.relation =
+      attach_aggregate(block->table.relation, builder_.aggregate(rows, {}, std::move(calls), at), &values, &builder_);
+  for (Expr& result : results) result = substituted(result, values);
+  return results;
+}
+
+Expr Binder::scalar_subquery(const Syntax& tree, Block* block) {
+  const Table rows = subquery(tree, block, 1);
+  if (builder_.failed()) return {};
+  const Relation& top = *rows.relation;
+  const bool is_aggregate = top.kind == Relation::Kind::kProject && top.input()->kind == Relation::Kind::kAggregate;
+  if (is_aggregate && top.input()->outputs.empty()) {
+    // The calls get new columns, because the same aggregate may belong to a view that is used again.
+    const std::vector<Expr> results = attach_calls(top.input()->input(), top.input()->calls, tree.at, block);
+    Substitution values;
+    for (size_t i = 0; i < results.size(); ++i) values[top.input()->calls[i].id] = results[i];
+    return substituted(substituted(rows.columns[0].value, definitions_of(top.outputs)), values);
+  }
+  const Expr& only = rows.columns[0].value;
+  const std::vector<Expr> results =
+      attach_calls(rows.relation, {{.function = "first", .arguments = {only}}, {.function = "count"}}, tree.at, block);
+  const Expr problem = literal_expr(Type::kText, "rows came from a subquery that may give only one");
+  return call_expr("limited", only.type, {results[0], results[1], integer_expr(1), problem});
+}
+
+Expr Binder::exists(const Syntax& tree, Block* block) {
+  return is_positive(attach_calls(subquery(tree, block, 0).relation, {{.function = "count"}}, tree.at, block)[0]);
+}
+
+// `x > ANY (...)` is true if a comparison is true, else null if one is null, else false. ALL is its dual.
+Expr Binder::quantified(const std::string& sign, const Syntax& left, const Syntax& rows, bool for_all, Block* block) {
+  const std::vector<Expr> wanted = row_of(left, block);
+  const Table table = subquery(rows, block, wanted.size());
+  if (builder_.failed()) return {};
+  Expr any;
+  if (wanted.size() == 1 && sign == (for_all ? "!=" : "=")) {
+    any = membership(wanted[0], table, rows.at, block);
+  } else {
+    Expr test = comparison(sign, wanted, values_of(table), rows.at);
+    if (for_all) test = test_expr("not", {std::move(test)});
+    const std::vector<Expr> counts =
+        attach_calls(table.relation,
+                     {{.function = "count_if", .arguments = {test}},
+                      {.function = "count_if", .arguments = {test_expr("is_null", {test})}}},
+                     rows.at, block);
+    any = test_expr("case",
+                    {is_positive(counts[0]), boolean_expr(true), is_positive(counts[1]), {}, boolean_expr(false)});
+  }
+  return for_all ? test_expr("not", {std::move(any)}) : std::move(any);
+}
+
+// The matches are counted by a hash join, so that the work does not grow with the product of the two sizes.
+Expr Binder::membership(const Expr& wanted, const Table& rows, uint32_t at, Block* block) {
+  const Expr& listed = rows.columns[0].value;
+  const RelationPtr equal = builder_.filter(rows.relation, {bind_function("=", {wanted, listed}, at, &builder_)});
+  const Expr matches = attach_calls(equal, {{.function = "count"}}, at, block)[0];
+  const std::vector<Expr> counts =
+      attach_calls(rows.relation, {{.function = "count"}, {.function = "count", .arguments = {listed}}}, at, block);
+  const Expr is_unknown = any_of({test_expr("is_null", {wanted}), test_expr("<", {counts[1], counts[0]})});
+  return test_expr("case", {is_positive(matches),
+                            boolean_expr(true),
+                            all_of({is_positive(counts[0]), is_unknown}),
+                            {},
+                            boolean_expr(false)});
+}
+}  // namespace rs::sql

@@ -1,0 +1,145 @@
+// The functions that stand for tables: unnest, range, generate_series, and the time windows.
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "rows/expr/spellings.h"
+#include "sql/bind/binder.h"
+
+namespace rs::sql {
+namespace {
+constexpr std::string_view kWindowForms =
+    "write tumble(t, time, INTERVAL '1 minute'), hop(t, time, STEP, SIZE) or session(t, time, GAP)";
+
+std::optional<int64_t> integer_of(const Expr& value) {
+  const bool is_negative = value.is_call("negate");
+  const Expr& digits = is_negative ? value.arguments[0] : value;
+  int64_t number = 0;
+  if (!digits.is_literal() || !absl::SimpleAtoi(digits.text, &number) || number >> 60 != 0) return std::nullopt;
+  return is_negative ? -number : number;
+}
+
+// The value of an option becomes a word of the verb `window`.
+bool is_option_word(const std::string& value) {
+  const auto is_plain = [](char c) { return std::isalnum(c & 0x7f) != 0 || std::string_view("_+-/:.").find(c) < 6; };
+  return !value.empty() && std::ranges::all_of(value, is_plain);
+}
+}  // namespace
+
+Table Binder::table_function(const TableReference& function, Block* outer) {
+  const std::string& name = function.name.text;
+  if (function.left != nullptr) {
+    Block block{.outer = outer, .table = from(*function.left, outer), .clause = "FROM"};
+    const std::vector<Expr> bounds = time_window(function, &block);
+    // The bounds of an earlier window give way to the new ones.
+    std::erase_if(block.table.columns,
+                  [](const NamedColumn& each) { return each.name() == "window_start" || each.name() == "window_end"; });
+    for (const Expr& bound : bounds)
+      block.table.columns.push_back({function.left->name.text, {builder_.facts(bound.column).name}, bound});
+    return std::move(block.table);
+  }
+  if (!function.options.empty())
+    builder_.fail(function.options[0].name.at, "`" + name + "` takes no named arguments", "");
+  if (name == "range" || name == "generate_series") return range(function);
+  Block block{.outer = outer, .table = {builder_.range(1)}, .clause = "FROM"};
+  if (name != "unnest") {
+    builder_.fail(function.name.at, "the table function `" + name + "` is not supported",
+                  name.starts_with("read_") ? "write the source itself: FROM 'csv:a.txt separator=tab'"
+                                            : "there are unnest, range, generate_series, tumble, hop and session");
+    return std::move(block.table);
+  }
+  NamedColumn element = unnest_column(function, &block);
+  return {block.table.relation, {std::move(element)}};
+}
+
+NamedColumn Binder::unnest_column(const TableReference& function, Block* block) {
+  if (function.arguments.size() != 1 || function.column_aliases.size() > 1) {
+    builder_.fail(function.name.at, "UNNEST takes one array and gives one column", "write UNNEST(tags) AS u(tag)");
+    return {.path = {"error"}};
+  }
+  const std::string& table = function.alias.text;
+  const std::string name = !function.column_aliases.empty() ? function.column_aliases[0].text
+                           : table.empty()                  ? "unnest"
+                                                            : table;
+  const Expr element = unnest(function.arguments[0], function.name.at, block);
+  builder_.facts(element.column).name = name;
+  return {table, {name}, element};
+}
+
+Table Binder::range(const TableReference& function) {
+  std::vector<int64_t> numbers;
+  for (const Syntax& argument : function.arguments)
+    if (const std::optional<int64_t> number = integer_of(constant(argument))) numbers.push_back(*number);
+  if (numbers.size() != function.arguments.size() || numbers.size() > 3 || (numbers.size() == 3 && numbers[2] == 0) ||
+      numbers.empty()) {
+    builder_.fail(function.name.at, "expected one to three whole numbers", "write range(START, END, STEP)");
+    return {builder_.range(1)};
+  }
+  if (numbers.size() == 1) numbers.insert(numbers.begin(), 0);
+  const int64_t start = numbers[0], step = numbers.size() == 3 ? numbers[2] : 1;
+  const int64_t span = (step > 0 ? numbers[1] - start : start - numbers[1]) - (function.name.text == "range" ? 1 : 0);
+  Expr number;
+  const RelationPtr rows = builder_.range(span < 0 ? 0 : static_cast<uint64_t>(span / std::abs(step) + 1), &number);
+  if (step != 1) number = call_expr("*", Type::kInteger, {number, integer_expr(step)});
+  if (start != 0) number = call_expr("+", Type::kInteger, {number, integer_expr(start)});
+  std::vector<Output> outputs;
+  number = builder_.define(number, &outputs, function.name.text);
+  return {builder_.project(rows, std::move(outputs)), {{function.name.text, {function.name.text}, number}}};
+}
+
+// Adds the window to the block's relation, and returns its start and its end.
+std::vector<Expr> Binder::time_window(const TableReference& function, Block* block) {
+  using enum TimeWindow::Kind;
+  const std::string& name = function.name.text;
+  Relation windows{.kind = Relation::Kind::kTimeWindow, .at = function.name.at};
+  TimeWindow& window = windows.window;
+  window.kind = name == "tumble" ? kTumble : name == "hop" ? kHop : kSession;
+  std::vector<Expr> bounds = {builder_.new_column("window_start", Type::kTimestamp),
+                              builder_.new_column("window_end", Type::kTimestamp)};
+  for (const Expr& bound : bounds) builder_.facts(bound.column).bounds = window.kind;
+  window.start = bounds[0].column;
+  window.end = bounds[1].column;
+  if (function.arguments.size() != (window.kind == kHop ? 3 : 2)) {
+    builder_.fail(function.name.at, "`" + name + "` has the wrong number of arguments", kWindowForms);
+    return bounds;
+  }
+  const Syntax& first = function.arguments[0];
+  const bool is_descriptor = first.text == "descriptor" && first.arguments.size() == 1;
+  const Expr time = expression(is_descriptor ? first.arguments[0] : first, block);
+  if (!time.is_call("proctime") && !(time.is_column() && builder_.facts(time.column).is_processing_time))
+    windows.order = {{time}};
+  window.size = window_length(function.arguments.back(), &window.size_micros);
+  window.step = window_length(function.arguments[1], &window.step_micros);
+  for (const Syntax& key : function.partition) windows.partition.push_back(group_key(expression(key, block)));
+  for (const auto& [option, given] : function.options) {
+    const Expr value = given.kind == Syntax::Kind::kColumn ? literal_expr(Type::kText, given.text) : constant(given);
+    const std::optional<int64_t> micros = constant_micros(call_expr("cast_duration", Type::kInterval, {value}));
+    window.options[option.text] = micros ? duration_text(*micros) : value.text;
+    constexpr std::string_view kOptions[] = {"delay", "idle", "zone", "offset", "fill", "for"};
+    if (std::ranges::count(kOptions, std::string_view(option.text)) == 0 ||
+        !is_option_word(window.options[option.text]))
+      builder_.fail(option.at, "this is not an option of a window",
+                    "the options are delay, idle, zone, offset, fill and for, as in delay => '5s'");
+  }
+  windows.inputs = {block->table.relation};
+  block->table.relation = builder_.make(std::move(windows));
+  return bounds;
+}
+
+std::string Binder::window_length(const Syntax& length, int64_t* micros) {
+  if (length.kind == Syntax::Kind::kCall && length.text == rows::kMonthsCall) {
+    const Expr product = constant(length.arguments.at(0));
+    const std::optional<int64_t> count = product.is_call("*") ? integer_of(product.arguments[0]) : std::nullopt;
+    if (count && *count > 0 && *count <= 120) return absl::StrCat(*count * *integer_of(product.arguments[1]), "mo");
+  } else {
+    const Expr given = constant(length);
+    *micros = constant_micros(given.type == Type::kText ? call_expr("cast_duration", Type::kInterval, {given}) : given)
+                  .value_or(0);
+  }
+  if (*micros <= 0) builder_.fail(length.begin, "expected a positive interval", kWindowForms);
+  return duration_text(*micros);
+}
+}  // namespace rs::sql

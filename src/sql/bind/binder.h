@@ -1,0 +1,174 @@
+// Turns the statements of a script into relations without subqueries. Errors go to the PlanBuilder.
+#pragma once
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "rows/expr/over.h"
+#include "sql/bind/scope.h"
+#include "sql/compile.h"
+
+namespace rs::sql {
+// One result of a script.
+struct Sink {
+  RelationPtr relation = nullptr;
+  // The name and the column of each value. It is empty if the rows of a source pass whole, whatever columns they have.
+  std::vector<std::pair<std::string, ColumnId>> columns = {};
+  std::string text = {};  // What follows `>` in the job. It is empty for plain standard output.
+  bool is_stdout = true;
+};
+
+struct BoundScript {
+  std::vector<Sink> sinks;  // Standard output can only be the last.
+  bool explains = false;
+  std::vector<std::string> names, warnings;
+};
+
+class Binder {
+ public:
+  // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is empty otherwise.
+  Binder(std::string_view text, const Script& script, const InspectSource& inspect, std::string pipe,
+         PlanBuilder* builder);
+  BoundScript bind();
+
+ private:
+  // A view, a declared table, or a query of WITH.
+  struct Definition {
+    std::string name;
+    Table table;
+    bool is_used = false;  // Further uses need columns of their own.
+  };
+  // An element of a select list, after stars have been expanded.
+  struct Item {
+    std::string name;
+    const Syntax* syntax = nullptr;  // It is null for a column of a star.
+    Expr value = {};
+    bool has_alias = false;
+  };
+  struct GroupKey {
+    Expr value;  // On the rows before the aggregate.
+    Expr column = {};
+    const Syntax* syntax = nullptr;
+  };
+  // One SELECT while it is being bound. Subqueries are joined to `table.relation` as they are met.
+  struct Block {
+    Block* outer = nullptr;
+    Table table = {};
+    const Select* select = nullptr;
+    std::vector<Item> items = {};
+    std::set<const Syntax*> open_items = {};      // An alias is not visible within its own expression.
+    std::map<const Syntax*, Expr> computed = {};  // The results of aggregates and window functions.
+    std::vector<GroupKey> keys = {};
+    std::optional<ColumnSet> ungrouped = {};  // The columns before the aggregate, once there is one.
+    std::vector<Expr> window_bounds = {};     // Of a time window in GROUP BY.
+    const char* clause = "";                  // For errors.
+    bool has_unnest = false;
+  };
+  using GroupingSet = std::set<size_t>;  // Indexes into Block::keys.
+
+  // These are defined in bind_statement.cc.
+  void statement(const Statement& statement);
+  void define(const Statement& statement, Table table);
+  Table declared_table(const Statement& statement);
+  void add_sink(const Statement& statement);
+  void warn(const std::string& warning);
+
+  // These are defined in bind_query.cc.
+  Table query(const Query& query, Block* outer);
+  Table values(const Query& query, Block* outer);
+  Table set_operation(const Query& query, Block* outer);
+  Table ordered(Table table, const Query& query, Block* outer);
+  RelationPtr sort_and_limit(RelationPtr rows, std::vector<SortKey> order, const Query& query);
+  std::optional<uint64_t> row_count(const std::optional<Syntax>& count);
+  Table renamed(Table table, const std::vector<Name>& columns);
+  std::vector<NamedColumn> fixed_columns(const Table& table, uint32_t at);
+
+  // These are defined in bind_select.cc.
+  Table select(const Query& query, Block* outer);
+  void filter(const Syntax& condition, const char* clause, Block* block);
+  void list_items(Block* block);
+  void expand_star(const SelectItem& star, Block* block);
+  Expr item_value(const Item& item, Block* block);
+  const Item* item_named_by(const Syntax& key, const Block& block, bool prefers_columns);
+  std::vector<SortKey> sort_keys(const Query& query, Block* block);
+  void keep_distinct(std::vector<SortKey>* order, Block* block);
+
+  // These are defined in bind_from.cc.
+  Table from(const TableReference& reference, Block* outer);
+  Table source(const Name& text, bool is_pipe = false);
+  Table named_table(const Name& name);
+  Table join(const TableReference& reference, Block* outer);
+  std::vector<Expr> match_using(const TableReference& reference, const Table& left, const Table& right, Table* joined);
+  void join_relations(const TableReference& reference, const Table& left, const Table& right,
+                      std::vector<Expr> conditions, Table* joined);
+
+  // These are defined in bind_table_function.cc.
+  Table table_function(const TableReference& function, Block* outer);
+  NamedColumn unnest_column(const TableReference& function, Block* block);
+  Table range(const TableReference& function);
+  std::vector<Expr> time_window(const TableReference& function, Block* block);
+  std::string window_length(const Syntax& length, int64_t* micros);
+
+  // These are defined in bind_expression.cc.
+  Expr expression(const Syntax& tree, Block* block);  // Before grouping has been applied.
+  Expr value(const Syntax& tree, Block* block);
+  Expr condition(const Syntax& tree, Block* block);
+  Expr constant(const Syntax& tree);
+  Expr column(const Syntax& name, Block* block);
+  Expr unknown_column(const Syntax& name, Block* block);
+  Expr call(const Syntax& tree, Block* block);
+  Expr comparison(const std::string& sign, const std::vector<Expr>& left, const std::vector<Expr>& right, uint32_t at);
+  std::vector<Expr> row_of(const Syntax& tree, Block* block);
+  Expr regrouped(Expr value, const Block& block);
+  Expr unnest(const Syntax& array, uint32_t at, Block* block);
+
+  // These are defined in bind_subquery.cc.
+  Table subquery(const Syntax& tree, Block* block, size_t columns);
+  bool join_semi(const Syntax& condition, Block* block);
+  std::vector<Expr> attach_calls(const RelationPtr& rows, std::vector<Call> calls, uint32_t at, Block* block);
+  Expr scalar_subquery(const Syntax& tree, Block* block);
+  Expr exists(const Syntax& tree, Block* block);
+  Expr quantified(const std::string& sign, const Syntax& left, const Syntax& rows, bool for_all, Block* block);
+  Expr membership(const Expr& wanted, const Table& rows, uint32_t at, Block* block);
+
+  // These are defined in bind_grouping.cc and bind_aggregate.cc.
+  static std::vector<const Syntax*> calls_in(const Query& query, bool (*wanted)(const Syntax&));
+  void group(const Query& query, Block* block);
+  bool uses_aggregate_alias(const Syntax& tree, const Block& block);
+  std::vector<GroupingSet> grouping_sets(const Syntax& element, Block* block);
+  GroupingSet group_keys(const Syntax& element, Block* block);
+  void aggregate_sets(const std::vector<GroupingSet>& sets, const std::vector<Call>& calls,
+                      const std::vector<const Syntax*>& groupings, uint32_t at, Block* block);
+  Expr aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block* block);
+  Expr add_call(Call call, Type type, std::vector<Call>* calls);
+  Expr quantile_call(Call call, std::vector<Call>* calls, uint32_t at);
+  Expr list_call(Call call, std::vector<Call>* calls, uint32_t at);
+  Call call_with_arguments(const rows::CallClauses& clauses, Block* block);
+  std::vector<SortKey> order_of(const std::vector<rows::OrderKey>& keys, Block* block);
+
+  // These are defined in bind_over.cc.
+  void window_functions(const Query& query, Block* block);
+  rows::CallClauses with_named_window(const Syntax& tree, const Block& block);
+  std::string frame_text(const rows::Frame& frame);
+
+  const std::string_view text_;
+  const Script& script_;
+  const InspectSource& inspect_;
+  const std::string pipe_;
+  PlanBuilder& builder_;
+  std::set<std::vector<std::string>> typed_paths_;  // Every name and path in the script.
+  std::map<std::string, std::shared_ptr<const Source>> sources_;
+  std::vector<Definition> definitions_;  // Later ones win.
+  bool integer_division_ = false;
+  size_t depth_ = 0;  // Of expression(), which aliases can make deeper than the syntax.
+  BoundScript result_;
+};
+
+bool is_aggregate_call(const Syntax& tree);  // With any clauses but OVER.
+bool is_window_call(const Syntax& tree);
+bool is_ranking_or_offset(std::string_view function);  // It exists only as a window function.
+bool contains_call(const Syntax& tree, bool (*wanted)(const Syntax&));
+// Checks the number of arguments, and returns the type of the result. The function has the name that the verbs use.
+Type aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder);
+}  // namespace rs::sql

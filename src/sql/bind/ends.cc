@@ -1,0 +1,129 @@
+#include "sql/bind/ends.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/quote.h"
+#include "format/data_type.h"
+#include "plan/bind/bind.h"
+#include "plan/syntax/job_text.h"
+#include "plan/syntax/parse_job.h"
+#include "rows/expr/caret.h"
+
+namespace rs::sql {
+namespace {
+constexpr double kRowsOfUnknownSource = 10'000, kBytesOfUsualRow = 100;
+
+// Returns "csv:" and the like, or nothing for any other extension.
+std::string format_of_path(std::string path) {
+  constexpr std::pair<std::string_view, const char*> kFormats[] = {
+      {".csv", "csv:"},     {".tsv", "csv:"},         {".json", "json:"}, {".jsonl", "json:"},
+      {".ndjson", "json:"}, {".parquet", "parquet:"}, {".avro", "avro:"}};
+  absl::AsciiStrToLower(&path);
+  for (const std::string_view compression : {".gz", ".zst"})
+    if (path.ends_with(compression)) path.resize(path.size() - compression.size());
+  for (const auto& [extension, format] : kFormats)
+    if (path.ends_with(extension)) return format;
+  return "";
+}
+
+// The characters of a pattern keep their meaning, and all others are literal.
+std::string quoted_path(const std::string& path) {
+  std::string word;
+  for (size_t begin = 0; begin < path.size();) {
+    const size_t end = std::min(path.find_first_of("*?[]", begin), path.size());
+    if (end > begin) word += quote_word(path.substr(begin, end - begin));
+    word += path.substr(end, 1);
+    begin = end + 1;
+  }
+  return word;
+}
+
+// `format` is used instead of the extension's. An explicit `file:`, and a source with stages, stay as they are.
+std::string with_format(const std::string& text, std::string format) {
+  const size_t word_end = std::min(text.find_first_of(" \t\n|"), text.size());
+  const bool has_stages = text.find('|') != text.npos;
+  const bool is_path = !has_stages && text.find('=', word_end) == text.npos;
+  const bool has_scheme = has_known_scheme(text) || text.find("://") < word_end;
+  const std::string path = is_path && !has_scheme ? text : text.substr(0, word_end);
+  const std::string scheme = text.substr(0, text.find(':'));
+  if (has_scheme && (scheme == "csv" || scheme == "json" || find_codec(scheme) != nullptr)) return text;
+  if (format.empty() && !(has_scheme && (has_stages || scheme == "file"))) format = format_of_path(path);
+  if (has_scheme || text == "-") return format + text;
+  return (format.empty() ? "file:" : format) + quoted_path(path) + text.substr(path.size());
+}
+
+Type type_of_declared(const DataType& declared) {
+  using enum DataType::Kind;
+  if (declared.kind >= kInt8 && declared.kind <= kUint64) return Type::kInteger;
+  if (declared.kind == kDecimal) return Type::kFixedPoint;
+  if (declared.kind == kBoolean) return Type::kBoolean;
+  return declared.kind == kText ? Type::kText : declared.kind == kDate ? Type::kDate : Type::kAny;
+}
+
+void describe_columns(const JobSpec& job, const LogicalPlan& plan, Source* source) {
+  const Edge& edge = plan.sink().output;
+  source->has_records = edge.form == Edge::Form::kRecords;
+  if (edge.form == Edge::Form::kLines) source->names = {"line"};
+  const auto add = [source](const std::string& name) {
+    if (std::ranges::count(source->names, name) == 0) source->names.push_back(name);
+  };
+  const auto keeps_members = [](const StageSpec& stage) {
+    const std::optional<VerbType> type = stage.type();
+    return type && (selects_rows(*type) || type == VerbType::kProject || type == VerbType::kUnnest ||
+                    type == VerbType::kKey || type == VerbType::kLookup || type == VerbType::kOver);
+  };
+  const std::optional<SourceTable>& table = job.source.table;
+  const bool has_sample = source->has_records && table && std::ranges::all_of(job.stages, keeps_members);
+  if (has_sample)
+    for (const std::string& path : table->names) add(path.substr(0, path.find('.')));
+  source->has_all_names = !source->has_records || (has_sample && table->has_all_names && !table->names.empty());
+  for (const Edge::Column& column : edge.columns) add(column.name);
+  if (!table || !job.stages.empty()) return;
+  for (const DataType& column : parse_schema(table->schema).value_or(DataType()).children)
+    source->types[column.name] = type_of_declared(column);
+}
+}  // namespace
+
+StatusOr<Source> describe_source(const std::string& text, bool is_job, const InspectSource& inspect) {
+  const std::string trimmed(absl::StripAsciiWhitespace(text));
+  if (trimmed.empty()) return make_error(ErrorId::kQuery, "the source is empty", {{"next", "write FROM 'a.csv'"}});
+  RS_ASSIGN_OR_RETURN(job, parse_job(is_job ? text : with_format(trimmed, "")));
+  if (!job.sink.is_stdout() || job.sink.is_table())
+    return make_error(ErrorId::kQuery, "a source cannot have a sink", {{"next", "write COPY (SELECT ...) TO 'SINK'"}});
+  Source source{.job = one_line(job), .is_live = job.unbounded()};
+  RS_ASSIGN_OR_RETURN(size, inspect(&job));
+  RS_ASSIGN_OR_RETURN(plan, bind_job(job));
+  describe_columns(job, plan, &source);
+  source.has_windows = plan.sink().output.windowed;
+  source.has_updates = !plan.sink().output.only_appends();
+  source.is_reread = job.source.is_container() && job.stages.empty() && !source.is_live && !job.reads_stdin();
+  source.rows = size.rows > 0    ? static_cast<double>(size.rows)
+                : size.bytes > 0 ? static_cast<double>(size.bytes) / kBytesOfUsualRow + 1
+                                 : kRowsOfUnknownSource;
+  RS_CHECK(source.has_records || !source.names.empty(), "rows have columns");
+  return source;
+}
+
+StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::pair<Name, std::string>>& options) {
+  std::string format, settings;
+  for (const auto& [name, value] : options) {
+    const std::string lower = absl::AsciiStrToLower(value);
+    if (name.text == "format" && !format_of_path("." + lower).empty())
+      format = format_of_path("." + lower);
+    else if (name.text == "delimiter")
+      settings += " separator=" + (value == "\t" || value == "\\t" ? "tab" : quote_word(value));
+    else if (name.text != "header" || lower != "true")
+      return rows::expression_error(name.at, "this option of COPY is not supported",
+                                    "write FORMAT csv, json, parquet or avro, or give the sink its own options");
+  }
+  const std::string trimmed(absl::StripAsciiWhitespace(text));
+  if (settings.empty() && trimmed.ends_with(".tsv") && !has_known_scheme(trimmed)) settings = " separator=tab";
+  const std::string typed = with_format(trimmed, format) + settings;
+  RS_ASSIGN_OR_RETURN(job, parse_job("stdin: > " + typed));
+  return job.sink.is_stdout() && !job.sink.is_table() ? "" : typed;
+}
+}  // namespace rs::sql

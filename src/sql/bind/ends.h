@@ -1,0 +1,17 @@
+// The strings after FROM and TO.
+#pragma once
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "sql/algebra/relation.h"
+#include "sql/compile.h"
+
+namespace rs::sql {
+// Unless `is_job` is set, a path gets the format of its extension. Errors are those of the job's parser, of `inspect`
+// and of its binder.
+StatusOr<Source> describe_source(const std::string& text, bool is_job, const InspectSource& inspect);
+// Returns what follows `>` in a job. `options` are those of COPY.
+StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::pair<Name, std::string>>& options);
+}  // namespace rs::sql

@@ -1,0 +1,117 @@
+#include "sql/compile.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "plan/syntax/job_text.h"
+#include "plan/syntax/spelling.h"
+#include "plan/syntax/words.h"
+#include "rows/expr/caret.h"
+#include "rows/expr/lexer.h"
+#include "sql/bind/binder.h"
+#include "sql/emit/emitter.h"
+#include "sql/optimize/optimize.h"
+
+namespace rs::sql {
+namespace {
+// Draws the caret. An error of a source keeps its code and its details, but points at the string in the script.
+Status in_script(const Status& error, std::string_view script, std::string_view path) {
+  const std::optional<rows::PlacedError> placed = rows::placed_error(error);
+  RS_CHECK(placed.has_value(), "every error of the compiler has a place");
+  const ErrorId id = placed->id == ErrorId::kExpression ? ErrorId::kQuery : placed->id;
+  const bool has_lines = script.find('\n') < script.find_last_not_of(" \n");
+  ErrorReport report = report_of(error_at(id, script, std::min(placed->offset, script.size()), placed->message, "",
+                                          path.empty() && has_lines ? "query" : path));
+  for (const auto& [name, value] : report_of(error).details)
+    if (name != "offset" && name != "where") report.details.emplace_back(name, value);
+  return make_error(id, report.message, report.details);
+}
+
+Status check_job_limits(const std::string& job) {
+  const Status parsed = parse_job(job).status();
+  if (parsed.ok()) return parsed;
+  return rows::expression_error(0, "the query cannot run as one job: " + std::string(report_of(parsed).message),
+                                "write a part of it to a file in a job of its own");
+}
+
+StatusOr<CompiledQuery> compile(std::string_view text, const InspectSource& inspect, const std::string& pipe,
+                                const std::string& prefix) {
+  RS_ASSIGN_OR_RETURN(script, parse_script(text));
+  PlanBuilder builder;
+  BoundScript bound = Binder(text, script, inspect, pipe, &builder).bind();
+  RS_RETURN_IF_ERROR(builder.error());
+  CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};
+  if (bound.sinks.empty()) return compiled;
+  std::vector<RelationPtr> roots;
+  for (const Sink& sink : bound.sinks) roots.push_back(sink.relation);
+  push_filters(&roots, &builder);
+  lower(&roots, &builder);
+  RS_RETURN_IF_ERROR(builder.error());
+  for (size_t i = 0; i < roots.size(); ++i) bound.sinks[i].relation = roots[i];
+  Emitter emitter(bound.sinks, prefix, &builder);
+  compiled.job = emitter.job();
+  RS_RETURN_IF_ERROR(builder.error());
+  if (pipe.empty()) RS_RETURN_IF_ERROR(check_job_limits(compiled.job));
+  compiled.explanation = emitter.explanation() + "\nas verbs: " + compiled.job + "\n";
+  return compiled;
+}
+
+StatusOr<CompiledQuery> compile_within_limit(std::string_view text, const InspectSource& inspect,
+                                             const std::string& pipe, const std::string& prefix,
+                                             std::string_view path) {
+  if (text.size() > kMaxScriptBytes)
+    return make_error(ErrorId::kQuery, absl::StrCat("the script is longer than ", kMaxScriptBytes, " bytes"),
+                      {{"next", "put long lists of values into files"}});
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  if (text.find('\0') != text.npos)
+    return make_error(ErrorId::kQuery, "the script has a zero byte, as text in UTF-16 does",
+                      {{"next", "save it as UTF-8"}});
+  StatusOr<CompiledQuery> compiled = compile(text, inspect, pipe, prefix);
+  return compiled.ok() ? compiled : in_script(compiled.status(), text, path);
+}
+
+bool is_query_stage(const StageSpec& stage) { return stage.type() == VerbType::kQuery; }
+
+// Returns the job with its first stage `sql` replaced.
+StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource& inspect) {
+  const auto stage = std::ranges::find_if(job.stages, is_query_stage);
+  if (job.pipeline_of(*stage) != 0 || stage->parallel > 0)
+    return at_stage(
+        job, *stage,
+        make_error(ErrorId::kVerbUse, "sql: it can only be a stage of the main pipeline, without a number of tasks",
+                   {{"next", "name the other sources in the query, and other sinks with COPY in rainstorm sql"}}));
+  JobSpec before = job, after = job;
+  before.stages.assign(job.stages.begin(), stage);
+  before.sink = {};
+  after.stages.assign(stage + 1, job.stages.end());
+  const std::string prefix = absl::StrCat("sql", job.branches.size(), "_"), pipe = one_line(before);
+  RS_ASSIGN_OR_RETURN(compiled, compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, ""));
+  if (compiled.job.find(pipe) == std::string::npos)
+    return at_stage(job, *stage,
+                    make_error(ErrorId::kIgnoredStage, "sql: the query does not read the rows of the pipe",
+                               {{"next", "write SELECT ... FROM input, or omit FROM"}}));
+  return compiled.job + one_line(after).substr(one_line({.source = job.source}).size());
+}
+}  // namespace
+
+StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSource& inspect, std::string_view path) {
+  return compile_within_limit(script, inspect, "", "sql_", path);
+}
+
+bool has_query_stage(const JobSpec& job) { return std::ranges::any_of(job.stages, is_query_stage); }
+
+StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect) {
+  JobSpec expanded = job;
+  // A source of a query may have such a stage too, which stays, and is refused.
+  for (auto left = std::ranges::count_if(job.stages, is_query_stage); left > 0; --left) {
+    RS_ASSIGN_OR_RETURN(line, expand_first_query(expanded, inspect));
+    RS_ASSIGN_OR_RETURN(parsed, parse_job(line));
+    expanded = std::move(parsed);
+  }
+  return one_line(expanded);
+}
+}  // namespace rs::sql

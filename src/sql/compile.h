@@ -1,0 +1,49 @@
+// Compiles SQL to a job of verbs, so that both front ends share the logical plan, the engine and its guarantees
+// (docs/design/0070-sql.md). Compiling is pure: the same text and the same facts about its sources give the same job.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "plan/job.h"
+
+namespace rs::sql {
+constexpr size_t kMaxScriptBytes = size_t{256} << 10;
+
+struct SourceSize {
+  uint64_t bytes = 0, rows = 0;  // Estimates for the order of joins. Zero means unknown.
+};
+
+// Prepares a job that has one string of a FROM clause, so that bind_job() finds its columns: sets the tables of its
+// sources and lookups, and recognizes its programs. It leaves a table unset if looking would consume rows, as on a
+// pipe. Returns the size of the job's first source.
+using InspectSource = std::function<StatusOr<SourceSize>(JobSpec* job)>;
+
+struct CompiledQuery {
+  std::string job;          // A one-liner for parse_job(). It is empty if the script only has definitions.
+  bool explains = false;    // The last statement is EXPLAIN, so the job must be described instead of run.
+  std::string explanation;  // The optimized plan, the state that it keeps, and the job. It ends with a line feed.
+  std::vector<std::string> names;          // Of the script's tables and views and of their columns, for completion.
+  std::vector<std::string> warnings = {};  // The result may not be what the user means.
+};
+
+// `path` names the file that holds the script, if any. Errors have a caret: kQuery, kNeedsRetractions, and those of
+// `inspect`.
+StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSource& inspect,
+                                       std::string_view path = {});
+
+// Returns the one-liner in which each stage `sql` of `job` is replaced by the stages of its query.
+bool has_query_stage(const JobSpec& job);
+StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect);
+
+// True if the text begins like a statement of SQL, and not like a one-liner or a job file.
+bool looks_like_sql(std::string_view text);
+// Splits text after each semicolon outside quotes and comments. The last part is what follows the last semicolon.
+std::vector<std::string_view> split_statements(std::string_view text);
+// The keywords, for completion.
+std::vector<std::string_view> keywords();
+}  // namespace rs::sql

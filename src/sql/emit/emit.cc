@@ -1,0 +1,178 @@
+// The shape of the job, and the relations without state.
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "sql/emit/emitter.h"
+
+namespace rs::sql {
+namespace {
+// The columns that a relation takes from its inputs, if `wanted` are those that it must give.
+ColumnSet used_columns(Relation relation, const ColumnSet& wanted) {
+  const bool computes_all = relation.kind == Relation::Kind::kProject || relation.kind == Relation::Kind::kAggregate;
+  if (relation.kind == Relation::Kind::kProject)
+    std::erase_if(relation.outputs, [&](const Output& output) { return !wanted.contains(output.id); });
+  std::erase_if(relation.calls, [&](const Call& call) { return !wanted.contains(call.id); });
+  if (relation.kind == Relation::Kind::kOver && relation.calls.empty()) return wanted;
+  ColumnSet used = computes_all ? ColumnSet() : wanted;
+  for_each_expr(&relation, [&](const Expr* value) { add_columns(*value, &used); });
+  return used;
+}
+}  // namespace
+
+Emitter::Emitter(const std::vector<Sink>& sinks, std::string prefix, PlanBuilder* builder)
+    : sinks_(sinks), prefix_(std::move(prefix)), builder_(*builder) {
+  RS_CHECK(!sinks.empty(), "a job has a result");
+  std::vector<RelationPtr> roots;
+  for (const Sink& sink : sinks) {
+    roots.push_back(sink.relation);
+    for (const auto& [name, id] : sink.columns) needed_[sink.relation.get()].insert(id);
+    for (const RelationPtr& step :
+         sink.columns.empty() ? in_dependency_order({sink.relation}) : std::vector<RelationPtr>())
+      whole_.insert(step.get());
+  }
+  consumers_ = count_consumers(roots);
+  find_needed_columns(roots);
+  // The other sinks follow the last stage of the main pipeline whose rows they use, or else its source.
+  roots.pop_back();
+  const std::map<const Relation*, int> of_others = count_consumers(roots);
+  for (other_sinks_after_ = sinks.back().relation.get();
+       !of_others.contains(other_sinks_after_) && !other_sinks_after_->inputs.empty();)
+    other_sinks_after_ = other_sinks_after_->input().get();
+}
+
+void Emitter::find_needed_columns(const std::vector<RelationPtr>& roots) {
+  const std::vector<RelationPtr> order = in_dependency_order(roots);
+  for (const RelationPtr& relation : std::views::reverse(order)) {
+    if (relation->scan != nullptr) source_uses_[relation->scan->source->job] += consumers_.at(relation.get());
+    const ColumnSet used = used_columns(*relation, needed_[relation.get()]);
+    for (const RelationPtr& input : relation->inputs) {
+      ColumnSet& of_input = needed_[input.get()];
+      std::ranges::set_intersection(used, columns_of(*input), std::inserter(of_input, of_input.end()));
+    }
+  }
+}
+
+std::string Emitter::job() { return result(sinks_.back()); }
+
+std::string Emitter::result(const Sink& sink) {
+  Pipeline rows = emit(sink.relation);
+  std::vector<Selected> columns;
+  for (const auto& [name, id] : sink.columns) columns.push_back({builder_.column(id), id, name});
+  if (!columns.empty()) rows.select(&columns, sink.relation->at);
+  return sink.text.empty() ? rows.text() : rows.text() + " > " + sink.text;
+}
+
+// Drops the columns that the consumers of the relation do not need, before a stage that stores whole rows.
+void Emitter::narrow(const Relation& relation, Pipeline* rows) {
+  if (whole_.contains(&relation)) return;
+  std::vector<Selected> columns = rows->keep(needed(relation));
+  rows->select(&columns, relation.at);
+}
+
+Pipeline Emitter::emit(const RelationPtr& relation) {
+  if (const auto found = shared_.find(relation.get()); found != shared_.end()) return found->second;
+  Pipeline rows = emit_once(*relation);
+  if (consumers_.at(relation.get()) > 1 && relation->scan == nullptr) {
+    narrow(*relation, &rows);
+    const std::string name = share(&rows, relation->at);
+    shared_.emplace(relation.get(), rows).first->second.restart(name);
+  }
+  if (relation.get() != other_sinks_after_) return rows;
+  other_sinks_after_ = nullptr;
+  for (size_t i = 0; i + 1 < sinks_.size(); ++i) rows.add("builtin also (" + result(sinks_[i]) + ")", relation->at);
+  return rows;
+}
+
+std::string Emitter::share(Pipeline* rows, uint32_t at) {
+  std::string name = absl::StrCat("result:", prefix_, ++results_);
+  rows->add("tee (> " + name + ")", at);
+  return name;
+}
+
+Pipeline Emitter::emit_once(const Relation& relation) {
+  using enum Relation::Kind;
+  if (relation.kind == kScan) return scan(relation);
+  if (relation.kind == kProject) return project(relation);
+  if (relation.kind == kAggregate) return aggregate(relation);
+  if (relation.kind == kTop) return top(relation);
+  if (relation.kind == kJoin) return join(relation);
+  if (relation.kind == kUnion) return unite(relation);
+  Pipeline rows = emit(relation.input());
+  if (relation.kind == kFilter) {
+    rows.filter(all_of(relation.conditions), relation.at);
+  } else if (relation.kind == kLimit) {
+    narrow(relation, &rows);
+    rows.add(absl::StrCat("builtin limit ", relation.limit ? absl::StrCat(*relation.limit) : "all",
+                          relation.offset > 0 ? absl::StrCat(" offset ", relation.offset) : ""),
+             relation.at);
+  } else if (relation.kind == kSort) {
+    sort(relation, &rows);
+  } else if (relation.kind == kOver) {
+    over(relation, &rows);
+  } else {
+    RS_CHECK(relation.kind == kUnnest, "lowering has left a time window only where a verb takes it");
+    unnest(relation, &rows);
+  }
+  return rows;
+}
+
+// A source is read once, so that all its uses see the same rows in each epoch.
+Pipeline Emitter::scan(const Relation& relation) {
+  const Source& source = *relation.scan->source;
+  if (source.is_live && source.has_updates)
+    builder_.fail(relation.at, needs_retractions("the rows of this source replace earlier ones",
+                                                 "put a window before its aggregate"));
+  Pipeline rows(source.job, &builder_);
+  if (const auto found = shared_sources_.find(source.job); found != shared_sources_.end())
+    rows.restart(found->second);
+  else if (source_uses_.at(source.job) > 1 && !source.is_reread)
+    shared_sources_[source.job] = share(&rows, relation.at);
+  for (const auto& [id, path] : relation.scan->paths) {
+    const auto quote = [&source](std::string* out, const std::string& step) {
+      *out += quoted_name(step, source.has_records);
+    };
+    rows.read_as(id, absl::StrJoin(path, ".", quote));
+  }
+  return rows;
+}
+
+Pipeline Emitter::project(const Relation& relation) {
+  Pipeline rows = emit(relation.input());
+  std::vector<Output> outputs = relation.outputs;
+  std::erase_if(outputs, [wanted = needed(relation)](const Output& output) { return !wanted.contains(output.id); });
+  if (std::ranges::all_of(outputs, &Expr::is_column, &Output::value)) {
+    rows.alias(outputs);
+    return rows;
+  }
+  std::vector<Selected> columns;
+  for (const Output& output : outputs) columns.push_back({output.value, output.id});
+  rows.select(&columns, relation.at);
+  return rows;
+}
+
+Pipeline Emitter::unite(const Relation& relation) {
+  Pipeline first = emit(relation.inputs[0]);
+  std::vector<Selected> columns = first.keep(needed(relation));
+  first.select(&columns, relation.at);
+  Pipeline second = emit(relation.inputs[1]);
+  second.select(&columns, relation.at);
+  first.add("union (" + second.text() + ")", relation.at);
+  first.times.clear();
+  first.bounds.clear();
+  return first;
+}
+
+void Emitter::unnest(const Relation& relation, Pipeline* rows) {
+  const Output& element = relation.outputs.at(0);
+  ColumnSet others = needed(relation);
+  others.erase(element.id);
+  std::vector<Selected> columns = rows->keep(others);
+  columns.push_back({element.value, element.id});
+  rows->select(&columns, relation.at);
+  rows->add("builtin unnest " + columns.back().name, relation.at);
+}
+}  // namespace rs::sql

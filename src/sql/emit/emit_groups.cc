@@ -1,0 +1,246 @@
+// Aggregates, ranking, sorting and window functions.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "sql/emit/emitter.h"
+
+namespace rs::sql {
+namespace {
+constexpr const char* kOpenWindows = "the open windows";
+
+// The verbs put nulls last, so a further key moves them.
+std::string order_text(const std::vector<SortKey>& order, const Pipeline& rows) {
+  std::vector<std::string> keys;
+  for (const SortKey& key : order) {
+    if (key.nulls_first) keys.push_back(rows.spell(test_expr("is_null", {key.value})) + " desc");
+    const std::string value = rows.spell(key.value);
+    keys.push_back((uses_only(key.value, {}) ? "coalesce(" + value + ")" : value) +
+                   (key.descending ? " desc" : " asc"));
+  }
+  return absl::StrJoin(keys, ", ");
+}
+
+void add_key(const std::vector<size_t>& keys, const std::vector<Selected>& columns, uint32_t at, Pipeline* rows) {
+  std::vector<std::string> names;
+  for (const size_t key : keys)
+    if (std::ranges::count(names, columns[key].name) == 0) names.push_back(columns[key].name);
+  if (!names.empty()) rows->add("by " + absl::StrJoin(names, ","), at);
+}
+
+// The verbs take the first argument as a column, and refuse a constant there.
+struct PreparedCall {
+  const Call* call = nullptr;
+  std::vector<std::optional<size_t>> arguments = {};  // Indexes into the selection. A literal has none.
+  std::optional<size_t> filter = {};
+
+  std::string text(const std::vector<Selected>& columns, const Pipeline& rows) const {
+    std::vector<std::string> parts;
+    for (size_t i = 0; i < arguments.size(); ++i)
+      parts.push_back(arguments[i] ? columns[*arguments[i]].name : rows.spell(call->arguments[i]));
+    return absl::StrCat(call->function, call->is_distinct ? "(distinct " : "(", absl::StrJoin(parts, ", "), ")",
+                        call->ignores_nulls ? " ignore nulls" : "",
+                        filter ? " filter (where " + columns[*filter].name + ")" : "");
+  }
+};
+
+std::vector<PreparedCall> prepare_calls(const Relation& relation, const ColumnSet& wanted,
+                                        std::vector<Selected>* columns) {
+  std::vector<PreparedCall> calls;
+  for (const Call& call : relation.calls) {
+    if (!wanted.contains(call.id)) continue;
+    PreparedCall& prepared = calls.emplace_back(PreparedCall{&call});
+    for (const Expr& argument : call.arguments) {
+      const bool is_value =
+          (prepared.arguments.empty() && call.function != "ntile") || call.function.starts_with("arg_");
+      const bool needs_column = is_value || !uses_only(argument, {});
+      prepared.arguments.push_back(needs_column ? std::optional(Pipeline::include(argument, columns)) : std::nullopt);
+    }
+    if (!call.filter.empty()) prepared.filter = Pipeline::include(call.filter[0], columns);
+  }
+  return calls;
+}
+
+const Relation* window_before(const Relation& relation) {
+  return relation.input()->kind == Relation::Kind::kTimeWindow ? relation.input().get() : nullptr;
+}
+
+// Returns the name that the verbs give the key, if it is a bound of these windows.
+std::optional<std::string> bound_name(const Expr& key, const Relation* windows) {
+  if (windows == nullptr || !key.is_column()) return std::nullopt;
+  if (key.column == windows->window.start) return "window_start";
+  return key.column == windows->window.end ? std::optional<std::string>("window_end") : std::nullopt;
+}
+
+std::optional<size_t> include_time(const Relation* windows, std::vector<Selected>* columns) {
+  if (windows == nullptr || windows->order.empty()) return std::nullopt;
+  return Pipeline::include(windows->order[0].value, columns);
+}
+
+void add_bound(ColumnId id, const std::string& name, const Relation& windows, Pipeline* rows) {
+  rows->read_as(id, quoted_name(name));
+  if (!windows.order.empty()) rows->times.insert(id);
+  if (windows.window.kind != TimeWindow::Kind::kSession) rows->bounds.insert(id);
+}
+}  // namespace
+
+std::string Emitter::delay_option(const Expr& time) const {
+  return time.is_column() && !builder_.facts(time.column).delay.empty() ? " delay=" + builder_.facts(time.column).delay
+                                                                        : "";
+}
+
+void Emitter::open_window(const Relation& windows, const std::string& time, Pipeline* rows) {
+  const TimeWindow& window = windows.window;
+  std::string stage = (window.kind == TimeWindow::Kind::kSession ? "window session " : "window ") + window.size;
+  if (window.kind == TimeWindow::Kind::kHop) stage += " every " + window.step;
+  if (!time.empty())
+    stage += " on " + time + (window.options.contains("delay") ? "" : delay_option(windows.order[0].value));
+  for (const auto& [name, value] : window.options) absl::StrAppend(&stage, " ", name, "=", value);
+  rows->add(stage, windows.at);
+}
+
+Pipeline Emitter::aggregate(const Relation& relation) {
+  const Relation* const windows = window_before(relation);
+  Pipeline rows = emit(windows != nullptr ? windows->input() : relation.input());
+  if (relation.is_live && windows == nullptr) check_live_aggregate(relation, rows);
+  std::vector<Selected> columns;
+  std::vector<size_t> keys;
+  for (const Output& key : relation.outputs) {
+    if (bound_name(key.value, windows)) continue;
+    keys.push_back(columns.size());
+    columns.push_back({key.value, key.id});
+  }
+  const std::vector<PreparedCall> calls = prepare_calls(relation, needed(relation), &columns);
+  const std::optional<size_t> time = include_time(windows, &columns);
+  rows.select(&columns, relation.at);
+  const bool ends = windows != nullptr || !rows.bounds.empty();
+  states_[&relation] = !relation.is_live ? "one row for each group" : ends ? kOpenWindows : "every key, WITHOUT BOUND";
+  if (windows != nullptr) open_window(*windows, time ? columns[*time].name : "", &rows);
+  add_key(keys, columns, relation.at, &rows);
+  std::vector<Selected> results;
+  for (const size_t key : keys)
+    results.push_back({builder_.column(*columns[key].id), columns[key].id, columns[key].name});
+  if (windows != nullptr || rows.bounds.empty()) rows.times = rows.bounds = {};
+  rows.reset(results);
+  if (relation.is_live && !ends) {
+    rows.add("builtin dedup", relation.at);
+    return rows;
+  }
+  std::vector<std::string> items;
+  for (const PreparedCall& call : calls)
+    items.push_back(rows.add_column(call.call->id) + " = " + call.text(columns, rows));
+  if (items.empty())
+    items.push_back(rows.add_column(builder_.new_column("count", Type::kInteger).column) + " = count()");
+  rows.add("builtin stats " + absl::StrJoin(items, ", "), relation.at);
+  for (const Output& key : relation.outputs)
+    if (const std::optional<std::string> name = bound_name(key.value, windows))
+      add_bound(key.id, *name, *windows, &rows);
+  if (windows != nullptr) rows.forget_names();
+  return rows;
+}
+
+// Without a window, only distinct rows can be emitted once.
+void Emitter::check_live_aggregate(const Relation& relation, const Pipeline& rows) {
+  const auto is_bound = [&](const Output& key) {
+    return key.value.is_column() && rows.bounds.contains(key.value.column);
+  };
+  if (std::ranges::any_of(relation.outputs, is_bound)) return;
+  if (relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows) return;
+  builder_.fail(relation.at,
+                needs_retractions("on live input, each new row could change the result of this aggregate or subquery",
+                                  "write FROM tumble(t, time, INTERVAL '1 minute') and GROUP BY window_start, or "
+                                  "sum(x) OVER (ORDER BY time) for a running total"));
+}
+
+Pipeline Emitter::top(const Relation& relation) {
+  const Relation* const windows = window_before(relation);
+  const RelationPtr& input = windows != nullptr ? windows->input() : relation.input();
+  Pipeline rows = emit(input);
+  const auto is_bound = [&](const Expr& key) { return key.is_column() && rows.bounds.contains(key.column); };
+  if (relation.is_live && windows == nullptr && std::ranges::none_of(relation.partition, is_bound))
+    builder_.fail(
+        relation.at,
+        needs_retractions("on live input, each new row could change which rows come first",
+                          "rank each window: QUALIFY rank() OVER (PARTITION BY window_end ORDER BY n DESC) <= 3"));
+  states_[&relation] = relation.is_live ? kOpenWindows : "the first rows of each key";
+  std::vector<Selected> columns = rows.keep(needed(*input));
+  std::vector<size_t> keys;
+  for (const Expr& key : relation.partition)
+    if (!bound_name(key, windows) && !is_bound(key)) keys.push_back(Pipeline::include(key, &columns));
+  const std::optional<size_t> time = include_time(windows, &columns);
+  if (!whole_.contains(&relation)) rows.select(&columns, relation.at);
+  if (windows != nullptr) open_window(*windows, time ? columns[*time].name : "", &rows);
+  add_key(keys, columns, relation.at, &rows);
+  rows.add(
+      absl::StrCat("top ", *relation.limit, " ", order_text(relation.order, rows), relation.has_ties ? " ties" : ""),
+      relation.at);
+  if (windows == nullptr) return rows;
+  rows.times = rows.bounds = {};
+  add_bound(windows->window.start, "window_start", *windows, &rows);
+  add_bound(windows->window.end, "window_end", *windows, &rows);
+  rows.forget_names();
+  return rows;
+}
+
+void Emitter::sort(const Relation& relation, Pipeline* rows) {
+  if (relation.is_live)
+    builder_.fail(relation.at,
+                  needs_retractions("live input never ends, so it cannot be sorted",
+                                    "remove ORDER BY; the results of windows come in the order of their ends"));
+  states_[&relation] = "all rows";
+  narrow(*relation.input(), rows);
+  rows->add("sort " + order_text(relation.order, *rows), relation.at);
+  rows->times = rows->bounds = {};
+}
+
+void Emitter::over(const Relation& relation, Pipeline* rows) {
+  std::vector<Selected> columns = rows->keep(needed(*relation.input()));
+  const std::vector<PreparedCall> calls = prepare_calls(relation, needed(relation), &columns);
+  if (calls.empty()) return;
+  if (relation.is_live) check_live_over(relation);
+  states_[&relation] = !relation.is_live            ? "all rows"
+                       : relation.partition.empty() ? "the frame, and the rows that wait for the watermark"
+                                                    : "the frame of every key, WITHOUT BOUND";
+  std::vector<size_t> keys, order;
+  for (const Expr& key : relation.partition) keys.push_back(Pipeline::include(key, &columns));
+  for (const SortKey& key : relation.order) order.push_back(Pipeline::include(key.value, &columns));
+  rows->select(&columns, relation.at);
+  add_key(keys, columns, relation.at, rows);
+  std::string ordering;
+  for (size_t i = 0; i < order.size(); ++i)
+    absl::StrAppend(&ordering, i == 0 ? "order by " : ", ", columns[order[i]].name,
+                    relation.order[i].descending ? " desc" : "", relation.order[i].nulls_first ? " nulls first" : "");
+  std::vector<std::string> items;
+  for (const PreparedCall& each : calls)
+    items.push_back(absl::StrCat(rows->add_column(each.call->id), " = ", each.text(columns, *rows), " over (", ordering,
+                                 ordering.empty() || each.call->frame.empty() ? "" : " ", each.call->frame, ")"));
+  const bool follows_time = relation.is_live && !order.empty();
+  rows->add("builtin set " + absl::StrJoin(items, ", ") + (follows_time ? delay_option(relation.order[0].value) : ""),
+            relation.at);
+  rows->times = rows->bounds = {};
+}
+
+void Emitter::check_live_over(const Relation& relation) {
+  const auto refuse = [&](const std::string& reason) {
+    builder_.fail(relation.at,
+                  needs_retractions("on live input, " + reason,
+                                    "order the window by the event time, and end its frame at the current row"));
+  };
+  if (!relation.order.empty()) {
+    const SortKey& first = relation.order[0];
+    const bool may_be_time = first.value.type == Type::kAny || first.value.type == Type::kDate ||
+                             first.value.type == Type::kTimestamp || !delay_option(first.value).empty();
+    if (first.descending || !may_be_time)
+      refuse("a new row could come first in this order, and change earlier results");
+  }
+  for (const Call& call : relation.calls) {
+    const bool has_frame = !is_ranking_or_offset(call.function) || call.function.ends_with("_value");
+    if (call.function == "percent_rank" || call.function == "cume_dist" || call.function == "ntile" ||
+        (has_frame && (call.frame.ends_with("unbounded following") || (call.frame.empty() && relation.order.empty()))))
+      refuse("`" + call.function + "` here depends on all later rows");
+  }
+  RS_CHECK(!relation.calls.empty(), "the relation computes something");
+}
+}  // namespace rs::sql

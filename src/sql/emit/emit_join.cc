@@ -1,0 +1,146 @@
+// Joins, and their bounds in time.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "sql/emit/emitter.h"
+
+namespace rs::sql {
+namespace {
+// A cross join with more rows than this on one side is divided into kCrossJoinParts keys, so that it can spill.
+constexpr double kLargestCrossJoinSide = 50'000;
+constexpr int64_t kCrossJoinParts = 64;
+
+struct ShiftedTime {
+  Expr time;
+  int64_t micros = 0;
+};
+
+ShiftedTime without_interval(const Expr& value) {
+  if (!value.is_call("+") && !value.is_call("-")) return {value};
+  const std::optional<int64_t> micros = constant_micros(value.arguments[1]);
+  constexpr int64_t kLongest = int64_t{1} << 55;
+  if (!micros || std::abs(*micros) > kLongest) return {value};
+  ShiftedTime inner = without_interval(value.arguments[0]);
+  inner.micros += value.is_call("+") ? *micros : -*micros;
+  return inner;
+}
+
+// What the conditions of a join say about left - right, in microseconds. Both ends are included.
+struct TimeDifference {
+  Expr left, right;
+  std::optional<int64_t> least = {}, most = {};
+  bool has_interval = false;
+  std::vector<Expr> conditions = {};
+};
+
+void note_difference(const Expr& condition, const ColumnSet& left, std::vector<TimeDifference>* differences) {
+  const bool is_less = condition.is_call("<") || condition.is_call("<=");
+  if (!is_less && !condition.is_call(">") && !condition.is_call(">=")) return;
+  const size_t first = uses_any(condition.arguments[0], left) ? 0 : 1;
+  const ShiftedTime a = without_interval(condition.arguments[first]),
+                    b = without_interval(condition.arguments[1 - first]);
+  if (!uses_only(a.time, left) || uses_any(b.time, left) || uses_only(b.time, {})) return;
+  auto found =
+      std::ranges::find_if(*differences, [&](auto& each) { return each.left == a.time && each.right == b.time; });
+  if (found == differences->end()) found = differences->insert(found, {a.time, b.time});
+  const int64_t bound = b.micros - a.micros, strict = condition.text.size() == 1 ? 1 : 0;
+  if (is_less == (first == 0))
+    found->most = std::min(found->most.value_or(INT64_MAX), bound - strict);
+  else
+    found->least = std::max(found->least.value_or(INT64_MIN), bound + strict);
+  found->has_interval |= a.micros != 0 || b.micros != 0;
+  found->conditions.push_back(condition);
+}
+
+Expr later_by(Expr time, int64_t micros) {
+  if (micros <= 0) return time;
+  return call_expr("+", Type::kTimestamp, {call_expr("cast_time", Type::kTimestamp, {time}), interval_expr(micros)});
+}
+}  // namespace
+
+// `within` is symmetric. An inner join filters afterwards, and a left join moves one time to the middle of the range.
+std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, const Pipeline& left, const Pipeline& right,
+                                                      JoinConditions* split) {
+  if (!join.inputs[0]->is_live || !join.inputs[1]->is_live) return std::nullopt;
+  const auto has_watermark = [this](const Expr& time, const Pipeline& rows) {
+    return time.is_column() && (rows.times.contains(time.column) || !delay_option(time).empty());
+  };
+  for (const auto& [a, b] : split->keys)
+    if (has_watermark(a, left) && has_watermark(b, right)) return TimeBound{a, b, 0, delay_option(a)};
+  std::vector<TimeDifference> differences;
+  for (const Expr& condition : split->others) note_difference(condition, columns_of(*join.inputs[0]), &differences);
+  for (const TimeDifference& each : differences) {
+    if (!each.least || !each.most || !each.has_interval || *each.least > *each.most) continue;
+    const std::string delay = delay_option(delay_option(each.left).empty() ? each.right : each.left);
+    if (join.join == JoinKind::kInner)
+      return TimeBound{each.left, each.right, std::max(std::abs(*each.least), std::abs(*each.most)), delay};
+    if ((*each.most - *each.least) % 2 != 0) continue;
+    const int64_t middle = (*each.least + *each.most) / 2;
+    for (const Expr& condition : each.conditions) std::erase(split->others, condition);
+    return TimeBound{later_by(each.left, -middle), later_by(each.right, middle), *each.most - middle, delay};
+  }
+  return std::nullopt;
+}
+
+// The rows of one key must fit in memory, so a large side is spread by a hash, and the other is repeated for each part.
+std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline* left, Pipeline* right) {
+  const size_t large = join.join == JoinKind::kInner && join.inputs[1]->rows > join.inputs[0]->rows ? 1 : 0;
+  const Relation &spread = *join.inputs[large], &repeated = *join.inputs[1 - large];
+  if (spread.rows < kLargestCrossJoinSide || needed(spread).empty()) return {integer_expr(1), integer_expr(1)};
+  Pipeline& copies = large == 0 ? *right : *left;
+  const Expr part = builder_.new_column("part", Type::kInteger);
+  std::vector<Selected> columns = copies.keep(needed(repeated));
+  columns.push_back({numbers_below(kCrossJoinParts), part.column});
+  copies.select(&columns, join.at);
+  copies.add("builtin unnest " + columns.back().name, join.at);
+  std::vector<Expr> values;
+  for (const ColumnId id : needed(spread)) values.push_back(builder_.column(id));
+  const Expr hash = call_expr("%", Type::kInteger,
+                              {call_expr("hash", Type::kInteger, std::move(values)), integer_expr(kCrossJoinParts)});
+  return large == 0 ? std::pair(hash, part) : std::pair(part, hash);
+}
+
+Pipeline Emitter::join(const Relation& relation) {
+  RS_CHECK(relation.join <= JoinKind::kLeft, "lowering has removed the other kinds");
+  Pipeline left = emit(relation.inputs[0]), right = emit(relation.inputs[1]);
+  JoinConditions split =
+      split_conditions(relation.conditions, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1]));
+  const std::optional<TimeBound> bound = time_bound(relation, left, right, &split);
+  const bool is_left = relation.join == JoinKind::kLeft,
+             may_grow = relation.inputs[0]->is_live && relation.inputs[1]->is_live;
+  if (is_left && relation.inputs[1]->is_live && (!bound || !split.others.empty()))
+    builder_.fail(
+        relation.at,
+        needs_retractions("a row without a match may still get one from the live input",
+                          "join only on equalities and on b.time BETWEEN a.time AND a.time + INTERVAL '10 minutes'"));
+  states_[&relation] = bound      ? "the rows of the last " + duration_text(bound->within_micros)
+                       : may_grow ? "all rows of both inputs, WITHOUT BOUND"
+                                  : "the rows of each input until the other ends";
+  if (split.keys.empty()) split.keys = {key_of_cross_join(relation, &left, &right)};
+  if (bound) split.keys.emplace_back(bound->left, bound->right);
+  std::vector<Selected> of_left = left.keep(needed(*relation.inputs[0])),
+                        of_right = right.keep(needed(*relation.inputs[1]));
+  std::vector<std::pair<size_t, size_t>> places;
+  for (const auto& [a, b] : split.keys)
+    places.emplace_back(Pipeline::include(a, &of_left), Pipeline::include(b, &of_right));
+  left.select(&of_left, relation.at);
+  right.select(&of_right, relation.at, left.names());
+  std::vector<std::string> pairs;
+  for (const auto& [a, b] : places) pairs.push_back(of_left[a].name + "=" + of_right[b].name);
+  std::string within;
+  if (bound) {
+    within = " within " + duration_text(bound->within_micros) + " of " + pairs.back() + bound->delay;
+    pairs.pop_back();
+  }
+  left.add(absl::StrCat(is_left ? "join left (" : "join (", right.text(), ") as other on ", absl::StrJoin(pairs, ", "),
+                        within),
+           relation.at);
+  left.append_columns(right);
+  if (bound && bound->left.is_column()) left.times = {bound->left.column};
+  if (!split.others.empty()) left.filter(all_of(split.others), relation.at);
+  return left;
+}
+}  // namespace rs::sql

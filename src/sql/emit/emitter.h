@@ -1,0 +1,72 @@
+// Writes a lowered plan as a job of verbs, with only the columns that its results need.
+#pragma once
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "sql/bind/binder.h"
+#include "sql/emit/pipeline.h"
+
+namespace rs::sql {
+class Emitter {
+ public:
+  // The names of shared results begin with `prefix`.
+  Emitter(const std::vector<Sink>& sinks, std::string prefix, PlanBuilder* builder);
+  std::string job();
+  // The plan as a tree. Call it after job().
+  std::string explanation() const;
+
+ private:
+  // These are defined in emit.cc.
+  void find_needed_columns(const std::vector<RelationPtr>& roots);
+  ColumnSet needed(const Relation& relation) const { return needed_.at(&relation); }
+  void narrow(const Relation& relation, Pipeline* rows);
+  std::string result(const Sink& sink);
+  Pipeline emit(const RelationPtr& relation);
+  Pipeline emit_once(const Relation& relation);
+  std::string share(Pipeline* rows, uint32_t at);
+  Pipeline scan(const Relation& relation);
+  Pipeline project(const Relation& relation);
+  Pipeline unite(const Relation& relation);
+  void unnest(const Relation& relation, Pipeline* rows);
+
+  // These are defined in emit_groups.cc.
+  Pipeline aggregate(const Relation& relation);
+  void check_live_aggregate(const Relation& relation, const Pipeline& rows);
+  Pipeline top(const Relation& relation);
+  void open_window(const Relation& windows, const std::string& time, Pipeline* rows);
+  void sort(const Relation& relation, Pipeline* rows);
+  void over(const Relation& relation, Pipeline* rows);
+  void check_live_over(const Relation& relation);
+  std::string delay_option(const Expr& time) const;
+
+  // These are defined in emit_join.cc.
+  struct TimeBound {
+    Expr left, right;
+    int64_t within_micros = 0;
+    std::string delay = {};  // The option, if there is one.
+  };
+  Pipeline join(const Relation& relation);
+  std::optional<TimeBound> time_bound(const Relation& join, const Pipeline& left, const Pipeline& right,
+                                      JoinConditions* split);
+  std::pair<Expr, Expr> key_of_cross_join(const Relation& join, Pipeline* left, Pipeline* right);
+
+  // This is defined in explain.cc.
+  void explain(const Relation& relation, size_t depth, std::map<const Relation*, size_t>* shown,
+               std::string* text) const;
+
+  const std::vector<Sink>& sinks_;
+  const std::string prefix_;
+  PlanBuilder& builder_;
+  std::map<const Relation*, int> consumers_;
+  std::map<const Relation*, ColumnSet> needed_;
+  std::set<const Relation*> whole_;  // Their rows keep all columns of the source.
+  std::map<std::string, int> source_uses_;
+  std::map<std::string, std::string> shared_sources_;
+  std::map<const Relation*, Pipeline> shared_;
+  size_t results_ = 0;
+  const Relation* other_sinks_after_ = nullptr;
+  std::map<const Relation*, std::string> states_;  // What each keeps, for EXPLAIN.
+};
+}  // namespace rs::sql

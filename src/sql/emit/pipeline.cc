@@ -1,0 +1,149 @@
+#include "sql/emit/pipeline.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "base/check.h"
+
+namespace rs::sql {
+namespace {
+// Some stage or expression gives each of these a meaning.
+bool is_word_of_verbs(const std::string& name) {
+  constexpr std::string_view kWords[] = {
+      "all",       "and",    "as",      "asc",    "at",           "between",   "case", "current", "delay", "desc",
+      "distinct",  "else",   "end",     "escape", "every",        "false",     "fill", "filter",  "for",   "groups",
+      "idle",      "ignore", "ilike",   "in",     "inner",        "interval",  "is",   "keep",    "left",  "like",
+      "not",       "null",   "nulls",   "of",     "offset",       "on",        "or",   "order",   "other", "over",
+      "partition", "range",  "respect", "right",  "rows",         "session",   "then", "ties",    "true",  "when",
+      "where",     "with",   "within",  "zone",   "window_start", "window_end"};
+  return std::ranges::count(kWords, std::string_view(absl::AsciiStrToLower(name))) > 0;
+}
+
+bool is_name_letter(char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_'; }
+
+ColumnSet copies_of(const ColumnSet& originals, const std::vector<Selected>& columns) {
+  ColumnSet copies;
+  for (const Selected& column : columns)
+    if (column.id && column.value.is_column() && originals.contains(column.value.column)) copies.insert(*column.id);
+  return copies;
+}
+}  // namespace
+
+std::string quoted_name(const std::string& name, bool always) {
+  const bool is_plain = !name.empty() && absl::ascii_isalpha(static_cast<unsigned char>(name[0])) &&
+                        std::ranges::all_of(name, is_name_letter) && !is_word_of_verbs(name);
+  return is_plain && !always ? name : "`" + absl::StrReplaceAll(name, {{"`", "``"}}) + "`";
+}
+
+void Pipeline::add(const std::string& stage, uint32_t at) {
+  const bool has_pipeline =
+      stage.starts_with("join") || stage.starts_with("union") || stage.starts_with("builtin also");
+  if (stage.size() > rows::kMaxExpressionBytes && !has_pipeline)
+    builder_->fail(at, absl::StrCat("this clause compiles to more than ", rows::kMaxExpressionBytes, " bytes"),
+                   "put a long list of values into a file, and write IN (SELECT x FROM 'values.csv')");
+  if (builder_->spend(stage.size() / 16, at)) absl::StrAppend(&text_, " | ", stage);
+}
+
+void Pipeline::filter(const Expr& condition, uint32_t at) {
+  const std::string text = spell(condition);
+  add(text.starts_with('(') ? "where " + text : "where (" + text + ")", at);
+}
+
+std::string Pipeline::spell(const Expr& value) const {
+  if (value.is_call("proctime"))
+    builder_->fail(value.at, "proctime() can only be the time of a window",
+                   "write tumble(t, proctime(), INTERVAL '1 minute')");
+  return expr_text(value, [this](const Expr& column) {
+    const auto found = spellings_.find(column.column);
+    RS_CHECK(found != spellings_.end() || builder_->failed(), "the pipeline has every column that a stage uses");
+    return found != spellings_.end() ? found->second : "";
+  });
+}
+
+std::vector<Selected> Pipeline::keep(const ColumnSet& columns) const {
+  std::vector<Selected> kept;
+  for (const ColumnId id : columns) kept.push_back({builder_->column(id), id});
+  return kept;
+}
+
+size_t Pipeline::include(const Expr& value, std::vector<Selected>* columns) {
+  const auto index = static_cast<size_t>(std::ranges::find(*columns, value, &Selected::value) - columns->begin());
+  if (index == columns->size()) columns->push_back({value});
+  return index;
+}
+
+std::string Pipeline::unused_name(const std::string& wanted, const std::vector<std::string>& taken) const {
+  constexpr size_t kLongestName = 40;
+  std::string stem = wanted.substr(0, kLongestName);
+  std::ranges::replace_if(
+      stem, [](char c) { return !is_name_letter(c); }, '_');
+  if (stem.empty() || !absl::ascii_isalpha(static_cast<unsigned char>(stem[0]))) stem.insert(0, "c");
+  if (is_word_of_verbs(stem)) stem += '_';
+  std::string name = stem;
+  const auto is_same = [&name](const std::string& other) { return absl::EqualsIgnoreCase(other, name); };
+  for (int copy = 2; std::ranges::any_of(taken, is_same) && builder_->spend(taken.size() / 64, 0); ++copy)
+    name = absl::StrCat(stem, "_", copy);
+  return name;
+}
+
+void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::vector<std::string>& taken) {
+  if (columns->empty()) columns->push_back({integer_expr(1)});
+  std::vector<std::string> used = taken, items;
+  bool renames = false;
+  for (Selected& column : *columns) {
+    const ColumnSet inputs = columns_of(column.value);
+    const std::optional<ColumnId> like = column.id || inputs.size() != 1 ? column.id : *inputs.begin();
+    if (column.name.empty()) column.name = unused_name(like ? builder_->facts(*like).name : "value", used);
+    used.push_back(column.name);
+    const std::string name = quoted_name(column.name), value = spell(column.value);
+    items.push_back(name == value ? name : name + " = " + value);
+    renames |= name != value;
+  }
+  // Without any assignment, the verb would read the list as plain words.
+  const bool needs_expressions = !renames && std::ranges::any_of(items, [](auto& item) { return item[0] == '`'; });
+  if (needs_expressions) items[0] += " = " + items[0];
+  if (items != names_) add("select " + absl::StrJoin(items, renames || needs_expressions ? ", " : ","), at);
+  reset(*columns);
+}
+
+void Pipeline::reset(const std::vector<Selected>& columns) {
+  times = copies_of(times, columns);
+  bounds = copies_of(bounds, columns);
+  spellings_.clear();
+  names_.clear();
+  for (const Selected& column : columns) {
+    names_.push_back(column.name);
+    if (column.id) spellings_[*column.id] = column.name;
+  }
+}
+
+void Pipeline::alias(const std::vector<Output>& copies) {
+  std::vector<Selected> columns;
+  std::map<ColumnId, std::string> spellings;
+  for (const Output& copy : copies) {
+    columns.push_back({copy.value, copy.id});
+    spellings[copy.id] = spell(copy.value);
+  }
+  times = copies_of(times, columns);
+  bounds = copies_of(bounds, columns);
+  spellings_ = std::move(spellings);
+}
+
+std::string Pipeline::add_column(ColumnId id) {
+  names_.push_back(unused_name(builder_->facts(id).name, names_));
+  spellings_[id] = names_.back();
+  return names_.back();
+}
+
+void Pipeline::append_columns(const Pipeline& right) {
+  names_.insert(names_.end(), right.names_.begin(), right.names_.end());
+  spellings_.insert(right.spellings_.begin(), right.spellings_.end());
+  times.clear();
+  bounds.clear();
+}
+}  // namespace rs::sql

@@ -1,0 +1,62 @@
+#include "sql/optimize/conditions.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace rs::sql {
+namespace {
+bool is_null_with(const Expr& value, const ColumnSet& columns) {
+  if (value.is_column()) return columns.contains(value.column);
+  constexpr std::string_view kStrict[] = {"=", "!=", "<", "<=", ">",  ">=", "like", "ilike",
+                                          "+", "-",  "*", "/",  "//", "%",  "||",   "not"};
+  const auto is_null = [&](const Expr& argument) { return is_null_with(argument, columns); };
+  if (value.is_call("in")) return is_null(value.arguments[0]);
+  return std::ranges::count(kStrict, std::string_view(value.text)) > 0 && std::ranges::any_of(value.arguments, is_null);
+}
+
+void factor(const Expr& disjunction, std::vector<Expr>* conjuncts) {
+  std::vector<std::vector<Expr>> terms;
+  for (const Expr& term : disjunction.arguments) terms.push_back(conjuncts_of(term));
+  for (const Expr& candidate : std::vector<Expr>(terms[0])) {
+    const auto has = [&](const std::vector<Expr>& term) { return std::ranges::count(term, candidate) > 0; };
+    if (!std::ranges::all_of(terms, has)) continue;
+    conjuncts->push_back(candidate);
+    for (std::vector<Expr>& term : terms) std::erase(term, candidate);
+  }
+  std::vector<Expr> rest;
+  for (std::vector<Expr>& term : terms) {
+    if (term.empty()) return;
+    rest.push_back(all_of(std::move(term)));
+  }
+  conjuncts->push_back(any_of(std::move(rest)));
+}
+}  // namespace
+
+std::vector<Expr> factored_conjuncts(const Expr& condition) {
+  std::vector<Expr> conjuncts;
+  for (Expr& conjunct : conjuncts_of(condition)) {
+    if (conjunct.is_call("or"))
+      factor(conjunct, &conjuncts);
+    else
+      conjuncts.push_back(std::move(conjunct));
+  }
+  return conjuncts;
+}
+
+std::optional<Expr> implied_condition(const Expr& condition, const ColumnSet& columns) {
+  if (!condition.is_call("or")) return std::nullopt;
+  std::vector<Expr> terms;
+  for (const Expr& term : condition.arguments) {
+    std::vector<Expr> own = conjuncts_of(term);
+    std::erase_if(own, [&](const Expr& each) { return !uses_any(each, columns) || !uses_only(each, columns); });
+    if (own.empty()) return std::nullopt;
+    terms.push_back(all_of(std::move(own)));
+  }
+  return any_of(std::move(terms));
+}
+
+bool rejects_nulls(const Expr& condition, const ColumnSet& columns) {
+  const bool tests_presence = condition.is_call("not") && condition.arguments[0].is_call("is_null");
+  return is_null_with(tests_presence ? condition.arguments[0].arguments[0] : condition, columns);
+}
+}  // namespace rs::sql

@@ -1,0 +1,15 @@
+// What the optimizer can conclude from conditions.
+#pragma once
+#include <optional>
+#include <vector>
+
+#include "sql/algebra/expr.h"
+
+namespace rs::sql {
+// Returns the conjuncts of a condition, after moving those that all terms of an OR share out of it.
+std::vector<Expr> factored_conjuncts(const Expr& condition);
+// For an OR over several tables, returns a weaker condition that uses only `columns`, if there is one.
+std::optional<Expr> implied_condition(const Expr& condition, const ColumnSet& columns);
+// True if the condition cannot be true when all of `columns` are null.
+bool rejects_nulls(const Expr& condition, const ColumnSet& columns);
+}  // namespace rs::sql

@@ -1,0 +1,12 @@
+// Chooses the order of inner joins.
+#pragma once
+#include <vector>
+
+#include "sql/algebra/plan_builder.h"
+
+namespace rs::sql {
+// Each condition uses several of the tables. Finite tables are joined greedily, the pair with the smallest estimated
+// result first, and live ones in the order in which they were written.
+RelationPtr join_tables(const std::vector<RelationPtr>& tables, std::vector<Expr> conditions, uint32_t at,
+                        PlanBuilder* builder);
+}  // namespace rs::sql

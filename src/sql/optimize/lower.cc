@@ -1,0 +1,157 @@
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "sql/algebra/keys.h"
+#include "sql/optimize/optimize.h"
+
+namespace rs::sql {
+namespace {
+constexpr int64_t kWeekMicros = 604'800'000'000, kMostHops = 1000;
+
+// True if the verb `window` can stand before this relation: it groups by a bound, and uses the bounds in no other way.
+bool takes_window(Relation relation) {
+  const bool groups = relation.kind == Relation::Kind::kAggregate || relation.kind == Relation::Kind::kTop;
+  if (!groups || relation.input()->kind != Relation::Kind::kTimeWindow) return false;
+  const RelationPtr windows = relation.input();
+  const ColumnSet bounds = {windows->window.start, windows->window.end};
+  const auto is_bound = [&](const Expr& key) { return key.is_column() && bounds.contains(key.column); };
+  const size_t keys = std::erase_if(relation.partition, is_bound) +
+                      std::erase_if(relation.outputs, [&](const Output& key) { return is_bound(key.value); });
+  bool uses_bounds = false;
+  for_each_expr(&relation, [&](const Expr* value) { uses_bounds |= uses_any(*value, bounds); });
+  for (const Output& key : relation.outputs) relation.partition.push_back(key.value);
+  return keys > 0 && !uses_bounds &&
+         (windows->partition.empty() || std::ranges::is_permutation(windows->partition, relation.partition));
+}
+
+class Lowering {
+ public:
+  explicit Lowering(PlanBuilder* builder) : builder_(*builder) {}
+
+  RelationPtr lower(const RelationPtr& relation) {
+    if (builder_.failed()) return relation;
+    if (!done_.contains(relation.get())) done_[relation.get()] = lower_once(*relation);
+    return done_[relation.get()];
+  }
+
+ private:
+  Relation with_lowered_inputs(Relation relation) {
+    for (RelationPtr& input : relation.inputs) input = lower(input);
+    return relation;
+  }
+
+  RelationPtr lower_once(const Relation& original) {
+    if (takes_window(original))
+      return builder_.with_inputs(original, {builder_.make(with_lowered_inputs(*original.input()))});
+    Relation relation = with_lowered_inputs(original);
+    if (relation.kind == Relation::Kind::kTimeWindow) return compute_bounds(relation);
+    if (relation.kind != Relation::Kind::kJoin || relation.join == JoinKind::kInner) return builder_.make(relation);
+    const RelationPtr left = relation.inputs[0], right = relation.inputs[1];
+    const JoinConditions split = split_conditions(relation.conditions, columns_of(*left), columns_of(*right));
+    if (relation.join == JoinKind::kAnti && right->is_live) {
+      builder_.fail(relation.at, needs_retractions("a row without a match may still get one from the live input",
+                                                   "write a LEFT JOIN with bounds in time, and test it with IS NULL"));
+    }
+    if (relation.join == JoinKind::kLeft && right->is_live) return builder_.make(relation);
+    if (!uses_only(all_of(split.others), columns_of(*left))) return join_through_domain(relation);
+    return join_on_keys(relation, split);
+  }
+
+  // The right input is reduced to its distinct keys, unless the join is a left one.
+  RelationPtr join_on_keys(const Relation& join, JoinConditions split) {
+    const RelationPtr& left = join.inputs[0];
+    RelationPtr right = join.inputs[1];
+    // A row that fails a condition of its own gets a null key, which matches nothing.
+    if (!split.others.empty()) {
+      std::vector<Output> constant;
+      split.keys.emplace_back(only_if(all_of(split.others), integer_expr(1)),
+                              builder_.define(integer_expr(1), &constant));
+      right = builder_.extend(right, std::move(constant));
+    }
+    std::vector<Output> keys;
+    std::vector<Expr> conditions;
+    for (auto& [of_left, of_right] : split.keys) {
+      if (join.join != JoinKind::kLeft) of_right = builder_.define(match_key(of_right), &keys);
+      conditions.push_back(test_expr("=", {of_left, of_right}));
+    }
+    if (join.join == JoinKind::kLeft) return builder_.join(JoinKind::kLeft, left, right, conditions, join.at);
+    if (keys.empty()) builder_.define(integer_expr(1), &keys);
+    return test_existence(join, builder_.aggregate(right, std::move(keys), {}, join.at), std::move(conditions));
+  }
+
+  // The matches are found by an inner join with the distinct values that the condition takes from the left input.
+  RelationPtr join_through_domain(const Relation& join) {
+    const RelationPtr& left = join.inputs[0];
+    ColumnSet used = columns_of(all_of(join.conditions));
+    for (const ColumnId id : columns_of(*join.inputs[1])) used.erase(id);
+    const Domain domain = builder_.domain(left, used, join.at);
+    const RelationPtr pairs =
+        builder_.join(JoinKind::kInner, join.inputs[1], domain.relation,
+                      conjuncts_of(substituted(all_of(join.conditions), domain.columns)), join.at);
+    if (join.join == JoinKind::kLeft) {
+      if (left->is_live)
+        builder_.fail(join.at, needs_retractions("on live input, a left join with a finite table takes only equalities",
+                                                 "join on the equalities, and apply the other conditions with CASE"));
+      return builder_.join(JoinKind::kLeft, left, pairs, builder_.match_domain(domain.columns), join.at);
+    }
+    std::vector<Output> keys;
+    Substitution matched;
+    for (const auto& [id, copy] : domain.columns) matched[id] = builder_.define(copy, &keys);
+    if (keys.empty()) builder_.define(integer_expr(1), &keys);
+    return test_existence(join, builder_.aggregate(pairs, std::move(keys), {}, join.at),
+                          builder_.match_domain(matched));
+  }
+
+  // Each left row has at most one match in `distinct`.
+  RelationPtr test_existence(const Relation& join, const RelationPtr& distinct, std::vector<Expr> conditions) {
+    if (join.join == JoinKind::kSemi)
+      return builder_.join(JoinKind::kInner, join.inputs[0], distinct, std::move(conditions), join.at);
+    std::vector<Output> marks;
+    const Expr found = builder_.define(boolean_expr(true), &marks, "found");
+    const RelationPtr pairs = builder_.join(JoinKind::kLeft, join.inputs[0], builder_.extend(distinct, marks),
+                                            std::move(conditions), join.at);
+    return builder_.filter(pairs, {test_expr("is_null", {found})});
+  }
+
+  // Without an aggregate, the bounds of fixed windows are arithmetic on the time.
+  RelationPtr compute_bounds(const Relation& windows) {
+    const TimeWindow& window = windows.window;
+    const bool is_plain =
+        std::ranges::all_of(window.options, [](auto& each) { return each.first == "delay" || each.first == "idle"; });
+    if (window.kind == TimeWindow::Kind::kSession || windows.order.empty() || !is_plain || window.step_micros == 0 ||
+        window.size_micros == 0 || window.size_micros / window.step_micros > kMostHops) {
+      builder_.fail(windows.at, "this kind of window is only supported right before GROUP BY window_start, window_end",
+                    "group by the bounds, and by the keys of PARTITION BY; use the bounds elsewhere only after that");
+      return windows.input();
+    }
+    const auto time_call = [](const char* function, std::vector<Expr> arguments) {
+      return call_expr(function, Type::kTimestamp, std::move(arguments));
+    };
+    const Expr time = time_call("cast_time", {windows.order[0].value}), step = interval_expr(window.step_micros);
+    const char* const origin = window.step_micros % kWeekMicros == 0 ? "1970-01-05" : "1970-01-01";
+    Expr start = time_call("time_bucket", {step, time, time_call("cast_time", {literal_expr(Type::kText, origin)})});
+    RelationPtr rows = builder_.filter(windows.input(), {is_not_null(time)});
+    if (window.size_micros > window.step_micros) {
+      const Expr hop = builder_.new_column("hop", Type::kInteger);
+      const Expr hops = numbers_below((window.size_micros - 1) / window.step_micros + 1);
+      rows = builder_.make({.kind = Relation::Kind::kUnnest, .inputs = {rows}, .outputs = {{hop.column, hops}}});
+      start = time_call("-", {start, call_expr("*", Type::kInterval, {hop, step})});
+    }
+    const Expr end = time_call("+", {start, interval_expr(window.size_micros)});
+    if (window.size_micros % window.step_micros != 0) rows = builder_.filter(rows, {test_expr("<", {time, end})});
+    return builder_.extend(rows, {{window.start, start}, {window.end, end}});
+  }
+
+  PlanBuilder& builder_;
+  std::map<const Relation*, RelationPtr> done_;
+};
+}  // namespace
+
+void lower(std::vector<RelationPtr>* roots, PlanBuilder* builder) {
+  const std::vector<RelationPtr> originals = *roots;
+  Lowering lowering(builder);
+  for (size_t i = 0; i < originals.size(); ++i) (*roots)[i] = lowering.lower(originals[i]);
+  RS_CHECK(std::ranges::count(*roots, nullptr) == 0, "every result has a plan");
+}
+}  // namespace rs::sql

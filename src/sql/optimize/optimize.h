@@ -1,0 +1,13 @@
+// The passes between binding and the job. Each replaces the roots of a plan by equivalent ones with the same columns.
+#pragma once
+#include <vector>
+
+#include "sql/algebra/plan_builder.h"
+
+namespace rs::sql {
+// Moves filters towards the sources, orders joins, and turns sorts with a limit into kTop.
+void push_filters(std::vector<RelationPtr>* roots, PlanBuilder* builder);
+// Leaves only what the verbs can do: inner joins, left joins on equalities or of live inputs, and a kTimeWindow right
+// before the kAggregate or kTop that takes it.
+void lower(std::vector<RelationPtr>* roots, PlanBuilder* builder);
+}  // namespace rs::sql

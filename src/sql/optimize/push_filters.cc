@@ -1,0 +1,246 @@
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "base/check.h"
+#include "sql/optimize/conditions.h"
+#include "sql/optimize/join_order.h"
+#include "sql/optimize/optimize.h"
+
+namespace rs::sql {
+namespace {
+using Conditions = std::vector<Expr>;
+using RelationKind = Relation::Kind;
+constexpr size_t kLargestMovedCondition = 40;  // In nodes that substitution may add.
+constexpr uint64_t kMostTopRows = 10'000;      // A larger limit sorts, because the rows of one key stay in memory.
+
+// Removes the conditions for which `wanted` is true, and returns them.
+template <class Predicate>
+Conditions take_conditions(Conditions* conditions, const Predicate& wanted) {
+  Conditions taken, kept;
+  for (Expr& condition : *conditions) (wanted(condition) ? taken : kept).push_back(std::move(condition));
+  *conditions = std::move(kept);
+  return taken;
+}
+
+Conditions take_within(Conditions* conditions, const ColumnSet& columns) {
+  return take_conditions(conditions, [&](const Expr& condition) { return uses_only(condition, columns); });
+}
+
+// The same for conditions that can be expressed in the input of a relation with these outputs.
+Conditions take_below(Conditions* conditions, const std::vector<Output>& outputs) {
+  const Substitution definitions = definitions_of(outputs);
+  ColumnSet defined;
+  for (const Output& output : outputs) defined.insert(output.id);
+  Conditions moved = take_conditions(conditions, [&](const Expr& condition) {
+    return uses_only(condition, defined) &&
+           size_of(substituted(condition, definitions)) <= size_of(condition) + kLargestMovedCondition;
+  });
+  for (Expr& condition : moved) condition = substituted(condition, definitions);
+  return moved;
+}
+
+bool is_stateless_scan(const Relation& relation) {
+  if (relation.kind != RelationKind::kFilter && relation.kind != RelationKind::kProject)
+    return relation.kind == RelationKind::kScan;
+  return is_stateless_scan(*relation.input());
+}
+
+// Returns N if the condition keeps exactly the numbers from 1 to N.
+std::optional<uint64_t> highest_number(const Expr& condition, ColumnId number) {
+  if (condition.arguments.size() != 2 || condition.arguments[0] != column_expr(number, Type::kInteger))
+    return std::nullopt;
+  uint64_t bound = 0;
+  if (!condition.arguments[1].is_literal() || !absl::SimpleAtoi(condition.arguments[1].text, &bound))
+    return std::nullopt;
+  if (condition.is_call("<"))
+    bound -= 1;
+  else if (!condition.is_call("<=") && !(condition.is_call("=") && bound == 1))
+    return std::nullopt;
+  return bound >= 1 && bound <= kMostTopRows ? std::optional(bound) : std::nullopt;
+}
+
+class FilterPusher {
+ public:
+  FilterPusher(const std::vector<RelationPtr>& roots, PlanBuilder* builder)
+      : consumers_(count_consumers(roots)), builder_(*builder) {}
+
+  // Returns the rows of `relation` that meet the conditions.
+  RelationPtr push(const RelationPtr& relation, Conditions conditions) {
+    if (builder_.failed()) return relation;
+    if (!is_shared(*relation)) return push_into(*relation, std::move(conditions));
+    if (!shared_.contains(relation.get())) shared_[relation.get()] = push_into(*relation, {});
+    return builder_.filter(shared_[relation.get()], std::move(conditions));
+  }
+
+ private:
+  // The tables and conditions of adjacent inner joins, and the semi joins among them.
+  struct JoinGraph {
+    std::vector<RelationPtr> tables = {};
+    Conditions conditions = {};
+    std::vector<const Relation*> semi_joins = {};
+  };
+
+  // Each consumer repeats the row stages of a source anyway, so each gets its own filters there.
+  bool is_shared(const Relation& relation) const {
+    return consumers_.at(&relation) > 1 && !is_stateless_scan(relation);
+  }
+
+  RelationPtr push_into(const Relation& relation, Conditions conditions) {
+    using enum Relation::Kind;
+    if (relation.kind == kScan) return builder_.filter(builder_.make(relation), std::move(conditions));
+    if (relation.kind == kJoin) return push_into_join(relation, std::move(conditions));
+    if (relation.kind == kFilter) {
+      Conditions all = factored_conjuncts(all_of(relation.conditions));
+      all.insert(all.end(), conditions.begin(), conditions.end());
+      return push(relation.input(), std::move(all));
+    }
+    if (relation.kind == kUnion)
+      return builder_.with_inputs(relation,
+                                  {push(relation.inputs[0], conditions), push(relation.inputs[1], conditions)});
+    Relation copy = relation;
+    Conditions below;
+    if (relation.kind == kProject || (relation.kind == kAggregate && !groups_by_window(relation)))
+      below = relation.outputs.empty() ? Conditions() : take_below(&conditions, relation.outputs);
+    if (relation.kind == kSort || relation.kind == kUnnest || relation.kind == kTimeWindow)
+      below = take_within(&conditions, columns_of(*relation.input()));
+    copy.inputs = {push(relation.input(), std::move(below))};
+    if (relation.kind == kAggregate) skip_renaming(relation, &copy);
+    if (relation.kind == kLimit) limit_sorted_rows(relation, &copy);
+    if (relation.kind == kOver) keep_top_rows(&copy, &conditions);
+    return builder_.filter(builder_.make(std::move(copy)), std::move(conditions));
+  }
+
+  bool is_window_bound(const Expr& key) const { return key.is_column() && builder_.facts(key.column).bounds; }
+  bool groups_by_window(const Relation& aggregate) const {
+    return std::ranges::any_of(aggregate.outputs, [this](const Output& key) { return is_window_bound(key.value); });
+  }
+
+  // This brings an aggregate next to the time window of a subquery or a view.
+  void skip_renaming(const Relation& original, Relation* aggregate) {
+    if (!groups_by_window(original)) return;
+    for (RelationPtr input = aggregate->input(); input->kind == RelationKind::kProject; input = input->input()) {
+      const Substitution definitions = definitions_of(input->outputs);
+      size_t size = 0;
+      for_each_expr(aggregate, [&](Expr* value) {
+        *value = substituted(*value, definitions);
+        size += size_of(*value);
+      });
+      aggregate->inputs = input->inputs;
+      if (!builder_.spend(size, original.at)) return;
+    }
+  }
+
+  // After a window, the verb `top` ranks each window by itself.
+  void limit_sorted_rows(const Relation& original, Relation* limit) {
+    const RelationPtr sort = limit->input();
+    if (sort->kind != RelationKind::kSort || is_shared(*original.input()) || sort->has_windows) return;
+    if (limit->limit.value_or(0) == 0 || *limit->limit + limit->offset > kMostTopRows) return;
+    const Relation top{.kind = RelationKind::kTop,
+                       .at = sort->at,
+                       .inputs = sort->inputs,
+                       .order = sort->order,
+                       .limit = *limit->limit + limit->offset};
+    if (limit->offset == 0)
+      *limit = top;
+    else
+      limit->inputs = {builder_.make(top)};
+  }
+
+  // If only the first rows of each partition are wanted, the others need not be kept or numbered.
+  void keep_top_rows(Relation* over, Conditions* conditions) {
+    if (over->calls.size() != 1 || over->order.empty()) return;
+    const Call& call = over->calls[0];
+    const bool ranks_windows = std::ranges::any_of(over->partition, [this](const Expr& key) {
+      return key.is_column() &&
+             builder_.facts(key.column).bounds.value_or(TimeWindow::Kind::kSession) != TimeWindow::Kind::kSession;
+    });
+    if (call.function != "row_number" && call.function != "rank") return;
+    if ((over->is_live || over->has_windows) && !ranks_windows) return;
+    const auto bound =
+        std::ranges::find_if(*conditions, [&](auto& each) { return highest_number(each, call.id).has_value(); });
+    if (bound == conditions->end()) return;
+    over->inputs = {builder_.make({.kind = RelationKind::kTop,
+                                   .at = over->at,
+                                   .inputs = over->inputs,
+                                   .partition = over->partition,
+                                   .order = over->order,
+                                   .limit = highest_number(*bound, call.id),
+                                   .has_ties = call.function == "rank"})};
+    conditions->erase(bound);
+  }
+
+  // A left join is an inner one if a later condition removes the rows without a match.
+  static bool is_inner(const Relation& join, const Conditions& later) {
+    if (join.join != JoinKind::kLeft) return join.join == JoinKind::kInner;
+    const ColumnSet right = columns_of(*join.inputs[1]);
+    return std::ranges::any_of(later, [&](const Expr& condition) { return rejects_nulls(condition, right); });
+  }
+
+  RelationPtr push_into_join(const Relation& join, Conditions conditions) {
+    if (is_inner(join, conditions) || join.join == JoinKind::kSemi) {
+      JoinGraph graph{.conditions = std::move(conditions)};
+      flatten(join, &graph);
+      return join_graph(std::move(graph), join.at);
+    }
+    RelationPtr left = push(join.inputs[0], take_within(&conditions, columns_of(*join.inputs[0])));
+    return builder_.filter(with_left_input(join, std::move(left)), std::move(conditions));
+  }
+
+  RelationPtr with_left_input(const Relation& join, RelationPtr left) {
+    Conditions own = factored_conjuncts(all_of(join.conditions));
+    RelationPtr right = push(join.inputs[1], take_within(&own, columns_of(*join.inputs[1])));
+    return builder_.join(join.join, std::move(left), std::move(right), std::move(own), join.at);
+  }
+
+  void flatten(const Relation& relation, JoinGraph* graph) {
+    const bool is_semi = relation.kind == RelationKind::kJoin && relation.join == JoinKind::kSemi;
+    if (is_semi) graph->semi_joins.push_back(&relation);
+    for (Expr& condition : is_semi ? Conditions() : factored_conjuncts(all_of(relation.conditions)))
+      graph->conditions.push_back(std::move(condition));
+    for (const RelationPtr& input : std::span(relation.inputs).first(is_semi ? 1 : relation.inputs.size())) {
+      const bool is_join =
+          input->kind == RelationKind::kJoin && (input->join == JoinKind::kSemi || is_inner(*input, graph->conditions));
+      if ((is_join || input->kind == RelationKind::kFilter) && !is_shared(*input))
+        flatten(*input, graph);
+      else
+        graph->tables.push_back(input);
+    }
+  }
+
+  RelationPtr join_graph(JoinGraph graph, uint32_t at) {
+    for (RelationPtr& table : graph.tables) {
+      const ColumnSet columns = columns_of(*table);
+      Conditions own = take_within(&graph.conditions, columns);
+      for (const Expr& condition : graph.conditions)
+        if (std::optional<Expr> implied = implied_condition(condition, columns)) own.push_back(*std::move(implied));
+      table = push(table, std::move(own));
+      std::erase_if(graph.semi_joins, [&](const Relation* semi) {
+        ColumnSet available = columns_of(*semi->inputs[1]);
+        available.insert(columns.begin(), columns.end());
+        if (!uses_only(all_of(semi->conditions), available)) return false;
+        table = with_left_input(*semi, table);
+        return true;
+      });
+    }
+    RelationPtr joined = join_tables(graph.tables, std::move(graph.conditions), at, &builder_);
+    for (const Relation* semi : graph.semi_joins) joined = with_left_input(*semi, joined);
+    return joined;
+  }
+
+  const std::map<const Relation*, int> consumers_;
+  PlanBuilder& builder_;
+  std::map<const Relation*, RelationPtr> shared_;
+};
+}  // namespace
+
+void push_filters(std::vector<RelationPtr>* roots, PlanBuilder* builder) {
+  const std::vector<RelationPtr> originals = *roots;
+  FilterPusher pusher(originals, builder);
+  for (RelationPtr& root : *roots) {
+    RS_CHECK(root->outer.empty(), "a statement has no enclosing query");
+    root = pusher.push(root, {});
+  }
+}
+}  // namespace rs::sql

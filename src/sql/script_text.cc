@@ -1,0 +1,56 @@
+// The parts of compile.h that only look at words.
+#include <algorithm>
+
+#include "rows/expr/lexer.h"
+#include "sql/compile.h"
+#include "sql/syntax/ast.h"
+
+namespace rs::sql {
+namespace {
+rows::Lexeme word_after(std::string_view text, size_t at) { return rows::next_lexeme(text, at, rows::Dialect::kSql); }
+}  // namespace
+
+// `select` and `set` are also verbs, and a job without a source may begin with them.
+bool looks_like_sql(std::string_view text) {
+  if (text.size() > kMaxScriptBytes) text = text.substr(0, kMaxScriptBytes);
+  const rows::Lexeme first = word_after(text, text.starts_with("\xef\xbb\xbf") ? 3 : 0);
+  constexpr std::string_view kFirstWords[] = {"with",   "create", "copy", "explain", "from",
+                                              "values", "select", "set",  "("};
+  if (std::ranges::count(kFirstWords, std::string_view(first.keyword)) == 0) return false;
+  if (first.keyword == "(" || (first.text != first.keyword && first.end < text.size())) return true;
+  constexpr std::string_view kLaterWords[] = {"from", "select", ";"};
+  for (rows::Lexeme word = word_after(text, first.end); word.kind != rows::Lexeme::Kind::kEnd;
+       word = word_after(text, word.end)) {
+    if (text[word.begin] == '|' && word.keyword != "||") return false;
+    const bool names_source =
+        word.kind == rows::Lexeme::Kind::kText && (first.keyword == "from" || first.keyword == "copy");
+    if (names_source || std::ranges::count(kLaterWords, std::string_view(word.keyword)) > 0) return true;
+  }
+  return false;
+}
+
+std::vector<std::string_view> split_statements(std::string_view text) {
+  std::vector<std::string_view> parts;
+  size_t begin = 0;
+  for (rows::Lexeme word = word_after(text, 0); word.kind != rows::Lexeme::Kind::kEnd;
+       word = word_after(text, word.end)) {
+    if (word.keyword != ";") continue;
+    parts.push_back(text.substr(begin, word.end - begin));
+    begin = word.end;
+  }
+  parts.push_back(text.substr(begin));
+  return parts;
+}
+
+std::vector<std::string_view> keywords() {
+  return {"ALL",   "AND",     "ANTI",      "ANY",     "AS",     "ASC",     "ASOF",      "BETWEEN",   "BY",
+          "CASE",  "CAST",    "COPY",      "CREATE",  "CROSS",  "CUBE",    "CURRENT",   "DESC",      "DISTINCT",
+          "ELSE",  "END",     "EXCEPT",    "EXCLUDE", "EXISTS", "EXPLAIN", "FILTER",    "FOLLOWING", "FROM",
+          "FULL",  "GROUP",   "GROUPING",  "HAVING",  "ILIKE",  "IN",      "INNER",     "INTERSECT", "INTERVAL",
+          "IS",    "JOIN",    "LATERAL",   "LEFT",    "LIKE",   "LIMIT",   "NATURAL",   "NOT",       "NULL",
+          "NULLS", "OFFSET",  "ON",        "OR",      "ORDER",  "OVER",    "PARTITION", "PRECEDING", "QUALIFY",
+          "RANGE", "REPLACE", "RIGHT",     "ROLLUP",  "ROWS",   "SELECT",  "SEMI",      "SET",       "TABLE",
+          "THEN",  "TO",      "UNBOUNDED", "UNION",   "UNNEST", "USING",   "VALUES",    "VIEW",      "WATERMARK",
+          "WHEN",  "WHERE",   "WINDOW",    "WITH"};
+}
+}  // namespace rs::sql

@@ -1,0 +1,155 @@
+// What SQL adds to the expressions of verbs, and the words that all clauses share.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "rows/expr/over.h"
+#include "sql/syntax/parser.h"
+
+namespace rs::sql {
+using rows::Lexeme;
+using rows::trees;
+
+bool is_reserved_word(std::string_view lower_case) {
+  constexpr std::string_view kWords[] = {
+      "and",    "anti",    "as",    "asc",     "asof",   "cross",  "desc",  "distinct",  "else",
+      "except", "fetch",   "from",  "full",    "group",  "having", "inner", "intersect", "into",
+      "join",   "lateral", "limit", "natural", "offset", "on",     "or",    "order",     "qualify",
+      "select", "semi",    "then",  "union",   "using",  "when",   "where", "window",    "with"};
+  return std::ranges::count(kWords, lower_case) > 0;
+}
+
+Syntax ScriptParser::operand() {
+  const uint32_t begin = token_.begin;
+  const bool at_column = (at("values") && peek().keyword != "(") || (at("from") && peek().kind == Lexeme::Kind::kEnd);
+  const bool follows_parenthesis = previous_end_ > 0 && text_[previous_end_ - 1] == '(';
+  if (at_query() && !at_column && follows_parenthesis) {
+    QueryPtr inner = query();
+    subqueries_.push_back(std::move(inner));
+    return call(kSubqueryCall, begin,
+                trees(literal(rows::Type::kDecimal, absl::StrCat(subqueries_.size() - 1), begin)));
+  }
+  if (at("array") && peek().keyword == "[") advance();
+  if (at("[")) return list_literal();
+  if (is_reserved_word(token_.keyword)) {
+    fail_expected("a value", absl::StrCat("if this is the name of a column, write \"", token_.text, "\""));
+    return {};
+  }
+  return SyntaxParser::operand();
+}
+
+Syntax ScriptParser::list_literal() {
+  const uint32_t begin = token_.begin;
+  advance();
+  std::vector<Syntax> elements = at("]") ? std::vector<Syntax>() : expressions();
+  expect("]", "add the closing ]");
+  return call("list_value", begin, std::move(elements));
+}
+
+Syntax ScriptParser::function(const std::string& name, uint32_t begin) {
+  RS_CHECK(at("("), "a call has arguments");
+  if (name == "substring" || name == "position") return keyword_function(name, begin);
+  if (name == "trim") return trim_function(begin);
+  Syntax result = SyntaxParser::function(name, begin);
+  if (!at("within") || peek().keyword != "group") return result;
+  constexpr std::string_view kForm = "write percentile_cont(0.5) WITHIN GROUP (ORDER BY x)";
+  advance();
+  advance();
+  const uint32_t opened = open(kForm);
+  for (const char* word : {"order", "by"}) expect(word, kForm);
+  Syntax order = order_keys();
+  close(opened);
+  return call(rows::kOrderedCall, begin, trees(std::move(result), std::move(order)));
+}
+
+// Reads substring(a FROM b FOR c) and position(a IN b), and the same with commas.
+Syntax ScriptParser::keyword_function(const std::string& name, uint32_t begin) {
+  const uint32_t opened = open("");
+  std::vector<Syntax> arguments = trees(expression(rows::Level::kMatch));
+  if (name == "substring" && at("for")) arguments.push_back(literal(rows::Type::kDecimal, "1", begin));
+  while (accept(",") || accept("from") || accept("for") || accept("in")) arguments.push_back(expression());
+  close(opened);
+  if (name == "substring") return call(name, begin, std::move(arguments));
+  std::ranges::reverse(arguments);
+  return call("strpos", begin, std::move(arguments));
+}
+
+Syntax ScriptParser::trim_function(uint32_t begin) {
+  const uint32_t opened = open("");
+  const char* const name = at("leading") ? "ltrim" : at("trailing") ? "rtrim" : "trim";
+  if (at_any({"leading", "trailing", "both"})) advance();
+  std::vector<Syntax> arguments = at("from") ? std::vector<Syntax>() : expressions();
+  if (accept("from")) arguments.insert(arguments.begin(), expression());
+  close(opened);
+  return call(name, begin, std::move(arguments));
+}
+
+std::vector<Syntax> ScriptParser::expressions() {
+  std::vector<Syntax> list;
+  do list.push_back(expression());
+  while (accept(","));
+  return list;
+}
+
+bool ScriptParser::at_identifier() const {
+  return token_.kind == Lexeme::Kind::kName && token_.path.size() == 1 && !is_reserved_word(token_.keyword);
+}
+
+bool ScriptParser::at_any(std::initializer_list<std::string_view> keywords) const {
+  return std::ranges::count(keywords, std::string_view(token_.keyword)) > 0;
+}
+
+Name ScriptParser::identifier(const char* what) {
+  Name name{token_.text, token_.begin};
+  if (!at_identifier() || name.text.empty()) fail_expected(what, "put an unusual name in double quotes");
+  advance();
+  return name;
+}
+
+Name ScriptParser::quoted_text(const char* what, std::string_view next) {
+  Name text{token_.text, token_.begin};
+  if (token_.kind != Lexeme::Kind::kText) fail_expected(what, next);
+  advance();
+  return text;
+}
+
+Name ScriptParser::alias() {
+  if (!accept("as")) {
+    const bool ends_clause = at_any({"left", "right", "to", "for", "positional", "tablesample", "pivot", "unpivot"});
+    return at_identifier() && !ends_clause ? identifier("a name") : Name();
+  }
+  Name name{token_.text, token_.begin};
+  const bool is_word = token_.kind == Lexeme::Kind::kText || (token_.path.size() == 1 && !at("from"));
+  if (!is_word || name.text.empty()) fail_expected("a name", "put an unusual name in double quotes");
+  advance();
+  return name;
+}
+
+std::vector<Name> ScriptParser::identifiers_if_enclosed() {
+  std::vector<Name> names;
+  const uint32_t opened = token_.begin;
+  if (!accept("(")) return names;
+  do names.push_back(identifier("the name of a column"));
+  while (accept(","));
+  close(opened);
+  return names;
+}
+
+uint32_t ScriptParser::open(std::string_view next) {
+  const uint32_t opened = token_.begin;
+  expect("(", next);
+  return opened;
+}
+
+void ScriptParser::refuse(const std::string& feature, std::string_view next) {
+  fail(token_.begin, feature + " is not supported", next.empty() ? "see rainstorm help sql" : next);
+}
+
+void ScriptParser::count_table() {
+  if (++tables_ > kMaxTables)
+    fail(token_.begin, absl::StrCat("the script has more than ", kMaxTables, " tables and SELECTs"),
+         "split it into several jobs");
+}
+}  // namespace rs::sql

@@ -1,0 +1,153 @@
+// The FROM clause.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "sql/syntax/parser.h"
+
+namespace rs::sql {
+namespace {
+using TableKind = TableReference::Kind;
+TablePtr shared_table(TableReference table) { return std::make_shared<const TableReference>(std::move(table)); }
+}  // namespace
+
+TablePtr ScriptParser::from_clause() {
+  TablePtr tables = joined_tables();
+  for (uint32_t comma = token_.begin; accept(","); comma = token_.begin) {
+    TablePtr right = joined_tables();
+    tables = shared_table({.kind = TableKind::kJoin, .name = {",", comma}, .left = tables, .right = std::move(right)});
+  }
+  return tables;
+}
+
+TablePtr ScriptParser::joined_tables() {
+  TablePtr tables = table();
+  while (true) {
+    TableReference join{.kind = TableKind::kJoin, .name = {token_.text, token_.begin}, .left = tables};
+    const bool is_cross = accept("cross");
+    if (!is_cross && !join_type(&join)) return tables;
+    expect("join", "write LEFT JOIN TABLE ON CONDITION");
+    join.right = table();
+    if (!is_cross && !join.is_natural) {
+      if (accept("using")) {
+        join.using_columns = identifiers_if_enclosed();
+        if (join.using_columns.empty()) fail_expected("`(`", "write USING (a, b)");
+      } else {
+        expect("on", "write JOIN b ON a.id = b.id, JOIN b USING (id), or CROSS JOIN b");
+        join.condition = expression();
+      }
+    }
+    tables = shared_table(std::move(join));
+  }
+}
+
+// Reads the words before JOIN, and returns false if no join follows.
+bool ScriptParser::join_type(TableReference* join) {
+  if (at_any({"positional", "tablesample", "pivot", "unpivot"}) || (at("using") && peek().keyword == "sample"))
+    refuse(absl::AsciiStrToUpper(at("using") ? "using sample" : token_.text),
+           at("pivot") || at("unpivot") ? "use the verb: FROM 'csv:a.csv | " + token_.keyword + " ...'" : "");
+  if (at("for")) refuse("FOR SYSTEM_TIME or FOR UPDATE", "join a finite table directly, or use ASOF JOIN");
+  const uint32_t begin = token_.begin;
+  join->is_natural = accept("natural");
+  join->is_asof = accept("asof");
+  if (!accept("inner")) {
+    if (accept("left"))
+      join->join = JoinKind::kLeft;
+    else if (accept("right"))
+      join->join = JoinKind::kRight;
+    else if (accept("full"))
+      join->join = JoinKind::kFull;
+    if (join->join != JoinKind::kInner) accept("outer");
+    if (join->join <= JoinKind::kLeft && accept("semi")) join->join = JoinKind::kSemi;
+    if (join->join <= JoinKind::kLeft && accept("anti")) join->join = JoinKind::kAnti;
+  }
+  return at("join") || (token_.begin != begin && error_.ok());
+}
+
+TablePtr ScriptParser::table() {
+  TableReference found = unaliased_table();
+  if (at("with") && peek().keyword == "ordinality") refuse("WITH ORDINALITY");
+  if (Name name = alias(); !name.text.empty()) {
+    found.alias = std::move(name);
+    found.column_aliases = identifiers_if_enclosed();
+  }
+  return shared_table(std::move(found));
+}
+
+TableReference ScriptParser::unaliased_table() {
+  count_table();
+  if (++depth_ > rows::kMaxExpressionDepth) fail_too_deep(token_.begin);
+  accept("lateral");
+  TableReference found{.name = {token_.text, token_.begin}};
+  if (at("(")) {
+    found = table_in_parentheses();
+  } else if (at("table") && peek().keyword == "(") {
+    advance();
+    found = table_in_parentheses();
+  } else if (token_.kind == rows::Lexeme::Kind::kText) {
+    found.kind = TableKind::kSource;
+    advance();
+  } else if (token_.path.size() > 1) {
+    fail(token_.begin, "a file goes in single quotes, and a table has no schema", "write '" + token_.text + "'");
+  } else if (!at_identifier()) {
+    fail_expected("a table", "write a source in single quotes, such as 'orders.csv', or the name of a table");
+  } else {
+    advance();
+    if (at("(")) function_arguments(&found);
+  }
+  --depth_;
+  return found;
+}
+
+// Parentheses hold a query or a join, and a query may itself begin with a parenthesis.
+TableReference ScriptParser::table_in_parentheses() {
+  const uint32_t opened = open("");
+  rows::Lexeme ahead = token_;
+  size_t nested = 0;
+  for (; ahead.keyword == "(" && nested <= rows::kMaxExpressionDepth; ++nested)
+    ahead = rows::next_lexeme(text_, ahead.end, rows::Dialect::kSql);
+  bool is_query =
+      ahead.keyword == "select" || ahead.keyword == "with" || ahead.keyword == "values" || ahead.keyword == "from";
+  while (is_query && nested > 0 && ahead.kind != rows::Lexeme::Kind::kEnd) {
+    nested += (ahead.keyword == "(") - (ahead.keyword == ")");
+    ahead = rows::next_lexeme(text_, ahead.end, rows::Dialect::kSql);
+    constexpr std::string_view kContinuations[] = {"union", "except", "intersect", "order", "limit", "offset", ")"};
+    if (nested == 0) is_query = std::ranges::count(kContinuations, std::string_view(ahead.keyword)) > 0;
+  }
+  TableReference found{.kind = TableKind::kSubquery, .name = {"", opened}};
+  if (is_query)
+    found.query = query();
+  else
+    found = *joined_tables();
+  close(opened);
+  return found;
+}
+
+void ScriptParser::function_arguments(TableReference* function) {
+  function->kind = TableKind::kFunction;
+  std::string& name = function->name.text;
+  absl::AsciiStrToLower(&name);
+  const uint32_t opened = open("");
+  bool has_more = true;
+  if (name == "tumble" || name == "hop" || name == "session") {
+    accept("table");
+    function->left = shared_table(unaliased_table());
+    if (accept("partition")) {
+      expect("by", "write PARTITION BY a");
+      function->partition.push_back(expression());
+    }
+    has_more = accept(",");
+  }
+  for (; has_more; has_more = accept(",")) {
+    if (token_.kind != rows::Lexeme::Kind::kName || peek().keyword != "=>") {
+      function->arguments.push_back(expression());
+      continue;
+    }
+    Name option{absl::AsciiStrToLower(token_.text), token_.begin};
+    advance();
+    advance();
+    function->options.push_back({std::move(option), expression()});
+  }
+  close(opened);
+}
+}  // namespace rs::sql

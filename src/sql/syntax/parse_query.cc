@@ -1,0 +1,188 @@
+// Queries: WITH, set operations, SELECT, VALUES, ORDER BY and LIMIT.
+#include <utility>
+
+#include "sql/syntax/parser.h"
+
+namespace rs::sql {
+namespace {
+QueryPtr shared_query(Query query) { return std::make_shared<const Query>(std::move(query)); }
+}  // namespace
+
+QueryPtr ScriptParser::query() {
+  if (++depth_ > rows::kMaxExpressionDepth) fail_too_deep(token_.begin);
+  std::vector<NamedQuery> with = with_clause();
+  Query result = set_operations(false);
+  result.with = std::move(with);
+  ordering_and_limit(&result);
+  --depth_;
+  return shared_query(std::move(result));
+}
+
+std::vector<NamedQuery> ScriptParser::with_clause() {
+  constexpr std::string_view kForm = "write WITH name AS (SELECT ...)";
+  std::vector<NamedQuery> queries;
+  if (!accept("with")) return queries;
+  if (at("recursive")) refuse("WITH RECURSIVE", "use a program or a Python operator for iteration");
+  do {
+    NamedQuery named{identifier("the name of a query")};
+    named.columns = identifiers_if_enclosed();
+    expect("as", kForm);
+    accept("not");
+    accept("materialized");
+    const uint32_t opened = open(kForm);
+    named.query = query();
+    close(opened);
+    queries.push_back(std::move(named));
+  } while (accept(","));
+  return queries;
+}
+
+// INTERSECT binds more tightly than UNION and EXCEPT.
+Query ScriptParser::set_operations(bool only_intersections) {
+  const auto next_operand = [&] { return only_intersections ? simple_query() : set_operations(true); };
+  Query left = next_operand();
+  while (only_intersections ? at("intersect") : at_any({"union", "except"})) {
+    using enum Query::Kind;
+    Query operation{.kind = at("union") ? kUnion : at("except") ? kExcept : kIntersect, .at = token_.begin};
+    advance();
+    operation.keeps_duplicates = !accept("distinct") && accept("all");
+    operation.matches_by_name = operation.kind == kUnion && accept("by");
+    if (operation.matches_by_name) expect("name", "write UNION ALL BY NAME");
+    operation.left = shared_query(std::move(left));
+    operation.right = shared_query(next_operand());
+    left = std::move(operation);
+  }
+  return left;
+}
+
+Query ScriptParser::simple_query() {
+  count_table();
+  Query result{.at = token_.begin};
+  if (accept("(")) {
+    result.kind = Query::Kind::kNested;
+    result.left = query();
+    close(result.at);
+  } else if (accept("values")) {
+    result.kind = Query::Kind::kValues;
+    do {
+      const uint32_t opened = open("write VALUES (1, 'a'), (2, 'b')");
+      result.values.push_back(expressions());
+      close(opened);
+    } while (accept(","));
+  } else {
+    result.select = select();
+  }
+  return result;
+}
+
+void ScriptParser::ordering_and_limit(Query* query) {
+  if (accept("order")) {
+    expect("by", "write ORDER BY a, b DESC");
+    query->order = order_keys();
+  }
+  while (at_any({"limit", "offset", "fetch"})) {
+    const bool is_offset = at("offset"), is_fetch = at("fetch");
+    std::optional<Syntax>& count = is_offset ? query->offset : query->limit;
+    if (count) fail(token_.begin, "this clause appears twice", "remove one of them");
+    advance();
+    if (is_fetch && !accept("first")) expect("next", "write FETCH FIRST 10 ROWS ONLY");
+    if (is_fetch && at_any({"row", "rows"}))
+      count = literal(rows::Type::kDecimal, "1", token_.begin);
+    else if (!accept("all"))
+      count = expression();
+    if (at_any({"row", "rows"})) advance();
+    if (at("with")) refuse("WITH TIES", "write QUALIFY rank() OVER (ORDER BY x) <= N");
+    if (is_fetch) expect("only", "write FETCH FIRST 10 ROWS ONLY");
+    if (at(",") && depth_ == 1) refuse("LIMIT a, b", "write LIMIT b OFFSET a");
+  }
+}
+
+Select ScriptParser::select() {
+  Select result;
+  if (accept("from")) result.from = from_clause();
+  if (result.from != nullptr && !at("select")) {
+    result.items.push_back({node(Syntax::Kind::kStar, "*", previous_end_)});
+  } else {
+    expect("select", "a query begins with SELECT, WITH, VALUES or FROM");
+    result.is_distinct = !accept("all") && accept("distinct");
+    if (result.is_distinct && accept("on")) {
+      const uint32_t opened = open("write DISTINCT ON (a, b)");
+      result.distinct_on = expressions();
+      close(opened);
+    }
+    do result.items.push_back(select_item());
+    while (accept(",") && !at("from"));
+  }
+  if (at("into")) refuse("SELECT INTO", "write COPY (SELECT ...) TO 'SINK'");
+  if (result.from == nullptr && accept("from")) result.from = from_clause();
+  if (accept("where")) result.where = expression();
+  if (accept("group")) {
+    expect("by", "write GROUP BY a, b");
+    result.groups_by_all = accept("all");
+    for (bool more = !result.groups_by_all; more; more = accept(",")) result.group_by.push_back(grouping_element());
+  }
+  if (accept("having")) result.having = expression();
+  for (bool more = accept("window"); more; more = accept(",")) {
+    Name name = identifier("the name of a window");
+    expect("as", "write WINDOW w AS (PARTITION BY a ORDER BY b)");
+    Syntax definition = window_definition(literal(rows::Type::kNull, "null", name.at));
+    result.windows.push_back({std::move(name), std::move(definition)});
+  }
+  if (accept("qualify")) result.qualify = expression();
+  return result;
+}
+
+SelectItem ScriptParser::select_item() {
+  const rows::Lexeme first = token_, second = peek();
+  const bool names_table = first.path.size() == 1 && second.keyword == "." &&
+                           rows::next_lexeme(text_, second.end, rows::Dialect::kSql).keyword == "*";
+  if (!at("*") && !names_table) {
+    SelectItem item{expression()};
+    item.alias = alias();
+    return item;
+  }
+  if (names_table) {
+    advance();
+    advance();
+  }
+  SelectItem item{star()};
+  item.value.path = first.path;
+  item.value.begin = item.value.at = first.begin;
+  star_modifiers(&item);
+  return item;
+}
+
+void ScriptParser::star_modifiers(SelectItem* item) {
+  if (accept("exclude")) item->excluded = at("(") ? identifiers_if_enclosed() : std::vector{identifier("a column")};
+  if (at("rename")) refuse("RENAME after *", "list the column with AS, and EXCLUDE it");
+  if (!accept("replace")) return;
+  constexpr std::string_view kForm = "write * REPLACE (x + 1 AS x)";
+  const uint32_t opened = open(kForm);
+  do {
+    Syntax value = expression();
+    expect("as", kForm);
+    item->replaced.push_back({identifier("a column"), std::move(value)});
+  } while (accept(","));
+  close(opened);
+}
+
+Syntax ScriptParser::grouping_element() {
+  const uint32_t begin = token_.begin;
+  if (at("(") && peek().keyword == ")") {
+    advance();
+    advance();
+    return call("row", begin, {});
+  }
+  if (!at("grouping") || peek().keyword != "sets") return expression();
+  if (++depth_ > rows::kMaxExpressionDepth) fail_too_deep(begin);
+  advance();
+  advance();
+  const uint32_t opened = open("write GROUPING SETS ((a, b), (a), ())");
+  std::vector<Syntax> sets;
+  do sets.push_back(grouping_element());
+  while (accept(","));
+  close(opened);
+  --depth_;
+  return call("grouping sets", begin, std::move(sets));
+}
+}  // namespace rs::sql

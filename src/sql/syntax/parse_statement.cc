@@ -1,0 +1,149 @@
+// Scripts and their statements.
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "base/check.h"
+#include "base/suggest.h"
+#include "sql/syntax/parser.h"
+
+namespace rs::sql {
+StatusOr<Script> ScriptParser::script() {
+  Script result;
+  while (token_.kind != rows::Lexeme::Kind::kEnd) {
+    if (accept(";")) continue;
+    result.statements.push_back(statement());
+    if (at(")")) fail(token_.begin, "this parenthesis was never opened", "remove it, or add the opening one");
+    if (token_.kind == rows::Lexeme::Kind::kEnd || at(";")) continue;
+    constexpr std::string_view kClauses[] = {"from", "where", "group", "having", "order", "limit", "join", "union"};
+    const size_t word = text_.find_last_of(" \t\n", previous_end_ - 1) + 1;  // It may have been taken for an alias.
+    const std::string previous = absl::AsciiStrToLower(std::string(text_.substr(word, previous_end_ - word)));
+    for (const auto& [typed, offset] : {std::pair(token_.keyword, size_t{token_.begin}), std::pair(previous, word)}) {
+      const std::string meant(nearest(typed, kClauses));
+      if (!meant.empty() && meant != typed)
+        fail(offset, "unexpected `" + typed + "`", "did you mean " + absl::AsciiStrToUpper(meant) + "?");
+    }
+    fail_expected("the end of the statement",
+                  "check for a missing comma or `;`; the order of clauses is SELECT, FROM, WHERE, GROUP BY, HAVING, "
+                  "WINDOW, QUALIFY, ORDER BY, LIMIT");
+  }
+  RS_RETURN_IF_ERROR(error_);
+  RS_CHECK(depth_ == 0, "every query has ended");
+  result.subqueries = std::move(subqueries_);
+  return result;
+}
+
+Statement ScriptParser::statement() {
+  Statement result{.at = token_.begin};
+  result.explains = accept("explain");
+  if (result.explains && at("analyze")) refuse("EXPLAIN ANALYZE", "run the query with --profile");
+  if (at_query() || at("(")) {
+    result.definition.query = query();
+  } else if (accept("copy")) {
+    copy(&result);
+  } else if (!result.explains && accept("create")) {
+    create(&result);
+  } else if (!result.explains && accept("set")) {
+    setting(&result);
+  } else if (at_any({"insert", "update", "delete", "merge", "truncate", "drop", "alter"})) {
+    refuse(absl::AsciiStrToUpper(token_.text), "a job only reads its tables; write results with COPY ... TO 'SINK'");
+  } else if (at_any({"describe", "show", "summarize", "pivot", "unpivot", "begin", "commit", "pragma", "prepare"})) {
+    refuse(absl::AsciiStrToUpper(token_.text));
+  } else {
+    constexpr std::string_view kFirstWords[] = {"select", "with", "values", "create", "copy", "explain"};
+    const std::string meant = absl::AsciiStrToUpper(std::string(nearest(token_.keyword, kFirstWords)));
+    fail_expected("a statement",
+                  meant.empty() ? "begin with SELECT, WITH, CREATE, COPY or EXPLAIN" : "did you mean " + meant + "?");
+  }
+  return result;
+}
+
+void ScriptParser::create(Statement* statement) {
+  constexpr std::string_view kForms = "write CREATE TABLE name (a bigint) FROM 'SOURCE', or CREATE VIEW name AS SELECT";
+  statement->replaces = accept("or");
+  if (statement->replaces) expect("replace", kForms);
+  if (at_any({"temp", "temporary", "materialized"})) advance();
+  if (token_.kind == rows::Lexeme::Kind::kName && !at_any({"table", "view"}))
+    refuse("CREATE " + absl::AsciiStrToUpper(token_.text), kForms);
+  const bool is_table = at("table");
+  advance();
+  statement->definition.name = identifier("a name");
+  if (!is_table || at("as")) {
+    statement->kind = Statement::Kind::kView;
+    statement->definition.columns = identifiers_if_enclosed();
+    expect("as", kForms);
+    statement->definition.query = query();
+    return;
+  }
+  statement->kind = Statement::Kind::kTable;
+  if (const uint32_t opened = token_.begin; accept("(")) {
+    do table_element(statement);
+    while (accept(",") && !at(")"));
+    close(opened);
+  }
+  expect("from", "a table holds no rows of its own, so name their source: FROM 'orders.csv'");
+  statement->text = quoted_text("a source", kForms);
+}
+
+// As in other stream processors, constraints are accepted and not enforced.
+void ScriptParser::table_element(Statement* table) {
+  if (at("watermark") && peek().keyword == "for") {
+    advance();
+    advance();
+    Name column = identifier("the name of a column");
+    expect("as", "write WATERMARK FOR ts AS ts - INTERVAL '5 seconds'");
+    table->watermark = {std::move(column), expression()};
+    return;
+  }
+  if (!at("primary") || peek().keyword != "key") {
+    Name name = identifier("the name of a column");
+    Syntax value = node(Syntax::Kind::kColumn, name.text, name.at);
+    value.path = {{name.text}};
+    if (!at_any({",", ")", "primary", "not"})) value = cast("cast", std::move(value), token_.begin);
+    table->columns.push_back({std::move(name), std::move(value)});
+  }
+  while (at_any({"primary", "key", "not", "null", "unique", "enforced"})) {
+    advance();
+    identifiers_if_enclosed();
+  }
+  if (at_any({"default", "check", "references", "generated", "["}))
+    refuse(at("[") ? "an array type" : absl::AsciiStrToUpper(token_.text), "declare only a name, or a name and a type");
+}
+
+void ScriptParser::copy(Statement* statement) {
+  constexpr std::string_view kForm = "write COPY (SELECT ...) TO 'out.csv', or COPY name TO 'SINK'";
+  statement->kind = Statement::Kind::kCopy;
+  Query all{.at = token_.begin};
+  if (accept("(")) {
+    statement->definition.query = query();
+    close(all.at);
+  } else {
+    all.select.items.push_back({node(Syntax::Kind::kStar, "*", all.at)});
+    all.select.from = std::make_shared<const TableReference>(unaliased_table());
+    statement->definition.query = std::make_shared<const Query>(std::move(all));
+  }
+  if (at("from")) refuse("COPY FROM", "write CREATE TABLE name FROM 'SOURCE'");
+  expect("to", kForm);
+  statement->text = quoted_text("a sink", kForm);
+  accept("with");
+  const uint32_t opened = token_.begin;
+  if (!accept("(")) return;
+  do {
+    Name option = identifier("an option");
+    absl::AsciiStrToLower(&option.text);
+    const bool has_value = !at_any({",", ")"});
+    statement->options.emplace_back(std::move(option), has_value ? token_.text : "true");
+    if (has_value) advance();
+  } while (accept(","));
+  close(opened);
+}
+
+void ScriptParser::setting(Statement* statement) {
+  statement->kind = Statement::Kind::kSet;
+  statement->definition.name = identifier("the name of a setting");
+  if (!accept("to")) expect("=", "write SET integer_division = true");
+  statement->text = {absl::AsciiStrToLower(token_.text), token_.begin};
+  advance();
+}
+
+StatusOr<Script> parse_script(std::string_view text) { return ScriptParser(text).script(); }
+}  // namespace rs::sql
