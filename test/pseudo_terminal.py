@@ -40,9 +40,9 @@ class Terminal:
     def is_raw(self) -> bool:
         return not termios.tcgetattr(self.device)[3] & termios.ICANON
 
-    def edit(self, keys: str, answer: str) -> None:
-        """Types at the next prompt of the shell, once its editor has taken the terminal over."""
-        self.expect("rainstorm> ")
+    def edit(self, keys: str, answer: str, prompt: str = "rainstorm> ") -> None:
+        """Types at the next prompt, once its editor has taken the terminal over."""
+        self.expect(prompt)
         eventually("the editor reads keys", self.is_raw)
         self.type(keys)
         self.expect(answer)

@@ -881,7 +881,7 @@ paths:
               type: object
               required: [text]
               properties:
-                text: { type: string, description: "a one-liner or the content of a job file; at most 64 KiB" }
+                text: { type: string, description: "a one-liner, SQL, or the content of a job file; at most 64 KiB" }
       responses:
         "200": { description: "the errors, or else the plan", content: { application/json: { schema: { $ref: "#/components/schemas/DraftCheck" } } } }
         "429": { $ref: "#/components/responses/Problem" }
@@ -897,7 +897,7 @@ paths:
               type: object
               required: [text]
               properties:
-                text: { type: string, description: "a one-liner or the content of a job file; at most 64 KiB" }
+                text: { type: string, description: "a one-liner, SQL, or the content of a job file; at most 64 KiB" }
                 sample: { type: string, description: "lines to use instead of the first source; at most 256 KiB" }
       responses:
         "200": { description: "the first 200 rows of the result, or errors", content: { application/json: { schema: { $ref: "#/components/schemas/Table" } } } }
@@ -914,7 +914,7 @@ paths:
               type: object
               required: [text]
               properties:
-                text: { type: string, description: "a one-liner or the content of a job file; at most 64 KiB" }
+                text: { type: string, description: "a one-liner, SQL, or the content of a job file; at most 64 KiB" }
                 name: { type: string }
                 quarantine: { type: boolean, description: "as --on-error quarantine" }
                 rate: { type: number, minimum: 0, description: "tuples per second; 0 for no limit" }

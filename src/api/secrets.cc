@@ -84,7 +84,7 @@ bool holds_job_text(std::string_view name) {
   constexpr std::string_view kJobs = ".jobs/";
   if (!name.starts_with(kJobs)) return false;
   name.remove_prefix(kJobs.size());
-  if (!name.starts_with('j')) return name.empty();
+  if (!name.starts_with('j')) return name.empty() || name.starts_with("queries/");
   name.remove_prefix(name.find('/') + 1);
   return name.empty() || name.starts_with("spec") || name.starts_with("quarantine.dlq/");
 }

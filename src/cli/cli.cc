@@ -15,6 +15,7 @@
 #include "cli/notes.h"
 #include "cli/options.h"
 #include "cli/progress.h"
+#include "cli/query/prompt.h"
 #include "cli/render.h"
 #include "cli/render_profile.h"
 #include "cli/result/display.h"
@@ -39,6 +40,9 @@ class Commands {
   int end(int code);
 
  private:
+  int perform();
+  int describe_query();
+  int prompt();
   int help();
   int explain();
   int version();
@@ -71,14 +75,21 @@ class Commands {
 
 int Commands::dispatch(const std::vector<std::string>& arguments) {
   if (arguments.empty()) return say(short_help());
-  if (const Status status = parse_command_line(arguments, console_, backend_.client.directory, &invocation_);
-      !status.ok())
+  if (const Status status = parse_command_line(arguments, console_, backend_.client, &invocation_); !status.ok())
     return fail(status);
+  return perform();
+}
+
+int Commands::perform() {
   switch (invocation_.command) {
     case Command::kHelp:
       return help();
     case Command::kRun:
       return invocation_.plan ? plan() : run();
+    case Command::kDescribeQuery:
+      return describe_query();
+    case Command::kPrompt:
+      return prompt();
     case Command::kSave:
       return save();
     case Command::kExport:
@@ -120,6 +131,25 @@ int Commands::fail(const Status& status) {
   const int code = report_of(status).row->exit_code;
   RS_CHECK(code != 0, "an error is no success");
   return code;
+}
+
+int Commands::describe_query() {
+  return invocation_.compiled.explains ? say(explanation_text(invocation_.compiled, invocation_.json)) : 0;
+}
+
+int Commands::prompt() {
+  const auto run_statement = [this](const Query& statement) {
+    Commands commands(console_, backend_);
+    const Status read =
+        parse_statement(statement, invocation_.prompt_options, console_, backend_.client, &commands.invocation_);
+    commands.end(read.ok() ? commands.perform() : commands.fail(read));
+    const sql::CompiledQuery& compiled = commands.invocation_.compiled;
+    return StatementOutcome{read.ok() && compiled.job.empty() && !compiled.explains, compiled.names};
+  };
+  if (!invocation_.quiet && !invocation_.json)
+    console_.err("End each statement with a semicolon. Tab completes, help explains, and Ctrl-D leaves.\n");
+  run_sql_prompt(run_statement, console_, backend_.client);
+  return static_cast<int>(Exit::kOk);
 }
 
 int Commands::help() {
@@ -217,7 +247,7 @@ Status Commands::write_file(const std::string& path, const std::string& name, st
 
 std::unique_ptr<ResultDisplay> Commands::take_display() {
   if (invocation_.json || invocation_.run.emit_changes || !invocation_.spark_master.empty()) return nullptr;
-  return ResultDisplay::for_job(&invocation_.run.job, console_, backend_.client);
+  return ResultDisplay::for_job(&invocation_.run.job, console_, backend_.client, invocation_.is_script);
 }
 
 RunWatch Commands::watch(ProgressLine* line, ResultDisplay* display) {
@@ -234,6 +264,7 @@ RunWatch Commands::watch(ProgressLine* line, ResultDisplay* display) {
       if (warnings.ok()) std::ranges::for_each(*warnings, warn);
       return warnings.status();
     };
+    watch.open_other_result = [display](const JobSpec& job) { return display->open_other(job); };
     watch.result = [line, display](std::string_view bytes) {
       if (!bytes.empty()) line->clear();
       return display->take(bytes);

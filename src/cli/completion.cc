@@ -134,7 +134,7 @@ std::vector<CommandNode> command_tree() {
     tree.push_back({words, std::move(next), option_names(CommandGroup::kLocal, command)});
   };
   CommandNode top{
-      "", {"run", "check", "export", "state", "dev", "help", "completion", "explain", "version"}, {"--help"}};
+      "", {"run", "sql", "check", "export", "state", "dev", "help", "completion", "explain", "version"}, {"--help"}};
   std::vector<CommandNode> commands;  // with the actions of each
   for (const ClientForm& form : client_forms()) {
     const std::string command(form.command), action(form.action);
@@ -161,7 +161,7 @@ std::vector<CommandNode> command_tree() {
   add("help", {topics.begin(), topics.end()}, "help");
   add("export", {"spark"}, "export");
   add("completion", {"bash", "zsh", "fish"}, "completion");
-  for (const char* command : {"run", "check", "explain", "version"}) add(command, {}, command);
+  for (const char* command : {"run", "sql", "check", "explain", "version"}) add(command, {}, command);
   tree.push_back(std::move(top));
   return tree;
 }

@@ -26,6 +26,9 @@ std::string offered(const std::string& line) {
 
 TEST(Completion, OffersWhatMayFollow) {
   EXPECT_EQ(offered("rainstorm ru"), "run\n");
+  EXPECT_EQ(offered("rainstorm sq"), "sql\n");
+  EXPECT_EQ(offered("rainstorm sql --sc"), "--script\n");
+  EXPECT_EQ(offered("rainstorm sql --mem"), "--memory\n");
   EXPECT_EQ(offered("rainstorm fs me"), "merge\n");
   EXPECT_EQ(offered("rainstorm node ''").substr(0, 8), "ls self ");
   EXPECT_EQ(offered("rainstorm run --mem"), "--memory\n");

@@ -22,6 +22,7 @@
 #include "cli/help_node_pages.h"
 #include "cli/help_pages.h"
 #include "cli/help_row_pages.h"
+#include "cli/help_sql_page.h"
 #include "cli/help_tap_page.h"
 #include "cli/help_time_page.h"
 #include "cli/help_web_pages.h"
@@ -39,12 +40,13 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,      kSubmitPage,      kJobsPage,       kTapPage,       kResumePage,  kUpdatePage,      kWaitPage,
-    kDlqPage,      kPipelinePage,    kConnectorsPage, kVerbsPage,     kRowsPage,    kExpressionsPage, kTimePage,
-    kBranchesPage, kConnectionsPage, kTablesPage,     kOperatorsPage, kJobFilePage, kStatePage,       kSparkPage,
-    kNodePage,     kNodeRunPage,     kNodeConfigPage, kMachinesPage,  kHttpsPage,   kUiPage,          kStatusPage,
-    kConfigPage,   kLogsPage,        kGrepPage,       kFsPage,        kStreamPage,  kShellPage,       kDevPage,
-    kExplainPage,  kCompletionPage,  kVersionPage,    kExitPage,      kErrorsPage,  kSchemaPage,      kManPage};
+    kRunPage,    kSqlPage,      kSubmitPage,      kJobsPage,       kTapPage,       kResumePage,  kUpdatePage,
+    kWaitPage,   kDlqPage,      kPipelinePage,    kConnectorsPage, kVerbsPage,     kRowsPage,    kExpressionsPage,
+    kTimePage,   kBranchesPage, kConnectionsPage, kTablesPage,     kOperatorsPage, kJobFilePage, kStatePage,
+    kSparkPage,  kNodePage,     kNodeRunPage,     kNodeConfigPage, kMachinesPage,  kHttpsPage,   kUiPage,
+    kStatusPage, kConfigPage,   kLogsPage,        kGrepPage,       kFsPage,        kStreamPage,  kShellPage,
+    kDevPage,    kExplainPage,  kCompletionPage,  kVersionPage,    kExitPage,      kErrorsPage,  kSchemaPage,
+    kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");

@@ -18,9 +18,9 @@ inline constexpr std::string_view kShortHelp =
 
 Kill the second job and run it again: it resumes where it stopped.
 
-Commands: run, check, state, submit, jobs, wait, stop, resume, update, rescale,
-          events, tasks, top, why, tap, node, dev, fs, status, config, logs,
-          grep, shell, stream, dlq, token, key, ui, export, explain, help,
+Commands: run, sql, check, state, submit, jobs, wait, stop, resume, update,
+          rescale, events, tasks, top, why, tap, node, dev, fs, status, config,
+          logs, grep, shell, stream, dlq, token, key, ui, export, explain, help,
           completion, version.
 More: rainstorm help
 )";
@@ -28,6 +28,7 @@ More: rainstorm help
 inline constexpr HelpPage kRunPage = {"run", "run a job in this process",
                                       R"(rainstorm run [OPTIONS] 'SOURCE | STAGE | ... > SINK'
 rainstorm run [OPTIONS] job.yaml       (see rainstorm help job-file)
+rainstorm run [OPTIONS] script.sql     (see rainstorm help sql)
 
 Without --state, a job is all or nothing: its output file appears only when the
 job has finished. With --state, it runs exactly once: after kill -9 or a power

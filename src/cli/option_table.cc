@@ -60,6 +60,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--file", kValue, &Typed::shipped_files, "run,export", kProgramCommands, 0, "a file or a directory"},
     {"--env", kValue, &Typed::env, "", kProgramCommands, 0, "a variable"},
     {"--requirements", kValue, &Typed::requirements, "", kProgramCommands, 0, "a file"},
+    {"--script", kValue, &Typed::script_file, "sql", "", 'f', "a file"},
     {"--connect", kFlag, &Typed::connect, "check", ""},
     {"--classic", kFlag, &Typed::classic, "", "submit"},
     {"--detach", kFlag, &Typed::detach, "dev", "submit"},
@@ -115,11 +116,12 @@ constexpr OptionRow kOptionTable[] = {
     {"--tls-key", kValue, {}, "", kSetupCommands},
     {"--tls-names", kValue, {}, "", kSetupCommands}};
 
+// `sql` has all the options of `run`.
 bool accepts(const OptionRow& row, CommandGroup group, std::string_view command) {
   std::string_view commands = group == CommandGroup::kLocal ? row.local : row.client;
   while (!commands.empty()) {
     const std::string_view first = commands.substr(0, commands.find(','));
-    if (first == "*" || first == command) return true;
+    if (first == "*" || first == command || (first == "run" && command == "sql")) return true;
     commands.remove_prefix(std::min(commands.size(), first.size() + 1));
   }
   return false;
@@ -146,7 +148,7 @@ std::vector<io::OptionSpec> options_of_command(CommandGroup group, std::string_v
     if (!local && command == "grep" && row.name == "--quiet") continue;  // grep's own option has that name.
     // A client command takes the last of several values. A local one refuses them, and `run` also repeated flags.
     const bool collects = std::holds_alternative<std::vector<std::string> Typed::*>(row.field);
-    const bool repeatable = !local || collects || (row.form == kFlag && command != "run");
+    const bool repeatable = !local || collects || (row.form == kFlag && command != "run" && command != "sql");
     options.push_back({std::string(row.name), row.letter, row.form, repeatable});
   }
   if (local && command == "node")
@@ -191,6 +193,10 @@ std::string typed_name(const std::string& unknown, const std::vector<std::string
   const std::string& typed = found == arguments.end() ? unknown : *found;
   return unknown.starts_with("-=") ? typed : typed.substr(0, typed.find('='));  // In -f=x, the value is the mistake.
 }
+
+bool takes_next_word(std::string_view option) { return option_row(option).form == kValue; }
+
+bool begins_with_sql_comment(std::string_view word) { return word.starts_with("--") && word.find('\n') != word.npos; }
 
 OptionField option_field(std::string_view option) { return option_row(option).field; }
 

@@ -20,7 +20,7 @@ struct CommandOptions : FailureOptions {
   std::string cluster, node;
 
   // Jobs.
-  std::string state, engine, rate, emit, stdin_mode, grace, temp_folder, save, profile, ui;
+  std::string state, engine, rate, emit, stdin_mode, grace, temp_folder, save, profile, ui, script_file;
   std::string autoscale, name, keep_state, requirements, timeout, plot, through;
   std::vector<std::string> shipped_files, env;
   bool plan = false, fresh = false, update = false, skip_missing = false, overwrite = false, no_chain = false;
@@ -52,6 +52,9 @@ StatusOr<std::vector<std::string>> parse_command_options(CommandGroup group, std
 
 // Returns the name of an unknown option as it was typed. The parser leaves only "-uiet" of "-quiet", for example.
 std::string typed_name(const std::string& unknown, const std::vector<std::string>& arguments);
+
+bool takes_next_word(std::string_view option);        // As its value, under any command.
+bool begins_with_sql_comment(std::string_view word);  // Such a word is a script, and not an unknown option.
 
 OptionField option_field(std::string_view option);
 

@@ -11,6 +11,7 @@
 #include "cli/client/classic.h"
 #include "cli/local_programs.h"
 #include "cli/option_table.h"
+#include "cli/query/local_query.h"
 #include "cli/values.h"
 #include "embedded/check.h"
 #include "engine/place.h"
@@ -25,9 +26,9 @@ namespace rs {
 namespace {
 using Command = Invocation::Command;
 
-constexpr std::array<std::string_view, 16> kCommands = {"run",    "export",     "check",   "state",  "node",  "dev",
-                                                        "status", "config",     "logs",    "grep",   "shell", "fs",
-                                                        "help",   "completion", "explain", "version"};
+constexpr std::array<std::string_view, 17> kCommands = {"run", "sql",    "export",     "check",   "state",  "node",
+                                                        "dev", "status", "config",     "logs",    "grep",   "shell",
+                                                        "fs",  "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
 constexpr std::array<std::string_view, 17> kJobCommands = {"dlq",    "submit", "jobs",  "stop", "rescale", "events",
                                                            "tasks",  "top",    "token", "key",  "stream",  "resume",
@@ -57,12 +58,12 @@ Status unknown_option(const std::string& name, const std::string& command) {
   const std::vector<std::string> known = option_names(CommandGroup::kLocal, command);
   const std::string near(nearest(name, std::vector<std::string_view>(known.begin(), known.end())));
   const std::string message = "unknown option " + name;
-  if (command == "run" && name == "--name") return usage(message, "use --state NAME");
-  if (command == "run" && (name == "--env" || name == "--requirements"))
+  const bool runs = command == "run" || command == "sql";
+  if (runs && name == "--name") return usage(message, "use --state NAME");
+  if (runs && (name == "--env" || name == "--requirements"))
     return usage(message, "omit it: under run, programs use this machine's files, variables and packages");
   if (!near.empty()) return usage(message, "did you mean " + near + "?");
-  if (command == "run" || command == "export" || command == "dev" || command == "node")
-    return usage(message, see_help(command));
+  if (runs || command == "export" || command == "dev" || command == "node") return usage(message, see_help(command));
   const bool named = command == "state" || command == "explain" || command == "help";
   return usage(message, std::string("use only -h, -q or --json") +
                             (named ? "; put -- before a name that starts with a dash" : ""));
@@ -195,7 +196,7 @@ StatusOr<JobFile> read_job_file(const std::string& path, const Console& console,
   return file;
 }
 
-Status read_job(const Console& console, io::Directory* files, CommandOptions* raw, RunOptions* run) {
+Status read_verbs(const Console& console, io::Directory* files, CommandOptions* raw, RunOptions* run) {
   run->line = raw->words[0];
   if (!names_job_file(run->line)) {
     auto job = parse_job(run->line);
@@ -210,6 +211,22 @@ Status read_job(const Console& console, io::Directory* files, CommandOptions* ra
   run->name = file->name;
   run->line = one_line(run->job);
   return Ok();
+}
+
+// `script` is set if the command has found one already. Otherwise the job is the first of the words.
+Status read_job(std::optional<Query> script, const Console& console, const ClientBackend& backend, CommandOptions* raw,
+                Invocation* to) {
+  RunOptions& run = to->run;
+  if (!script) {
+    RS_ASSIGN_OR_RETURN(found, script_in_argument(raw->words[0], console, backend));
+    script = std::move(found);
+  }
+  if (script) return take_query(*script, *raw, console, backend, to);
+  RS_RETURN_IF_ERROR(read_verbs(console, backend.directory, raw, &run));
+  resolve_local_programs(&run.job, console, backend.directory);
+  if (!sql::has_query_stage(run.job)) return Ok();
+  RS_RETURN_IF_ERROR(read_values(*raw, console, &run));  // A job file may name the state.
+  return take_query({.text = run.line, .job = run.job}, *raw, console, backend, to);
 }
 
 // What can't be run whatever the files are. The plan needs no file to say so.
@@ -278,29 +295,33 @@ Status read_ui(const CommandOptions& raw, Invocation* to) {
   return Ok();
 }
 
-Status read_run(CommandOptions raw, const Console& console, io::Directory* files, Invocation* to) {
+Status check_resumption(const CommandOptions& raw, const RunOptions& run) {
+  if (!raw.update && !raw.skip_missing) return Ok();
+  const std::string option = raw.update ? "--update" : "--skip-missing";
+  if (!run.state)
+    return make_error(ErrorId::kOptionClash, option + " requires --state",
+                      {{"next", "name the state of the job that you want to continue: --state NAME"}});
+  if (!raw.fresh) return Ok();
+  return make_error(ErrorId::kOptionClash, option + " cannot be used with --fresh",
+                    {{"next", "omit --fresh to continue the job, or " + option + " to start over"}});
+}
+
+Status read_run(CommandOptions raw, const Console& console, const ClientBackend& backend, Invocation* to,
+                std::optional<Query> script = std::nullopt) {
   RunOptions& run = to->run;
-  if (raw.words.empty() && raw.state.find_first_of("|>:") != std::string::npos)
+  const bool lacks_job = raw.words.empty() && !script;
+  if (lacks_job && raw.state.find_first_of("|>:") != std::string::npos)
     return usage("--state requires a name before the job", "rainstorm run --state NAME 'JOB'");
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));  // as typed, before what a file says
-  if (raw.words.empty())
-    return usage("run requires a job", "rainstorm run 'file:a.txt | words | count > file:counts.tsv'");
+  if (lacks_job) return usage("run requires a job", "rainstorm run 'file:a.txt | words | count > file:counts.tsv'");
   if (raw.words.size() > 1)
     return usage("unexpected argument `" + raw.words[1] + "` after the job",
                  "put the whole job in single quotes: rainstorm run 'SOURCE | STAGE > SINK'");
-  RS_RETURN_IF_ERROR(read_job(console, files, &raw, &run));
-  resolve_local_programs(&run.job, console, files);
+  RS_RETURN_IF_ERROR(read_job(std::move(script), console, backend, &raw, to));
+  if (to->command == Command::kDescribeQuery) return Ok();
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
   run.working_directory = console.working_directory;
-  if (raw.update || raw.skip_missing) {
-    const std::string option = raw.update ? "--update" : "--skip-missing";
-    if (!run.state)
-      return make_error(ErrorId::kOptionClash, option + " requires --state",
-                        {{"next", "name the state of the job that you want to continue: --state NAME"}});
-    if (raw.fresh)
-      return make_error(ErrorId::kOptionClash, option + " cannot be used with --fresh",
-                        {{"next", "omit --fresh to continue the job, or " + option + " to start over"}});
-  }
+  RS_RETURN_IF_ERROR(check_resumption(raw, run));
   run.fresh = raw.fresh;
   run.update = raw.update;
   run.skip_missing = raw.skip_missing;
@@ -312,7 +333,7 @@ Status read_run(CommandOptions raw, const Console& console, io::Directory* files
   run.stdin_resend = !raw.stdin_mode.empty();
   to->plan = raw.plan;
   RS_RETURN_IF_ERROR(read_engine(raw, to));
-  RS_RETURN_IF_ERROR(check_paths(raw, console, files, *to));
+  RS_RETURN_IF_ERROR(check_paths(raw, console, backend.directory, *to));
   RS_RETURN_IF_ERROR(read_ui(raw, to));
   if (!raw.profile.empty()) to->profile = run.picture = raw.profile == "-" ? "" : raw.profile;
   to->run_cluster = raw.cluster;
@@ -320,21 +341,50 @@ Status read_run(CommandOptions raw, const Console& console, io::Directory* files
   return raw.save.empty() ? Ok() : read_save(raw, to);
 }
 
-Status read_export(CommandOptions raw, const Console& console, io::Directory* files, Invocation* to) {
+Status read_prompt(const CommandOptions& raw, const Console& console, Invocation* to) {
+  if (!raw.state.empty() || !raw.save.empty())
+    return usage(
+        std::string(raw.state.empty() ? "--save" : "--state") + " belongs to one script, and not to the prompt",
+        "add the script as an argument, or with -f FILE");
+  RS_RETURN_IF_ERROR(read_values(raw, console, &to->run));
+  RS_RETURN_IF_ERROR(check_resumption(raw, to->run));
+  RS_RETURN_IF_ERROR(read_engine(raw, to));
+  to->command = Command::kPrompt;
+  to->prompt_options = raw;
+  return Ok();
+}
+
+Status read_sql(CommandOptions raw, const Console& console, const ClientBackend& backend, Invocation* to) {
+  to->command = Command::kRun;
+  if (raw.words.size() > (raw.script_file.empty() ? 1 : 0))
+    return usage("unexpected argument `" + raw.words[raw.script_file.empty() ? 1 : 0] + "`",
+                 "put the whole script in double quotes, or read it from a file with -f FILE");
+  const bool has_text = !raw.words.empty() && raw.words[0] != "-" && !names_script(raw.words[0], backend.directory);
+  if (has_text) return read_run(raw, console, backend, to, Query{.text = raw.words[0]});
+  const std::string path = raw.words.empty() ? raw.script_file : raw.words[0];
+  if (path.empty() && raw.state.find(' ') != std::string::npos && sql::looks_like_sql(raw.state))
+    return usage("--state requires a name before the script", "rainstorm sql --state NAME \"SCRIPT\"");
+  if (path.empty() && backend.input_is_terminal) return read_prompt(raw, console, to);
+  RS_ASSIGN_OR_RETURN(script, read_script(path.empty() ? "-" : path, console, backend));
+  return read_run(std::move(raw), console, backend, to, std::move(script));
+}
+
+Status read_export(CommandOptions raw, const Console& console, const ClientBackend& backend, Invocation* to) {
   if (raw.words.size() != 2 || raw.words[0] != "spark")
     return usage("export requires the target `spark` and one job", "rainstorm export spark 'JOB' > job.py");
   raw.words.erase(raw.words.begin());
   to->command = Command::kExport;
-  return read_run(std::move(raw), console, files, to);
+  return read_run(std::move(raw), console, backend, to);
 }
 
-Status read_check(CommandOptions raw, const Console& console, io::Directory* files, Invocation* to) {
-  if (raw.words.size() != 1) return usage("check requires exactly one job", "rainstorm check job.yaml");
-  to->command = Command::kCheck;
-  to->argument = raw.words[0];
+// Sets the job of `check`, or its faults. Only a file that cannot be read is an error.
+Status read_checked_job(const Console& console, const ClientBackend& backend, CommandOptions* raw, Invocation* to) {
+  RS_ASSIGN_OR_RETURN(query, script_in_argument(to->argument, console, backend));
   JobFile file;
-  if (names_job_file(to->argument)) {
-    StatusOr<JobFile> read = read_job_file(to->argument, console, files, &raw);
+  if (query) {
+    if (query->path.empty()) to->argument = "the script";
+  } else if (names_job_file(to->argument)) {
+    StatusOr<JobFile> read = read_job_file(to->argument, console, backend.directory, raw);
     if (!read.ok()) return read.status();
     file = *std::move(read);
   } else if (StatusOr<JobSpec> job = parse_job(to->argument); job.ok()) {
@@ -344,11 +394,24 @@ Status read_check(CommandOptions raw, const Console& console, io::Directory* fil
   }
   to->faults = std::move(file.faults);
   if (!to->faults.empty()) return Ok();
+  JobSpec& job = to->run.job;
+  job = std::move(file.job);
+  resolve_local_programs(&job, console, backend.directory);
+  if (sql::has_query_stage(job)) query = Query{.text = one_line(job), .job = job};
+  const Status compiled = query ? take_query(*query, *raw, console, backend, to) : Ok();
+  if (!compiled.ok()) to->faults.push_back(compiled);
+  return Ok();
+}
+
+Status read_check(CommandOptions raw, const Console& console, const ClientBackend& backend, Invocation* to) {
+  if (raw.words.size() != 1) return usage("check requires exactly one job", "rainstorm check job.yaml");
+  to->command = Command::kCheck;
+  to->argument = raw.words[0];
+  RS_RETURN_IF_ERROR(read_checked_job(console, backend, &raw, to));
+  if (!to->faults.empty()) return Ok();
   RunOptions& run = to->run;
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
-  RS_RETURN_IF_ERROR(check_paths(raw, console, files, *to));
-  run.job = file.job;
-  resolve_local_programs(&run.job, console, files);
+  RS_RETURN_IF_ERROR(check_paths(raw, console, backend.directory, *to));
   run.emit_changes = !raw.emit.empty();
   run.stdin_resend = !raw.stdin_mode.empty();
   run.only_connects = raw.connect;
@@ -434,17 +497,18 @@ std::string page_of(const std::string& command, const std::vector<std::string>& 
   return command == "node" && std::ranges::count(words, "run") > 0 ? "node-run" : command;
 }
 
-Status read_command(const std::string& name, const CommandOptions& raw, const Console& console, io::Directory* files,
-                    Invocation* to) {
+Status read_command(const std::string& name, const CommandOptions& raw, const Console& console,
+                    const ClientBackend& backend, Invocation* to) {
   if (raw.help || (name == "help" && raw.words.size() == 2)) {
     to->argument = page_of(raw.help ? name : raw.words[0], raw.words);
     return Ok();
   }
   if (raw.version) return to->command = Command::kVersion, Ok();
-  if (name == "run") return to->command = Command::kRun, read_run(raw, console, files, to);
-  if (name == "export") return read_export(raw, console, files, to);
-  if (name == "check") return read_check(raw, console, files, to);
-  if (name == "state") return read_state(raw, console, files, to);
+  if (name == "run") return to->command = Command::kRun, read_run(raw, console, backend, to);
+  if (name == "sql") return read_sql(raw, console, backend, to);
+  if (name == "export") return read_export(raw, console, backend, to);
+  if (name == "check") return read_check(raw, console, backend, to);
+  if (name == "state") return read_state(raw, console, backend.directory, to);
   if (name == "node") return read_node(raw, to);
   if (name == "dev") return read_dev(raw, to);
   if (name == "version" && !raw.words.empty()) return usage("version does not accept arguments", "rainstorm version");
@@ -462,9 +526,13 @@ bool is_option(const std::string& word) { return word.size() > 1 && word[0] == '
 // The command may stand behind options of its own, so a word that names one is it before any other word.
 std::string take_command(std::vector<std::string>* arguments) {
   auto first = std::find_first_of(arguments->begin(), arguments->end(), kCommands.begin(), kCommands.end());
-  const bool names_state =
-      first != arguments->end() && *first == "export" && first != arguments->begin() && first[-1] == "--state";
-  if (names_state) first = std::find(first, arguments->end(), "run");
+  // Earlier releases lacked these two commands, so their names may be values, as in --state sql.
+  while (first != arguments->end() && first != arguments->begin() && (*first == "export" || *first == "sql") &&
+         takes_next_word(first[-1]))
+    first = std::find_first_of(first + 1, arguments->end(), kCommands.begin(), kCommands.end());
+  const bool names_job =
+      first != arguments->end() && *first == "sql" && std::ranges::count(kJobCommands, arguments->front()) > 0;
+  if (names_job) first = arguments->begin();  // As in: stop sql --help.
   if (first == arguments->end()) first = std::ranges::find_first_of(*arguments, kJobCommands);
   if (first == arguments->end()) first = std::find_if_not(arguments->begin(), arguments->end(), is_option);
   if (first == arguments->end()) return {};
@@ -475,11 +543,12 @@ std::string take_command(std::vector<std::string>* arguments) {
 
 // Words such as -5, ---x and "- x" begin with a dash, but are arguments.
 bool is_unknown_option(const std::string& word) {
+  if (begins_with_sql_comment(word)) return false;
   const bool is_long = word.starts_with("--");
   return word.starts_with('-') && word.find_first_not_of(is_long ? "-! \n" : "-! \n0123456789") == (is_long ? 2 : 1);
 }
 
-Status parse(std::vector<std::string> arguments, const Console& console, io::Directory* files, Invocation* to) {
+Status parse(std::vector<std::string> arguments, const Console& console, const ClientBackend& backend, Invocation* to) {
   CommandOptions raw;
   const std::string name = take_command(&arguments);
   const bool known = name.empty() || std::find(kCommands.begin(), kCommands.end(), name) != kCommands.end() ||
@@ -494,7 +563,7 @@ Status parse(std::vector<std::string> arguments, const Console& console, io::Dir
   RS_CHECK(to->command == Command::kHelp, "help is what remains");
   to->json |= raw.json;
   to->quiet |= raw.quiet;
-  return read_command(name, raw, console, files, to);
+  return read_command(name, raw, console, backend, to);
 }
 }  // namespace
 
@@ -505,12 +574,18 @@ StatusOr<JobFile> load_job_file(const std::string& path, const Console& console,
   return read_job_file(path, console, files, &unused);
 }
 
-Status parse_command_line(const std::vector<std::string>& arguments, const Console& console, io::Directory* files,
-                          Invocation* invocation) {
+Status parse_command_line(const std::vector<std::string>& arguments, const Console& console,
+                          const ClientBackend& backend, Invocation* invocation) {
   const auto stop = std::find(arguments.begin(), arguments.end(), "--");
   const auto given = [&](std::string_view flag) { return std::find(arguments.begin(), stop, flag) != stop; };
   invocation->json = given("--json");
   invocation->quiet = given("-q") || given("--quiet");
-  return parse(arguments, console, files, invocation);
+  return parse(arguments, console, backend, invocation);
+}
+
+Status parse_statement(const Query& statement, const CommandOptions& options, const Console& console,
+                       const ClientBackend& backend, Invocation* invocation) {
+  *invocation = {.command = Command::kRun, .json = options.json, .quiet = options.quiet};
+  return read_run(options, console, backend, invocation, statement);
 }
 }  // namespace rs

@@ -6,7 +6,10 @@
 #include <vector>
 
 #include "base/status.h"
+#include "cli/client/backend.h"
 #include "cli/console.h"
+#include "cli/option_table.h"
+#include "cli/query/query.h"
 #include "embedded/run.h"
 #include "io/file.h"
 #include "plan/syntax/job_file.h"
@@ -16,6 +19,8 @@ struct Invocation {
   enum class Command {
     kHelp,
     kRun,
+    kDescribeQuery,  // Its script ends with EXPLAIN, or is a definition at the prompt.
+    kPrompt,
     kSave,
     kExport,
     kCheck,
@@ -41,6 +46,10 @@ struct Invocation {
   std::string save, saved;             // kSave: the file, and what it is to hold
   std::vector<Status> faults;          // kCheck: all that is wrong with the job; empty: nothing
 
+  sql::CompiledQuery compiled;    // If the job is written in SQL.
+  bool is_script = false;         // All of it is, so any rows that it prints are shown as a table.
+  CommandOptions prompt_options;  // kPrompt: they apply to each statement.
+
   std::map<std::string, std::string> settings;  // kNodeRun: by their names in the configuration
   std::string config_file;                      // kNodeRun
   std::vector<std::string> words;               // kDev: its action, and what that needs
@@ -49,9 +58,13 @@ struct Invocation {
   std::string meta;                             // kDev: "embedded", "etcd"; empty: the usual one
 };
 
-// On an error `json` of *invocation still says how the error is to be told. `files`: where job files are.
-Status parse_command_line(const std::vector<std::string>& arguments, const Console& console, io::Directory* files,
-                          Invocation* invocation);
+// On an error `json` of *invocation still says how the error is to be told. SQL is compiled here, which
+// samples its sources.
+Status parse_command_line(const std::vector<std::string>& arguments, const Console& console,
+                          const ClientBackend& backend, Invocation* invocation);
+// The same for one statement at the prompt.
+Status parse_statement(const Query& statement, const CommandOptions& options, const Console& console,
+                       const ClientBackend& backend, Invocation* invocation);
 
 bool names_job_file(std::string_view word);
 // Reads a job file and validates its options. Errors in the file's content are in `faults`.

@@ -27,6 +27,7 @@ std::string state_text(const StateInfo& state) {
                               {"size", bytes_text(static_cast<double>(state.bytes))},
                               {"folder", state.folder},
                               {"job", state.line}});
+  if (!state.query.empty()) text += "\n" + state.query + "\n";
   return text + "\n" + state.identity;
 }
 
@@ -38,6 +39,7 @@ std::string state_json(const StateInfo& state) {
       .number("bytes", state.bytes);
   object.number("pid", static_cast<uint64_t>(std::max<int64_t>(state.pid, 0))).text("folder", state.folder);
   object.text("job", state.line).text("identity", state.identity);
+  if (!state.query.empty()) object.text("query", state.query);
   return object.str() + "\n";
 }
 }  // namespace rs

@@ -136,6 +136,8 @@ Status EmbeddedJob::start() {
   if (watch_.open_result && watch_.result && !plan_.result.columns.empty()) {
     RS_RETURN_IF_ERROR(watch_.open_result(plan_.result));
     world_.stream_out = &result_.emplace();
+  } else if (watch_.open_other_result && world_.job != nullptr && watch_.open_other_result(*world_.job)) {
+    world_.stream_out = &result_.emplace();
   }
   for (const ProgramSpec& spec : plan_.programs) {
     StatusOr<std::unique_ptr<ProgramPipe>> program =

@@ -50,15 +50,6 @@ RunOptions with_memory(RunOptions options) {
   return options;
 }
 
-// Replaces the advice of check_same_job() for a state that cannot be updated.
-Status without_update_advice(const Status& changed) {
-  ErrorReport report = report_of(changed);
-  RS_CHECK(!report.details.empty() && report.details.back().first == "next", "the error ends with its advice");
-  report.details.back().second =
-      "run the original job, choose another --state and output, or discard the state and its output with --fresh";
-  return make_error(report.row->id, report.message, report.details);
-}
-
 // One run, in the order in which things are looked at (run_site.h) and taken. Nothing is written before everything was
 // checked.
 class EmbeddedRun {
@@ -108,6 +99,7 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(outputs_.lock_further(quarantines_));
     RS_RETURN_IF_ERROR(keep_earlier_quarantines());
     if (resumed_) RS_RETURN_IF_ERROR(adds_quarantine_ ? record_quarantine() : record_line_limit());
+    if (resumed_ && !next_) RS_RETURN_IF_ERROR(record_reworded_query());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
     if (state_) RS_RETURN_IF_ERROR(begin_ledgers(false));
     if (next_) {
@@ -259,7 +251,8 @@ class EmbeddedRun {
                .max_line_bytes = options_.max_line_bytes,
                .cores = cores(),
                .emit_changes = options_.emit_changes,
-               .no_chain = options_.no_chain};
+               .no_chain = options_.no_chain,
+               .query = options_.query};
     inputs_.take_listed_files();
     if (record_.quarantine.empty()) set_largest_line_limit();
     RS_RETURN_IF_ERROR(resolve_cluster_ends());
@@ -287,7 +280,9 @@ class EmbeddedRun {
       fixed_ = std::move(old);
       RS_RETURN_IF_ERROR(use_pinned_tables(recorded, state_->path(), directory_.get(), nullptr, &fixed_));
     } else {
-      const Status same = rescales ? Ok() : check_same_job(recorded, now);
+      Status same = rescales ? Ok() : check_same_job(recorded, now);
+      if (!same.ok() && !record_.query.empty() && record_.query != options_.query)
+        same = with_query_message(same, options_.state_name);
       if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
       plan_as_recorded(recorded);
     }
@@ -335,6 +330,13 @@ class EmbeddedRun {
   Status record_line_limit() {
     if (!record_.quarantine.empty() || options_.max_line_bytes <= largest_line_limit()) return Ok();
     set_largest_line_limit();
+    return state_->save_job(record_);
+  }
+
+  // The query has changed, but not its job. From now on, it is the new text that finds the plan of the state.
+  Status record_reworded_query() {
+    if (options_.query.empty() || options_.query == record_.query) return Ok();
+    record_.query = options_.query;
     return state_->save_job(record_);
   }
 
@@ -420,6 +422,7 @@ class EmbeddedRun {
     RS_CHECK(next_.has_value(), "the next job was planned");
     record_.identity = next_->identity.text();
     record_.line = options_.line;
+    record_.query = options_.query;
     record_.keys_of_words = next_->plan.keys_of_words;
     record_.keeps_late_rows |= next_->plan.segments[0].quarantines_only_late_rows;
     record_.former_tables = next_->job.former_tables;

@@ -73,6 +73,8 @@ struct RunWatch {
   // every 50 ms, also without bytes. An error from either fails the job.
   std::function<Status(const ResultShape& shape)> open_result = nullptr;
   std::function<Status(std::string_view bytes)> result = nullptr;
+  // Asked about any other result, with the job and its tables. If it returns true, the result goes to `result` too.
+  std::function<bool(const JobSpec& job)> open_other_result = nullptr;
   // Called about every 50 ms once the programs have been started, and when the job ends (embedded/run_view.h).
   std::function<void(const RunView& view)> inspect = nullptr;
 };

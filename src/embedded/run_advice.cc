@@ -91,6 +91,20 @@ bool is_program_failure(const Status& failure) {
   return id == ErrorId::kProgramFailed || id == ErrorId::kProgramStart || id == ErrorId::kOperatorProtocol;
 }
 
+Status without_update_advice(const Status& changed) {
+  ErrorReport report = report_of(changed);
+  RS_CHECK(!report.details.empty() && report.details.back().first == "next", "the error ends with its advice");
+  report.details.back().second =
+      "run the original job, choose another --state and output, or discard the state and its output with --fresh";
+  return make_error(report.row->id, report.message, report.details);
+}
+
+Status with_query_message(const Status& changed, const std::string& state) {
+  ErrorReport report = report_of(changed);
+  report.details.insert(report.details.end() - 1, {"note", "rainstorm state show " + state + " prints its query"});
+  return make_error(report.row->id, "this state belongs to another query", report.details);
+}
+
 Status with_advice(const Status& failure, const RunFacts& run) {
   RS_CHECK(!failure.ok(), "only a failure needs advice");
   if (absl::IsCancelled(failure)) return failure;

@@ -15,4 +15,9 @@ Status with_advice(const Status& failure, const RunFacts& run);
 
 // True if the program of a stage is at fault, rather than a line or the machine.
 bool is_program_failure(const Status& failure);
+
+// These two take the error of check_same_job().
+Status without_update_advice(const Status& changed);  // For a state that cannot be updated.
+// For a state that began with another query. The difference that the error shows is one of compiled jobs.
+Status with_query_message(const Status& changed, const std::string& state);
 }  // namespace rs

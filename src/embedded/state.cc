@@ -18,6 +18,7 @@ StatusOr<StateInfo> look(const std::string& folder, const std::string& name, io:
     return make_error(ErrorId::kNoState, absl::StrCat("no state in ", folder),
                       {{"next", "list the states with rainstorm state ls"}});
   StateInfo info{.name = name, .folder = folder, .line = (*job)->line, .identity = (*job)->identity};
+  info.query = (*job)->query;
   StatusOr<int64_t> holder = holder_of(folder, directory);
   if (!holder.ok()) return holder.status();
   info.pid = *holder;

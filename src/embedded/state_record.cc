@@ -104,7 +104,9 @@ bool take_plan(ByteReader* in, StateJob* record) {
     StateSink& sink = record->branches.emplace_back();
     reader(sink.id, sink.identity, sink.path, sink.config, sink.final_values, sink.log);
   }
-  return reader.ok();
+  if (!reader.ok() || in->done()) return reader.ok();
+  record->query = in->string();
+  return !record->query.empty();
 }
 
 // Returns false unless the bytes are what encode() writes.
@@ -184,6 +186,7 @@ std::string encode(const StateJob& record) {
   if (!record.joined.empty()) put_varint(&body, record.joined.size());
   for (const StateInput& input : record.joined) put_joined(&body, input);
   if (!record.plan.empty()) put_plan(&body, record);
+  if (!record.plan.empty() && !record.query.empty()) put_string(&body, record.query);
   return sealed(body);
 }
 

@@ -58,6 +58,7 @@ struct StateJob {
   std::string plan = {};  // See plan/stored/stored_plan.h. If it is empty, the job is planned again at each start.
   std::vector<StateSink> branches = {};  // In the order of JobSpec::sinks().
   uint32_t sink_log = 0;                 // StateSink::log of the last sink.
+  std::string query = {};                // What `line` was compiled from (RunOptions::query), if anything.
 
   std::vector<StateSink> sinks() const;  // Those of the branches, and then the last one.
 

@@ -83,6 +83,16 @@ TEST(StateRecord, AnyFlippedOrMissingByteIsDamage) {
   }
 }
 
+TEST(StateRecord, AQueryIsOnlyAppended) {
+  constexpr size_t kHeadBytes = 8;  // The mark and the checksum.
+  StateJob job{.line = "line", .plan = "plan"};
+  const std::string body = encode(job).substr(kHeadBytes);
+  job.query = "SELECT 1";
+  EXPECT_EQ(encode(job), sealed(body + "\x08SELECT 1"));
+  EXPECT_EQ(decode_state_job(encode(job)).value_or(StateJob()).query, job.query);
+  EXPECT_FALSE(decode_state_job(sealed(body + '\0'))) << "an empty query is not written";
+}
+
 // A valid checksum does not make sense of nonsense.
 TEST(StateRecord, NonsenseUnderAValidChecksumIsDamage) {
   const auto job = [](uint64_t cores, uint8_t flags, uint64_t files, const std::string& rest) {

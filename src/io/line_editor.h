@@ -16,6 +16,10 @@ struct LineEditorOptions {
   std::string prompt;
   std::string history_path;  // If it is empty or cannot be written, the history ends with the editor.
   std::function<Completion(const std::string& before_cursor)> complete;
+  // If `is_complete` is set, further lines are read after this prompt until it accepts their text. The history,
+  // `complete` and the caller see them as one line that has line feeds.
+  std::string continuation_prompt = {};
+  std::function<bool(const std::string& text)> is_complete = nullptr;
 };
 
 // Returns a line without its end, an empty line after Ctrl-C, and nullopt at the end of the input.

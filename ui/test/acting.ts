@@ -114,6 +114,32 @@ export async function submitsAJobFileWithAJoinAndDrainsIt(context: Context) {
   assert.equal(await button(page, "Resume").count(), 0);
 }
 
+export async function writesPreviewsAndSubmitsSql(context: Context) {
+  const { page, cluster, shoot } = context;
+  const editor = page.getByLabel("Text of the job");
+  cluster.write("cities.csv", "city,amount\nOslo,5\nLima,30\nOslo,2\n");
+  await cluster.run("fs", "put", "cities.csv", "cities.csv");
+  await visit(page, "new");
+  await editor.fill("-- 🌧\nSELECT city, sum(amuont)\nFROM 'csv:hydfs:cities.csv' GROUP BY ALL");
+  await see(page.getByRole("alert"), "Line 2, column 18");
+  assert.equal(await page.locator("mark").innerText(), "amuont");
+  await shoot("editor-sql-error");
+
+  await editor.fill("SELECT city, sum(amount) AS total\nFROM 'csv:hydfs:cities.csv' GROUP BY ALL ORDER BY total");
+  await see(page, "The job is valid");
+  await editor.press("Control+Enter");
+  await see(rows(page, "Preview"), "Lima");
+  assert.deepEqual(await rows(page, "Preview").locator("td").allInnerTexts(), ["Oslo", "7", "Lima", "30"]);
+  await shoot("editor-sql");
+
+  await button(page, "Submit").click();
+  await page.getByLabel("Name").fill("totals");
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "totals" }).waitFor();
+  await see(page.locator(".title .state"), "finished");
+  assert.match(await cluster.run("jobs", "totals"), /query +SELECT city, sum\(amount\) AS total/);
+}
+
 // test/https verifies the certificate. This step shows that a browser can use it, and that the page works behind it.
 export async function signsInOverHttps({ cluster, browser, faults }: Context) {
   const directory = join(cluster.directory, "secured");

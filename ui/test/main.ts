@@ -21,6 +21,7 @@ const STEPS = [
   acting.signsInOverHttps,
   acting.honoursAReadOnlyToken,
   acting.worksWithTheKeyboardInDarkAndNarrow,
+  acting.writesPreviewsAndSubmitsSql,
   watching.staysResponsiveWithAThousandTasks,
   watching.showsAKilledNode,
   watching.reportsTheLossOfItsOwnNode,

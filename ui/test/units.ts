@@ -100,6 +100,21 @@ void test("the field names of a job file are marked", () => {
   assert.deepEqual(marked.map(({ text }) => text), ["apiVersion:", "stages:", "run:"]);
 });
 
+void test("SQL has its keywords, strings and comments marked, and a pipeline is not taken for it", () => {
+  const query = "-- it's new\nselect a || '|' From 'stream:x | grep from' /* 🌧";
+  assert.equal(tokenize(query).map(({ text }) => text).join(""), query);
+  const marked = (wanted: string) => tokenize(query).filter(({ kind }) => kind === wanted).map(({ text }) => text);
+  assert.deepEqual(marked("verb"), ["select", "From"]);
+  assert.deepEqual(marked("comment"), ["-- it's new", "/* 🌧"]);
+  assert.deepEqual(steps("select a | count"), ["select a", "count"]);
+});
+
+void test("the guide's sources go after FROM in a query", () => {
+  assert.equal(withSource("SELECT a", "stream:a"), "SELECT a FROM 'stream:a'");
+  assert.equal(withSource("SELECT a from ", "stream:a"), "SELECT a FROM 'stream:a'");
+  assert.equal(withSource("SELECT a FROM 'it''s' WHERE b", "hydfs:'x y'"), "SELECT a FROM 'hydfs:''x y''' WHERE b");
+});
+
 void test("the guide's sources and stages go where they belong", () => {
   assert.equal(withSource("", "stream:a"), "stream:a");
   assert.equal(withSource("hydfs:'x y' | count", "stream:a"), "stream:a | count");

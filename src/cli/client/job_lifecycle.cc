@@ -13,6 +13,7 @@
 #include "cli/client/jobs.h"
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
+#include "cli/query/named_query.h"
 #include "cli/values.h"
 #include "control/submitted_job.h"
 #include "plan/bind/schema_files.h"
@@ -147,9 +148,18 @@ class LifecycleCommand {
 
   Status update() {
     RS_CHECK(command_.words.size() == 2, "the parser requires a job and its new definition");
-    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_.directory, &command_));
+    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_, &command_));
     RS_ASSIGN_OR_RETURN(body, option_fields(command_));
     RS_ASSIGN_OR_RETURN(before, find_changeable_job());
+    RS_ASSIGN_OR_RETURN(compiled, definition.query
+                                      ? compile_for_cluster(*definition.query, before, true, console_, client_)
+                                      : sql::CompiledQuery());
+    if (compiled.explains) {
+      console_.out(explanation_text(compiled, command_.json));
+      return Ok();
+    }
+    if (definition.query)
+      RS_RETURN_IF_ERROR(take_compiled_job(compiled.job, command_, backend_.directory, &definition));
     RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition, before));
     RS_CHECK(shipped.uploads.empty(), "an updated job keeps its input");
     print_notes(definition.notes, command_, console_);
@@ -163,6 +173,9 @@ class LifecycleCommand {
       return older_node_error(answer.status(), client_->node());
     if (!answer.ok()) return answer.status();
     record_for_replays(*answer, definition.line);
+    if (definition.query && has(before, "name"))  // If this fails, the next submission compiles the query again.
+      keep_named_query(text_in(before, "name"), {definition.query->identity(), compiled.job, definition.typed}, client_)
+          .IgnoreError();
     return await_update(*answer);
   }
 
@@ -221,6 +234,7 @@ class LifecycleCommand {
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     for (const std::string& word : command_.words) {
       RS_ASSIGN_OR_RETURN(job, change("DELETE", word, "", ""));
+      if (has(job, "name")) forget_named_queries(text_in(job, "name"), client_);
       const bool keeps_output = !text_in(job, "output").starts_with(".jobs/");
       report(job,
              "removed " + job_label(job) + (keeps_output ? "; its output remains in " + output_text(job) : "") + "\n");

@@ -223,6 +223,9 @@ std::string job_text(const Json& job) {
   Table rows = {
       {"job", text_in(job, "job")}, {"text", on_one_line(text_in(job, "text"))}, {"state", text_in(job, "state")}};
   if (has(job, "name")) rows.insert(rows.begin() + 1, std::vector<std::string>{"name", text_in(job, "name")});
+  std::istringstream query(text_in(job, "query"));
+  std::string label = "query";
+  for (std::string line; std::getline(query, line); label.clear()) rows.push_back({label, on_one_line(line)});
   if (text_in(job, "state") == "WAITING") add_reason(job, "waits for", &rows);
   if (text_in(job, "state") == "WAITING" && !detail_of(job, "program").empty())
     rows.push_back({"next", resume_command(job) + " retries at once; otherwise the job keeps retrying by itself"});

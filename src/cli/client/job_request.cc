@@ -112,12 +112,30 @@ Status check_encoding(const std::string& text, const std::string& what) {
   if (as_utf8(text) == text) return Ok();
   return make_error(ErrorId::kBadValue, what + " is not valid UTF-8", {{"next", "convert it to UTF-8"}});
 }
+
+// The programs of the job have been resolved.
+Status complete_definition(const ClientCommand& command, io::Directory* files, JobDefinition* definition) {
+  JobSpec& job = definition->job;
+  RS_RETURN_IF_ERROR(read_lookup_tables(files, &job));
+  if (command.classic) add_classic_keys(&job);
+  // A node must not need this machine's scripts or PATH to read the job as this machine does.
+  const bool resolved = !job.notes.empty() || std::ranges::any_of(job.stages, &StageSpec::framed);
+  definition->line = resolved ? one_line(job) : definition->typed;
+  RS_RETURN_IF_ERROR(pin_schema_files(files, &job));
+  if (!job.sink.is_local_file() || job.sink.is_table()) return Ok();
+  return make_error(
+      ErrorId::kBadSink, "a cluster job cannot write a local file",
+      {{"next", "use > hydfs:NAME or > stream:NAME, or omit the sink and redirect: rainstorm submit '...' > FILE"}});
+}
 }  // namespace
 
-StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console, io::Directory* files,
-                                            ClientCommand* command) {
+StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console,
+                                            const ClientBackend& backend, ClientCommand* command) {
   RS_CHECK(command->kind == Kind::kSubmit || command->kind == Kind::kUpdate, "only these commands accept a job");
-  JobDefinition definition;
+  io::Directory* const files = backend.directory;
+  RS_ASSIGN_OR_RETURN(script, script_in_argument(argument, console, backend));
+  JobDefinition definition{.query = std::move(script)};
+  if (definition.query) return definition;
   if (names_job_file(argument)) {
     RS_RETURN_IF_ERROR(read_file(argument, console, files, command, &definition));
   } else {
@@ -125,17 +143,21 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
     definition.job = std::move(job);
     definition.typed = argument;
   }
-  RS_RETURN_IF_ERROR(read_lookup_tables(files, &definition.job));
   resolve_local_programs(&definition.job, console, files);
-  if (command->classic) add_classic_keys(&definition.job);
-  // A node must not need this machine's scripts or PATH to read the job as this machine does.
-  const bool resolved = !definition.job.notes.empty() || std::ranges::any_of(definition.job.stages, &StageSpec::framed);
-  definition.line = resolved ? one_line(definition.job) : definition.typed;
-  RS_RETURN_IF_ERROR(pin_schema_files(files, &definition.job));
-  if (!definition.job.sink.is_local_file() || definition.job.sink.is_table()) return definition;
-  return make_error(
-      ErrorId::kBadSink, "a cluster job cannot write a local file",
-      {{"next", "use > hydfs:NAME or > stream:NAME, or omit the sink and redirect: rainstorm submit '...' > FILE"}});
+  if (sql::has_query_stage(definition.job))
+    definition.query = Query{.text = definition.typed, .job = definition.job};
+  else
+    RS_RETURN_IF_ERROR(complete_definition(*command, files, &definition));
+  return definition;
+}
+
+Status take_compiled_job(const std::string& line, const ClientCommand& command, io::Directory* files,
+                         JobDefinition* definition) {
+  RS_CHECK(definition->query.has_value(), "the job was compiled from a query");
+  RS_ASSIGN_OR_RETURN(job, parse_compiled(line, *definition->query, files));
+  definition->job = std::move(job);
+  definition->typed = line;
+  return complete_definition(command, files, definition);
 }
 
 StatusOr<Json> option_fields(const ClientCommand& command) {

@@ -6,6 +6,7 @@
 #include "cli/client/fields.h"
 #include "cli/client/options.h"
 #include "cli/client/ship.h"
+#include "cli/query/query.h"
 #include "plan/job.h"
 
 namespace rs {
@@ -15,11 +16,15 @@ struct JobDefinition {
   std::string line;   // The same job with its operators marked, because nodes cannot recognize them.
   std::string name;   // From a job file; may be empty.
   std::vector<std::string> notes;
+  std::optional<Query> query;  // If it is set, `job`, `typed` and `line` come from take_compiled_job().
 };
 
-// `argument` is a job or the path of a job file. The options of a job file are added to *command, unless it has them.
-StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console, io::Directory* files,
-                                            ClientCommand* command);
+// `argument` is a job, a script, or the path of a file with either. The options of a job file are added to *command,
+// unless it has them.
+StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console,
+                                            const ClientBackend& backend, ClientCommand* command);
+Status take_compiled_job(const std::string& line, const ClientCommand& command, io::Directory* files,
+                         JobDefinition* definition);
 
 // Validates the command's options and returns their fields. An option that was not given has no field, so the request
 // is as old as its options allow, and a resumed or updated job keeps its value.

@@ -12,6 +12,7 @@
 #include "cli/dlq/store.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
+#include "cli/query/named_query.h"
 
 namespace rs {
 namespace {
@@ -59,8 +60,10 @@ class JobCommands {
   }
 
   Status job() {
-    const auto job = ask_job(command_.words[0], client_);
+    auto job = ask_job(command_.words[0], client_);
     if (!job.ok()) return job.status();
+    const std::string query = query_of_job(*job, client_);
+    if (!query.empty()) (*job)["query"] = query;
     console_.out(command_.json ? dumped(*job) + "\n" : job_text(*job));
     if (const std::string id = text_in(*job, "job"); !command_.json && has_quarantined(id, client_))
       console_.out("the job has quarantined lines: rainstorm dlq ls " + id + " --all\n");

@@ -103,7 +103,8 @@ Words::const_iterator find_command(const Words& arguments) {
   const auto stop = std::find(arguments.begin(), arguments.end(), "--");
   for (auto word = arguments.begin(); word != stop; ++word) {
     if (std::find(kOtherCommands.begin(), kOtherCommands.end(), *word) != kOtherCommands.end()) return word;
-    if (is_command(*word) && (word == arguments.begin() || !may_take_value(*(word - 1)))) return word;
+    const bool may_be_value = word != arguments.begin() && may_take_value(*(word - 1));
+    if ((is_command(*word) || *word == "sql") && !may_be_value) return word;
   }
   return arguments.end();
 }
@@ -238,7 +239,9 @@ bool has_help_option(const Words& arguments) {
   return found && (*command != "grep" || !other_words);
 }
 
-bool is_client_option(std::string_view word) { return word.size() > 1 && word[0] == '-'; }
+bool is_client_option(std::string_view word) {
+  return word.size() > 1 && word[0] == '-' && !begins_with_sql_comment(word);
+}
 
 bool is_client_command(const Words& arguments) {
   const auto command = find_command(arguments);

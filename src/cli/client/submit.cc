@@ -18,6 +18,7 @@
 #include "cli/exit_codes.h"
 #include "cli/format.h"
 #include "cli/notes.h"
+#include "cli/query/named_query.h"
 #include "cli/render.h"
 #include "cli/result/display.h"
 #include "connectors/file/output.h"
@@ -59,12 +60,19 @@ class Submission {
   }
 
   StatusOr<int> run() {
-    RS_RETURN_IF_ERROR(read());
     client_->set_cancelled(cancelled_);
-    RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
+    RS_RETURN_IF_ERROR(read());
+    if (compiled_.explains) {
+      console_.out(explanation_text(compiled_, command_.json));
+      return static_cast<int>(Exit::kOk);
+    }
+    if (!query_) RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     if (has_table(job_)) RS_RETURN_IF_ERROR(read_table());
     if (command_.plan) return show_plan();
     RS_ASSIGN_OR_RETURN(continues, continues_named_job());
+    // The query is kept first, so that no crash can leave a job without it.
+    if (query_ && !command_.name.empty())
+      RS_RETURN_IF_ERROR(keep_named_query(command_.name, {query_->identity(), compiled_.job, typed_}, client_));
     ShipOptions options = ship_options(command_, console_);
     options.inputs = !continues;
     RS_ASSIGN_OR_RETURN(shipped, ship_job(line_, job_, &table_, options, console_, backend_, client_, cancelled_));
@@ -93,25 +101,40 @@ class Submission {
   }
 
   Status read() {
-    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[0], console_, backend_.directory, &command_));
+    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[0], console_, backend_, &command_));
     if (command_.name.empty()) command_.name = definition.name;
     RS_ASSIGN_OR_RETURN(fields, option_fields(command_));
     print_notes(definition.notes, command_, console_);
     body_ = std::move(fields);
+    query_ = definition.query;
+    if (query_) RS_RETURN_IF_ERROR(compile(*query_));
+    if (compiled_.explains) return Ok();
+    if (query_) RS_RETURN_IF_ERROR(take_compiled_job(compiled_.job, command_, backend_.directory, &definition));
     job_ = std::move(definition.job);
     typed_ = definition.typed;
     line_ = definition.line;
     if (!command_.json && !command_.detach && !command_.classic && !command_.plan && command_.emit.empty())
-      display_ = ResultDisplay::for_job(&job_, console_, backend_);
+      display_ = ResultDisplay::for_job(&job_, console_, backend_, query_ && query_->is_script());
     if (display_ && !display_->final_stages().empty()) line_ = one_line(job_);
     return has_table(job_) ? Ok() : check();
+  }
+
+  // It chooses the node, because the sources may lie in the cluster.
+  Status compile(const Query& query) {
+    RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
+    const StatusOr<Json> named = command_.name.empty() || command_.fresh ? Json() : ask_job(command_.name, client_);
+    if (error_id(named.status()) != ErrorId::kNoJob) RS_RETURN_IF_ERROR(named.status());
+    RS_ASSIGN_OR_RETURN(compiled, compile_for_cluster(query, named.value_or(Json()), command_.plan, console_, client_));
+    compiled_ = std::move(compiled);
+    return Ok();
   }
 
   // Plans the job as a node will, to report its mistakes and warnings before anything is uploaded.
   Status check() {
     RS_ASSIGN_OR_RETURN(plan, check_cluster_job(job_, command_.classic, !command_.emit.empty()));
-    if (plan.result.columns.empty()) display_.reset();
-    if (display_) {
+    if (display_ && plan.result.columns.empty()) {
+      if (!display_->open_other(job_)) display_.reset();
+    } else if (display_) {
       RS_ASSIGN_OR_RETURN(warnings, display_->open(plan.result));
       plan.notes.insert(plan.notes.end(), warnings.begin(), warnings.end());
     }
@@ -335,6 +358,8 @@ class Submission {
   std::function<bool()> cancelled_;
   JobSpec job_;
   std::string typed_, line_;  // See JobDefinition.
+  std::optional<Query> query_;
+  sql::CompiledQuery compiled_;  // Of query_.
   Json body_;
   SubmittedTable table_;
   std::optional<LocalOutput> local_output_;  // Of a csv: sink on this machine.

@@ -20,6 +20,7 @@
 #include "cli/format.h"
 #include "cli/json.h"
 #include "cli/local_programs.h"
+#include "cli/query/local_query.h"
 #include "cli/table.h"
 #include "cli/values.h"
 #include "embedded/state_folder.h"
@@ -353,6 +354,7 @@ class DlqCommand {
     if (stage == 0) {
       StatusOr<JobSpec> given = parse_job(command_.through);
       if (given.ok()) resolve_local_programs(&*given, console_, files_);
+      if (given.ok() && sql::has_query_stage(*given)) given = without_query_stages(*given, console_, files_);
       if (!given.ok() || (given->source.is_stdin() && given->source.format == TableFormat::kNone &&
                           given->branches.empty() && given->sink.is_stdout() && !given->sink.is_table()))
         return given;

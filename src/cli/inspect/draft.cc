@@ -19,6 +19,7 @@
 #include "cli/inspect/stored_lines.h"
 #include "cli/inspect/stored_plan.h"
 #include "cli/options.h"
+#include "cli/query/sources.h"
 #include "embedded/preview.h"
 #include "format/packing.h"
 #include "io/surroundings.h"
@@ -27,7 +28,9 @@
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/schema_files.h"
 #include "plan/syntax/job_file.h"
+#include "plan/syntax/job_text.h"
 #include "plan/table/ends.h"
+#include "plan/table/recognize.h"
 
 namespace rs {
 namespace {
@@ -55,6 +58,14 @@ Status needs_local_files(const std::string& message, const std::string& advice) 
 }
 
 std::string first_name(const SourceSpec& source) { return source.paths.empty() ? "" : source.paths[0].text; }
+
+// The column of an error in a compiled job is no place in the text of the editor.
+Status without_place(const Status& error) {
+  ErrorReport report = report_of(error);
+  for (auto& [name, value] : report.details)
+    if (name == "where") name = "compiled job";
+  return make_error(report.row->id, report.message, report.details);
+}
 
 class Draft {
  public:
@@ -119,7 +130,7 @@ class Draft {
   void add(const Status& error, std::string_view near = {}) {
     if (error.ok()) return;
     first_error_.Update(error);
-    errors_.push_back(draft_error(error, order_.text, near));
+    errors_.push_back(draft_error(is_compiled_ ? without_place(error) : error, order_.text, near));
   }
 
   Json response() const { return {{"errors", errors_}, {"warnings", warnings_}}; }
@@ -135,52 +146,92 @@ class Draft {
       if (errors_.empty()) job_ = std::move(file->job);
     } else {
       command_.words = {std::string(absl::StripTrailingAsciiWhitespace(order_.text))};
-      if (names_job_file(command_.words[0])) command_.words[0] += ' ';
-      StatusOr<JobSpec> job = parse_job(command_.words[0]);
-      add(job.status());
-      if (job.ok()) job_ = *std::move(job);
+      if (names_job_file(command_.words[0]) || command_.words[0].ends_with(".sql")) command_.words[0] += ' ';
+      if (sql::looks_like_sql(command_.words[0]))
+        compile({.text = command_.words[0]});
+      else
+        take_job(parse_job(command_.words[0]));
     }
-    if (job_) refuse_local_files();
-    if (job_ && order_.read_only) refuse_texts_of_jobs();
+    if (job_ && sql::has_query_stage(*job_)) compile({.job = job_});
+    if (job_) refuse_local_files(*job_, order_.sample.has_value());
+    if (job_ && !may_read(*job_)) job_.reset();
     if (!errors_.empty()) return;
     ClientCommand command = command_;  // It receives the options of a job file.
-    add(read_job_definition(command.words[0], context_.console, context_.files, &command).status());
+    add(read_job_definition(command.words[0], context_.console, context_.backend, &command).status());
     add(option_fields(command).status());
     emits_changes_ = !command.emit.empty();
     quarantines_ = !command.on_error.empty() && command.on_error != "fail";
   }
 
-  void refuse_local_files() {
-    for (size_t input = order_.sample ? 1 : 0; input < job_->inputs(); ++input) {
-      const SourceSpec& source = job_->source_of(input);
+  void take_job(StatusOr<JobSpec> job) {
+    add(job.status());
+    job_ = job.ok() ? std::optional(*std::move(job)) : std::nullopt;
+  }
+
+  void compile(const Query& query) {
+    const StatusOr<sql::CompiledQuery> compiled = compile_query(query, [this](JobSpec* job) { return inspect(job); });
+    job_.reset();
+    if (!errors_.empty()) return;  // A source was refused.
+    if (!compiled.ok()) return add(compiled.status());
+    if (compiled->explains)
+      return add(make_error(ErrorId::kQuery, "`EXPLAIN` is not a job", {{"next", "remove it, or use rainstorm sql"}}));
+    is_compiled_ = true;
+    take_job(parse_compiled(compiled->job, query, context_.files));
+    if (job_ && order_.sample && job_->inputs() > 1 && query.is_script())
+      add(make_error(ErrorId::kQuery, "your own lines can replace the source only in a query that has just one",
+                     {{"next", "clear the lines to preview the query on its sources"}}));
+  }
+
+  // A source is sampled only if the job would be allowed to read it. The lines of a preview replace the first one.
+  StatusOr<sql::SourceSize> inspect(JobSpec* job) {
+    if (order_.sample && replaced_source_.empty()) replaced_source_ = one_line({.source = job->source});
+    const bool is_replaced = one_line({.source = job->source}) == replaced_source_;
+    refuse_local_files(*job, is_replaced);
+    if (!errors_.empty() || !may_read(*job)) return first_error_;
+    sql::SourceSize first;
+    for (size_t input = is_replaced ? 1 : 0; input < job->inputs(); ++input) {
+      RS_ASSIGN_OR_RETURN(size, inspect_through_node(input, context_.client, job));
+      if (input == 0) first = {size.bytes, size.rows};
+    }
+    if (!is_replaced || job->source.format == TableFormat::kNone) return first;
+    const auto sample = [this](size_t) { return TableSample{"sample", order_.sample.value_or(""), true}; };
+    RS_ASSIGN_OR_RETURN(table, recognize_table(input_job(*job, 0), 1, sample));
+    job->source.table = std::move(table);
+    return first;
+  }
+
+  void refuse_local_files(const JobSpec& job, bool has_sample) {
+    for (size_t input = has_sample ? 1 : 0; input < job.inputs(); ++input) {
+      const SourceSpec& source = job.source_of(input);
       if (source.on_cluster()) continue;
       add(needs_local_files(source.is_stdin() ? "the job has no source" : "the source is not in the cluster",
                             "begin with stream:NAME or hydfs:NAME"),
           first_name(source));
     }
-    for (const StageSpec& stage : job_->stages) {
+    for (const StageSpec& stage : job.stages) {
       if (is_lookup(stage))
         add(needs_local_files("lookup reads its table from your machine", "join a hydfs: file instead"), stage.text);
       if (stage.kind == StageSpec::Kind::kProgram && stage.argv[0].find('/') != std::string::npos)
         add(needs_local_files(stage.argv[0] + " is a path on your machine", "name a program in the PATH of the nodes"),
             stage.argv[0]);
     }
-    if (has_schema_file(*job_))
+    if (has_schema_file(job))
       add(needs_local_files("schema= names a file on your machine", "use a schema registry"), "schema=");
-    if (job_->sink.is_local_file() || (job_->sink.is_table() && !job_->sink.on_cluster()))
+    if (job.sink.is_local_file() || (job.sink.is_table() && !job.sink.on_cluster()))
       add(needs_local_files("the sink is not in the cluster", "end with > stream:NAME or > hydfs:NAME"),
-          job_->sink.path.empty() ? (job_->sink.json ? "json:-" : "csv:-") : job_->sink.path);
+          job.sink.path.empty() ? (job.sink.json ? "json:-" : "csv:-") : job.sink.path);
   }
 
   // An inspector reads with the node's own rights.
-  void refuse_texts_of_jobs() {
-    for (size_t input = 0; input < job_->inputs(); ++input) {
-      for (const PathPattern& path : job_->source_of(input).paths) {
+  bool may_read(const JobSpec& job) {
+    for (size_t input = 0; order_.read_only && input < job.inputs(); ++input) {
+      for (const PathPattern& path : job.source_of(input).paths) {
         if (!holds_job_text(path.text)) continue;
         add(job_text_is_hidden(path.text), path.text);
-        return job_.reset();
+        return false;
       }
     }
+    return true;
   }
 
   void check_source(const SourceSpec& source) {
@@ -264,7 +315,9 @@ class Draft {
   const InspectionOrder& order_;
   const StorageCall call_;
   ClientCommand command_;
-  std::optional<JobSpec> job_;  // Not set if the text does not parse.
+  std::optional<JobSpec> job_;   // Not set if the text does not parse.
+  bool is_compiled_ = false;     // The text is SQL, or has the verb `sql`.
+  std::string replaced_source_;  // The source of a query for which the sample stands.
   bool emits_changes_ = false, quarantines_ = false;
   Status first_error_;
   Json errors_ = Json::array();

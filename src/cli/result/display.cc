@@ -10,7 +10,9 @@
 #include "cli/format.h"
 #include "cli/result/final_stages.h"
 #include "cli/result/layout.h"
+#include "format/table/cells.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/stage_output.h"
 #include "plan/syntax/spelling.h"
 
 namespace rs {
@@ -35,6 +37,18 @@ std::string in_result_dialect(std::string line, const ResultShape& shape) {
   return shape.quoted ? std::move(line) : quoted_row(line, shape.columns.size());
 }
 
+// A line that cannot be split becomes one cell.
+std::string from_dialect(const std::string& line, CsvDialect dialect) {
+  std::vector<std::string> cells = split_cells(line, dialect);
+  if (cells.empty()) cells = {line};
+  std::string row;
+  for (const std::string& cell : cells) {
+    if (&cell != &cells.front()) row += kResultDialect.separator;
+    put_cell(cell, kResultDialect, &row);
+  }
+  return row;
+}
+
 std::string styled_header(const TableLayout& layout, const Console& console) {
   return console.may_colour() ? "\x1b[1m" + layout.header() + "\x1b[0m" : layout.header();
 }
@@ -43,7 +57,8 @@ std::string styled_header(const TableLayout& layout, const Console& console) {
 // windows are all printed at once, and get a new header when a column has grown.
 class GrowingDisplay : public ResultDisplay {
  public:
-  GrowingDisplay(const Console& console, bool is_live) : console_(console), is_live_(is_live) {}
+  GrowingDisplay(const Console& console, bool is_live, bool is_script)
+      : console_(console), is_live_(is_live), is_script_(is_script) {}
 
   StatusOr<std::vector<std::string>> open(const ResultShape& shape) override {
     layout_.emplace(shape.columns);
@@ -51,10 +66,17 @@ class GrowingDisplay : public ResultDisplay {
     return std::vector<std::string>();
   }
 
+  bool open_other(const JobSpec& job) override {
+    const RowShape shape = is_script_ ? result_shape(job) : RowShape();
+    if (shape.format != RowShape::Format::kCells) return false;
+    dialect_ = shape.dialect;
+    return open({.columns = shape.columns}).ok();
+  }
+
   Status take(std::string_view bytes) override {
     for_each_complete_line(bytes, &partial_, [this](std::string line) {
       held_bytes_ += line.size();
-      held_.push_back(in_result_dialect(std::move(line), shape_));
+      held_.push_back(dialect_ ? from_dialect(line, *dialect_) : in_result_dialect(std::move(line), shape_));
       if (held_.size() > kMeasuredRows || held_bytes_ > kMeasuredBytes) print();
     });
     if (is_live_ && !held_.empty()) print();
@@ -94,8 +116,9 @@ class GrowingDisplay : public ResultDisplay {
   }
 
   const Console& console_;
-  const bool is_live_;
+  const bool is_live_, is_script_;
   ResultShape shape_;
+  std::optional<CsvDialect> dialect_;  // Of the lines, if it is not that of results.
   std::optional<TableLayout> layout_;
   std::string partial_;
   std::vector<std::string> held_;
@@ -232,22 +255,27 @@ class LiveDisplay : public ResultDisplay {
 }  // namespace
 
 std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console,
-                                                      const ClientBackend& backend) {
+                                                      const ClientBackend& backend, bool is_script) {
   if (!console.stdout_is_terminal || !job->sink.is_stdout() || job->sink.is_table()) return nullptr;
   std::vector<StageSpec>& stages = job->stages;
+  // A pipe may deliver its rows slowly, so they are not held back to be measured.
+  const auto for_other_rows = [&]() -> std::unique_ptr<ResultDisplay> {
+    if (!is_script) return nullptr;
+    return std::make_unique<GrowingDisplay>(console, job->unbounded() || job->reads_stdin(), true);
+  };
   if (const StatusOr<LogicalPlan> plan = bind_job(*job); plan.ok() && plan->sink().output.windowed)
-    return std::make_unique<GrowingDisplay>(console, job->unbounded());
+    return std::make_unique<GrowingDisplay>(console, job->unbounded(), is_script);
   const auto is_stats = [](const StageSpec& stage) {
     return stage.type() == VerbType::kAggregate && is_new_stage(stage);
   };
   const auto is_own_stats = [&](const StageSpec& stage) { return stage.branch == 0 && is_stats(stage); };
   const auto after_stats = std::find_if(stages.rbegin(), stages.rend(), is_own_stats).base();
-  if (after_stats == stages.begin()) return nullptr;
-  if (!job->unbounded()) return std::make_unique<GrowingDisplay>(console, false);
+  if (after_stats == stages.begin()) return for_other_rows();
+  if (!job->unbounded()) return std::make_unique<GrowingDisplay>(console, false, is_script);
   const bool moves_cursor = console.environment("TERM").value_or("dumb") != "dumb";
   if (!moves_cursor || std::ranges::any_of(after_stats, stages.end(), &StageSpec::is_tee) ||
       !std::all_of(after_stats, stages.end(), can_be_final_stage))
-    return nullptr;
+    return for_other_rows();
   std::vector<StageSpec> moved(after_stats, stages.end());
   stages.erase(after_stats, stages.end());
   return std::make_unique<LiveDisplay>(std::move(moved), console, backend);

@@ -1,4 +1,5 @@
-// Shows the result of `stats` or of windows on a terminal as an aligned table. One thread uses a display.
+// Shows the result of `stats`, of windows or of a script's SELECT on a terminal as an aligned table. One thread uses a
+// display.
 #pragma once
 #include <memory>
 #include <string>
@@ -17,12 +18,15 @@ class ResultDisplay {
  public:
   // Returns null if the output of the job is to be printed as lines. If its source never ends and its last `stats` has
   // no window, the stages after that move from *job to the display.
-  static std::unique_ptr<ResultDisplay> for_job(JobSpec* job, const Console& console, const ClientBackend& backend);
+  static std::unique_ptr<ResultDisplay> for_job(JobSpec* job, const Console& console, const ClientBackend& backend,
+                                                bool is_script = false);
   virtual ~ResultDisplay() = default;
 
   virtual std::vector<StageSpec> final_stages() const { return {}; }  // Those that were moved.
   // `shape` has columns. Returns warnings, or a mistake in the final stages. Until then, the display shows nothing.
   virtual StatusOr<std::vector<std::string>> open(const ResultShape& shape) = 0;
+  // Instead of open(), for a result that has no ResultShape. `job` has its tables. False: it must be printed as lines.
+  virtual bool open_other(const JobSpec& /*job*/) { return false; }
   // Takes the next bytes of the output, divided anywhere. Call it regularly, also without bytes, so that it can draw.
   virtual Status take(std::string_view bytes) = 0;
   virtual void show_progress(const Progress& now, ProgressLine* line) = 0;  // On that line, or below a live table.

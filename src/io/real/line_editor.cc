@@ -90,17 +90,21 @@ class LineEditor {
 
   std::optional<std::string> read() {
     const Utf8Scope utf8;
-    int count = 0;
-    const char* typed = ::el_gets(editor_.get(), &count);
-    if (typed == nullptr) {
-      const bool interrupted = count < 0 && errno == EINTR;
-      std::fputc('\n', stderr);
-      return interrupted ? std::optional<std::string>("") : std::nullopt;
+    for (earlier_lines_.clear();;) {
+      int count = 0;
+      const char* typed = ::el_gets(editor_.get(), &count);
+      if (typed == nullptr) {
+        const bool interrupted = count < 0 && errno == EINTR;
+        std::fputc('\n', stderr);
+        return interrupted ? std::optional<std::string>("") : std::nullopt;
+      }
+      std::string line = earlier_lines_ + typed;
+      if (line.ends_with('\n')) line.pop_back();
+      earlier_lines_ = line + "\n";
+      if (options_.is_complete && !options_.is_complete(line)) continue;
+      if (line.find_first_not_of(' ') != std::string::npos) remember(line);
+      return line;
     }
-    std::string line = typed;
-    if (line.ends_with('\n')) line.pop_back();
-    if (line.find_first_not_of(' ') != std::string::npos) remember(line);
-    return line;
   }
 
  private:
@@ -111,11 +115,15 @@ class LineEditor {
     return *static_cast<LineEditor*>(self);
   }
 
-  static char* prompt(EditLine* editor) { return of(editor).options_.prompt.data(); }
+  static char* prompt(EditLine* editor) {
+    LineEditor& self = of(editor);
+    return (self.earlier_lines_.empty() ? self.options_.prompt : self.options_.continuation_prompt).data();
+  }
 
   static unsigned char complete(EditLine* editor, wint_t) {
     const LineInfo* line = ::el_line(editor);
-    const Completion found = of(editor).options_.complete(std::string(line->buffer, line->cursor));
+    const Completion found =
+        of(editor).options_.complete(of(editor).earlier_lines_ + std::string(line->buffer, line->cursor));
     if (!found.insert.empty()) return ::el_insertstr(editor, found.insert.c_str()) == 0 ? CC_REFRESH : CC_ERROR;
     if (found.choices.empty()) return CC_ERROR;
     print_choices(found.choices);
@@ -131,6 +139,7 @@ class LineEditor {
   }
 
   LineEditorOptions options_;
+  std::string earlier_lines_;  // Of the text that is being read, each with its line feed.
   const LineHistory history_;
   const std::unique_ptr<EditLine, decltype(&::el_end)> editor_;
 };

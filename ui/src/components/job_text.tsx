@@ -1,8 +1,9 @@
 // Colours the text of a job. This is only for display: the node decides what the text means.
+import { isSql, tokenizeSql } from "./sql_text";
 
 interface Token {
   text: string;
-  kind: "space" | "pipe" | "verb" | "address" | "string" | "word";
+  kind: "space" | "pipe" | "verb" | "address" | "string" | "comment" | "word";
 }
 
 const TOKEN = /\s+|\|\||\||"(?:\\.|[^"\\])*"|'[^']*'|[^\s|"']+|["']/gs;
@@ -12,6 +13,7 @@ const JOB_FILE = /^apiVersion:/m;
 const FIELD_NAME = /^\{?[A-Za-z_-]+:$/;
 
 export function tokenize(text: string): Token[] {
+  if (isSql(text)) return tokenizeSql(text);
   const words = text.match(TOKEN) ?? [];
   const isJobFile = JOB_FILE.test(text);
   let startsStep = !isJobFile;

@@ -31,7 +31,7 @@ export function CodeInput({ text, underlined, describedBy, inputRef, onChange }:
         aria-label="Text of the job"
         aria-describedby={describedBy}
         aria-invalid={underlined.length > 0}
-        placeholder="SOURCE | STAGE | … > SINK"
+        placeholder={"SOURCE | STAGE | … > SINK\nor SELECT … FROM 'SOURCE'"}
         spellcheck={false}
         autocapitalize="off"
         autocomplete="off"

@@ -1,5 +1,6 @@
 // The text in the editor. It survives a reload and a visit to another view, but not the end of the session.
 import type { DraftError } from "../api/rows";
+import { isSql } from "../components/sql_text";
 import { navigate } from "../router";
 
 const DRAFT_KEY = "rainstorm.draft";
@@ -24,8 +25,15 @@ export function errorRange(text: string, { line, column, length = 1 }: DraftErro
   return [start, advance(start, Math.max(length, 1))];
 }
 
-/** Replaces the source of a pipeline, or adds one. */
+function withSqlSource(text: string, source: string): string {
+  const clause = `FROM '${source.replaceAll("'", "''")}'`;
+  const present = /\bfrom(\s*'(?:[^']|'')*'|\s*$)/i;
+  return present.test(text) ? text.replace(present, () => clause) : `${text.trimEnd()} ${clause}`;
+}
+
+/** Replaces the first source of a pipeline or a query, or adds one. */
 export function withSource(text: string, source: string): string {
+  if (isSql(text)) return withSqlSource(text, source);
   const stages = text.replace(/^\s*[a-z]+:(?:'[^']*'|[^\s|])*/, "");
   return /^\s*($|[|>])/.test(stages) ? source + stages : `${source} | ${stages}`;
 }

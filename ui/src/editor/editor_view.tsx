@@ -6,6 +6,7 @@ import type { Polled } from "../api/poll";
 import type { DraftCheck, DraftPreview } from "../api/rows";
 import { Icon } from "../components/icon";
 import { ErrorNotice, Warnings } from "../components/notice";
+import { isSql } from "../components/sql_text";
 import { useTitle } from "../router";
 import { useSession } from "../session";
 import { CodeInput } from "./code_input";
@@ -135,7 +136,7 @@ export function EditorView() {
     <>
       <header class="title">
         <h1>New job</h1>
-        <span class="muted summary">a pipeline as for rainstorm submit, or a job file</span>
+        <span class="muted summary">a pipeline, SQL or a job file, as for rainstorm submit</span>
       </header>
       <div class="editor-layout">
         <div class="column">
@@ -158,6 +159,7 @@ export function EditorView() {
           <PreviewCard preview={preview} isOutdated={preview?.text !== text} />
         </div>
         <Guide
+          isSql={isSql(text)}
           onSource={(source) => insert(withSource(text, source))}
           onStage={(stage) => insert(withStage(text, stage))}
         />

@@ -20,12 +20,49 @@ const VERBS: [example: string, meaning: string][] = [
 
 const quoted = (name: string) => (/^[\w./-]+$/.test(name) ? name : `'${name.replaceAll("'", `'\\''`)}'`);
 
+function StageGuide({ onStage }: Pick<GuideProps, "onStage">) {
+  return (
+    <>
+      <h2>Stages</h2>
+      {VERBS.map(([example, meaning]) => (
+        <button key={example} onClick={() => onStage(example)}>
+          <code>
+            <JobText text={example} />
+          </code>
+          <span class="muted">{meaning}</span>
+        </button>
+      ))}
+      <p class="muted">
+        <code>rainstorm help verbs</code> lists them all.
+      </p>
+    </>
+  );
+}
+
+function SqlGuide() {
+  return (
+    <>
+      <h2>SQL</h2>
+      <p class="muted">
+        A source may have verbs, as in <code>FROM 'stream:web | parse logfmt'</code>.
+      </p>
+      <p class="muted">
+        <code>COPY (SELECT …) TO 'json:stream:NAME'</code> keeps the rows.
+      </p>
+      <p class="muted">
+        <code>rainstorm help sql</code> lists the statements.
+      </p>
+    </>
+  );
+}
+
 interface GuideProps {
+  isSql: boolean;
   onSource: (source: string) => void;
   onStage: (stage: string) => void;
 }
 
-export function Guide({ onSource, onStage }: GuideProps) {
+export function Guide({ isSql, onSource, onStage }: GuideProps) {
   const streams = useJson<{ streams: Stream[] }>(route`/streams`, undefined).data?.streams ?? [];
   const files = usePoll("files", undefined, (signal) => listFiles("", signal)).data?.files ?? [];
   const sources = [
@@ -45,18 +82,7 @@ export function Guide({ onSource, onStage }: GuideProps) {
           Add data with <code>rainstorm fs put</code> or <code>rainstorm stream create</code>.
         </p>
       )}
-      <h2>Stages</h2>
-      {VERBS.map(([example, meaning]) => (
-        <button key={example} onClick={() => onStage(example)}>
-          <code>
-            <JobText text={example} />
-          </code>
-          <span class="muted">{meaning}</span>
-        </button>
-      ))}
-      <p class="muted">
-        <code>rainstorm help verbs</code> lists them all.
-      </p>
+      {isSql ? <SqlGuide /> : <StageGuide onStage={onStage} />}
     </aside>
   );
 }

@@ -1,0 +1,66 @@
+#include "cli/query/local_query.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "cli/client/cluster_call.h"
+#include "cli/notes.h"
+#include "cli/query/sources.h"
+#include "embedded/state_folder.h"
+
+namespace rs {
+namespace {
+// A state that cannot be read is reported when the job starts.
+std::optional<std::string> line_in_state(const Query& query, const CommandOptions& options, const RunOptions& run,
+                                         io::Directory* files) {
+  if (!run.state || options.fresh) return std::nullopt;
+  std::optional<StateJob> record = read_job_record(*run.state, files).value_or(std::nullopt);
+  if (!record || record->query.empty() || record->query != query.identity()) return std::nullopt;
+  return std::move(record->line);
+}
+
+sql::InspectSource sources_of_command(Invocation::Command command, const CommandOptions& options,
+                                      const Console& console, const ClientBackend& backend) {
+  using Command = Invocation::Command;
+  SourceReach reach = SourceReach::kAll;
+  if (command == Command::kExport || options.engine.starts_with("spark")) reach = SourceReach::kForSpark;
+  // With a node named, `check --connect` tries the connections of the cluster, which this machine may lack.
+  const bool names_cluster = !options.cluster.empty() || !options.node.empty();
+  if (command == Command::kCheck && (!options.connect || names_cluster)) reach = SourceReach::kOffline;
+  InspectionDeps deps{backend.directory, cluster_connector(options.cluster, options.node, console, backend)};
+  deps.watch.warn = [&console, json = options.json](const std::string& text) { console.err(warning_line(text, json)); };
+  if (!options.quiet)
+    deps.watch.note = [&console, json = options.json](const std::string& text) { console.err(note_line(text, json)); };
+  return sources_of_run(std::move(deps), reach, console);
+}
+}  // namespace
+
+Status take_query(const Query& query, const CommandOptions& options, const Console& console,
+                  const ClientBackend& backend, Invocation* to) {
+  RunOptions& run = to->run;
+  RS_CHECK(run.query.empty(), "a command has one job");
+  if (std::optional<std::string> line = line_in_state(query, options, run, backend.directory)) {
+    to->compiled = {.job = *std::move(line)};
+  } else {
+    RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_command(to->command, options, console, backend)));
+    to->compiled = std::move(compiled);
+  }
+  const bool checks = to->command == Invocation::Command::kCheck;
+  if (to->compiled.explains || (to->compiled.job.empty() && (checks || query.is_at_prompt))) {
+    if (!checks) to->command = Invocation::Command::kDescribeQuery;
+    return Ok();
+  }
+  RS_ASSIGN_OR_RETURN(job, parse_compiled(to->compiled.job, query, backend.directory));
+  run.job = std::move(job);
+  run.line = to->compiled.job;
+  run.query = query.identity();
+  to->is_script = query.is_script();
+  return Ok();
+}
+
+StatusOr<JobSpec> without_query_stages(const JobSpec& job, const Console& console, io::Directory* files) {
+  const Query query{.job = job};
+  RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_run({.files = files}, SourceReach::kOffline, console)));
+  return parse_compiled(compiled.job, query, files);
+}
+}  // namespace rs

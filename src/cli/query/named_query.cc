@@ -1,0 +1,102 @@
+#include "cli/query/named_query.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "api/target.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "cli/client/download.h"
+#include "cli/client/upload.h"
+#include "cli/json.h"
+#include "cli/query/sources.h"
+#include "control/job_record.h"
+#include "control/submitted_job.h"
+
+namespace rs {
+namespace {
+std::string queries_file(const std::string& name) {
+  RS_CHECK(!name.empty(), "only a named job is submitted again");
+  return std::string(kJobFolder) + "queries/" + name;
+}
+
+// A record keeps only the beginning of a text, and may end within a character.
+std::string recorded_part(const std::string& text) { return as_utf8(as_utf8(text).substr(0, kMostRecordText - 8)); }
+
+// The oldest comes first.
+StatusOr<std::vector<NamedQuery>> read_named_queries(const std::string& name, ApiClient client) {
+  std::string content;
+  const auto add = [&content](std::string_view bytes) {
+    content += bytes;
+    return Ok();
+  };
+  client.stream_to_file();
+  const Status read = download({.name = queries_file(name), .bytes = add}, &client).status();
+  if (error_id(read) != ErrorId::kFileMissing) RS_RETURN_IF_ERROR(read);
+  std::vector<NamedQuery> entries;
+  for (const absl::string_view line : absl::StrSplit(content, '\n', absl::SkipEmpty())) {
+    const Json entry = read_json({line.data(), line.size()});
+    entries.push_back({text_in(entry, "query"), text_in(entry, "job"), text_in(entry, "text")});
+  }
+  return entries;
+}
+
+// The file also has the entries of earlier jobs with this name, and of submissions that were refused.
+StatusOr<std::vector<NamedQuery>> queries_behind(const Json& job, ApiClient* client) {
+  if (text_in(job, "name").empty()) return std::vector<NamedQuery>();
+  RS_ASSIGN_OR_RETURN(entries, read_named_queries(text_in(job, "name"), *client));
+  const std::string text = recorded_part(text_in(job, "text"));
+  std::erase_if(entries, [&text](const NamedQuery& entry) { return entry.text != text; });
+  return std::move(entries);
+}
+
+Status has_another_query(const Json& job, const Query& query) {
+  const std::string name = text_in(job, "name");
+  const std::string argument = query.path.empty() ? "\"QUERY\"" : query.path;
+  return make_error(
+      ErrorId::kNameTaken,
+      absl::StrCat("the name ", name, " belongs to ", text_in(job, "job"), ", which has a different query"),
+      {{"next", absl::StrCat("see it with rainstorm jobs ", name, "; change it with rainstorm update ", name, " ",
+                             argument, ", replace it with --fresh, or choose another name")}});
+}
+}  // namespace
+
+StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json& job, bool may_change,
+                                                 const Console& console, ApiClient* client) {
+  RS_ASSIGN_OR_RETURN(known, queries_behind(job, client));
+  const auto same = std::ranges::find(known.rbegin(), known.rend(), as_utf8(query.identity()), &NamedQuery::query);
+  if (same != known.rend()) return sql::CompiledQuery{.job = same->line};
+  RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_submit(console, client)));
+  // While an update is pending, the node also accepts the job that it leads to.
+  const bool must_match = !may_change && !known.empty() && !compiled.explains && !flag_in(job, "changing");
+  if (must_match && std::ranges::count(known, as_utf8(compiled.job), &NamedQuery::line) == 0)
+    return has_another_query(job, query);
+  return std::move(compiled);
+}
+
+Status keep_named_query(const std::string& name, const NamedQuery& entry, ApiClient* client) {
+  const auto encoded = [](const NamedQuery& each) {
+    return dumped({{"query", each.query}, {"job", each.line}, {"text", each.text}}) + "\n";
+  };
+  const std::string line = encoded({entry.query, entry.line, recorded_part(entry.text)});
+  RS_ASSIGN_OR_RETURN(earlier, read_named_queries(name, *client));
+  if (!earlier.empty() && encoded(earlier.back()) == line) return Ok();
+  const auto send = [&](const char* kind) {
+    LocalInput input = LocalInput::of(line);
+    return upload({.kind = kind, .name = queries_file(name)}, &input, client, client->backend()).status();
+  };
+  const Status created = send(earlier.empty() ? "create" : "append");
+  return error_id(created) == ErrorId::kFileExists ? send("append") : created;
+}
+
+void forget_named_queries(const std::string& name, ApiClient* client) {
+  client->send({.method = "DELETE", .target = "/api/v1/files/" + encode_component(queries_file(name))}).IgnoreError();
+}
+
+std::string query_of_job(const Json& job, ApiClient* client) {
+  const StatusOr<std::vector<NamedQuery>> known = queries_behind(job, client);
+  return known.ok() && !known->empty() ? known->back().query : "";
+}
+}  // namespace rs

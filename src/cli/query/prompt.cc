@@ -1,0 +1,167 @@
+#include "cli/query/prompt.h"
+
+#include <algorithm>
+#include <csignal>
+#include <set>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "cli/help.h"
+#include "cli/notes.h"
+#include "cli/query/sources.h"
+#include "cli/query/sql_completion.h"
+#include "cli/values.h"
+#include "io/forked_call.h"
+#include "io/path.h"
+
+namespace rs {
+namespace {
+constexpr std::string_view kFirstPrompt = "sql> ", kNextPrompt = "...> ";
+
+// An unfinished block comment is not blank, so that it continues on the next line.
+bool has_only_comments(std::string_view text) {
+  for (;;) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+    const size_t end = text.starts_with("/*") ? text.find("*/", 2) : text.npos;
+    if (text.starts_with("--"))
+      text.remove_prefix(std::min(text.find('\n'), text.size()));
+    else if (end != text.npos)
+      text.remove_prefix(end + 2);
+    else
+      return text.empty();
+  }
+}
+
+enum class PromptWord { kNone, kExit, kHelp };
+
+PromptWord prompt_word(std::string_view text) {
+  if (text.ends_with(';')) text.remove_suffix(1);
+  const std::string word = absl::AsciiStrToLower(absl::StripAsciiWhitespace(std::string(text)));
+  if (word == "exit" || word == "quit" || word == "\\q") return PromptWord::kExit;
+  return word == "help" || word == "\\?" ? PromptWord::kHelp : PromptWord::kNone;
+}
+
+// An outcome passes between the processes as one letter, followed by the names on lines of their own.
+std::string encode_outcome(const StatementOutcome& outcome) {
+  return absl::StrCat(outcome.defines ? "d" : "-", absl::StrJoin(outcome.names, "\n"));
+}
+
+StatementOutcome decode_outcome(const std::string& reply) {
+  if (reply.empty()) return {};
+  return {reply[0] == 'd', absl::StrSplit(reply.substr(1), '\n', absl::SkipEmpty())};
+}
+
+class SqlPrompt {
+ public:
+  SqlPrompt(const RunStatement& run, const Console& console, const ClientBackend& backend)
+      : run_(run), console_(console), backend_(backend) {}
+
+  void run() {
+    backend_.interrupts();
+    const io::ReadLine edit = open_editor();
+    for (;;) {
+      const std::optional<std::string> entry = edit ? edit() : read_plainly();
+      if (!entry || !execute_all(*entry)) return;
+    }
+  }
+
+ private:
+  io::ReadLine open_editor() {
+    if (!backend_.line_editor || !console_.stderr_is_terminal) return nullptr;
+    io::LineEditorOptions options{.prompt = std::string(kFirstPrompt),
+                                  .continuation_prompt = std::string(kNextPrompt),
+                                  .is_complete = is_complete_entry};
+    const StatusOr<std::string> root = state_root(console_);
+    if (root.ok() && backend_.directory->make(io::folder_of(*root)).ok()) options.history_path = *root + "-sql-history";
+    options.complete = [this](const std::string& text) {
+      learn_columns(text);
+      return complete_sql(text, {names_.begin(), names_.end()}, backend_.directory);
+    };
+    return backend_.line_editor(std::move(options));
+  }
+
+  // Ctrl-C discards the earlier lines of the statement, as the terminal discards the present one.
+  std::optional<std::string> read_plainly() const {
+    std::string text;
+    do {
+      console_.err(text.empty() ? kFirstPrompt : kNextPrompt);
+      const int interrupts = backend_.interrupts();
+      const std::optional<std::string> line = backend_.read_line();
+      if (!line) return std::nullopt;
+      if (backend_.interrupts() != interrupts) text.clear();
+      absl::StrAppend(&text, text.empty() ? "" : "\n", *line);
+    } while (!is_complete_entry(text));
+    return text;
+  }
+
+  // Returns false after `exit`. Ctrl-C also cancels the remaining statements of the entry.
+  bool execute_all(const std::string& entry) {
+    const int interrupts = backend_.interrupts();
+    for (std::string_view statement : sql::split_statements(entry)) {
+      const PromptWord word = prompt_word(statement);
+      if (word == PromptWord::kExit) return false;
+      if (backend_.interrupts() != interrupts) break;
+      if (statement.ends_with(';')) statement.remove_suffix(1);
+      statement.remove_prefix(std::min(statement.find_first_not_of(" \t\r\n"), statement.size()));
+      if (word == PromptWord::kHelp)
+        console_.out(help_page("sql").value_or(""));
+      else if (!has_only_comments(statement))
+        execute(std::string(statement) + ";");
+    }
+    return true;
+  }
+
+  void execute(const std::string& statement) {
+    RS_CHECK(statement.ends_with(';'), "a definition is followed by further statements");
+    const Query query{.text = statement, .is_at_prompt = true, .definitions = definitions_};
+    const StatusOr<io::ForkedResult> result = io::call_forked([&] { return encode_outcome(run_(query)); });
+    if (!result.ok())
+      return console_.err(
+          warning_line("could not run the statement: " + std::string(result.status().message()), false));
+    if (result->signal == SIGINT)
+      console_.err("\n");
+    else if (result->signal != 0)
+      console_.err(warning_line(absl::StrCat("the statement was ended by signal ", result->signal), false));
+    const StatementOutcome outcome = decode_outcome(result->reply);
+    if (outcome.defines) absl::StrAppend(&definitions_, statement, "\n");
+    names_.insert(outcome.names.begin(), outcome.names.end());
+    for (std::string& source : sources_in_sql(statement)) unseen_sources_.insert(std::move(source));
+  }
+
+  // Adds the columns of the local files that this statement or an earlier one reads. Tab never connects to a server.
+  void learn_columns(const std::string& text) {
+    for (std::string& source : sources_in_sql(text)) unseen_sources_.insert(std::move(source));
+    const sql::InspectSource inspect = sources_of_run({.files = backend_.directory}, SourceReach::kOffline, console_);
+    const sql::InspectSource note_names = [&](JobSpec* job) {
+      StatusOr<sql::SourceSize> size = inspect(job);
+      if (const std::optional<SourceTable>& table = job->source.table)
+        names_.insert(table->names.begin(), table->names.end());
+      return size;
+    };
+    for (const std::string& source : std::exchange(unseen_sources_, {}))
+      sql::compile_script("SELECT * FROM " + source, note_names).IgnoreError();
+  }
+
+  const RunStatement& run_;
+  const Console& console_;
+  const ClientBackend& backend_;
+  std::string definitions_;
+  std::set<std::string> names_;           // Of tables, views and columns.
+  std::set<std::string> unseen_sources_;  // Their columns are added to names_ at the next Tab.
+};
+}  // namespace
+
+bool is_complete_entry(const std::string& text) {
+  const std::vector<std::string_view> statements = sql::split_statements(text);
+  return statements.empty() || has_only_comments(statements.back()) ||
+         prompt_word(statements.back()) != PromptWord::kNone;
+}
+
+void run_sql_prompt(const RunStatement& run, const Console& console, const ClientBackend& backend) {
+  RS_CHECK(backend.input_is_terminal, "other input is read as one script");
+  SqlPrompt(run, console, backend).run();
+}
+}  // namespace rs

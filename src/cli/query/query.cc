@@ -1,0 +1,91 @@
+#include "cli/query/query.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "cli/client/local_file.h"
+#include "cli/json.h"
+#include "io/local_path.h"
+#include "plan/programs/recognize_operators.h"
+
+namespace rs {
+namespace {
+// The column of an error counts from the start of the script, but the user has typed only what follows `definitions`.
+Status without_definitions(const Status& error, const std::string& definitions) {
+  constexpr std::string_view kColumn = "column ";
+  const auto hidden = std::ranges::count_if(definitions, [](char c) { return (c & 0xC0) != 0x80; });
+  ErrorReport report = report_of(error);
+  for (auto& [name, value] : report.details) {
+    if (name != "where" || !value.starts_with(kColumn)) continue;
+    const size_t digits = std::min(value.find('\n'), value.size()) - kColumn.size();
+    int64_t column = 0;
+    if (absl::SimpleAtoi(value.substr(kColumn.size(), digits), &column) && column > hidden)
+      value.replace(kColumn.size(), digits, std::to_string(column - hidden));
+  }
+  return make_error(report.row->id, report.message, report.details);
+}
+}  // namespace
+
+std::string Query::identity() const { return std::string(absl::StripAsciiWhitespace(text)); }
+
+bool names_script(const std::string& word, io::Directory* files) {
+  if (!word.ends_with(".sql") || word.find_first_of("|>:\n") != std::string::npos) return false;
+  return word.find(' ') == std::string::npos || files->stat(word).ok();
+}
+
+StatusOr<Query> read_script(const std::string& path, const Console& console, const ClientBackend& backend) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  RS_RETURN_IF_ERROR(io::check_local_path("a script", path, backend.directory));
+  StatusOr<LocalInput> input = LocalInput::open(path, console, backend);
+  if (error_id(input.status()) == ErrorId::kNoInput)
+    return make_error(ErrorId::kNoInput, "the script " + path + " does not exist", {{"next", "check the path"}});
+  RS_RETURN_IF_ERROR(input.status());
+  // The compiler refuses a script that exceeds its limit.
+  RS_ASSIGN_OR_RETURN(text, input->read(sql::kMaxScriptBytes + kByteOrderMark.size() + 1, nullptr));
+  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
+  return Query{.text = std::move(text), .path = path == "-" ? "" : path, .is_piped = path == "-"};
+}
+
+StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, const Console& console,
+                                                  const ClientBackend& backend) {
+  if (!names_script(argument, backend.directory))
+    return sql::looks_like_sql(argument) ? std::optional(Query{.text = argument}) : std::nullopt;
+  RS_ASSIGN_OR_RETURN(script, read_script(argument, console, backend));
+  return std::optional(std::move(script));
+}
+
+StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect) {
+  if (query.job) {
+    RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
+    RS_ASSIGN_OR_RETURN(line, sql::expand_query_stages(*query.job, inspect));
+    return sql::CompiledQuery{.job = std::move(line)};
+  }
+  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(query.definitions + query.text, inspect, query.path);
+  if (query.definitions.empty() || !error_id(compiled.status())) return compiled;
+  return without_definitions(compiled.status(), query.definitions);
+}
+
+StatusOr<JobSpec> parse_compiled(const std::string& line, const Query& query, io::Directory* files) {
+  if (line.empty())
+    return make_error(ErrorId::kQuery, "the script has no query, so there is nothing to run",
+                      {{"next", "end it with a SELECT, or with COPY ... TO 'SINK'"}});
+  RS_ASSIGN_OR_RETURN(job, parse_job(line));
+  if (query.is_piped && job.reads_stdin())
+    return make_error(ErrorId::kOptionClash, "standard input holds the script, so the query cannot read rows from it",
+                      {{"next", "give the script as an argument, or with -f FILE"}});
+  if (query.job) job.notes.insert(job.notes.begin(), query.job->notes.begin(), query.job->notes.end());
+  recognize_operators(&job, files);
+  return std::move(job);
+}
+
+std::string explanation_text(const sql::CompiledQuery& compiled, bool json) {
+  RS_CHECK(compiled.explains, "the script ends with EXPLAIN");
+  if (!json) return compiled.explanation;
+  return JsonObject().text("explanation", compiled.explanation).text("job", compiled.job).str() + "\n";
+}
+}  // namespace rs

@@ -1,0 +1,38 @@
+// A job that is written in SQL, wholly or in part: how the commands recognize, read and compile it.
+#pragma once
+#include <optional>
+#include <string>
+
+#include "cli/client/backend.h"
+#include "cli/console.h"
+#include "plan/job.h"
+#include "sql/compile.h"
+
+namespace rs {
+struct Query {
+  std::string text;                 // A script, or the one-liner of `job`.
+  std::string path = {};            // Of the file that holds the script, if any.
+  std::optional<JobSpec> job = {};  // Set for a job that has the verb `sql`. Its programs have been resolved.
+  bool is_piped = false;            // The script came from standard input.
+  bool is_at_prompt = false;        // It may then consist of definitions alone.
+  std::string definitions = {};     // The statements that were entered at the prompt before `text`.
+
+  bool is_script() const { return !job; }
+  // A state or a named job keeps its plan for as long as this stays the same.
+  std::string identity() const;
+};
+
+// True for NAME.sql, but not for a one-liner such as `file:dump.sql`.
+bool names_script(const std::string& word, io::Directory* files);
+StatusOr<Query> read_script(const std::string& path, const Console& console, const ClientBackend& backend);  // Or "-".
+// Returns nothing if the argument is a one-liner or names a job file.
+StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, const Console& console,
+                                                  const ClientBackend& backend);
+
+StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect);
+// Parses the one-liner that `query` was compiled to. No program in PATH replaces one of its verbs. Fails with kQuery if
+// `line` is empty, as it is for a script of definitions.
+StatusOr<JobSpec> parse_compiled(const std::string& line, const Query& query, io::Directory* files);
+
+std::string explanation_text(const sql::CompiledQuery& compiled, bool json);  // What EXPLAIN prints.
+}  // namespace rs

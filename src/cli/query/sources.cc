@@ -1,0 +1,76 @@
+#include "cli/query/sources.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "cli/client/submit_table.h"
+#include "cli/local_programs.h"
+#include "plan/bind/inputs.h"
+#include "plan/bind/lookup_tables.h"
+#include "plan/bind/schema_files.h"
+
+namespace rs {
+namespace {
+using InspectInput = std::function<StatusOr<InputSize>(size_t input, JobSpec* job)>;
+
+// A source that has its table already is not looked at again, unless its size is needed.
+StatusOr<sql::SourceSize> inspect_each_input(const InspectInput& inspect, JobSpec* job) {
+  sql::SourceSize first;
+  for (size_t input = 0; input < job->inputs(); ++input) {
+    if (input > 0 && job->source_of(input).table) continue;
+    RS_ASSIGN_OR_RETURN(size, inspect(input, job));
+    if (input == 0) first = {size.bytes, size.rows};
+  }
+  return first;
+}
+
+StatusOr<InputSize> inspect_within(SourceReach reach, const InspectionDeps& deps, size_t input, JobSpec* job) {
+  const SourceSpec& source = job->source_of(input);
+  if (reach == SourceReach::kOffline && source.on_cluster()) return InputSize();
+  StatusOr<InputSize> size = inspect_input(input, deps, job);
+  if (reach == SourceReach::kOffline && error_id(size.status()) == ErrorId::kNoInput) return InputSize();
+  if (reach == SourceReach::kForSpark && source.is_external()) return size.value_or(InputSize());
+  return size;
+}
+}  // namespace
+
+sql::InspectSource sources_of_run(InspectionDeps deps, SourceReach reach, const Console& console) {
+  return [deps = std::move(deps), reach, &console](JobSpec* job) -> StatusOr<sql::SourceSize> {
+    resolve_local_programs(job, console, deps.files);
+    const Status read = read_lookup_tables(deps.files, job);
+    if (reach != SourceReach::kOffline) RS_RETURN_IF_ERROR(read);
+    return inspect_each_input([&](size_t input, JobSpec* each) { return inspect_within(reach, deps, input, each); },
+                              job);
+  };
+}
+
+sql::InspectSource sources_of_submit(const Console& console, ApiClient* client) {
+  return [&console, client](JobSpec* job) -> StatusOr<sql::SourceSize> {
+    io::Directory* const files = client->backend().directory;
+    resolve_local_programs(job, console, files);
+    RS_RETURN_IF_ERROR(read_lookup_tables(files, job));
+    const auto inspect = [&](size_t input, JobSpec* each) -> StatusOr<InputSize> {
+      const SourceSpec& source = each->source_of(input);
+      if (source.on_cluster()) return inspect_through_node(input, client, each);
+      if (source.unbounded()) return cannot_follow_local_file();
+      return inspect_input(input, {.files = files}, each);
+    };
+    return inspect_each_input(inspect, job);
+  };
+}
+
+// Only the table is taken over. The job keeps the options and the paths that were typed.
+StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpec* job) {
+  SourceSpec& source = job->source_of(input);
+  RS_CHECK(source.on_cluster(), "a node reads no local file");
+  if (source.format != TableFormat::kNone) {
+    JobSpec sampled{.source = source};
+    if (job->pipelines() == 1) sampled.stages = job->stages;
+    RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &sampled));
+    RS_RETURN_IF_ERROR(prepare_table(&sampled, "", client->backend(), client, client->cancelled()).status());
+    source.table = std::move(sampled.source.table);
+  }
+  return size_in_cluster(source, storage_calls(client));
+}
+}  // namespace rs

@@ -1,0 +1,22 @@
+// How the compiler of SQL sees the sources of a query under each command. Console, backend and client outlive the
+// results.
+#pragma once
+#include "cli/client/api_client.h"
+#include "cli/client/backend.h"
+#include "cli/console.h"
+#include "embedded/source_facts.h"
+#include "sql/compile.h"
+
+namespace rs {
+// The compiler accepts any name as a column of a source that is not looked at.
+enum class SourceReach {
+  kAll,
+  kOffline,   // Only the local files that exist.
+  kForSpark,  // Spark has its own clients, so a source in another system is left to it if this process cannot read it.
+};
+sql::InspectSource sources_of_run(InspectionDeps deps, SourceReach reach, const Console& console);
+
+// A node samples what lies in other systems, because it has the connections. `client` has chosen its node.
+sql::InspectSource sources_of_submit(const Console& console, ApiClient* client);
+StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpec* job);
+}  // namespace rs
