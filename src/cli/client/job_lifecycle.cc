@@ -159,7 +159,7 @@ class LifecycleCommand {
       return Ok();
     }
     if (definition.query)
-      RS_RETURN_IF_ERROR(take_compiled_job(compiled.job, command_, backend_.directory, &definition));
+      RS_RETURN_IF_ERROR(take_compiled_job(compiled, command_, console_, backend_.directory, &definition));
     RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition, before));
     RS_CHECK(shipped.uploads.empty(), "an updated job keeps its input");
     print_notes(definition.notes, command_, console_);

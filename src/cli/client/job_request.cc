@@ -151,12 +151,12 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
   return definition;
 }
 
-Status take_compiled_job(const std::string& line, const ClientCommand& command, io::Directory* files,
-                         JobDefinition* definition) {
+Status take_compiled_job(const sql::CompiledQuery& compiled, const ClientCommand& command, const Console& console,
+                         io::Directory* files, JobDefinition* definition) {
   RS_CHECK(definition->query.has_value(), "the job was compiled from a query");
-  RS_ASSIGN_OR_RETURN(job, parse_compiled(line, *definition->query, files));
+  RS_ASSIGN_OR_RETURN(job, parse_compiled(compiled, *definition->query, console, files));
   definition->job = std::move(job);
-  definition->typed = line;
+  definition->typed = compiled.job;
   return complete_definition(command, files, definition);
 }
 

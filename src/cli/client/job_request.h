@@ -23,8 +23,8 @@ struct JobDefinition {
 // unless it has them.
 StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console,
                                             const ClientBackend& backend, ClientCommand* command);
-Status take_compiled_job(const std::string& line, const ClientCommand& command, io::Directory* files,
-                         JobDefinition* definition);
+Status take_compiled_job(const sql::CompiledQuery& compiled, const ClientCommand& command, const Console& console,
+                         io::Directory* files, JobDefinition* definition);
 
 // Validates the command's options and returns their fields. An option that was not given has no field, so the request
 // is as old as its options allow, and a resumed or updated job keeps its value.

@@ -109,7 +109,7 @@ class Submission {
     query_ = definition.query;
     if (query_) RS_RETURN_IF_ERROR(compile(*query_));
     if (compiled_.explains) return Ok();
-    if (query_) RS_RETURN_IF_ERROR(take_compiled_job(compiled_.job, command_, backend_.directory, &definition));
+    if (query_) RS_RETURN_IF_ERROR(take_compiled_job(compiled_, command_, console_, backend_.directory, &definition));
     job_ = std::move(definition.job);
     typed_ = definition.typed;
     line_ = definition.line;

@@ -59,11 +59,11 @@ Status needs_local_files(const std::string& message, const std::string& advice) 
 
 std::string first_name(const SourceSpec& source) { return source.paths.empty() ? "" : source.paths[0].text; }
 
-// The column of an error in a compiled job is no place in the text of the editor.
+// The column of an error in a compiled job, or in the query of a stage, is no place in the text of the editor.
 Status without_place(const Status& error) {
   ErrorReport report = report_of(error);
   for (auto& [name, value] : report.details)
-    if (name == "where") name = "compiled job";
+    if (name == "where") name = "in";
   return make_error(report.row->id, report.message, report.details);
 }
 
@@ -148,7 +148,7 @@ class Draft {
       command_.words = {std::string(absl::StripTrailingAsciiWhitespace(order_.text))};
       if (names_job_file(command_.words[0]) || command_.words[0].ends_with(".sql")) command_.words[0] += ' ';
       if (sql::looks_like_sql(command_.words[0]))
-        compile({.text = command_.words[0]});
+        compile({.text = command_.words[0], .path = std::string(kDraftFile)});
       else
         take_job(parse_job(command_.words[0]));
     }
@@ -171,12 +171,13 @@ class Draft {
   void compile(const Query& query) {
     const StatusOr<sql::CompiledQuery> compiled = compile_query(query, [this](JobSpec* job) { return inspect(job); });
     job_.reset();
-    if (!errors_.empty()) return;  // A source was refused.
+    if (!errors_.empty()) return;       // A source was refused.
+    is_compiled_ = !query.is_script();  // The errors of a stage are placed within its query.
     if (!compiled.ok()) return add(compiled.status());
     if (compiled->explains)
       return add(make_error(ErrorId::kQuery, "`EXPLAIN` is not a job", {{"next", "remove it, or use rainstorm sql"}}));
     is_compiled_ = true;
-    take_job(parse_compiled(compiled->job, query, context_.files));
+    take_job(parse_compiled(*compiled, query, context_.console, context_.files));
     if (job_ && order_.sample && job_->inputs() > 1 && query.is_script())
       add(make_error(ErrorId::kQuery, "your own lines can replace the source only in a query that has just one",
                      {{"next", "clear the lines to preview the query on its sources"}}));
@@ -316,7 +317,7 @@ class Draft {
   const StorageCall call_;
   ClientCommand command_;
   std::optional<JobSpec> job_;   // Not set if the text does not parse.
-  bool is_compiled_ = false;     // The text is SQL, or has the verb `sql`.
+  bool is_compiled_ = false;     // Further errors are about another text than that of the editor.
   std::string replaced_source_;  // The source of a query for which the sample stands.
   bool emits_changes_ = false, quarantines_ = false;
   Status first_error_;

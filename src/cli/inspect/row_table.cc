@@ -111,18 +111,16 @@ TableCell json_cell(std::string_view value) {
 std::optional<ParsedTable> parse_records(std::string_view text) {
   ParsedTable table{"json"};
   for (const std::string_view line : lines_in(text)) {
-    const size_t first = line.find_first_not_of(" \t\r");
-    if (first == line.npos) continue;
-    if (line[first] != '{' || line.find('\0') != line.npos || !Json::accept(line)) return std::nullopt;
-    const std::vector<std::string_view> texts = member_texts(line);
+    if (line.find_first_not_of(" \t\r") == line.npos) continue;
+    const std::optional<RecordCells> cells = record_cells(line);
+    if (!cells) return std::nullopt;
     TableRow& row = table.rows.emplace_back();
-    for (size_t i = 0; i < texts.size(); i += 2) {
-      const std::string name = json_cell(texts[i]).value_or("");
+    for (const auto& [name, value] : *cells) {
       const auto column = static_cast<size_t>(std::ranges::find(table.columns, name) - table.columns.begin());
       if (column == kMaxJsonColumns) continue;
       if (column == table.columns.size()) table.columns.push_back(name);
       row.resize(std::max(row.size(), column + 1));
-      row[column] = json_cell(texts[i + 1]);
+      row[column] = value;
     }
   }
   return table;
@@ -210,5 +208,16 @@ Json quarantine_rows(std::string_view lines, bool late) {
     if (!row->last_words.empty()) rows.back()["stderr"] = row->last_words;
   }
   return rows;
+}
+
+std::optional<RecordCells> record_cells(std::string_view line) {
+  const size_t first = line.find_first_not_of(" \t\r");
+  if (first == line.npos || line[first] != '{' || line.find('\0') != line.npos || !Json::accept(line))
+    return std::nullopt;
+  const std::vector<std::string_view> texts = member_texts(line);
+  RecordCells cells;
+  for (size_t i = 0; i < texts.size(); i += 2)
+    cells.emplace_back(json_cell(texts[i]).value_or(""), json_cell(texts[i + 1]));
+  return cells;
 }
 }  // namespace rs

@@ -1,7 +1,11 @@
 // Turns the lines of a stage or a sink into the JSON of a table (the schema Table in docs/api/openapi.yaml). Pure.
 #pragma once
 #include <cstddef>
+#include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "cli/client/fields.h"
 #include "plan/bind/stage_output.h"
@@ -15,4 +19,8 @@ Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, 
 
 // The late rows, or the other rows, among the lines of a quarantine.
 Json quarantine_rows(std::string_view lines, bool late);
+
+// The names and the values of a JSON object, in which numbers keep their digits. Returns nothing for any other line.
+using RecordCells = std::vector<std::pair<std::string, std::optional<std::string>>>;
+std::optional<RecordCells> record_cells(std::string_view line);
 }  // namespace rs

@@ -50,7 +50,7 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     if (!checks) to->command = Invocation::Command::kDescribeQuery;
     return Ok();
   }
-  RS_ASSIGN_OR_RETURN(job, parse_compiled(to->compiled.job, query, backend.directory));
+  RS_ASSIGN_OR_RETURN(job, parse_compiled(to->compiled, query, console, backend.directory));
   run.job = std::move(job);
   run.line = to->compiled.job;
   run.query = query.identity();
@@ -61,6 +61,6 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
 StatusOr<JobSpec> without_query_stages(const JobSpec& job, const Console& console, io::Directory* files) {
   const Query query{.job = job};
   RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_run({.files = files}, SourceReach::kOffline, console)));
-  return parse_compiled(compiled.job, query, files);
+  return parse_compiled(compiled, query, console, files);
 }
 }  // namespace rs

@@ -5,28 +5,28 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/local_file.h"
 #include "cli/json.h"
+#include "cli/local_programs.h"
 #include "io/local_path.h"
-#include "plan/programs/recognize_operators.h"
 
 namespace rs {
 namespace {
-// The column of an error counts from the start of the script, but the user has typed only what follows `definitions`.
+// The line of an error counts from the start of the script, but the user has typed only what follows `definitions`.
 Status without_definitions(const Status& error, const std::string& definitions) {
-  constexpr std::string_view kColumn = "column ";
-  const auto hidden = std::ranges::count_if(definitions, [](char c) { return (c & 0xC0) != 0x80; });
+  constexpr std::string_view kName = "query:";
   ErrorReport report = report_of(error);
-  for (auto& [name, value] : report.details) {
-    if (name != "where" || !value.starts_with(kColumn)) continue;
-    const size_t digits = std::min(value.find('\n'), value.size()) - kColumn.size();
-    int64_t column = 0;
-    if (absl::SimpleAtoi(value.substr(kColumn.size(), digits), &column) && column > hidden)
-      value.replace(kColumn.size(), digits, std::to_string(column - hidden));
-  }
+  if (!report.message.starts_with(kName)) return error;
+  const size_t digits = report.message.find(':', kName.size()) - kName.size();
+  const auto hidden = std::ranges::count(definitions, '\n');
+  int64_t line = 0;
+  if (!absl::SimpleAtoi(report.message.substr(kName.size(), digits), &line)) return error;
+  if (line > hidden)
+    report.message.replace(kName.size(), digits, std::to_string(line - hidden));
+  else
+    report.details.emplace_back("note", "this is an earlier definition; leave the prompt to discard it");
   return make_error(report.row->id, report.message, report.details);
 }
 }  // namespace
@@ -39,15 +39,13 @@ bool names_script(const std::string& word, io::Directory* files) {
 }
 
 StatusOr<Query> read_script(const std::string& path, const Console& console, const ClientBackend& backend) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   RS_RETURN_IF_ERROR(io::check_local_path("a script", path, backend.directory));
   StatusOr<LocalInput> input = LocalInput::open(path, console, backend);
   if (error_id(input.status()) == ErrorId::kNoInput)
     return make_error(ErrorId::kNoInput, "the script " + path + " does not exist", {{"next", "check the path"}});
   RS_RETURN_IF_ERROR(input.status());
   // The compiler refuses a script that exceeds its limit.
-  RS_ASSIGN_OR_RETURN(text, input->read(sql::kMaxScriptBytes + kByteOrderMark.size() + 1, nullptr));
-  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
+  RS_ASSIGN_OR_RETURN(text, input->read(sql::kMaxScriptBytes + 1, nullptr));
   return Query{.text = std::move(text), .path = path == "-" ? "" : path, .is_piped = path == "-"};
 }
 
@@ -70,16 +68,18 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
   return without_definitions(compiled.status(), query.definitions);
 }
 
-StatusOr<JobSpec> parse_compiled(const std::string& line, const Query& query, io::Directory* files) {
-  if (line.empty())
+StatusOr<JobSpec> parse_compiled(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
+                                 io::Directory* files) {
+  if (compiled.job.empty())
     return make_error(ErrorId::kQuery, "the script has no query, so there is nothing to run",
                       {{"next", "end it with a SELECT, or with COPY ... TO 'SINK'"}});
-  RS_ASSIGN_OR_RETURN(job, parse_job(line));
+  RS_ASSIGN_OR_RETURN(job, parse_job(compiled.job));
   if (query.is_piped && job.reads_stdin())
     return make_error(ErrorId::kOptionClash, "standard input holds the script, so the query cannot read rows from it",
                       {{"next", "give the script as an argument, or with -f FILE"}});
   if (query.job) job.notes.insert(job.notes.begin(), query.job->notes.begin(), query.job->notes.end());
-  recognize_operators(&job, files);
+  job.notes.insert(job.notes.end(), compiled.warnings.begin(), compiled.warnings.end());
+  resolve_local_programs(&job, console, files);
   return std::move(job);
 }
 

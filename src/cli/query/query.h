@@ -30,9 +30,10 @@ StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, c
                                                   const ClientBackend& backend);
 
 StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect);
-// Parses the one-liner that `query` was compiled to. No program in PATH replaces one of its verbs. Fails with kQuery if
-// `line` is empty, as it is for a script of definitions.
-StatusOr<JobSpec> parse_compiled(const std::string& line, const Query& query, io::Directory* files);
+// Parses the one-liner that `query` was compiled to, and resolves its programs. The compiler's warnings become its
+// notes. Fails with kQuery for a script of definitions.
+StatusOr<JobSpec> parse_compiled(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
+                                 io::Directory* files);
 
 std::string explanation_text(const sql::CompiledQuery& compiled, bool json);  // What EXPLAIN prints.
 }  // namespace rs

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "cli/format.h"
+#include "cli/inspect/row_table.h"
 #include "cli/result/final_stages.h"
 #include "cli/result/layout.h"
 #include "format/table/cells.h"
@@ -37,10 +38,7 @@ std::string in_result_dialect(std::string line, const ResultShape& shape) {
   return shape.quoted ? std::move(line) : quoted_row(line, shape.columns.size());
 }
 
-// A line that cannot be split becomes one cell.
-std::string from_dialect(const std::string& line, CsvDialect dialect) {
-  std::vector<std::string> cells = split_cells(line, dialect);
-  if (cells.empty()) cells = {line};
+std::string result_row(const Cells& cells) {
   std::string row;
   for (const std::string& cell : cells) {
     if (&cell != &cells.front()) row += kResultDialect.separator;
@@ -68,7 +66,9 @@ class GrowingDisplay : public ResultDisplay {
 
   bool open_other(const JobSpec& job) override {
     const RowShape shape = is_script_ ? result_shape(job) : RowShape();
-    if (shape.format != RowShape::Format::kCells) return false;
+    has_records_ = shape.format == RowShape::Format::kJson;
+    if (has_records_) layout_.emplace(Cells(1));  // print() replaces it when the first keys are known.
+    if (shape.format != RowShape::Format::kCells) return has_records_;
     dialect_ = shape.dialect;
     return open({.columns = shape.columns}).ok();
   }
@@ -76,7 +76,7 @@ class GrowingDisplay : public ResultDisplay {
   Status take(std::string_view bytes) override {
     for_each_complete_line(bytes, &partial_, [this](std::string line) {
       held_bytes_ += line.size();
-      held_.push_back(dialect_ ? from_dialect(line, *dialect_) : in_result_dialect(std::move(line), shape_));
+      held_.push_back(row_of(std::move(line)));
       if (held_.size() > kMeasuredRows || held_bytes_ > kMeasuredBytes) print();
     });
     if (is_live_ && !held_.empty()) print();
@@ -95,6 +95,27 @@ class GrowingDisplay : public ResultDisplay {
   }
 
  private:
+  // Returns the line in kResultDialect. One that cannot be split becomes one cell.
+  std::string row_of(std::string line) {
+    if (!dialect_ && !has_records_) return in_result_dialect(std::move(line), shape_);
+    const Cells cells = dialect_ ? split_cells(line, *dialect_) : cells_of_record(line);
+    return result_row(cells.empty() ? Cells{line} : cells);
+  }
+
+  // A key that no earlier record had adds a column, and the header is then printed again.
+  Cells cells_of_record(const std::string& line) {
+    Cells& names = shape_.columns;
+    Cells cells;
+    for (const auto& [name, value] : record_cells(line).value_or(RecordCells())) {
+      const size_t column = column_numbers_.emplace(name, names.size()).first->second;
+      if (column == names.size()) names.push_back(name);
+      cells.resize(std::max(cells.size(), column + 1));
+      cells[column] = value.value_or("");
+    }
+    if (names.empty()) names.emplace_back();
+    return cells;
+  }
+
   void sort_by_key() {
     std::multimap<std::string, std::string> sorted;
     for (const std::string& line : held_) sorted.emplace(row_order_key(line, shape_.keys), line);
@@ -104,6 +125,11 @@ class GrowingDisplay : public ResultDisplay {
 
   void print() {
     RS_CHECK(layout_.has_value(), "the display is open");
+    if (shape_.columns.empty()) return;  // There was no record.
+    if (has_records_ && (header_.empty() || layout_->size() < shape_.columns.size())) {
+      layout_.emplace(shape_.columns);
+      header_.clear();
+    }
     std::vector<Cells> rows;
     for (const std::string& line : held_) layout_->measure(rows.emplace_back(printable_cells(line, layout_->size())));
     const std::string header = styled_header(*layout_, console_) + "\n";
@@ -118,7 +144,9 @@ class GrowingDisplay : public ResultDisplay {
   const Console& console_;
   const bool is_live_, is_script_;
   ResultShape shape_;
-  std::optional<CsvDialect> dialect_;  // Of the lines, if it is not that of results.
+  std::optional<CsvDialect> dialect_;             // Of the lines, if it is not that of results.
+  bool has_records_ = false;                      // The lines are JSON objects instead.
+  std::map<std::string, size_t> column_numbers_;  // Of their keys.
   std::optional<TableLayout> layout_;
   std::string partial_;
   std::vector<std::string> held_;
