@@ -33,7 +33,7 @@ Status RowSender::add(const Batch& in, Emitter& to) {
 
 Status RowSender::take(const rows::RowBatch& batch) {
   encode(batch, input_);
-  if (longest_entry_ <= kLongestEntryBytes) return Ok();
+  if (longest_entry_ <= kLongestEntryBytes) return status_;
   return make_error(ErrorId::kLineTooLong,
                     absl::StrCat("a row and its key have more than ", kLongestEntryBytes, " bytes together"),
                     {{"next", "shorten them first, as in: set text = left(text, 1000)"}});

@@ -24,6 +24,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
   // Calls send() for the rows of the batch.
   virtual void encode(const rows::RowBatch& batch, std::string_view input) = 0;
   void send(std::string_view key, std::string_view body);
+  void fail(const Status& why) { status_.Update(why); }  // Ends the job after the batch.
 
  private:
   struct Route {  // Of adjacent entries in one key group.
@@ -39,6 +40,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
   TextBuffer entries_;  // In the order of the input.
   std::vector<Route> routes_;
   size_t longest_entry_ = 0;
+  Status status_;
   Emitter* to_ = nullptr;  // These two are valid during add().
   std::string_view input_;
 };

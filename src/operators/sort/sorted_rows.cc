@@ -83,7 +83,7 @@ void sort_by_key(std::span<Item> items, size_t offset, std::span<Item> buffer) {
 }
 
 // A run has one record for equal rows. Its value is pairs of varints: the size of the order key, and a number of rows.
-class SortedRows final : public AggregateState, private Scratch::Holder {
+class SortedRows final : public SortedState, private Scratch::Holder {
  public:
   explicit SortedRows(Scratch* scratch) : Holder(scratch), runs_(scratch, spill::RunSet::Use::kScans) {}
 
@@ -107,6 +107,11 @@ class SortedRows final : public AggregateState, private Scratch::Holder {
     if (!is_visiting_ && runs_.empty()) sort();
     aggregate::LineWriter out(sink);
     return visit_step([&](std::string_view key, size_t order_bytes) { out.add(key.substr(order_bytes)); });
+  }
+
+  StatusOr<bool> sorted_step(const std::function<void(std::string_view)>& visit) override {
+    if (!is_visiting_ && runs_.empty()) sort();
+    return visit_step([&](std::string_view key, size_t) { visit(key); });
   }
 
   StatusOr<bool> snapshot_step(const Groups& sink) override {
@@ -228,7 +233,7 @@ class SortedRows final : public AggregateState, private Scratch::Holder {
 }  // namespace
 }  // namespace sorting
 
-std::unique_ptr<AggregateState> make_sorted_rows(Scratch* scratch) {
+std::unique_ptr<SortedState> make_sorted_rows(Scratch* scratch) {
   return std::make_unique<sorting::SortedRows>(scratch);
 }
 }  // namespace rs

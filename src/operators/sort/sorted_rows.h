@@ -4,13 +4,21 @@
 // order key is a prefix of another, so sorting the keys of the entries orders the rows by their values, and ties by
 // their text. The result therefore depends neither on the order of arrival nor on what has spilled.
 #pragma once
+#include <functional>
 #include <memory>
+#include <string_view>
 
 #include "engine/aggregate.h"
 
 namespace rs {
 class Scratch;
 
+class SortedState : public AggregateState {
+ public:
+  // Like finals_step(), but it passes on the whole key of each entry, which may have any bytes.
+  virtual StatusOr<bool> sorted_step(const std::function<void(std::string_view key)>& visit) = 0;
+};
+
 // With a null pointer everything stays in memory. finals_step() emits the lines in order.
-std::unique_ptr<AggregateState> make_sorted_rows(Scratch* scratch);
+std::unique_ptr<SortedState> make_sorted_rows(Scratch* scratch);
 }  // namespace rs

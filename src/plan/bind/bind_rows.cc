@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "operators/identity/identity.h"
 #include "operators/join/timed_line.h"
+#include "operators/over/over.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/sort/sort.h"
@@ -359,6 +360,13 @@ class RowBinder {
     builder().read_keyed_lines(std::exchange(pipeline().batch_keys, {}));
   }
 
+  StatusOr<VerbPtr> plan_on_rows(const StageSpec& stage, const VerbDescriptor& verb) {
+    if (stage.is_join())
+      return plan_join(call_of(stage), stage.second, &builder(), &pipelines_[job_.other_pipeline(stage)].rows);
+    if (verb.type == VerbType::kOver) return plan_over(call_of(stage), job_.unbounded(), &builder());
+    return verb.plan_rows(call_of(stage), &builder());
+  }
+
   Status row_verb(const StageSpec& stage, const VerbDescriptor& verb) {
     restore_keys();
     if (is_lookup(stage) && !stage.table) {
@@ -371,9 +379,7 @@ class RowBinder {
       note_first_reader(false);
     }
     const bool expires = builder().expiry_micros().has_value();
-    RS_ASSIGN_OR_RETURN(planned, stage.is_join() ? plan_join(call_of(stage), stage.second, &builder(),
-                                                             &pipelines_[job_.other_pipeline(stage)].rows)
-                                                 : verb.plan_rows(call_of(stage), &builder()));
+    RS_ASSIGN_OR_RETURN(planned, plan_on_rows(stage, verb));
     if (builder().slots() > rows::kMaxSlots)
       return make_error(ErrorId::kVerbUse, absl::StrCat("the job uses more than ", rows::kMaxSlots, " columns"),
                         {{"next", "use fewer columns, or split the job in two"}});
@@ -381,7 +387,9 @@ class RowBinder {
     RS_CHECK(planned->traits().stateful, "a stateless stage is part of a program");
     note_first_reader(builder().parsed_input());
     RS_RETURN_IF_ERROR(check_time_taken(&stage));
-    if (builder().time_use || stage.is_join()) node().timed = {{std::exchange(builder().time_use, {})}, expires};
+    // Like a join, a live window function takes no updates, and must recall after a restart that its input has ended.
+    if (builder().time_use || stage.is_join() || (verb.type == VerbType::kOver && job_.unbounded()))
+      node().timed = {{std::exchange(builder().time_use, {})}, expires};
     if (!planned->traits().passes_rows) builder().forget_time_marks();
     node().verb = std::move(planned);
     return stage.is_join() ? end_joined_input(stage) : Ok();

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/join/dedup_within.h"
+#include "operators/over/over.h"
 #include "operators/table/event_time.h"
 #include "plan/bind/bind.h"
 #include "plan/syntax/spelling.h"
@@ -46,6 +47,7 @@ bool leads_to_timed_stage(const LogicalPlan& plan, const LogicalNode& node) {
     if (verb == nullptr) return !stage.time.column.empty();
     if (sets_time(stage) || stage.is_join()) return true;
     if (!verb->traits.stateful && verb->type != VerbType::kSort) return std::nullopt;
+    if (verb->type == VerbType::kOver) return has_window_order(stage.arguments);
     return verb->type == VerbType::kDedup && has_within_clause(stage.arguments);
   };
   const std::optional<bool> own = step(node, 0, nullptr);

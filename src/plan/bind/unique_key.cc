@@ -59,7 +59,8 @@ bool assigns_name(const StageSpec& stage, const std::string& name) {
   const auto assigns = [&](const rows::ListItem& item) {
     return item.name == name && (item.value.kind != rows::Syntax::Kind::kColumn || item.value.text != name);
   };
-  return std::ranges::any_of(rows::parse_list(stage.arguments).value_or(std::vector<rows::ListItem>()), assigns);
+  size_t end = 0;  // Options may follow the list.
+  return std::ranges::any_of(rows::parse_list(stage.arguments, &end).value_or(std::vector<rows::ListItem>()), assigns);
 }
 
 // A member of a record has no slot until a stage names it, so it is followed by its name.
@@ -113,6 +114,8 @@ void follow_unique_key(const StageSpec& stage, const std::optional<RowBuilder>& 
   }
   if (!edge->unique_key) return;
   if (type == kProject && verb->plan_rows != nullptr) return follow_projection(stage, *before, after, edge);
+  const auto is_assigned = [&](const std::string& name) { return assigns_name(stage, name); };
+  if (type == kOver && std::ranges::none_of(*edge->unique_key, is_assigned)) return;
   // The window of a `top` replaces window_start and window_end.
   const bool keeps_key =
       type == kTop ? !before->window() : selects_rows(type) || type == kKey || type == kLookup || type == kDistinct;

@@ -14,6 +14,7 @@
 #include "engine/chunk.h"
 #include "engine/framed/operator_process.h"
 #include "operators/by/by.h"
+#include "operators/over/spec.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/sort/sort.h"
@@ -568,6 +569,7 @@ class Planner {
     }
     planned().tasks = count;
     planned().shuffled = planned().durable = true;
+    if (const auto* over = options_of<over::OverSpec>(*spec)) planned().time.push_back(describe_state(*over));
     if (!traits.passes_rows) segment_.aggregates = pipeline().is_aggregated = true;
     pipeline().keyed = false;
     pipeline().key = {};

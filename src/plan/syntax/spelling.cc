@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/over/over.h"
 #include "operators/registry.h"
 #include "operators/table/row_builder.h"
 #include "plan/syntax/typed_stage.h"
@@ -49,6 +50,11 @@ bool is_expression_on_table(const StageSpec& stage, const SourceTable& table) {
       .is_expression;
 }
 
+const VerbDescriptor* verb_of_words(VerbWords argv) {
+  const VerbDescriptor* const over = over_verb_of(argv);
+  return over != nullptr ? over : find_verb(argv[0]);
+}
+
 bool may_be_program(const StageSpec& stage) {
   return stage.kind == StageSpec::Kind::kVerb && !stage.builtin && !stage.program_argv.empty();
 }
@@ -90,7 +96,7 @@ void read_arguments(const VerbDescriptor& verb, std::string_view text, bool has_
 }
 
 std::optional<VerbType> StageSpec::type() const {
-  const VerbDescriptor* verb = kind == Kind::kVerb ? find_verb(argv[0]) : nullptr;
+  const VerbDescriptor* verb = kind == Kind::kVerb ? verb_of_words(argv) : nullptr;
   return verb != nullptr ? std::optional(verb->type) : std::nullopt;
 }
 
@@ -99,7 +105,7 @@ bool counts_lines(const StageSpec& stage) {
 }
 
 const VerbDescriptor* verb_of_stage(const StageSpec& stage) {
-  return stage.kind == StageSpec::Kind::kVerb && !stage.stands_in ? find_verb(stage.argv[0]) : nullptr;
+  return stage.kind == StageSpec::Kind::kVerb && !stage.stands_in ? verb_of_words(stage.argv) : nullptr;
 }
 
 VerbCall call_of(const StageSpec& stage) {

@@ -16,7 +16,8 @@ namespace rs {
 namespace {
 // The names of the columns that a list yields. With `only_new`, those that it merely refers to are left out.
 std::string listed_columns(const StageIdentity& stage, bool only_new) {
-  const std::string text = absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ",");
+  const std::vector<std::string> argv = without_time_options(stage.argv);
+  const std::string text = absl::StrJoin(argv.begin() + 1, argv.end(), ",");
   const StatusOr<std::vector<rows::ListItem>> items = rows::parse_list(text);
   if (!items.ok()) return only_new ? "" : text;
   std::string names;

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "connectors/kafka/schemas/settings.h"
 #include "io/path.h"
+#include "operators/over/over.h"
 #include "operators/registry.h"
 
 namespace rs {
@@ -192,7 +193,7 @@ std::string joined(const std::vector<std::string>& words) {
 std::string key_behind(const StageSpec& stage, const std::string& before) {
   const bool built_in = stage.kind == StageSpec::Kind::kVerb && !stage.stands_in;
   const VerbDescriptor* verb = built_in ? find_verb(stage.argv[0]) : nullptr;
-  if (verb == nullptr || verb->traits.keys == KeyEffect::kDrops) return "line";
+  if (verb == nullptr || verb->traits.keys == KeyEffect::kDrops || over_verb_of(stage.argv) != nullptr) return "line";
   return verb->traits.keys == KeyEffect::kKeeps ? before : joined(stage.argv);
 }
 

@@ -13,6 +13,7 @@
 #include "engine/added_quarantine.h"
 #include "engine/framed/operator_work.h"
 #include "operators/aggregate/aggregate.h"
+#include "operators/over/spec.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/rows/rows.h"
@@ -88,7 +89,7 @@ Stages stages_of(const Graph& graph) {
 }
 
 bool holds_rows(const Stage& stage) {
-  if (stage.sorts() || stage.form == TopSpec::kForm.name) return true;
+  if (stage.sorts() || stage.form == TopSpec::kForm.name || stage.form == over::OverSpec::kForm.name) return true;
   if (stage.form == DedupSpec::kForm.name) return options_of<DedupSpec>(*stage.head->fold)->keep_last;
   const std::optional<VerbType> type = stage.identity->type();  // In a window, these hold their rows until it closes.
   return !stage.form.empty() && stage.form != AggregateSpec::kForm.name &&

@@ -6,6 +6,8 @@
 #include "base/check.h"
 #include "engine/time/time_paths.h"
 #include "operators/join/join.h"
+#include "operators/over/over.h"
+#include "operators/over/spec.h"
 #include "operators/registry.h"
 #include "operators/table/event_time.h"
 #include "operators/window/timed_spec.h"
@@ -47,7 +49,8 @@ bool has_clock_on(const Graph& graph, size_t input) {
 
 std::vector<std::string> without_time_options(std::vector<std::string> argv) {
   const VerbDescriptor* verb = find_verb(argv[0]);
-  if (verb == nullptr || !has_time_options(verb->type) || argv.size() != 2) return argv;
+  if (verb == nullptr || argv.size() != 2) return argv;
+  if (!has_time_options(verb->type) && over_verb_of(argv) == nullptr) return argv;
   const std::string text = std::move(argv[1]);
   argv[1].clear();
   for (StageWord word = next_stage_word(text, 0); !word.text.empty(); word = next_stage_word(text, word.end()))
@@ -75,6 +78,10 @@ Status check_same_time(const ComparedTask& before, const ComparedTask& after, co
     return update_refused(text + " has state, so its windows cannot change");
   if (old_time != nullptr && new_time != nullptr && old_time->emits_early != new_time->emits_early)
     return update_refused(text + " cannot switch between closed windows and the early results of --emit changes");
+  const auto *old_over = options_of<over::OverSpec>(*old_task.fold),
+             *new_over = options_of<over::OverSpec>(*new_task.fold);
+  if (old_over != nullptr && new_over != nullptr && !has_same_state(*old_over, *new_over))
+    return update_refused(text + " has state, so the order and the arguments of its window functions cannot change");
   if (old_task.right_from == 0) return Ok();
   const auto form = [](const TaskSpec& task) { return join_facts(dynamic_cast<const Verb&>(*task.fold)).stored_form; };
   if (new_task.right_from != 0 && form(old_task) == form(new_task)) return Ok();

@@ -15,6 +15,7 @@
 #include "rows/expr/lexer.h"
 #include "rows/expr/over.h"
 #include "rows/expr/spellings.h"
+#include "rows/expr/window_names.h"
 #include "rows/functions/function.h"
 #include "rows/value/convert.h"
 
@@ -60,7 +61,7 @@ Status unknown_function_error(const Syntax& call) {
 }
 
 Status misplaced_clause_error(const Syntax& clause) {
-  if (clause.text == kOverCall)
+  if (clause.text == kOverCall || is_window_name(clauses_of(clause).function->text))
     return expression_error(clause.at, "a window function is not allowed here", "compute it in a `set` stage first");
   return expression_error(clause.at, "`filter` and `ignore nulls` are only for window functions",
                           "write count_if(CONDITION) or sum(if(CONDITION, x, null))");
@@ -96,7 +97,7 @@ class Binder {
       case Syntax::Kind::kStar:
         return expression_error(tree.at, "expected a value before *", "name a column; only count(*) takes a star");
       case Syntax::Kind::kCall:
-        if (is_call_clause(tree)) return misplaced_clause_error(tree);
+        if (is_call_clause(tree) || is_window_name(tree.text)) return misplaced_clause_error(tree);
         if (const auto test = scope_.revision >= kTimeRevision ? as_address_test(tree) : std::nullopt)
           return call(*test);
         return is_aggregate_name(tree.text) ? aggregate(tree) : call(tree);

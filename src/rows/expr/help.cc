@@ -56,6 +56,15 @@ Aggregates, in stats:
   The last four follow the time of a window, and then the order of the input.
   A list or text has the first 1000 values, or `limit` of them (up to 10000).
 
+Window functions, in set, for each key of `by`:
+  row_number()  lag(x[, n[, default]])  lead(x[, n[, default]])
+  fill_down(x)  fill_up(x)  running_sum(x)  moving_avg(x, 7)
+  These follow the order of the input, or that of over (order by t). Any
+  aggregate can be running_ or moving_, and with an order also moving by 5m.
+  rank()  dense_rank()  percent_rank()  cume_dist()  ntile(n)
+  first_value(x)  last_value(x)  nth_value(x, n)  and all aggregates, as in SQL:
+  sum(x) [filter (where c)] over ([partition by k] [order by t] [FRAME])
+
 Functions:
 )";
 

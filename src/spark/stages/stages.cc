@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "format/text/python_text.h"
+#include "operators/over/spec.h"
 #include "operators/table/run_rows.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/partitioned_output.h"
@@ -232,6 +233,8 @@ class StageTranslator {
     if (options_of<DedupWithinSpec>(*action.verb) != nullptr)
       return cannot_translate("each row's fate depends on that of the rows before it",
                               "for the first row of each period, write: window 1h on TIME | dedup KEY");
+    if (options_of<over::OverSpec>(*action.verb) != nullptr)
+      return cannot_translate("window functions have no translation", "run the job without --engine spark");
     if (program_at(number).program != nullptr) return group(number);
     RS_CHECK(action.verb->form() == keys_into_lines_verb()->form(), "the planner inserts no other verb");
     frame.keys.push_back(frame.line);

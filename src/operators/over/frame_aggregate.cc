@@ -1,0 +1,152 @@
+// Counts, extremes, and the removal of repeated values.
+#include "operators/over/frame_aggregate.h"
+
+#include <unordered_map>
+#include <utility>
+
+#include "base/check.h"
+#include "operators/over/fifo.h"
+#include "rows/value/convert.h"
+
+namespace rs::over {
+namespace {
+class FrameCount final : public FrameAggregate {
+ public:
+  explicit FrameCount(const WindowCall& call) : needs_truth_(call.kind == WindowCall::Kind::kCountIf) {}
+  void add(const FrameRow& row) override { count_ += !needs_truth_ || row.value.is_true(); }
+  void remove(const FrameRow& row) override { count_ -= !needs_truth_ || row.value.is_true(); }
+  std::optional<rows::Value> result(rows::Arena*) override {
+    return rows::Value::of_integer(static_cast<int64_t>(count_));
+  }
+  size_t bytes() const override { return sizeof *this; }
+  void write(std::string* out) const override { put_varint(out, count_); }
+  bool read(ByteReader& in) override {
+    count_ = in.varint();
+    return in.ok();
+  }
+
+ private:
+  const bool needs_truth_;
+  uint64_t count_ = 0;
+};
+
+// Keeps the rows that no later row beats, so the first of them is the best. As in `stats`, the least value wins a tie.
+class FrameExtreme final : public FrameAggregate {
+ public:
+  explicit FrameExtreme(const WindowCall& call) : call_(call) {}
+
+  void add(const FrameRow& row) override {
+    Candidate next{.index = row.index};
+    rows::put_order_key(call_.rank ? row.rank : row.value, call_.kind == WindowCall::Kind::kMax, &next.text);
+    if (call_.rank) rows::put_order_key(row.value, false, &next.text);
+    next.value_at = next.text.size();
+    rows::put_typed(row.value, &next.text);
+    for (; !candidates_.empty() && candidates_.back().text >= next.text; candidates_.pop_back())
+      text_bytes_ -= candidates_.back().text.size();
+    if (call_.start.is_bounded() || candidates_.empty()) keep(std::move(next));
+  }
+  void remove(const FrameRow& row) override {
+    RS_CHECK(!candidates_.empty(), "the newest row is always a candidate");
+    if (candidates_.front().index != row.index) return;
+    text_bytes_ -= candidates_.front().text.size();
+    candidates_.pop_front();
+  }
+  std::optional<rows::Value> result(rows::Arena* arena) override {
+    if (candidates_.empty()) return rows::Value();
+    const Candidate& best = candidates_.front();
+    return rows::read_typed(std::string_view(best.text).substr(best.value_at), arena).value_or(rows::Value());
+  }
+  size_t bytes() const override { return sizeof *this + candidates_.bytes() + text_bytes_; }
+
+  void write(std::string* out) const override {
+    put_string(out, candidates_.empty() ? "" : candidates_.front().text);
+    put_varint(out, candidates_.empty() ? 0 : candidates_.front().value_at);
+  }
+  bool read(ByteReader& in) override {
+    Candidate best{.text = std::string(in.string()), .value_at = in.varint()};
+    if (best.value_at > best.text.size()) return false;
+    if (!best.text.empty()) keep(std::move(best));
+    return in.ok();
+  }
+
+ private:
+  struct Candidate {
+    uint64_t index = 0;
+    std::string text = {};  // Order keys, and then the typed value.
+    size_t value_at = 0;
+  };
+  void keep(Candidate candidate) {
+    text_bytes_ += candidate.text.size();
+    candidates_.push_back(std::move(candidate));
+  }
+
+  const WindowCall& call_;
+  Fifo<Candidate> candidates_;
+  size_t text_bytes_ = 0;
+};
+
+// Shows each value to another aggregate only once. Values are compared as text, as in `stats`.
+class DistinctValues final : public FrameAggregate {
+ public:
+  explicit DistinctValues(std::unique_ptr<FrameAggregate> inner) : inner_(std::move(inner)) {}
+
+  void add(const FrameRow& row) override {
+    if (count(rows::to_text(row.value, row.arena)) == 1) inner_->add(row);
+  }
+  void remove(const FrameRow& row) override {
+    const auto found = counts_.find(std::string(rows::to_text(row.value, row.arena)));
+    RS_CHECK(found != counts_.end(), "the row has been added");
+    if (--found->second > 0) return;
+    bytes_ -= kEntryBytes + found->first.size();
+    counts_.erase(found);
+    inner_->remove(row);
+  }
+  std::optional<rows::Value> result(rows::Arena* arena) override { return inner_->result(arena); }
+  size_t bytes() const override { return sizeof *this + bytes_ + inner_->bytes(); }
+
+  void write(std::string* out) const override {
+    put_varint(out, counts_.size());
+    for (const auto& entry : counts_) put_string(out, entry.first);
+    inner_->write(out);
+  }
+  bool read(ByteReader& in) override {
+    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) count(in.string());
+    return inner_->read(in);
+  }
+
+ private:
+  static constexpr size_t kEntryBytes = 80;
+  uint64_t count(std::string_view text) {
+    const auto [entry, is_new] = counts_.try_emplace(std::string(text), 0);
+    if (is_new) bytes_ += kEntryBytes + text.size();
+    return ++entry->second;
+  }
+
+  const std::unique_ptr<FrameAggregate> inner_;
+  std::unordered_map<std::string, uint64_t> counts_;
+  size_t bytes_ = 0;
+};
+
+std::unique_ptr<FrameAggregate> make_plain_aggregate(const WindowCall& call) {
+  using enum WindowCall::Kind;
+  if (call.kind <= kJoinedText) return make_frame_values(call);
+  if (call.kind <= kCountIf) return std::make_unique<FrameCount>(call);
+  if (call.kind <= kPopulationVariance) return make_frame_sum(call);
+  if (call.kind <= kMax) return std::make_unique<FrameExtreme>(call);
+  return make_frame_quantile(call);
+}
+}  // namespace
+
+std::unique_ptr<FrameAggregate> make_frame_aggregate(const WindowCall& call) {
+  RS_CHECK(call.has_aggregate(), "a ranking function has no frame");
+  std::unique_ptr<FrameAggregate> aggregate = make_plain_aggregate(call);
+  if (call.is_distinct) return std::make_unique<DistinctValues>(std::move(aggregate));
+  return aggregate;
+}
+
+std::string typed_text(const rows::Value& value) {
+  std::string text;
+  rows::put_typed(value, &text);
+  return text;
+}
+}  // namespace rs::over

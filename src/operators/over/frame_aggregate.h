@@ -1,0 +1,49 @@
+// An aggregate of the rows in a frame that only moves forward: rows leave in the order in which they were added.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/bytes.h"
+#include "operators/over/spec.h"
+#include "rows/value/arena.h"
+#include "rows/value/value.h"
+
+namespace rs::over {
+// The arguments of a row that has passed the filter. They are valid during the call that receives them.
+struct FrameRow {
+  uint64_t index = 0;
+  rows::Value value = {}, rank = {};
+  rows::Arena* arena = nullptr;
+};
+
+// The result depends only on the rows that are in the frame, and not on those that have left it. A moving frame is
+// therefore restored by adding its rows again.
+class FrameAggregate {
+ public:
+  virtual ~FrameAggregate() = default;
+  virtual void add(const FrameRow& row) = 0;
+  virtual void remove(const FrameRow& row) = 0;
+  // True if further rows cannot change the result. They are then withheld until a row has been removed.
+  virtual bool is_full() const { return false; }
+  virtual bool lacks_row() const { return false; }  // The frame has no n-th row.
+  // The value refers to the state or to the arena. nullopt: the frame has both durations and plain numbers.
+  virtual std::optional<rows::Value> result(rows::Arena* arena) = 0;
+  virtual size_t bytes() const = 0;  // An estimate.
+
+  // These two are used only if the frame has no start, so that no row is ever removed.
+  virtual void write(std::string* out) const = 0;
+  virtual bool read(ByteReader& in) = 0;  // Into an empty aggregate. Returns false if the bytes are malformed.
+};
+
+// The call must outlive the result.
+std::unique_ptr<FrameAggregate> make_frame_aggregate(const WindowCall& call);
+
+// Each serves some kinds of call for make_frame_aggregate().
+std::unique_ptr<FrameAggregate> make_frame_sum(const WindowCall& call);
+std::unique_ptr<FrameAggregate> make_frame_quantile(const WindowCall& call);
+std::unique_ptr<FrameAggregate> make_frame_values(const WindowCall& call);
+
+std::string typed_text(const rows::Value& value);
+}  // namespace rs::over

@@ -1,0 +1,53 @@
+// The partitions of all keys of a task, for rows that come in order but with their keys mixed. Those in use are objects
+// in memory. When they exceed half of the task's budget, they are written to a StateStore, which can spill.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+
+#include "engine/aggregate.h"
+#include "engine/spill/scratch.h"
+#include "engine/spill/state_store.h"
+#include "operators/join/epoch_output.h"
+#include "operators/over/partition.h"
+
+namespace rs::over {
+// Finished rows go to `out`. Recovery passes a null pointer.
+class KeyedPartitions final : private Scratch::Holder {
+ public:
+  KeyedPartitions(const OverSpec& spec, Scratch* scratch);
+
+  // `time` is kNoWatermark without event time. Otherwise all rows with earlier times must have been pushed.
+  Status push(std::string_view key, const Record& record, int64_t time, joins::EpochOutput* out);
+  // Finishes the rows of one key that have waited for this horizon. Returns false if there is no such key.
+  StatusOr<bool> wake_one(int64_t horizon, joins::EpochOutput* out);
+
+  StatusOr<bool> snapshot_step(const AggregateState::Groups& sink);
+  Status restore(std::string_view key, std::string_view body);  // Takes an entry that ends with kKeyStateMark.
+  size_t keys() const { return open_.size() + stored_.keys(); }
+  size_t bytes() const { return open_bytes_ + stored_.bytes() + timers_.bytes(); }
+
+ private:
+  struct Open {
+    explicit Open(const OverSpec& spec) : partition(spec, nullptr) {}
+    Partition partition;
+    int64_t due = StateStore::kNeverDue;  // That of its timer.
+    size_t bytes = 0;                     // Its part of open_bytes_.
+  };
+
+  Status spill() override { return Ok(); }  // A partition may be in use, so only settle() closes any.
+  StatusOr<Open*> open(std::string_view key);
+  Status settle(Open* open, int64_t horizon, joins::EpochOutput* out);
+  Status close_all_but(const Open* kept);
+
+  const OverSpec& spec_;
+  const std::optional<int64_t> reach_micros_;
+  std::unordered_map<std::string, Open> open_;
+  size_t open_bytes_ = 0;
+  StateStore stored_;  // The other keys. A value is the due time, followed by the partition.
+  StateStore timers_;  // The keys that wait for a horizon, to finish a row or to be forgotten.
+  std::string key_;    // The one that was opened last.
+  Workspace work_;
+};
+}  // namespace rs::over

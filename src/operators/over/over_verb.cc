@@ -1,0 +1,141 @@
+// The verb, and its senders, which turn each row into one entry.
+#include <bit>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "engine/row_queue.h"
+#include "operators/join/row_sender.h"
+#include "operators/over/operators.h"
+#include "operators/over/record.h"
+#include "operators/stats/group_key.h"
+#include "rows/value/convert.h"
+
+namespace rs::over {
+namespace {
+// Writes the number of significant bytes, and then these from the highest on, so that bytes compare as numbers do.
+void put_ordered_number(uint64_t number, std::string* out) {
+  const auto bytes = static_cast<int>((std::bit_width(number) + 7) / 8);
+  out->push_back(static_cast<char>(bytes));
+  for (int i = bytes; i-- > 0;) out->push_back(static_cast<char>(number >> (8 * i)));
+}
+
+class OverSender final : public joins::RowSender {
+ public:
+  explicit OverSender(const OverSpec& spec) : RowSender(spec.program), spec_(spec), keys_(spec.keys, false) {}
+
+  void begin(Epoch epoch, const Origin& origin) override {
+    piece_.clear();
+    for (const uint64_t number :
+         {uint64_t{epoch.value}, uint64_t{origin.split}, uint64_t{origin.task.value}, uint64_t{origin.piece}})
+      put_ordered_number(number, &piece_);
+    row_number_ = 0;
+  }
+
+ private:
+  void encode(const rows::RowBatch& batch, std::string_view input) override {
+    staged_.resize(batch.rows.size());
+    if (!spec_.keys.empty()) keys_.build(batch.slots, batch.rows, input, batch.arena, staged_.data());
+    for (size_t i = 0; i < batch.rows.size(); ++i) {
+      body_.clear();
+      if (spec_.mode == OverSpec::Mode::kEventTime) put_time(batch, batch.rows[i]);
+      put_record(batch, batch.rows[i]);
+      send(spec_.keys.empty() ? "" : staged_[i].key.bytes(), body_);
+    }
+  }
+
+  // An amount or an id would be read as a Unix time in 1970, and most rows would then be dropped as late.
+  void put_time(const rows::RowBatch& batch, uint32_t row) {
+    constexpr int64_t kEarliestUnixMicros = 100'000'000'000'000;  // In 1973.
+    const TimeSlots& slots = spec_.time.value();
+    const int64_t time = batch.slots[slots.time][row].integer;
+    put_timed_row_body({.time = time}, &body_);
+    if (time >= kEarliestUnixMicros || !slots.unconfirmed) return;
+    const rows::Value& value = batch.slots[*slots.unconfirmed][row];
+    if (!rows::as_number(value)) return;
+    fail(make_error(ErrorId::kNeedsRetractions,
+                    "on live input a window function must be ordered by a time, and " +
+                        std::string(rows::to_text(value, batch.arena)) + " does not look like one",
+                    {{"next", "order by a time, or read finite input; if these are seconds, add delay=5s"}}));
+  }
+
+  void put_record(const rows::RowBatch& batch, uint32_t row) {
+    const auto value = [&](rows::Slot slot) -> const rows::Value& { return batch.slots[slot][row]; };
+    const size_t order_at = body_.size();
+    for (const OrderColumn& column : spec_.order) {
+      const size_t at = body_.size();
+      rows::put_order_key(value(column.slot), column.descending, &body_);
+      if (column.nulls_first && body_[at] == '\xff') body_[at] = '\0';  // That byte is the whole key of a null.
+    }
+    const size_t ties_at = body_.size();
+    if (spec_.ties_follow_input && spec_.mode != OverSpec::Mode::kArrival) {
+      if (spec_.mode == OverSpec::Mode::kEventTime)
+        for (const rows::Slot slot : {spec_.time->partition, spec_.time->sequence})
+          put_ordered_number(static_cast<uint64_t>(value(slot).integer), &body_);
+      put_ordered_number(row_number_++, &body_.append(piece_));
+    }
+    const size_t inputs_at = body_.size();
+    for (const rows::Slot slot : spec_.inputs) {
+      typed_.clear();
+      rows::put_typed(value(slot), &typed_);
+      put_string(&body_, typed_);
+    }
+    body_.append(value(spec_.row).text());
+    end_record(ties_at - order_at, inputs_at - ties_at, &body_);
+  }
+
+  const OverSpec& spec_;
+  stats::KeyBuilder keys_;
+  std::vector<aggregate::StagedKey> staged_;
+  // The place of the next row in the input, as in stats::Position.
+  std::string piece_;
+  uint64_t row_number_ = 0;
+  std::string body_, typed_;
+};
+
+class OverVerb final : public VerbOf<OverSpec> {
+ public:
+  using VerbOf::VerbOf;
+  OperatorTraits traits() const override {
+    OperatorTraits traits = OverSpec::kTraits;
+    traits.needs_end = options().mode == OverSpec::Mode::kSorted;
+    traits.passes_rows = !traits.needs_end;
+    traits.one_task_by_default = !traits.needs_end || options().keys.empty();
+    return traits;
+  }
+  RowInput row_input() const override { return {&options().program, used_slots(options())}; }
+  Status check() const override {
+    if (!is_valid(options()))
+      return make_error(ErrorId::kStateDamaged, "a window function of the stored plan is malformed");
+    return rows::check_program(options().program, used_slots(options()));
+  }
+
+  ResultTiming timing() const override {
+    using Kind = ResultTiming::Kind;
+    const OverSpec& spec = options();
+    if (spec.sorts()) return {spec.time ? Kind::kEventTime : Kind::kOther};
+    const std::optional<int64_t> wait = wait_micros(spec);
+    if (!spec.time) return {wait ? Kind::kAtOnce : Kind::kOther};
+    return {.kind = Kind::kEventTime,
+            .completed_at = [micros = wait.value_or(0)](int64_t time) { return time + micros + 1; },
+            .oldest_after = [micros = wait.value_or(0)](int64_t watermark) { return held_back(watermark, micros); },
+            .keeps_old_times = !wait};
+  }
+
+  std::unique_ptr<Combiner> make_combiner() const override { return std::make_unique<OverSender>(options()); }
+  std::unique_ptr<AggregateState> make_state() const override {
+    return options().sorts() ? make_sorting_state(options()) : make_streaming_state(options());
+  }
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+    return options().sorts() ? make_sorting_operator(options(), context) : make_streaming_operator(options(), context);
+  }
+};
+}  // namespace
+
+VerbPtr over_verb(OverSpec spec) {
+  RS_CHECK(is_valid(spec), "the planner has checked the calls");
+  return make_verb<OverVerb>(std::move(spec));
+}
+VerbDecoder over_decoder() { return decoder_of<OverVerb>(); }
+}  // namespace rs::over

@@ -1,0 +1,114 @@
+#include "operators/over/partition.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "operators/aggregate/faults.h"
+
+namespace rs::over {
+namespace {
+// The first rows % tiles tiles have one more row than the others.
+uint64_t tile_of(uint64_t row, uint64_t rows, uint64_t tiles) {
+  const uint64_t small = rows / tiles, in_large_tiles = rows % tiles * (small + 1);
+  return 1 + (row < in_large_tiles ? row / (small + 1) : rows % tiles + (row - in_large_tiles) / small);
+}
+}  // namespace
+
+Partition::Partition(const OverSpec& spec, Scratch* scratch)
+    : spec_(spec), rows_(scratch, 1 + 3 * spec.calls.size()), lines_(scratch, 1) {
+  frames_.reserve(spec.calls.size());
+  for (const WindowCall& call : spec.calls) frames_.emplace_back(spec, call);
+}
+
+void Partition::push(const Record& record, int64_t time, Workspace* work) {
+  rows_.push(record, time, &work->text);
+  lines_.push(record.line);
+}
+
+StatusOr<bool> Partition::next(int64_t horizon, Workspace* work) {
+  RS_CHECK(lines_.end() == rows_.size(), "each row has a line");
+  const uint64_t row = lines_.first();
+  due_.reset();
+  if (row == rows_.size()) return false;
+  int64_t due = kNoWatermark;
+  for (SlidingFrame& frame : frames_) due = std::max(due, frame.move_to(row, &rows_, &work->arena));
+  if (due > horizon) {
+    due_ = due;
+    return false;
+  }
+  RS_RETURN_IF_ERROR(write_row(work));
+  uint64_t needed = row + 1;
+  for (const SlidingFrame& frame : frames_) needed = std::min(needed, frame.first_needed_row());
+  rows_.buffer().drop_before(needed);
+  lines_.drop_before(row + 1);
+  return true;
+}
+
+Status Partition::write_row(Workspace* work) {
+  const uint64_t row = lines_.first();
+  if (const auto group = static_cast<uint64_t>(rows_.group(row)); group != group_) {
+    group_ = group;
+    first_peer_ = row;
+  }
+  const std::string_view line = lines_.at(row);
+  RS_RETURN_IF_ERROR(lines_.status());
+  size_t end = line.size();
+  for (uint32_t i = 0; i < spec_.trailing_cells && end != line.npos; ++i) end = line.substr(0, end).rfind('\t');
+  if (end == line.npos || end < frames_.size()) return aggregate::malformed_payload();
+  work->text.assign(line.substr(0, end - frames_.size()));
+  work->arena.clear();
+  for (size_t i = 0; i < frames_.size(); ++i) {
+    work->text += '\t';
+    if (!spec_.calls[i].has_aggregate()) {
+      rows::put_typed(ranking(spec_.calls[i], frames_[i]), &work->text);
+    } else if (!frames_[i].put_result(row, &rows_, &work->arena, &work->text)) {
+      return make_error(ErrorId::kValueType, "the frame of a window function has both durations and plain numbers",
+                        {{"next", "convert them to one kind first, for example with epoch(x)"}});
+    }
+  }
+  work->text.append(line.substr(end));
+  return rows_.buffer().status();
+}
+
+rows::Value Partition::ranking(const WindowCall& call, const SlidingFrame& frame) const {
+  using enum WindowCall::Kind;
+  const auto integer = [](uint64_t number) { return rows::Value::of_integer(static_cast<int64_t>(number)); };
+  const auto ratio = [](uint64_t part, uint64_t whole) {
+    return rows::Value::of_float(whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole));
+  };
+  if (call.kind == kRowNumber) return integer(lines_.first() + 1);
+  if (call.kind == kRank) return integer(first_peer_ + 1);
+  if (call.kind == kDenseRank) return integer(group_ + 1);
+  if (call.kind == kPercentRank) return ratio(first_peer_, rows_.size() - 1);
+  if (call.kind == kCumeDist) return ratio(frame.end(), rows_.size());
+  RS_CHECK(call.kind == kNtile, "the other functions aggregate a frame");
+  return integer(tile_of(lines_.first(), rows_.size(), static_cast<uint64_t>(call.number)));
+}
+
+size_t Partition::aggregate_bytes() const {
+  size_t bytes = 0;
+  for (const SlidingFrame& frame : frames_) bytes += frame.bytes();
+  return bytes;
+}
+
+size_t Partition::bytes() const { return sizeof *this + rows_.bytes() + lines_.bytes() + aggregate_bytes(); }
+
+void Partition::write(std::string* out) {
+  put_varint(out, group_);
+  put_varint(out, first_peer_);
+  rows_.write(out);
+  lines_.write(out);
+  for (const SlidingFrame& frame : frames_) frame.write(out);
+}
+
+bool Partition::read(std::string_view bytes) {
+  ByteReader in(bytes);
+  group_ = in.varint();
+  first_peer_ = in.varint();
+  return rows_.read(in) && lines_.read(in) && lines_.end() == rows_.size() &&
+         lines_.first() >= rows_.buffer().first() &&
+         std::ranges::all_of(frames_, [&](SlidingFrame& frame) { return frame.read(in, &rows_); }) && in.ok() &&
+         in.done();
+}
+}  // namespace rs::over

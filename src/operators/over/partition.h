@@ -1,0 +1,50 @@
+// Computes the window functions of one key. It takes the rows in order, gives them back with their results as early as
+// those are certain, and keeps only what later results need. Finite and live input differ only in the horizons.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "operators/over/ordered_rows.h"
+#include "operators/over/sliding_frame.h"
+
+namespace rs::over {
+// Buffers that all partitions of a task share.
+struct Workspace {
+  rows::Arena arena;
+  std::string text;
+};
+
+class Partition {
+ public:
+  // With a Scratch, rows move to disk if the frames are large, and the partition cannot be written.
+  Partition(const OverSpec& spec, Scratch* scratch);
+
+  void push(const Record& record, int64_t time, Workspace* work);  // The time matters only in event time.
+  // Puts the first waiting row with its results into work->text, unless later rows could change them. See kAfterAllRows
+  // for the horizon. It is kNoWatermark if nothing is known about later rows, and kEndOfTime if there are none.
+  StatusOr<bool> next(int64_t horizon, Workspace* work);
+  // After next() has returned false: the horizon at which it returns true without further rows, if a row is waiting.
+  std::optional<int64_t> due() const { return due_; }
+  int64_t last_time() const { return rows_.last_time(); }
+
+  size_t bytes() const;
+  size_t aggregate_bytes() const;  // The part that never moves to disk.
+  void write(std::string* out);
+  bool read(std::string_view bytes);  // Into a new partition. Returns false if the bytes are malformed.
+
+ private:
+  Status write_row(Workspace* work);
+  rows::Value ranking(const WindowCall& call, const SlidingFrame& frame) const;
+
+  const OverSpec& spec_;
+  OrderedRows rows_;
+  RowBuffer lines_;  // Of the waiting rows. The first of them is the current row.
+  std::vector<SlidingFrame> frames_;
+  uint64_t group_ = 0, first_peer_ = 0;  // Those of the last row that was written.
+  std::optional<int64_t> due_;
+};
+}  // namespace rs::over

@@ -1,0 +1,304 @@
+#include "operators/over/plan_call.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "operators/stats/plan.h"
+#include "operators/stats/specs.h"
+#include "rows/expr/caret.h"
+#include "rows/expr/window_names.h"
+#include "rows/value/convert.h"
+#include "rows/value/numbers.h"
+
+namespace rs::over {
+using rows::expression_error;
+using rows::Syntax;
+
+struct CallPlanner::Form {
+  std::string_view name;
+  WindowCall::Kind kind;
+  const char* conversion = nullptr;  // The function that its value goes through, as in `stats`.
+  const char* parameters = "x";
+  size_t least = 1, most = 1;  // Of arguments.
+
+  bool is_shift() const { return name == "lag" || name == "lead"; }
+  bool is_fill() const { return name.starts_with("fill_"); }
+  bool takes_frame() const { return kind >= WindowCall::Kind::kFromStart && !is_shift(); }
+  bool picks_row() const { return kind == WindowCall::Kind::kFromStart || kind == WindowCall::Kind::kFromEnd; }
+};
+
+const CallPlanner::Form* CallPlanner::form_of(std::string_view name) {
+  using enum WindowCall::Kind;
+  static constexpr Form kForms[] = {
+      {"row_number", kRowNumber, nullptr, "", 0, 0},
+      {"rank", kRank, nullptr, "", 0, 0},
+      {"dense_rank", kDenseRank, nullptr, "", 0, 0},
+      {"percent_rank", kPercentRank, nullptr, "", 0, 0},
+      {"cume_dist", kCumeDist, nullptr, "", 0, 0},
+      {"ntile", kNtile, nullptr, "4"},
+      {"lag", kFromEnd, nullptr, "x[, OFFSET[, DEFAULT]]", 1, 3},
+      {"lead", kFromStart, nullptr, "x[, OFFSET[, DEFAULT]]", 1, 3},
+      {"first_value", kFromStart},
+      {"last_value", kFromEnd},
+      {"nth_value", kFromStart, nullptr, "x, 2", 2, 2},
+      {"fill_down", kFromEnd},
+      {"fill_up", kFromStart},
+      {"count", kCount, nullptr, "[x]", 0, 1},
+      {"count_if", kCountIf, "cast_boolean", "x > 0"},
+      {"count_distinct", kCount},
+      {"sum", kSum, "summand"},
+      {"avg", kAverage, "summand"},
+      {"stddev", kStddev, "summand"},
+      {"stddev_pop", kPopulationStddev, "summand"},
+      {"variance", kVariance, "number"},
+      {"var_pop", kPopulationVariance, "number"},
+      {"min", kMin, "sortable"},
+      {"max", kMax, "sortable"},
+      {"arg_min", kMin, nullptr, "a, x", 2, 2},
+      {"arg_max", kMax, nullptr, "a, x", 2, 2},
+      {"quantile", kQuantile, "summand", "x, 0.95", 2, 2},
+      {"quantile_cont", kContinuousQuantile, "summand", "x, 0.95", 2, 2},
+      {"median", kContinuousQuantile, "summand"},
+      {"list", kList, nullptr, "x[, LIMIT]", 1, 2},
+      {"string_agg", kJoinedText, nullptr, "x, ','[, LIMIT]", 2, 3},
+  };
+  static constexpr std::pair<std::string_view, std::string_view> kAliases[] = {
+      {"first", "first_value"},
+      {"last", "last_value"},
+      {"countif", "count_if"},
+      {"mean", "avg"},
+      {"stddev_samp", "stddev"},
+      {"var_samp", "variance"},
+      {"argmin", "arg_min"},
+      {"min_by", "arg_min"},
+      {"argmax", "arg_max"},
+      {"max_by", "arg_max"},
+      {"quantile_disc", "quantile"},
+      {"approx_quantile", "quantile"},
+      {"approx_distinct", "count_distinct"},
+      {"approx_count_distinct", "count_distinct"}};
+  for (const auto& [alias, meant] : kAliases)
+    if (alias == name) name = meant;
+  const auto* const form = std::ranges::find(kForms, name, &Form::name);
+  return form == std::end(kForms) ? nullptr : form;
+}
+
+bool is_window_call(const Syntax& tree) {
+  const rows::CallClauses clauses = rows::clauses_of(tree);
+  return clauses.has_over ||
+         (clauses.function->kind == Syntax::Kind::kCall && rows::is_window_name(clauses.function->text));
+}
+
+StatusOr<PlannedCall> CallPlanner::plan(const Syntax& tree) {
+  RS_CHECK(is_window_call(tree), "the caller has found a window function");
+  clauses_ = rows::clauses_of(tree);
+  const Syntax& function = *clauses_.function;
+  const std::string_view base = rows::aggregate_in_window_name(function.text);
+  const Form* const form = form_of(base.empty() ? function.text : base);
+  if (form == nullptr || function.kind != Syntax::Kind::kCall)
+    return expression_error(function.begin, "`" + function.text + "` is not a window function",
+                            "`rainstorm help expressions` lists them");
+  const size_t sizes = function.text.starts_with(rows::kMovingPrefix) ? 1 : 0;
+  usage_ = absl::StrCat("write: ", function.text, "(", form->parameters, sizes > 0 ? ", ROWS)" : ")");
+  const std::span<const Syntax> arguments = function.arguments;
+  if (arguments.size() < form->least + sizes || arguments.size() > form->most + sizes)
+    return expression_error(function.begin, "wrong number of arguments for " + function.text, usage_);
+
+  PlannedCall planned{.call = {.kind = form->kind}, .result = {}};
+  WindowCall& call = planned.call;
+  RS_RETURN_IF_ERROR(check_clauses(*form, &call));
+  call.end = {form->kind == WindowCall::Kind::kCumeDist ? Bound::Unit::kGroups : Bound::Unit::kRows};
+  if (form->takes_frame() && clauses_.has_over && base.empty() && !form->is_fill()) {
+    RS_RETURN_IF_ERROR(read_frame(&call));
+  } else if (clauses_.frame && form->takes_frame()) {
+    return expression_error(tree.at, "`" + function.text + "` has a frame of its own", "remove the one after `over`");
+  }
+  if (form->name == "fill_up") std::swap(call.start, call.end);
+  if (sizes > 0) {
+    RS_ASSIGN_OR_RETURN(start, moving_start(arguments.back()));
+    call.start = start;
+    if (start.is_range()) call.end = {Bound::Unit::kGroups};
+  }
+  if ((call.start.is_range() || call.end.is_range()) && clauses_.order.size() != 1)
+    return expression_error(tree.at, "a range needs exactly one column to order by", "write: over (order by time ...)");
+  RS_RETURN_IF_ERROR(read_arguments(*form, arguments.first(arguments.size() - sizes), &planned));
+  return planned;
+}
+
+Status CallPlanner::check_clauses(const Form& form, WindowCall* call) const {
+  using enum WindowCall::Kind;
+  const Syntax& function = *clauses_.function;
+  const auto refuse = [&](const std::string& what, std::string_view next) {
+    return expression_error(function.begin, absl::StrCat("`", function.text, "` ", what), next);
+  };
+  if (clauses_.filter != nullptr && !form.takes_frame())
+    return refuse("takes no filter", "remove the rows with a `where` before this stage");
+  if (clauses_.ignores_nulls && !form.picks_row())
+    return refuse("does not take `ignore nulls`", "remove it; aggregates skip nulls anyway");
+  if (function.distinct && form.kind < kCount)
+    return refuse("does not take `distinct`", "remove the repeated rows first: dedup COLUMN");
+  if (!clauses_.has_over && form.kind >= kRank && form.kind <= kCumeDist)
+    return refuse("needs an order", "write: " + function.text + "() over (order by x desc)");
+  call->is_distinct = (function.distinct && form.kind != kMin && form.kind != kMax) || form.name == "count_distinct";
+  call->skips_nulls = !form.picks_row() || clauses_.ignores_nulls || form.is_fill();
+  return Ok();
+}
+
+Status CallPlanner::read_arguments(const Form& form, std::span<const Syntax> arguments, PlannedCall* planned) {
+  using enum WindowCall::Kind;
+  WindowCall& call = planned->call;
+  if (clauses_.filter != nullptr) {
+    RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(*clauses_.filter, text_, rows_.scope()));
+    call.filter = input_of(rows_.compute(rows::call_expression("cast_boolean", {condition})));
+  }
+  if (!call.has_aggregate() || call.kind == kCount || call.kind == kCountIf)
+    planned->result.type =
+        call.kind == kPercentRank || call.kind == kCumeDist ? rows::Type::kFloat : rows::Type::kInteger;
+  const bool counts_rows =
+      call.kind == kCount && !call.is_distinct && (arguments.empty() || arguments[0].kind == Syntax::Kind::kStar);
+  if (counts_rows) call.skips_nulls = false;
+  if (call.has_aggregate() && !counts_rows) {
+    if (arguments.empty()) return expression_error(clauses_.function->begin, "expected a value to count", usage_);
+    RS_ASSIGN_OR_RETURN(value, argument(arguments[0], form.conversion));
+    call.value = input_of(value.slot);
+    if (form.picks_row() || call.kind == kMin || call.kind == kMax) planned->result = value;
+  }
+  return form.is_shift() ? read_shift(form.name == "lead", arguments, planned) : read_parameter(form, arguments, &call);
+}
+
+// lag is the n-th value from the end of the rows before the current one, and lead the n-th of those after it.
+Status CallPlanner::read_shift(bool is_lead, std::span<const Syntax> arguments, PlannedCall* planned) {
+  WindowCall& call = planned->call;
+  RS_ASSIGN_OR_RETURN(offset, arguments.size() > 1 ? whole_number(arguments[1], -kMostOffset, kMostOffset) : 1);
+  const bool looks_ahead = offset != 0 && is_lead == (offset > 0);
+  call.kind = looks_ahead ? WindowCall::Kind::kFromStart : WindowCall::Kind::kFromEnd;
+  call.number = std::max<int64_t>(1, std::abs(offset));
+  call.skips_nulls &= offset != 0;
+  call.start = looks_ahead ? Bound{Bound::Unit::kRows, 1} : Bound();
+  call.end = looks_ahead ? Bound() : Bound{Bound::Unit::kRows, offset == 0 ? 0 : -1};
+  if (arguments.size() < 3) return Ok();
+  RS_ASSIGN_OR_RETURN(fallback, argument(arguments[2], nullptr));
+  call.fallback = input_of(fallback.slot);
+  if (fallback.type != planned->result.type) planned->result.type.reset();
+  planned->result.declared = common_declared(planned->result.declared, fallback.declared);
+  return Ok();
+}
+
+// Reads what the call has besides its value.
+Status CallPlanner::read_parameter(const Form& form, std::span<const Syntax> arguments, WindowCall* call) {
+  using enum WindowCall::Kind;
+  const bool is_list = call->kind == kList || call->kind == kJoinedText;
+  if (call->kind == kJoinedText) {
+    if (arguments[1].kind != Syntax::Kind::kLiteral || arguments[1].type != rows::Type::kText)
+      return expression_error(arguments[1].begin, "expected a separator in quotes", usage_);
+    call->separator = arguments[1].text;
+  }
+  if (is_list && arguments.size() < form.most) {
+    call->number = Aggregation::kDefaultValues;
+    const bool counts_rows = call->start.unit == Bound::Unit::kRows && call->end.unit == Bound::Unit::kRows;
+    if (!counts_rows || call->end.offset - call->start.offset >= call->number)
+      rows_.notes.push_back(absl::StrCat("`", clauses_.function->text, "` keeps only the first ", call->number,
+                                         " values of each frame; choose a limit of up to ", Aggregation::kMostValues,
+                                         " with a further argument"));
+  } else if (is_list || call->kind == kNtile || form.name == "nth_value") {
+    RS_ASSIGN_OR_RETURN(number, whole_number(arguments.back(), 1, is_list ? Aggregation::kMostValues : kMostOffset));
+    call->number = number;
+  } else if (call->kind >= kQuantile) {
+    RS_ASSIGN_OR_RETURN(value, arguments.size() > 1 ? constant(arguments[1]) : rows::Value::of_float(0.5));
+    const double fraction = value.is_number() ? rows::to_double(value) : -1;
+    if (!(fraction >= 0 && fraction <= 1))
+      return expression_error(arguments[1].begin, "expected a number from 0 to 1", usage_);
+    call->number = std::llround(fraction * Aggregation::kWhole);
+  } else if (arguments.size() == 2) {
+    RS_ASSIGN_OR_RETURN(rank, argument(arguments[1], "sortable"));
+    call->rank = input_of(rank.slot);
+  }
+  return Ok();
+}
+
+Status CallPlanner::read_frame(WindowCall* call) {
+  const rows::Frame frame =
+      clauses_.frame.value_or(rows::Frame{.start = {rows::FrameBound::Kind::kUnboundedPreceding}});
+  RS_ASSIGN_OR_RETURN(start, read_bound(frame.unit, frame.start));
+  RS_ASSIGN_OR_RETURN(end, read_bound(frame.unit, frame.end));
+  call->start = start;
+  call->end = end;
+  return Ok();
+}
+
+StatusOr<Bound> CallPlanner::read_bound(rows::Frame::Unit unit, const rows::FrameBound& bound) {
+  using Kind = rows::FrameBound::Kind;
+  const Bound::Unit counted = unit == rows::Frame::Unit::kRows ? Bound::Unit::kRows : Bound::Unit::kGroups;
+  if (bound.offset == nullptr) {
+    const bool all_are_peers = counted == Bound::Unit::kGroups && clauses_.order.empty();
+    return bound.kind == Kind::kCurrentRow && !all_are_peers ? Bound{counted} : Bound();
+  }
+  const int sign = bound.kind == Kind::kPreceding ? -1 : 1;
+  if (unit != rows::Frame::Unit::kRange) {
+    RS_ASSIGN_OR_RETURN(count, whole_number(*bound.offset, 0, INT64_MAX));
+    return Bound{counted, sign * std::min(count, kMostOffset)};
+  }
+  RS_ASSIGN_OR_RETURN(value, constant(*bound.offset));
+  const bool is_duration = value.type == rows::Type::kDuration;
+  aggregate::Decimal span{-1, 0};
+  if (is_duration) span.mantissa = value.integer;
+  if (value.type == rows::Type::kInteger || value.type == rows::Type::kDecimal) span = rows::to_decimal(value);
+  if (span.mantissa < 0 || span.mantissa > kMostOffset)
+    return expression_error(bound.offset->begin, "expected a duration or an exact number that is not negative",
+                            "write: range between 5m preceding and current row");
+  return Bound{is_duration ? Bound::Unit::kTime : Bound::Unit::kNumber, sign * static_cast<int64_t>(span.mantissa),
+               span.scale};
+}
+
+// A number of rows includes the current one, and a duration excludes its start, so that 1d does not reach yesterday.
+StatusOr<Bound> CallPlanner::moving_start(const Syntax& size) {
+  RS_ASSIGN_OR_RETURN(value, constant(size));
+  if (value.type == rows::Type::kDuration && value.integer > 0 && value.integer <= kMostOffset)
+    return Bound{Bound::Unit::kTime, 1 - value.integer};
+  RS_ASSIGN_OR_RETURN(count, whole_number(size, 1, kMostOffset));
+  return Bound{Bound::Unit::kRows, 1 - count};
+}
+
+// A row that the filter rejects is not refused for its value.
+StatusOr<RowColumn> CallPlanner::argument(const Syntax& tree, const char* conversion) {
+  if (tree.kind == Syntax::Kind::kStar)
+    return expression_error(tree.begin, "only count takes *", "write the name of a column");
+  const bool is_guarded = clauses_.filter != nullptr && (conversion != nullptr || tree.kind != Syntax::Kind::kColumn);
+  Syntax guarded{.kind = Syntax::Kind::kCase, .begin = tree.begin, .end = tree.end, .at = tree.at};
+  if (is_guarded) guarded.arguments = {*clauses_.filter, tree};
+  RS_ASSIGN_OR_RETURN(column, rows_.compile(is_guarded ? guarded : tree, text_));
+  if (conversion == nullptr) return std::move(column);
+  const auto [known, is_new] = conversions_.try_emplace({conversion, column.slot});
+  if (is_new && known->first.first == "cast_boolean") column.type.reset();  // A number is converted too.
+  if (is_new) known->second = stats::converted(column, conversion, &rows_);
+  column.slot = known->second;
+  if (column.type == rows::Type::kCell) column.type.reset();
+  return std::move(column);
+}
+
+// The result has no spelling, and is null unless it is a number or a duration.
+StatusOr<rows::Value> CallPlanner::constant(const Syntax& tree) {
+  RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, text_, rows_.scope()));
+  rows::Arena arena;
+  const std::optional<rows::Value> value = rows::plain_constant(bound.expression, &arena);
+  if (!value) return expression_error(tree.begin, "this must be a constant, which is the same for all rows", usage_);
+  return value->is_number() || value->type == rows::Type::kDuration ? rows::without_spelling(*value) : rows::Value();
+}
+
+StatusOr<int64_t> CallPlanner::whole_number(const Syntax& tree, int64_t least, int64_t most) {
+  RS_ASSIGN_OR_RETURN(value, constant(tree));
+  if (value.type == rows::Type::kInteger && value.integer >= least && value.integer <= most) return value.integer;
+  const std::string range = least < 0            ? ""
+                            : most < kMostOffset ? absl::StrCat(" from ", least, " to ", most)
+                                                 : absl::StrCat(" of at least ", least);
+  return expression_error(tree.begin, "expected a whole number" + range, usage_);
+}
+
+uint32_t CallPlanner::input_of(rows::Slot slot) {
+  const auto index = static_cast<uint32_t>(std::ranges::find(spec_.inputs, slot) - spec_.inputs.begin());
+  if (index == spec_.inputs.size()) spec_.inputs.push_back(slot);
+  return index;
+}
+}  // namespace rs::over

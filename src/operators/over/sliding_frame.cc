@@ -1,0 +1,127 @@
+#include "operators/over/sliding_frame.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "rows/value/numbers.h"
+
+namespace rs::over {
+namespace {
+// The number to which a RANGE adds its offset, or null.
+rows::Value range_number(const rows::Value& value) {
+  if (value.type == rows::Type::kTime || value.type == rows::Type::kDuration)
+    return rows::Value::of_integer(value.integer);
+  return value.is_number() ? rows::without_spelling(value) : rows::Value();
+}
+
+rows::Value shifted(const rows::Value& number, const aggregate::Decimal& offset) {
+  if (number.type != rows::Type::kFloat) {
+    aggregate::Decimal sum = rows::to_decimal(number);
+    if (aggregate::add_decimal(&sum, offset)) return rows::exact_value(sum);
+  }
+  return rows::Value::of_float(rows::to_double(number) + rows::to_double(rows::exact_value(offset)));
+}
+}  // namespace
+
+SlidingFrame::SlidingFrame(const OverSpec& spec, const WindowCall& call)
+    : spec_(spec), call_(call), aggregate_(call.has_aggregate() ? make_frame_aggregate(call) : nullptr) {}
+
+// Returns the first row from `from` on that lies at the bound or after it. For an end, it must lie after it.
+uint64_t SlidingFrame::seek(const Bound& bound, bool is_end, uint64_t from, uint64_t row, OrderedRows* rows,
+                            rows::Arena* arena) {
+  const uint64_t size = rows->size();
+  const int beyond = is_end ? 1 : 0;
+  RS_CHECK(from <= size && row < size, "the frame lies within the rows");
+  if (!bound.is_bounded()) return is_end ? size : from;
+  if (bound.unit == Bound::Unit::kRows)
+    return std::clamp<int64_t>(static_cast<int64_t>(row) + bound.offset + beyond, static_cast<int64_t>(from),
+                               static_cast<int64_t>(size));
+  const rows::Value own = bound.is_range() ? range_number(rows->value(row, spec_.range, arena)) : rows::Value();
+  if (own.is_null()) {  // The range of a row without a value consists of its peers.
+    const int64_t group = rows->group(row) + (bound.is_range() ? 0 : bound.offset) + beyond;
+    if (rows->last_group() < group) return size;
+    while (from < size && rows->group(from) < group) ++from;
+    return from;
+  }
+  const OrderColumn& order = spec_.order.front();
+  const rows::Value limit = shifted(own, {order.descending ? -bound.offset : bound.offset, bound.scale});
+  for (; from < size; ++from) {
+    arena->clear();
+    const rows::Value number = range_number(rows->value(from, spec_.range, arena));
+    const int place = number.is_null() ? (order.nulls_first ? -1 : 1)
+                                       : rows::compare_numbers(number, limit) * (order.descending ? -1 : 1);
+    if (place >= beyond) break;
+  }
+  return from;
+}
+
+void SlidingFrame::change(uint64_t row, bool adds, OrderedRows* rows, rows::Arena* arena) {
+  arena->clear();
+  if (call_.filter && !rows->value(row, call_.filter, arena).is_true()) return;
+  const FrameRow arguments{row, rows->value(row, call_.value, arena), rows->value(row, call_.rank, arena), arena};
+  if (!rows->buffer().status().ok()) return;
+  if (call_.skips_nulls && rows::is_missing(arguments.value)) return;
+  if (call_.rank && rows::is_missing(arguments.rank)) return;
+  has_result_ = false;
+  adds ? aggregate_->add(arguments) : aggregate_->remove(arguments);
+}
+
+int64_t SlidingFrame::move_to(uint64_t row, OrderedRows* rows, rows::Arena* arena) {
+  if (is_settled()) return kNoWatermark;
+  const uint64_t start = seek(call_.start, false, start_, row, rows, arena);
+  for (; aggregate_ && start_ < std::min(start, added_); ++start_) change(start_, false, rows, arena);
+  start_ = start;
+  end_ = seek(call_.end, true, std::max(end_, start), row, rows, arena);
+  added_ = aggregate_ ? std::max(added_, start) : end_;
+  for (; added_ < end_ && !is_full(); ++added_) change(added_, true, rows, arena);
+  if (call_.needs_row_count()) return kAfterAllRows;
+  return is_full() || end_ < rows->size() ? kNoWatermark : completed_at(row, rows, arena);
+}
+
+// REQUIRES: the frame reaches the last known row.
+int64_t SlidingFrame::completed_at(uint64_t row, OrderedRows* rows, rows::Arena* arena) const {
+  const Bound& end = call_.end;
+  if (end.unit == Bound::Unit::kRows)
+    return static_cast<int64_t>(row) + end.offset < static_cast<int64_t>(rows->size()) ? kNoWatermark : kAfterAllRows;
+  if (!end.is_bounded() || spec_.mode != OverSpec::Mode::kEventTime) return kAfterAllRows;
+  if (end.unit == Bound::Unit::kTime) return rows->value(row, spec_.range, arena).integer + end.offset + 1;
+  const bool ends_with_last_peers =
+      end.unit == Bound::Unit::kGroups ? rows->group(row) + end.offset <= rows->last_group() : end.offset <= 0;
+  return ends_with_last_peers ? rows->last_time() + 1 : kAfterAllRows;
+}
+
+uint64_t SlidingFrame::first_needed_row() const {
+  if (is_settled()) return UINT64_MAX;
+  return call_.start.is_bounded() ? start_ : added_;
+}
+
+bool SlidingFrame::put_result(uint64_t row, OrderedRows* rows, rows::Arena* arena, std::string* out) {
+  RS_CHECK(aggregate_ != nullptr, "the partition computes the ranking functions");
+  if (call_.fallback && aggregate_->lacks_row()) {
+    rows::put_typed(rows->value(row, call_.fallback, arena), out);
+    return true;
+  }
+  if (!has_result_) {
+    const std::optional<rows::Value> value = aggregate_->result(arena);
+    if (!value) return false;
+    result_.clear();
+    rows::put_typed(*value, &result_);
+    has_result_ = true;
+  }
+  out->append(result_);
+  return true;
+}
+
+// The aggregate of a moving frame is left out, because the rows are stored anyway.
+void SlidingFrame::write(std::string* out) const {
+  const bool moves = call_.start.is_bounded();
+  for (const uint64_t index : {start_, moves ? start_ : added_, end_}) put_varint(out, index);
+  if (aggregate_ && !moves) aggregate_->write(out);
+}
+
+bool SlidingFrame::read(ByteReader& in, OrderedRows* rows) {
+  for (uint64_t* const index : {&start_, &added_, &end_}) *index = in.varint();
+  if (aggregate_ && !call_.start.is_bounded() && !aggregate_->read(in)) return false;
+  return start_ <= added_ && added_ <= end_ && end_ <= rows->size() && first_needed_row() >= rows->buffer().first();
+}
+}  // namespace rs::over

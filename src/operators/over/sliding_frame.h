@@ -1,0 +1,49 @@
+// The frame of one call, as it moves over the rows of one key. Each row enters and leaves it at most once.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/watermark.h"
+#include "operators/over/frame_aggregate.h"
+#include "operators/over/ordered_rows.h"
+#include "operators/over/spec.h"
+
+namespace rs::over {
+// A horizon H says that all rows of the key with times before H are known. Only kEndOfTime reaches this one.
+constexpr int64_t kAfterAllRows = kEndOfTime / 2;
+
+class SlidingFrame {
+ public:
+  SlidingFrame(const OverSpec& spec, const WindowCall& call);  // Both must outlive it.
+
+  // Moves to the frame of this row, as far as the rows are known. Returns the horizon at which the frame is complete if
+  // no further row comes before it, or kNoWatermark if it already is. The arena is cleared along the way.
+  int64_t move_to(uint64_t row, OrderedRows* rows, rows::Arena* arena);
+  uint64_t end() const { return end_; }
+  uint64_t first_needed_row() const;  // UINT64_MAX if it will read none.
+
+  // Appends the typed result of the aggregate. Returns false if the frame has both durations and plain numbers.
+  bool put_result(uint64_t row, OrderedRows* rows, rows::Arena* arena, std::string* out);
+  size_t bytes() const { return sizeof *this + result_.size() + (aggregate_ ? aggregate_->bytes() : 0); }
+
+  void write(std::string* out) const;
+  bool read(ByteReader& in, OrderedRows* rows);  // Returns false if the bytes are malformed.
+
+ private:
+  uint64_t seek(const Bound& bound, bool is_end, uint64_t from, uint64_t row, OrderedRows* rows, rows::Arena* arena);
+  int64_t completed_at(uint64_t row, OrderedRows* rows, rows::Arena* arena) const;
+  void change(uint64_t row, bool adds, OrderedRows* rows, rows::Arena* arena);
+  bool is_full() const { return aggregate_ && aggregate_->is_full(); }
+  bool is_settled() const { return is_full() && !call_.start.is_bounded(); }
+
+  const OverSpec& spec_;
+  const WindowCall& call_;
+  std::unique_ptr<FrameAggregate> aggregate_;  // A ranking function has none.
+  // The frame is [start_, end_), and the aggregate has been offered the rows [start_, added_).
+  uint64_t start_ = 0, added_ = 0, end_ = 0;
+  std::string result_;
+  bool has_result_ = false;  // The aggregate has not changed since result_ was written.
+};
+}  // namespace rs::over

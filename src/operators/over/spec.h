@@ -1,0 +1,145 @@
+// The stored options of a `set` with window functions (docs/design/0071-window-functions.md).
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operators/descriptor.h"
+#include "operators/verb.h"
+#include "rows/program/program.h"
+
+namespace rs::over {
+constexpr int64_t kMostOffset = 1'000'000'000'000'000'000;  // It can be added to any time or row number.
+
+// One end of a frame. The numbers of all enumerators in this file are stored in plans, so new ones go to the end.
+struct Bound {
+  enum class Unit : uint8_t {
+    kUnbounded,
+    kRows,
+    kGroups,  // Of peers, which are the rows with equal order keys.
+    kNumber,  // The offset is added to the value of the only order key.
+    kTime,    // The same, in microseconds.
+  };
+  Unit unit = Unit::kUnbounded;
+  int64_t offset = 0;  // It is negative before the current row.
+  uint8_t scale = 0;   // Of kNumber: how many digits of the offset follow the point.
+
+  bool operator==(const Bound&) const = default;
+  bool is_bounded() const { return unit != Unit::kUnbounded; }
+  bool is_range() const { return unit >= Unit::kNumber; }
+};
+
+// An index into OverSpec::inputs.
+using Input = std::optional<uint32_t>;
+
+struct WindowCall {
+  enum class Kind : uint8_t {
+    kRowNumber,
+    kRank,
+    kDenseRank,
+    kPercentRank,
+    kCumeDist,
+    kNtile,
+    kFromStart,  // The n-th value of the frame. This kind and the later ones aggregate a frame.
+    kFromEnd,
+    kList,
+    kJoinedText,
+    kCount,  // This kind and the later ones do not depend on the order within the frame.
+    kCountIf,
+    kSum,
+    kAverage,
+    kStddev,
+    kPopulationStddev,
+    kVariance,
+    kPopulationVariance,
+    kMin,
+    kMax,
+    kQuantile,
+    kContinuousQuantile,
+  };
+  Kind kind = Kind::kRowNumber;
+  Input value = {};
+  Input rank = {};      // Of arg_min and arg_max, which are a kMin and a kMax: what they compare.
+  Input fallback = {};  // Of lag and lead: the result if there is no such row.
+  Input filter = {};
+  // The n of kNtile, kFromStart and kFromEnd, the most values of a list, or a fraction in parts of Aggregation::kWhole.
+  int64_t number = 1;
+  bool skips_nulls = false, is_distinct = false;
+  std::string separator = {};  // Of kJoinedText.
+  Bound start = {}, end = {};
+
+  bool operator==(const WindowCall&) const = default;
+  bool has_aggregate() const { return kind >= Kind::kFromStart; }
+  bool needs_row_count() const { return kind >= Kind::kPercentRank && kind <= Kind::kNtile; }
+};
+
+struct OrderColumn {
+  rows::Slot slot = 0;
+  bool descending = false, nulls_first = false;
+};
+
+struct TimeSlots {
+  rows::Slot time = 0, partition = 0, sequence = 0;
+  // The value from which the time was read, unless the user has said that it is a time. It must not be a small number.
+  std::optional<rows::Slot> unconfirmed = {};
+};
+
+struct OverSpec {
+  static constexpr StoredForm kForm = {.name = "over"};
+  static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops};
+  enum class Mode : uint8_t {
+    kSorted,     // The rows are sorted when the input has ended.
+    kEachEpoch,  // The key has a bound of a window, so all rows of a key come in one epoch, and are sorted then.
+    kArrival,    // The rows are taken in the order of the input.
+    kEventTime,  // The rows are taken in the order of time, when the watermark has passed them.
+  };
+  Mode mode = Mode::kSorted;
+  rows::Program program = {};
+  std::vector<rows::Slot> keys = {};
+  std::vector<OrderColumn> order = {};
+  bool ties_follow_input = true;  // Otherwise peers are ordered by their content.
+  std::optional<TimeSlots> time = {};
+  std::vector<rows::Slot> inputs = {};
+  Input range = {};  // The value to which the offsets of kNumber and kTime are added.
+  std::vector<WindowCall> calls = {};
+  // A typed line with an empty cell for each call. Those are its last cells but for `trailing_cells`.
+  rows::Slot row = 0;
+  uint32_t trailing_cells = 0;
+
+  bool sorts() const { return mode <= Mode::kEachEpoch; }
+};
+
+std::vector<rows::Slot> used_slots(const OverSpec& spec);
+bool is_valid(const OverSpec& spec);
+bool has_same_state(const OverSpec& before, const OverSpec& after);  // One can continue with the state of the other.
+
+// The most that the watermark must be ahead of a row's time for its results, or nothing if they wait for further rows.
+std::optional<int64_t> wait_micros(const OverSpec& spec);
+// For how long a row can affect the results of later rows, or nothing if time does not limit that.
+std::optional<int64_t> reach_micros(const OverSpec& spec);
+std::string describe_state(const OverSpec& spec);  // For --plan.
+
+template <class Fields>
+void fields_of(Bound& bound, Fields& f) {
+  f(choice(bound.unit, Bound::Unit::kTime), bound.offset, bound.scale);
+}
+template <class Fields>
+void fields_of(WindowCall& call, Fields& f) {
+  f(choice(call.kind, WindowCall::Kind::kContinuousQuantile), call.value, call.rank, call.fallback, call.filter,
+    call.number, call.skips_nulls, call.is_distinct, call.separator, call.start, call.end);
+}
+template <class Fields>
+void fields_of(OrderColumn& column, Fields& f) {
+  f(column.slot, column.descending, column.nulls_first);
+}
+template <class Fields>
+void fields_of(TimeSlots& slots, Fields& f) {
+  f(slots.time, slots.partition, slots.sequence, slots.unconfirmed);
+}
+template <class Fields>
+void fields_of(OverSpec& spec, Fields& f) {
+  f(choice(spec.mode, OverSpec::Mode::kEventTime), spec.program, spec.keys, spec.order, spec.ties_follow_input,
+    spec.time, spec.inputs, spec.range, spec.calls, spec.row, spec.trailing_cells);
+}
+}  // namespace rs::over
