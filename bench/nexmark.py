@@ -18,7 +18,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from statistics import median
+from statistics import geometric_mean, median
 
 sys.dont_write_bytecode = True
 import guard  # noqa: E402
@@ -164,6 +164,25 @@ def latency(options: argparse.Namespace) -> Result:
                   labeled("ms", samples))
 
 
+def sql(options: argparse.Namespace) -> Result:
+    """The queries that only append, in SQL against verbs"""
+    races: dict[str, dict[str, list[float]]] = {}
+    events = options.events // 5  # Each query runs six times.
+    with workspace(argparse.Namespace(**vars(options) | {"events": events})) as bench:
+        read_into_cache(bench.answers.events)
+        for query in [each for each in options.queries if each.sql_script.exists()]:
+            forms = {"SQL": dataclasses.replace(query, in_sql=True), "verbs": query}
+            runs = [[run_in_process(options.binary, form, bench.answers, bench.directory, options.run_options).seconds
+                     for form in forms.values()] for _ in range(options.runs)]
+            races[query.name] = dict(zip(forms, map(list, zip(*runs))))
+            say(f"  {query.name:4}{' s against '.join(map(spread, races[query.name].values()))} s")
+    ratios = {name: median(race["SQL"]) / median(race["verbs"]) for name, race in races.items()}
+    rows = [[name, *map(spread, race.values()), number(ratios[name])] for name, race in races.items()]
+    return Result(f"The [Nexmark](#nexmark) queries that only append, on {events:,} events in one process, with "
+                  f"{options.runs} runs each. In the geometric mean, SQL takes {number(geometric_mean(ratios.values()))} times "
+                  "as long.\n\n" + table(["query", "SQL, s", "verbs, s", "SQL ÷ verbs"], rows), flattened("s", races))
+
+
 def alone(options: argparse.Namespace) -> Result:
     """RainStorm without Flink, for tuning (only if selected)"""
     with workspace(options) as bench:
@@ -208,8 +227,8 @@ def queries_of(text: str) -> list[Query]:
 
 
 def main() -> int:
-    parser = command_line("nexmark", __doc__, [process, cluster, memory, latency, alone, flink])
-    parser.set_defaults(parts=[process, cluster, memory, latency])
+    parser = command_line("nexmark", __doc__, [process, cluster, memory, latency, sql, alone, flink])
+    parser.set_defaults(parts=[process, cluster, memory, latency, sql])
     parser.add_argument("--events", type=int, default=0, help=f"number of events ({EVENTS})")
     parser.add_argument("--queries", type=queries_of, default=list(QUERIES.values()), metavar="q0,q1")
     parser.add_argument("--runs", type=int, default=0, help="runs of RainStorm in one process, and of the latency (3)")

@@ -28,6 +28,7 @@ class Query:
     title: str
     work: str
     key: str = ""  # If the result is updated as events arrive, the columns that identify one of its rows.
+    in_sql: bool = False  # RainStorm runs the example in SQL instead of the one in verbs.
 
     @property
     def has_equal_work(self) -> bool:
@@ -38,8 +39,15 @@ class Query:
         return Path(ROOT, "examples", "nexmark", f"{self.name}.sh")
 
     @property
+    def sql_script(self) -> Path:
+        """It exists if the query only appends."""
+        return self.script.with_suffix(".sql")
+
+    @property
     def arguments(self) -> list[str]:
         """The options of the example, followed by its job."""
+        if self.in_sql:
+            return [str(self.sql_script)]
         words = shlex.split(self.script.read_text(), comments=True)
         return words[words.index("$@") + 1:]
 

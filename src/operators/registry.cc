@@ -33,7 +33,7 @@ std::vector<std::string_view> verb_names() {
 }
 
 std::vector<std::string_view> reserved_words() {
-  std::vector<std::string_view> words = {"lines", "csv", "json", "window", "join", "lookup", "sql"};
+  std::vector<std::string_view> words = {"lines", "csv", "json", "window", "join", "lookup"};
   std::erase_if(words, [](std::string_view word) { return find_verb(word) != nullptr; });
   return words;
 }

@@ -93,7 +93,7 @@ TEST(ParseVerb, RefusesABrokenPatternWithWhatItsProgramSays) {
 }
 
 TEST(ParseVerb, ReservesWords) {
-  for (const char* word : {"lines", "sql"}) {
+  for (const char* word : {"lines", "csv"}) {
     const Status status = parse_verb(Argv{word}).status();
     ASSERT_EQ(error_id(status), ErrorId::kReservedWord);
     EXPECT_NE(report_of(status).details.back().second.find(std::string("exec ") + word), std::string::npos);

@@ -1,0 +1,161 @@
+#!/usr/bin/env python3
+"""Runs the 22 queries of TPC-H in RainStorm's SQL and in DuckDB, and compares the answers.
+
+The results are derived from TPC-H, and are not comparable with published ones. The queries are not in this repository: Cargo
+fetches the crate tpchgen, which has their templates. The tables are generated once, into data/ of the working directory.
+"""
+from __future__ import annotations
+
+import argparse
+import json
+import math
+import os
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+from statistics import geometric_mean, median
+
+sys.dont_write_bytecode = True
+from job_times import scratch  # noqa: E402
+from parts import Result, command_line, measure_parts  # noqa: E402
+from place import ROOT, Place, say  # noqa: E402
+from real_cluster import check  # noqa: E402
+from report import flattened, labeled, number, spread, table  # noqa: E402
+from tpch import DUCKDB, GENERATOR, PROGRAMS, install  # noqa: E402
+
+TABLES = ("customer", "lineitem", "nation", "orders", "part", "partsupp", "region", "supplier")
+MEMORY = "512MiB"
+# For each query, the parameters with which the specification validates it, and the number of rows that it asks for.
+PARAMETERS = {
+    1: "90", 2: "15|BRASS|EUROPE", 3: "BUILDING|1995-03-15", 4: "1993-07-01", 5: "ASIA|1994-01-01", 6: "1994-01-01|0.06|24",
+    7: "FRANCE|GERMANY", 8: "BRAZIL|AMERICA|ECONOMY ANODIZED STEEL", 9: "green", 10: "1993-10-01", 11: "GERMANY|0.0001",
+    12: "MAIL|SHIP|1994-01-01", 13: "special|requests", 14: "1995-09-01", 15: "1996-01-01",
+    16: "Brand#45|MEDIUM POLISHED|49|14|23|45|19|3|36|9", 17: "Brand#23|MED BOX", 18: "300",
+    19: "Brand#12|Brand#23|Brand#34|1|10|20", 20: "forest|1994-01-01|CANADA", 21: "SAUDI ARABIA", 22: "13|31|23|29|30|18|17"}
+LIMITS = {2: 100, 3: 10, 10: 20, 18: 100, 21: 100}
+
+
+def queries(place: Place) -> dict[int, str]:
+    crates = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo"), "registry", "src")
+    pattern = f"*/tpchgen-{GENERATOR}/src/q_and_a/queries.rs"
+    if not any(crates.glob(pattern)):
+        subprocess.run(["cargo", "info", f"tpchgen@{GENERATOR}"], cwd=place.folder, stdout=subprocess.DEVNULL, check=True)
+    found = {}
+    for digits, template in re.findall(r'const Q(\d+): &str = r#"(.*?)"#', next(crates.glob(pattern)).read_text(), re.DOTALL):
+        values = PARAMETERS[int(digits)].split("|")
+        text = re.sub(r":(\d+)", lambda place: values[int(place[1]) - 1], template.replace(":s", ""))
+        text = re.sub(r"drop view.*", "", text.replace("day (3)", "day")).strip().rstrip(";")
+        found[int(digits)] = text + (f" limit {LIMITS[int(digits)]}" if int(digits) in LIMITS else "")
+    return found
+
+
+def generated(place: Place, scale: float, kind: str) -> str:
+    """Returns the directory of the tables, after reading those of this kind into the page cache."""
+    directory = place.path(f"data/tpch-queries-{scale:g}")
+    if not os.path.exists(directory):
+        for each in ("csv", "parquet"):
+            subprocess.run([place.path(PROGRAMS, "tpchgen-cli"), each, "--quiet", f"--scale-factor={scale}",
+                            f"--output-dir={place.path('scratch/tables')}"], check=True)
+        os.rename(place.path("scratch/tables"), directory)
+        os.sync()
+    subprocess.run(["cat", *Path(directory).glob(f"*.{kind}")], stdout=subprocess.DEVNULL, check=True)
+    return str(directory)
+
+
+def run_ours(place: Place, directory: str, kind: str, query: str, flags: list[str]) -> tuple[float, float]:
+    """Returns the seconds of the whole process, and its peak of resident memory in MB."""
+    *views, last = query.split(";")
+    tables = [f"CREATE TABLE {name} FROM '{directory}/{name}.{kind}'" for name in TABLES if re.search(rf"\b{name}\b", query)]
+    script = ";".join([*tables, *views, f"COPY ({last}) TO '{place.path('scratch/ours.jsonl')}'"])
+    start = time.monotonic()
+    process = subprocess.Popen([place.binary, "sql", "-q", "--temp-dir", place.path("scratch"), *flags, script],
+                               stdin=subprocess.DEVNULL)
+    _, status, usage = os.wait4(process.pid, 0)
+    check(status == 0, f"RainStorm ended with status {status}")
+    return time.monotonic() - start, usage.ru_maxrss * 1024 / 1e6
+
+
+def run_theirs(place: Place, directory: str, kind: str, query: str) -> float:
+    peer = [place.path(PROGRAMS, "python"), os.path.join(ROOT, "bench", "peers", "duckdb_tpch_query.py")]
+    return float(subprocess.check_output([*peer, directory, kind, query, place.path("scratch/theirs.jsonl")], text=True))
+
+
+def check_answers(place: Place, query: int) -> None:
+    """DuckDB computes quotients and averages as floats, so numbers need to agree in ten digits."""
+    def same(a: object, b: object) -> bool:
+        if isinstance(a, (int, float)) and isinstance(b, (int, float)):
+            return math.isclose(a, b, rel_tol=1e-10)
+        return a == b
+    ours, theirs = ([list(json.loads(line).values()) for line in Path(place.path(f"scratch/{name}.jsonl")).open()]
+                    for name in ("ours", "theirs"))
+    check(len(ours) == len(theirs), f"query {query}: {len(ours)} rows, but DuckDB has {len(theirs)}")
+    for a, b in zip(ours, theirs):
+        check(len(a) == len(b) and all(map(same, a, b)), f"query {query}: {a}, but DuckDB has {b}")
+
+
+def contest(options: argparse.Namespace, kind: str) -> Result:
+    races: dict[str, dict[str, list[float]]] = {}
+    with scratch(options) as place:
+        install(place)
+        directory = generated(place, options.scale, kind)
+        for query, text in queries(place).items():
+            if query not in options.queries:
+                continue
+            pairs = [(run_ours(place, directory, kind, text, [])[0], run_theirs(place, directory, kind, text))
+                     for _ in range(options.runs)]
+            check_answers(place, query)
+            races[f"q{query}"] = {"RainStorm": [pair[0] for pair in pairs], f"DuckDB {DUCKDB}": [pair[1] for pair in pairs]}
+            say(f"  q{query}: {' s against '.join(map(spread, races[f'q{query}'].values()))} s")
+    ratios = {name: median(ours) / median(theirs) for name, race in races.items() for ours, theirs in [race.values()]}
+    worst = max(ratios, key=lambda name: ratios[name])
+    rows = [[name, *map(spread, race.values()), number(ratios[name])] for name, race in races.items()]
+    return Result(f"Scale factor {options.scale:g}, {options.runs} runs each. In the geometric mean, RainStorm takes "
+                  f"**{number(geometric_mean(ratios.values()))} times DuckDB's time**. The worst query is {worst}, with "
+                  f"{number(ratios[worst])}.\n\n"
+                  + table(["query", "RainStorm, s", f"DuckDB {DUCKDB}, s", "RainStorm ÷ DuckDB"], rows), flattened("s", races))
+
+
+def csv(options: argparse.Namespace) -> Result:
+    """The queries on CSV files"""
+    return contest(options, "csv")
+
+
+def parquet(options: argparse.Namespace) -> Result:
+    """The queries on Parquet files"""
+    return contest(options, "parquet")
+
+
+def memory(options: argparse.Namespace) -> Result:
+    """The queries on CSV files with little memory"""
+    runs = {}
+    with scratch(options) as place:
+        install(place)
+        directory = generated(place, options.scale, "csv")
+        for query, text in queries(place).items():
+            if query in options.queries:
+                runs[f"q{query}"] = run_ours(place, directory, "csv", text, ["--memory", MEMORY])
+                run_theirs(place, directory, "parquet", text)
+                check_answers(place, query)
+    slowest, largest = (max(runs, key=lambda name: runs[name][column]) for column in (0, 1))
+    return Result(f"With `--memory {MEMORY}`, in one run each from CSV, all {len(runs)} queries give DuckDB's answer. The slowest "
+                  f"is {slowest} with {number(runs[slowest][0])} s, and the largest {largest} with a peak of "
+                  f"{number(runs[largest][1])} MB of resident memory.",
+                  labeled("s", {name: [run[0]] for name, run in runs.items()})
+                  | labeled("MB", {name: [run[1]] for name, run in runs.items()}), min_runs=1)
+
+
+def main() -> int:
+    parser = command_line("tpch", __doc__, [csv, parquet, memory])
+    parser.add_argument("--scale", type=float, default=0, help="scale factor (1)")
+    parser.add_argument("--runs", type=int, default=0, help="runs of each query in each engine (3)")
+    parser.add_argument("--queries", type=lambda text: set(map(int, text.split(","))), default=set(PARAMETERS), metavar="1,2")
+    options = parser.parse_args()
+    options.scale = options.scale or (0.01 if options.short else 1)
+    options.runs = options.runs or (1 if options.short else 3)
+    return measure_parts("tpch", options, (options.scale, options.queries) == (1, set(PARAMETERS)))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

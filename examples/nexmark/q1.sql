@@ -1,0 +1,3 @@
+COPY (
+  SELECT auction, bidder, 0.908 * price AS price, date_time, extra FROM 'bids/*.jsonl'
+) TO 'q1.jsonl';
