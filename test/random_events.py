@@ -48,8 +48,10 @@ def random_partitions(pick: random.Random, count: int, start: datetime, tick: ti
     return partitions
 
 
-def confirmed_times(rows: list[Row], delay: timedelta) -> Iterator[datetime]:
-    """Yields the confirmed time after each row from the second on. Two rows confirm a step, and 17 a jump (T2)."""
+def confirmed_times(rows: list[Row], delay: timedelta) -> Iterator[tuple[datetime, bool]]:
+    """Yields the confirmed time after each row from the second on, and whether a jump still awaits its confirmation.
+
+    Two rows confirm a step, and 17 a jump (T2)."""
     pairs = [min(a["moment"], b["moment"]) for a, b in zip(rows, rows[1:])]
     micro = timedelta(microseconds=1)
     reached, usual_micros = pairs[0] if pairs else EPOCH, 60_000_000
@@ -64,7 +66,7 @@ def confirmed_times(rows: list[Row], delay: timedelta) -> Iterator[datetime]:
     def is_jump(time: datetime) -> bool:
         return time - reached > max(delay, timedelta(seconds=1), 10 * usual_micros * micro)
 
-    yield reached
+    yield reached, False
     for time in pairs[1:]:
         if is_jump(time) and len(jump) == 15:
             step_to(min(*jump, time))
@@ -72,7 +74,15 @@ def confirmed_times(rows: list[Row], delay: timedelta) -> Iterator[datetime]:
             jump.append(time)
         else:
             step_to(time)
-        yield reached
+        yield reached, bool(jump)
+
+
+def place_to_pause(rows: list[Row], delay: timedelta) -> int:
+    """Returns a number of rows near the middle after which a live partition may be quiet without changing its late rows.
+
+    That excludes the rows of an unconfirmed jump, because two quiet seconds confirm it too (T2)."""
+    places = [count for count, (_, jumps) in enumerate(confirmed_times(rows, delay), 2) if not jumps]
+    return min(places, key=lambda count: abs(count - len(rows) // 2))
 
 
 def late_ids(partitions: Partitions, delay: timedelta, is_late: Callable[[datetime, datetime], bool]) -> set[int]:
@@ -80,7 +90,7 @@ def late_ids(partitions: Partitions, delay: timedelta, is_late: Callable[[dateti
     late = set()
     for rows in partitions:
         reached = confirmed_times(rows, delay)
-        late |= {row["id"] for row, time in zip(rows[2:], reached) if is_late(row["moment"], time - delay)}
+        late |= {row["id"] for row, (time, _) in zip(rows[2:], reached) if is_late(row["moment"], time - delay)}
     return late
 
 
