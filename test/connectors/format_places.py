@@ -78,8 +78,8 @@ class Site(Client):
                 self.topics.write(name, messages)
         return name
 
-    def attempt(self, words, given=b"", enough=None):
-        """Runs a command until it ends, or until it has printed `enough` lines."""
+    def attempt(self, words, given=b"", enough=None, warning=""):
+        """Runs a command until it ends, or until it has printed `enough` lines and the warning, which may come later."""
         out, err = self.home / "stdout", self.home / "stderr"
         with open(out, "wb") as stdout, open(err, "wb") as stderr, subprocess.Popen(
                 [self.cluster.binary, *words], cwd=self.home, env=self.cluster.environment, stdin=subprocess.PIPE,
@@ -88,7 +88,8 @@ class Site(Client):
                 if enough is None:
                     process.communicate(given, timeout=120)
                 else:
-                    eventually(str(words), lambda: process.poll() is not None or out.read_bytes().count(b"\n") >= enough
+                    eventually(str(words), lambda: process.poll() is not None
+                               or (out.read_bytes().count(b"\n") >= enough and warning.encode() in err.read_bytes())
                                or f"{out.read_bytes()} {err.read_bytes()}")
             finally:
                 process.kill()
@@ -96,12 +97,12 @@ class Site(Client):
         said = re.sub("warning: the meta store is embedded.*\n", "", err.read_text(errors="replace"))
         return Outcome(out.read_text(errors="replace").splitlines(), said, process.returncode > 0)
 
-    def job(self, source, form, files, rest, enough=1):
+    def job(self, source, form, files, rest, enough=1, warning=""):
         """Runs the job `form`:`source` `rest` on the files."""
         address = source.address.format(self.place(source, files))
         job = f"{form}{':' if form else ''}{address}{options(form, source.store)} {rest}"
         given = b"".join(*files.values()) if source.store == "pipe" else b""
-        return self.attempt([source.command, "-q", job], given, enough if source.endless else None)
+        return self.attempt([source.command, "-q", job], given, enough if source.endless else None, warning)
 
 
 def options(form, store):
