@@ -44,6 +44,7 @@ std::string help_rows(std::span<const Connector* const> connectors) {
 std::string definition_of(const SinkConnector& sink) { return sink.argument.empty() ? "" : "name"; }
 std::string definition_of(const SourceConnector& source) {
   if (source.names == SourceConnector::Names::kNone) return "";
+  if (source.location == Location::kGenerated) return "count";
   return source.patterns ? "paths" : source.names == SourceConnector::Names::kSeveral ? "names" : "name";
 }
 

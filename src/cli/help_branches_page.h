@@ -1,4 +1,4 @@
-// The help page for tee, union and named results.
+// The help page for tee, union, also and named results.
 #pragma once
 #include "cli/help_pages.h"
 
@@ -7,6 +7,7 @@ inline constexpr HelpPage kBranchesPage = {"branches", "several sinks with tee, 
                                            R"page(  tee ([STAGE | ...] > SINK)
   union SOURCE
   union (SOURCE | STAGE | ...)
+  also (SOURCE | STAGE | ... > SINK)
 
 `tee` sends its rows through a branch to a sink of its own, and also passes them
 on. The input is read once. With --state or on a cluster, each sink is
@@ -17,9 +18,12 @@ standard output. `exec tee` runs the Unix program.
 matched by name, and a missing value is null. Put `by` and `window` after it. A
 finite input holds the watermark back until it ends, so none of it is late.
 
-A branch that ends in `> result:NAME` names its rows. A later join or union can
-read result:NAME, any number of times. A job can have 64 sources and 256
-branches.
+`also` runs a further pipeline in the same job. Nothing passes between it and
+the pipeline in which it stands.
+
+A branch or an `also` that ends in `> result:NAME` names its rows. A later join,
+union or also can read result:NAME, any number of times. A job can have 64
+sources and 256 branches.
 
   rainstorm run 'file:access.log | parse combined
     | tee (where status >= 500 > json:errors.jsonl) | by path | count'

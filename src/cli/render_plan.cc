@@ -88,12 +88,11 @@ Boxes input_boxes(const Plan& plan, uint32_t input) {
   return stage_boxes(plan, input, 0, {text + edge_rows({}, edge), edge});
 }
 
-// The second input of a join or a union.
-Boxes second_boxes(const Plan& plan, const PlannedStage& stage) {
-  if (stage.other_branch == 0) return input_boxes(plan, stage.other_input);
-  const std::string start =
-      "┌ in the tasks of that result\n" + row("result:" + plan.branches.at(stage.other_branch - 1).name, "");
-  return stage_boxes(plan, stage.other_input, stage.other_branch, {.text = start, .ordered = false});
+// The second input of a join or a union, or the pipeline of an `also`.
+Boxes further_boxes(const Plan& plan, uint32_t input, uint32_t branch) {
+  if (branch == 0) return input_boxes(plan, input);
+  const std::string start = "┌ in the tasks of that result\n" + row("result:" + plan.branches.at(branch - 1).name, "");
+  return stage_boxes(plan, input, branch, {.text = start, .ordered = false});
 }
 
 std::string branch_text(const Plan& plan, const PlannedStage& tee, const Boxes& before) {
@@ -104,16 +103,31 @@ std::string branch_text(const Plan& plan, const PlannedStage& tee, const Boxes& 
   return boxes.text + sink_box(branch.name, boxes.ordered) + "└─\n";
 }
 
+// The pipeline that ends in this tee, if it is that of an `also`.
+std::string also_text(const Plan& plan, const PlannedStage& tee) {
+  if (tee.link != StageSpec::Link::kTee || !plan.branches.at(tee.other_branch - 1).host) return "";
+  const Branch& branch = plan.branches[tee.other_branch - 1];
+  const Boxes boxes = further_boxes(plan, tee.input, tee.branch);
+  const bool is_result = branch.kind == Branch::Kind::kResult;
+  return "also\n" + indented(boxes.text + (is_result ? "└─ result:" + branch.name + "\n"
+                                                     : sink_box(branch.name, boxes.ordered) + "└─\n"));
+}
+
+bool is_untyped_tee(const Plan& plan, const PlannedStage& stage) {
+  if (stage.link != StageSpec::Link::kTee) return false;
+  const Branch& branch = plan.branches.at(stage.other_branch - 1);
+  return branch.kind == Branch::Kind::kReader || branch.host;
+}
+
 // Adds the stages of one pipeline. A second input is indented before its stage, and a branch after its tee.
 Boxes stage_boxes(const Plan& plan, uint32_t input, uint32_t branch, Boxes boxes) {
   using Link = StageSpec::Link;
   for (const PlannedStage& stage : plan.stages) {
-    if (stage.input != input || stage.branch != branch) continue;
-    if (stage.link == Link::kTee && plan.branches.at(stage.other_branch - 1).kind == Branch::Kind::kReader) continue;
+    if (stage.input != input || stage.branch != branch || is_untyped_tee(plan, stage)) continue;
     if (!stage.chained) boxes.text += stage.shuffled ? "└─ shuffle by key\n" : "└─ in order\n";
     boxes.ordered &= !stage.shuffled;
     if (stage.link == Link::kJoin || stage.link == Link::kUnion) {
-      const Boxes second = second_boxes(plan, stage);
+      const Boxes second = further_boxes(plan, stage.other_input, stage.other_branch);
       boxes.text += indented(second.text + (stage.link == Link::kJoin ? "└─ shuffle by key\n" : "└─ union\n"));
       boxes.ordered &= second.ordered;
     }
@@ -131,7 +145,9 @@ std::string plan_text(const Plan& plan) {
   const Boxes boxes = input_boxes(plan, 0);
   std::string text = boxes.text + sink_box(plan.sink, boxes.ordered);
   if (!plan.late_rows.empty()) text += row(plan.late_rows, "late rows");
-  return text + "└─ " + plan.delivery + "\n";
+  text += "└─ " + plan.delivery + "\n";
+  for (const PlannedStage& stage : plan.stages) text += also_text(plan, stage);
+  return text;
 }
 
 std::string plan_json(const Plan& plan) {

@@ -38,8 +38,9 @@ struct SourceAddress {
   const SourceConnector& connector() const;
   bool unbounded() const;
   bool is_stdin() const { return scheme == "stdin"; }
-  bool on_cluster() const;  // A job on a cluster can read it in place: it is in the cluster, or external.
+  bool on_cluster() const;  // A job on a cluster can read it in place: it is in the cluster, external or generated.
   bool is_external() const;
+  bool is_generated() const;
 };
 
 // A sink as the job names it.
@@ -60,6 +61,7 @@ enum class Location {
   kLocal,     // Paths of the machine on which the command runs.
   kCluster,   // Names that the storage protocol reaches, from `run` and from `submit`.
   kExternal,  // URLs of other systems (external/external.h). The name or path is what follows the colon: "//HOST/PATH".
+  kGenerated,  // Nowhere: each task computes the lines that it reads. Only a source has it (range/range.h).
 };
 
 struct Setting {
@@ -99,7 +101,8 @@ struct SourceConnector {
   // True if the source would read what the job writes to this sink. Null: never. Local files: file/output.h.
   bool (*reads)(const SourceAddress&, const SinkAddress&) = nullptr;
 
-  // A local source has `list`, and one in the cluster has `resolve`. Both run when a job first starts.
+  // A local source has `list`, and one in the cluster has `resolve`. Both run when a job first starts. A generated
+  // source has a `resolve` that does not use its resolver.
   StatusOr<std::vector<InputPath>> (*list)(const SourceAddress&, io::Directory&) = nullptr;
   StatusOr<ResolvedSource> (*resolve)(const SourceAddress&, Resolver*) = nullptr;
   // `storage` is null unless the source is in the cluster.

@@ -78,11 +78,13 @@ struct SourceCase {
   bool rated = false;  // A job with a rate reads in order, a few lines at a time.
 };
 
+// Only Spark reads hdfs://, and a generated source cannot be given any input.
 std::vector<SourceCase> source_cases() {
   std::vector<SourceCase> cases;
   for (const SourceConnector* connector : source_connectors())
     for (const bool rated : {false, true})
-      if (connector->scheme != "hdfs") cases.push_back({connector, rated});  // Only Spark reads it.
+      if (connector->scheme != "hdfs" && connector->location != Location::kGenerated)
+        cases.push_back({connector, rated});
   return cases;
 }
 

@@ -123,7 +123,8 @@ Status check_external_ends(const Graph& graph, const Libraries& libraries) {
 
 bool has_cluster_connectors(const Graph& graph) {
   const auto fits = [](const auto* connector) {
-    return connector != nullptr && (connector->location == Location::kCluster || connector->external != nullptr);
+    return connector != nullptr && connector->location != Location::kLocal &&
+           connector->location != Location::kStandardStream;
   };
   for (size_t input = 0; input < graph.inputs(); ++input)
     if (!fits(find_source(graph.source_of(input).connector))) return false;

@@ -40,7 +40,10 @@ const SourceConnector& SourceAddress::connector() const {
   return *found;
 }
 bool SourceAddress::unbounded() const { return connector().is_endless != nullptr && connector().is_endless(*this); }
-bool SourceAddress::on_cluster() const { return connector().location == Location::kCluster || is_external(); }
+bool SourceAddress::on_cluster() const {
+  return connector().location == Location::kCluster || is_external() || is_generated();
+}
+bool SourceAddress::is_generated() const { return connector().location == Location::kGenerated; }
 bool SourceAddress::is_external() const { return connector().location == Location::kExternal; }
 
 const SinkConnector& SinkAddress::connector() const {

@@ -82,7 +82,7 @@ Status ClusterEnds::resolve_sources(StateJob* record) {
       record->input(input).files = std::move(found.input.files);
       record->input(input).config = std::move(found.input.config);
     }
-    if (!source.on_cluster() || source.is_external()) continue;
+    if (source.connector().location != Location::kCluster) continue;
     const auto resolve = [&source](Resolver* resolver) { return source.connector().resolve(source, resolver); };
     RS_ASSIGN_OR_RETURN(resolved, wait_for(resolve, kNever));
     record->input(input).files = std::move(resolved.files);

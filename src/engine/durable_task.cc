@@ -23,6 +23,14 @@ constexpr uint64_t kSnapshotBytes = 8u << 20;       // of log since the last sna
 constexpr uint64_t kSnapshotEpochs = 2048;          // Or so many records, however small: each costs the store memory.
 constexpr uint64_t kLeastCombinerBytes = 1u << 20;  // An empty combiner may hold nearly as much.
 constexpr uint32_t kFlushPieces = 4096;             // The origins of two flushes of a combiner are this far apart.
+
+// True for a task that emits final values in a live job. It does so when its own input has ended (T4).
+bool ends_before_its_job(const Graph& graph, const TaskSpec& task) {
+  if (!task.fold || task.emit_changes || !graph.has_watermarks || graph.inputs() == 1) return false;
+  for (size_t input = 0; input < graph.inputs(); ++input)
+    if (graph.source_of(input).endless) return true;
+  return false;
+}
 }  // namespace
 
 std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch) {
@@ -194,6 +202,8 @@ void DurableTask::describe_part(bool continues_partition) {
   RS_CHECK(!continues_partition || spec().fold, "a program gets a run of one partition whole");
   if (!closing.has_more_parts) {
     closing.part = epoch;
+    if (ends_before_its_job(graph_, spec()))
+      closing.part.final = epoch.progress.lowest() == kEndOfTime && time_.progress().lowest() != kEndOfTime;
     return;
   }
   closing.part = {
@@ -247,10 +257,10 @@ bool DurableTask::log_changes() {
 }
 
 // An operator need not be deterministic, so only an aggregate can make its final values again. A clock would have moved
-// on by then.
+// on by then, and a task that ends before its job has dropped its state.
 bool DurableTask::outputs_follow_from_state() const {
   return closing_->epoch.final && spec().fold && !spec().emit_changes && work_->finals_follow_from_state() &&
-         !time_.has_clock();
+         !time_.has_clock() && !ends_before_its_job(graph_, spec());
 }
 
 // Returns false while the log is congested.
@@ -293,6 +303,7 @@ void DurableTask::commit() {
   for (auto& [out, chunk] : closing_->outputs) outbox_.put(out, std::move(chunk));
   TimeRecord time = std::move(record.time).value_or(TimeRecord());
   outbox_.close(closed.epoch, closed.final, closed.time_ns, std::move(time.watermarks), std::move(time.statuses));
+  if (closing_->part.final && ends_before_its_job(graph_, spec())) work_ = make_work();  // Its results are logged.
   closing_.reset();
   if (work_->state()) count_state();
   if (graph_.has_watermarks) counters_.time.set(time_.report());

@@ -23,6 +23,7 @@ enum class VerbType : uint8_t {
   kJoin,       // Pairs its rows with those of a second input.
   kUnion,      // Adds the rows of a second input to its own.
   kTee,        // Passes its rows on, and gives a copy of them to a branch.
+  kAlso,       // Stands for a pipeline with a source and a sink of its own. The parser adds that to the job.
   kOver,       // Adds columns that are computed from other rows of the same key.
   kLimit,      // Passes on a number of consecutive rows.
   kPivot,      // Turns the values of a column into columns.

@@ -83,6 +83,10 @@ struct StageSpec {
   std::optional<VerbType> type() const;  // Of its verb, even if a program stands in for that. Empty for a program.
 };
 
+struct PipelineId {
+  uint32_t input = 0, branch = 0;  // See StageSpec.
+};
+
 // A pipeline that begins at a tee. Branches are numbered from 1, and 0 stands for the pipeline of an input.
 struct Branch {
   enum class Kind : uint8_t {
@@ -94,6 +98,9 @@ struct Branch {
   uint32_t input = 0;  // The input from whose pipeline it descends.
   SinkSpec sink = {};
   std::string name = {};  // Of the result.
+  // `also (SOURCE | STAGE | ... > SINK)` is an input or a reader with those stages, and then an untyped tee to a branch
+  // without stages. No stage follows that tee. Only such a branch has a host: the pipeline in which `also` was written.
+  std::optional<PipelineId> host = {};
 };
 constexpr size_t kMaxBranches = 256;
 
@@ -130,6 +137,8 @@ struct JobSpec {
   SinkSpec& sink_of(uint32_t branch) { return branch == 0 ? sink : branches[branch - 1].sink; }
   bool any_sink(const std::function<bool(const SinkSpec&)>& matches) const;
   bool has_tee_or_union() const;
+  // True for the tee that ends the pipeline of an `also`.
+  bool ends_also(const StageSpec& stage) const { return stage.is_tee() && branches[stage.other_branch - 1].host; }
   // Each of these is true if it holds for any input.
   bool unbounded() const;
   bool reads_stdin() const;

@@ -59,7 +59,9 @@ struct LogicalNode {
   bool fused = false;    // The stage is part of a later verb's program, so `verb` does nothing.
   std::optional<TimedStage> timed;
   bool keeps_tasks = false;  // It is stateless, and must not have tasks of its own (T7).
-  SinkLayout layout;         // Only a sink has one.
+  // The job is live, but the input of this stage ends, and the stage learns of that. It emits as in a finite job.
+  bool ends_early = false;
+  SinkLayout layout;  // Only a sink has one.
 
   bool is_sink() const { return kind == Kind::kSink; }
   bool is_stateless() const { return kind == Kind::kStage && verb != nullptr && !verb->traits().stateful; }

@@ -17,7 +17,7 @@
 namespace rs {
 namespace {
 Status check_input_exists(const SourceSpec& source, ApiClient* client) {
-  if (source.is_external()) return Ok();
+  if (source.is_external() || source.is_generated()) return Ok();
   if (source.scheme == "stream")
     return storage_calls(client)(storage::Stat{{.name = source.paths.at(0).text}}).status();
   if (source.on_cluster()) return list_cluster_files(source, storage_calls(client)).status();

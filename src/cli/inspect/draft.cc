@@ -19,6 +19,7 @@
 #include "cli/inspect/stored_lines.h"
 #include "cli/inspect/stored_plan.h"
 #include "cli/options.h"
+#include "connectors/range/range.h"
 #include "embedded/preview.h"
 #include "format/packing.h"
 #include "io/surroundings.h"
@@ -184,7 +185,7 @@ class Draft {
   }
 
   void check_source(const SourceSpec& source) {
-    if (!source.on_cluster() || source.is_external())
+    if (source.connector().location != Location::kCluster)
       return;  // A check runs at each keystroke, so it does not connect.
     add(source.scheme == "stream" ? call_(storage::Stat{{.name = first_name(source)}}).status()
                                   : list_cluster_files(source, call_).status(),
@@ -217,6 +218,7 @@ class Draft {
     const JobSpec alone = input_job(*job_, input);
     const SourceSpec& source = alone.source;
     RS_CHECK(source.on_cluster(), "local sources were refused");
+    if (source.is_generated()) return range_beginning(source, kSampleBytes);
     if (source.is_external())
       return make_error(ErrorId::kNotYet, "a preview does not read from " + source.scheme + ":",
                         {{"next", "give the preview a sample"}});

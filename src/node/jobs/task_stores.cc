@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "connectors/registry.h"
 
 namespace rs {
 namespace {
@@ -22,6 +23,7 @@ bool may_ask(const SubmittedJob& job, const storage::Request& request) {
   const auto* watch = std::get_if<storage::WatchFiles>(&request);
   const auto* list = std::get_if<storage::ListFiles>(&request);
   for (size_t input = 0; input < job.graph.inputs(); ++input) {
+    if (job.graph.source_of(input).connector == kRangeSource.scheme) continue;  // Its name is a number.
     const std::vector<std::string>& names = job.graph.source_of(input).names;
     if ((watch && watch->names == names) || (list && std::ranges::count(names, list->name) > 0)) return true;
   }

@@ -50,7 +50,11 @@ void keep_sampled_names(const std::string& old_text, JobSpec* job) {
   }
 }
 
-bool emits_changes(const Graph& graph) { return std::ranges::any_of(graph.tasks, &TaskSpec::emit_changes); }
+// In a live job without --emit changes, the aggregates of finite inputs emit only final values.
+bool emits_changes(const Graph& graph) {
+  const auto emits_finals = [](const TaskSpec& task) { return task.fold && !task.emit_changes; };
+  return std::ranges::any_of(graph.tasks, &TaskSpec::emit_changes) && std::ranges::none_of(graph.tasks, emits_finals);
+}
 
 std::string scaling_text(const std::optional<Scaling>& scaling) {
   if (!scaling) return "none";

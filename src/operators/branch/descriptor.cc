@@ -1,4 +1,4 @@
-// The verbs `tee` and `union`. They have no operators: the planner connects the stages around them.
+// The verbs `tee`, `union` and `also`. They have no operators: the planner connects the stages around them.
 #include <algorithm>
 
 #include "operators/descriptor.h"
@@ -16,6 +16,7 @@ bool begins_second_input(std::string_view arguments) {
   const std::string_view word = arguments.substr(0, arguments.find_first_of(" \t\n"));
   return word.starts_with('(') || word == "-" || word.find(':') != word.npos;
 }
+bool begins_pipeline(std::string_view arguments) { return arguments.starts_with('('); }
 }  // namespace
 
 OperatorDescriptor describe_branch() {
@@ -32,11 +33,20 @@ OperatorDescriptor describe_branch() {
                      .traits = {.keeps_lines = true},
                      .columns = ColumnRule::kKeeps,
                      .plan_rows = refuse_without_pipeline,
-                     .reads_text = true}},
+                     .reads_text = true},
+                    {.name = "also",
+                     .type = VerbType::kAlso,
+                     .example = {"also", "(file:b.log | count > file:b.txt)"},
+                     .traits = {.keeps_lines = true},
+                     .columns = ColumnRule::kKeeps,
+                     .plan_rows = refuse_without_pipeline,
+                     .reads_text = true,
+                     .claims = begins_pipeline}},
           .help = {{"union SOURCE",
                     "adds the rows of a second input, by column name; it also\ntakes (SOURCE | STAGE | ...)"},
                    {"tee (... > SINK)",
                     "also sends the rows through these stages to another sink;\n"
-                    "> result:NAME names them for a later join or union"}}};
+                    "> result:NAME names them for a later join or union"},
+                   {"also (... > SINK)", "runs a further pipeline, from a source of its own, in the\nsame job"}}};
 }
 }  // namespace rs

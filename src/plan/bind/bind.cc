@@ -42,6 +42,22 @@ Status check_table_revision(const JobSpec& job) {
   return Ok();
 }
 
+// Nodes of an older version would take `also` for a program when they read the text of the job.
+Status check_also_revision(const JobSpec& job) {
+  const auto ends_also = [&job](const StageSpec& stage) { return job.ends_also(stage); };
+  if (job.revision >= kFormatRevision || std::ranges::none_of(job.stages, ends_also)) return Ok();
+  return make_error(ErrorId::kBadStage, "a job under the rules of an older version cannot have `also`",
+                    {{"next", "use `tee`, or start a new job"}});
+}
+
+// An operator can emit rows until the job ends, so the stages after it do not learn when its input has ended.
+bool learns_of_end(const LogicalPlan& plan, const LogicalNode& node) {
+  return std::ranges::all_of(node.inputs, [&plan](size_t index) {
+    const LogicalNode& input = plan.nodes[index];
+    return input.inputs.empty() ? input.output.ends : input.ends_early && !input.stage.framed;
+  });
+}
+
 // True if this aggregate has separate results for each window, although its verb does not say so. A lookup whose table
 // has not been read hides the windows from later verbs, so the stages before it and the names of its key decide.
 bool keeps_hidden_windows(const LogicalPlan& plan, const LogicalNode& node) {
@@ -109,18 +125,21 @@ LogicalPlan connect_nodes(const JobSpec& job) {
 
 StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
   RS_RETURN_IF_ERROR(check_table_revision(job));
+  RS_RETURN_IF_ERROR(check_also_revision(job));
   LogicalPlan plan = connect_nodes(job);
   RS_RETURN_IF_ERROR(job.former_tables || options.former_text_rules
                          ? bind_released_tables(job, options.former_text_rules, &plan)
                          : bind_rows(job, options.no_chain, &plan));
   for (size_t input = 0; input < job.inputs(); ++input)
     plan.nodes[input].output.ends = !job.source_of(input).unbounded();
+  const bool may_end_early = job.unbounded() && !options.emit_changes && job.revision >= kTimeRevision;
   for (size_t index = 0; index < job.stages.size(); ++index) {
     LogicalNode& node = plan.stage(index);
     node.on_rows = node.verb || node.stand_in;
     if (node.stage.kind == StageSpec::Kind::kVerb && !node.on_rows)
       RS_RETURN_IF_ERROR(bind_line_verb(job, options, &node));
-    derive_flow(plan, options.emit_changes || job.unbounded(), &node);
+    node.ends_early = may_end_early && learns_of_end(plan, node);
+    derive_flow(plan, options.emit_changes || (job.unbounded() && !node.ends_early), &node);
     if (options.early_windows) emit_early_windows(&plan, &node);
   }
   for (LogicalNode& sink : std::span(plan.nodes).last(plan.sinks)) sink.output = plan.input_of(sink);

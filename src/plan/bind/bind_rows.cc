@@ -283,7 +283,7 @@ class RowBinder {
   }
 
   Status bind_tee(const StageSpec& tee) {
-    builder().prepare_fork();
+    if (!job_.ends_also(tee)) builder().prepare_fork();  // Otherwise only the branch continues.
     pipelines_[job_.other_pipeline(tee)] = pipeline();
     return fuse();
   }

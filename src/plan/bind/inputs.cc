@@ -101,6 +101,7 @@ bool JobSpec::unbounded() const { return source.unbounded() || std::ranges::any_
 bool JobSpec::reads_stdin() const { return source.is_stdin() || std::ranges::any_of(joined, &SourceSpec::is_stdin); }
 
 bool JobSpec::reads_cluster() const {
-  return source.on_cluster() || std::ranges::any_of(joined, &SourceSpec::on_cluster);
+  const auto is_remote = [](const SourceSpec& input) { return input.on_cluster() && !input.is_generated(); };
+  return is_remote(source) || std::ranges::any_of(joined, is_remote);
 }
 }  // namespace rs

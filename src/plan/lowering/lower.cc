@@ -27,6 +27,7 @@
 #include "plan/bind/table_records.h"
 #include "plan/lowering/advice.h"
 #include "plan/lowering/carried_partitions.h"
+#include "plan/lowering/cluster_options.h"
 #include "plan/lowering/finish_segment.h"
 #include "plan/lowering/sort_choice.h"
 #include "plan/lowering/task_graph.h"
@@ -45,7 +46,6 @@ constexpr int64_t kTimerTickNs = 500 * 1'000'000;    // How often an idle job gi
 constexpr int64_t kWindowTickNs = 100 * 1'000'000;   // The same for windows, which close on quiet input too (T5).
 constexpr uint64_t kRowEpochBytes = 4u << 20;
 constexpr size_t kMaxForks = 2048;
-constexpr uint64_t kClusterMemoryBytes = 1u << 30;  // Half of it is for `sort`, which spills into the job's directory.
 
 class Planner {
  public:
@@ -248,7 +248,7 @@ class Planner {
                                  .endless = source.unbounded(),
                                  .dates = source.dates},
                       .files = std::move(found.files)};
-    if (source.is_external() || (source.on_cluster() && bound.files.empty()))
+    if (source.is_external() || source.is_generated() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
     bind_table_records(job_, input, bound.files, &bound.source);
@@ -384,6 +384,12 @@ class Planner {
   void tick_every(int64_t ns) {
     int64_t& tick_ns = graph_.policy.tick_ns;
     tick_ns = tick_ns == 0 ? ns : std::min(tick_ns, ns);
+  }
+
+  // The end of an input travels as a watermark, and needs an epoch even while the live inputs are quiet.
+  void report_ends_of_inputs() {
+    graph_.has_watermarks = true;
+    tick_every(kTimerTickNs);
   }
 
   // Returns the outputs that feed one input of the current stage, for each sender. `side` is 1 for the right input of a
@@ -543,15 +549,18 @@ class Planner {
     }
     if (own_key) spec = spec->with_key(pipeline().key);
     const std::string& name = stage.argv[0];
-    if (spec->traits().needs_end && emits_changes()) {
+    const OperatorTraits traits = spec->traits();
+    const bool ends_early = node().ends_early && (traits.needs_end || !traits.passes_rows);
+    if (traits.needs_end && emits_changes() && !ends_early) {
       const char* const live =
           stage.type() == VerbType::kTop ? "; on a terminal, `stats ... | top` is shown as a live table" : "";
       return make_error(ErrorId::kOptionClash, needs_end(job_, name),
                         {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(job_), live)}});
     }
-    const OperatorTraits traits = spec->traits();
+    if (ends_early) report_ends_of_inputs();
     const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0) : spec;
-    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 0, traits.passes_rows));
+    RS_ASSIGN_OR_RETURN(output,
+                        feed({.routing = Routing::kHash, .combine = combine}, 0, traits.passes_rows || ends_early));
     if (const Edge& input = logical_.input_of(node()); !input.only_appends() && !is_classic())
       plan_.notes.push_back(absl::StrCat("`", input.updated_at, "` emits a row for each change, and `", stage.text,
                                          "` takes each of them as a new row; for a result over the final values, ",
@@ -564,7 +573,7 @@ class Planner {
     if (stage.is_join()) RS_RETURN_IF_ERROR(connect_right_input(stage, *spec));
     for (TaskId id : group()) {
       task(id).fold = spec;
-      task(id).emit_changes = emits_changes();
+      task(id).emit_changes = emits_changes() && !ends_early;
     }
     planned().tasks = count;
     planned().shuffled = planned().durable = true;
@@ -605,9 +614,13 @@ class Planner {
     return std::ranges::any_of(std::span(job_.stages).subspan(index_), &StageSpec::has_second_input);
   }
   bool follows_tee() const { return std::ranges::any_of(std::span(job_.stages).first(index_), &StageSpec::is_tee); }
+  bool has_also() const {
+    return std::ranges::any_of(job_.stages, [this](const StageSpec& stage) { return job_.ends_also(stage); });
+  }
 
   // How to run a program that needs all of its input in one process.
   std::string whole_input_advice(const std::string& program) const {
+    if (has_also()) return "run it in a job of its own; in a job with `also`, programs get their input in batches";
     if (follows_tee())
       return "run it on the output afterwards; in a job with `tee`, programs get their input in batches";
     if (precedes_join()) return "move it after the last join or union, or run it first and read its output";
@@ -639,7 +652,7 @@ class Planner {
     spec.spills = stand_in != nullptr && stand_in->spill_options != nullptr;
     std::string name = argv[0].substr(argv[0].rfind('/') + 1);
     if (program_traits(argv[0]).is_grep) spec.ok_exits = {0, 1};
-    const bool in_batches = options_.state || precedes_join() || follows_tee();
+    const bool in_batches = options_.state || precedes_join() || follows_tee() || has_also();
     if (!in_batches && stage.parallel == 0 && (spec.spills || !separates_partitions(argv))) {
       planned().kind = "program, one process";
       finish_in_process(segment({rows_for(nullptr)}), &plan_);
@@ -679,6 +692,7 @@ class Planner {
     append_row_verbs({node().before.begin(), node().before.end() - 1});
     shorten_epochs();
     const VerbPtr sort = built_in_sort(*node().before.back());
+    if (node().ends_early) report_ends_of_inputs();
     add_collecting_task({.routing = Routing::kHash, .combine = sort}, "sort", "verb").fold = sort;
   }
 
@@ -692,7 +706,7 @@ class Planner {
   TaskSpec& add_collecting_task(const OutputSpec& output, const std::string& name, const char* kind) {
     pipeline().sorted = segment_.aggregates = pipeline().is_aggregated = true;
     connect(TaskKind::kDurable, 1, {output}, name);
-    pipeline().senders[0].time.pass_task(false);
+    pipeline().senders[0].time.pass_task(node().ends_early);
     planned().kind = kind;
     planned().durable = true;
     pipeline().keyed = false;
@@ -757,31 +771,8 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
                                        const ClusterOptions& options) {
   RS_CHECK(std::ranges::all_of(job.joined, &SourceSpec::on_cluster), "the inputs of its joins are in the cluster");
   RS_CHECK(job.source.on_cluster() && !options.output.empty(), "its input and its output are in the cluster");
-  for (const uint32_t branch : job.sinks()) {
-    const SinkSpec& sink = job.sink_of(branch);
-    if (sink.scheme == "hydfs" && (sink.path.starts_with(".streams/") || sink.path.starts_with(".stream-data/")))
-      return make_error(ErrorId::kFileName, "the name " + sink.path + " is reserved for streams",
-                        {{"next", "write to the stream instead: > stream:NAME"}});
-    if (branch != 0 && !sink.on_cluster())
-      return make_error(ErrorId::kBadSink, "a branch of a cluster job cannot write the local file " + sink.path,
-                        {{"next", "use > hydfs:NAME or > stream:NAME, or rainstorm run"}});
-  }
-  const PlanOptions common{.cores = options.tasks,
-                           .state = true,
-                           .emit_changes = options.emit_changes || options.classic,
-                           .no_chain = options.classic,
-                           .sources = options.sources,
-                           .rate = options.rate,
-                           .memory_bytes = kClusterMemoryBytes,
-                           .temp_folder = ".",
-                           .max_line_bytes = options.max_line_bytes,
-                           .quarantine = options.quarantine,
-                           .program_limits = options.program_limits,
-                           .source_config = options.source_config,
-                           .joined = options.joined,
-                           .late_rows = options.late_rows,
-                           .keeps_late_rows = options.keeps_late_rows,
-                           .early_windows = options.early_windows};
+  RS_RETURN_IF_ERROR(check_cluster_sinks(job));
+  const PlanOptions common = plan_options_of(options);
   Planner planner(job, files, common, &options);
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();

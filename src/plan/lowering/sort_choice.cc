@@ -11,7 +11,7 @@ bool has_one_task(const StageSpec& stage) {
 
 bool has_built_in_sort(const LogicalNode& node, const JobSpec& job, const PlanOptions& options) {
   return job.revision >= kFormatRevision && node.on_rows && node.stand_in && node.stage.type() == VerbType::kSort &&
-         has_one_task(node.stage) && !options.emit_changes && !job.unbounded();
+         has_one_task(node.stage) && !options.emit_changes && (!job.unbounded() || node.ends_early);
 }
 
 std::vector<std::string> bounded_command(const StandIn& program, const LogicalPlan& plan, const PlanOptions& options) {

@@ -92,13 +92,15 @@ TEST(TimePlan, OneTaskReadsEachPartitionWithAClock) {
 }
 
 TEST(TimePlan, WhatCannotBeExactIsRefusedByName) {
-  for (const char* line : {"tail:a | parse json | by t | count | window 1m on t | count",
-                           "tail:a | parse json | by k | count | join (file:b | parse json) on k",
-                           "tail:a | parse json | join (file:b | parse json | by k | count) on k",
-                           "tail:a | parse json | by k, t | count | dedup k within 1m of t",
-                           "file:a | parse json | join left (tail:b | parse json) on k"})
+  for (const char* line :
+       {"tail:a | parse json | by t | count | window 1m on t | count",
+        "tail:a | parse json | by k | count | join (file:b | parse json) on k",
+        "tail:a | parse json | join (file:b | parse json | operator ./x | parse json | count k) on k",
+        "tail:a | parse json | by k, t | count | dedup k within 1m of t",
+        "file:a | parse json | join left (tail:b | parse json) on k"})
     EXPECT_EQ(error_id(plan_with_time(line).status()), ErrorId::kNeedsRetractions) << line;
   EXPECT_TRUE(plan_with_time("tail:a | parse json | join left (file:b | parse json) on k").ok());
+  EXPECT_TRUE(plan_with_time("tail:a | parse json | join left (file:b | parse json | by k | count) on k").ok());
   for (const char* line :
        {"file:a | window 1m", "file:a | expire 1m | grep x | count", "file:a | window 1m | ./p | count",
         "file:a | window 1m | window 2m | count", "file:a | window 1m | sort | count",

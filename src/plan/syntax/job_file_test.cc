@@ -124,6 +124,7 @@ TEST(JobFile, TakesEveryRegisteredVerb) {
     EXPECT_EQ(file.job.stages.at(0).kind, StageSpec::Kind::kVerb) << name;
     std::vector<std::string> argv = name == "join" ? std::vector<std::string>{"join", "on ad"} : example;
     if (name == "tee" || name == "union") argv.resize(1);  // A stage's words lack its other pipeline.
+    if (name == "also") argv = {"count"};                  // Only the stages of its pipeline remain.
     EXPECT_EQ(file.job.stages.at(0).argv, argv);
   }
 }

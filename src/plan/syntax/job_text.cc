@@ -94,17 +94,34 @@ std::string sink_words(const SinkSpec& sink) {
 
 std::string stages_text(const JobSpec& job, size_t pipeline);
 
+// The source or the result with which a second input, or the pipeline of `also`, begins.
+std::string start_words(const JobSpec& job, uint32_t input, uint32_t branch) {
+  return branch != 0 ? "result:" + job.branches[branch - 1].name : source_words(job.source_of(input));
+}
+
+std::string end_words(const Branch& branch) {
+  return branch.kind == Branch::Kind::kSink ? sink_words(branch.sink) : " > result:" + branch.name;
+}
+
+// If this stage ends the pipeline of an `also` that was written in `pipeline`, returns the argument of that `also`.
+std::optional<std::string> also_argument(const JobSpec& job, const StageSpec& stage, size_t pipeline) {
+  if (!stage.is_tee()) return std::nullopt;
+  const Branch& branch = job.branches[stage.other_branch - 1];
+  if (!branch.host || job.pipeline(branch.host->input, branch.host->branch) != pipeline) return std::nullopt;
+  return absl::StrCat("(", start_words(job, stage.input, stage.branch), stages_text(job, job.pipeline_of(stage)),
+                      end_words(branch), ")");
+}
+
 // The pipeline within a stage is written anew, because its ends and its stages may have changed since it was typed.
 StageSpec with_second_input(const JobSpec& job, StageSpec stage) {
   if (stage.link == StageSpec::Link::kNone) return stage;
   const std::string stages = stages_text(job, job.other_pipeline(stage));
-  const Branch* branch = stage.other_branch == 0 ? nullptr : &job.branches[stage.other_branch - 1];
   std::string text;
   if (stage.is_tee()) {
-    text = stages + (branch->kind == Branch::Kind::kSink ? sink_words(branch->sink) : " > result:" + branch->name);
+    text = stages + end_words(job.branches[stage.other_branch - 1]);
     text.erase(0, stages.empty() ? 1 : 3);
   } else {
-    text = (branch != nullptr ? "result:" + branch->name : source_words(job.source_of(stage.other_input))) + stages;
+    text = start_words(job, stage.other_input, stage.other_branch) + stages;
   }
   stage.arguments.replace(stage.second.begin, stage.second.end - stage.second.begin,
                           stage.is_tee() || !stages.empty() ? "(" + text + ")" : text);
@@ -115,6 +132,7 @@ StageSpec with_second_input(const JobSpec& job, StageSpec stage) {
 std::string stages_text(const JobSpec& job, size_t pipeline) {
   std::string line;
   for (const StageSpec& stage : job.stages) {
+    if (const std::optional<std::string> also = also_argument(job, stage, pipeline)) line += " | also " + *also;
     if (job.pipeline_of(stage) != pipeline || is_untyped(job, stage)) continue;
     absl::StrAppend(&line, " |");
     if (stage.parallel > 0) absl::StrAppend(&line, " ", stage.parallel);
@@ -189,7 +207,7 @@ std::string table_place(const SinkSpec& sink) {
 }
 
 bool is_untyped(const JobSpec& job, const StageSpec& stage) {
-  return stage.is_tee() && job.branches[stage.other_branch - 1].kind == Branch::Kind::kReader;
+  return job.ends_also(stage) || (stage.is_tee() && job.branches[stage.other_branch - 1].kind == Branch::Kind::kReader);
 }
 
 std::string one_line(const JobSpec& job) {
@@ -220,6 +238,8 @@ StatusOr<std::string> job_file_text(const JobSpec& job,
   add_options(job.source.settings);
   if (!job.stages.empty()) absl::StrAppend(&text, "stages:\n");
   for (const StageSpec& stage : job.stages) {
+    if (const std::optional<std::string> also = also_argument(job, stage, 0))
+      absl::StrAppend(&text, "  - run: ", yaml_list({"also", *also}), "\n");
     if (job.pipeline_of(stage) != 0) continue;
     std::vector<std::string> words = stage.framed ? stage.time.words() : stage_words(with_second_input(job, stage));
     if (stage.framed) words.insert(words.end(), stage.argv.begin(), stage.argv.end());

@@ -15,5 +15,5 @@ std::string table_place(const SinkSpec& sink);  // A csv: or json: sink as one_l
 StatusOr<std::string> job_file_text(const JobSpec& job,
                                     const std::vector<std::pair<std::string, std::string>>& options);
 
-bool is_untyped(const JobSpec& job, const StageSpec& stage);  // True for the tee that begins a Branch::Kind::kReader.
+bool is_untyped(const JobSpec& job, const StageSpec& stage);  // True for the tee of a reader or of `also`.
 }  // namespace rs

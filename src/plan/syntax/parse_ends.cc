@@ -84,7 +84,9 @@ Token place_of_table(Token word, bool of_sink) {
   const size_t colon = word.text.find(':') + 1;
   RS_CHECK(colon > 0, "the word starts with a format");
   const std::string place = word.text.substr(colon);
-  const bool has_scheme = of_sink ? sink_named(scheme_of(place)) != nullptr : source_of(place) != nullptr;
+  const SourceConnector* const source = source_of(place);
+  const bool has_scheme =
+      of_sink ? sink_named(scheme_of(place)) != nullptr : source != nullptr && source->location != Location::kGenerated;
   const char* const scheme = has_scheme ? "" : "file:";
   word.text = place != "-" ? scheme + place : of_sink ? "stdout:" : "stdin:";
   word.pattern = scheme + word.pattern.substr(std::min(colon, word.pattern.size()));
@@ -264,6 +266,7 @@ Status JobParser::add_path(const Token& word, const SourceConnector& connector) 
     if (path.text.empty()) return Ok();
     return fail(ErrorId::kBadSource, word, head + " does not accept a path", "to read a file, use file:" + path.text);
   }
+  if (connector.location == Location::kGenerated) RS_RETURN_IF_ERROR(at_word(word, connector.check_name(path.text)));
   if (path.text.empty())
     return fail(ErrorId::kBadSource, word, head + " has no path",
                 "write the path directly after the colon, without a space");

@@ -140,6 +140,7 @@ Status JobParser::add_stage(TokenSpan words, bool forced, StageSpec stage) {
   stage.branch = branch_;
   if (stage.type() == VerbType::kJoin || stage.type() == VerbType::kUnion) return add_merge(words, std::move(stage));
   if (stage.type() == VerbType::kTee) return add_tee(words, std::move(stage));
+  if (stage.type() == VerbType::kAlso) return add_also(words, std::move(stage));
   job_.stages.push_back(std::move(stage));
   return Ok();
 }

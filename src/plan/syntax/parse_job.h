@@ -42,13 +42,16 @@ class JobParser {
   Status parallel(const Token& word, StageSpec* stage) const;
   Status named(TokenSpan rest, bool forced, StageSpec* stage) const;
   Status verb(TokenSpan words, StageSpec* stage) const;
-  // These are defined in parse_pipelines.cc. The first two add the stage, and the pipeline that it links, to the job.
+  // These are defined in parse_pipelines.cc. The first three add the stage and its other pipeline to the job.
   Status add_merge(TokenSpan words, StageSpec stage);
   Status add_tee(TokenSpan words, StageSpec stage);
+  Status add_also(TokenSpan words, StageSpec stage);
   template <class Parse>
   Status nested(TokenSpan words, const StageSpec& stage, const Parse& parse);
   StatusOr<std::vector<Token>> nested_words(size_t begin, size_t end) const;
   Status second_input(size_t begin, size_t end, StageSpec* stage);
+  Status further_input(TokenSpan tokens, size_t begin, const std::string& subject, const char* examples);
+  Status also_pipeline(size_t begin, size_t end);
   Status read_result(TokenSpan element);
   Status branch(size_t begin, size_t end);
   Status branch_sink(TokenSpan words, size_t into);

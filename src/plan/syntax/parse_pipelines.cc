@@ -1,4 +1,5 @@
-// The pipelines within stages: the second inputs of `join` and `union`, the branches of `tee`, and named results.
+// The pipelines within stages: the second inputs of `join` and `union`, the branches of `tee`, the pipelines of `also`,
+// and named results.
 #include <algorithm>
 #include <utility>
 
@@ -15,6 +16,7 @@ constexpr const char* kJoinExamples =
     "join json:users.jsonl on user=id, or join (csv:a.csv | where ok) on id; for the program, write exec join";
 constexpr const char* kUnionExamples = "union json:old.jsonl, or union (csv:a.csv | where ok)";
 constexpr const char* kTeeExample = "tee (where status >= 500 > json:errors.jsonl)";
+constexpr const char* kAlsoExample = "also (csv:b.csv | count > file:b.txt)";
 constexpr std::string_view kResultScheme = "result:";
 
 // The second input is one word in parentheses, or all words before `as` or `on`.
@@ -39,7 +41,7 @@ std::string join_clause(std::string_view arguments, SecondInputSpan second) {
   return clause;
 }
 
-// A stage that the parser adds on behalf of a name.
+// A stage that the parser adds on behalf of a name or of `also`.
 StageSpec untyped_tee() {
   return {.kind = StageSpec::Kind::kVerb,
           .argv = {"tee"},
@@ -82,6 +84,14 @@ Status JobParser::second_input(size_t begin, size_t end, StageSpec* stage) {
   if (const auto into = std::ranges::find(tokens, Token::Kind::kInto, &Token::kind); into != tokens.end())
     return fail(ErrorId::kJobSyntax, *into, subject + " cannot have a sink",
                 "put `>` and the sink at the end of the job, or write tee (> SINK)");
+  RS_RETURN_IF_ERROR(further_input(tokens, begin, subject, examples));
+  stage->other_input = input_;
+  stage->other_branch = branch_;
+  return Ok();
+}
+
+// Parses a source or a result and the stages after it, and stays in that pipeline.
+Status JobParser::further_input(TokenSpan tokens, size_t begin, const std::string& subject, const char* examples) {
   const auto lacks_source = [&](size_t at) {
     return fail(ErrorId::kBadSource, at, subject + " must begin with a source", examples);
   };
@@ -101,8 +111,6 @@ Status JobParser::second_input(size_t begin, size_t end, StageSpec* stage) {
   RS_RETURN_IF_ERROR(elements(tokens));
   if (!reads_result && first < job_.stages.size() && job_.stages[first].offset == tokens[0].begin)
     return lacks_source(tokens[0].begin);
-  stage->other_input = input_;
-  stage->other_branch = branch_;
   return Ok();
 }
 
@@ -157,6 +165,24 @@ Status JobParser::add_tee(TokenSpan words, StageSpec stage) {
   const Status parsed = nested(words, stage, [this](size_t begin, size_t end) { return branch(begin, end); });
   branch_ = outer;
   return parsed;
+}
+
+Status JobParser::add_also(TokenSpan words, StageSpec stage) {
+  if (stage.parallel > 1 || stage.parallel_most > 0)
+    return fail(ErrorId::kBadParallel, words.front(), "also has no tasks", "give the number to a stage in it");
+  stage.second = {0, stage.arguments.size()};
+  return nested(words, stage, [this](size_t begin, size_t end) { return also_pipeline(begin, end); });
+}
+
+Status JobParser::also_pipeline(size_t begin, size_t end) {
+  RS_ASSIGN_OR_RETURN(tokens, nested_words(begin, end));
+  const auto into = std::ranges::find(tokens, Token::Kind::kInto, &Token::kind);
+  if (into == tokens.end())
+    return fail(ErrorId::kJobSyntax, end - 1, "the pipeline of `also` must end with a sink", kAlsoExample);
+  const PipelineId host{input_, branch_};
+  RS_RETURN_IF_ERROR(further_input({tokens.begin(), into}, begin, "the pipeline of `also`", kAlsoExample));
+  RS_RETURN_IF_ERROR(open_branch(*into, {.host = host}, untyped_tee()));
+  return branch_sink({into + 1, tokens.end()}, into->begin);
 }
 
 Status JobParser::branch(size_t begin, size_t end) {

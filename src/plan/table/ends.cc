@@ -26,6 +26,7 @@ bool matches_headers(const SourceTable& table) {
 
 bool needs_format_revision(const JobSpec& job) {
   const auto needs_it = [](const SourceSpec& source) {
+    if (source.is_generated()) return true;
     if (source.codec != nullptr && (source.codec != &kParquetCodec || source.scheme == "hydfs")) return true;
     if (!source.table) return false;
     const RowSyntax& syntax = source.table->syntax;
@@ -33,6 +34,7 @@ bool needs_format_revision(const JobSpec& job) {
            (!syntax.directories.empty() && syntax.directories != kAnyDirectories);
   };
   const auto is_new = [](const SinkSpec& sink) { return sink.codec != nullptr && sink.codec != &kParquetCodec; };
+  if (std::ranges::any_of(job.branches, [](const Branch& branch) { return branch.host.has_value(); })) return true;
   return has_message_schemas(job) || job.any_sink(is_new) || needs_it(job.source) ||
          std::ranges::any_of(job.joined, needs_it);
 }

@@ -13,7 +13,8 @@ bool is_live(const SourceSpec& source);
 std::vector<std::string> names_in_files(const SourceTable& table);  // The columns of CSV without those of directories.
 // True if the objects of a CSV table start with their header, so that a source can match their columns by name.
 bool matches_headers(const SourceTable& table);
-bool needs_format_revision(const JobSpec& job);  // A job of revision 0 cannot read or write one of its tables.
+// True if a job of revision 0 cannot read or write one of its tables, or if it has `range:` or `also`.
+bool needs_format_revision(const JobSpec& job);
 
 // Names the first feature of the source or the sink that the releases before rows lack. Empty if there is none.
 std::string new_feature_of_ends(const JobSpec& job);

@@ -235,16 +235,18 @@ void fix_parallelism(const JobIdentity* recorded, uint32_t default_parallel, Job
   }
 }
 
-// A reader of a result is identified by the pipeline that it joins.
+// A reader of a result is identified by the pipeline that it joins, or by the end of its `also`.
 std::vector<std::string> branch_ids(const JobSpec& job, std::string_view working_directory) {
   std::vector<std::string> ids;
   for (const Branch& branch : job.branches)
     ids.push_back(branch.kind == Branch::Kind::kSink ? sink_id(branch.sink, working_directory)
                                                      : "result:" + branch.name);
-  for (auto stage = job.stages.rbegin(); stage != job.stages.rend(); ++stage)
+  for (auto stage = job.stages.rbegin(); stage != job.stages.rend(); ++stage) {
+    if (job.ends_also(*stage) && stage->branch != 0) ids[stage->branch - 1] += " for " + ids[stage->other_branch - 1];
     if (stage->has_second_input() && stage->other_branch != 0)
       ids[stage->other_branch - 1] +=
           " for " + (stage->branch == 0 ? "input " + std::to_string(stage->input) : ids[stage->branch - 1]);
+  }
   for (auto id = ids.begin(); id != ids.end(); ++id)
     while (std::find(ids.begin(), id, *id) != id) *id += " again";
   return ids;

@@ -1,0 +1,41 @@
+#include "plan/lowering/cluster_options.h"
+
+#include "base/error.h"
+
+namespace rs {
+namespace {
+constexpr uint64_t kClusterMemoryBytes = 1U << 30;  // Half of it is for `sort`, which spills into the job's directory.
+}  // namespace
+
+Status check_cluster_sinks(const JobSpec& job) {
+  for (const uint32_t branch : job.sinks()) {
+    const SinkSpec& sink = job.sink_of(branch);
+    if (sink.scheme == "hydfs" && (sink.path.starts_with(".streams/") || sink.path.starts_with(".stream-data/")))
+      return make_error(ErrorId::kFileName, "the name " + sink.path + " is reserved for streams",
+                        {{"next", "write to the stream instead: > stream:NAME"}});
+    if (branch != 0 && !sink.on_cluster())
+      return make_error(ErrorId::kBadSink, "a branch of a cluster job cannot write the local file " + sink.path,
+                        {{"next", "use > hydfs:NAME or > stream:NAME, or rainstorm run"}});
+  }
+  return Ok();
+}
+
+PlanOptions plan_options_of(const ClusterOptions& options) {
+  return {.cores = options.tasks,
+          .state = true,
+          .emit_changes = options.emit_changes || options.classic,
+          .no_chain = options.classic,
+          .sources = options.sources,
+          .rate = options.rate,
+          .memory_bytes = kClusterMemoryBytes,
+          .temp_folder = ".",
+          .max_line_bytes = options.max_line_bytes,
+          .quarantine = options.quarantine,
+          .program_limits = options.program_limits,
+          .source_config = options.source_config,
+          .joined = options.joined,
+          .late_rows = options.late_rows,
+          .keeps_late_rows = options.keeps_late_rows,
+          .early_windows = options.early_windows};
+}
+}  // namespace rs

@@ -1,0 +1,10 @@
+// What the planner checks and assumes for a job on a cluster.
+#pragma once
+#include "base/status.h"
+#include "plan/plan.h"
+
+namespace rs {
+// Refuses a sink that is reserved for streams, and a branch that writes a local file. Errors: kFileName, kBadSink.
+Status check_cluster_sinks(const JobSpec& job);
+PlanOptions plan_options_of(const ClusterOptions& options);
+}  // namespace rs
