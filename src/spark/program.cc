@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/partitioned/partitioning.h"
+#include "connectors/range/range.h"
 #include "operators/spark_writer.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/pattern_files.h"
@@ -60,6 +62,8 @@ class ProgramWriter {
       if (is_live_source(job_.source_of(input))) {
         RS_ASSIGN_OR_RETURN(frame, look_at_live_source(context_, input, &code_));
         frames.push_back(std::move(frame));
+      } else if (job_.source_of(input).is_generated()) {
+        frames.emplace_back();
       } else {
         RS_RETURN_IF_ERROR(files.emplace(context_, input).look());
         frames.push_back(files->frame());
@@ -73,6 +77,10 @@ class ProgramWriter {
     RS_CHECK(stages.needs_order.size() == job_.inputs(), "the stages say of each input whether its order matters");
     const bool shows_order = stages.keeps_order && !stages.is_sorted && !is_folder_sink(job_.sink);
     for (size_t input = 0; input < job_.inputs(); ++input) {
+      if (const SourceSpec& source = job_.source_of(input); source.is_generated()) {
+        code_.put(absl::StrCat(frame_name(input), " = read_numbers(run, ", range_count(source), ")"));
+        continue;
+      }
       const bool ordered = stages.needs_order[input] || (input == 0 && shows_order);
       const std::string members = input < stages.json_members.size() ? stages.json_members[input] : "";
       RS_RETURN_IF_ERROR(file_sources_[input] ? file_sources_[input]->put(ordered, members, &code_)
@@ -83,7 +91,7 @@ class ProgramWriter {
 
   JobSpec job_;
   const EndContext context_;
-  std::vector<std::optional<FileSource>> file_sources_;  // For each input. Empty if it is live.
+  std::vector<std::optional<FileSource>> file_sources_;  // For each input. Empty if it is live or generated.
   JobCode code_;
 };
 
@@ -117,10 +125,12 @@ Status check_for_spark(const RunOptions& options) {
     bool applies;
     const char *what, *why, *next = "omit it, or use the embedded engine";
   } refusals[] = {
-      {!job.branches.empty(), "`tee`", "a Spark query has one sink",
+      {job.sinks().size() > 1, "`tee` or `also` with a sink", "a Spark query has one sink",
        "run a job for each sink, or use the embedded engine"},
-      {job.has_tee_or_union(), "`union`", "it has no translation",
-       "read the files with one pattern, or use the embedded engine"},
+      {job.unbounded() && !job.branches.empty(), "a named result in a live job",
+       "a streaming query would read its input once for each use", "use the embedded engine"},
+      {job.unbounded() && job.has_tee_or_union(), "`union` in a live job", "it has no translation",
+       "read the logs with one pattern, or use the embedded engine"},
       {job.sink.path == "/dev/stdout" || job.sink.path == "/dev/stderr" || job.sink.path.starts_with("/dev/fd/") ||
            job.sink.path.starts_with("/proc/self/"),
        "a file descriptor as the sink", "the driver has its own file descriptors", "write to stdout: or to a file"},

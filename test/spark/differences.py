@@ -10,7 +10,8 @@ from decimal import Context, Decimal
 REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout", "backslash escapes",
             "each row's fate depends", "in a zone with summer time", "only rows move its watermark",
             "the order of a finite input", "the function typeof", "round cannot run", "the comparison with",
-            "Spark does not infer the year", "Spark does not flatten"]
+            "Spark does not infer the year", "Spark does not flatten", "a Spark query has one sink",
+            "in a live job", "the function hash"]
 # Messages of a job that stops at a value which the embedded engine can process.
 VALUE_ERRORS = ["Spark reads one object from each line", "has no order on Spark", "a form that Spark does not read",
                 "a time of syslog has no year"]
@@ -27,11 +28,11 @@ NUMBER = re.compile(rb"(?<![\w.])(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)")
 def keeps_order(job: str) -> bool:
     """Results by key, and rows in a directory, come in another order, unless a `sort` or a `top` of all rows follows."""
     ordered, keyed = not re.search(r"> *\S+/(\s|$)", job), False
-    verbs = "by|window|join|dedup|stats|count|distinct|sum|avg|min|max|top|sort"
+    verbs = "by|window|join|union|dedup|stats|count|distinct|sum|avg|min|max|top|sort"
     for verb in re.findall(rf"(?:^|\|)\s*(?:\d+x )?({verbs})\b", job):
         if verb in ("by", "window"):
             keyed = True
-        elif verb in ("join", "dedup"):
+        elif verb in ("join", "union", "dedup"):
             ordered = False
         else:
             ordered = verb == "sort" or (verb == "top" and not keyed)

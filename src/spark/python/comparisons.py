@@ -206,14 +206,15 @@ def extreme_of(choose: Callable, *values: Operand, is_cell: bool = True, decimal
     return choose(F.transform(F.array(*map(text_of, values)), candidate))["text"]
 
 
-def join_key(value: Operand, decimal: str = "plain") -> Column:
+def join_key(value: Operand, decimal: str = "plain", keeps_dates: bool = False) -> Column:
     """Spells equal numbers and equal ISO times alike, so that 7 matches 7.0. A code such as 007 stays as it is."""
     def convert(text: Column) -> Column:
         mark = "," if decimal == "comma" else "[.]"
         shortest = F.regexp_replace(F.regexp_replace(F.translate(text, ",", "."), r"\.0*$|(\.\d*[1-9])0+$", "$1"), "^-0$", "0")
         time = time_text(F.translate(text, ",", ".").try_cast("timestamp"))
+        is_respelled = text.rlike(r"^\d{4}-\d\d-\d\d" + "." * keeps_dates)
         return (F.when(text.rlike(rf"^(?:-?(?:0|[1-9]\d*){mark}\d*|-0)\z"), shortest)
-                .when(text.rlike(r"^\d{4}-\d\d-\d\d") & text.rlike(ISO_TIME), F.coalesce(time, text)).otherwise(text))
+                .when(is_respelled & text.rlike(ISO_TIME), F.coalesce(time, text)).otherwise(text))
     return once(convert, text_of(value))
 
 

@@ -68,6 +68,10 @@ def json_child(variant: Column, key: Column) -> Column:
     return once(pick, variant, key)
 
 
+def json_list(*json_texts: Column) -> Column:
+    return F.parse_json(F.concat(F.lit("["), F.concat_ws(",", *json_texts), F.lit("]")))
+
+
 def json_length(variant: Column) -> Column:
     """Counts the elements of an array, or the characters of a string or a number."""
     def count(value: Column) -> Column:

@@ -54,6 +54,13 @@ def read_json(run: Run, names: list[str], members: str, exact: bool = False, dec
     return parse_json_lines(run, read_files(run, names, decode=decode, ship=ship), members, exact)
 
 
+def read_numbers(run: Run, count: int) -> DataFrame:
+    """Returns the lines of range:N. The partitions are in the order of the numbers."""
+    tasks = min(count // 100_000 + 1, 4 * run.context.defaultParallelism)
+    run.readers[f"range {len(run.readers)}"] = lambda: (0, count)
+    return run.spark.range(0, count, 1, tasks).select(F.col("id").cast("string").alias("line"))
+
+
 def check_not_truncated(sizes: dict[str, int]) -> None:
     for path, size in sizes.items():
         if os.path.isfile(path) and os.path.getsize(path) < size:

@@ -52,6 +52,14 @@ Frame::Frame(size_t number, const SourceFrame& from, Stages* to)
   }
 }
 
+Frame Frame::branch(const std::string& name) {
+  RS_CHECK(phase == Phase::kFinite && name != variable, "a live job has no branches");
+  Frame copy = *this;
+  copy.variable = name;
+  put(name + " = " + variable);
+  return copy;
+}
+
 void Frame::put(const std::string& statement) {
   RS_CHECK(statement.find('\n') == statement.npos, "a statement is one line");
   std::vector<std::string>& lines = phase == Phase::kMicroBatch ? stages.batch_statements : stages.statements;
@@ -133,6 +141,13 @@ void Frame::drop_unused_columns(const std::vector<std::string>& order) {
 void Frame::depend_on_order() {
   if (!pending_order.empty()) sort(std::vector(pending_order));
   if (in_input_order) stages.needs_order[input] = true;
+}
+
+Value Frame::add_position() {
+  RS_CHECK(phase == Phase::kFinite, "a streaming query cannot number its rows");
+  depend_on_order();
+  numbers_rows = true;
+  return add_column("position", computed(Type::kInteger, "F.monotonically_increasing_id()"));
 }
 
 void Frame::sort(const std::vector<std::string>& order) {

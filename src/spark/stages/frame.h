@@ -1,4 +1,4 @@
-// The DataFrame of one input while its stages are being translated.
+// The DataFrame of one input or branch while its stages are being translated.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -23,7 +23,7 @@ class Frame {
   Frame(size_t input, const SourceFrame& source, Stages* stages);
 
   const size_t input;
-  const std::string variable;
+  std::string variable;
   const SourceFrame& source;
   Stages& stages;
   Phase phase;
@@ -54,6 +54,9 @@ class Frame {
   std::map<std::string, std::string> event_times;
   bool has_stream_join = false;
 
+  // Returns a frame with the same rows in another variable. Spark computes them again for each frame that is used.
+  Frame branch(const std::string& name);
+
   void put(const std::string& statement);
   // These put `variable = FUNCTION(ARGUMENTS)` and `variable = variable.METHOD(ARGUMENTS)`.
   void assign(const std::string& function, const std::vector<std::string>& arguments);
@@ -76,6 +79,7 @@ class Frame {
   // A sort stores all columns, so this drops those that neither `line` nor the order mentions.
   void drop_unused_columns(const std::vector<std::string>& order);
   void depend_on_order();  // The next statement does.
+  Value add_position();    // Adds a column that increases in the order of the rows, which must be finite.
   void sort(const std::vector<std::string>& order);
   void shuffle();  // The next statement loses the order of the rows.
 

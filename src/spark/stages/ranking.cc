@@ -53,9 +53,7 @@ class RankingTranslator {
     if (!has_window && (!is_finite || !keeps_order)) return drop_duplicates(spec);
     std::vector<std::string> order;
     if (is_finite) {
-      frame_.depend_on_order();
-      frame_.numbers_rows = true;
-      order.push_back(frame_.add_column("position", computed(Type::kInteger, "F.monotonically_increasing_id()")).code);
+      order.push_back(frame_.add_position().code);
     } else {
       order.push_back(line_of(context_.slots[spec.row]).operand());
     }

@@ -2,7 +2,7 @@
 #include "spark/stages/stages.h"
 
 #include <algorithm>
-#include <deque>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -20,6 +20,7 @@
 #include "spark/stages/line_verbs.h"
 #include "spark/stages/steps.h"
 #include "spark/stages/tables.h"
+#include "spark/stages/union.h"
 
 namespace rs::spark {
 namespace {
@@ -75,26 +76,33 @@ const rows::Expression& expression_of_slot(const rows::Program& program, rows::S
 class StageTranslator {
  public:
   StageTranslator(const JobSpec& job, const LogicalPlan& plan, const std::vector<SourceFrame>& sources, bool batches)
-      : job_(job), plan_(plan), batches_(batches), texts_(sources.size()) {
+      : job_(job), plan_(plan), batches_(batches), texts_(job.pipelines()) {
     RS_CHECK(sources.size() == plan.sources && plan.nodes.size() == plan.sources + job.stages.size() + 1,
              "the plan is this job's");
     stages_.needs_order.resize(sources.size());
     stages_.json_members.resize(sources.size());
-    for (size_t input = 0; input < sources.size(); ++input) frames_.emplace_back(input, sources[input], &stages_);
-    for (Frame& frame : frames_) frame.keeps_json_types = job.sink.json || job.sink.is_container();
+    for (size_t input = 0; input < sources.size(); ++input) {
+      Frame& frame = frames_.try_emplace(input, input, sources[input], &stages_).first->second;
+      frame.keeps_json_types = job.sink.json || job.sink.is_container();
+    }
     for (size_t index = 0; index <= job.stages.size(); ++index) list_actions(index);
   }
 
   StatusOr<Stages> translate() && {
-    for (Frame& frame : frames_) RS_RETURN_IF_ERROR(placed("the source", read_table(&frame)));
+    for (auto& [input, frame] : frames_) RS_RETURN_IF_ERROR(placed("the source", read_table(&frame)));
     for (size_t number = 0; number < actions_.size(); ++number) {
       const Action& action = actions_[number];
-      Frame& frame = frames_[action.input];
-      std::vector<std::string>& texts = texts_[action.input];
+      Frame& frame = frames_.at(action.pipeline);
+      std::vector<std::string>& texts = texts_[action.pipeline];
       const LogicalNode& node = plan_.stage(action.index);
       const bool sorts_rows = node.on_rows && node.stand_in;
-      if (action.is_stage) texts.push_back(node.stage.text);
-      if (action.is_stage && node.fused) continue;
+      if (action.is_stage && node.stage.is_tee()) {
+        begin_branch(node.stage);
+        continue;
+      }
+      const bool unites = action.is_stage && node.stage.link == StageSpec::Link::kUnion;
+      if (action.is_stage) texts.push_back(unites ? node.stage.argv[0] : node.stage.text);
+      if (action.is_stage && node.fused && !unites) continue;
       const bool sorts_next = !action.is_stage && sorts_rows && is_last_before(number);
       if (sorts_next) texts.push_back(node.stage.text);
       const std::string text = absl::StrJoin(std::exchange(texts, {}), " | ");
@@ -103,15 +111,15 @@ class StageTranslator {
       RS_RETURN_IF_ERROR(
           placed(text.empty() ? "the job" : "`" + text + "`", sorts_next ? sort(number) : perform(number)));
     }
-    if (!texts_[0].empty()) begin_block(absl::StrJoin(texts_[0], " | "), &frames_[0]);
-    RS_RETURN_IF_ERROR(translate_result(job_, plan_.sink(), &frames_[0]));
+    if (!texts_[0].empty()) begin_block(absl::StrJoin(texts_[0], " | "), &frames_.at(0));
+    RS_RETURN_IF_ERROR(translate_result(job_, plan_.sink(), &frames_.at(0)));
     return std::move(stages_);
   }
 
  private:
   // A stage, or a verb that the planner has put before stage `index`. One input of a join is an action of its own.
   struct Action {
-    size_t index = 0, input = 0;
+    size_t index = 0, pipeline = 0;
     const Verb* verb = nullptr;  // Null for a stage on plain lines.
     bool is_stage = false;
     size_t side = kLeftSide;
@@ -119,25 +127,36 @@ class StageTranslator {
 
   void list_actions(size_t index) {
     const LogicalNode& node = plan_.stage(index);
-    const size_t input = node.stage.input;
-    for (const VerbPtr& verb : node.before) actions_.push_back({index, input, verb.get()});
+    const size_t pipeline = job_.pipeline_of(node.stage), other = job_.other_pipeline(node.stage);
+    for (const VerbPtr& verb : node.before) actions_.push_back({index, pipeline, verb.get()});
+    for (const VerbPtr& verb : node.before_second) actions_.push_back({index, other, verb.get()});
     if (node.kind == LogicalNode::Kind::kSink) return;
     const Verb* verb = node.on_rows ? node.verb.get() : nullptr;
     if (const auto* join = dynamic_cast<const JoinVerb*>(verb)) {
-      actions_.push_back({index, node.stage.other_input, join->inputs[kRightSide].get(), false, kRightSide});
+      actions_.push_back({index, other, join->inputs[kRightSide].get(), false, kRightSide});
       verb = join->inputs[kLeftSide].get();
     }
-    actions_.push_back({index, input, verb, true});
+    actions_.push_back({index, pipeline, verb, true});
+  }
+
+  // The branch repeats the row stages that no program has taken yet, so it also gets their comments.
+  void begin_branch(const StageSpec& tee) {
+    const size_t own = job_.pipeline_of(tee), branch = job_.other_pipeline(tee);
+    frames_.emplace(branch, frames_.at(own).branch(absl::StrCat("branch", tee.other_branch)));
+    texts_[branch] = texts_[own];
   }
 
   bool is_last_before(size_t number) const {
     return actions_[number].side == kLeftSide && (number + 1 == actions_.size() || actions_[number + 1].is_stage);
   }
 
-  // Returns the number of the next action on this input that does anything, or that of all actions.
-  size_t next_action(size_t from, size_t input) const {
-    const auto is_fused = [this](const Action& action) { return action.is_stage && plan_.stage(action.index).fused; };
-    while (from < actions_.size() && (actions_[from].input != input || is_fused(actions_[from]))) ++from;
+  // Returns the number of the next action in this pipeline that does anything, or that of all actions.
+  size_t next_action(size_t from, size_t pipeline) const {
+    const auto is_fused = [this](const Action& action) {
+      const LogicalNode& node = plan_.stage(action.index);
+      return action.is_stage && node.fused && node.stage.link == StageSpec::Link::kNone;
+    };
+    while (from < actions_.size() && (actions_[from].pipeline != pipeline || is_fused(actions_[from]))) ++from;
     return from;
   }
   VerbProgram program_at(size_t number) const {
@@ -172,7 +191,7 @@ class StageTranslator {
 
   // The next program shows what the job calls the values that an aggregate emits.
   std::vector<std::string> result_names(size_t number) const {
-    const size_t next = next_action(number + 1, actions_[number].input);
+    const size_t next = next_action(number + 1, actions_[number].pipeline);
     const VerbProgram reader = program_at(next);
     if (reader.program == nullptr || reader.program->steps.empty()) return {};
     const auto* parse = std::get_if<rows::Parse>(reader.program->steps.data());
@@ -198,7 +217,7 @@ class StageTranslator {
 
   StatusOr<std::vector<Datum>> run_program(size_t number, std::optional<rows::Slot> skipped = {}) {
     const Action& action = actions_[number];
-    Frame& frame = frames_[action.input];
+    Frame& frame = frames_.at(action.pipeline);
     StepOptions options{.names = key_names(number), .skipped = skipped};
     const std::optional<TimedStage>& timed = plan_.stage(action.index).timed;
     if (timed && action.side < timed->uses.size()) options.time = timed->uses[action.side].value_or(TimeUse()).options;
@@ -208,9 +227,10 @@ class StageTranslator {
   }
 
   std::string window_zone(const Action& action) const {
-    for (size_t index = action.index; index-- > 0;)
-      if (job_.stages[index].input == action.input && job_.stages[index].type() == VerbType::kWindow)
-        return zone_of_window(job_.stages[index]);
+    for (const LogicalNode* node = &plan_.stage(action.index); !node->inputs.empty();) {
+      node = &plan_.nodes[node->inputs[0]];
+      if (!node->inputs.empty() && node->stage.type() == VerbType::kWindow) return zone_of_window(node->stage);
+    }
     return "";
   }
 
@@ -225,7 +245,12 @@ class StageTranslator {
 
   Status perform(size_t number) {
     const Action& action = actions_[number];
-    Frame& frame = frames_[action.input];
+    Frame& frame = frames_.at(action.pipeline);
+    if (const StageSpec& stage = plan_.stage(action.index).stage;
+        action.is_stage && stage.link == StageSpec::Link::kUnion) {
+      translate_union(plan_.stage(action.index).output, &frame, &frames_.at(job_.other_pipeline(stage)));
+      return Ok();
+    }
     if (action.verb == nullptr) return line_stage(action.index, &frame);
     if (options_of<RunRows>(*action.verb) != nullptr) return run_rows(number);
     if (options_of<JoinInputSpec>(*action.verb) != nullptr) return join_input(number);
@@ -253,7 +278,7 @@ class StageTranslator {
   Status run_rows(size_t number) {
     const Action& action = actions_[number];
     const RunRows& run = *options_of<RunRows>(*action.verb);
-    Frame& frame = frames_[action.input];
+    Frame& frame = frames_.at(action.pipeline);
     // The last line is the partition, a tab and the result, unless the partition is a cell of CSV.
     const bool has_partition = number + 1 == actions_.size() && !job_.sink.partitions.empty() && !job_.sink.csv;
     RS_ASSIGN_OR_RETURN(slots, run_program(number, has_partition ? std::optional(run.line) : std::nullopt));
@@ -270,7 +295,7 @@ class StageTranslator {
   // The planner sorts lines that consist of order_key(sortable(COLUMN), DESCENDING) for each key, a tab and the row.
   Status sort(size_t number) {
     const RunRows& run = *options_of<RunRows>(*actions_[number].verb);
-    Frame& frame = frames_[actions_[number].input];
+    Frame& frame = frames_.at(actions_[number].pipeline);
     if (frame.phase != Frame::Phase::kFinite) return cannot_translate("the input never ends", "use a window and `top`");
     RS_ASSIGN_OR_RETURN(slots, run_program(number, run.line));
     const rows::Expression& line = expression_of_slot(run.program, run.line);
@@ -295,8 +320,8 @@ class StageTranslator {
   Status join_input(size_t number) {
     const Action& action = actions_[number];
     RS_ASSIGN_OR_RETURN(slots, run_program(number));
-    frames_[action.input].keys.clear();
-    joined_[action.side] = {&frames_[action.input], options_of<JoinInputSpec>(*action.verb), std::move(slots)};
+    frames_.at(action.pipeline).keys.clear();
+    joined_[action.side] = {&frames_.at(action.pipeline), options_of<JoinInputSpec>(*action.verb), std::move(slots)};
     if (action.side == kRightSide) return Ok();
     return translate_join(dynamic_cast<const JoinVerb&>(*plan_.stage(action.index).verb).spec, joined_,
                           window_zone(action));
@@ -304,7 +329,7 @@ class StageTranslator {
 
   Status group(size_t number) {
     const Action& action = actions_[number];
-    Frame* const frame = &frames_[action.input];
+    Frame* const frame = &frames_.at(action.pipeline);
     RS_ASSIGN_OR_RETURN(slots, run_program(number));
     frame->keys.clear();
     const GroupContext context{.slots = slots,
@@ -328,9 +353,9 @@ class StageTranslator {
   const LogicalPlan& plan_;
   const bool batches_;
   Stages stages_;
-  std::deque<Frame> frames_;
+  std::map<size_t, Frame> frames_;  // By JobSpec::pipeline(). That of a branch is added at its tee.
   std::vector<Action> actions_;
-  std::vector<std::vector<std::string>> texts_;  // For each input, the stages that have no comment yet.
+  std::vector<std::vector<std::string>> texts_;  // For each pipeline, the stages that have no comment yet.
   std::array<JoinInput, 2> joined_;
 };
 }  // namespace

@@ -73,6 +73,8 @@ TEST(SparkStages, AnyOrderOfStagesIsTranslatedOrRefused) {
                                            "replace x y",
                                            "unnest a",
                                            "stats n=count(), m=max(b)",
+                                           "union (range:3 | select a = line, e = 1.5)",
+                                           "tee (by a | count > result:r) | join result:r on a",
                                            "window 1m on a",
                                            "window session 1m on b",
                                            "join (file:b | parse csv a,d) on a",
@@ -84,7 +86,8 @@ TEST(SparkStages, AnyOrderOfStagesIsTranslatedOrRefused) {
     std::string line = "file:a | " + stages[random() % 3];
     for (size_t count = random() % 5; count > 0; --count) line += " | " + stages[random() % stages.size()];
     line += sinks[random() % sinks.size()];
-    const StatusOr<Stages> result = stages_of(line, seed % 3 == 0);
+    const bool can_be_live = line.find("range:") == line.npos && line.find("result:") == line.npos;
+    const StatusOr<Stages> result = stages_of(line, seed % 3 == 0 && can_be_live);
     ASSERT_TRUE(result.ok() || error_id(result.status())) << line;
     if (!result.ok()) continue;
     ++translated;

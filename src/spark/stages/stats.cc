@@ -133,11 +133,15 @@ class StatsTranslator {
       if (!added.contains(value.code)) added[value.code] = frame_.add_column(value.name, value);
       return added[value.code];
     };
+    const bool can_number_rows = frame_.phase == Frame::Phase::kFinite && context_.timed == nullptr;
+    Value position;
     std::vector<Value> aggregates;
     for (const Aggregation& aggregation : spec_.aggregations) {
       const bool has_order =
           aggregation.kind == Aggregation::Kind::kArgMin || aggregation.kind == Aggregation::Kind::kArgMax;
-      const Value order = has_order ? value_of(context_.slots[aggregation.order]) : Value();
+      if (aggregation.follows_order() && can_number_rows && position.type == Type::kNull)
+        position = frame_.add_position();
+      const Value order = has_order ? value_of(context_.slots[aggregation.order]) : position;
       RS_ASSIGN_OR_RETURN(
           aggregate, translate_aggregate(aggregation, argument_of(aggregation), order, is_streaming(), add_column));
       aggregates.push_back(std::move(aggregate));

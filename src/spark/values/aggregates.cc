@@ -94,6 +94,14 @@ Value extreme(bool greatest, const Value& value) {
   return printed;
 }
 
+StatusOr<Value> first_or_last(bool is_last, const Value& value, const Value& position) {
+  if (position.type == Type::kNull)
+    return cannot_translate("in windows and on live input, first() and last() need an order that a shuffle loses",
+                            "use arg_min(x, TIME) or arg_max(x, TIME)");
+  const Value rank = call(Type::kInteger, "F.when", {without_missing(value).operand() + ".isNotNull()", position.code});
+  return with_traits_of(value, call(value.type, is_last ? "F.max_by" : "F.min_by", {value.code, rank.code}));
+}
+
 Value count_distinct(const Value& value, bool live) {
   const bool has_one_spelling = value.type < Type::kText && value.type != Type::kFloat && value.type != Type::kNull;
   const std::string counted = (has_one_spelling ? value : as_text(without_missing(value))).argument();
@@ -129,8 +137,7 @@ StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value&
     }
     case AggregateKind::kFirst:
     case AggregateKind::kLast:
-      return cannot_translate("first() and last() depend on the order of the input, which a shuffle loses",
-                              "use arg_min(x, TIME) or arg_max(x, TIME)");
+      return first_or_last(aggregation.kind == AggregateKind::kLast, value, order);
     case AggregateKind::kList:
     case AggregateKind::kJoinedText:
       return cannot_translate("list() and string_agg() depend on the order of the input, which a shuffle loses",

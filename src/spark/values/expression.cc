@@ -93,7 +93,7 @@ StatusOr<Value> translate_node(const rows::Expression& expression, const rows::N
 
 const Function* find_translation(std::string_view name) {
   return find_in({arithmetic_functions(), comparison_functions(), math_functions(), cast_functions(), verb_functions(),
-                  text_functions(), pattern_functions(), time_functions(), json_functions()},
+                  text_functions(), pattern_functions(), time_functions(), json_functions(), query_functions()},
                  name);
 }
 

@@ -19,6 +19,7 @@ StatusOr<Value> translate_expression(const rows::Expression& expression, const V
 using AddColumn = std::function<Value(const Value&)>;
 
 // Returns a storable Column for agg(). `argument` and `order` are what translate_expression() made of those slots.
+// For first() and last(), `order` is the position of the row, or null if there is none.
 // On a `live` DataFrame, Spark allows no DISTINCT in an aggregate.
 StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value& argument, const Value& order,
                                     bool live, const AddColumn& add_column);

@@ -19,6 +19,7 @@ std::span<const Function> math_functions();
 std::span<const Function> cast_functions();
 std::span<const Function> comparison_functions();
 std::span<const Function> verb_functions();
+std::span<const Function> query_functions();
 
 Value constant_of(const rows::Value& constant);
 // The result refers to `value` and to the arena.
