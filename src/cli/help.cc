@@ -135,6 +135,9 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic == "functions" || topic == "where" || topic == "set") topic = kExpressionsPage.topic;
   if (topic == "stats" || topic == "parse" || topic == "dedup" || topic == "lookup" || topic == "unnest")
     topic = kRowsPage.topic;
+  if (topic == "limit" || topic == "drop" || topic == "rename" || topic == "pivot" || topic == "unpivot" ||
+      topic == "grok")
+    topic = kRowsPage.topic;
   if (topic == "window" || topic == "windows" || topic == "join" || topic == "expire") topic = kTimePage.topic;
   if (topic == "csv" || topic == "json" || find_codec(topic) != nullptr) topic = kTablesPage.topic;
   if (topic == "tee" || topic == "union") topic = kBranchesPage.topic;

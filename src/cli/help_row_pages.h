@@ -15,17 +15,27 @@ or from `parse`. A plain line is a row with the one column `line`.
       syslog               time host program pid message priority data
       csv A,B   tsv A,B    cells with these names
       regex RE             the named groups of a pattern, such as (?P<id>\d+)
+      grok PATTERN         the same with named patterns, as in %{IP:client}:
+                           WORD NOTSPACE DATA GREEDYDATA QS INT NUMBER IP UUID
+                           HOSTNAME PATH URI LOGLEVEL TIMESTAMP_ISO8601 and more
   where EXPR               keep the rows for which it is true
   set A = EXPR, ...        add or replace columns
   select A, B as C         keep and rename columns
+  drop A, B                remove columns
+  rename NEW = OLD, ...    rename columns, and keep the others
+  unpivot A, B             one row for each of these columns: name and value;
+                           also `unpivot except A`, and `... into NAME, VALUE`
   unnest COLUMN            one row for each element of an array
   lookup TABLE on A[=B]    add the columns of a local csv: or json: file of up
                            to 32 MiB (4 on a cluster); null if no row matches
   by A, B                  set the key of the next stats, top, count or operator
   stats A=AGG, ...         one row for each key; without `by`, one row in all
+  pivot A using AGG        the same with a column for each value of A; on live
+                           input, list them: pivot A in (X, Y) using AGG
   top N A, B asc [ties]    the N greatest rows; of each key directly after `by`
   dedup A, B [keep=last]   the first or the last row for each of these values
   sort A, B desc           order a result that ends
+  limit N [offset M]       the first N rows, after skipping M; N may be `all`
 
 AGG is count(), count(x), count_if(test), count_distinct(x), approx_distinct(x),
 sum(x), avg(x), min(x), max(x), stddev(x), median(x), quantile(x, 0.95),
@@ -79,7 +89,9 @@ Several files must have the same columns, in any order.
 PATH can be - for standard output, or any other sink, as in json:stream:alerts.
 The csv: sink accepts separator=. It puts ' before any text that a spreadsheet
 would evaluate as a formula, and the csv: source removes it again. formulas=keep
-turns off either.
+turns off either. JSON records get a column for each path, such as geo.city,
+when the input has ended. The first records decide the columns instead with
+keys=sample, on live input, and between two pipes unless keys=all is given.
 
   > parquet:FILE   write one Parquet file when the job ends
   > parquet:DIR/   write several, also to DIR/{day}/ and s3://BUCKET/PREFIX/

@@ -239,6 +239,7 @@ class EmbeddedRun {
       StatusOr<JobIdentity> parsed = parse_identity((*record)->identity);
       if (!parsed.ok()) return parsed.status();
       recorded = *std::move(parsed);
+      keep_recorded_programs(*recorded, &site_.job);
     }
     if (recorded && !options_.update)
       RS_RETURN_IF_ERROR(use_pinned_tables(*recorded, state_->path(), directory_.get(), watch_.warn, &site_.job));

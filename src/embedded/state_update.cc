@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "operators/registry.h"
+#include "plan/syntax/spelling.h"
 
 namespace rs {
 namespace {
@@ -44,6 +45,14 @@ StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, uint3
 }
 }  // namespace
 
+void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job) {
+  keep_programs(job, [&](size_t index) {
+    return is_revised_verb(job->stages[index]) && std::ranges::any_of(recorded.stages, [&](const StageIdentity& stage) {
+             return stage.kind == StageSpec::Kind::kProgram && stage.argv == job->stages[index].program_argv;
+           });
+  });
+}
+
 StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,
                                const std::string& working_directory) {
   JobSpec job{.source = next.source, .sink = next.sink, .joined = next.joined};
@@ -51,6 +60,7 @@ StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& l
   StatusOr<JobSpec> typed = parse_job(line);
   if (!typed.ok() || typed->stages.size() != recorded.stages.size() || typed->inputs() != job.inputs())
     return update_refused("this version cannot read the job that the state was started with: " + line);
+  keep_programs(&*typed, [&](size_t index) { return recorded.stages[index].kind == StageSpec::Kind::kProgram; });
   job.stages = std::move(typed->stages);
   job.branches = std::move(typed->branches);
   for (size_t i = 0; i < job.stages.size(); ++i) RS_RETURN_IF_ERROR(restore_stage(recorded.stages[i], &job.stages[i]));

@@ -10,6 +10,9 @@
 #include "plan/update/job_change.h"
 
 namespace rs {
+// A stage that the state ran as a program stays one, although this version has a verb of that name.
+void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job);
+
 // Rebuilds the job that a state was last run with from its identity and its typed line. `next` supplies the source and
 // the sink. Fails with kUpdateRefused if they differ from the recorded ones.
 StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,

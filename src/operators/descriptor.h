@@ -84,6 +84,9 @@ struct VerbDescriptor {
   // For an update of a stateful verb whose arguments change. It returns the names of the results that are new, and
   // which start empty, or an error that says why the state cannot be kept. If it is null, no change keeps the state.
   StatusOr<std::vector<std::string>> (*added_results)(std::string_view before, std::string_view after) = nullptr;
+  // If it returns true for the text after the name, the stage is this verb even if it yields to a program otherwise.
+  bool (*is_unambiguous)(std::string_view arguments) = nullptr;
+  uint32_t revision = 0;  // Jobs of an earlier one lack the verb, because their nodes may (base/revision.h).
 
   bool names_key(VerbWords argv) const { return arguments_are_key && argv.size() > 1; }
   bool takes_columns() const { return columns >= ColumnRule::kNames || parse == nullptr; }

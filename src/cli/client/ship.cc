@@ -25,6 +25,7 @@
 #include "plan/lowering/cluster_check.h"
 #include "plan/programs/bundle.h"
 #include "plan/syntax/job_text.h"
+#include "plan/syntax/spelling.h"
 #include "plan/table/input_files.h"
 
 namespace rs {
@@ -75,7 +76,8 @@ class Shipping {
     for (StageSpec& stage : there.stages)
       if (stage.table) RS_RETURN_IF_ERROR(send_lookup_table(&stage));
     const bool same = std::ranges::equal(job.stages, there.stages, {}, &StageSpec::argv, &StageSpec::argv);
-    shipped_.text = same && !has_table(job) ? line : one_line(there);
+    const bool is_clear = same && !has_table(job) && std::ranges::none_of(job.stages, is_revised_verb);
+    shipped_.text = is_clear ? line : one_line(there);
     if (!options_.inputs || (!has_local_input(job) && !has_table(job))) return Ok();
     for (size_t input = 0; input < job.inputs(); ++input)
       if (job.source_of(input).unbounded() && !job.source_of(input).on_cluster()) return cannot_follow_local_file();
@@ -103,9 +105,9 @@ class Shipping {
   const ShippedJob& shipped() const { return shipped_; }
 
  private:
-  // The job appends its rows after it.
+  // The job appends its rows after it. It is empty if the job writes the header itself.
   Status send_header(const SinkSpec& sink, const std::string& header) {
-    RS_CHECK(!header.empty(), "the columns of the sink are known");
+    RS_CHECK(!header.empty() || sink.scheme == "hydfs", "the columns of a stream are known");
     if (sink.scheme == "stream") {
       const uint64_t high = backend_.random();
       return write_cluster_header(sink, header, random_uuid(high, backend_.random()), storage_calls(client_));

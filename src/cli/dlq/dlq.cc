@@ -29,7 +29,6 @@
 #include "io/path.h"
 #include "operators/program_traits.h"
 #include "plan/plan.h"
-#include "plan/programs/recognize_operators.h"
 #include "plan/syntax/words.h"
 #include "plan/table/columns.h"
 #include "plan/update/identity.h"
@@ -111,7 +110,7 @@ class DlqCommand {
     if (!contents.ok()) return contents.status();
     output_ = contents->job.output;
     if (!contents->job.line.empty()) job_ = parse_job(contents->job.line).value_or(JobSpec{});
-    recognize_operators(&job_, files_);
+    resolve_local_programs(&job_, console_, files_);
     in_batches_ = contents->in_batches;
     const std::vector<JobSpec> versions = versions_of(*contents);
     for (std::string_view rest = contents->rows; rest.find('\n') != rest.npos;) {

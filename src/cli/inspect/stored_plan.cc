@@ -33,6 +33,7 @@ StatusOr<SubmittedJob> read_stored_plan(const InspectorContext& context) {
 StatusOr<JobSpec> job_of_plan(const SubmittedJob& plan, size_t most_files) {
   StatusOr<JobSpec> job = plan.planned_text.empty() ? stored_job(plan) : parse_job(plan.planned_text);
   if (!job.ok() || job->inputs() != plan.graph.inputs()) return cannot_tap(plan, "this release cannot read its text");
+  keep_stored_programs(plan.graph, &*job);
   for (size_t input = 0; input < job->inputs(); ++input) {
     const std::vector<InputFile>& files = plan.graph.files_of(input);
     SourceSpec& source = job->source_of(input);

@@ -238,7 +238,7 @@ std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Consol
   if (const StatusOr<LogicalPlan> plan = bind_job(*job); plan.ok() && plan->sink().output.windowed)
     return std::make_unique<GrowingDisplay>(console, job->unbounded());
   const auto is_stats = [](const StageSpec& stage) {
-    return stage.type() == VerbType::kAggregate && is_new_stage(stage);
+    return (stage.type() == VerbType::kAggregate || stage.type() == VerbType::kPivot) && is_new_stage(stage);
   };
   const auto is_own_stats = [&](const StageSpec& stage) { return stage.branch == 0 && is_stats(stage); };
   const auto after_stats = std::find_if(stages.rbegin(), stages.rend(), is_own_stats).base();

@@ -11,6 +11,7 @@
 #include "base/quote.h"
 #include "node/jobs/job_answers.h"
 #include "plan/syntax/job_text.h"
+#include "plan/syntax/spelling.h"
 
 namespace rs {
 namespace {
@@ -21,11 +22,14 @@ std::string typed_text(const JobRequest& request) {
   return (request.typed.empty() ? request.text : request.typed).substr(0, kMostRecordText);
 }
 
-// Spacing and quoting do not count.
+// Spacing and quoting do not count. An earlier release stored `limit` for what is now written `exec limit`.
 bool is_same_text(const std::string& a, const std::string& b) {
   if (a == b) return true;
-  const StatusOr<JobSpec> first = parse_job(a), second = parse_job(b);
-  return first.ok() && second.ok() && one_line(*first) == one_line(*second);
+  StatusOr<JobSpec> first = parse_job(a), second = parse_job(b);
+  if (!first.ok() || !second.ok()) return false;
+  if (one_line(*first) == one_line(*second)) return true;
+  keep_programs(&*first, [&](size_t index) { return is_revised_verb(first->stages[index]); });
+  return one_line(*first) == one_line(*second);
 }
 
 Status name_taken(const JobRecord& record, const JobRequest& request) {

@@ -20,6 +20,7 @@
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
+#include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
 #include "plan/table/external_table.h"
 
@@ -191,8 +192,8 @@ void Submission::choose_rules() {
   if (undecided && now_ns - choosing_since_ns_ < kNewNodeNs) return;  // step() comes back
   choosing_since_ns_ = kNever;
   parsed_.former_ends = !host_.check_releases("this job", &ClusterNode::lacks_release_6).ok();
-  if (!host_.check_releases("this job", &ClusterNode::lacks_release_8).ok() && !needs_format_revision(parsed_))
-    parsed_.revision = 0;
+  const bool needs_revision = needs_format_revision(parsed_) || std::ranges::any_of(parsed_.stages, is_revised_verb);
+  if (!host_.check_releases("this job", &ClusterNode::lacks_release_8).ok() && !needs_revision) parsed_.revision = 0;
   begin_source();
 }
 

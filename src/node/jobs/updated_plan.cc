@@ -15,6 +15,7 @@
 #include "plan/bind/inputs.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_text.h"
+#include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
 #include "plan/update/continued_clocks.h"
 #include "plan/update/job_change.h"
@@ -321,6 +322,14 @@ class UpdatePlanner {
 };
 }  // namespace
 
+void keep_stored_programs(const Graph& graph, JobSpec* job) {
+  keep_programs(job, [&](size_t index) {
+    return std::ranges::any_of(graph.tasks, [&](const TaskSpec& task) {
+      return task.program && !task.stages.empty() && task.stages[0] == job->stages[index].text;
+    });
+  });
+}
+
 // Every release has stored the typed job, and in the graph the text of each stage as it was planned.
 StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
   StatusOr<JobSpec> typed = parse_job(job.text);
@@ -330,6 +339,7 @@ StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
     if (!planned.ok() || planned->inputs() != typed->inputs() || planned->branches.size() != typed->branches.size())
       return update_refused("this version cannot read the stages of the job: " + job.planned_text);
     typed->stages = std::move(planned->stages);
+    keep_stored_programs(job.graph, &*typed);
     return typed;
   }
   std::string line = one_line({.source = typed->source});
@@ -343,6 +353,7 @@ StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
   if (!planned.ok() || planned->stages.size() != stages)
     return update_refused("this version cannot read the stages of the job: " + line);
   typed->stages = std::move(planned->stages);
+  keep_stored_programs(job.graph, &*typed);
   return typed;
 }
 

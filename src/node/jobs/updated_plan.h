@@ -11,6 +11,9 @@
 #include "plan/bind/lookup_tables.h"
 
 namespace rs {
+// A stage that the graph runs as a program stays one, although this version has a verb of that name.
+void keep_stored_programs(const Graph& graph, JobSpec* job);
+
 struct UpdatedPlan {
   // The next layout. It still has the old job's programs and files, and a new output has no id yet.
   SubmittedJob job;

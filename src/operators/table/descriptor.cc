@@ -58,30 +58,29 @@ StatusOr<VerbPtr> plan_unnest(const VerbCall& call, RowBuilder* rows) {
 }  // namespace
 
 OperatorDescriptor describe_table() {
-  return {
-      .verbs = {{.name = "parse",
-                 .type = VerbType::kParse,
-                 .example = {"parse", "csv a,b"},
-                 .plan_rows = plan_parse,
-                 .reads_text = true,
-                 .yields_to_program = true},
-                {.name = "set",
-                 .type = VerbType::kProject,
-                 .example = {"set", "c = length(line)"},
-                 .plan_rows = plan_set,
-                 .reads_text = true,
-                 .yields_to_program = true},
-                {.name = "unnest",
-                 .type = VerbType::kUnnest,
-                 .example = {"unnest", "c = string_split(line, \" \")"},
-                 .plan_rows = plan_unnest,
-                 .reads_text = true,
-                 .yields_to_program = true}},
-      .help = {{"parse FORMAT",
-                "turns lines into rows: json, logfmt, combined, syslog,\ncsv A,B or regex RE; `from COLUMN` parses one "
-                "column"},
-               {"set A = EXPR, ...", "adds or replaces columns (rainstorm help expressions)"},
-               {"unnest COLUMN", "one row for each element of an array"}},
-      .decoders = run_rows_decoders()};
+  return {.verbs = {{.name = "parse",
+                     .type = VerbType::kParse,
+                     .example = {"parse", "csv a,b"},
+                     .plan_rows = plan_parse,
+                     .reads_text = true,
+                     .yields_to_program = true},
+                    {.name = "set",
+                     .type = VerbType::kProject,
+                     .example = {"set", "c = length(line)"},
+                     .plan_rows = plan_set,
+                     .reads_text = true,
+                     .yields_to_program = true},
+                    {.name = "unnest",
+                     .type = VerbType::kUnnest,
+                     .example = {"unnest", "c = string_split(line, \" \")"},
+                     .plan_rows = plan_unnest,
+                     .reads_text = true,
+                     .yields_to_program = true}},
+          .help = {{"parse FORMAT",
+                    "turns lines into rows: json, logfmt, combined, syslog,\ncsv A,B, regex RE or grok PATTERN; `from "
+                    "COLUMN` parses\none column"},
+                   {"set A = EXPR, ...", "adds or replaces columns (rainstorm help expressions)"},
+                   {"unnest COLUMN", "one row for each element of an array"}},
+          .decoders = run_rows_decoders()};
 }
 }  // namespace rs

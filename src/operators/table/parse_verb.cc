@@ -3,23 +3,27 @@
 #include <algorithm>
 #include <array>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
 #include "format/table/cells.h"
+#include "operators/table/grok.h"
 #include "rows/expr/caret.h"
 
 namespace rs {
 namespace {
 constexpr std::string_view kBlanks = " \t\n";
-constexpr std::array<std::string_view, 7> kFormatNames = {"json", "logfmt", "combined", "syslog",
-                                                          "csv",  "tsv",    "regex"};
-constexpr const char* kFormatAdvice = "the formats are json, logfmt, combined, syslog, csv A,B, tsv A,B and regex RE";
+constexpr std::array<std::string_view, 8> kFormatNames = {"json", "logfmt", "combined", "syslog",
+                                                          "csv",  "tsv",    "regex",    "grok"};
+constexpr const char* kFormatAdvice =
+    "the formats are json, logfmt, combined, syslog, csv A,B, tsv A,B, regex RE and grok PATTERN";
 
 // The parts of the arguments, as views into them.
 struct ParseWords {
   std::string_view format, details, from;
+  bool has_pattern() const { return format == "regex" || format == "grok"; }
 };
 
 std::string_view trimmed(std::string_view text) {
@@ -48,7 +52,7 @@ ParseWords split_parse_words(std::string_view arguments) {
   const size_t at = rest.rfind(" from ");
   if (at == std::string_view::npos || (quoted > 0 && rest.data() + at < words.details.data() + quoted)) return words;
   const std::string_view from = trimmed(rest.substr(at + 6));
-  const bool is_bare_pattern = words.format == "regex" && quoted == 0;
+  const bool is_bare_pattern = words.has_pattern() && quoted == 0;
   if (is_bare_pattern && (from.find_first_of(" \\(") != std::string_view::npos || trimmed(rest.substr(0, at)).empty()))
     return words;
   words.details = trimmed(rest.substr(0, at));
@@ -90,6 +94,7 @@ class ParsePlanner {
     const std::string name(words_.format);
     if (name == "csv" || name == "tsv") return read_csv();
     if (name == "regex") return read_regex();
+    if (name == "grok") return read_grok();
     if (std::ranges::count(kFormatNames, name) == 0) {
       const std::string near(nearest(name, kFormatNames));
       return fail(words_.format, "unknown format `" + name + "`",
@@ -109,8 +114,7 @@ class ParsePlanner {
     return Ok();
   }
 
-  Status read_regex() {
-    const char* const example = R"x(parse regex "user=(?<user>\w+)")x";
+  StatusOr<std::string_view> read_pattern(const char* example) const {
     std::string_view pattern = words_.details;
     if (const size_t quoted = quoted_size(pattern); quoted > 0) {
       if (quoted < pattern.size())
@@ -119,6 +123,37 @@ class ParsePlanner {
       pattern = pattern.substr(1, quoted - 2);
     }
     if (pattern.empty()) return fail(words_.format, "expected a pattern", example);
+    return pattern;
+  }
+
+  // The groups that the pattern has itself are columns too.
+  Status read_grok() {
+    const char* const example = R"x(parse grok "%{IP:client} %{WORD:method}")x";
+    RS_ASSIGN_OR_RETURN(pattern, read_pattern(example));
+    const StatusOr<ExpandedGrok> grok = expand_grok(pattern);
+    if (const std::optional<rows::PlacedError> error = grok.ok() ? std::nullopt : rows::placed_error(grok.status()))
+      return rows::with_offset(make_error(error->id, error->message, {{"next", error->next}}),
+                               offset_of(pattern) + error->offset);
+    RS_CHECK(grok.ok(), "each error of the expander has an offset");
+    if (grok->columns.empty() && pattern.find("(?") == std::string_view::npos)
+      return fail(words_.details, "the pattern names no column", example);
+    format_ = {.kind = rows::InputFormat::Kind::kRegex, .pattern = grok->regex};
+    RS_RETURN_IF_ERROR(name_columns());
+    for (RowColumn& column : columns_) {
+      size_t number = 0;
+      if (column.name.starts_with(kGrokGroup) && absl::SimpleAtoi(column.name.substr(kGrokGroup.size()), &number) &&
+          number < grok->columns.size())
+        column.name = grok->columns[number];
+    }
+    for (const std::string& name : grok->columns)
+      if (std::ranges::count(columns_, name, &RowColumn::name) > 1)
+        return fail(words_.details, "the pattern has two columns named `" + name + "`", "give each a name of its own");
+    return Ok();
+  }
+
+  Status read_regex() {
+    const char* const example = R"x(parse regex "user=(?<user>\w+)")x";
+    RS_ASSIGN_OR_RETURN(pattern, read_pattern(example));
     format_ = {.kind = rows::InputFormat::Kind::kRegex, .pattern = std::string(pattern)};
     RS_RETURN_IF_ERROR(name_columns());
     return columns_.empty() ? fail(words_.details, "the pattern has no named group", example) : Ok();
@@ -160,9 +195,9 @@ StatusOr<VerbPtr> plan_parse(const VerbCall& call, RowBuilder* rows) {
 
 std::string with_quoted_pattern(std::string_view arguments) {
   const ParseWords words = split_parse_words(arguments);
-  if (words.format != "regex" || words.details.empty() || quoted_size(words.details) == words.details.size())
+  if (!words.has_pattern() || words.details.empty() || quoted_size(words.details) == words.details.size())
     return std::string(arguments);
-  std::string text = "regex \"";
+  std::string text = std::string(words.format) + " \"";
   bool escaped = false;
   for (const char c : words.details) {
     if (c == '"' && !escaped) text += '\\';

@@ -86,6 +86,15 @@ void RowBuilder::select(std::vector<RowColumn> columns) {
   columns_ = std::move(columns);
 }
 
+void RowBuilder::replace_record(rows::Slot text, SampledNames sample, std::vector<RowColumn> columns) {
+  RS_CHECK(is_open() && text < program_.slots, "a step of the current program has rewritten the records");
+  record_.reset();
+  objects_ = {{.format = {}, .text = text, .sample = std::move(sample)}};
+  qualified_ = {};
+  ambiguous_.clear();
+  columns_ = std::move(columns);
+}
+
 void RowBuilder::parse_fixed(const rows::InputFormat& format, rows::Slot text, std::span<RowColumn> columns) {
   RS_CHECK(!format.is_open(), "the columns have positions");
   rows::Parse parse{.format = format, .from = text};

@@ -95,6 +95,8 @@ class RowBuilder {
   void select(std::vector<RowColumn> columns);  // From now on the rows have exactly these columns.
   // Sets window_start and window_end in rows that are open, and makes them the first members of json().
   void set_leading_bounds(const RowColumn& start, const RowColumn& end);
+  // From now on the rows are the JSON objects in this slot, with `columns` in place of the members of those names.
+  void replace_record(rows::Slot text, SampledNames sample, std::vector<RowColumn> columns);
   // Parses the row's line. Its columns replace the present ones. `columns` names those of a format that is not open.
   void parse_line(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample = {});
   // Parses one column. The new columns are added to the present ones, and win over those of the same name.

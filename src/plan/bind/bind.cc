@@ -64,7 +64,8 @@ void derive_flow(const LogicalPlan& plan, bool emits_changes, LogicalNode* node)
   const bool summarizes = traits.stateful && !traits.passes_rows;
   output.ends = input.ends && plan.input_of(*node, node->inputs.size() - 1).ends;
   output.updated_at = emits_changes && summarizes && type != VerbType::kDistinct ? node->stage.text : input.updated_at;
-  const bool merges_windows = summarizes && groups_rows(type.value()) && !keeps_hidden_windows(plan, *node);
+  const bool merges_windows =
+      summarizes && (groups_rows(type.value()) || type == VerbType::kPivot) && !keeps_hidden_windows(plan, *node);
   output.windowed = type == VerbType::kWindow || (input.windowed && !merges_windows);
   output.partitions = traits.stateful ? Edge::Partitions::kByKey
                       : node->verb    ? input.partitions

@@ -360,6 +360,10 @@ class RowBinder {
   }
 
   Status row_verb(const StageSpec& stage, const VerbDescriptor& verb) {
+    if (verb.revision > job_.revision)
+      return make_error(ErrorId::kVerbUse,
+                        "a job under the rules of an older version lacks the verb `" + stage.argv[0] + "`",
+                        {{"next", "start a new job, on a cluster after upgrading all nodes"}});
     restore_keys();
     if (is_lookup(stage) && !stage.table) {
       read_unknown();

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "operators/flatten/flatten.h"
 #include "operators/rows/rows.h"
 #include "plan/bind/flat_records.h"
 #include "plan/bind/partitioned_output.h"
@@ -32,7 +33,8 @@ class SinkBinder {
     if (const auto options = parse_table_options(job_.sink.options, true); job_.sink.csv && options.ok())
       layout_.separator = options->separator.value_or(',');
     if (builder().is_csv() && builder().dialect().separator == '\t') {
-      const bool ends_with_aggregate = last_.verb != nullptr && last_.stage.type() == VerbType::kAggregate;
+      const bool ends_with_aggregate = last_.verb != nullptr && (last_.stage.type() == VerbType::kAggregate ||
+                                                                 last_.stage.type() == VerbType::kPivot);
       layout_.result = {.columns = builder().known_names(),
                         .keys = ends_with_aggregate ? builder().facts.keys : 0,
                         .quoted = builder().dialect().quote != '\0'};
@@ -87,8 +89,21 @@ class SinkBinder {
     return Ok();
   }
 
+  // The layout has no header, because that is the first line of the writer's output.
+  Status finish_all_keys() {
+    RS_ASSIGN_OR_RETURN(options, parse_table_options(job_.sink.options, true));
+    layout_.separator = options.separator.value_or(',');
+    FlattenSpec spec{.separator = layout_.separator, .guards_formulas = options.guards_formulas};
+    if (has_sampled_paths(job_, builder())) spec.first_paths = builder().known_names();
+    rows_.flush(builder().json(true));
+    writer_ = flatten_verb(std::move(spec));
+    return Ok();
+  }
+
   Status finish_csv() {
     RS_RETURN_IF_ERROR(select_parquet_columns(job_, &builder()));
+    RS_ASSIGN_OR_RETURN(all_keys, writes_all_keys(job_, builder()));
+    if (all_keys) return finish_all_keys();
     RS_RETURN_IF_ERROR(flatten_records(job_, &builder()));
     if (builder().is_open())
       return make_error(ErrorId::kBadSink, "csv: writes columns, but JSON records have no fixed columns",

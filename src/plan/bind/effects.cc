@@ -35,7 +35,7 @@ bool depends_on_order(const StageSpec& stage) {
     const StageWord unit = next_stage_word(stage.arguments, next_stage_word(stage.arguments, 0).end());
     return unit.text == "rows" || unit.text == "row";
   }
-  return stage.type() == VerbType::kDedup;
+  return stage.type() == VerbType::kDedup || stage.type() == VerbType::kLimit;
 }
 
 class EffectChecker {

@@ -7,13 +7,39 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/error.h"
 #include "plan/bind/bind.h"
 
 namespace rs {
+namespace {
+// Returns null if the header can be the first line of the job's output.
+const char* why_not_all_keys(const JobSpec& job) {
+  if (job.revision < kTimeRevision) return "a job under the rules of an older version lacks it";
+  if (job.unbounded()) return "the input never ends";
+  const bool is_one_file = job.sink.is_stdout() || job.sink.is_local_file() || job.sink.scheme == "hydfs";
+  if (is_one_file && job.sink.partitions.empty() && !job.sink.path.ends_with('/')) return nullptr;
+  return "only standard output and a single file, local or in HyDFS, can wait for their header";
+}
+}  // namespace
+
+bool has_sampled_paths(const JobSpec& job, const RowBuilder& rows) {
+  return !rows.accepts_any_name() && std::ranges::none_of(job.stages, &StageSpec::has_second_input);
+}
+
+StatusOr<bool> writes_all_keys(const JobSpec& job, const RowBuilder& rows) {
+  const std::string keys = job.sink.options.contains("keys") ? job.sink.options.at("keys") : "";
+  if (!rows.is_open() || keys == "sample") return false;
+  const char* const why_not = why_not_all_keys(job);
+  if (keys == "all" && why_not != nullptr)
+    return make_error(ErrorId::kBadSink, std::string("keys=all does not work here: ") + why_not,
+                      {{"next", "select the columns: ... | select A,B > csv:FILE"}});
+  // A pipe may never end, and its reader expects rows as they arrive.
+  const bool is_in_pipe = job.reads_stdin() && job.sink.is_stdout() && has_sampled_paths(job, rows);
+  return why_not == nullptr && (keys == "all" || !is_in_pipe);
+}
+
 Status flatten_records(const JobSpec& job, RowBuilder* rows) {
-  if (job.revision < kTimeRevision || !rows->is_open() || rows->accepts_any_name() ||
-      std::ranges::any_of(job.stages, &StageSpec::has_second_input))
-    return Ok();
+  if (job.revision < kTimeRevision || !rows->is_open() || !has_sampled_paths(job, *rows)) return Ok();
   const std::vector<std::string> names = rows->known_names();
   const std::set<std::string> sorted(names.begin(), names.end());
   std::vector<RowColumn> columns;

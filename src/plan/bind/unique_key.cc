@@ -69,7 +69,8 @@ void follow_projection(const StageSpec& stage, const RowBuilder& before, const R
     const RowColumn* const old = fixed_column(before, name);
     const RowColumn* const named = fixed_column(after, name);
     if (old == nullptr) {
-      if (after.is_open() ? named != nullptr : named == nullptr || assigns_name(stage, name))
+      const bool is_removed = before.has_column(name) && !after.has_column(name);
+      if (after.is_open() ? named != nullptr || is_removed : named == nullptr || assigns_name(stage, name))
         return lose_unique_key(stage, edge);
     } else if (named == nullptr || named->slot != old->slot) {
       const auto renamed = std::ranges::find(after.columns(), old->slot, &RowColumn::slot);
@@ -105,7 +106,7 @@ void follow_unique_key(const StageSpec& stage, const std::optional<RowBuilder>& 
     return;
   }
   const VerbType type = verb->type;
-  if (type == kAggregate) return follow_aggregate(after, edge);
+  if (type == kAggregate || (type == kPivot && !after.is_open())) return follow_aggregate(after, edge);
   if (type == kDedup || (type == kDistinct && (verb->names_key(stage.argv) || !before->keys().empty()))) {
     type == kDedup ? follow_dedup(stage, *before, edge) : follow_aggregate(after, edge);
     edge->key_recurs |= before->expiry_micros().has_value();

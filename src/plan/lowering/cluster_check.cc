@@ -16,7 +16,10 @@ StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_cha
 
 StatusOr<std::string> sink_header(const JobSpec& job, uint32_t branch) {
   if (!job.sink_of(branch).csv) return std::string();
-  RS_ASSIGN_OR_RETURN(layout, bind_sink(job, branch));
+  JobSpec there = job;
+  for (size_t input = 0; input < job.inputs(); ++input)
+    if (job.source_of(input).is_stdin()) there.source_of(input).scheme = "hydfs";  // See writes_all_keys().
+  RS_ASSIGN_OR_RETURN(layout, bind_sink(there, branch));
   return std::move(layout.header);
 }
 }  // namespace rs

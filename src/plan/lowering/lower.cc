@@ -14,6 +14,7 @@
 #include "engine/chunk.h"
 #include "engine/framed/operator_process.h"
 #include "operators/by/by.h"
+#include "operators/flatten/flatten.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/sort/sort.h"
@@ -124,7 +125,11 @@ class Planner {
   PlannedSink lower_sink() {
     pipeline_ = job_.pipeline_of(node().stage);
     append_row_verbs(node().before);
-    if (node().verb) append(node().verb);
+    if (node().verb && node().verb->traits().stateful) {
+      add_flattening_task(node().verb);
+    } else if (node().verb) {
+      append(node().verb);
+    }
     const VerbPtr writer = record_writer(job_.source_of(node().stage.input), node().sink);
     if (writer && node().layout.partitioning.empty()) append(writer);
     return rows_for(&node());
@@ -687,6 +692,14 @@ class Planner {
     spec.whole_input = true;
     add_collecting_task({}, name, "program, one process at the end of the input").program = std::move(spec);
     return Ok();
+  }
+
+  void add_flattening_task(const VerbPtr& flatten) {
+    shorten_epochs();
+    segment_.aggregates = pipeline().is_aggregated = true;
+    connect(TaskKind::kDurable, 1, {{.routing = Routing::kHash, .combine = flatten}}, "flatten");
+    task(group()[0]).fold = flatten;
+    append(end_rows_verb());
   }
 
   TaskSpec& add_collecting_task(const OutputSpec& output, const std::string& name, const char* kind) {

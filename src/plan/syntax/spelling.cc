@@ -133,14 +133,27 @@ void prefer_programs(JobSpec* job, const std::function<bool(const std::string& n
   for (StageSpec& stage : job->stages) {
     if (!may_be_program(stage) || !in_path(stage.argv[0])) continue;
     const std::string name = stage.argv[0];
+    const VerbDescriptor& verb = *find_verb(name);
+    if (verb.is_unambiguous != nullptr && verb.is_unambiguous(stage.arguments)) continue;
     job->notes.push_back(absl::StrCat("`", name, "` runs the program of that name in PATH; write `builtin ", name,
                                       "` for the verb, or `exec ", name, "` for the program"));
     make_program(&stage);
   }
 }
 
+void keep_programs(JobSpec* job, const std::function<bool(size_t index)>& was_program) {
+  for (size_t index = 0; index < job->stages.size(); ++index)
+    if (may_be_program(job->stages[index]) && was_program(index)) make_program(&job->stages[index]);
+}
+
+bool is_revised_verb(const StageSpec& stage) {
+  const VerbDescriptor* verb = verb_of_stage(stage);
+  return verb != nullptr && verb->revision > 0;
+}
+
+// A node that lacks a verb refuses `builtin VERB`, whereas it would take the name alone for a program.
 std::string stage_line(const StageSpec& stage) {
-  std::string line = stage.builtin ? "builtin " : stage.rows ? "--rows " : "";
+  std::string line = stage.builtin || is_revised_verb(stage) ? "builtin " : stage.rows ? "--rows " : "";
   for (const std::string& word : stage.time.words()) absl::StrAppend(&line, quote_word(word), " ");
   if (!stage.arguments.empty()) return absl::StrCat(line, stage.argv[0], " ", stage.arguments);
   for (const std::string& word : stage.argv)

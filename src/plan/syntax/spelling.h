@@ -16,6 +16,11 @@ VerbCall call_of(const StageSpec& stage);                     // It refers to th
 bool is_new_stage(const StageSpec& stage);                    // No release accepts it, whatever its input is.
 bool is_new_on_lines(const StageSpec& stage);                 // No release accepts it after plain lines.
 bool counts_lines(const StageSpec& stage);  // It is an aggregate without arguments, whose key is the line by default.
+bool is_revised_verb(const StageSpec& stage);  // Jobs of revision 0, and the nodes that need those, lack its verb.
+
+// A stored job may have run a program whose name has since become that of a verb. After its text has been parsed again,
+// this turns each such stage back into the program. It asks only about the stages that could be either.
+void keep_programs(JobSpec* job, const std::function<bool(size_t index)>& was_program);
 
 // Adds the job's text and a caret to an error of this stage. See VerbDescriptor::plan_rows for where it points.
 Status at_stage(const JobSpec& job, const StageSpec& stage, const Status& error);

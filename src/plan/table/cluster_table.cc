@@ -186,11 +186,13 @@ Status table_exists(const std::string& name) {
 }
 
 Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call) {
-  RS_CHECK(sink.csv && sink.on_cluster() && header.ends_with('\n'), "the sink is a CSV table with known columns");
   const bool is_stream = sink.scheme == "stream";
+  RS_CHECK(sink.csv && sink.on_cluster() && (header.ends_with('\n') || (header.empty() && !is_stream)),
+           "the sink is a CSV table with known columns, or a file whose header the job writes");
   storage::Target target{is_stream ? TargetKind::kStream : TargetKind::kFile, sink.path, fresh_id};
   RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(call(storage::Create{.target = target, .may_exist = true})));
   target.id = info.id;
+  if (header.empty()) return info.range.end == 0 ? Ok() : table_exists(sink.path);
   if (info.range.end == 0) return append_once(target, header, fresh_id, call);
   if (info.range.first > 0) return Ok();  // Retention has deleted the header, so it cannot be compared.
   RS_ASSIGN_OR_RETURN(head, read_stored(target, 0, std::min<uint64_t>(info.range.end, header.size()), call));

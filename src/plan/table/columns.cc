@@ -47,7 +47,7 @@ std::vector<std::string> names_in_job(const JobSpec& job) {
     const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
     if (verb == nullptr) continue;
     if (verb->type == VerbType::kParse || verb->type == VerbType::kLookup || stage.has_second_input()) break;
-    if (stage.as_typed) {
+    if (stage.as_typed && (verb->column_names == nullptr || verb->parse != nullptr)) {
       add_expression_names(stage, &names, &given);
     } else if (verb->column_names != nullptr) {
       std::ranges::for_each(verb->column_names(stage.argv).value_or(std::vector<std::string>()), add);

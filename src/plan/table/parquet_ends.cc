@@ -11,6 +11,7 @@
 #include "format/data_type.h"
 #include "plan/bind/flat_records.h"
 #include "plan/syntax/job_text.h"
+#include "plan/syntax/spelling.h"
 #include "plan/table/columns.h"
 #include "storage/start.h"
 
@@ -148,9 +149,12 @@ Status check_parquet_sink(const SinkSpec& sink) {
 }
 
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
-  const DataType source = source_columns(job.source);
+  DataType source = source_columns(job.source);
   if (!rows->is_open() || source.children.empty() || std::ranges::any_of(job.stages, &StageSpec::has_second_input))
     return Ok();
+  // These verbs may have removed or renamed columns of the source.
+  const DeclaredType declared = rows->accepts_any_name() ? nullptr : rows->declared_columns();
+  if (declared != nullptr && std::ranges::any_of(job.stages, is_revised_verb)) source = *declared;
   std::vector<RowColumn> columns;
   for (const DataType& column : source.children) {
     if (!rows->has_column(column.name)) return Ok();  // A stage has replaced the rows.

@@ -106,6 +106,7 @@ std::string read_option(const std::string& name, const std::string& value, Table
         "utf-8, windows-1252 or latin-1; UTF-16 is detected by its byte-order mark, and iconv converts others");
   if (name == "ragged") return unless(choose(kTruthNames, value, &to->ragged), "true or false");
   if (name == "formulas") return unless(choose(kFormulaNames, value, &to->guards_formulas), "escape or keep");
+  if (name == "keys") return unless(value == "all" || value == "sample", "all or sample");
   if (name == "escape") return unless(choose(kEscapeNames, value, &to->backslashes.emplace()), "backslash or none");
   if (name == "comment") return unless(read_comment(value, to), "none, or one of the characters # ; % ! / * - @ $ & ~");
   if (name == "glued") return unless(choose(kTruthNames, value, &to->syntax.glued), "true or false");
@@ -147,7 +148,7 @@ std::span<const std::string_view> table_option_names(bool of_sink, TableFormat f
   static constexpr std::string_view kOfSource[] = {"separator", "decimal", "header",     "columns", "encoding",
                                                    "quote",     "ragged",  "offset",     "comment", "escape",
                                                    "formulas",  "records", "directories"};
-  static constexpr std::string_view kOfSink[] = {"separator", "formulas"},
+  static constexpr std::string_view kOfSink[] = {"separator", "formulas", "keys"},
                                     kOfJson[] = {"comment", "records", "directories"};
   if (format == TableFormat::kJson) return std::span(kOfJson).first(of_sink ? 0 : std::size(kOfJson));
   if (of_sink) return kOfSink;

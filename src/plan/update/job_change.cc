@@ -13,6 +13,7 @@
 #include "engine/added_quarantine.h"
 #include "engine/framed/operator_work.h"
 #include "operators/aggregate/aggregate.h"
+#include "operators/flatten/flatten.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/rows/rows.h"
@@ -356,6 +357,19 @@ Status check_same_sink(const ComparedSink& before, const ComparedSink& after) {
   return Ok();
 }
 
+// Returns the group that holds the records of a csv: sink until its header is known, if there is one.
+std::optional<uint32_t> flattening_group(const Graph& graph, const ComparedSink& sink) {
+  const std::vector<TaskId> starts = group_starts(graph);
+  const TaskSpec& writer = graph.tasks[starts[sink.group].value];
+  for (uint32_t group = 0; group < starts.size(); ++group) {
+    const TaskSpec& task = graph.tasks[starts[group].value];
+    if (!task.fold || options_of<FlattenSpec>(*task.fold) == nullptr) continue;
+    for (const OutputSpec& output : task.outputs)
+      if (std::ranges::count(writer.in, output.channels[0]) > 0) return group;
+  }
+  return std::nullopt;
+}
+
 // Fills in the groups of the sinks, and lists those that are added or removed.
 Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChange* change) {
   const std::vector<ComparedSink> old_sinks = sinks_of(before), sinks = sinks_of(after);
@@ -381,6 +395,11 @@ Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChang
     }
     RS_RETURN_IF_ERROR(check_same_sink(*old, sink));
     change->groups[sink.group] = old->group;
+    const std::optional<uint32_t> held = flattening_group(before.graph, *old),
+                                  holds = flattening_group(after.graph, sink);
+    if (held.has_value() != holds.has_value())
+      return update_refused("the output cannot switch between fixed columns and the keys of records");
+    if (holds) change->groups[*holds] = held;
   }
   if (quarantine_group(before.graph) && !quarantine_group(after.graph))
     return update_refused("the quarantine cannot be removed");

@@ -16,6 +16,11 @@ re2::RE2::Options group_options(re2::RE2::Options::Encoding encoding) {
   return options;
 }
 
+// `parse grok` gives its groups such names (operators/table/grok.h).
+std::string verb_of_pattern(std::string_view pattern) {
+  return pattern.find("(?P<grok_0>") != std::string_view::npos ? "parse grok" : "parse regex";
+}
+
 class RegexFormat {
  public:
   explicit RegexFormat(const Parse& parse)
@@ -41,7 +46,7 @@ class RegexFormat {
   }
 
   Status refusal(std::string_view text) const {
-    return no_match(parse_, text, "matched by the pattern of parse regex",
+    return no_match(parse_, text, "matched by the pattern of " + verb_of_pattern(parse_.format.pattern),
                     "to keep such rows, use regexp_extract in set instead");
   }
 
@@ -86,12 +91,14 @@ std::string with_python_groups(std::string_view pattern) {
 }
 
 StatusOr<std::vector<std::string>> regex_columns(std::string_view pattern) {
-  const auto refuse = [](const std::string& problem, const char* next) {
-    return make_error(ErrorId::kVerbUse, "the pattern of parse regex " + problem, {{"next", next}});
+  const auto refuse = [pattern](const std::string& problem, const char* next) {
+    return make_error(ErrorId::kVerbUse, "the pattern of " + verb_of_pattern(pattern) + " " + problem,
+                      {{"next", next}});
   };
   const re2::RE2 regex(with_python_groups(pattern), group_options(re2::RE2::Options::EncodingUTF8));
   if (!regex.ok())
-    return refuse("is invalid: " + regex.error(), "use RE2's syntax, which has no lookaround or backreferences");
+    return refuse("is invalid: " + regex.error().substr(0, 200),
+                  "use RE2's syntax, which has no lookaround or backreferences");
   std::vector<std::string> names;
   std::set<std::string> seen;
   for (const auto& [group, name] : regex.CapturingGroupNames()) {

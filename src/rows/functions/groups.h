@@ -16,6 +16,7 @@ std::span<const Function> pattern_functions();
 std::span<const Function> calendar_functions();
 std::span<const Function> time_format_functions();
 std::span<const Function> json_functions();
+std::span<const Function> member_functions();
 std::span<const Function> cast_functions();
 std::span<const Function> partition_functions();
 std::span<const Function> verb_functions();

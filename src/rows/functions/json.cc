@@ -207,7 +207,8 @@ class FitsColumns {
     if (is_listed && lost.empty()) return Value::of_boolean(true);
     return in.refuse(
         0, {"has " + (lost.empty() ? "a key" : "the key " + lost) + ", for which the CSV header has no column",
-            "the header comes from the first records; select the columns: ... | select A,B > csv:FILE"});
+            "the header comes from the first records; `select` the columns, or on finite input add keys=all after the "
+            "sink"});
   }
 
  private:

@@ -10,6 +10,9 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "format/text/python_text.h"
+#include "operators/flatten/flatten.h"
+#include "operators/limit/limit.h"
+#include "operators/reshape/pivot_verb.h"
 #include "operators/table/run_rows.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/partitioned_output.h"
@@ -232,6 +235,10 @@ class StageTranslator {
     if (options_of<DedupWithinSpec>(*action.verb) != nullptr)
       return cannot_translate("each row's fate depends on that of the rows before it",
                               "for the first row of each period, write: window 1h on TIME | dedup KEY");
+    if (options_of<LimitSpec>(*action.verb) != nullptr)
+      return cannot_translate("the verb `limit` has no translation", "use `top`");
+    if (options_of<PivotSpec>(*action.verb) != nullptr)
+      return cannot_translate("Spark needs to know the columns of `pivot`", "list them: pivot COLUMN in (A, B)");
     if (program_at(number).program != nullptr) return group(number);
     RS_CHECK(action.verb->form() == keys_into_lines_verb()->form(), "the planner inserts no other verb");
     frame.keys.push_back(frame.line);
@@ -337,6 +344,9 @@ class StageTranslator {
 
 StatusOr<Stages> translate_stages(const JobSpec& job, const std::vector<SourceFrame>& sources, bool batches) {
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
+  if (plan.sink().verb != nullptr && options_of<FlattenSpec>(*plan.sink().verb) != nullptr)
+    return not_in_spark("writing JSON records as CSV", "Spark does not flatten them",
+                        "select the columns: ... | select A,B > csv:FILE");
   return StageTranslator(job, plan, sources, batches).translate();
 }
 }  // namespace rs::spark

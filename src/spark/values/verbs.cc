@@ -75,6 +75,15 @@ StatusOr<Value> refuse_flattening(Arguments) {
                       "select the columns: ... | select A,B > csv:FILE");
 }
 
+StatusOr<Value> refuse_member_edits(Arguments) {
+  return not_in_spark("removing or renaming the members of records", "Spark needs fixed columns for that",
+                      "`select` the columns first");
+}
+
+StatusOr<Value> refuse_unpivot(Arguments) {
+  return not_in_spark("`unpivot`", "it has no translation", "run the job without --engine spark");
+}
+
 constexpr Function kVerbFunctions[] = {
     {"number", checked_argument<Value::Accepts::kNumbers>},
     {"summand", checked_argument<Value::Accepts::kNumbers>},
@@ -83,6 +92,9 @@ constexpr Function kVerbFunctions[] = {
     {"order_key", [](Arguments arguments) -> StatusOr<Value> { return arguments[0]; }},
     {"where", short_where},
     {"fits_columns", refuse_flattening},
+    {"edit_members", refuse_member_edits},
+    {"member_pairs", refuse_unpivot},
+    {"nth_argument", refuse_unpivot},
     // Spark has merged the schemas of all objects.
     {"fits_members", [](Arguments) -> StatusOr<Value> { return Value{.type = Type::kBoolean, .code = "F.lit(True)"}; }},
 };
