@@ -59,7 +59,8 @@ bool assigns_name(const StageSpec& stage, const std::string& name) {
   const auto assigns = [&](const rows::ListItem& item) {
     return item.name == name && (item.value.kind != rows::Syntax::Kind::kColumn || item.value.text != name);
   };
-  return std::ranges::any_of(rows::parse_list(stage.arguments).value_or(std::vector<rows::ListItem>()), assigns);
+  size_t end = 0;  // Options may follow the list.
+  return std::ranges::any_of(rows::parse_list(stage.arguments, &end).value_or(std::vector<rows::ListItem>()), assigns);
 }
 
 // A member of a record has no slot until a stage names it, so it is followed by its name.
@@ -69,7 +70,8 @@ void follow_projection(const StageSpec& stage, const RowBuilder& before, const R
     const RowColumn* const old = fixed_column(before, name);
     const RowColumn* const named = fixed_column(after, name);
     if (old == nullptr) {
-      if (after.is_open() ? named != nullptr : named == nullptr || assigns_name(stage, name))
+      const bool is_removed = before.has_column(name) && !after.has_column(name);
+      if (after.is_open() ? named != nullptr || is_removed : named == nullptr || assigns_name(stage, name))
         return lose_unique_key(stage, edge);
     } else if (named == nullptr || named->slot != old->slot) {
       const auto renamed = std::ranges::find(after.columns(), old->slot, &RowColumn::slot);
@@ -105,7 +107,7 @@ void follow_unique_key(const StageSpec& stage, const std::optional<RowBuilder>& 
     return;
   }
   const VerbType type = verb->type;
-  if (type == kAggregate) return follow_aggregate(after, edge);
+  if (type == kAggregate || (type == kPivot && !after.is_open())) return follow_aggregate(after, edge);
   if (type == kDedup || (type == kDistinct && (verb->names_key(stage.argv) || !before->keys().empty()))) {
     type == kDedup ? follow_dedup(stage, *before, edge) : follow_aggregate(after, edge);
     edge->key_recurs |= before->expiry_micros().has_value();
@@ -113,6 +115,8 @@ void follow_unique_key(const StageSpec& stage, const std::optional<RowBuilder>& 
   }
   if (!edge->unique_key) return;
   if (type == kProject && verb->plan_rows != nullptr) return follow_projection(stage, *before, after, edge);
+  const auto is_assigned = [&](const std::string& name) { return assigns_name(stage, name); };
+  if (type == kOver && std::ranges::none_of(*edge->unique_key, is_assigned)) return;
   // The window of a `top` replaces window_start and window_end.
   const bool keeps_key =
       type == kTop ? !before->window() : selects_rows(type) || type == kKey || type == kLookup || type == kDistinct;
