@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/columnar_file.h"
+#include "connectors/range/range.h"
 #include "embedded/run_table.h"
 #include "format/packing.h"
 #include "io/real/real.h"
@@ -101,6 +102,7 @@ StatusOr<InputSize> remote_size(size_t input, const SourceSpec& source, ClusterE
 StatusOr<InputSize> inspect_input(size_t input, const InspectionDeps& deps, JobSpec* job) {
   RS_CHECK(input < job->inputs() && deps.files != nullptr, "the job has this input");
   SourceSpec& source = job->source_of(input);
+  if (source.is_generated()) return size_in_cluster(source, nullptr);
   if (!source.on_cluster() && !source.unbounded()) return inspect_fixed_files(input, deps.files, job);
   if (!source.on_cluster()) RS_RETURN_IF_ERROR(list_needed_inputs(*job, input, *deps.files).status());
   const RunOptions options{.job = *job, .connect = deps.connect};
@@ -119,6 +121,7 @@ StatusOr<InputSize> inspect_input(size_t input, const InspectionDeps& deps, JobS
 }
 
 InputSize size_in_cluster(const SourceSpec& source, const StorageCall& call) {
+  if (source.is_generated()) return {range_file(source).at_start.size, range_count(source)};
   if (!source.on_cluster() || is_live(source)) return {};
   const std::vector<InputFile> files = list_cluster_files(source, call).value_or(std::vector<InputFile>());
   if (files.empty()) return {};

@@ -22,5 +22,6 @@ struct InspectionDeps {
 // Errors: those with which `rainstorm run` would refuse the source.
 StatusOr<InputSize> inspect_input(size_t input, const InspectionDeps& deps, JobSpec* job);
 
-InputSize size_in_cluster(const SourceSpec& source, const StorageCall& call);  // Zeros if it cannot be found out.
+// Returns zeros if the size cannot be found out. A generated source needs no `call`.
+InputSize size_in_cluster(const SourceSpec& source, const StorageCall& call);
 }  // namespace rs

@@ -137,7 +137,10 @@ export async function writesPreviewsAndSubmitsSql(context: Context) {
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: "totals" }).waitFor();
   await see(page.locator(".title .state"), "finished");
-  assert.match(await cluster.run("jobs", "totals"), /query +SELECT city, sum\(amount\) AS total/);
+  await see(page.getByLabel("Query"), "'csv:hydfs:cities.csv'");
+  await shoot("job-sql");
+  await button(page, "Copy to editor").click();
+  assert.match(await editor.inputValue(), /^SELECT city, sum/);
 }
 
 // test/https verifies the certificate. This step shows that a browser can use it, and that the page works behind it.

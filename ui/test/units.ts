@@ -8,6 +8,7 @@ import { steps, tokenize } from "../src/components/job_text";
 import { errorRange, withSource, withStage } from "../src/editor/draft";
 import { bytes, compact, dateTime, duration, rate } from "../src/format";
 import { appendHistory } from "../src/job/history";
+import { queryBehind } from "../src/job/query";
 import { averageFlow, movingAverage } from "../src/job/smoothing";
 import { measureColumns, newestFirst, windowSeries } from "../src/job/windows";
 
@@ -107,6 +108,13 @@ void test("SQL has its keywords, strings and comments marked, and a pipeline is 
   assert.deepEqual(marked("verb"), ["select", "From"]);
   assert.deepEqual(marked("comment"), ["-- it's new", "/* 🌧"]);
   assert.deepEqual(steps("select a | count"), ["select a", "count"]);
+});
+
+void test("a job shows the latest query that was compiled to its text", () => {
+  const long = "x".repeat(4087);
+  const entries = [["old", "a | b"], ["new", "a | b"], ["other", "a"], ["long", `${long}\uFFFD`]] as const;
+  const behind = (text: string) => queryBehind(text, entries.map(([query, text]) => ({ query, text })));
+  assert.deepEqual(["a | b", "a | c", `${long}é and more`].map(behind), ["new", undefined, "long"]);
 });
 
 void test("the guide's sources go after FROM in a query", () => {

@@ -22,6 +22,8 @@ std::string queries_file(const std::string& name) {
   return std::string(kJobFolder) + "queries/" + name;
 }
 
+std::string queries_target(const std::string& name) { return "/api/v1/files/" + encode_component(queries_file(name)); }
+
 // A record keeps only the beginning of a text, and may end within a character.
 std::string recorded_part(const std::string& text) { return as_utf8(as_utf8(text).substr(0, kMostRecordText - 8)); }
 
@@ -92,10 +94,15 @@ Status keep_named_query(const std::string& name, const NamedQuery& entry, ApiCli
 }
 
 void forget_named_queries(const std::string& name, ApiClient* client) {
-  client->send({.method = "DELETE", .target = "/api/v1/files/" + encode_component(queries_file(name))}).IgnoreError();
+  if (client->send({.target = queries_target(name)}).ok())
+    client->send({.method = "DELETE", .target = queries_target(name)}).IgnoreError();
 }
 
+// The state of a job is needed most while its cluster cannot serve files, so this does not wait long for one.
 std::string query_of_job(const Json& job, ApiClient* client) {
+  constexpr int64_t kAnswerMs = 1'000;
+  const std::string name = text_in(job, "name");
+  if (name.empty() || !client->send({.target = queries_target(name), .answer_ms = kAnswerMs}).ok()) return "";
   const StatusOr<std::vector<NamedQuery>> known = queries_behind(job, client);
   return known.ok() && !known->empty() ? known->back().query : "";
 }

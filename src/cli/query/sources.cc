@@ -64,7 +64,7 @@ sql::InspectSource sources_of_submit(const Console& console, ApiClient* client) 
 StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpec* job) {
   SourceSpec& source = job->source_of(input);
   RS_CHECK(source.on_cluster(), "a node reads no local file");
-  if (source.format != TableFormat::kNone) {
+  if (source.format != TableFormat::kNone && !source.is_generated()) {
     JobSpec sampled{.source = source};
     if (job->pipelines() == 1) sampled.stages = job->stages;
     RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &sampled));

@@ -91,14 +91,15 @@ function RescaleDialog({ job, stages, onClose }: ActionProps & { stages: Stage[]
   );
 }
 
-export function Actions({ metrics: { job, stages } }: { metrics: JobMetrics }) {
+/** `text` is the job as its author wrote it. */
+export function Actions({ metrics: { job, stages }, text }: { metrics: JobMetrics; text: string }) {
   const [open, setOpen] = useState<"stop" | "resume" | "rescale">();
   const { read_only } = useSession();
   const rescalable = stages.filter((stage) => stage.rescalable);
   const dialog = { job, onClose: () => setOpen(undefined) };
   return (
     <div class="tools">
-      <button onClick={() => openInEditor(job.text)}>Copy to editor</button>
+      <button onClick={() => openInEditor(text)}>Copy to editor</button>
       {!read_only && !hasEnded(job) && rescalable.length > 0 && <button onClick={() => setOpen("rescale")}>Rescale</button>}
       {!read_only && !hasEnded(job) && <button onClick={() => setOpen("stop")}>Stop</button>}
       {!read_only && job.resumable_until && (

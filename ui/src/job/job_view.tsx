@@ -16,6 +16,7 @@ import { Actions } from "./actions";
 import { appendHistory } from "./history";
 import { LogsTab } from "./logs";
 import { OverviewTab } from "./overview";
+import { useQuery } from "./query";
 import { RefusedTab, ResultsTab } from "./results";
 import { ScalingTab } from "./scaling";
 import { AVERAGED_SAMPLES, averageFlow, type Flow } from "./smoothing";
@@ -99,6 +100,7 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
   const { single_job } = useSession();
   const { job } = metrics;
   const [notes] = useState(() => takeSubmissionNotes(job.job));
+  const query = useQuery(job, !single_job);
   const tabs = tabsOf(metrics).filter(({ needsCluster }) => !(needsCluster && single_job));
   const current = tabs.find(({ path }) => path === tab) ?? tabs[0];
   return (
@@ -109,8 +111,13 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           <StateBadge state={job.state} />
           {job.changing && <span class="badge info">changing</span>}
           <span class="muted summary">{summaryOf(job).join(" · ")}</span>
-          {!single_job && <Actions metrics={metrics} />}
+          {!single_job && <Actions metrics={metrics} text={query ?? job.text} />}
         </header>
+        {query && (
+          <pre class="job-text" aria-label="Query">
+            <JobText text={query} />
+          </pre>
+        )}
         <pre class="job-text">
           <JobText text={job.text} />
         </pre>
