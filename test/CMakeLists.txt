@@ -62,6 +62,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(rows TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/rows --binary $<TARGET_FILE:rainstorm>)
     rs_test(records TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/records --binary $<TARGET_FILE:rainstorm>)
     rs_test(windows TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/windows --binary $<TARGET_FILE:rainstorm>)
+    rs_test(over TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/over --binary $<TARGET_FILE:rainstorm>)
     rs_test(branches TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/branches --binary $<TARGET_FILE:rainstorm>)
     rs_test(branches_long TIMEOUT 3600 LABEL job LONG CLUSTER
             COMMAND ${tests}/branches --long --binary $<TARGET_FILE:rainstorm>)

@@ -85,45 +85,62 @@ class FrameExtreme final : public FrameAggregate {
   size_t text_bytes_ = 0;
 };
 
-// Shows each value to another aggregate only once. Values are compared as text, as in `stats`.
+// Shows each value to another aggregate only once. A count compares values as text, as in `stats`. The others take
+// numbers and compare them by value, so of 1.5 and 1.50 the one that came first stands for both.
 class DistinctValues final : public FrameAggregate {
  public:
-  explicit DistinctValues(std::unique_ptr<FrameAggregate> inner) : inner_(std::move(inner)) {}
+  DistinctValues(const WindowCall& call, std::unique_ptr<FrameAggregate> inner)
+      : counts_(call.kind == WindowCall::Kind::kCount), inner_(std::move(inner)) {}
 
   void add(const FrameRow& row) override {
-    if (count(rows::to_text(row.value, row.arena)) == 1) inner_->add(row);
+    Seen& seen = find_or_add(identity(row));
+    if (++seen.rows > 1) return;
+    if (!counts_) seen.typed = typed_text(row.value);
+    inner_->add(row);
   }
   void remove(const FrameRow& row) override {
-    const auto found = counts_.find(std::string(rows::to_text(row.value, row.arena)));
-    RS_CHECK(found != counts_.end(), "the row has been added");
-    if (--found->second > 0) return;
+    const auto found = seen_.find(identity(row));
+    RS_CHECK(found != seen_.end(), "the row has been added");
+    if (--found->second.rows > 0) return;
+    inner_->remove({.value = rows::read_typed(found->second.typed, row.arena).value_or(rows::Value())});
     bytes_ -= kEntryBytes + found->first.size();
-    counts_.erase(found);
-    inner_->remove(row);
+    seen_.erase(found);
   }
   std::optional<rows::Value> result(rows::Arena* arena) override { return inner_->result(arena); }
   size_t bytes() const override { return sizeof *this + bytes_ + inner_->bytes(); }
 
   void write(std::string* out) const override {
-    put_varint(out, counts_.size());
-    for (const auto& entry : counts_) put_string(out, entry.first);
+    put_varint(out, seen_.size());
+    for (const auto& entry : seen_) put_string(out, entry.first);
     inner_->write(out);
   }
   bool read(ByteReader& in) override {
-    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) count(in.string());
+    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) find_or_add(std::string(in.string())).rows = 1;
     return inner_->read(in);
   }
 
  private:
-  static constexpr size_t kEntryBytes = 80;
-  uint64_t count(std::string_view text) {
-    const auto [entry, is_new] = counts_.try_emplace(std::string(text), 0);
-    if (is_new) bytes_ += kEntryBytes + text.size();
-    return ++entry->second;
+  static constexpr size_t kEntryBytes = 112;
+  struct Seen {
+    uint64_t rows = 0;
+    std::string typed;  // What the other aggregate has got, unless that is a count.
+  };
+
+  std::string identity(const FrameRow& row) const {
+    if (counts_) return std::string(rows::to_text(row.value, row.arena));
+    std::string key;
+    rows::put_order_key(row.value, false, &key);
+    return key;
+  }
+  Seen& find_or_add(std::string key) {
+    const auto [entry, is_new] = seen_.try_emplace(std::move(key));
+    if (is_new) bytes_ += kEntryBytes + entry->first.size();
+    return entry->second;
   }
 
+  const bool counts_;
   const std::unique_ptr<FrameAggregate> inner_;
-  std::unordered_map<std::string, uint64_t> counts_;
+  std::unordered_map<std::string, Seen> seen_;
   size_t bytes_ = 0;
 };
 
@@ -140,7 +157,7 @@ std::unique_ptr<FrameAggregate> make_plain_aggregate(const WindowCall& call) {
 std::unique_ptr<FrameAggregate> make_frame_aggregate(const WindowCall& call) {
   RS_CHECK(call.has_aggregate(), "a ranking function has no frame");
   std::unique_ptr<FrameAggregate> aggregate = make_plain_aggregate(call);
-  if (call.is_distinct) return std::make_unique<DistinctValues>(std::move(aggregate));
+  if (call.is_distinct) return std::make_unique<DistinctValues>(call, std::move(aggregate));
   return aggregate;
 }
 

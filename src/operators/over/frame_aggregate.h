@@ -18,8 +18,8 @@ struct FrameRow {
   rows::Arena* arena = nullptr;
 };
 
-// The result depends only on the rows that are in the frame, and not on those that have left it. A moving frame is
-// therefore restored by adding its rows again.
+// The value of the result depends only on the rows that are in the frame, and not on those that have left it. A moving
+// frame is therefore restored by adding its rows again.
 class FrameAggregate {
  public:
   virtual ~FrameAggregate() = default;

@@ -184,14 +184,13 @@ class OverPlanner {
 
   Status choose_mode() {
     const bool has_order = !window_.order.empty();
-    const auto bound = std::ranges::find_if(keys_, [this](const RowColumn& key) {
-      return rows_.is_window_bound(key.slot) && rows_.lag_of(key.slot).value_or(-1) >= 0;
-    });
+    const auto bound =
+        std::ranges::find_if(keys_, [this](const RowColumn& key) { return rows_.is_window_bound(key.slot); });
     // The results of an aggregate or a join come in no defined order.
     spec_.ties_follow_input = !has_order || (!rows_.facts.aggregated && rows_.joins() == 0);
     if (bound != keys_.end() && (is_live_ || options_.delay_micros)) {
       spec_.mode = Mode::kEachEpoch;
-      time_ = *bound;
+      choose_window_time(*bound);
       return Ok();
     }
     if (!has_order && (options_.delay_micros || options_.idle_micros))
@@ -206,6 +205,14 @@ class OverPlanner {
     return has_order ? choose_time(window_.order.front()) : Ok();
   }
 
+  // Such a stage needs no watermark, but passes one on. That of the window's start serves later windows on either
+  // bound.
+  void choose_window_time(const RowColumn& key) {
+    if (rows_.lag_of(key.slot)) time_ = key;
+    for (const RowColumn& column : rows_.columns())
+      if (rows_.is_window_bound(column.slot) && rows_.lag_of(column.slot) == kWithinWindow) time_ = column;
+  }
+
   bool has_time_options() const { return options_.delay_micros || options_.idle_micros; }
 
   Status choose_time(const rows::OrderKey& key) {
@@ -215,7 +222,7 @@ class OverPlanner {
     const rows::Type type = column.type.value_or(rows::Type::kTime);
     if (type == rows::Type::kBoolean || type == rows::Type::kDuration || type == rows::Type::kNull ||
         (stats::is_numeric(type) && !has_time_options() && !rows_.lag_of(column.slot)))
-      return refuse_live(trees_[0], "`" + column.name + "` is not a time, so a new row could change earlier results");
+      return refuse_live(trees_[0], "`" + column.name + "` is not a time; if it is a Unix time, add delay=5s");
     time_ = std::move(column);
     return Ok();
   }
@@ -253,16 +260,14 @@ class OverPlanner {
   // What is known about the times in the rows still holds if they leave in the epoch in which they came (T7).
   void update_time_marks() {
     if (spec_.mode == Mode::kArrival && wait_micros(spec_)) return;
-    std::vector<std::pair<rows::Slot, int64_t>> bounds;
-    for (const RowColumn& column : rows_.columns()) {
-      const int64_t lag = rows_.lag_of(column.slot).value_or(-1);
-      if (spec_.mode == Mode::kEachEpoch && rows_.is_window_bound(column.slot) && lag >= 0)
-        bounds.emplace_back(column.slot, column.slot == time_.value().slot ? 0 : lag);
-    }
+    const RowBuilder before = rows_;
     rows_.forget_time_marks();
-    for (const auto& [slot, lag] : bounds) {
-      rows_.set_lag(slot, lag);
-      rows_.set_window_bound(slot);
+    if (spec_.mode != Mode::kEachEpoch) return;
+    if (const std::optional<rows::Slot> window = before.inherited_window()) rows_.set_window_bound(*window);
+    for (const RowColumn& column : before.columns()) {
+      if (!before.is_window_bound(column.slot)) continue;
+      rows_.set_window_bound(column.slot);
+      if (time_ && (column.slot == time_->slot || before.lag_of(column.slot) == 0)) rows_.set_lag(column.slot, 0);
     }
   }
 

@@ -40,8 +40,9 @@ std::vector<rows::Slot> used_slots(const OverSpec& spec) {
 }
 
 bool is_valid(const OverSpec& spec) {
-  const bool needs_time = spec.mode == OverSpec::Mode::kEventTime || spec.mode == OverSpec::Mode::kEachEpoch;
-  return !spec.calls.empty() && spec.time.has_value() == needs_time &&
+  const bool fits_mode =
+      spec.mode == OverSpec::Mode::kEachEpoch || spec.time.has_value() == (spec.mode == OverSpec::Mode::kEventTime);
+  return !spec.calls.empty() && fits_mode &&
          std::ranges::all_of(spec.calls, [&](const WindowCall& call) { return is_valid_call(call, spec); });
 }
 
@@ -78,8 +79,9 @@ std::string describe_state(const OverSpec& spec) {
   if (spec.mode == OverSpec::Mode::kEachEpoch) return "keeps the rows of a window only while it closes";
   if (const std::optional<int64_t> reach = reach_micros(spec)) {
     char text[64];
+    const int64_t rounded = (*reach + 1) / 1000 * 1000;  // The frame of moving_sum(x, 5m) is 1us shorter than that.
     return absl::StrCat("keeps the rows of the frames, and forgets a key ",
-                        std::string(text, rows::print_duration(*reach, text)), " after its last result");
+                        std::string(text, rows::print_duration(rounded, text)), " after its last result");
   }
   if (std::ranges::any_of(spec.calls, keeps_all_values))
     return "keeps all different values of each key, which grow without bound";

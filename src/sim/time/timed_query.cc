@@ -102,6 +102,33 @@ ResultLines dedup_lines(const TimedRows& rows) {
   return lines;
 }
 
+// Gives each row the sum of the ids of its key from `before` its time to `after` it.
+TimedRows moving_sums(const TimedRows& rows, int64_t before, int64_t after) {
+  TimedRows sums;
+  for (const TimedRow& row : rows) {
+    TimedRow& sum = sums.emplace_back(TimedRow{row.key, row.time, 0});
+    for (const TimedRow& other : rows)
+      if (other.key == row.key && other.time >= row.time - before && other.time <= row.time + after) sum.id += other.id;
+  }
+  return sums;
+}
+
+ResultLines neighbour_lines(const TimedRows& input) {
+  TimedRows rows = input;
+  std::ranges::sort(rows, {}, [](const TimedRow& row) { return std::tuple(row.key, row.time, row.id); });
+  int64_t total = 0;
+  ResultLines lines;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const auto id_at = [&](size_t at) { return at < rows.size() && rows[at].key == rows[i].key ? rows[at].id : 0; };
+    total = rows[i].id + (id_at(i - 1) != 0 ? total : 0);
+    lines.push_back(absl::StrCat(rows[i].id, ",", id_at(i - 1), ",", id_at(i + 1), ",", total, ",",
+                                 std::max({id_at(i - 2), id_at(i - 1), rows[i].id})));
+  }
+  return lines;
+}
+
+ResultLines range_lines(const TimedRows& rows) { return window_lines(moving_sums(rows, kReach, kHop), kHop, kHop); }
+
 ResultLines total_lines(const TimedRows& rows) {
   std::map<int64_t, TimedRows> groups;
   for (const TimedRow& row : rows) groups[row.time].push_back(row);
@@ -170,6 +197,19 @@ const std::map<std::string, QueryForm>& query_forms() {
         1, of_one_input<session_start_lines>}},
       {"top", {"window 12ms every 4ms on t DELAY | SUMS | top 1 s ties | WINDOWS", kHop, of_one_input<top_lines>}},
       {"dedup", {"TASKS dedup k within 5ms of t DELAY | select id", 1, of_one_input<dedup_lines>}},
+      {"neighbours",
+       {"by k | TASKS set a = lag(id, 1, 0) ORDER, b = lead(id, 1, 0) ORDER, c = sum(id) ORDER, "
+        "d = moving_max(id, 3) ORDER DELAY | select id, a, b, c, d",
+        1, of_one_input<neighbour_lines>}},
+      {"ranges",
+       {"by k | TASKS set id = sum(id) over (order by t range between 5ms preceding and 4ms following) DELAY | "
+        "window 4ms on t | SUMS | WINDOWS",
+        1, of_one_input<range_lines>}},
+      {"ranked_windows",
+       {"window 12ms every 4ms on t DELAY | SUMS | by window_start | TASKS set r = rank() over (order by s desc) DELAY "
+        "| "
+        "where r = 1 | WINDOWS",
+        kHop, of_one_input<top_lines>}},
       {"totals", {"by t | TASKS stats n=count(), s=sum(id)", 1, of_one_input<total_lines>}},
       {"inner", {"TASKS join RIGHT on k | PAIRS", 1, join_lines<any_times, false>}},
       {"left", {"TASKS join left RIGHT on k | PAIRS", 1, join_lines<any_times, true>}},
@@ -206,6 +246,7 @@ std::string TimedQuery::text(const std::vector<std::string>& sources, uint64_t t
       query_forms().at(name).stages,
       {{"SUMS", "by k | TASKS stats n=count(), s=sum(id)"},
        {"WINDOWS", "set a = epoch_ms(window_start), b = epoch_ms(window_end) | select a, b, k, n, s"},
+       {"ORDER", "over (order by t, id)"},
        {"PAIRS", "set partner = coalesce(other, 0) | select id, partner"},
        {"RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other)")},
        {" DELAY", has_delay ? " delay=3ms" : ""}});
