@@ -68,8 +68,9 @@ Table Binder::source(const Name& text, bool is_pipe) {
   if (described->has_records) {
     const std::set<std::string> names(described->names.begin(), described->names.end());
     for (const std::vector<std::string>& path : typed_paths_) {
-      if (names.contains(path[0]) ? path.size() > 1 : !described->has_all_names)
-        add(path, names.contains(path[0]) ? Visibility::kMember : Visibility::kUnseen);
+      const bool is_known = names.contains(path[0]) || names.contains(absl::StrJoin(path, "."));
+      if (is_known ? path.size() > 1 : !described->has_all_names)
+        add(path, is_known ? Visibility::kMember : Visibility::kUnseen);
     }
   }
   builder_.spend(table.columns.size(), text.at);

@@ -64,6 +64,17 @@ Type type_of_declared(const DataType& declared) {
   return declared.kind == kText ? Type::kText : declared.kind == kDate ? Type::kDate : Type::kAny;
 }
 
+// A sample lists objects and their members, so a name with a dot is a key of its own unless it extends another.
+std::vector<std::string> top_level_names(std::vector<std::string> paths) {
+  const std::set<std::string> all(paths.begin(), paths.end());
+  std::erase_if(paths, [&all](const std::string& path) {
+    for (size_t dot = path.find('.'); dot != path.npos; dot = path.find('.', dot + 1))
+      if (all.contains(path.substr(0, dot))) return true;
+    return false;
+  });
+  return paths;
+}
+
 void describe_columns(const JobSpec& job, const LogicalPlan& plan, Source* source) {
   const Edge& edge = plan.sink().output;
   source->has_records = edge.form == Edge::Form::kRecords;
@@ -78,8 +89,7 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, Source* sourc
   };
   const std::optional<SourceTable>& table = job.source.table;
   const bool has_sample = source->has_records && table && std::ranges::all_of(job.stages, keeps_members);
-  if (has_sample)
-    for (const std::string& path : table->names) add(path.substr(0, path.find('.')));
+  if (has_sample) std::ranges::for_each(top_level_names(table->names), add);
   source->has_all_names = !source->has_records || (has_sample && table->has_all_names && !table->names.empty());
   for (const Edge::Column& column : edge.columns) add(column.name);
   if (!table || !job.stages.empty()) return;
@@ -95,7 +105,9 @@ StatusOr<Source> describe_source(const std::string& text, bool is_job, const Ins
   if (!job.sink.is_stdout() || job.sink.is_table())
     return make_error(ErrorId::kQuery, "a source cannot have a sink", {{"next", "write COPY (SELECT ...) TO 'SINK'"}});
   Source source{.job = one_line(job), .is_live = job.unbounded()};
+  job.sink.csv = true;  // For such a sink, the names of JSON are listed in the order of the records.
   RS_ASSIGN_OR_RETURN(size, inspect(&job));
+  job.sink.csv = false;
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
   describe_columns(job, plan, &source);
   source.has_windows = plan.sink().output.windowed;

@@ -64,7 +64,7 @@ Expr later_by(Expr time, int64_t micros) {
 // `within` is symmetric. An inner join filters afterwards, and a left join moves one time to the middle of the range.
 std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, const Pipeline& left, const Pipeline& right,
                                                       JoinConditions* split) {
-  if (!join.inputs[0]->is_live || !join.inputs[1]->is_live) return std::nullopt;
+  if (join.inputs[0]->is_live != join.inputs[1]->is_live) return std::nullopt;
   const auto has_watermark = [this](const Expr& time, const Pipeline& rows) {
     return time.is_column() && (rows.times.contains(time.column) || !delay_option(time).empty());
   };
@@ -74,6 +74,7 @@ std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, cons
   for (const Expr& condition : split->others) note_difference(condition, columns_of(*join.inputs[0]), &differences);
   for (const TimeDifference& each : differences) {
     if (!each.least || !each.most || !each.has_interval || *each.least > *each.most) continue;
+    if (!join.is_live && !(has_watermark(each.left, left) && has_watermark(each.right, right))) continue;
     const std::string delay = delay_option(delay_option(each.left).empty() ? each.right : each.left);
     if (join.join == JoinKind::kInner)
       return TimeBound{each.left, each.right, std::max(std::abs(*each.least), std::abs(*each.most)), delay};

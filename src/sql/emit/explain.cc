@@ -1,4 +1,5 @@
 // The output of EXPLAIN.
+#include <algorithm>
 #include <cmath>
 
 #include "absl/strings/str_cat.h"
@@ -46,7 +47,15 @@ class Describer {
 
  private:
   std::string spell(const Expr& value) const {
-    return expr_text(value, [this](const Expr& column) { return builder_.facts(column.column).name; });
+    return expr_text(value, [this](const Expr& column) { return name_of(column.column); });
+  }
+  // Different columns of one name are numbered within a line.
+  std::string name_of(ColumnId id) const {
+    const std::string& name = builder_.facts(id).name;
+    std::vector<ColumnId>& ids = namesakes_[name];
+    const auto index = std::ranges::find(ids, id) - ids.begin();
+    if (index == std::ssize(ids)) ids.push_back(id);
+    return index == 0 ? name : absl::StrCat(name, "#", index + 1);
   }
   static std::string joined(const std::vector<std::string>& parts, const char* lead) {
     return parts.empty() ? "" : lead + absl::StrJoin(parts, ", ");
@@ -80,6 +89,7 @@ class Describer {
 
   const PlanBuilder& builder_;
   const ColumnSet& needed_;
+  mutable std::map<std::string, std::vector<ColumnId>> namesakes_;
 };
 }  // namespace
 
@@ -106,7 +116,7 @@ void Emitter::explain(const Relation& relation, size_t depth, std::map<const Rel
   text->append(2 * depth, ' ');
   if (is_shared) absl::StrAppend(text, "#", shown->emplace(&relation, shown->size() + 1).first->second, " ");
   absl::StrAppend(text, Describer(builder_, needed_.at(&relation)).describe(relation), "  [",
-                  relation.is_live ? "live" : absl::StrCat("about ", std::llround(relation.rows), " rows"));
+                  relation.is_live ? "live" : absl::StrCat("rows: about ", std::llround(relation.rows)));
   if (const auto state = states_.find(&relation); state != states_.end())
     absl::StrAppend(text, "; keeps ", state->second);
   *text += "]\n";
