@@ -64,7 +64,8 @@ class Generator:
 
         def of(wanted: str = kind) -> str:
             return self.value(columns, wanted, depth - 1)
-        forms = {"int": [lambda: f"({of()} {self.pick('+', '-', '*', '//', '%')} {of()})", lambda: f"length({of('text')})",
+        forms = {"int": [lambda: f"({of()} {self.pick('+', '-', '*')} {of()})", lambda: f"length({of('text')})",
+                         lambda: f"({of()} {self.pick('//', '%')} nullif({of()}, 0))",
                          lambda: f"({of('date')} - {of('date')})", lambda: f"extract(day FROM {of('date')})"],
                  "decimal": [lambda: f"({of()} {self.pick('+', '-')} {of()})", lambda: f"({of()} * {of('int')})",
                              lambda: f"abs({of()})"],

@@ -32,15 +32,18 @@ std::string times(const std::string& text, size_t count) {
 
 TEST(CompileSql, JoinsTheSmallTablesFirstAndNeverWithoutAKey) {
   const std::string plan =
-      compiled("SELECT s FROM big, tiny, small WHERE big.k = small.k AND small.m = tiny.m AND tiny.w = 'x'")->explanation;
+      compiled("SELECT s FROM big, tiny, small WHERE big.k = small.k AND small.m = tiny.m AND tiny.w = 'x'")
+          ->explanation;
   EXPECT_LT(plan.find("\n  join on (k = k#2)"), plan.find("\n    join on (m = m#2)")) << plan;
   EXPECT_NE(plan.find("\n    join on (m = m#2)"), std::string::npos) << plan;
   EXPECT_NE(plan.find("scan json:big for k, s "), std::string::npos) << plan;
 }
 
 TEST(CompileSql, FindsTheKeyThatAllTermsOfAnOrShare) {
-  const std::string plan =
-      compiled("SELECT s FROM big, small WHERE (big.k = small.k AND m = 1 AND s = 2) OR (big.k = small.k AND m = 3 AND s = 4)")->explanation;
+  const std::string plan = compiled(
+                               "SELECT s FROM big, small WHERE (big.k = small.k AND m = 1 AND s = 2) OR (big.k = "
+                               "small.k AND m = 3 AND s = 4)")
+                               ->explanation;
   EXPECT_NE(plan.find("join on (k = k#2), "), std::string::npos) << plan;
   EXPECT_NE(plan.find("filter ((cast_integer(m) = 1) or (cast_integer(m) = 3))"), std::string::npos) << plan;
 }
@@ -65,10 +68,14 @@ TEST(CompileSql, RefusesWhatExceedsItsLimits) {
 // Words of valid queries are replaced, dropped and repeated. What still compiles must be a job that the verbs accept.
 TEST(CompileSql, DamagedQueriesCompileOrHaveACaret) {
   const std::vector<std::string> queries = {
-      "SELECT w , count ( DISTINCT k ) FILTER ( WHERE s > 1 ) , median ( s ) FROM big GROUP BY ROLLUP ( w , k ) HAVING sum ( s ) > 2 ORDER BY 1 DESC LIMIT 3 OFFSET 1",
-      "SELECT * FROM big a FULL JOIN small b USING ( k ) WHERE s NOT IN ( SELECT m FROM tiny WHERE tiny.w < a.w ) UNION ALL BY NAME VALUES ( 1 , 2 )",
-      "WITH x AS ( SELECT window_end , max ( s ) AS m FROM hop ( big , t , 5s , 1m , delay => '1s' ) GROUP BY ALL ) SELECT lag ( m , 1 ) OVER w FROM x WINDOW w AS ( ORDER BY window_end ROWS 2 PRECEDING ) QUALIFY m > 0",
-      "COPY ( SELECT DISTINCT ON ( a.k ) a.* , u FROM big a ASOF LEFT JOIN big b ON a.k = b.k AND a.t >= b.t , UNNEST ( [ 1 , 2 ] ) u WHERE EXISTS ( SELECT 1 FROM range ( 3 ) LIMIT 1 ) ) TO 'out.csv'"};
+      "SELECT w , count ( DISTINCT k ) FILTER ( WHERE s > 1 ) , median ( s ) FROM big GROUP BY ROLLUP ( w , k ) HAVING "
+      "sum ( s ) > 2 ORDER BY 1 DESC LIMIT 3 OFFSET 1",
+      "SELECT * FROM big a FULL JOIN small b USING ( k ) WHERE s NOT IN ( SELECT m FROM tiny WHERE tiny.w < a.w ) "
+      "UNION ALL BY NAME VALUES ( 1 , 2 )",
+      "WITH x AS ( SELECT window_end , max ( s ) AS m FROM hop ( big , t , 5s , 1m , delay => '1s' ) GROUP BY ALL ) "
+      "SELECT lag ( m , 1 ) OVER w FROM x WINDOW w AS ( ORDER BY window_end ROWS 2 PRECEDING ) QUALIFY m > 0",
+      "COPY ( SELECT DISTINCT ON ( a.k ) a.* , u FROM big a ASOF LEFT JOIN big b ON a.k = b.k AND a.t >= b.t , UNNEST "
+      "( [ 1 , 2 ] ) u WHERE EXISTS ( SELECT 1 FROM range ( 3 ) LIMIT 1 ) ) TO 'out.csv'"};
   std::vector<std::string> words = absl::StrSplit(absl::StrJoin(queries, " "), ' ');
   std::mt19937 random(49);
   size_t accepted = 0;

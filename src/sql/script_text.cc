@@ -12,19 +12,20 @@ rows::Lexeme word_after(std::string_view text, size_t at) { return rows::next_le
 
 // `select` and `set` are also verbs, and a job without a source may begin with them.
 bool looks_like_sql(std::string_view text) {
-  if (text.size() > kMaxScriptBytes) text = text.substr(0, kMaxScriptBytes);
+  text = text.substr(0, kMaxScriptBytes);
   const rows::Lexeme first = word_after(text, text.starts_with("\xef\xbb\xbf") ? 3 : 0);
   constexpr std::string_view kFirstWords[] = {"with",   "create", "copy", "explain", "from",
                                               "values", "select", "set",  "("};
   if (std::ranges::count(kFirstWords, std::string_view(first.keyword)) == 0) return false;
   if (first.keyword == "(" || (first.text != first.keyword && first.end < text.size())) return true;
-  constexpr std::string_view kLaterWords[] = {"from", "select", ";"};
+  const bool takes_source = first.keyword == "from" || first.keyword == "copy";
+  int depth = 0;
   for (rows::Lexeme word = word_after(text, first.end); word.kind != rows::Lexeme::Kind::kEnd;
        word = word_after(text, word.end)) {
-    if (text[word.begin] == '|' && word.keyword != "||") return false;
-    const bool names_source =
-        word.kind == rows::Lexeme::Kind::kText && (first.keyword == "from" || first.keyword == "copy");
-    if (names_source || std::ranges::count(kLaterWords, std::string_view(word.keyword)) > 0) return true;
+    if (word.kind == rows::Lexeme::Kind::kInvalid) return false;  // Such as a pipe, or the colon of a sink.
+    depth += (word.keyword == "(") - (word.keyword == ")");
+    if (word.keyword == "select" || word.keyword == ";" || (word.keyword == "from" && depth == 0)) return true;
+    if (takes_source && word.kind == rows::Lexeme::Kind::kText) return true;
   }
   return false;
 }

@@ -46,7 +46,10 @@ Syntax SyntaxParser::with_null_treatment(Syntax function) {
 
 Syntax SyntaxParser::with_call_clauses(Syntax function) {
   const uint32_t place = function.at;
-  function = with_null_treatment(std::move(function));
+  // Before a closing parenthesis, `ignore nulls` belongs to the enclosing call.
+  const bool has_words = at("ignore") || at("respect");
+  if (has_words && next_lexeme(text_, std::max(peek().end, token_.end), dialect_).keyword != ")")
+    function = with_null_treatment(std::move(function));
   if (at("filter") && peek().keyword == "(") {
     advance();
     const uint32_t opened = token_.begin;

@@ -137,12 +137,7 @@ Expr bind_function(std::string name, std::vector<Expr> arguments, uint32_t at, P
   if (name == "mod" && arguments.size() == 2) name = "%";
   if (name == "nvl") name = "coalesce";
   if (std::optional<Expr> result = date_arithmetic(name, arguments)) return *std::move(result);
-  const bool may_be_zero = !arguments.empty() && (!arguments.back().is_literal() ||
-                                                  arguments.back().text.find_first_of("123456789") == name.npos);
-  if ((name == "//" || name == "%") && may_be_zero && arguments[1].type != Type::kInterval) {
-    const Type type = arguments[1].type;
-    arguments[1] = call_expr("nullif", type, {std::move(arguments[1]), integer_expr(0)});
-  }
+
   const bool compares_bytes = needs_bytes(name, arguments);
   if (compares_bytes) std::ranges::transform(arguments, arguments.begin(), by_bytes);
   const Type type = result_type(name, &arguments);
