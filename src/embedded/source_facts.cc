@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/columnar_file.h"
+#include "connectors/range/range.h"
 #include "embedded/run_table.h"
 #include "format/packing.h"
 #include "io/real/real.h"
@@ -99,8 +100,10 @@ StatusOr<InputSize> remote_size(size_t input, const SourceSpec& source, ClusterE
 }  // namespace
 
 StatusOr<InputSize> inspect_input(size_t input, const InspectionDeps& deps, JobSpec* job) {
-  RS_CHECK(input < job->inputs() && deps.files != nullptr, "the job has this input");
+  RS_CHECK(input < job->inputs(), "the job has this input");
   SourceSpec& source = job->source_of(input);
+  if (source.is_generated()) return InputSize{range_file(source).at_start.size, range_count(source)};
+  RS_CHECK(deps.files != nullptr, "other sources may have local files");
   if (!source.on_cluster() && !source.unbounded()) return inspect_fixed_files(input, deps.files, job);
   if (!source.on_cluster()) RS_RETURN_IF_ERROR(list_needed_inputs(*job, input, *deps.files).status());
   const RunOptions options{.job = *job, .connect = deps.connect};

@@ -64,6 +64,7 @@ sql::InspectSource sources_of_submit(const Console& console, ApiClient* client) 
 StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpec* job) {
   SourceSpec& source = job->source_of(input);
   RS_CHECK(source.on_cluster(), "a node reads no local file");
+  if (source.is_generated()) return inspect_input(input, {}, job);
   if (source.format != TableFormat::kNone) {
     JobSpec sampled{.source = source};
     if (job->pipelines() == 1) sampled.stages = job->stages;

@@ -51,11 +51,13 @@ Status check_also_revision(const JobSpec& job) {
 }
 
 // An operator can emit rows until the job ends, so the stages after it do not learn when its input has ended.
-bool learns_of_end(const LogicalPlan& plan, const LogicalNode& node) {
-  return std::ranges::all_of(node.inputs, [&plan](size_t index) {
-    const LogicalNode& input = plan.nodes[index];
-    return input.inputs.empty() ? input.output.ends : input.ends_early && !input.stage.framed;
-  });
+void mark_early_ends(const JobSpec& job, LogicalPlan* plan) {
+  const auto reports_end = [&](size_t index) {
+    const LogicalNode& input = plan->nodes[index];
+    return index < plan->sources ? !job.source_of(index).unbounded() : input.ends_early && !input.stage.framed;
+  };
+  for (size_t index = 0; index < job.stages.size(); ++index)
+    plan->stage(index).ends_early = std::ranges::all_of(plan->stage(index).inputs, reports_end);
 }
 
 // True if this aggregate has separate results for each window, although its verb does not say so. A lookup whose table
@@ -128,18 +130,17 @@ StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
   RS_RETURN_IF_ERROR(check_table_revision(job));
   RS_RETURN_IF_ERROR(check_also_revision(job));
   LogicalPlan plan = connect_nodes(job);
+  if (job.unbounded() && !options.emit_changes && job.revision >= kTimeRevision) mark_early_ends(job, &plan);
   RS_RETURN_IF_ERROR(job.former_tables || options.former_text_rules
                          ? bind_released_tables(job, options.former_text_rules, &plan)
                          : bind_rows(job, options.no_chain, &plan));
   for (size_t input = 0; input < job.inputs(); ++input)
     plan.nodes[input].output.ends = !job.source_of(input).unbounded();
-  const bool may_end_early = job.unbounded() && !options.emit_changes && job.revision >= kTimeRevision;
   for (size_t index = 0; index < job.stages.size(); ++index) {
     LogicalNode& node = plan.stage(index);
     node.on_rows = node.verb || node.stand_in;
     if (node.stage.kind == StageSpec::Kind::kVerb && !node.on_rows)
       RS_RETURN_IF_ERROR(bind_line_verb(job, options, &node));
-    node.ends_early = may_end_early && learns_of_end(plan, node);
     derive_flow(plan, options.emit_changes || (job.unbounded() && !node.ends_early), &node);
     if (options.early_windows) emit_early_windows(&plan, &node);
   }

@@ -360,10 +360,13 @@ class RowBinder {
     builder().read_keyed_lines(std::exchange(pipeline().batch_keys, {}));
   }
 
+  // True unless the current stage learns of the end of its input.
+  bool lacks_end() { return job_.unbounded() && !node().ends_early; }
+
   StatusOr<VerbPtr> plan_on_rows(const StageSpec& stage, const VerbDescriptor& verb) {
     if (stage.is_join())
       return plan_join(call_of(stage), stage.second, &builder(), &pipelines_[job_.other_pipeline(stage)].rows);
-    if (verb.type == VerbType::kOver) return plan_over(call_of(stage), job_.unbounded(), &builder());
+    if (verb.type == VerbType::kOver) return plan_over(call_of(stage), lacks_end(), &builder());
     return verb.plan_rows(call_of(stage), &builder());
   }
 
@@ -392,7 +395,7 @@ class RowBinder {
     note_first_reader(builder().parsed_input());
     RS_RETURN_IF_ERROR(check_time_taken(&stage));
     // Like a join, a live window function takes no updates, and must recall after a restart that its input has ended.
-    if (builder().time_use || stage.is_join() || (verb.type == VerbType::kOver && job_.unbounded()))
+    if (builder().time_use || stage.is_join() || (verb.type == VerbType::kOver && lacks_end()))
       node().timed = {{std::exchange(builder().time_use, {})}, expires};
     if (!planned->traits().passes_rows) builder().forget_time_marks();
     node().verb = std::move(planned);

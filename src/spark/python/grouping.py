@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from pyspark import StorageLevel  # type: ignore
-from pyspark.sql import Column, DataFrame, Window  # type: ignore
+from pyspark.sql import Column, DataFrame, Window, WindowSpec  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 from values import fail, is_missing, text_of
 
@@ -10,6 +10,13 @@ from values import fail, is_missing, text_of
 def sorted_rows(frame: DataFrame, *order: str | Column) -> DataFrame:
     """orderBy() reads its input twice, so the rows are stored first."""
     return frame.persist(StorageLevel.DISK_ONLY).orderBy(*order)
+
+
+def nth_taken(value: Column, taken: Column, n: int, in_order: WindowSpec, frame: WindowSpec) -> Column:
+    """Returns the value of the n-th row in which `taken` is not null. The frame must begin with the partition."""
+    whole = in_order.rowsBetween(Window.unboundedPreceding, Window.unboundedFollowing)
+    row = F.nth_value(F.when(taken.isNotNull(), F.struct(value.alias("value"))), n, True).over(whole)
+    return F.when(F.count(taken).over(frame) >= n, row["value"])
 
 
 def count_missing_numbers(value: str | Column) -> Column:

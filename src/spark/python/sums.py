@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from typing import Callable
 
-from pyspark.sql import Column  # type: ignore
+from pyspark.sql import Column, WindowSpec  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
 
 from numerals import digits_after_point, exponent_of, float_text, is_numeral, no_number, ungrouped, unscaled
@@ -51,7 +51,7 @@ def summand(value: Operand, decimal: str = "plain") -> Column:
     return once(convert, text_of(value))
 
 
-def of_sum(summands: str, of_exact: Callable, of_float: Callable) -> Column:
+def of_sum(summands: str, of_exact: Callable, of_float: Callable, window: WindowSpec | None) -> Column:
     """Returns of_exact(sum * 10^places, places, terms), where `places` are those of the longest term.
 
     If a term is a float, 38 digits are too few or that result is null, it returns of_float(sum, terms)."""
@@ -67,21 +67,23 @@ def of_sum(summands: str, of_exact: Callable, of_float: Callable) -> Column:
         return F.when(terms > 0, F.coalesce(F.when(real.isNull(), exact), inexact))
 
     term = F.col(summands)
-    sums = F.array(*(F.sum(F.get(term["groups"], i)) for i in range(len(DIGIT_GROUPS))))
-    return interpreted(finish, sums, F.max(term["places"]), F.sum(term["real"]), F.count(term))
+    totals = [F.sum(F.get(term["groups"], i)) for i in range(len(DIGIT_GROUPS))]
+    totals += [F.max(term["places"]), F.sum(term["real"]), F.count(term)]
+    *sums, places, real, terms = (total if window is None else total.over(window) for total in totals)
+    return interpreted(finish, F.array(*sums), places, real, terms)
 
 
-def exact_sum(summands: str) -> Column:
+def exact_sum(summands: str, window: WindowSpec | None = None) -> Column:
     return of_sum(summands, lambda whole, places, _: F.when(places == 0, whole.cast("string")).otherwise(unscaled(whole, places)),
-                  lambda real, _: float_text(real))
+                  lambda real, _: float_text(real), window)
 
 
-def float_mean(summands: str) -> Column:
+def float_mean(summands: str, window: WindowSpec | None = None) -> Column:
     """Divides two whole numbers if a DOUBLE holds them, so that the mean is rounded only once."""
     def mean(whole: Column, places: Column, terms: Column) -> Column:
         return (F.when(whole.between(-2**53, 2**53), whole.cast("double") / (terms * F.pow(10, places)))
                 .otherwise(unscaled(whole, places).cast("double") / terms))
-    return of_sum(summands, mean, lambda real, terms: real / terms)
+    return of_sum(summands, mean, lambda real, terms: real / terms, window)
 
 
 def exact_mean(summands: str) -> Column:
@@ -91,4 +93,4 @@ def exact_mean(summands: str) -> Column:
             carry = F.when(2 * F.abs(i % terms) >= terms, F.signum(i).cast("int")).otherwise(0)
             return F.try_divide(i - i % terms, terms).cast("decimal(38,0)") + carry
         return F.regexp_replace(unscaled(bound(nearest, F.try_multiply(whole, F.lit(10**6))), places + 6), r"\.?0{1,6}$", "")
-    return of_sum(summands, mean, lambda real, terms: float_text(real / terms))
+    return of_sum(summands, mean, lambda real, terms: float_text(real / terms), None)

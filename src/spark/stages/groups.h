@@ -9,6 +9,8 @@
 #include "spark/stages/frame.h"
 
 namespace rs::spark {
+constexpr uint64_t kMostLimitedRows = 100'000;  // orderBy().limit() holds this many rows in the memory of each task.
+
 struct GroupContext {
   std::span<const Datum> slots;  // After the verb's program.
   const TimedSpec* timed = nullptr;

@@ -11,8 +11,6 @@
 
 namespace rs::spark {
 namespace {
-constexpr uint64_t kMostLimitedRows = 100'000;  // orderBy().limit() holds this many rows in the memory of each task.
-
 class RankingTranslator {
  public:
   RankingTranslator(const std::vector<rows::Slot>& keys, const GroupContext& context, Frame* frame)

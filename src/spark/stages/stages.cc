@@ -22,6 +22,7 @@
 #include "spark/stages/groups.h"
 #include "spark/stages/join.h"
 #include "spark/stages/line_verbs.h"
+#include "spark/stages/over.h"
 #include "spark/stages/steps.h"
 #include "spark/stages/tables.h"
 #include "spark/stages/union.h"
@@ -54,6 +55,8 @@ VerbProgram program_of(const Verb& verb) {
     if (stats == nullptr) return {&timed->program(), used_slots(*timed)};
     return {&stats->program, slots_of_stats(*stats), stats->keys};
   }
+  if (const auto* over = options_of<over::OverSpec>(verb)) return {&over->program, used_slots(*over)};
+  if (const auto* limit = options_of<LimitSpec>(verb)) return {&limit->program, {limit->row}};
   const auto* input = options_of<JoinInputSpec>(verb);
   if (input == nullptr) return {};
   VerbProgram of_join{&input->program, input->keys};
@@ -261,10 +264,6 @@ class StageTranslator {
     if (options_of<DedupWithinSpec>(*action.verb) != nullptr)
       return cannot_translate("each row's fate depends on that of the rows before it",
                               "for the first row of each period, write: window 1h on TIME | dedup KEY");
-    if (options_of<over::OverSpec>(*action.verb) != nullptr)
-      return cannot_translate("window functions have no translation", "run the job without --engine spark");
-    if (options_of<LimitSpec>(*action.verb) != nullptr)
-      return cannot_translate("the verb `limit` has no translation", "use `top`");
     if (options_of<PivotSpec>(*action.verb) != nullptr)
       return cannot_translate("Spark needs to know the columns of `pivot`", "list them: pivot COLUMN in (A, B)");
     if (program_at(number).program != nullptr) return group(number);
@@ -342,6 +341,8 @@ class StageTranslator {
     Frame* const frame = &frames_.at(action.pipeline);
     RS_ASSIGN_OR_RETURN(slots, run_program(number));
     frame->keys.clear();
+    if (const auto* over = options_of<over::OverSpec>(*action.verb)) return translate_over(*over, slots, frame);
+    if (const auto* limit = options_of<LimitSpec>(*action.verb)) return translate_limit(*limit, slots, frame);
     const GroupContext context{.slots = slots,
                                .timed = options_of<TimedSpec>(*action.verb),
                                .zone = window_zone(action),

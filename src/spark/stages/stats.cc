@@ -143,7 +143,7 @@ class StatsTranslator {
         position = frame_.add_position();
       const Value order = has_order ? value_of(context_.slots[aggregation.order]) : position;
       RS_ASSIGN_OR_RETURN(
-          aggregate, translate_aggregate(aggregation, argument_of(aggregation), order, is_streaming(), add_column));
+          aggregate, translate_aggregate(aggregation, argument_of(aggregation), order, {is_streaming()}, add_column));
       aggregates.push_back(std::move(aggregate));
     }
     return aggregates;

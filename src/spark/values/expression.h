@@ -18,11 +18,16 @@ StatusOr<Value> translate_expression(const rows::Expression& expression, const V
 // Adds a column to the rows before they are grouped, and returns a reference to it.
 using AddColumn = std::function<Value(const Value&)>;
 
+// Where an aggregate is computed.
+struct AggregateUse {
+  bool is_live = false;     // On a live DataFrame, Spark allows no DISTINCT in an aggregate. Nor does it in a window.
+  std::string window = {};  // Of a window function: Python for its WindowSpec.
+};
+
 // Returns a storable Column for agg(). `argument` and `order` are what translate_expression() made of those slots.
 // For first() and last(), `order` is the position of the row, or null if there is none.
-// On a `live` DataFrame, Spark allows no DISTINCT in an aggregate.
 StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value& argument, const Value& order,
-                                    bool live, const AddColumn& add_column);
+                                    const AggregateUse& use, const AddColumn& add_column);
 
 // True for the functions by which the planner checks the argument of an aggregate, such as "summand" and "sortable".
 // Their translation leaves the conversion to translate_aggregate() and order_key().
