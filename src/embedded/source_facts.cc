@@ -100,9 +100,10 @@ StatusOr<InputSize> remote_size(size_t input, const SourceSpec& source, ClusterE
 }  // namespace
 
 StatusOr<InputSize> inspect_input(size_t input, const InspectionDeps& deps, JobSpec* job) {
-  RS_CHECK(input < job->inputs() && deps.files != nullptr, "the job has this input");
+  RS_CHECK(input < job->inputs(), "the job has this input");
   SourceSpec& source = job->source_of(input);
-  if (source.is_generated()) return size_in_cluster(source, nullptr);
+  if (source.is_generated()) return InputSize{range_file(source).at_start.size, range_count(source)};
+  RS_CHECK(deps.files != nullptr, "other sources may have local files");
   if (!source.on_cluster() && !source.unbounded()) return inspect_fixed_files(input, deps.files, job);
   if (!source.on_cluster()) RS_RETURN_IF_ERROR(list_needed_inputs(*job, input, *deps.files).status());
   const RunOptions options{.job = *job, .connect = deps.connect};
