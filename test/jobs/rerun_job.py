@@ -51,7 +51,7 @@ def keeps_order(stages):
         verb = re.sub(r"^([\d-]+x )?(builtin |exec )?", "", stage["text"]).split()[0]
         if verb == "sort" or (verb == "top" and not is_keyed):
             is_ordered = True
-        elif verb in UNORDERED_AFTER or (stage["shuffled"] and verb != "limit"):
+        elif verb in UNORDERED_AFTER or stage["shuffled"]:
             is_ordered = False
         is_keyed = verb in ("by", "window") or (is_keyed and not stage["shuffled"])
     return is_ordered

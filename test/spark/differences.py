@@ -9,6 +9,7 @@ from decimal import Context, Decimal
 # Words of the messages of RS1500 that a comparison accepts. Any other refusal is a failure.
 REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout", "backslash escapes",
             "each row's fate depends", "in a zone with summer time", "only rows move its watermark",
+            "Spark needs fixed columns", "the columns of `pivot`", "`unpivot`", "no order in which to count",
             "the order of a finite input", "the function typeof", "round cannot run", "the comparison with",
             "Spark does not infer the year", "Spark does not flatten"]
 # Messages of a job that stops at a value which the embedded engine can process.
@@ -27,7 +28,7 @@ NUMBER = re.compile(rb"(?<![\w.])(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)")
 def keeps_order(job: str) -> bool:
     """Results by key, and rows in a directory, come in another order, unless a `sort` or a `top` of all rows follows."""
     ordered, keyed = not re.search(r"> *\S+/(\s|$)", job), False
-    verbs = "by|window|join|dedup|stats|count|distinct|sum|avg|min|max|top|sort"
+    verbs = "by|window|join|dedup|stats|count|distinct|sum|avg|min|max|top|sort|pivot"
     for verb in re.findall(rf"(?:^|\|)\s*(?:\d+x )?({verbs})\b", job):
         if verb in ("by", "window"):
             keyed = True

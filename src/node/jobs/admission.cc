@@ -26,9 +26,10 @@ std::string typed_text(const JobRequest& request) {
 bool is_same_text(const std::string& a, const std::string& b) {
   if (a == b) return true;
   StatusOr<JobSpec> first = parse_job(a), second = parse_job(b);
-  if (!first.ok() || !second.ok()) return false;
-  if (one_line(*first) == one_line(*second)) return true;
-  keep_programs(&*first, [&](size_t index) { return is_revised_verb(first->stages[index]); });
+  if (!first.ok() || !second.ok() || first->stages.size() != second->stages.size()) return false;
+  keep_programs(&*first, [&](size_t index) {
+    return is_revised_verb(first->stages[index]) && second->stages[index].kind == StageSpec::Kind::kProgram;
+  });
   return one_line(*first) == one_line(*second);
 }
 

@@ -162,7 +162,9 @@ class FlattenOperator final : public stats::EpochOperator, private Emitter {
     value = value.substr(1, value.size() - 2);
     if (value.find('\\') == std::string_view::npos) return value;
     unescaped_.resize(value.size());
-    return {unescaped_.data(), unescape_json(value, unescaped_.data())};
+    char* const end = unescape_json(value, unescaped_.data());
+    std::replace(unescaped_.data(), end, '\n', kCellBreak);
+    return {unescaped_.data(), end};
   }
 
   Status write_rows() {

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "operators/table/parse_verb.h"
 #include "rows/expr/caret.h"
 
@@ -72,8 +73,9 @@ StatusOr<std::vector<RowColumn>> find_listed(const std::vector<rows::ListItem>& 
     if (!column.ok()) return rows::with_offset(column.status(), at);
     const bool is_element = !item.value.quoted && name.find('[') != name.npos && !rows->has_column(name);
     if (rows->is_open() ? is_element : !is_listed(rows->columns(), *column))
-      return rows::expression_error(at, "`" + name + "` is only a part of a column",
-                                    "name a whole column, or use `select`");
+      return rows::with_offset(make_error(ErrorId::kVerbUse, "`" + name + "` is only a part of a column",
+                                          {{"next", "name a whole column, or use `select`"}}),
+                               at);
     const bool repeats =
         rows->is_open() ? std::ranges::count(columns, column->name, &RowColumn::name) > 0 : is_listed(columns, *column);
     if (repeats) return rows::expression_error(at, "`" + name + "` is listed twice", "remove one of them");

@@ -124,9 +124,10 @@ Status check_new_names(std::span<const MemberEdit> edits, std::span<const rows::
                                     "choose another name");
     for (const MemberEdit& other : edits)
       if (are_paths && &other != &edits[i] && lies_in(edits[i].from.name, other.from.name))
-        return rows::expression_error(items[i].begin,
-                                      "this is a part of `" + other.from.name + "`, which is renamed too",
-                                      "rename it in a stage of its own");
+        return rows::with_offset(
+            wrong_use("rename", "this is a part of `" + other.from.name + "`, which is renamed too",
+                      "a further `rename` stage for it"),
+            items[i].begin);
   }
   return Ok();
 }

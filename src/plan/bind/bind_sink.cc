@@ -20,7 +20,7 @@ namespace {
 class SinkBinder {
  public:
   SinkBinder(const JobSpec& job, const LogicalNode& last, const SinkRows& rows, LogicalNode* sink)
-      : job_(job), last_(last), rows_(rows), layout_(sink->layout), writer_(sink->verb) {}
+      : job_(job), last_(last), rows_(rows), layout_(sink->layout), writer_(sink->verb), after_(sink->after) {}
 
   Status finish() {
     if (!job_.sink.partitions.empty() && !rows_.unknown) {
@@ -97,6 +97,7 @@ class SinkBinder {
     if (has_sampled_paths(job_, builder())) spec.first_paths = builder().known_names();
     rows_.flush(builder().json(true));
     writer_ = flatten_verb(std::move(spec));
+    after_ = end_rows_verb();
     return Ok();
   }
 
@@ -145,6 +146,7 @@ class SinkBinder {
   const SinkRows& rows_;
   SinkLayout& layout_;
   VerbPtr& writer_;
+  VerbPtr& after_;
   std::optional<RowColumn> partition_;  // Of a partitioned sink.
 };
 }  // namespace

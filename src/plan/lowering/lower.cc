@@ -14,7 +14,6 @@
 #include "engine/chunk.h"
 #include "engine/framed/operator_process.h"
 #include "operators/by/by.h"
-#include "operators/flatten/flatten.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/sort/sort.h"
@@ -125,11 +124,11 @@ class Planner {
   PlannedSink lower_sink() {
     pipeline_ = job_.pipeline_of(node().stage);
     append_row_verbs(node().before);
-    if (node().verb && node().verb->traits().stateful) {
-      add_flattening_task(node().verb);
-    } else if (node().verb) {
-      append(node().verb);
-    }
+    const VerbPtr& verb = node().verb;
+    const bool collects = verb && verb->traits().stateful;  // It holds JSON records until their CSV header is known.
+    if (collects) shorten_epochs();
+    if (collects) add_collecting_task({.routing = Routing::kHash, .combine = verb}, "flatten", "").fold = verb;
+    if (const VerbPtr& last = collects ? node().after : verb) append(last);
     const VerbPtr writer = record_writer(job_.source_of(node().stage.input), node().sink);
     if (writer && node().layout.partitioning.empty()) append(writer);
     return rows_for(&node());
@@ -572,7 +571,8 @@ class Planner {
       task(id).emit_changes = emits_changes();
     }
     planned().tasks = count;
-    planned().shuffled = planned().durable = true;
+    planned().shuffled = stage.type() != VerbType::kLimit;
+    planned().durable = true;
     if (!traits.passes_rows) segment_.aggregates = pipeline().is_aggregated = true;
     pipeline().keyed = false;
     pipeline().key = {};
@@ -694,21 +694,14 @@ class Planner {
     return Ok();
   }
 
-  void add_flattening_task(const VerbPtr& flatten) {
-    shorten_epochs();
-    segment_.aggregates = pipeline().is_aggregated = true;
-    connect(TaskKind::kDurable, 1, {{.routing = Routing::kHash, .combine = flatten}}, "flatten");
-    task(group()[0]).fold = flatten;
-    append(end_rows_verb());
-  }
-
   TaskSpec& add_collecting_task(const OutputSpec& output, const std::string& name, const char* kind) {
     pipeline().sorted = segment_.aggregates = pipeline().is_aggregated = true;
     connect(TaskKind::kDurable, 1, {output}, name);
     pipeline().senders[0].time.pass_task(false);
+    pipeline().keyed = false;
+    if (node().is_sink()) return task(group()[0]);
     planned().kind = kind;
     planned().durable = true;
-    pipeline().keyed = false;
     return task(group()[0]);
   }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "operators/limit/limit.h"
 #include "operators/stats/specs.h"
 #include "operators/window/timed_spec.h"
 #include "spark/stages/frame.h"
@@ -21,6 +22,7 @@ struct GroupContext {
 Status translate_stats(const StatsSpec& spec, const GroupContext& context, Frame* frame);
 Status translate_top(const TopSpec& spec, const GroupContext& context, Frame* frame);
 Status translate_dedup(const DedupSpec& spec, const GroupContext& context, Frame* frame);
+Status translate_limit(const LimitSpec& spec, const GroupContext& context, Frame* frame);
 
 // Appends an argument of orderBy(), in which nulls come last.
 void add_sort_order(const Value& value, bool descending, std::vector<std::string>* order);

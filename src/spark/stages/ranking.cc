@@ -1,4 +1,4 @@
-// Translates top and dedup, which choose whole rows, into orderBy() and window functions.
+// Translates top, dedup and limit, which choose whole rows, into orderBy() and window functions.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -69,6 +69,29 @@ class RankingTranslator {
       order_results(order);
     else
       frame_.pending_order = order;
+    emit(spec.row);
+    return Ok();
+  }
+
+  // Spark's own limit() takes any rows unless it directly follows a sort, so the rows are numbered first.
+  Status limit(const LimitSpec& spec) {
+    if (frame_.phase != Frame::Phase::kFinite)
+      return cannot_translate("a streaming query has no order in which to count its rows", "use a window and `top`");
+    frame_.depend_on_order();
+    frame_.numbers_rows = true;
+    const std::string position =
+        frame_.add_column("position", computed(Type::kInteger, "F.monotonically_increasing_id()")).code;
+    frame_.shuffle();
+    const bool is_short = spec.end <= kMostLimitedRows;
+    if (is_short) frame_.apply("orderBy", {position});
+    if (is_short) frame_.apply("limit", {absl::StrCat(spec.end)});
+    if (!is_short || spec.begin > 0) {
+      const Value number = frame_.add_column(
+          "number", computed(Type::kInteger, "F.row_number().over(Window.orderBy(" + position + "))"));
+      frame_.apply("where", {absl::StrCat(number.code, " > ", spec.begin)});
+      if (spec.end < INT32_MAX) frame_.apply("where", {absl::StrCat(number.code, " <= ", spec.end)});
+    }
+    frame_.pending_order = {position};
     emit(spec.row);
     return Ok();
   }
@@ -168,6 +191,10 @@ void add_sort_order(const Value& value, bool descending, std::vector<std::string
 
 Status translate_top(const TopSpec& spec, const GroupContext& context, Frame* frame) {
   return RankingTranslator(spec.keys, context, frame).top(spec);
+}
+
+Status translate_limit(const LimitSpec& spec, const GroupContext& context, Frame* frame) {
+  return RankingTranslator({}, context, frame).limit(spec);
 }
 
 Status translate_dedup(const DedupSpec& spec, const GroupContext& context, Frame* frame) {

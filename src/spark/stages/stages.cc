@@ -47,6 +47,7 @@ VerbProgram program_of(const Verb& verb) {
   if (const auto* stats = options_of<StatsSpec>(verb)) return {&stats->program, slots_of_stats(*stats), stats->keys};
   if (const auto* top = options_of<TopSpec>(verb)) return {&top->program, used_slots(*top)};
   if (const auto* dedup = options_of<DedupSpec>(verb)) return {&dedup->program, used_slots(*dedup)};
+  if (const auto* limit = options_of<LimitSpec>(verb)) return {&limit->program, {limit->row}};
   if (const auto* timed = options_of<TimedSpec>(verb)) {
     const auto* stats = std::get_if<StatsSpec>(&timed->inner);
     if (stats == nullptr) return {&timed->program(), used_slots(*timed)};
@@ -235,8 +236,6 @@ class StageTranslator {
     if (options_of<DedupWithinSpec>(*action.verb) != nullptr)
       return cannot_translate("each row's fate depends on that of the rows before it",
                               "for the first row of each period, write: window 1h on TIME | dedup KEY");
-    if (options_of<LimitSpec>(*action.verb) != nullptr)
-      return cannot_translate("the verb `limit` has no translation", "use `top`");
     if (options_of<PivotSpec>(*action.verb) != nullptr)
       return cannot_translate("Spark needs to know the columns of `pivot`", "list them: pivot COLUMN in (A, B)");
     if (program_at(number).program != nullptr) return group(number);
@@ -325,8 +324,11 @@ class StageTranslator {
     if (const auto* stats = spec(static_cast<const StatsSpec*>(nullptr)))
       return translate_stats(*stats, context, frame);
     const auto* const top = spec(static_cast<const TopSpec*>(nullptr));
+    const auto* const limit = options_of<LimitSpec>(*action.verb);
     RS_RETURN_IF_ERROR(top != nullptr ? translate_top(*top, context, frame)
-                                      : translate_dedup(*spec(static_cast<const DedupSpec*>(nullptr)), context, frame));
+                       : limit != nullptr
+                           ? translate_limit(*limit, context, frame)
+                           : translate_dedup(*spec(static_cast<const DedupSpec*>(nullptr)), context, frame));
     if (frame->line.value.column != "line") frame->forget_records();
     return Ok();
   }
