@@ -95,6 +95,10 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
   std::optional<TimeWindow::Kind> windows;
   for (const Output& key : keys)
     if (key.value.is_column() && !windows) windows = builder->facts(key.value.column).bounds;
+  const auto needs_sorting = [](const Call& call) { return is_quantile(call) || !call.order.empty(); };
+  if (windows && input->is_live && std::ranges::any_of(calls, needs_sorting))
+    builder->fail(at, "on live input, exact quantiles and aggregates with ORDER BY are not supported",
+                  "use approx_quantile(x, 0.5); first(x) and list(x) follow the time of the window");
   std::vector<GroupedCalls> groups = {{input, keys, {}}};
   for (const Call& call : windows ? for_windows(calls, *windows, at, builder) : calls) {
     auto group = std::ranges::find_if(

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "rows/expr/bind.h"
 
@@ -15,16 +16,10 @@ Expr junction_of(const char* function, std::vector<Expr> conditions, bool if_emp
   return conditions.size() == 1 ? std::move(conditions[0]) : test_expr(function, std::move(conditions));
 }
 
-// A stage must stay on one line, so control characters are computed.
-std::string text_literal(std::string_view content) {
-  std::string text = "'";
-  bool is_computed = false;
-  for (const char c : content) {
-    const bool is_control = static_cast<unsigned char>(c) < ' ';
-    is_computed |= is_control;
-    text += is_control ? absl::StrCat("' || chr(", int{c}, ") || '") : std::string(c == '\'' ? 2 : 1, c);
-  }
-  return is_computed ? "(" + text + "')" : text + "'";
+// In a job, a backslash before a line break would continue the line, so the text is split between them.
+std::string text_literal(const std::string& content) {
+  const std::string text = "'" + absl::StrReplaceAll(content, {{"'", "''"}, {"\\\n", "\\' || '\n"}}) + "'";
+  return content.find("\\\n") == content.npos ? text : "(" + text + ")";
 }
 
 // Operators of one level are applied from left to right, so a chain of them needs no inner parentheses.

@@ -62,7 +62,7 @@ RelationPtr asof_join(JoinKind kind, const RelationPtr& left, const RelationPtr&
   std::vector<Expr> known = {is_not_null(times->right)};
   for (const auto& [left_key, right_key] : split.keys) {
     over.partition.push_back(sides.add(match_key(left_key), match_key(right_key), builder));
-    known.push_back(is_not_null(right_key));
+    known.push_back(is_not_null(key_or_null(right_key)));
   }
   const Expr time = sides.add(times->left, times->right, builder);
   const Expr side = sides.add(integer_expr(times->is_strict ? 0 : 2), integer_expr(1), builder);

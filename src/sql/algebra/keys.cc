@@ -22,6 +22,11 @@ Expr from_bytes(Expr value) {
   return call_expr("substring", Type::kText, {std::move(value), integer_expr(2)});
 }
 
+Expr key_or_null(Expr value) {
+  if (value.type != Type::kAny) return value;
+  return call_expr("cast_text", Type::kText, {std::move(value)});
+}
+
 Expr group_key(Expr value) {
   const bool has_spellings = value.type == Type::kAny || value.type == Type::kDecimal;
   if (!has_spellings || value.is_literal() || value.is_call("canonical")) return value;

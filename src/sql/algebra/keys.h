@@ -8,6 +8,8 @@ namespace rs::sql {
 Expr by_bytes(Expr value);
 Expr from_bytes(Expr value);  // Removes that prefix.
 
+// In a key, a cell such as NA is text, although `is null` holds for it. This is null only if the key matches nothing.
+Expr key_or_null(Expr value);
 // The verbs group by the text of a key. This gives equal values one spelling, which is fit for the output.
 Expr group_key(Expr value);
 // Two values have the same result exactly if a join pairs them. It is not fit for the output.

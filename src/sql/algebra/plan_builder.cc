@@ -191,8 +191,8 @@ Domain PlanBuilder::domain(RelationPtr input, const ColumnSet& columns, uint32_t
   std::vector<Output> keys;
   Substitution copies;
   for (const ColumnId id : columns) {
-    const Expr value = column(id), text = call_expr("cast_text", Type::kText, {value});
-    copies[id] = define(value.type == Type::kAny ? only_if(is_not_null(text), value) : value, &keys);
+    const Expr value = column(id);
+    copies[id] = define(value.type == Type::kAny ? only_if(is_not_null(key_or_null(value)), value) : value, &keys);
   }
   if (keys.empty()) define(integer_expr(1), &keys);
   return {aggregate(std::move(input), std::move(keys), {}, at), std::move(copies)};

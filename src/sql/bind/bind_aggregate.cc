@@ -137,7 +137,8 @@ Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block*
 Expr Binder::add_call(Call call, Type type, std::vector<Call>* calls) {
   for (const Call& other : *calls)
     if (other.function == call.function && other.arguments == call.arguments && other.is_distinct == call.is_distinct &&
-        other.order == call.order)
+        other.order == call.order && other.filter == call.filter && other.frame == call.frame &&
+        other.ignores_nulls == call.ignores_nulls)
       return builder_.column(other.id);
   call.id = builder_.new_column(call.function, type).column;
   calls->push_back(std::move(call));
@@ -173,12 +174,12 @@ Expr Binder::quantile_call(Call call, std::vector<Call>* calls, uint32_t at) {
 // The verbs cut a long list. In SQL, that is an error.
 Expr Binder::list_call(Call call, std::vector<Call>* calls, uint32_t at) {
   constexpr int64_t kMostBytes = 500'000;  // A list that the verbs have cut by its size is longer than this.
-  const Type type = call.function == "list" ? Type::kAny : Type::kText;
-  if (call.arguments.size() > (call.function == "list" ? 1 : 2))
-    builder_.fail(at, "`" + call.function + "` has too many arguments", "");
-  Call count{
-      .function = "count", .arguments = {call.arguments[0]}, .is_distinct = call.is_distinct, .order = call.order};
   const std::string name = call.function;
+  const Type type = name == "list" ? Type::kAny : Type::kText;
+  if (call.arguments.size() > (name == "list" ? 1 : 2)) builder_.fail(at, "`" + name + "` has too many arguments", "");
+  Call count = call;
+  count.function = "count";
+  count.arguments.resize(1);
   const auto limit = [&](Expr list, Expr size, int64_t most, const char* unit) {
     const Expr problem =
         literal_expr(Type::kText, absl::StrCat(unit, " are more than the ", most, " that ", name, " can hold"));
@@ -186,8 +187,8 @@ Expr Binder::list_call(Call call, std::vector<Call>* calls, uint32_t at) {
   };
   call.arguments.push_back(integer_expr(Aggregation::kMostValues));
   const Expr list = add_call(std::move(call), type, calls);
-  const Expr bytes = call_expr("strlen", Type::kInteger, {list});
-  return limit(limit(list, add_call(std::move(count), Type::kInteger, calls), Aggregation::kMostValues, "values"),
-               bytes, kMostBytes, "bytes");
+  const Expr values = add_call(std::move(count), Type::kInteger, calls);
+  return limit(limit(list, values, Aggregation::kMostValues, "values"), call_expr("strlen", Type::kInteger, {list}),
+               kMostBytes, "bytes");
 }
 }  // namespace rs::sql

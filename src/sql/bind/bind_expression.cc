@@ -36,7 +36,7 @@ std::optional<size_t> window_bound_named(const std::string& name) {
 // Returns the message for a call that SQL has but that cannot stand here, or nothing.
 std::string misplaced_call(const std::string& name) {
   if (name == "row") return "a row of several values is only supported in comparisons and in GROUP BY";
-  if (name == "unnest") return "UNNEST takes one array, in FROM or in the select list";
+  if (name == "unnest") return "UNNEST cannot stand here; write FROM t, UNNEST(array) AS u(x)";
   if (name == "any" || name == "some" || name == "all" || name == "exists" || name == "array")
     return absl::AsciiStrToUpper(name) + " is not supported in this form";
   return is_ranking_or_offset(name) ? "`" + name + "` is a window function, so it needs OVER (...)" : "";
@@ -91,11 +91,19 @@ Expr Binder::constant(const Syntax& tree) {
   return expression(tree, &block);
 }
 
-// A known column wins, then an alias of the select list, and then a name that a later record may have.
+// TABLE.column wins over a member of a column. For a bare name, a known column wins, then an alias of the select list,
+// and then a name that a later record may have.
 Expr Binder::column(const Syntax& name, Block* block) {
+  const auto is_of_named_table = [&](const NamedColumn& each) { return same_name(each.table, name.path[0].name); };
+  for (Block* each = block; each != nullptr && name.path.size() > 1; each = each->outer) {
+    Table named;
+    std::ranges::copy_if(each->table.columns, std::back_inserter(named.columns), is_of_named_table);
+    if (std::optional<Expr> found = find_column(named, name, false, &builder_))
+      return each == block ? *found : regrouped(*found, *each);
+  }
   const std::optional<Expr> own = find_column(block->table, name, false, &builder_);
-  const auto is_key = [&](const GroupKey& key) { return uses_any(key.value, columns_of(*own)); };
-  if (name.path.size() == 1 && (!own || (block->ungrouped && std::ranges::none_of(block->keys, is_key)))) {
+  const auto is_in_key = [&](const GroupKey& key) { return uses_any(key.value, columns_of(*own)); };
+  if (name.path.size() == 1 && (!own || (block->ungrouped && std::ranges::none_of(block->keys, is_in_key)))) {
     for (const Item& item : block->items)
       if (item.has_alias && same_name(item.name, name.text) && !block->open_items.contains(item.syntax))
         return item_value(item, block);
@@ -147,6 +155,10 @@ Expr Binder::call(const Syntax& tree, Block* block) {
   for (const char* word : {"any", "some", "all"})
     if (is_comparison_sign(name) && wraps_subquery(tree.arguments[1], word))
       return quantified(name, tree.arguments[0], tree.arguments[1].arguments[0], word[1] == 'l', block);
+  if (name == "=" && is_named_call(tree.arguments[1], "any") && tree.arguments[1].arguments.size() == 1)
+    return bind_function("list_contains",
+                         {expression(tree.arguments[1].arguments[0], block), expression(tree.arguments[0], block)},
+                         tree.at, &builder_);
   if (is_aggregate_call(tree) || is_window_call(tree) || rows::is_call_clause(tree) || name == "grouping") {
     builder_.fail(
         tree.at,
@@ -205,7 +217,11 @@ Expr Binder::regrouped(Expr value, const Block& block) {
   for (const GroupKey& key : block.keys)
     if (key.value == value) return key.column;
   if (value.is_column()) {
-    const std::string& name = builder_.facts(value.column).name;
+    const std::string name = builder_.facts(value.column).name;
+    // In HAVING, the name may be the alias of a key that is computed from this column.
+    for (const Item& item : block.clause == std::string_view("HAVING") ? block.items : std::vector<Item>())
+      if (item.has_alias && same_name(item.name, name) && block.computed.contains(item.syntax))
+        return block.computed.at(item.syntax);
     if (block.clause == std::string_view("DISTINCT"))
       builder_.fail(value.at, "with DISTINCT, ORDER BY can only use the select list", "add " + name + " to it");
     builder_.fail(value.at, "`" + name + "` is neither in GROUP BY nor inside an aggregate",

@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "sql/algebra/decorrelate.h"
+#include "sql/algebra/keys.h"
 #include "sql/algebra/rewrites.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/ends.h"
@@ -95,7 +96,8 @@ Table Binder::named_table(const Name& name) {
   const std::string near = nearest_name(name.text, names);
   builder_.fail(name.at, "there is no table `" + name.text + "`",
                 !near.empty()   ? "did you mean " + near + "?"
-                : pipe_.empty() ? "put a file or another source in single quotes: FROM '" + name.text + ".csv'"
+                : pipe_.empty() ? "put a file or another source in single quotes: FROM '" + name.text +
+                                      (name.text.find('.') == name.text.npos ? ".csv'" : "'")
                                 : "the rows of the pipe are the table `input`");
   return {builder_.range(1)};
 }
@@ -144,7 +146,8 @@ std::vector<Expr> Binder::match_using(const TableReference& reference, const Tab
     const auto place = std::ranges::find(joined->columns, a, &NamedColumn::value) - joined->columns.begin();
     for (NamedColumn& column : joined->columns)
       if (column.value == a || column.value == b) column.visibility = Visibility::kQualified;
-    const Expr shared = reference.join == JoinKind::kFull    ? bind_function("coalesce", {a, b}, name.at, &builder_)
+    const Expr shared = reference.join == JoinKind::kFull
+                            ? bind_function("case", {is_not_null(key_or_null(a)), a, b}, name.at, &builder_)
                         : reference.join == JoinKind::kRight ? b
                                                              : a;
     joined->columns.insert(joined->columns.begin() + place, {"", {name.text}, shared});

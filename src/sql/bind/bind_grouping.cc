@@ -80,6 +80,7 @@ void Binder::group(const Query& query, Block* block) {
     sets[0].insert(block->keys.size());
     block->keys.push_back({.value = key, .syntax = tree});
   }
+  if (select.groups_by_all && block->keys.empty() && aggregates.empty() && !select.having) return;
   block->clause = "an aggregate";
   std::vector<Call> calls;
   std::map<const Syntax*, Expr> results;
@@ -99,7 +100,9 @@ void Binder::group(const Query& query, Block* block) {
 bool Binder::uses_aggregate_alias(const Syntax& tree, const Block& block) {
   return std::ranges::any_of(rows::columns_in(tree), [&](const Syntax* name) {
     const Item* item = item_named_by(*name, block, true);
-    return item != nullptr && item->has_alias && contains_call(*item->syntax, summarizes_rows);
+    if (item == nullptr || !item->has_alias || item->syntax->begin >= tree.begin) return false;
+    return contains_call(*item->syntax, summarizes_rows) ||
+           (builder_.spend(10, tree.at) && uses_aggregate_alias(*item->syntax, block));
   });
 }
 

@@ -37,6 +37,9 @@ Type window_type(Call* call, uint32_t at, PlanBuilder* builder) {
     builder->fail(at, "`" + call->function + "` has the wrong number of arguments", "");
     return Type::kAny;
   }
+  const size_t count = found->name == "ntile" ? 0 : 1;  // The index of an offset or a number of groups.
+  if (count < arguments.size() && !uses_only(arguments[count], {}))
+    builder->fail(arguments[count].at, "this argument of `" + call->function + "` must be a constant", "");
   if (found->type) return *found->type;
   return arguments.size() == 3 ? unify({&arguments[0], &arguments[2]}) : arguments[0].type;
 }
@@ -61,14 +64,15 @@ void Binder::window_functions(const Query& query, Block* block) {
     if (call.is_distinct && !call.arguments.empty()) call.arguments[0] = group_key(call.arguments[0]);
     call.ignores_nulls = clauses.ignores_nulls;
     if (clauses.frame) call.frame = frame_text(*clauses.frame);
-    const Expr result = builder_.new_column(call.function, window_type(&call, tree->at, &builder_));
+    const Type type = window_type(&call, tree->at, &builder_);
     if (builder_.failed()) return;
-    call.id = result.column;
-    results[tree] = call.function == "min" || call.function == "max" ? from_bytes(result) : result;
     auto stage = std::ranges::find_if(
         stages, [&](const Relation& each) { return each.partition == over.partition && each.order == over.order; });
     if (stage == stages.end()) stage = stages.insert(stage, std::move(over));
-    stage->calls.push_back(std::move(call));
+    const std::string name = call.function;
+    const Expr result = name == "list" || name == "string_agg" ? list_call(std::move(call), &stage->calls, tree->at)
+                                                               : add_call(std::move(call), type, &stage->calls);
+    results[tree] = name == "min" || name == "max" ? from_bytes(result) : result;
   }
   for (Relation& stage : stages) {
     stage.inputs = {block->table.relation};

@@ -145,6 +145,9 @@ Expr Binder::item_value(const Item& item, Block* block) {
   block->open_items.insert(item.syntax);
   Expr result = expression(*item.syntax, block);
   block->open_items.erase(item.syntax);
+  constexpr size_t kLargestItem = 20'000;  // In nodes. Aliases of aliases can double the size at each step.
+  if (size_of(result) > kLargestItem)
+    builder_.fail(item.syntax->begin, "the expression is too complex", "compute a part of it in a WITH query");
   return result;
 }
 

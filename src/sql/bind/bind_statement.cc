@@ -15,7 +15,7 @@ namespace {
 // True if the relation only chooses and orders the rows of one source.
 bool passes_whole_rows(const Relation& relation) {
   using enum Relation::Kind;
-  if (relation.kind == kScan) return true;
+  if (relation.kind == kScan) return relation.scan->source->has_records || relation.scan->source->names.size() > 1;
   return (relation.kind == kFilter || relation.kind == kSort || relation.kind == kLimit) &&
          passes_whole_rows(*relation.input());
 }
@@ -106,7 +106,10 @@ Table Binder::declared_table(const Statement& statement) {
 }
 
 void Binder::add_sink(const Statement& statement) {
+  // Different results are never joined, so each can have a view's own columns.
+  const std::vector<Definition> unused = definitions_;
   const Table table = query(*statement.definition.query, nullptr);
+  definitions_ = unused;
   Sink sink{table.relation};
   std::set<std::string> taken;
   for (const NamedColumn& column :

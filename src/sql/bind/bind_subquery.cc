@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "sql/algebra/decorrelate.h"
+#include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/functions.h"
 
@@ -93,8 +94,9 @@ Expr Binder::scalar_subquery(const Syntax& tree, Block* block) {
     return substituted(substituted(rows.columns[0].value, definitions_of(top.outputs)), values);
   }
   const Expr& only = rows.columns[0].value;
-  const std::vector<Expr> results =
-      attach_calls(rows.relation, {{.function = "first", .arguments = {only}}, {.function = "count"}}, tree.at, block);
+  const std::vector<Expr> results = attach_calls(
+      rows.relation, {{.function = "arg_max", .arguments = {only, integer_expr(1)}}, {.function = "count"}}, tree.at,
+      block);
   const Expr problem = literal_expr(Type::kText, "rows came from a subquery that may give only one");
   return call_expr("limited", only.type, {results[0], results[1], integer_expr(1), problem});
 }
@@ -130,9 +132,9 @@ Expr Binder::membership(const Expr& wanted, const Table& rows, uint32_t at, Bloc
   const Expr& listed = rows.columns[0].value;
   const RelationPtr equal = builder_.filter(rows.relation, {bind_function("=", {wanted, listed}, at, &builder_)});
   const Expr matches = attach_calls(equal, {{.function = "count"}}, at, block)[0];
-  const std::vector<Expr> counts =
-      attach_calls(rows.relation, {{.function = "count"}, {.function = "count", .arguments = {listed}}}, at, block);
-  const Expr is_unknown = any_of({test_expr("is_null", {wanted}), test_expr("<", {counts[1], counts[0]})});
+  const std::vector<Expr> counts = attach_calls(
+      rows.relation, {{.function = "count"}, {.function = "count", .arguments = {key_or_null(listed)}}}, at, block);
+  const Expr is_unknown = any_of({test_expr("is_null", {key_or_null(wanted)}), test_expr("<", {counts[1], counts[0]})});
   return test_expr("case", {is_positive(matches),
                             boolean_expr(true),
                             all_of({is_positive(counts[0]), is_unknown}),

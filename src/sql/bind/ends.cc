@@ -109,6 +109,9 @@ StatusOr<Source> describe_source(const std::string& text, bool is_job, const Ins
   RS_ASSIGN_OR_RETURN(size, inspect(&job));
   job.sink.csv = false;
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
+  if (!plan.sink().output.group_key.empty() || (!job.stages.empty() && job.stages.back().type() == VerbType::kKey))
+    return make_error(ErrorId::kIgnoredStage, "the key of a `by` does not pass into a query",
+                      {{"next", "write GROUP BY"}});
   describe_columns(job, plan, &source);
   source.has_windows = plan.sink().output.windowed;
   source.has_updates = !plan.sink().output.only_appends();

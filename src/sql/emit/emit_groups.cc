@@ -199,8 +199,11 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   std::vector<Selected> columns = rows->keep(needed(*relation.input()));
   const std::vector<PreparedCall> calls = prepare_calls(relation, needed(relation), &columns);
   if (calls.empty()) return;
-  if (relation.is_live) check_live_over(relation);
+  const auto is_bound = [rows](const Expr& key) { return key.is_column() && rows->bounds.contains(key.column); };
+  const bool is_endless = relation.is_live && std::ranges::none_of(relation.partition, is_bound);
+  if (is_endless) check_live_over(relation);
   states_[&relation] = !relation.is_live            ? "all rows"
+                       : !is_endless                ? kOpenWindows
                        : relation.partition.empty() ? "the frame, and the rows that wait for the watermark"
                                                     : "the frame of every key, WITHOUT BOUND";
   std::vector<size_t> keys, order;
@@ -216,7 +219,7 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   for (const PreparedCall& each : calls)
     items.push_back(absl::StrCat(rows->add_column(each.call->id), " = ", each.text(columns, *rows), " over (", ordering,
                                  ordering.empty() || each.call->frame.empty() ? "" : " ", each.call->frame, ")"));
-  const bool follows_time = relation.is_live && !order.empty();
+  const bool follows_time = is_endless && !order.empty();
   rows->add("builtin set " + absl::StrJoin(items, ", ") + (follows_time ? delay_option(relation.order[0].value) : ""),
             relation.at);
   rows->times = rows->bounds = {};

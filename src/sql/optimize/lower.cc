@@ -31,8 +31,8 @@ class Lowering {
 
   RelationPtr lower(const RelationPtr& relation) {
     if (builder_.failed()) return relation;
-    if (!done_.contains(relation.get())) done_[relation.get()] = lower_once(*relation);
-    return done_[relation.get()];
+    if (!done_.contains(relation)) done_.emplace(relation, lower_once(*relation));
+    return done_.at(relation);
   }
 
  private:
@@ -41,17 +41,40 @@ class Lowering {
     return relation;
   }
 
+  // Moves a time window above the filters and joins that do not use its bounds.
+  RelationPtr with_window_last(const RelationPtr& relation) {
+    const bool is_join = relation->kind == Relation::Kind::kJoin;
+    if (!relation->has_windows || (!is_join && relation->kind != Relation::Kind::kFilter)) return relation;
+    for (size_t side = 0; side < (is_join && relation->join == JoinKind::kInner ? 2 : 1) && !builder_.failed();
+         ++side) {
+      const RelationPtr windows = with_window_last(relation->inputs[side]);
+      if (windows->kind != Relation::Kind::kTimeWindow || !builder_.spend(1, relation->at) ||
+          uses_any(all_of(relation->conditions), {windows->window.start, windows->window.end}))
+        continue;
+      std::vector<RelationPtr> inputs = relation->inputs;
+      inputs[side] = windows->input();
+      return builder_.with_inputs(*windows, {builder_.with_inputs(*relation, std::move(inputs))});
+    }
+    return relation;
+  }
+
   RelationPtr lower_once(const Relation& original) {
-    if (takes_window(original))
-      return builder_.with_inputs(original, {builder_.make(with_lowered_inputs(*original.input()))});
+    if (original.kind == Relation::Kind::kAggregate || original.kind == Relation::Kind::kTop) {
+      Relation groups = original;
+      groups.inputs = {with_window_last(original.input())};
+      if (takes_window(groups))
+        return builder_.with_inputs(groups, {builder_.make(with_lowered_inputs(*groups.input()))});
+    }
     Relation relation = with_lowered_inputs(original);
     if (relation.kind == Relation::Kind::kTimeWindow) return compute_bounds(relation);
     if (relation.kind != Relation::Kind::kJoin || relation.join == JoinKind::kInner) return builder_.make(relation);
     const RelationPtr left = relation.inputs[0], right = relation.inputs[1];
     const JoinConditions split = split_conditions(relation.conditions, columns_of(*left), columns_of(*right));
     if (relation.join == JoinKind::kAnti && right->is_live) {
-      builder_.fail(relation.at, needs_retractions("a row without a match may still get one from the live input",
-                                                   "write a LEFT JOIN with bounds in time, and test it with IS NULL"));
+      builder_.fail(relation.at,
+                    needs_retractions("a row without a match may still get one from the live input",
+                                      "with a finite table, relate the two only by equalities; with a live one, write "
+                                      "a LEFT JOIN with bounds in time and test it with IS NULL"));
     }
     if (relation.join == JoinKind::kLeft && right->is_live) return builder_.make(relation);
     if (!uses_only(all_of(split.others), columns_of(*left))) return join_through_domain(relation);
@@ -131,7 +154,7 @@ class Lowering {
     const Expr time = time_call("cast_time", {windows.order[0].value}), step = interval_expr(window.step_micros);
     const char* const origin = window.step_micros % kWeekMicros == 0 ? "1970-01-05" : "1970-01-01";
     Expr start = time_call("time_bucket", {step, time, time_call("cast_time", {literal_expr(Type::kText, origin)})});
-    RelationPtr rows = builder_.filter(windows.input(), {is_not_null(time)});
+    RelationPtr rows = windows.input();
     if (window.size_micros > window.step_micros) {
       const Expr hop = builder_.new_column("hop", Type::kInteger);
       const Expr hops = numbers_below((window.size_micros - 1) / window.step_micros + 1);
@@ -144,14 +167,13 @@ class Lowering {
   }
 
   PlanBuilder& builder_;
-  std::map<const Relation*, RelationPtr> done_;
+  std::map<RelationPtr, RelationPtr> done_;
 };
 }  // namespace
 
 void lower(std::vector<RelationPtr>* roots, PlanBuilder* builder) {
-  const std::vector<RelationPtr> originals = *roots;
   Lowering lowering(builder);
-  for (size_t i = 0; i < originals.size(); ++i) (*roots)[i] = lowering.lower(originals[i]);
+  for (RelationPtr& root : *roots) root = lowering.lower(root);
   RS_CHECK(std::ranges::count(*roots, nullptr) == 0, "every result has a plan");
 }
 }  // namespace rs::sql
