@@ -121,7 +121,7 @@ bool accepts(const OptionRow& row, CommandGroup group, std::string_view command)
   std::string_view commands = group == CommandGroup::kLocal ? row.local : row.client;
   while (!commands.empty()) {
     const std::string_view first = commands.substr(0, commands.find(','));
-    if (first == "*" || first == command || (first == "run" && command == "sql")) return true;
+    if (first == "*" || first == command || (first == "run" && command == kSqlCommand)) return true;
     commands.remove_prefix(std::min(commands.size(), first.size() + 1));
   }
   return false;
@@ -148,7 +148,7 @@ std::vector<io::OptionSpec> options_of_command(CommandGroup group, std::string_v
     if (!local && command == "grep" && row.name == "--quiet") continue;  // grep's own option has that name.
     // A client command takes the last of several values. A local one refuses them, and `run` also repeated flags.
     const bool collects = std::holds_alternative<std::vector<std::string> Typed::*>(row.field);
-    const bool repeatable = !local || collects || (row.form == kFlag && command != "run" && command != "sql");
+    const bool repeatable = !local || collects || (row.form == kFlag && command != "run" && command != kSqlCommand);
     options.push_back({std::string(row.name), row.letter, row.form, repeatable});
   }
   if (local && command == "node")

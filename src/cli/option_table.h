@@ -37,6 +37,8 @@ struct CommandOptions : FailureOptions {
 using OptionField = std::variant<std::monostate, bool CommandOptions::*, std::string CommandOptions::*,
                                  std::vector<std::string> CommandOptions::*>;
 
+constexpr std::string_view kSqlCommand = "sql";  // A verb has the same name.
+
 // A local command works without a cluster, and a client command sends requests to a node.
 enum class CommandGroup { kLocal, kClient };
 

@@ -58,7 +58,7 @@ Status unknown_option(const std::string& name, const std::string& command) {
   const std::vector<std::string> known = option_names(CommandGroup::kLocal, command);
   const std::string near(nearest(name, std::vector<std::string_view>(known.begin(), known.end())));
   const std::string message = "unknown option " + name;
-  const bool runs = command == "run" || command == "sql";
+  const bool runs = command == "run" || command == kSqlCommand;
   if (runs && name == "--name") return usage(message, "use --state NAME");
   if (runs && (name == "--env" || name == "--requirements"))
     return usage(message, "omit it: under run, programs use this machine's files, variables and packages");
@@ -505,7 +505,7 @@ Status read_command(const std::string& name, const CommandOptions& raw, const Co
   }
   if (raw.version) return to->command = Command::kVersion, Ok();
   if (name == "run") return to->command = Command::kRun, read_run(raw, console, backend, to);
-  if (name == "sql") return read_sql(raw, console, backend, to);
+  if (name == kSqlCommand) return read_sql(raw, console, backend, to);
   if (name == "export") return read_export(raw, console, backend, to);
   if (name == "check") return read_check(raw, console, backend, to);
   if (name == "state") return read_state(raw, console, backend.directory, to);
@@ -527,11 +527,11 @@ bool is_option(const std::string& word) { return word.size() > 1 && word[0] == '
 std::string take_command(std::vector<std::string>* arguments) {
   auto first = std::find_first_of(arguments->begin(), arguments->end(), kCommands.begin(), kCommands.end());
   // Earlier releases lacked these two commands, so their names may be values, as in --state sql.
-  while (first != arguments->end() && first != arguments->begin() && (*first == "export" || *first == "sql") &&
+  while (first != arguments->end() && first != arguments->begin() && (*first == "export" || *first == kSqlCommand) &&
          takes_next_word(first[-1]))
     first = std::find_first_of(first + 1, arguments->end(), kCommands.begin(), kCommands.end());
   const bool names_job =
-      first != arguments->end() && *first == "sql" && std::ranges::count(kJobCommands, arguments->front()) > 0;
+      first != arguments->end() && *first == kSqlCommand && std::ranges::count(kJobCommands, arguments->front()) > 0;
   if (names_job) first = arguments->begin();  // As in: stop sql --help.
   if (first == arguments->end()) first = std::ranges::find_first_of(*arguments, kJobCommands);
   if (first == arguments->end()) first = std::find_if_not(arguments->begin(), arguments->end(), is_option);
@@ -585,6 +585,7 @@ Status parse_command_line(const std::vector<std::string>& arguments, const Conso
 
 Status parse_statement(const Query& statement, const CommandOptions& options, const Console& console,
                        const ClientBackend& backend, Invocation* invocation) {
+  RS_CHECK(statement.is_at_prompt && options.words.empty(), "the prompt was started without a script");
   *invocation = {.command = Command::kRun, .json = options.json, .quiet = options.quiet};
   return read_run(options, console, backend, invocation, statement);
 }

@@ -104,7 +104,7 @@ Words::const_iterator find_command(const Words& arguments) {
   for (auto word = arguments.begin(); word != stop; ++word) {
     if (std::find(kOtherCommands.begin(), kOtherCommands.end(), *word) != kOtherCommands.end()) return word;
     const bool may_be_value = word != arguments.begin() && may_take_value(*(word - 1));
-    if ((is_command(*word) || *word == "sql") && !may_be_value) return word;
+    if ((is_command(*word) || *word == kSqlCommand) && !may_be_value) return word;
   }
   return arguments.end();
 }

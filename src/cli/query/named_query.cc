@@ -79,6 +79,7 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
 }
 
 Status keep_named_query(const std::string& name, const NamedQuery& entry, ApiClient* client) {
+  RS_CHECK(!entry.line.empty() && !entry.text.empty(), "the query was compiled to a job");
   const auto encoded = [](const NamedQuery& each) {
     return dumped({{"query", each.query}, {"job", each.line}, {"text", each.text}}) + "\n";
   };

@@ -51,6 +51,7 @@ std::string encode_outcome(const StatementOutcome& outcome) {
 
 StatementOutcome decode_outcome(const std::string& reply) {
   if (reply.empty()) return {};
+  RS_CHECK(reply[0] == 'd' || reply[0] == '-', "encode_outcome() wrote the reply");
   return {reply[0] == 'd', absl::StrSplit(reply.substr(1), '\n', absl::SkipEmpty())};
 }
 

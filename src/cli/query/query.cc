@@ -17,6 +17,7 @@ namespace {
 // The line of an error counts from the start of the script, but the user has typed only what follows `definitions`.
 Status without_definitions(const Status& error, const std::string& definitions) {
   constexpr std::string_view kName = "query:";
+  RS_CHECK(definitions.ends_with('\n'), "the statement begins on a line of its own");
   ErrorReport report = report_of(error);
   if (!report.message.starts_with(kName)) return error;
   const size_t digits = report.message.find(':', kName.size()) - kName.size();

@@ -16,6 +16,7 @@ using InspectInput = std::function<StatusOr<InputSize>(size_t input, JobSpec* jo
 
 // A source that has its table already is not looked at again, unless its size is needed.
 StatusOr<sql::SourceSize> inspect_each_input(const InspectInput& inspect, JobSpec* job) {
+  RS_CHECK(job->sink.is_stdout(), "a source of a query has no sink");
   sql::SourceSize first;
   for (size_t input = 0; input < job->inputs(); ++input) {
     if (input > 0 && job->source_of(input).table) continue;

@@ -39,6 +39,7 @@ std::vector<QuotedPart> quoted_parts(std::string_view text) {
     size_t end = text.find(closing, at + (is_quote ? 1 : 2));
     while (is_quote && end != text.npos && text.substr(end + 1).starts_with(closing)) end = text.find(closing, end + 2);
     parts.push_back({at, end == text.npos ? end : end + closing.size()});
+    RS_CHECK(parts.back().end > at, "the scan advances");
     at = parts.back().end;
   }
   return parts;
