@@ -62,9 +62,10 @@ std::string first_name(const SourceSpec& source) { return source.paths.empty() ?
 
 // The column of an error in a compiled job, or in the query of a stage, is no place in the text of the editor.
 Status without_place(const Status& error) {
+  constexpr std::string_view kPlaceDetail = "where";
   ErrorReport report = report_of(error);
   for (auto& [name, value] : report.details)
-    if (name == "where") name = "in";
+    if (name == kPlaceDetail) name = "in";
   return make_error(report.row->id, report.message, report.details);
 }
 
