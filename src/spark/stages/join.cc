@@ -117,6 +117,7 @@ class JoinTranslator {
         const bool is_time =
             has_watermark && spec_.within_micros && time != event_times.end() && time->second == times_[side].column;
         value = select(side, value, value.name.empty() ? value.column.value_or("value") : value.name);
+        if (side == kRightSide && spec_.is_left) value.constant.reset();  // It is null where there is no match.
         if (is_time) left_.event_times[value.code] = time_columns_[side];
       });
     }
