@@ -10,6 +10,7 @@ from decimal import Context, Decimal
 REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-timeout", "backslash escapes",
             "each row's fate depends", "in a zone with summer time", "only rows move its watermark",
             "Spark needs fixed columns", "the columns of `pivot`", "`unpivot`", "no order in which to count",
+            "no equivalent of \\B", "depend on the order of the input",
             "the order of a finite input", "the function typeof", "round cannot run", "the comparison with",
             "Spark does not infer the year", "Spark does not flatten"]
 # Messages of a job that stops at a value which the embedded engine can process.
