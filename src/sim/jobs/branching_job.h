@@ -58,6 +58,7 @@ class BranchingJob {
     size_t first_total = 1, last_total = SIZE_MAX, first_sum = 1;
     uint64_t tasks = 1;
     bool is_in_order = true;  // Its rows are still in the source tasks.
+    bool is_finite = false;   // None of its rows so far come from a stream.
     bool follows_u = false;   // Its windows are on U.
     Output output = {};
     bool has_sink() const { return end < End::kResult; }
