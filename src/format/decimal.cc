@@ -54,6 +54,21 @@ char* put_digits(Wide value, int at_least, char* end) {
     *--at = static_cast<char>('0' + narrow % 10);
   return at;
 }
+
+constexpr int kShortDigits = 18;
+
+// Writes the digits in place, because copying a few bytes costs more than computing them. Returns their end.
+char* put_short_decimal(uint64_t digits, int scale, char* to) {
+  int count = scale + 1;
+  while (digits >= static_cast<uint64_t>(kPowers[count])) ++count;
+  char* const end = to + count + (scale > 0 ? 1 : 0);
+  char* at = end;
+  for (int written = 0; written < count; ++written, digits /= 10) {
+    if (written == scale && scale > 0) *--at = '.';
+    *--at = static_cast<char>('0' + digits % 10);
+  }
+  return end;
+}
 }  // namespace
 
 bool is_valid(const Decimal& number) { return in_range(number.mantissa) && number.scale <= kMaxDigits; }
@@ -166,6 +181,8 @@ size_t print_decimal(const Decimal& number, char* to) {
   char* at = to;
   if (number.mantissa < 0) *at++ = '-';
   const Wide size = number.mantissa < 0 ? -static_cast<Wide>(number.mantissa) : static_cast<Wide>(number.mantissa);
+  if (size < kPowers[kShortDigits] && number.scale < kShortDigits)
+    return static_cast<size_t>(put_short_decimal(static_cast<uint64_t>(size), number.scale, at) - to);
   char digits[kMaxDigits + 1];
   char* const end = digits + sizeof digits;
   at = std::copy(put_digits(size, number.scale + 1, end), end - number.scale, at);

@@ -1,8 +1,11 @@
 // The operators + - * / // and %, for numbers, times and durations. An exact result that no decimal holds is a float.
+#include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/functions/short_operands.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 
@@ -147,6 +150,41 @@ Value apply_operator(Operands& in) {
   return apply_to_values(kOperation, in);
 }
 
+// Adds, subtracts or multiplies short numbers in one loop, and leaves the other rows to the general kernel.
+template <Arithmetic kOperation>
+class ShortArithmetic final : public Kernel {
+ public:
+  explicit ShortArithmetic(std::unique_ptr<Kernel> general) : general_(std::move(general)) {}
+
+  void run(const Call& call) override {
+    others_.clear();
+    const Argument left = call.arguments[0], right = call.arguments[1];
+    for (const uint32_t row : call.rows) {
+      ShortNumber a, b;
+      if (!read_short_number(left[row], &a) || !read_short_number(right[row], &b) || !apply(a, b, &call.result[row]))
+        others_.push_back(row);
+    }
+    Call rest = call;
+    rest.rows = others_;
+    if (!others_.empty()) general_->run(rest);
+  }
+
+ private:
+  static bool apply(const ShortNumber& a, const ShortNumber& b, Value* result) {
+    const bool multiplies = kOperation == Arithmetic::kMultiply;
+    const auto scale = static_cast<uint8_t>(multiplies ? a.scale + b.scale : std::max(a.scale, b.scale));
+    const __int128 digits = multiplies                       ? __int128{a.digits} * b.digits
+                            : kOperation == Arithmetic::kAdd ? a.at_scale(scale) + b.at_scale(scale)
+                                                             : a.at_scale(scale) - b.at_scale(scale);
+    if (digits != static_cast<int64_t>(digits)) return false;
+    set_exact(static_cast<int64_t>(digits), scale, {}, result);
+    return true;
+  }
+
+  const std::unique_ptr<Kernel> general_;
+  std::vector<uint32_t> others_;
+};
+
 template <Arithmetic kOperation>
 std::unique_ptr<Kernel> make_arithmetic(std::span<const ArgumentShape> shapes, CallProblem* problem) {
   RS_CHECK(shapes.size() == 2, "the operator is binary");
@@ -156,7 +194,11 @@ std::unique_ptr<Kernel> make_arithmetic(std::span<const ArgumentShape> shapes, C
     problem->next = kOperation == Arithmetic::kAdd ? "join texts with ||" : "write a column's name without quotes";
     return nullptr;
   }
-  return by_row<apply_operator<kOperation>, Need::kAny>(shapes, problem);
+  std::unique_ptr<Kernel> general = by_row<apply_operator<kOperation>, Need::kAny>(shapes, problem);
+  if constexpr (kOperation <= Arithmetic::kMultiply) {
+    if (general != nullptr) return std::make_unique<ShortArithmetic<kOperation>>(std::move(general));
+  }
+  return general;
 }
 
 // With kAlways false, this is abs().

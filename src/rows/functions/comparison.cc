@@ -3,6 +3,7 @@
 
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/functions/short_operands.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 
@@ -33,18 +34,35 @@ class ComparisonKernel final : public Kernel {
     const Value no = Value::of_boolean(false);
     for (const uint32_t row : call.rows) {
       const Value &a = left[row], &b = right[row];
-      if (a.type != Type::kInteger || b.type != Type::kInteger) {
+      int order = (a.integer > b.integer) - (a.integer < b.integer);
+      if ((a.type != Type::kInteger || b.type != Type::kInteger) && !order_short(a, b, &order)) {
         call.result[row] = test(a, b, row, call);
         continue;
       }
       // A value that is built in place is several times faster than one that is built and then copied.
-      const int order = (a.integer > b.integer) - (a.integer < b.integer);
       call.result[row] = no;
       call.result[row].integer = orders_ >> (order + 1) & 1;
     }
   }
 
  private:
+  // Two cells are not compared as numbers here, because 007 and 7 are different codes.
+  [[gnu::always_inline]] bool order_short(const Value& a, const Value& b, int* order) const {
+    if (a.is_number() || b.is_number()) {
+      ShortNumber left, right;
+      if (!read_short_number(a, &left) || !read_short_number(b, &right)) return false;
+      const uint8_t scale = std::max(left.scale, right.scale);
+      *order = (left.at_scale(scale) > right.at_scale(scale)) - (left.at_scale(scale) < right.at_scale(scale));
+      return true;
+    }
+    const bool has_time = constant_ && constant_->kind == Reading::Kind::kTime &&
+                          constant_->form == Ticks::Form::kComplete && constant_->nanos == 0;
+    int64_t left = 0, right = has_time ? constant_->value.integer : 0;
+    if (!read_short_date(a, &left) || (!has_time && !read_short_date(b, &right))) return false;
+    *order = (left > right) - (left < right);
+    return true;
+  }
+
   Value test(const Value& a, const Value& b, uint32_t row, const Call& call) const {
     Order order;
     if (constant_)
