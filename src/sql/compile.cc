@@ -25,8 +25,9 @@ Status in_script(const Status& error, std::string_view script, std::string_view 
   const bool has_lines = script.find('\n') < script.find_last_not_of(" \n");
   ErrorReport report = report_of(error_at(id, script, std::min(placed->offset, script.size()), placed->message, "",
                                           path.empty() && has_lines ? "query" : path));
+  const std::string picture = report.details.at(0).first;
   for (const auto& [name, value] : report_of(error).details)
-    if (name != "offset" && name != "where") report.details.emplace_back(name, value);
+    if (name != "offset" && name != picture) report.details.emplace_back(name, value);
   return make_error(id, report.message, report.details);
 }
 

@@ -30,6 +30,7 @@ int chain_level(const Expr& value) {
 }
 
 std::string case_text(const std::vector<std::string>& parts) {
+  RS_CHECK(parts.size() >= 2, "a case has a condition and a result");
   std::string text = "case";
   for (size_t i = 0; i + 1 < parts.size(); i += 2) absl::StrAppend(&text, " when ", parts[i], " then ", parts[i + 1]);
   return absl::StrCat(text, parts.size() % 2 == 1 ? " else " + parts.back() : "", " end");

@@ -85,6 +85,12 @@ Expr PlanBuilder::define(Expr value, std::vector<Output>* outputs, const std::st
 }
 
 RelationPtr PlanBuilder::make(Relation relation) {
+  using enum Relation::Kind;
+  RS_CHECK(relation.inputs.size() == (relation.kind == kScan                              ? 0
+                                      : relation.kind == kJoin || relation.kind == kUnion ? 2
+                                                                                          : 1),
+           "a relation has the inputs of its kind");
+  RS_CHECK((relation.kind == kScan) == (relation.scan != nullptr), "only a scan has a source");
   relation.outer.clear();
   size_t steps = kStepsOfRelation;
   for_each_expr(&relation, [&](const Expr* value) {

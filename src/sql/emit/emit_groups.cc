@@ -156,6 +156,7 @@ void Emitter::check_live_aggregate(const Relation& relation, const Pipeline& row
 
 Pipeline Emitter::top(const Relation& relation) {
   const Relation* const windows = window_before(relation);
+  RS_CHECK(relation.limit.value_or(0) > 0 && !relation.order.empty(), "some rows are ranked by something");
   const RelationPtr& input = windows != nullptr ? windows->input() : relation.input();
   Pipeline rows = emit(input);
   const auto is_bound = [&](const Expr& key) { return key.is_column() && rows.bounds.contains(key.column); };

@@ -141,6 +141,7 @@ std::string Pipeline::add_column(ColumnId id) {
 }
 
 void Pipeline::append_columns(const Pipeline& right) {
+  RS_CHECK(!names_.empty() && !right.names_.empty(), "both inputs of a join have fixed columns");
   names_.insert(names_.end(), right.names_.begin(), right.names_.end());
   spellings_.insert(right.spellings_.begin(), right.spellings_.end());
   times.clear();

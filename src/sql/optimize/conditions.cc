@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace rs::sql {
 namespace {
 bool is_null_with(const Expr& value, const ColumnSet& columns) {
@@ -15,6 +17,7 @@ bool is_null_with(const Expr& value, const ColumnSet& columns) {
 }
 
 void factor(const Expr& disjunction, std::vector<Expr>* conjuncts) {
+  RS_CHECK(disjunction.arguments.size() >= 2, "an OR has several terms");
   std::vector<std::vector<Expr>> terms;
   for (const Expr& term : disjunction.arguments) terms.push_back(conjuncts_of(term));
   for (const Expr& candidate : std::vector<Expr>(terms[0])) {
