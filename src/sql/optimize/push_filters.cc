@@ -7,12 +7,14 @@
 #include "sql/optimize/conditions.h"
 #include "sql/optimize/join_order.h"
 #include "sql/optimize/optimize.h"
+#include "sql/optimize/self_join.h"
 
 namespace rs::sql {
 namespace {
 using Conditions = std::vector<Expr>;
 using RelationKind = Relation::Kind;
 constexpr size_t kLargestMovedCondition = 40;  // In nodes that substitution may add.
+constexpr size_t kCostlyExpression = 8;        // In nodes.
 constexpr uint64_t kMostTopRows = 10'000;      // A larger limit sorts, because the rows of one key stay in memory.
 
 // Removes the conditions for which `wanted` is true, and returns them.
@@ -84,7 +86,8 @@ class FilterPusher {
 
   // Each consumer repeats the row stages of a source anyway, so each gets its own filters there.
   bool is_shared(const Relation& relation) const {
-    return consumers_.at(&relation) > 1 && !is_stateless_scan(relation);
+    const auto found = consumers_.find(&relation);  // A relation that a rewrite has made is not listed.
+    return found != consumers_.end() && found->second > 1 && !is_stateless_scan(relation);
   }
 
   RelationPtr push_into(const Relation& relation, Conditions conditions) {
@@ -106,10 +109,30 @@ class FilterPusher {
     if (relation.kind == kSort || relation.kind == kUnnest || relation.kind == kTimeWindow)
       below = take_within(&conditions, columns_of(*relation.input()));
     copy.inputs = {push(relation.input(), std::move(below))};
+    if (relation.kind == kProject && !is_shared(*relation.input())) compute_once(&copy);
     if (relation.kind == kAggregate) skip_renaming(relation, &copy);
     if (relation.kind == kLimit) limit_sorted_rows(relation, &copy);
     if (relation.kind == kOver) keep_top_rows(&copy, &conditions);
     return builder_.filter(builder_.make(std::move(copy)), std::move(conditions));
+  }
+
+  // If the last condition of a filter tests a costly result of the projection after it, that is computed before both.
+  void compute_once(Relation* projection) {
+    const RelationPtr filter = projection->input();
+    constexpr std::string_view kTests[] = {"=", "!=", "<", "<=", ">", ">=", "in", "like"};
+    if (filter->kind != RelationKind::kFilter || filter->conditions.back().is_literal() ||
+        std::ranges::count(kTests, std::string_view(filter->conditions.back().text)) == 0)
+      return;
+    Conditions earlier = filter->conditions;
+    Expr last = std::move(earlier.back());
+    earlier.pop_back();
+    Expr& operand = last.arguments[0].is_call("||") ? last.arguments[0].arguments[1] : last.arguments[0];
+    const auto same = std::ranges::find(projection->outputs, operand, &Output::value);
+    if (same == projection->outputs.end() || size_of(operand) < kCostlyExpression) return;
+    std::vector<Output> computed;
+    same->value = operand = builder_.define(operand, &computed);
+    projection->inputs = {builder_.filter(
+        builder_.extend(builder_.filter(filter->input(), std::move(earlier)), std::move(computed)), {last})};
   }
 
   bool is_window_bound(const Expr& key) const { return key.is_column() && builder_.facts(key.column).bounds; }
@@ -179,6 +202,10 @@ class FilterPusher {
   }
 
   RelationPtr push_into_join(const Relation& join, Conditions conditions) {
+    if (join.join == JoinKind::kInner && join.conditions.empty()) {
+      if (const RelationPtr top = self_join_as_top(join.inputs[0], join.inputs[1], conditions, &builder_))
+        return push(top, {});
+    }
     if (is_inner(join, conditions) || join.join == JoinKind::kSemi) {
       JoinGraph graph{.conditions = std::move(conditions)};
       flatten(join, &graph);
