@@ -139,8 +139,8 @@ def memory(options: argparse.Namespace) -> Result:
                 run_theirs(place, directory, "parquet", text)
                 check_answers(place, query)
     slowest, largest = (max(runs, key=lambda name: runs[name][column]) for column in (0, 1))
-    return Result(f"With `--memory {MEMORY}`, in one run each from CSV, all {len(runs)} queries give DuckDB's answer. The slowest "
-                  f"is {slowest} with {number(runs[slowest][0])} s, and the largest {largest} with a peak of "
+    return Result(f"With `--memory {MEMORY}`, in one run each from CSV, all {len(runs)} queries give DuckDB's answer. "
+                  f"The slowest is {slowest} with {number(runs[slowest][0])} s, and the largest {largest} with a peak of "
                   f"{number(runs[largest][1])} MB of resident memory.",
                   labeled("s", {name: [run[0]] for name, run in runs.items()})
                   | labeled("MB", {name: [run[1]] for name, run in runs.items()}), min_runs=1)

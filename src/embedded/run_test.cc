@@ -333,7 +333,8 @@ TEST_F(RunTest, AStateMovesToOtherNumbersOfTasks) {
     put("in", broken);
     std::filesystem::last_write_time(folder_ / "in", first);  // it is the same file, but for that line
     RunOptions next = options("file:in | " + stages[start - 1] + " > file:out", "s");
-    next.rate = 2 * kLines;  // many epochs
+    // A failing start has a second in which to commit, and is as far from reading the next start's bad line.
+    next.rate = start < stages.size() ? kLines / 4 : 2 * kLines;
     const StatusOr<RunReport> report = run(next);
     EXPECT_EQ(error_id(report.status()), start < stages.size() ? std::optional(ErrorId::kNotANumber) : std::nullopt);
     EXPECT_EQ(std::count(notes_.begin(), notes_.end(), "the state has been rescaled to the new numbers of tasks"),

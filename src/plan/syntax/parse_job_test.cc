@@ -203,7 +203,7 @@ TEST(ParseJob, StageErrors) {
       {"file:a | A=b x", ErrorId::kBadStage, 10, "env A=b"},
       {"file:a | tee 3", ErrorId::kReservedWord, 10, "exec tee"},
       {"file:a | tee x", ErrorId::kReservedWord, 10, "exec tee"},
-      {"file:a | 2x sql", ErrorId::kReservedWord, 13, "exec sql"},
+      {"file:a | 2x lines", ErrorId::kReservedWord, 13, "exec lines"},
       {"file:a | by", ErrorId::kVerbUse, 10, "by 3"},
       {"file:a | count | top many", ErrorId::kVerbUse, 18, "top 20"},
   };

@@ -14,10 +14,10 @@ using rows::trees;
 
 bool is_reserved_word(std::string_view lower_case) {
   constexpr std::string_view kWords[] = {
-      "and",    "anti",    "as",    "asc",     "asof",   "cross",  "desc",  "distinct",  "else",
-      "except", "fetch",   "from",  "full",    "group",  "having", "inner", "intersect", "into",
-      "join",   "lateral", "limit", "natural", "offset", "on",     "or",    "order",     "qualify",
-      "select", "semi",    "then",  "union",   "using",  "when",   "where", "window",    "with"};
+      "and",    "anti", "as",      "asc",   "asof",    "cross",  "desc",  "distinct", "else",  "except",
+      "fetch",  "from", "full",    "group", "having",  "ilike",  "in",    "like",     "inner", "intersect",
+      "into",   "join", "lateral", "limit", "natural", "offset", "on",    "or",       "order", "qualify",
+      "select", "semi", "then",    "union", "using",   "when",   "where", "window",   "with"};
   return std::ranges::count(kWords, lower_case) > 0;
 }
 
