@@ -79,7 +79,7 @@ TEST(CompileSql, DamagedQueriesCompileOrHaveACaret) {
   std::vector<std::string> words = absl::StrSplit(absl::StrJoin(queries, " "), ' ');
   std::mt19937 random(49);
   size_t accepted = 0;
-  for (size_t round = 0; round < 3000; ++round) {
+  for (size_t round = 0; round < 6000; ++round) {
     std::vector<std::string> parts = absl::StrSplit(queries[round % queries.size()], ' ');
     for (size_t edits = round < queries.size() ? 0 : 1 + random() % 2; edits > 0; --edits) {
       std::string& part = parts[random() % parts.size()];
