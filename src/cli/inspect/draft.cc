@@ -156,6 +156,7 @@ class Draft {
     }
     if (job_ && sql::has_query_stage(*job_)) compile({.job = job_});
     if (job_) refuse_local_files(*job_, order_.sample.has_value());
+    if (job_) refuse_local_sink(*job_);
     if (job_ && !may_read(*job_)) job_.reset();
     if (!errors_.empty()) return;
     ClientCommand command = command_;  // It receives the options of a job file.
@@ -220,6 +221,9 @@ class Draft {
     }
     if (has_schema_file(job))
       add(needs_local_files("schema= names a file on your machine", "use a schema registry"), "schema=");
+  }
+
+  void refuse_local_sink(const JobSpec& job) {
     if (job.sink.is_local_file() || (job.sink.is_table() && !job.sink.on_cluster()))
       add(needs_local_files("the sink is not in the cluster", "end with > stream:NAME or > hydfs:NAME"),
           job.sink.path.empty() ? (job.sink.json ? "json:-" : "csv:-") : job.sink.path);
