@@ -223,7 +223,8 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   const bool follows_time = is_endless && !order.empty();
   rows->add("builtin set " + absl::StrJoin(items, ", ") + (follows_time ? delay_option(relation.order[0].value) : ""),
             relation.at);
-  rows->times = rows->bounds = {};
+  rows->times = {};
+  if (!relation.is_live || is_endless) rows->bounds = {};  // Otherwise each row stays in its time window.
 }
 
 void Emitter::check_live_over(const Relation& relation) {
