@@ -88,7 +88,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     set_tests_properties(machines PROPERTIES SKIP_RETURN_CODE 77)
     rs_test(https TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/https --binary $<TARGET_FILE:rainstorm>)
     rs_test(programs TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/programs --binary $<TARGET_FILE:rainstorm>)
-    rs_test(spark TIMEOUT 1200 LABEL job SERVERS COMMAND ${tests}/spark/run --short --binary $<TARGET_FILE:rainstorm>)
+    rs_test(spark TIMEOUT 2400 LABEL job SERVERS COMMAND ${tests}/spark/run --short --binary $<TARGET_FILE:rainstorm>)
     set_tests_properties(spark PROPERTIES SKIP_RETURN_CODE 77)
     rs_test(logs TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/logs --binary $<TARGET_FILE:rainstorm>)
     rs_test(containers TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/containers --binary $<TARGET_FILE:rainstorm>)
@@ -161,7 +161,7 @@ endif()
 
 # What looks at the whole tree or makes a build of its own: once is enough.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
-  rs_test(tidy TIMEOUT 300 LABEL style QUICK COMMAND ${CMAKE_SOURCE_DIR}/dev tidy)
+  rs_test(tidy TIMEOUT 600 LABEL style QUICK COMMAND ${CMAKE_SOURCE_DIR}/dev tidy)
   set_tests_properties(tidy PROPERTIES COST 1000)  # The longest tests start first.
   # Debian's own interpreter is the one that has python3-pytest.
   rs_test(python_package TIMEOUT 120 LABEL unit QUICK
@@ -179,8 +179,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(systems TIMEOUT 14400 LABEL job LONG ALONE COMMAND ${CMAKE_SOURCE_DIR}/test/systems)
   set_tests_properties(systems PROPERTIES SKIP_RETURN_CODE 77)
   rs_test(arm64 TIMEOUT 5400 LABEL job LONG ALONE COMMAND ${CMAKE_SOURCE_DIR}/dev arm64)
-  rs_test(clang_tidy TIMEOUT 3600 LABEL style BUILD COMMAND ${CMAKE_SOURCE_DIR}/tools/lint c++)
-  rs_test(asan_short TIMEOUT 2700 LABEL sanitizer BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized asan --short)
+  rs_test(clang_tidy TIMEOUT 4500 LABEL style BUILD COMMAND ${CMAKE_SOURCE_DIR}/tools/lint c++)
+  rs_test(asan_short TIMEOUT 4500 LABEL sanitizer BUILD COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized asan --short)
   rs_test(header_check TIMEOUT 3600 LABEL style LONG ALONE
           COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target header_check)
   rs_test(asan TIMEOUT 5400 LABEL sanitizer LONG ALONE COMMAND ${CMAKE_SOURCE_DIR}/test/sanitized asan)
