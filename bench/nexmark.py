@@ -178,9 +178,9 @@ def sql(options: argparse.Namespace) -> Result:
             say(f"  {query.name:4}{' s against '.join(map(spread, races[query.name].values()))} s")
     ratios = {name: median(race["SQL"]) / median(race["verbs"]) for name, race in races.items()}
     rows = [[name, *map(spread, race.values()), number(ratios[name])] for name, race in races.items()]
-    return Result(f"The [Nexmark](#nexmark) queries that only append, on {events:,} events in one process, with "
-                  f"{options.runs} runs each. In the geometric mean, SQL takes {number(geometric_mean(ratios.values()))} times "
-                  "as long.\n\n" + table(["query", "SQL, s", "verbs, s", "SQL ÷ verbs"], rows), flattened("s", races))
+    return Result(f"The [Nexmark](#nexmark) queries that only append, on {events:,} events in one process. Runs of each form: "
+                  f"{options.runs}. In the geometric mean, SQL takes {number(geometric_mean(ratios.values()))} times as long.\n\n"
+                  + table(["query", "SQL, s", "verbs, s", "SQL ÷ verbs"], rows), flattened("s", races), min_runs=1)
 
 
 def alone(options: argparse.Namespace) -> Result:

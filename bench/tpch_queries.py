@@ -111,10 +111,11 @@ def contest(options: argparse.Namespace, kind: str) -> Result:
     ratios = {name: median(ours) / median(theirs) for name, race in races.items() for ours, theirs in [race.values()]}
     worst = max(ratios, key=lambda name: ratios[name])
     rows = [[name, *map(spread, race.values()), number(ratios[name])] for name, race in races.items()]
-    return Result(f"Scale factor {options.scale:g}, {options.runs} runs each. In the geometric mean, RainStorm takes "
+    return Result(f"Scale factor {options.scale:g}, runs of each query: {options.runs}. In the geometric mean, RainStorm takes "
                   f"**{number(geometric_mean(ratios.values()))} times DuckDB's time**. The worst query is {worst}, with "
                   f"{number(ratios[worst])}.\n\n"
-                  + table(["query", "RainStorm, s", f"DuckDB {DUCKDB}, s", "RainStorm ÷ DuckDB"], rows), flattened("s", races))
+                  + table(["query", "RainStorm, s", f"DuckDB {DUCKDB}, s", "RainStorm ÷ DuckDB"], rows), flattened("s", races),
+                  min_runs=1)
 
 
 def csv(options: argparse.Namespace) -> Result:
