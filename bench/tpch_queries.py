@@ -71,7 +71,7 @@ def run_ours(place: Place, directory: str, kind: str, query: str, flags: list[st
     script = ";".join([*tables, *views, f"COPY ({last}) TO '{place.path('scratch/ours.jsonl')}'"])
     start = time.monotonic()
     process = subprocess.Popen([place.binary, "sql", "-q", "--temp-dir", place.path("scratch"), *flags, script],
-                               stdin=subprocess.DEVNULL)
+                               stdin=subprocess.DEVNULL, cwd=place.folder)
     _, status, usage = os.wait4(process.pid, 0)
     check(status == 0, f"RainStorm ended with status {status}")
     return time.monotonic() - start, usage.ru_maxrss * 1024 / 1e6
