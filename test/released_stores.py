@@ -9,13 +9,14 @@ import lzma
 import os
 import re
 import shutil
+import subprocess
 import tarfile
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from job_faults import JobFaults, Json, kill
-from real_cluster import ROOT, Cluster, Failed, check
+from real_cluster import ROOT, Cluster, Failed, check, eventually
 
 RELEASES = ["3643c36", "76c4492", "6f22c2c", "2f7ebac", "88caca2", "fcdbb87", "269d8a2"]
 FIRST, SECOND, THIRD, FOURTH, _, SIXTH, SEVENTH = RELEASES
@@ -136,8 +137,18 @@ def nodes(c: Cluster, count: int) -> Iterator[JobFaults]:
 
 def check_no_damage(faults: JobFaults) -> None:
     """Replicas repair each other, which would hide a record that a node could not read."""
+    def has_all_replicas() -> bool | str:
+        """A group that starts without its slowest member copies to that member again. No other complaint is waited out."""
+        c = faults.cluster
+        done = subprocess.run([c.binary, "fs", "check"], env=c.environment, stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, timeout=120, check=False)
+        said = done.stdout + done.stderr
+        others = [line for line in said.splitlines() if not re.search(r": 2 of 3 replicas$|^error\[RS1309\]", line)]
+        check(done.returncode == 0 or (done.returncode == 9 and not others), f"fs check: exit {done.returncode}: {said}")
+        return done.returncode == 0 or said
+
     faults.check_assertions()
-    faults.cluster.run("fs", "check")
+    eventually("fs check finds all replicas", has_all_replicas)
     for name in faults.cluster.names:
         bad = [line for line in faults.cluster.log(name) if re.search(r"\bbad=[1-9]|damage", line)]
         check(not bad, f"{name}: {bad}")
