@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/variants.h"
 #include "engine/group_payloads.h"
 #include "operators/aggregate/faults.h"
 
@@ -115,7 +116,8 @@ Status KeyedPartitions::restore(std::string_view key, std::string_view body) {
   if (body.size() <= sizeof(int64_t) + 1) return aggregate::malformed_payload();
   ByteReader in(body);
   stored_.append(key, in.raw(body.size() - sizeof(int64_t) - 1));
-  if (const auto due = in.fixed<int64_t>(); due != StateStore::kNeverDue) timers_.put(key, "", due);
+  const auto due = in.fixed<int64_t>();
+  if (due != StateStore::kNeverDue && !broken(Variant::kFrameTimersLost)) timers_.put(key, "", due);
   RS_RETURN_IF_ERROR(timers_.make_room());
   return stored_.make_room();
 }
