@@ -9,6 +9,7 @@
 #include "base/fields.h"
 #include "base/time.h"
 #include "connectors/partitions.h"
+#include "connectors/reading_order.h"
 #include "connectors/stream/stream_source.h"
 
 namespace rs {
@@ -80,6 +81,11 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
                .resends = traits_.resends || own.resends,
                .partitioned = (i == 0 || traits_.partitioned) && own.partitioned};
   }
+  std::vector<uint64_t> sizes;
+  for (const auto& input : inputs_) sizes.push_back(input->size);
+  const std::vector<uint64_t> ranks = ranks_of_inputs(graph, sizes);
+  for (size_t i = 0; i < ranks.size(); ++i)
+    if (sizes[i] != UINT64_MAX) inputs_[i]->size = ranks[i];
   for (const auto& input : inputs_) {
     if (input->source->traits().sequential != traits_.sequential) open_input(*input);
     RS_CHECK(input->source->traits().sequential == traits_.sequential, "every source can be read in order");
@@ -144,9 +150,9 @@ void JoinedSource::add_up_counters() {
   }
 }
 
-// Finite inputs without clocks are read one after another: in a job with a join the smallest first, so that the join
-// need not store the rows of the largest, and otherwise in the order of the job. Of the inputs with clocks, the one
-// that is furthest behind comes first.
+// Finite inputs without clocks are read one after another: in a job with a join the smallest first, or as `store=`
+// asks, so that the join need not store the rows of the largest, and otherwise in the order of the job. Of the inputs
+// with clocks, the one that is furthest behind comes first.
 std::vector<size_t> JoinedSource::reading_order(size_t reader) {
   std::vector<size_t> order;
   for (size_t i = 0; i < inputs_.size(); ++i)

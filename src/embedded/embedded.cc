@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "embedded/late_row_file.h"
+#include "engine/key_filter.h"
 #include "engine/program_error.h"
 #include "engine/spill/budget.h"
 #include "engine/time/time_paths.h"
@@ -58,6 +59,7 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
     runner_ = runner;
     state_bytes = scratch.state_bytes;
     tasks_.resize(graph_->tasks.size());
+    if (!job_->world_.is_replayable && graph_->inputs() > 1) world.key_filters = &key_filters_.emplace(*graph_);
     for (uint32_t t = 0; t < tasks_.size(); ++t) {
       auto woken = [this, t] { runner_->wake(tasks_[t].get()); };
       TaskWorld own = world;
@@ -121,6 +123,7 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   const Graph* graph_;
   io::Runner* runner_ = nullptr;
   std::optional<LateRowFile> late_rows_;
+  std::optional<KeyFilters> key_filters_;
   std::vector<std::unique_ptr<Scratch>> scratches_;  // They outlive the tasks.
   std::vector<std::unique_ptr<Task>> tasks_;
 };

@@ -26,6 +26,7 @@ struct EmbeddedWorld {
   io::Children* children = nullptr;  // null if the job has no program
   io::Runner* runner = nullptr;
   LogStore* logs = nullptr;
+  bool is_replayable = true;         // The job has a state, so a later start may have to repeat its epochs.
   std::function<void()> close_logs;  // tasks may still run: they append in vain
   io::File* stream_in = nullptr;
   io::File* stream_out = nullptr;

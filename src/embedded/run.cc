@@ -686,6 +686,7 @@ class EmbeddedRun {
                         .runner = runner.get(),
                         .logs = &nothing,
                         .signals = io::caught_signals};
+    world.is_replayable = static_cast<bool>(state_);
     world.stream_in = inputs_.standard_input();
     world.stream_out = stdout_.get();
     world.job = &site_.job;

@@ -16,6 +16,7 @@
 #include "engine/batch.h"
 
 namespace rs {
+class KeyFilter;
 struct Origin;
 
 // Pre-combines in the task before the shuffle. Its content is a function of the batches since the last flush, so
@@ -26,6 +27,8 @@ class Combiner {
   // Announces the source of the next lines. Their order in the input is that of the epoch, the origin's split, task
   // and piece, and then the order in which they are added.
   virtual void begin(Epoch /*epoch*/, const Origin& /*origin*/) {}
+  // It may drop the rows whose keys this filter does not pass. The filter outlives it.
+  virtual void use_filter(const KeyFilter* /*filter*/) {}
   // Bad lines are passed to to.refuse(). Errors: a refusal that ends the job, or an overflow.
   virtual Status add(const Batch& in, Emitter& to) = 0;
   // Appends to (*payloads)[i] the entries whose key group belongs to receiver i; `owner` has kKeyGroups entries,

@@ -1,4 +1,5 @@
 #include "engine/chunk_router.h"
+#include "engine/key_filter.h"
 
 #include <algorithm>
 
@@ -76,7 +77,17 @@ void ChunkRouter::discard() {
   refused_.clear();
   for (Group& group : groups_) {
     for (Builder& builder : group.builders) builder = {};
-    if (group.combiner) group.combiner = group.spec.combine->make_combiner();
+    if (!group.combiner) continue;
+    group.combiner = group.spec.combine->make_combiner();
+    group.combiner->use_filter(group.filter);
+  }
+}
+
+void ChunkRouter::use_filters(const KeyFilters* filters) {
+  for (Group& group : groups_) {
+    if (filters == nullptr || !group.combiner) continue;
+    group.filter = filters->of(group.spec.channels[0]);
+    group.combiner->use_filter(group.filter);
   }
 }
 

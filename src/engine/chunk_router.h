@@ -16,6 +16,8 @@
 #include "engine/time/clock_sets.h"
 
 namespace rs {
+class KeyFilters;
+
 class ChunkSink {
  public:
   virtual ~ChunkSink() = default;
@@ -32,7 +34,8 @@ class ChunkRouter : public Emitter {
   void set_clocks(SetClocks clocks) { clocks_ = std::move(clocks); }
   const SetClocks& clocks() const { return clocks_; }
   PartitionClock* clock() override { return ends_[0]->clock(); }
-  Chain* fork_chain(size_t number);  // By chain_number(). Null unless that is a fork of this input.
+  Chain* fork_chain(size_t number);             // By chain_number(). Null unless that is a fork of this input.
+  void use_filters(const KeyFilters* filters);  // Null is allowed.
   // From now on every refusal but that of a late row fails the job (Graph::quarantines_only_late_rows).
   void keep_only_late_rows() { keeps_only_late_rows_ = true; }
   // Who knows where lines stand in the input hears of refused ones, and has them kept. Else the place is the task.
@@ -71,6 +74,7 @@ class ChunkRouter : public Emitter {
     OutputSpec spec;
     size_t first_out = 0;
     std::unique_ptr<Combiner> combiner;
+    const KeyFilter* filter = nullptr;
     std::vector<Builder> builders;  // kHash: one for each channel; else one
     std::vector<uint32_t> owner;    // kHash: key group -> channel
   };

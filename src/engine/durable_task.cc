@@ -10,6 +10,7 @@
 #include "base/failpoint.h"
 #include "base/variants.h"
 #include "engine/framed/operator_work.h"
+#include "engine/key_filter.h"
 #include "engine/place.h"
 #include "engine/program_work.h"
 #include "engine/spill/scratch.h"
@@ -24,21 +25,25 @@ constexpr uint64_t kSnapshotEpochs = 2048;          // Or so many records, howev
 constexpr uint64_t kLeastCombinerBytes = 1u << 20;  // An empty combiner may hold nearly as much.
 constexpr uint32_t kFlushPieces = 4096;             // The origins of two flushes of a combiner are this far apart.
 
-// True for a task that emits final values in a live job. It does so when its own input has ended (T4).
+// True for a task that emits its final values when its own input has ended, as all do in a live job (T4).
 bool ends_before_its_job(const Graph& graph, const TaskSpec& task) {
   if (!task.fold || task.emit_changes || !graph.has_watermarks || graph.inputs() == 1) return false;
   for (size_t input = 0; input < graph.inputs(); ++input)
     if (graph.source_of(input).endless) return true;
-  return false;
+  return task.ends_early;
 }
 }  // namespace
 
-std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch) {
+std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch,
+                                                 const KeyFilters* filters) {
   RS_CHECK(spec.fold != nullptr, "the task has a built-in operator");
   const bool tracks_oldest_time = std::ranges::any_of(
       spec.outputs, [](const OutputSpec& output) { return output.awaits_open_windows || output.carries_partitions; });
-  return spec.fold->make_stateful(
-      {spec.emit_changes, chain, spec.right_from > 0 ? spec.right_from : SIZE_MAX, scratch, tracks_oldest_time});
+  StatefulContext context{spec.emit_changes, chain, spec.right_from > 0 ? spec.right_from : SIZE_MAX, scratch,
+                          tracks_oldest_time};
+  if (filters != nullptr) context.key_filters = {filters->of(spec.in.front()), filters->of(spec.in.back())};
+  context.number = spec.number;
+  return spec.fold->make_stateful(context);
 }
 
 DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
@@ -50,10 +55,11 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
       time_(graph, spec()),
       work_(make_work()) {
   if (graph.quarantines_only_late_rows) router_.keep_only_late_rows();
+  router_.use_filters(world.key_filters);
 }
 
 std::unique_ptr<StatefulOperator> DurableTask::make_work() {
-  if (spec().fold) return make_fold_work(spec(), &chain_, world_.scratch);
+  if (spec().fold) return make_fold_work(spec(), &chain_, world_.scratch, world_.key_filters);
   if (is_clock_task(spec())) return std::make_unique<ClockWork>(&chain_);
   if (has_whole_input(spec())) return make_whole_input_work(spec(), &chain_, world_, graph_.program_limits);
   ProgramPolicy policy = program_policy(graph_, id_, world_, &router_, &inbox_);

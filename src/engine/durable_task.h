@@ -14,7 +14,8 @@
 
 namespace rs {
 // The operator of a task that has a `fold`.
-std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch);
+std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch,
+                                                 const KeyFilters* filters = nullptr);
 
 class DurableTask : public Task, ChunkSink {
  public:

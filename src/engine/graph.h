@@ -126,7 +126,11 @@ struct TaskSpec {
   // In the task of a join: the channels from in[right_from] on are its right input. Zero in every other task.
   uint32_t right_from = 0;
   std::vector<Fork> forks = {};
-  uint32_t number = 0;  // Its place in its group, from 0.
+  uint32_t number = 0;        // Its place in its group, from 0.
+  bool stores_right = false;  // It is a join whose right input is to be read before its left one.
+  // It is an aggregate of a finite job, and emits its final values once its own inputs have ended (T4). Only a job
+  // without a state has such tasks, so this is not stored.
+  bool ends_early = false;
 };
 
 constexpr size_t kMaxInputs = 64;

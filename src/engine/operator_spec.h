@@ -1,6 +1,7 @@
 // What a plan knows of an operator: its traits, and how tasks make instances of it. The engine owns this interface
 // and names no verb; the folders of operators/ implement it.
 #pragma once
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -10,6 +11,7 @@
 
 namespace rs {
 class Chain;
+class KeyFilter;
 class Scratch;
 class StatefulOperator;
 namespace rows {
@@ -61,6 +63,9 @@ struct StatefulContext {
   size_t right_from = SIZE_MAX;     // The channels from this index on are the right input of a join.
   Scratch* scratch = nullptr;       // The memory budget and temporary files. Null: everything stays in memory.
   bool tracks_oldest_time = false;  // The task uses StatefulOperator::oldest_open_time().
+  std::array<KeyFilter*, 2> key_filters =
+      {};               // Of the left and the right input of a join, if the job has such filters.
+  uint32_t number = 0;  // The task's place in its group.
 };
 
 // How an operator or its combiner uses its lines. From this, a columnar source learns what it need not read.

@@ -92,6 +92,8 @@ Status SourceTask::deal(int64_t now_ns) {
       if (offer.kind != Offer::Kind::kSplit) continue;
       hand_out(s, {pacer_->open(), pacer_->add(s, offer, now_ns)});
       dealt = true;
+      // A join publishes its keys in the epoch in which its input ends, and the next input profits only from then on.
+      if (world_.key_filters != nullptr && source_->is_input_done(input_of_file(offer.file))) pacer_->close_soon();
       if (source_->is_caught_up()) next_reader_ = s + 1;
     }
   }

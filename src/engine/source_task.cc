@@ -33,6 +33,7 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
       time_(graph, id, source_.get(), world.clock),
       skew_(graph.sources.size()),
       reports_(graph.sources.size(), graph.inputs(), clock_sets_of(spec()).size()) {
+  pipeline_.use_filters(world.key_filters);
   RS_CHECK(traits_.sequential || !traits_.partitioned, "partitions are read in order");
 }
 

@@ -46,6 +46,7 @@ class JobEvents {
 
 class Scratch;
 class Task;
+class KeyFilters;
 struct TaskWorld;
 
 // Opens the two ends of a job. The engine knows no connector by name (connectors/job_connectors.h).
@@ -81,5 +82,6 @@ struct TaskWorld {
   RetryTime retry = {};
   bool autoscales = false;     // The job's rates are measured every second, so its epochs must stay short.
   Scratch* scratch = nullptr;  // This task's memory budget and temporary files. Null: everything stays in memory.
+  const KeyFilters* key_filters = nullptr;  // Null unless the job runs in one process and is never replayed.
 };
 }  // namespace rs

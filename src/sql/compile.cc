@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "plan/bind/bind.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
 #include "plan/syntax/words.h"
@@ -31,11 +34,34 @@ Status in_script(const Status& error, std::string_view script, std::string_view 
   return make_error(id, report.message, report.details);
 }
 
-Status check_job_limits(const std::string& job) {
-  const Status parsed = parse_job(job).status();
-  if (parsed.ok()) return parsed;
-  return rows::expression_error(0, "the query cannot run as one job: " + std::string(report_of(parsed).message),
-                                "write a part of it to a file in a job of its own");
+// Returns the error of a stage that the compiler has written, with the place of its clause. Other errors are left to
+// whoever plans the job.
+Status error_of_stages(JobSpec job, const std::map<std::string, uint32_t>& places) {
+  constexpr const char* kMark = "\x01";  // The place of a stage begins the message of its error.
+  for (StageSpec& stage : job.stages) {
+    auto found = places.find(stage.text);
+    if (found == places.end()) found = places.find("builtin " + stage.text);
+    if (found != places.end()) stage.place = absl::StrCat(kMark, found->second, kMark);
+  }
+  const Status bound = bind_job(job).status();
+  if (!error_id(bound)) return Ok();
+  ErrorReport report = report_of(bound);
+  const std::vector<std::string> parts = absl::StrSplit(report.message, absl::MaxSplits(kMark, 2));
+  size_t offset = 0;
+  if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &offset)) return Ok();
+  std::erase_if(report.details, [](const auto& detail) { return detail.first == "where"; });
+  return rows::with_offset(make_error(report.row->id, parts[2], report.details), offset);
+}
+
+// The verbs check what the compiler leaves to them, such as the name of a time zone. Looking at the sources again can
+// take long, so that is done only to confirm an error.
+Status check_job(const std::string& text, const InspectSource& inspect, const std::map<std::string, uint32_t>& places) {
+  StatusOr<JobSpec> job = parse_job(text);
+  if (!job.ok())
+    return rows::expression_error(0, "the query cannot run as one job: " + report_of(job.status()).message,
+                                  "write a part of it to a file in a job of its own");
+  if (error_of_stages(*job, places).ok() || !inspect(&*job).ok()) return Ok();
+  return error_of_stages(*std::move(job), places);
 }
 
 StatusOr<CompiledQuery> compile(std::string_view text, const InspectSource& inspect, const std::string& pipe,
@@ -55,7 +81,7 @@ StatusOr<CompiledQuery> compile(std::string_view text, const InspectSource& insp
   Emitter emitter(bound.sinks, prefix, &builder);
   compiled.job = emitter.job();
   RS_RETURN_IF_ERROR(builder.error());
-  if (pipe.empty()) RS_RETURN_IF_ERROR(check_job_limits(compiled.job));
+  if (pipe.empty()) RS_RETURN_IF_ERROR(check_job(compiled.job, inspect, builder.stage_places));
   compiled.explanation = emitter.explanation() + "\nas verbs: " + compiled.job + "\n";
   return compiled;
 }
@@ -90,12 +116,17 @@ StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource
   before.sink = {};
   after.stages.assign(stage + 1, job.stages.end());
   const std::string prefix = absl::StrCat("sql", job.branches.size(), "_"), pipe = one_line(before);
-  RS_ASSIGN_OR_RETURN(compiled, compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, ""));
-  if (compiled.job.find(pipe) == std::string::npos)
+  const StatusOr<CompiledQuery> compiled = compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, "");
+  if (!compiled.ok()) {  // An error of the stages before the query is shown in the job.
+    RS_RETURN_IF_ERROR(inspect(&before).status());
+    RS_RETURN_IF_ERROR(bind_job(before).status());
+    return compiled.status();
+  }
+  if (compiled->job.find(pipe) == std::string::npos)
     return at_stage(job, *stage,
                     make_error(ErrorId::kIgnoredStage, "sql: the query does not read the rows of the pipe",
                                {{"next", "write SELECT ... FROM input, or omit FROM"}}));
-  return compiled.job + one_line(after).substr(one_line({.source = job.source}).size());
+  return compiled->job + one_line(after).substr(one_line({.source = job.source}).size());
 }
 }  // namespace
 

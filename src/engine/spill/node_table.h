@@ -2,6 +2,7 @@
 // one allocation for a key and its value, with room to append.
 #pragma once
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -54,7 +55,8 @@ class NodeTable {
   void remove(Slot* slot);
   void clear();
 
-  std::vector<Slot> sorted() const;  // In the order of (hash, key).
+  std::span<const Slot> slots() const { return {slots_, mask_ + 1}; }  // An empty one has no node.
+  std::vector<Slot> sorted() const;                                    // In the order of (hash, key).
   size_t size() const { return size_; }
   size_t bytes() const { return (mask_ + 1) * sizeof(Slot) + node_bytes_ + pool_.bytes(); }
   // About what growing the table or writing it out takes in addition.

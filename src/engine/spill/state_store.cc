@@ -33,6 +33,8 @@ class StateStore::Body final : private Scratch::Holder {
   void clear();
   std::optional<Entry> take_due(int64_t time);
   StatusOr<bool> scan_step(const std::function<void(const Entry&)>& visit);
+  bool has_spilled() const { return !runs_.empty(); }
+  void visit_hashes(const std::function<void(uint64_t)>& visit) const;
   Status make_room();
   size_t keys() const { return table_.size() + runs_.records(); }
   size_t bytes() const { return table_.bytes() + timers_.capacity() * sizeof(Timer) + runs_.index_bytes(); }
@@ -318,6 +320,12 @@ StatusOr<bool> StateStore::Body::scan_step(const std::function<void(const Entry&
   return true;
 }
 
+void StateStore::Body::visit_hashes(const std::function<void(uint64_t)>& visit) const {
+  RS_CHECK(!has_spilled(), "all keys are in the table");
+  for (const Slot& slot : table_.slots())
+    if (slot.node != nullptr) visit(slot.hash);
+}
+
 StateStore::StateStore(Scratch* scratch) : body_(std::make_unique<Body>(scratch)) {}
 StateStore::~StateStore() = default;
 void StateStore::prefetch(std::span<const Key> keys) const { body_->prefetch(keys); }
@@ -328,6 +336,8 @@ void StateStore::erase(const Key& key) { body_->erase(key); }
 void StateStore::clear() { body_->clear(); }
 std::optional<StateStore::Entry> StateStore::take_due(int64_t time) { return body_->take_due(time); }
 StatusOr<bool> StateStore::scan_step(const std::function<void(const Entry&)>& visit) { return body_->scan_step(visit); }
+bool StateStore::has_spilled() const { return body_->has_spilled(); }
+void StateStore::visit_hashes(const std::function<void(uint64_t)>& visit) const { body_->visit_hashes(visit); }
 Status StateStore::make_room() { return body_->make_room(); }
 size_t StateStore::keys() const { return body_->keys(); }
 size_t StateStore::bytes() const { return body_->bytes(); }

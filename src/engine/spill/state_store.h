@@ -62,6 +62,9 @@ class StateStore {
   // except for clear(). It reads the disk sequentially, so it is the fast way to empty a store at the end of the input.
   StatusOr<bool> scan_step(const std::function<void(const Entry&)>& visit);
 
+  bool has_spilled() const;
+  void visit_hashes(const std::function<void(uint64_t)>& visit) const;  // In no order. The store must not have spilled.
+
   Status make_room();
   size_t keys() const;   // Exact unless the store has spilled; then it is an upper bound.
   size_t bytes() const;  // In memory.

@@ -23,6 +23,7 @@ StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBui
 struct JoinFacts {
   bool is_left = false;         // Left rows without a match are emitted with nulls.
   bool keeps_all_rows = false;  // It has neither `within` nor a window.
+  bool stores_right = false;    // It has `store=right`.
   // Describes the keys and the columns that it stores. An update can keep the state only if this stays the same.
   std::string stored_form = {};
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "engine/key_filter.h"
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
 #include "rows/program/lookup_table.h"
@@ -16,6 +17,7 @@ namespace {
 class JoinSender final : public RowSender {
  public:
   explicit JoinSender(const JoinInputSpec& spec) : RowSender(spec.program), spec_(spec) {}
+  void use_filter(const KeyFilter* filter) override { filter_ = filter; }
 
  private:
   // All rows are written before the first is sent, because reading bytes right after writing them in small parts would
@@ -25,7 +27,12 @@ class JoinSender final : public RowSender {
     bodies_.clear();
     ends_.clear();
     for (const uint32_t row : batch.rows) {
+      const size_t key = keys_.size();
       if (!put_key(batch, row) && !spec_.keeps_null_keys) continue;
+      if (filter_ != nullptr && !filter_->passes(hash64(std::string_view(keys_).substr(key)))) {
+        keys_.resize(key);
+        continue;
+      }
       const int64_t time = spec_.time ? batch.slots[*spec_.time][row].integer : 0;
       char* const body = bodies_.room(sizeof time + rows::most_typed_bytes(batch.slots, spec_.carried, row));
       std::memcpy(body, &time, sizeof time);
@@ -55,6 +62,7 @@ class JoinSender final : public RowSender {
   }
 
   const JoinInputSpec& spec_;
+  const KeyFilter* filter_ = nullptr;
   std::string keys_;
   TextBuffer bodies_;
   std::vector<std::pair<size_t, size_t>> ends_;  // Of each row, in those two.

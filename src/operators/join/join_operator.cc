@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/key_filter.h"
 #include "engine/stateful_operator.h"
 #include "operators/aggregate/faults.h"
 #include "operators/join/bucket_index.h"
@@ -26,7 +27,12 @@ bool is_same_key(std::string_view a, std::string_view b) {
 class JoinOperator final : public StatefulOperator {
  public:
   JoinOperator(const JoinSpec& spec, const StatefulContext& context)
-      : spec_(spec), right_from_(context.right_from), state_(spec, context.scratch), out_(context.chain) {}
+      : spec_(spec),
+        right_from_(context.right_from),
+        state_(spec, context.scratch),
+        out_(context.chain),
+        filters_(context.key_filters),
+        number_(context.number) {}
 
   void chunk(size_t in, Chunk chunk) override {
     RS_CHECK(chunk.kind == PayloadKind::kEntries, "a join gets entries");
@@ -96,8 +102,22 @@ class JoinOperator final : public StatefulOperator {
     }
     RS_CHECK(phase_ == Phase::kExpiry, "the epoch has been sealed");
     RS_ASSIGN_OR_RETURN(done, state_.expire(watermarks_, &out_));
-    if (done) phase_ = Phase::kDone;
-    return done;
+    if (!done) return false;
+    for (const size_t side : {kLeftSide, kRightSide}) publish_keys_for(side);
+    phase_ = Phase::kDone;
+    return true;
+  }
+
+  // Once the other input has ended, its stored keys are the only ones that a row of this side can match.
+  void publish_keys_for(size_t side) {
+    if (filters_[side] == nullptr || watermarks_[1 - side] != kEndOfTime) return;
+    KeyFilter* const filter = std::exchange(filters_[side], nullptr);
+    if (spec_.is_timed() || watermarks_[side] == kEndOfTime || (spec_.is_left && side == kLeftSide)) return;
+    const StateStore& others = state_.store(1 - side);
+    if (others.has_spilled()) return;
+    KeySet keys(others.keys());
+    others.visit_hashes([&keys](uint64_t hash) { keys.add(hash); });
+    filter->publish(number_, std::move(keys));
   }
 
   // True if the rows of this side change no state. That holds for nearly all rows of the larger of two finite inputs.
@@ -257,6 +277,8 @@ class JoinOperator final : public StatefulOperator {
   const size_t right_from_;
   JoinState state_;
   EpochOutput out_;
+  std::array<KeyFilter*, 2> filters_;  // By side. Each is null once it has been dealt with.
+  const uint32_t number_;
   std::array<std::vector<Chunk>, 2> open_;
 
   // The closing epoch.

@@ -96,6 +96,12 @@ StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) 
     RS_ASSIGN_OR_RETURN(key, take_pair(&tokens, "the name of a column"));
     words.keys.push_back(key);
   } while (tokens.take(",") || tokens.take("and"));
+  if (tokens.take("store")) {
+    words.stores_right = tokens.take("=") && tokens.take("right") && tokens.done();
+    if (!words.stores_right)
+      return expression_error(tokens.peek().begin, "expected store=right, and then the end of the stage",
+                              "to store the left input, swap the two");
+  }
   words.within_at = tokens.peek().begin;
   if (tokens.take("within")) {
     RS_ASSIGN_OR_RETURN(micros, parse_span(tokens.take(), true));

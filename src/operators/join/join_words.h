@@ -22,6 +22,7 @@ struct JoinWords {
   size_t within_at = 0;
   std::optional<WordPair> time = {};
   TimeOptions options = {};
+  bool stores_right = false;
 };
 
 // Blanks out the options and the second input in *text, to which the result refers.

@@ -31,6 +31,7 @@ class JoinPlanner {
     inputs_[kLeftSide].keeps_null_keys = spec_.is_left;
 
     const auto verb = std::make_shared<JoinVerb>(spec_);
+    verb->stores_right = words_.stores_right;
     RowJoin join{.inputs = {input_of(kLeftSide), input_of(kRightSide)},
                  .right_name = names_[kRightSide],
                  .is_named = words_.name.has_value(),
@@ -215,7 +216,10 @@ JoinFacts join_facts(const Verb& join) {
   const auto* verb = dynamic_cast<const JoinVerb*>(&join);
   RS_CHECK(verb != nullptr, "the verb is a join");
   const JoinSpec& spec = verb->spec;
-  return {.is_left = spec.is_left, .keeps_all_rows = !spec.is_timed(), .stored_form = spec.stored_form};
+  return {.is_left = spec.is_left,
+          .keeps_all_rows = !spec.is_timed(),
+          .stores_right = verb->stores_right,
+          .stored_form = spec.stored_form};
 }
 
 VerbPtr join_input_verb(const Verb& join, size_t side) { return joins::planned_join(join).inputs.at(side); }

@@ -76,6 +76,7 @@ class JoinVerb final : public Verb {
 
   JoinSpec spec;
   std::array<VerbPtr, 2> inputs;
+  bool stores_right = false;  // The tasks record this (TaskSpec::stores_right).
 };
 
 std::vector<rows::Slot> used_slots(const DedupWithinSpec& spec);

@@ -90,6 +90,8 @@ StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
   for (auto word = argv.begin() + 1; word != on; ++word) {
     if (word->starts_with("prefix="))
       words.prefix = word->substr(word->find('=') + 1);
+    else if (*word == "add=all")
+      words.adds_keys = true;
     else
       words.source.push_back(*word);
   }

@@ -17,6 +17,7 @@ struct LookupWords {
   };
   std::vector<std::string> source;  // csv:PATH or json:PATH, and the options of that source.
   std::string prefix;               // For the names of the added columns.
+  bool adds_keys = false;           // `add=all`: the keys are added too, and no row may be repeated.
   std::vector<Key> keys;            // Never empty.
   std::string pin;                  // The last word if it is a pin, as in the text that a node gets.
 };
@@ -28,7 +29,7 @@ struct LookupTable {
     DecimalMark mark = DecimalMark::kPlain;
   };
   uint32_t keys = 0;
-  std::vector<Column> columns = {};  // Those that are not keys.
+  std::vector<Column> columns = {};  // Those that the stage adds.
   std::string rows = {};             // See rows::Lookup::table.
   std::string schema = {};           // The types of the columns, if the stage names a binary format.
 };

@@ -137,7 +137,8 @@ std::vector<std::string> json_keys_of(std::string_view lines) {
 // Writes the parsed rows in the typed form. Slot 1 and those after it hold the keys, and then the other columns.
 class LookupWriter final : public rows::RowReceiver {
  public:
-  LookupWriter(std::string name, LookupTable* table) : name_(std::move(name)), table_(*table) {}
+  LookupWriter(const LookupWords& words, LookupTable* table)
+      : name_(words.source[0]), allows_repeats_(!words.adds_keys), table_(*table) {}
 
   Status take(const rows::RowBatch& batch) override {
     RS_CHECK(batch.slots.size() == 1 + table_.keys + table_.columns.size(), "each column has a slot");
@@ -163,7 +164,7 @@ class LookupWriter final : public rows::RowReceiver {
     const auto [earlier, is_new] = values_at_.try_emplace(std::move(key), values);
     if (is_new) return Ok();
     const std::string_view own = std::string_view(text).substr(values);
-    if (text.compare(earlier->second, own.size(), own) != 0) return duplicate(batch, row);
+    if (!allows_repeats_ || text.compare(earlier->second, own.size(), own) != 0) return duplicate(batch, row);
     text.resize(begin);
     return Ok();
   }
@@ -175,11 +176,14 @@ class LookupWriter final : public rows::RowReceiver {
       key += slot > 1 ? ", " : "";
       key += rows::to_text(batch.slots[slot][row], batch.arena).substr(0, kShownBytes);
     }
-    return make_error(ErrorId::kLookupTable, absl::StrCat(name_, " has different rows with the key `", key, "`"),
-                      {{"next", "name more columns after `on`, or keep one row for each key with dedup"}});
+    return make_error(
+        ErrorId::kLookupTable,
+        absl::StrCat(name_, allows_repeats_ ? " has different" : " has several", " rows with the key `", key, "`"),
+        {{"next", "name more columns after `on`, or keep one row for each key with dedup"}});
   }
 
   const std::string name_;
+  const bool allows_repeats_;
   LookupTable& table_;
   std::unordered_map<std::string, size_t> values_at_;  // For each key, where the rest of its row starts in table_.rows.
 };
@@ -197,11 +201,11 @@ StatusOr<std::vector<uint32_t>> lookup_order(const LookupWords& words, TableColu
   }
   const std::vector<uint32_t> keys = order;
   for (uint32_t i = 0; i < columns.names.size(); ++i)
-    if (std::ranges::count(keys, i) == 0) order.push_back(i);
+    if (words.adds_keys || std::ranges::count(keys, i) == 0) order.push_back(i);
   if (order.size() > keys.size()) return order;
   return make_error(
       ErrorId::kLookupTable, words.source[0] + " has only the key, so lookup would add no column",
-      {{"next", "add a column to the table; to keep only the rows that match, test it with `is not null`"}});
+      {{"next", "add add=all before `on`; to keep only the rows that match, test the added key with `is not null`"}});
 }
 
 StatusOr<LookupTable> read_lookup_table(const LookupWords& words, io::Directory* directory,
@@ -229,7 +233,7 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, io::Directory*
     if (parse.columns.size() > table.keys) table.columns.push_back({columns.names[i], columns.decimals[i]});
   }
   program.steps.emplace_back(std::move(parse));
-  LookupWriter writer(words.source[0], &table);
+  LookupWriter writer(words, &table);
   rows::Runner runner(program);
   if (!lines.empty()) RS_RETURN_IF_ERROR(runner.add(lines, writer));
   RS_RETURN_IF_ERROR(runner.flush(writer));

@@ -563,9 +563,10 @@ class Planner {
                         {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(job_), live)}});
     }
     if (ends_early) report_ends_of_inputs();
+    const bool serves_join = !traits.passes_rows && may_end_for_join();
     const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0) : spec;
-    RS_ASSIGN_OR_RETURN(output,
-                        feed({.routing = Routing::kHash, .combine = combine}, 0, traits.passes_rows || ends_early));
+    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 0,
+                                     traits.passes_rows || ends_early || serves_join));
     if (const Edge& input = logical_.input_of(node()); !input.only_appends() && !is_classic())
       plan_.notes.push_back(absl::StrCat("`", input.updated_at, "` emits a row for each change, and `", stage.text,
                                          "` takes each of them as a new row; for a result over the final values, ",
@@ -579,6 +580,7 @@ class Planner {
     for (TaskId id : group()) {
       task(id).fold = spec;
       task(id).emit_changes = emits_changes() && !ends_early;
+      task(id).ends_early = serves_join;
     }
     planned().tasks = count;
     planned().shuffled = stage.type() != VerbType::kLimit;
@@ -602,7 +604,10 @@ class Planner {
                                  "a left join would have to retract a row without a match when its match comes later",
                                  {{"next", "add `within DURATION of TIME`, put a window before it, or omit `left`"}}));
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = join_input_verb(join, 1)}, 1, true));
-    for (TaskId id : group()) task(id).right_from = static_cast<uint32_t>(task(id).in.size());
+    for (TaskId id : group()) {
+      task(id).right_from = static_cast<uint32_t>(task(id).in.size());
+      task(id).stores_right = facts.stores_right;
+    }
     link_senders(right, first_end(), output);
     if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
     if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !right_rows.ends)
@@ -619,6 +624,13 @@ class Planner {
   // several.
   bool precedes_join() const {
     return std::ranges::any_of(std::span(job_.stages).subspan(index_), &StageSpec::has_second_input);
+  }
+  // If an aggregate emits as soon as its own input has ended, a later join need not store its other input. With a
+  // state, those results would have to be logged.
+  bool may_end_for_join() {
+    const auto reports_end = [](const Sender& sender) { return sender.time.ends_before_job(); };
+    return job_.revision >= kFormatRevision && !options_.state && !emits_changes() && !node().timed &&
+           precedes_join() && std::ranges::all_of(pipeline().senders, reports_end);
   }
   bool follows_tee() const { return std::ranges::any_of(std::span(job_.stages).first(index_), &StageSpec::is_tee); }
   bool has_also() const {

@@ -94,6 +94,7 @@ void copy_fields(Copier& copier, TaskSpec& task, stored::Task& message) {
   RS_COPY_VALUES(task.in, channels_in);
   RS_COPY_VALUE(task.right_from, right_from);
   RS_COPY_MESSAGES(task.outputs, outputs);
+  RS_COPY_VALUE(task.stores_right, stores_right);
 }
 
 template <class Copier>

@@ -42,4 +42,14 @@ Expr match_key(Expr value) {
 Expr identity_key(Expr value) {
   return call_expr("coalesce", Type::kText, {prefixed(std::move(value)), literal_expr(Type::kText, "none")});
 }
+
+// The length before each value keeps ('ab', 'c') apart from ('a', 'bc').
+Expr row_key(std::vector<Expr> values) {
+  std::vector<Expr> parts = {literal_expr(Type::kText, "_")};
+  for (Expr& value : values) {
+    const Expr key = identity_key(group_key(std::move(value)));
+    parts.insert(parts.end(), {call_expr("strlen", Type::kInteger, {key}), key});
+  }
+  return call_expr("concat", Type::kText, std::move(parts));
+}
 }  // namespace rs::sql

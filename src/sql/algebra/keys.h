@@ -16,4 +16,5 @@ Expr group_key(Expr value);
 Expr match_key(Expr value);
 // A word that tells apart every spelling of a value, and null. A join on it pairs rows as grouping by text does.
 Expr identity_key(Expr value);
+Expr row_key(std::vector<Expr> values);  // A text that is the same exactly if GROUP BY finds all values equal.
 }  // namespace rs::sql

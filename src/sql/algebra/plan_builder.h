@@ -1,6 +1,7 @@
 // Makes the columns and relations of one script, and keeps its first error. After an error the results are well formed
 // but meaningless, so a caller needs to check only before it loops or recurses.
 #pragma once
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,9 @@ class PlanBuilder {
   void fail(size_t offset, const Status& error);
   // Counts work, and fails if a short script asks for an exponential amount of it. Returns false after any error.
   bool spend(size_t steps, uint32_t at);
+
+  // For each stage of verbs that has been written, the offset of the clause from which it comes.
+  std::map<std::string, uint32_t> stage_places;
 
   const ColumnFacts& facts(ColumnId id) const { return columns_.at(id); }
   ColumnFacts& facts(ColumnId id) { return columns_.at(id); }

@@ -18,13 +18,17 @@ struct Source {
   std::string job;                 // A one-liner without a sink.
   std::vector<std::string> names;  // Of its columns, or of the members that its sampled records have.
   std::map<std::string, Type> types = {};
-  bool has_records = false;   // Its rows are JSON or logfmt records.
-  bool has_all_names = true;  // No row has a column that `names` lacks.
+  std::vector<std::string> repeated_names = {};  // Several columns have each of these.
+  bool has_records = false;                      // Its rows are JSON or logfmt records.
+  bool has_all_names = true;                     // No row has a column that `names` lacks.
   bool is_live = false;
   bool has_windows = false;  // Its verbs end in the results of windows.
   bool has_updates = false;  // Its verbs end in rows that replace earlier ones.
   bool is_reread = false;    // It is a finite columnar source, so each use reads its own columns.
   double rows = 1;
+  // It is set for a small CSV file. It returns the size of the table that `lookup` would make with these keys, or
+  // nothing if that verb would not give the result of a join.
+  std::function<std::optional<size_t>(const std::vector<std::string>& keys)> lookup_bytes = {};
 };
 
 // One use of a source. Binding adds columns as the query names them.

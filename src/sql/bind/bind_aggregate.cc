@@ -74,8 +74,16 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
   Call call{.function = verb_function(function.text), .is_distinct = function.distinct};
   const bool counts_rows =
       call.function == "count" && function.arguments.size() == 1 && function.arguments[0].kind == Syntax::Kind::kStar;
-  for (const Syntax& argument : function.arguments)
-    if (!counts_rows) call.arguments.push_back(value(argument, block));
+  for (const Syntax& argument : function.arguments) {
+    const bool is_row = argument.kind == Syntax::Kind::kCall && argument.text == "row";
+    if (is_row && call.function == "count" && call.is_distinct) {
+      std::vector<Expr> values;
+      for (const Syntax& member : argument.arguments) values.push_back(value(member, block));
+      call.arguments.push_back(row_key(std::move(values)));
+    } else if (!counts_rows) {
+      call.arguments.push_back(value(argument, block));
+    }
+  }
   call.order = order_of(clauses.argument_order, block);
   if (function.text.starts_with("percentile_") && call.order.size() == 1) {
     if (call.order[0].descending) builder_.fail(function.at, "a descending percentile is not supported", "use 1 - q");

@@ -35,7 +35,8 @@ std::optional<size_t> window_bound_named(const std::string& name) {
 
 // Returns the message for a call that SQL has but that cannot stand here, or nothing.
 std::string misplaced_call(const std::string& name) {
-  if (name == "row") return "a row of several values is only supported in comparisons and in GROUP BY";
+  if (name == "row")
+    return "a row of several values is only supported in comparisons, GROUP BY and count(DISTINCT ...)";
   if (name == "unnest") return "UNNEST cannot stand here; write FROM t, UNNEST(array) AS u(x)";
   if (name == "any" || name == "some" || name == "all" || name == "exists" || name == "array")
     return absl::AsciiStrToUpper(name) + " is not supported in this form";

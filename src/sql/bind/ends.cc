@@ -4,10 +4,12 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
 #include "format/data_type.h"
+#include "operators/lookup/lookup.h"
 #include "plan/bind/bind.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/parse_job.h"
@@ -16,6 +18,7 @@
 namespace rs::sql {
 namespace {
 constexpr double kRowsOfUnknownSource = 10'000, kBytesOfUsualRow = 100;
+constexpr uint64_t kLargestLookupFileBytes = 256u << 10;
 
 // Returns "csv:" and the like, or nothing for any other extension.
 std::string format_of_path(std::string path) {
@@ -91,10 +94,25 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, Source* sourc
   const bool has_sample = source->has_records && table && std::ranges::all_of(job.stages, keeps_members);
   if (has_sample) std::ranges::for_each(top_level_names(table->names), add);
   source->has_all_names = !source->has_records || (has_sample && table->has_all_names && !table->names.empty());
-  for (const Edge::Column& column : edge.columns) add(column.name);
+  std::set<std::string> seen;
+  for (const Edge::Column& column : edge.columns) {
+    add(column.name);
+    if (!seen.insert(column.name).second) source->repeated_names.push_back(column.name);
+  }
   if (!table || !job.stages.empty()) return;
   for (const DataType& column : parse_schema(table->schema).value_or(DataType()).children)
     source->types[column.name] = type_of_declared(column);
+}
+
+// Reads the whole table, to see that its keys are unique and that the verb finds the same header.
+std::optional<size_t> lookup_bytes(const std::string& table, const std::vector<std::string>& names,
+                                   const std::vector<std::string>& keys, const InspectSource& inspect) {
+  StatusOr<JobSpec> job =
+      parse_job(absl::StrCat("range:1 | lookup ", table, " add=all on line=", absl::StrJoin(keys, ",line=")));
+  if (!job.ok() || !inspect(&*job).ok() || job->stages.at(0).table == nullptr) return std::nullopt;
+  const LookupTable& read = *job->stages[0].table;
+  if (!std::ranges::equal(read.columns, names, {}, &LookupTable::Column::name)) return std::nullopt;
+  return encode_lookup_table(read).size();
 }
 }  // namespace
 
@@ -119,6 +137,12 @@ StatusOr<Source> describe_source(const std::string& text, bool is_job, const Ins
   source.rows = size.rows > 0    ? static_cast<double>(size.rows)
                 : size.bytes > 0 ? static_cast<double>(size.bytes) / kBytesOfUsualRow + 1
                                  : kRowsOfUnknownSource;
+  // The size of a pipe is given as 1 or 0.
+  if (source.job.starts_with("csv:") && job.source.scheme == "file" && job.stages.empty() && !job.reads_stdin() &&
+      size.bytes > 1 && size.bytes <= kLargestLookupFileBytes)
+    source.lookup_bytes = [table = source.job, names = source.names, inspect](const std::vector<std::string>& keys) {
+      return lookup_bytes(table, names, keys, inspect);
+    };
   RS_CHECK(source.has_records || !source.names.empty(), "rows have columns");
   return source;
 }

@@ -106,6 +106,7 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
 
 Pipeline Emitter::join(const Relation& relation) {
   RS_CHECK(relation.join <= JoinKind::kLeft, "lowering has removed the other kinds");
+  if (std::optional<Pipeline> rows = lookup(relation)) return *std::move(rows);
   Pipeline left = emit(relation.inputs[0]), right = emit(relation.inputs[1]);
   JoinConditions split =
       split_conditions(relation.conditions, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1]));
@@ -131,13 +132,15 @@ Pipeline Emitter::join(const Relation& relation) {
   right.select(&of_right, relation.at, left.names());
   std::vector<std::string> pairs;
   for (const auto& [a, b] : places) pairs.push_back(of_left[a].name + "=" + of_right[b].name);
-  std::string within;
+  std::string options;
   if (bound) {
-    within = " within " + duration_text(bound->within_micros) + " of " + pairs.back() + bound->delay;
+    options = " within " + duration_text(bound->within_micros) + " of " + pairs.back() + bound->delay;
     pairs.pop_back();
+  } else if (!relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows) {
+    options = " store=right";
   }
   left.add(absl::StrCat(is_left ? "join left (" : "join (", right.text(), ") as other on ", absl::StrJoin(pairs, ", "),
-                        within),
+                        options),
            relation.at);
   left.append_columns(right);
   if (bound && bound->left.is_column()) left.times = {bound->left.column};

@@ -52,6 +52,10 @@ class Emitter {
                                       JoinConditions* split);
   std::pair<Expr, Expr> key_of_cross_join(const Relation& join, Pipeline* left, Pipeline* right);
 
+  // These are defined in emit_lookup.cc.
+  std::optional<Scan> as_scan(const Relation& relation) const;
+  std::optional<Pipeline> lookup(const Relation& join);  // Nothing if the join needs the verb `join`.
+
   // This is defined in explain.cc.
   void explain(const Relation& relation, size_t depth, std::map<const Relation*, size_t>* shown,
                std::string* text) const;
@@ -65,7 +69,7 @@ class Emitter {
   std::map<std::string, int> source_uses_;
   std::map<std::string, std::string> shared_sources_;
   std::map<const Relation*, Pipeline> shared_;
-  size_t results_ = 0;
+  size_t results_ = 0, lookup_bytes_ = 0;
   const Relation* other_sinks_after_ = nullptr;
   std::map<const Relation*, std::string> states_;  // What each keeps, for EXPLAIN.
 };

@@ -46,7 +46,9 @@ void Pipeline::add(const std::string& stage, uint32_t at) {
   if (stage.size() > rows::kMaxExpressionBytes && !has_pipeline)
     builder_->fail(at, absl::StrCat("this clause compiles to more than ", rows::kMaxExpressionBytes, " bytes"),
                    "put a long list of values into a file, and write IN (SELECT x FROM 'values.csv')");
-  if (builder_->spend(stage.size() / 16, at)) absl::StrAppend(&text_, " | ", stage);
+  if (!builder_->spend(stage.size() / 16, at)) return;
+  absl::StrAppend(&text_, " | ", stage);
+  if (!has_pipeline) builder_->stage_places.emplace(stage, at);
 }
 
 void Pipeline::filter(const Expr& condition, uint32_t at) {

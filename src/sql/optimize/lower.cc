@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/algebra/keys.h"
 #include "sql/optimize/optimize.h"
+#include "sql/optimize/reduce_groups.h"
 
 namespace rs::sql {
 namespace {
@@ -27,7 +28,8 @@ bool takes_window(Relation relation) {
 
 class Lowering {
  public:
-  explicit Lowering(PlanBuilder* builder) : builder_(*builder) {}
+  Lowering(const std::vector<RelationPtr>& roots, PlanBuilder* builder)
+      : consumers_(count_consumers(roots)), builder_(*builder) {}
 
   RelationPtr lower(const RelationPtr& relation) {
     if (builder_.failed()) return relation;
@@ -65,7 +67,8 @@ class Lowering {
       if (takes_window(groups))
         return builder_.with_inputs(groups, {builder_.make(with_lowered_inputs(*groups.input()))});
     }
-    Relation relation = with_lowered_inputs(original);
+    Relation relation = with_lowered_inputs(
+        original.kind == Relation::Kind::kJoin ? with_fewer_groups(original, consumers_, &builder_) : original);
     if (relation.kind == Relation::Kind::kTimeWindow) return compute_bounds(relation);
     if (relation.kind != Relation::Kind::kJoin || relation.join == JoinKind::kInner) return builder_.make(relation);
     const RelationPtr left = relation.inputs[0], right = relation.inputs[1];
@@ -166,13 +169,15 @@ class Lowering {
     return builder_.extend(rows, {{window.start, start}, {window.end, end}});
   }
 
+  const std::map<const Relation*, int> consumers_;
   PlanBuilder& builder_;
   std::map<RelationPtr, RelationPtr> done_;
 };
 }  // namespace
 
 void lower(std::vector<RelationPtr>* roots, PlanBuilder* builder) {
-  Lowering lowering(builder);
+  const std::vector<RelationPtr> originals = *roots;
+  Lowering lowering(originals, builder);
   for (RelationPtr& root : *roots) root = lowering.lower(root);
   RS_CHECK(std::ranges::count(*roots, nullptr) == 0, "every result has a plan");
 }

@@ -1,0 +1,86 @@
+// A join with a small local table becomes a `lookup`, so that the rows of the other input stay in their tasks.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/check.h"
+#include "sql/algebra/keys.h"
+#include "sql/emit/emitter.h"
+
+namespace rs::sql {
+namespace {
+constexpr double kLeastRowsPerTableRow = 10;
+// A plan with larger tables could not be tapped at every stage (has_small_tables).
+constexpr size_t kMostLookupBytesOfScript = size_t{250} << 10;
+
+// The verb takes these names as plain words.
+bool is_plain_column(const std::vector<std::string>& path) {
+  return path.size() == 1 && !path[0].empty() &&
+         std::ranges::all_of(path[0], [](char c) { return absl::ascii_isalnum(c & 0xff) || c == '_'; });
+}
+
+std::string unused_prefix(const std::vector<std::string>& names) {
+  for (int number = 1;; ++number) {
+    std::string prefix = absl::StrCat("t", number, "_");
+    if (std::ranges::none_of(names, [&](auto& name) { return absl::StartsWithIgnoreCase(name, prefix); }))
+      return prefix;
+  }
+}
+}  // namespace
+
+// Returns nothing unless the relation only picks columns of a source that nothing else reads.
+std::optional<Scan> Emitter::as_scan(const Relation& relation) const {
+  if (consumers_.at(&relation) > 1) return std::nullopt;
+  if (relation.kind == Relation::Kind::kScan)
+    return source_uses_.at(relation.scan->source->job) == 1 ? std::optional(*relation.scan) : std::nullopt;
+  const std::optional<Scan> input =
+      relation.kind == Relation::Kind::kProject ? as_scan(*relation.input()) : std::nullopt;
+  if (!input) return std::nullopt;
+  Scan scan{input->source};
+  for (const Output& output : relation.outputs) {
+    if (!needed(relation).contains(output.id)) continue;
+    if (!output.value.is_column()) return std::nullopt;
+    scan.paths[output.id] = input->paths.at(output.value.column);
+  }
+  return scan;
+}
+
+std::optional<Pipeline> Emitter::lookup(const Relation& join) {
+  const Relation &left = *join.inputs[0], &right = *join.inputs[1];
+  const std::optional<Scan> table = as_scan(right);
+  if (!table || !table->source->lookup_bytes || left.has_windows) return std::nullopt;
+  if (!left.is_live && left.rows < right.rows * kLeastRowsPerTableRow) return std::nullopt;
+  JoinConditions split = split_conditions(join.conditions, columns_of(left), columns_of(right));
+  RS_CHECK(join.join == JoinKind::kInner || split.others.empty(), "lowering has left a finite table only equalities");
+  std::vector<std::string> keys;
+  for (const auto& [of_left, of_table] : split.keys) {
+    if (!of_table.is_column() || !is_plain_column(table->paths.at(of_table.column))) return std::nullopt;
+    keys.push_back(table->paths.at(of_table.column)[0]);
+  }
+  const auto is_flat = [&](ColumnId id) { return table->paths.at(id).size() == 1; };
+  if (keys.empty() || !std::ranges::all_of(needed(right), is_flat)) return std::nullopt;
+  const std::optional<size_t> bytes = table->source->lookup_bytes(keys);
+  if (!bytes || lookup_bytes_ + *bytes > kMostLookupBytesOfScript) return std::nullopt;
+  lookup_bytes_ += *bytes;
+
+  Pipeline rows = emit(join.inputs[0]);
+  std::vector<Selected> columns = rows.keep(needed(left));
+  std::vector<size_t> places;
+  for (const auto& [of_left, of_table] : split.keys) places.push_back(Pipeline::include(of_left, &columns));
+  rows.select(&columns, join.at);
+  for (size_t i = 0; i < keys.size(); ++i) keys[i] = columns[places[i]].name + "=" + keys[i];
+  const std::string prefix = unused_prefix(rows.names());
+  rows.add(absl::StrCat("lookup ", table->source->job, " add=all prefix=", prefix, " on ", absl::StrJoin(keys, ",")),
+           join.at);
+  for (const ColumnId id : needed(right)) rows.read_as(id, quoted_name(prefix + table->paths.at(id)[0]));
+  rows.forget_names();
+  // The other conditions could fail on the nulls of a row without a match, so they come in a later stage.
+  if (join.join == JoinKind::kInner) rows.filter(is_not_null(key_or_null(split.keys[0].second)), join.at);
+  if (!split.others.empty()) rows.filter(all_of(split.others), join.at);
+  states_[&join] = "the second input, in each task";
+  return rows;
+}
+}  // namespace rs::sql
