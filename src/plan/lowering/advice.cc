@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "operators/registry.h"
+#include "plan/syntax/spelling.h"
 
 namespace rs {
 const char* bounded_input_advice(const JobSpec& job) {
@@ -18,6 +21,13 @@ const char* bounded_input_advice(const JobSpec& job) {
 std::string needs_end(const JobSpec& job, const std::string& verb) {
   return verb + " produces its result only at the end of the input, " +
          (job.unbounded() ? "but this source never ends" : "so it cannot emit changes");
+}
+
+Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage) {
+  const std::string message = absl::StrCat("`", updating, "` emits a row for each change, and `", stage.text,
+                                           "` would have to retract what it made of the earlier ones");
+  const std::string next = absl::StrCat("put a window before `", updating, "`, or ", final_result_advice(job));
+  return at_stage(job, stage, make_error(ErrorId::kNeedsRetractions, message, {{"next", next}}));
 }
 
 const char* final_result_advice(const JobSpec& job) {

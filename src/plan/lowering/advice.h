@@ -3,12 +3,15 @@
 #include <string>
 #include <vector>
 
+#include "base/status.h"
 #include "plan/job.h"
 
 namespace rs {
 const char* bounded_input_advice(const JobSpec& job);  // How to turn its unbounded source into one that ends.
 const char* final_result_advice(const JobSpec& job);   // How to get final values instead of changes.
 std::string needs_end(const JobSpec& job, const std::string& verb);
+// The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
+Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage);
 // What may have been meant if this program does not exist, or nothing. The parser cannot know which programs there are,
 // so a mistyped verb or a bare path is noticed only at the start.
 std::string meant_instead(const std::vector<std::string>& argv, bool follows_stdin);

@@ -403,7 +403,7 @@ class Planner {
     const StageSpec& stage = node().stage;
     const std::optional<TimedStage>& timed = node().timed;
     const Edge& input = logical_.input_of(node(), side);
-    if (timed && !input.only_appends() && !timed->takes_updates) return refuse_updates(input.updated_at, stage);
+    if (timed && !input.only_appends() && !timed->takes_updates) return refuse_updates(job_, input.updated_at, stage);
     const std::optional<TimeUse> use = timed ? timed->uses.at(side) : std::nullopt;
     if (use && use->lag_micros && !stage.is_join() && (use->options.delay_micros || use->options.idle_micros))
       plan_.notes.push_back("delay= and idle= have no effect on `" + stage.text +
@@ -426,13 +426,6 @@ class Planner {
       from.time.pass_task(prompt);
     }
     return outputs;
-  }
-
-  Status refuse_updates(const std::string& updating, const StageSpec& stage) const {
-    const std::string message = absl::StrCat("`", updating, "` emits a row for each change, and `", stage.text,
-                                             "` would have to retract what it made of the earlier ones");
-    const std::string next = absl::StrCat("put a window before `", updating, "`, or ", final_result_advice(job_));
-    return at_stage(job_, stage, make_error(ErrorId::kNeedsRetractions, message, {{"next", next}}));
   }
 
   bool is_classic() const { return cluster_ && cluster_->classic; }
@@ -629,8 +622,8 @@ class Planner {
   // state, those results would have to be logged.
   bool may_end_for_join() {
     const auto reports_end = [](const Sender& sender) { return sender.time.ends_before_job(); };
-    return job_.revision >= kFormatRevision && !options_.state && !emits_changes() && !node().timed &&
-           precedes_join() && std::ranges::all_of(pipeline().senders, reports_end);
+    return job_.revision >= kFormatRevision && job_.inputs() > 1 && !options_.state && !emits_changes() &&
+           !node().timed && precedes_join() && std::ranges::all_of(pipeline().senders, reports_end);
   }
   bool follows_tee() const { return std::ranges::any_of(std::span(job_.stages).first(index_), &StageSpec::is_tee); }
   bool has_also() const {
@@ -750,9 +743,11 @@ class Planner {
   Status add_program_tasks(const StageSpec& stage, const ProgramSpec& spec, const std::string& name) {
     const uint32_t count = pipeline().keyed ? keyed_task_count(stage) : task_count(stage);
     RS_CHECK(pipeline().key.kind == FieldSpec::Kind::kLine, "only an aggregate finds its key itself");
-    const bool has_timers = spec.framed && pipeline().keyed;
+    // Timers and `on_end` emit rows after the input has ended, so a join must wait for the end of the job.
+    const bool awaits_end = job_.revision >= kFormatRevision && !job_.unbounded() && precedes_join();
+    const bool is_prompt = !spec.framed || !(pipeline().keyed || awaits_end);
     RS_ASSIGN_OR_RETURN(output,
-                        feed({.routing = pipeline().keyed ? Routing::kHash : spread(stage, count)}, 0, !has_timers));
+                        feed({.routing = pipeline().keyed ? Routing::kHash : spread(stage, count)}, 0, is_prompt));
     connect(TaskKind::kDurable, count, output, name);
     for (TaskId id : group()) task(id).program = spec;
     uint64_t bytes = std::max<uint64_t>(1, kProgramEpochBytes / graph_.sources.size());
