@@ -27,12 +27,8 @@ class JoinSender final : public RowSender {
     bodies_.clear();
     ends_.clear();
     for (const uint32_t row : batch.rows) {
-      const size_t key = keys_.size();
+      if (filter_ != nullptr && !passes_filter(batch, row)) continue;
       if (!put_key(batch, row) && !spec_.keeps_null_keys) continue;
-      if (filter_ != nullptr && !filter_->passes(hash64(std::string_view(keys_).substr(key)))) {
-        keys_.resize(key);
-        continue;
-      }
       const int64_t time = spec_.time ? batch.slots[*spec_.time][row].integer : 0;
       char* const body = bodies_.room(sizeof time + rows::most_typed_bytes(batch.slots, spec_.carried, row));
       std::memcpy(body, &time, sizeof time);
@@ -48,6 +44,20 @@ class JoinSender final : public RowSender {
       body = body_end;
     }
     RS_CHECK(key == keys_.size() && body == bodies_.size(), "a dropped row leaves no bytes");
+  }
+
+  // The usual key is one integer, which is hashed without being written anywhere.
+  bool passes_filter(const rows::RowBatch& batch, uint32_t row) {
+    const rows::Value& first = batch.slots[spec_.keys[0]][row];
+    if (spec_.keys.size() == 1 && first.type == rows::Type::kInteger) {
+      const auto key = rows::integer_key(first.integer);
+      return filter_->passes(hash64({key.data(), key.size()}));
+    }
+    const size_t begin = keys_.size();
+    put_key(batch, row);
+    const uint64_t hash = hash64(std::string_view(keys_).substr(begin));
+    keys_.resize(begin);
+    return filter_->passes(hash);
   }
 
   // Returns false, and appends nothing, if one of the values is null.

@@ -4,6 +4,7 @@
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/short_operands.h"
+#include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 
@@ -26,6 +27,12 @@ class ComparisonKernel final : public Kernel {
         orders_(column_ == 0 ? orders : (orders & kIfEqual) | (orders & kIfLess) << 2 | (orders & kIfGreater) >> 2),
         tests_equality_(orders == kIfEqual || orders == (kIfLess | kIfGreater)) {
     if (shapes[1 - column_].constant) constant_ = read_value(*shapes[1 - column_].constant);
+    has_time_ = constant_ && constant_->kind == Reading::Kind::kTime && constant_->form == Ticks::Form::kComplete &&
+                constant_->nanos == 0;
+    if (!has_time_ || constant_->value.integer % kDayMicros != 0) return;
+    Arena arena;
+    constant_day_ =
+        rank_of_short_date(Value::of_text(to_text(Value::of_time(constant_->value.integer), &arena).substr(0, 10)));
   }
 
   void run(const Call& call) override {
@@ -55,12 +62,15 @@ class ComparisonKernel final : public Kernel {
       *order = (left.at_scale(scale) > right.at_scale(scale)) - (left.at_scale(scale) < right.at_scale(scale));
       return true;
     }
-    const bool has_time = constant_ && constant_->kind == Reading::Kind::kTime &&
-                          constant_->form == Ticks::Form::kComplete && constant_->nanos == 0;
-    int64_t left = 0, right = has_time ? constant_->value.integer : 0;
-    if (!read_short_date(a, &left) || (!has_time && !read_short_date(b, &right))) return false;
+    if (has_time_ && constant_day_ == 0) {
+      int64_t micros = 0;
+      if (!read_short_date(a, &micros)) return false;
+      *order = (micros > constant_->value.integer) - (micros < constant_->value.integer);
+      return true;
+    }
+    const uint64_t left = rank_of_short_date(a), right = has_time_ ? constant_day_ : rank_of_short_date(b);
     *order = (left > right) - (left < right);
-    return true;
+    return left != 0 && right != 0;
   }
 
   Value test(const Value& a, const Value& b, uint32_t row, const Call& call) const {
@@ -78,6 +88,8 @@ class ComparisonKernel final : public Kernel {
   const unsigned orders_;
   const bool tests_equality_;
   std::optional<Reading> constant_;
+  bool has_time_ = false;      // The constant is a time with a year, in whole microseconds.
+  uint64_t constant_day_ = 0;  // Its rank_of_short_date(), if it is a midnight.
 };
 
 template <unsigned kOrders>
@@ -123,6 +135,7 @@ class InKernel final : public Kernel {
   }
 
  private:
+  static constexpr size_t kFewWords = 8;  // Most of these differ from a value in length, which is quick to see.
   static std::string_view text_of(const Reading& word) { return word.value.text(); }
   static bool is_less(const Value& a, const Value& b) { return compare_numbers(a, b) < 0; }
 
@@ -137,6 +150,8 @@ class InKernel final : public Kernel {
   }
   bool in_words(const Value& value) {
     if (value.type < Type::kText || is_absent(value)) return in_list(value, words_);
+    if (words_.size() <= kFewWords)
+      return std::ranges::any_of(words_, [&](const Reading& word) { return text_of(word) == value.text(); });
     return std::ranges::binary_search(words_, value.text(), {}, text_of);
   }
   bool in_numbers(const Value& value) {

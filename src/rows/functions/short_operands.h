@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <cstring>
 #include <string_view>
 
 #include "rows/value/short_number.h"
@@ -40,6 +41,24 @@ struct ShortNumber {
   *number = {value.integer, is_decimal ? value.scale : uint8_t{0}};
   return value.type == Type::kInteger ||
          (is_decimal && value.mantissa == number->digits && value.scale <= kLargestShortScale);
+}
+
+// Returns the eight digits of a valid date such as 2026-03-01 as a number that has the order of the dates, or zero for
+// any other value. February 29 is left to the general parser.
+[[gnu::always_inline]] inline uint64_t rank_of_short_date(const Value& value) {
+  if ((value.type != Type::kText && value.type != Type::kCell) || value.size != 10) return 0;
+  uint64_t head = 0;
+  uint16_t tail = 0;
+  std::memcpy(&head, value.data, sizeof head);
+  std::memcpy(&tail, value.data + sizeof head, sizeof tail);
+  if ((head & 0xff0000ff00000000) != 0x2d00002d00000000) return 0;
+  const uint64_t digits =
+      ((head & 0xffffffff) | (head >> 8 & 0xffff00000000) | uint64_t{tail} << 48) ^ 0x3030303030303030;
+  if (((digits | (digits + 0x7676767676767676)) & 0x8080808080808080) != 0 || (digits & 0xffffffff) == 0) return 0;
+  const uint64_t month = (digits >> 32 & 0xff) * 10 + (digits >> 40 & 0xff),
+                 day = (digits >> 48 & 0xff) * 10 + (digits >> 56);
+  static constexpr uint8_t kDays[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+  return month - 1 < 12 && day - 1 < kDays[month - 1] ? __builtin_bswap64(digits) : 0;
 }
 
 // Returns false unless the value is a text or a cell such as 2026-03-01. February 29 is left to the general parser.

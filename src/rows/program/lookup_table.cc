@@ -22,8 +22,8 @@ bool is_plain_number(std::string_view text, char point) {
 }
 
 [[gnu::flatten]] void put_integer_key(int64_t number, std::string* out) {
-  out->push_back('i');
-  put_fixed(out, static_cast<uint64_t>(number));
+  const auto key = integer_key(number);
+  out->append(key.data(), key.size());
 }
 
 void put_decimal_key(aggregate::Decimal number, std::string* out) {
