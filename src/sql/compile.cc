@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -50,17 +51,24 @@ Status error_of_stages(JobSpec job, const std::map<std::string, uint32_t>& place
   size_t offset = 0;
   if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &offset)) return Ok();
   std::erase_if(report.details, [](const auto& detail) { return detail.first == "where"; });
+  for (auto& [name, text] : report.details)
+    text = absl::StrReplaceAll(text, {{"fill=", "fill => "}, {"for=", "for => "}, {"offset=", "offset => "}});
   return rows::with_offset(make_error(report.row->id, parts[2], report.details), offset);
 }
 
-// The verbs check what the compiler leaves to them, such as the name of a time zone. Looking at the sources again can
-// take long, so that is done only to confirm an error.
+// `window`, `set` and `stats` check what the compiler leaves to them, such as the name of a time zone. Looking at the
+// sources again can take long, so that is done only to confirm an error.
 Status check_job(const std::string& text, const InspectSource& inspect, const std::map<std::string, uint32_t>& places) {
   StatusOr<JobSpec> job = parse_job(text);
   if (!job.ok())
     return rows::expression_error(0, "the query cannot run as one job: " + report_of(job.status()).message,
                                   "write a part of it to a file in a job of its own");
-  if (error_of_stages(*job, places).ok() || !inspect(&*job).ok()) return Ok();
+  const auto has_options = [](const auto& entry) {
+    return entry.first.starts_with("window") || entry.first.starts_with("builtin s");
+  };
+  if (std::ranges::none_of(places, has_options) || error_of_stages(*job, places).ok()) return Ok();
+  job->sink = {};
+  if (!inspect(&*job).ok()) return Ok();
   return error_of_stages(*std::move(job), places);
 }
 

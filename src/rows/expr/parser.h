@@ -100,6 +100,7 @@ class SyntaxParser {
   Syntax is_test(Syntax left, uint32_t sign);
   Syntax match(Syntax left);
   Syntax subscript(Syntax left, uint32_t sign);
+  Syntax with_members(Syntax value);
   // These are defined in over.cc.
   Syntax with_null_treatment(Syntax function);
   Syntax with_call_clauses(Syntax function);

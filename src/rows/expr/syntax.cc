@@ -56,6 +56,9 @@ constexpr Infix kInfixes[] = {
 // `between` and `case x when` repeat an operand. Nesting them would double the tree at each level without this limit.
 constexpr size_t kMaxRepeatedBytes = 4 * kMaxExpressionBytes;
 
+constexpr const char* kNoTimeOfDay = "the type TIME is not supported";
+constexpr const char* kTimeOfDayAdvice = "write TIMESTAMP, or strftime(t, '%H:%M:%S') for the time of day";
+
 const Infix* find_infix(const Lexeme& token) {
   const auto* found = std::ranges::find(kInfixes, std::string_view(token.keyword), &Infix::keyword);
   return found == std::end(kInfixes) ? nullptr : found;
@@ -94,6 +97,8 @@ Syntax SyntaxParser::expression(Level above) {
   Syntax left = operand();
   for (const Infix* infix = find_infix(token_); infix && infix->level > above; infix = find_infix(token_))
     left = operation(std::move(left), *infix);
+  if (is_sql() && at("similar") && peek().keyword == "to")
+    fail(token_.begin, "SIMILAR TO is not supported", "write regexp_full_match(text, pattern)");
   --depth_;
   return left;
 }
@@ -252,7 +257,7 @@ Syntax SyntaxParser::parenthesized() {
   close(opened);
   inner.begin = opened;
   inner.end = std::max(opened, previous_end_);
-  return inner;
+  return with_members(std::move(inner));
 }
 
 // Most keywords are also common names of columns, so the next token decides.
@@ -263,6 +268,7 @@ Syntax SyntaxParser::named() {
   if (name.keyword == "case" && starts_case()) return case_expression(name.begin);
   if (name.keyword == "interval" && (before_text || token_.kind == Lexeme::Kind::kNumber || at("(")))
     return interval(name.begin);
+  if (is_sql() && name.keyword == "time" && before_text) fail(name.begin, kNoTimeOfDay, kTimeOfDayAdvice);
   if (const std::string_view target = cast_target(name.keyword); before_text && !target.empty())
     return call("cast_" + std::string(target), name.begin, trees(take_literal(Type::kText)));
   if (at("(") && !name.quoted) return with_call_clauses(function(absl::AsciiStrToLower(name.text), name.begin));
@@ -379,6 +385,7 @@ Syntax SyntaxParser::cast(std::string_view verb, Syntax value, uint32_t sign) {
       "the types are integer, decimal, double, text, boolean, timestamp, date, interval and json";
   const std::string type = token_.keyword;
   const std::string_view target = cast_target(type);
+  if (is_sql() && type == "time") fail(token_.begin, kNoTimeOfDay, kTimeOfDayAdvice);
   if (target.empty()) {
     const std::string meant(nearest_type_name(type));
     fail_expected("a type", meant.empty() ? std::string(kTypes) : "did you mean " + meant + "?");
@@ -496,7 +503,12 @@ Syntax SyntaxParser::match(Syntax left) {
     close(opened);
     return negated_if(negated, predicate(word, sign, std::move(operands)));
   }
+  const bool ignores_case = is_sql() && word == "~" && accept("*");
   operands.push_back(expression(Level::kMatch));
+  if (ignores_case) {
+    operands.push_back(literal(Type::kText, "i", sign));
+    return negated_if(negated, call("regexp_matches", sign, std::move(operands)));
+  }
   if (word == "between") {
     Syntax again = repeated(operands.front());
     Syntax from = predicate(">=", sign, std::move(operands));
@@ -516,7 +528,19 @@ Syntax SyntaxParser::subscript(Syntax left, uint32_t sign) {
          "write items[0] for the first element, or list_extract(items, n), which counts from 1");
   Syntax index = expression();
   expect("]", "add the closing ]");
-  return call("list_extract", sign, trees(std::move(left), std::move(index)));
+  return with_members(call("list_extract", sign, trees(std::move(left), std::move(index))));
+}
+
+// In SQL, the names of members may follow a subscript or a parenthesis.
+Syntax SyntaxParser::with_members(Syntax value) {
+  if (!at(".") || peek().kind != Lexeme::Kind::kName) return value;
+  advance();
+  const Lexeme name = token_;
+  advance();
+  for (const JsonStep& step : name.path)
+    if (error_.ok())
+      value = call("list_extract", name.begin, trees(std::move(value), literal(Type::kText, step.name, name.begin)));
+  return value;
 }
 
 StatusOr<Syntax> parse_expression(std::string_view text, size_t* end) {

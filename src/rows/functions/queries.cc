@@ -25,14 +25,27 @@ class Canonical final : public Kernel {
  private:
   // These are the usual keys: words, and integers without a sign.
   static bool is_canonical(const Value& value) {
-    if (value.type == Type::kInteger) return value.data == nullptr;
+    const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+    if (value.type == Type::kInteger)
+      return value.data == nullptr ||
+             (value.size > 0 && value.data[0] != '0' && std::ranges::all_of(value.text(), is_digit));
     if (value.type != Type::kCell || value.size == 0) return !kForJoins && value.type == Type::kText;
-    return value.data[0] > '9' || std::ranges::all_of(value.text(), [](char c) { return c >= '0' && c <= '9'; });
+    return value.data[0] > '9' || std::ranges::all_of(value.text(), is_digit);
+  }
+
+  // Only the cells of a column that is known to have decimals can be such numbers.
+  static Value without_thousands(const Value& value) {
+    const bool has_mark = value.mark == DecimalMark::kPoint || value.mark == DecimalMark::kComma;
+    if (value.type != Type::kCell || !has_mark || value.data[0] == '0' ||
+        value.text().find_first_of("eE+") != std::string::npos)
+      return value;
+    const std::optional<Value> number = as_number(value);
+    return number && !number->is_null() && number->type != Type::kFloat ? *number : value;
   }
 
   static Value respelled(const Value& value, Arena* arena) {
     if (is_absent(value)) return {};
-    const Value key = lookup_value(value, arena);
+    const Value key = lookup_value(without_thousands(value), arena);
     if (key.type == Type::kDecimal) {
       aggregate::Decimal number = key.decimal();
       for (; number.scale > 0 && number.mantissa % 10 == 0; --number.scale) number.mantissa /= 10;

@@ -16,6 +16,8 @@ struct ColumnFacts {
   std::string delay = {};  // Of a declared watermark, as the verbs spell it.
   bool is_processing_time = false;
   std::optional<TimeWindow::Kind> bounds = {};  // It is the start or the end of such windows.
+  bool has_mark = false;                        // See Source::names_with_marks.
+  std::string warning = {};                     // For a query that uses it.
 };
 
 // The distinct values of some columns of a relation. `columns` maps each of those to its copy in `relation`.

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,8 @@ struct Source {
   std::vector<std::string> names;  // Of its columns, or of the members that its sampled records have.
   std::map<std::string, Type> types = {};
   std::vector<std::string> repeated_names = {};  // Several columns have each of these.
+  std::set<std::string> names_with_marks = {};   // Their numbers have a known decimal mark, and may separate thousands.
+  std::vector<std::string> sampled_paths = {};   // Of JSON, with dots. It is empty if the source has verbs.
   bool has_records = false;                      // Its rows are JSON or logfmt records.
   bool has_all_names = true;                     // No row has a column that `names` lacks.
   bool is_live = false;
@@ -29,6 +32,7 @@ struct Source {
   // It is set for a small CSV file. It returns the size of the table that `lookup` would make with these keys, or
   // nothing if that verb would not give the result of a join.
   std::function<std::optional<size_t>(const std::vector<std::string>& keys)> lookup_bytes = {};
+  std::string file_name = {};  // Of that file, without its directory.
 };
 
 // One use of a source. Binding adds columns as the query names them.

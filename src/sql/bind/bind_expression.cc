@@ -53,6 +53,8 @@ Expr Binder::expression(const Syntax& tree, Block* block) {
   Expr result;
   if (tree.kind == Syntax::Kind::kColumn) {
     result = column(tree, block);
+    if (result.is_column() && !builder_.facts(result.column).warning.empty())
+      warn(builder_.facts(result.column).warning);
   } else if (tree.kind == Syntax::Kind::kLiteral) {
     result = bind_literal(tree, &builder_);
   } else if (tree.kind == Syntax::Kind::kStar) {

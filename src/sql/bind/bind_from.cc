@@ -26,6 +26,26 @@ Syntax column_named(const Name& name) {
   return {.kind = Syntax::Kind::kColumn, .text = name.text, .path = {{name.text}}, .begin = name.at, .at = name.at};
 }
 
+// Returns the path of a member in the case of the sampled records, or else sets *warning if they have only other
+// members.
+std::vector<std::string> as_sampled(std::vector<std::string> path, const Source& source, std::string* warning) {
+  const std::vector<std::string>& sampled = source.sampled_paths;
+  const std::string typed = absl::StrJoin(path, "."), parent = typed.substr(0, typed.size() - path.back().size());
+  if (std::ranges::count(sampled, typed) > 0) return path;
+  const auto found = std::ranges::find_if(sampled, [&](const std::string& each) { return same_name(each, typed); });
+  if (found == sampled.end()) {
+    if (std::ranges::any_of(sampled, [&](const std::string& each) { return each.starts_with(parent); }))
+      *warning = "the first records have no `" + typed + "`, so it may always be null";
+    return path;
+  }
+  size_t at = 0;
+  for (std::string& step : path) {
+    step = found->substr(at, step.size());
+    at += step.size() + 1;
+  }
+  return path;
+}
+
 bool is_lateral(const Relation& left, const Relation& right) {
   const ColumnSet columns = columns_of(left);
   return std::ranges::any_of(right.outer, [&](ColumnId id) { return columns.contains(id); });
@@ -62,7 +82,10 @@ Table Binder::source(const Name& text, bool is_pipe) {
     const auto declared = path.size() == 1 ? described->types.find(path[0]) : described->types.end();
     const Expr column =
         builder_.new_column(path.back(), declared != described->types.end() ? declared->second : Type::kAny);
-    scan->paths[column.column] = path;
+    ColumnFacts& facts = builder_.facts(column.column);
+    facts.has_mark = described->names_with_marks.contains(path[0]);
+    scan->paths[column.column] =
+        visibility == Visibility::kMember ? as_sampled(path, *described, &facts.warning) : path;
     table.columns.push_back({"", path, column, visibility});
   };
   for (const std::string& name : described->names) add({name}, Visibility::kShown);

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "rows/expr/spellings.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/ends.h"
 
 namespace rs::sql {
 namespace {
@@ -42,7 +43,11 @@ Table Binder::table_function(const TableReference& function, Block* outer) {
     return std::move(block.table);
   }
   if (!function.options.empty())
-    builder_.fail(function.options[0].name.at, "`" + name + "` takes no named arguments", "");
+    builder_.fail(function.options[0].name.at, "`" + name + "` takes no named arguments",
+                  name.starts_with("read_") ? "write the source with its options: FROM 'csv:a.txt separator=tab'" : "");
+  if (function.arguments.size() == 1 && function.arguments[0].kind == Syntax::Kind::kLiteral)
+    if (const std::string text = source_of_reader(name, function.arguments[0].text); !text.empty())
+      return source({text, function.arguments[0].at});
   if (name == "range" || name == "generate_series") return range(function);
   Block block{.outer = outer, .table = {builder_.range(1)}, .clause = "FROM"};
   if (name != "unnest") {
@@ -113,6 +118,9 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
     windows.order = {{time}};
   window.size = window_length(function.arguments.back(), &window.size_micros);
   window.step = window_length(function.arguments[1], &window.step_micros);
+  if (window.kind == kHop && window.step_micros > window.size_micros && window.size_micros > 0)
+    builder_.fail(function.arguments[1].begin, "the step is longer than the size, so rows would be left out",
+                  "the step comes first: hop(t, time, STEP, SIZE)");
   for (const Syntax& key : function.partition) windows.partition.push_back(group_key(expression(key, block)));
   for (const auto& [option, given] : function.options) {
     const Expr value = given.kind == Syntax::Kind::kColumn ? literal_expr(Type::kText, given.text) : constant(given);

@@ -99,7 +99,11 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, Source* sourc
     add(column.name);
     if (!seen.insert(column.name).second) source->repeated_names.push_back(column.name);
   }
+  if (has_sample && job.stages.empty()) source->sampled_paths = table->names;
   if (!table || !job.stages.empty()) return;
+  for (size_t i = 0; i < std::min(table->decimals.size(), table->names.size()); ++i)
+    if (table->decimals[i] == DecimalMark::kPoint || table->decimals[i] == DecimalMark::kComma)
+      source->names_with_marks.insert(table->names[i]);
   for (const DataType& column : parse_schema(table->schema).value_or(DataType()).children)
     source->types[column.name] = type_of_declared(column);
 }
@@ -111,10 +115,20 @@ std::optional<size_t> lookup_bytes(const std::string& table, const std::vector<s
       parse_job(absl::StrCat("range:1 | lookup ", table, " add=all on line=", absl::StrJoin(keys, ",line=")));
   if (!job.ok() || !inspect(&*job).ok() || job->stages.at(0).table == nullptr) return std::nullopt;
   const LookupTable& read = *job->stages[0].table;
-  if (!std::ranges::equal(read.columns, names, {}, &LookupTable::Column::name)) return std::nullopt;
+  std::set<std::string> lower;  // The verb takes names that differ only in case for one.
+  for (const std::string& name : names) lower.insert(absl::AsciiStrToLower(name));
+  if (lower.size() < names.size() || !std::ranges::equal(read.columns, names, {}, &LookupTable::Column::name))
+    return std::nullopt;
   return encode_lookup_table(read).size();
 }
 }  // namespace
+
+std::string source_of_reader(const std::string& function, const std::string& path) {
+  const std::string format = function.substr(0, function.rfind("_auto"));
+  const std::string scheme =
+      format.starts_with("read_") ? format_of_path("." + format.substr(format.find('_') + 1)) : "";
+  return scheme.empty() ? "" : with_format(path, scheme);
+}
 
 StatusOr<Source> describe_source(const std::string& text, bool is_job, const InspectSource& inspect) {
   const std::string trimmed(absl::StripAsciiWhitespace(text));
@@ -139,10 +153,13 @@ StatusOr<Source> describe_source(const std::string& text, bool is_job, const Ins
                                  : kRowsOfUnknownSource;
   // The size of a pipe is given as 1 or 0.
   if (source.job.starts_with("csv:") && job.source.scheme == "file" && job.stages.empty() && !job.reads_stdin() &&
-      size.bytes > 1 && size.bytes <= kLargestLookupFileBytes)
+      job.source.paths.size() == 1 && !job.source.paths[0].glob && size.bytes > 1 &&
+      size.bytes <= kLargestLookupFileBytes) {
+    source.file_name = job.source.paths[0].text.substr(job.source.paths[0].text.rfind('/') + 1);
     source.lookup_bytes = [table = source.job, names = source.names, inspect](const std::vector<std::string>& keys) {
       return lookup_bytes(table, names, keys, inspect);
     };
+  }
   RS_CHECK(source.has_records || !source.names.empty(), "rows have columns");
   return source;
 }
@@ -159,7 +176,10 @@ StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::
       return rows::expression_error(name.at, "this option of COPY is not supported",
                                     "write FORMAT csv, json, parquet or avro, or give the sink its own options");
   }
-  const std::string trimmed(absl::StripAsciiWhitespace(text));
+  const std::string trimmed(text == "/dev/stdout" ? "-" : absl::StripAsciiWhitespace(text));
+  if (trimmed.ends_with(".gz") || trimmed.ends_with(".zst"))
+    return make_error(ErrorId::kQuery, "COPY does not compress its output",
+                      {{"next", "write to 'csv:-' or 'json:-' and pipe that into gzip, or write Parquet"}});
   if (settings.empty() && trimmed.ends_with(".tsv") && !has_known_scheme(trimmed)) settings = " separator=tab";
   const std::string typed = with_format(trimmed, format) + settings;
   RS_ASSIGN_OR_RETURN(job, parse_job("stdin: > " + typed));

@@ -99,10 +99,21 @@ Type result_type(const std::string& name, std::vector<Expr>* arguments) {
   return unify(results);
 }
 
-// A date counts in days.
+// A date counts in days. The difference of columns without a type does so in the rows in which both spell dates.
 std::optional<Expr> date_arithmetic(const std::string& name, std::vector<Expr> operands) {
   if (operands.size() != 2 || (name != "+" && name != "-")) return std::nullopt;
   if (name == "+" && operands[1].type == Type::kDate) std::swap(operands[0], operands[1]);
+  const auto is_untyped = [](const Expr& value) { return value.type == Type::kAny && value.is_column(); };
+  const auto may_be_date = [&](const Expr& value) { return value.type == Type::kDate || is_untyped(value); };
+  if (name == "-" && std::ranges::all_of(operands, may_be_date) && std::ranges::any_of(operands, is_untyped)) {
+    std::vector<Expr> tests;
+    for (const Expr& value : operands)
+      if (is_untyped(value))
+        tests.push_back(test_expr("like", {key_or_null(value), literal_expr(Type::kText, "____-__-__")}));
+    const Expr days =
+        call_expr("date_diff", Type::kInteger, {literal_expr(Type::kText, "day"), operands[1], operands[0]});
+    return call_expr("case", Type::kAny, {all_of(std::move(tests)), days, call_expr(name, Type::kAny, operands)});
+  }
   if (operands[0].type != Type::kDate) return std::nullopt;
   if (name == "-" && operands[1].type == Type::kDate)
     return call_expr("date_diff", Type::kInteger, {literal_expr(Type::kText, "day"), operands[1], operands[0]});

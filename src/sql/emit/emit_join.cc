@@ -1,10 +1,12 @@
 // Joins, and their bounds in time.
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "sql/algebra/keys.h"
 #include "sql/emit/emitter.h"
 
 namespace rs::sql {
@@ -53,6 +55,13 @@ void note_difference(const Expr& condition, const ColumnSet& left, std::vector<T
     found->least = std::max(found->least.value_or(INT64_MIN), bound + strict);
   found->has_interval |= a.micros != 0 || b.micros != 0;
   found->conditions.push_back(condition);
+}
+
+bool has_one_row(const Relation& relation) {
+  using enum Relation::Kind;
+  if (relation.kind == kScan) return relation.scan->source->job == "range:1";
+  if (relation.kind == kAggregate) return relation.outputs.empty();
+  return (relation.kind == kProject || relation.kind == kFilter) && has_one_row(*relation.input());
 }
 
 Expr later_by(Expr time, int64_t micros) {
@@ -104,6 +113,11 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
   return large == 0 ? std::pair(hash, part) : std::pair(part, hash);
 }
 
+// The verbs would take a number whose thousands are separated for text.
+Expr Emitter::join_key(const Expr& value) const {
+  return value.is_column() && builder_.facts(value.column).has_mark ? match_key(value) : value;
+}
+
 Pipeline Emitter::join(const Relation& relation) {
   RS_CHECK(relation.join <= JoinKind::kLeft, "lowering has removed the other kinds");
   if (std::optional<Pipeline> rows = lookup(relation)) return *std::move(rows);
@@ -121,6 +135,12 @@ Pipeline Emitter::join(const Relation& relation) {
   states_[&relation] = bound      ? "the rows of the last " + duration_text(bound->within_micros)
                        : may_grow ? "all rows of both inputs, WITHOUT BOUND"
                                   : "the rows of each input until the other ends";
+  for (auto& [a, b] : split.keys) std::tie(a, b) = std::pair(join_key(a), join_key(b));
+  // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.
+  if (!is_left && !bound && (has_one_row(*relation.inputs[0]) || has_one_row(*relation.inputs[1])) &&
+      std::ranges::any_of(split.keys,
+                          [](auto& key) { return key.first.type == Type::kAny || key.second.type == Type::kAny; }))
+    split = {.others = relation.conditions};
   if (split.keys.empty()) split.keys = {key_of_cross_join(relation, &left, &right)};
   if (bound) split.keys.emplace_back(bound->left, bound->right);
   std::vector<Selected> of_left = left.keep(needed(*relation.inputs[0])),

@@ -13,8 +13,8 @@
 namespace rs::sql {
 namespace {
 constexpr double kLeastRowsPerTableRow = 10;
-// A plan with larger tables could not be tapped at every stage (has_small_tables).
-constexpr size_t kMostLookupBytesOfScript = size_t{250} << 10;
+// Each source task indexes the tables by itself, and on a cluster they are part of the plan.
+constexpr size_t kMostLookupBytesOfScript = size_t{1} << 20;
 
 // The verb takes these names as plain words.
 bool is_plain_column(const std::vector<std::string>& path) {
@@ -52,12 +52,19 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   const Relation &left = *join.inputs[0], &right = *join.inputs[1];
   const std::optional<Scan> table = as_scan(right);
   if (!table || !table->source->lookup_bytes || left.has_windows) return std::nullopt;
-  if (!left.is_live && left.rows < right.rows * kLeastRowsPerTableRow) return std::nullopt;
+  if (left.rows < right.rows * kLeastRowsPerTableRow) return std::nullopt;
+  // An update of a live job must find the same plan whatever has become of the file, and only a source is protected
+  // from being overwritten.
+  const auto needs_source = [&](const Sink& sink) {
+    return sink.relation->is_live || sink.text.find(table->source->file_name) != std::string::npos;
+  };
+  if (std::ranges::any_of(sinks_, needs_source)) return std::nullopt;
   JoinConditions split = split_conditions(join.conditions, columns_of(left), columns_of(right));
   RS_CHECK(join.join == JoinKind::kInner || split.others.empty(), "lowering has left a finite table only equalities");
   std::vector<std::string> keys;
   for (const auto& [of_left, of_table] : split.keys) {
-    if (!of_table.is_column() || !is_plain_column(table->paths.at(of_table.column))) return std::nullopt;
+    if (!of_table.is_column() || join_key(of_table) != of_table || !is_plain_column(table->paths.at(of_table.column)))
+      return std::nullopt;
     keys.push_back(table->paths.at(of_table.column)[0]);
   }
   const auto is_flat = [&](ColumnId id) { return table->paths.at(id).size() == 1; };
@@ -69,7 +76,7 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   Pipeline rows = emit(join.inputs[0]);
   std::vector<Selected> columns = rows.keep(needed(left));
   std::vector<size_t> places;
-  for (const auto& [of_left, of_table] : split.keys) places.push_back(Pipeline::include(of_left, &columns));
+  for (const auto& [of_left, of_table] : split.keys) places.push_back(Pipeline::include(join_key(of_left), &columns));
   rows.select(&columns, join.at);
   for (size_t i = 0; i < keys.size(); ++i) keys[i] = columns[places[i]].name + "=" + keys[i];
   const std::string prefix = unused_prefix(rows.names());

@@ -48,6 +48,7 @@ class Emitter {
     std::string delay = {};  // The option, if there is one.
   };
   Pipeline join(const Relation& relation);
+  Expr join_key(const Expr& value) const;
   std::optional<TimeBound> time_bound(const Relation& join, const Pipeline& left, const Pipeline& right,
                                       JoinConditions* split);
   std::pair<Expr, Expr> key_of_cross_join(const Relation& join, Pipeline* left, Pipeline* right);

@@ -43,15 +43,18 @@ class Lowering {
     return relation;
   }
 
-  // Moves a time window above the filters and joins that do not use its bounds.
+  // Moves a time window above the filters, joins and unnests that do not use its bounds.
   RelationPtr with_window_last(const RelationPtr& relation) {
     const bool is_join = relation->kind == Relation::Kind::kJoin;
-    if (!relation->has_windows || (!is_join && relation->kind != Relation::Kind::kFilter)) return relation;
+    const bool is_unnest = relation->kind == Relation::Kind::kUnnest;
+    if (!relation->has_windows || (!is_join && !is_unnest && relation->kind != Relation::Kind::kFilter))
+      return relation;
+    const Expr used = is_unnest ? relation->outputs.at(0).value : all_of(relation->conditions);
     for (size_t side = 0; side < (is_join && relation->join == JoinKind::kInner ? 2 : 1) && !builder_.failed();
          ++side) {
       const RelationPtr windows = with_window_last(relation->inputs[side]);
       if (windows->kind != Relation::Kind::kTimeWindow || !builder_.spend(1, relation->at) ||
-          uses_any(all_of(relation->conditions), {windows->window.start, windows->window.end}))
+          uses_any(used, {windows->window.start, windows->window.end}))
         continue;
       std::vector<RelationPtr> inputs = relation->inputs;
       inputs[side] = windows->input();

@@ -125,6 +125,11 @@ void ScriptParser::copy(Statement* statement) {
   expect("to", kForm);
   statement->text = quoted_text("a sink", kForm);
   accept("with");
+  if (at("csv")) {  // This is the older form of PostgreSQL.
+    statement->options.emplace_back(Name{"format", token_.begin}, "csv");
+    advance();
+    accept("header");
+  }
   const uint32_t opened = token_.begin;
   if (!accept("(")) return;
   do {
