@@ -54,6 +54,13 @@ class Pages(unittest.TestCase):
         self.assertIn(f"{len(ratios)} of the 22 queries", readme)
         self.assertIn(f"**{mean_of(list(ratios.values())).text()} times as fast as Flink SQL**", readme)
 
+    def test_the_readme_states_the_published_ratios_of_tpch(self):
+        readme = " ".join(read("README.md").split())
+        csv, parquet = re.findall(r"takes \*\*([\d.]+) times DuckDB's time\*\*\. The worst query is \w+, with (\d+(?:\.\d+)?)",
+                                  " ".join(read(guard.PAGE).split()))
+        self.assertIn(f"on CSV, geometric mean | DuckDB | {1 / float(csv[0]):.1f}×", readme)
+        self.assertIn(f"{parquet[0]} times as fast, and our worst query {parquet[1]} times", readme)
+
     def test_the_results_name_no_targets(self):
         self.assertEqual(re.findall(r"\b(?:[Tt]argets?|Met|Missed)\b", read(guard.PAGE)), [])
 
