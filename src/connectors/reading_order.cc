@@ -20,6 +20,7 @@ Inputs inputs_behind(std::span<const ChannelId> channels, const Graph& graph, co
   Inputs inputs;
   for (const ChannelId channel : channels) {
     const size_t from = graph.channels[channel.value].from.value;
+    RS_CHECK(from < of_tasks.size(), "a channel begins at a task of the graph");
     for (const OutputSpec& output : graph.tasks[from].outputs) {
       if (output.refused || std::ranges::count(output.channels, channel) == 0) continue;
       append_inputs(graph.tasks[from].kind == TaskKind::kSource ? Inputs{output.input} : of_tasks[from], &inputs);

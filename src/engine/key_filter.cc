@@ -7,7 +7,9 @@
 
 namespace rs {
 // A key gets 16 to 32 bits, so that fewer than one in a hundred other keys pass.
-KeySet::KeySet(size_t keys) : words_(std::bit_ceil(keys / 4 + 1)), mask_(words_.size() - 1) {}
+KeySet::KeySet(size_t keys) : words_(std::bit_ceil(keys / 4 + 1)), mask_(words_.size() - 1) {
+  RS_CHECK(mask_ >> 30 == 0, "other bits of a hash choose the word than its bits");
+}
 
 void KeyFilter::publish(uint32_t task, KeySet keys) {
   RS_CHECK(sets_.at(task) == nullptr, "a task publishes its keys once");

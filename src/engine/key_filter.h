@@ -4,7 +4,7 @@
 // process and is never replayed may therefore have filters. The results of the join do not depend on them.
 #pragma once
 #include <array>
-#include <atomic>
+#include <atomic>  // tidy-allow(sharing): the tasks of one process read each other's filters.
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -44,6 +44,7 @@ class KeyFilter {
 
  private:
   std::vector<std::unique_ptr<const KeySet>> sets_;  // By the number of the task.
+  // tidy-allow(sharing): each pointer is set once, to keys that never change, and no result depends on when.
   std::array<std::atomic<const KeySet*>, kKeyGroups> of_group_ = {};
 };
 

@@ -50,7 +50,9 @@ Status error_of_stages(JobSpec job, const std::map<std::string, uint32_t>& place
   const std::vector<std::string> parts = absl::StrSplit(report.message, absl::MaxSplits(kMark, 2));
   size_t offset = 0;
   if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &offset)) return Ok();
-  std::erase_if(report.details, [](const auto& detail) { return detail.first == "where"; });
+  // The first detail is the picture of the stage (at_stage).
+  RS_CHECK(!report.details.empty(), "an error with the place of a stage shows that stage");
+  report.details.erase(report.details.begin());
   for (auto& [name, text] : report.details)
     text = absl::StrReplaceAll(text, {{"fill=", "fill => "}, {"for=", "for => "}, {"offset=", "offset => "}});
   return rows::with_offset(make_error(report.row->id, parts[2], report.details), offset);

@@ -29,6 +29,7 @@ Syntax column_named(const Name& name) {
 // Returns the path of a member in the case of the sampled records, or else sets *warning if they have only other
 // members.
 std::vector<std::string> as_sampled(std::vector<std::string> path, const Source& source, std::string* warning) {
+  RS_CHECK(path.size() > 1, "a member has a parent");
   const std::vector<std::string>& sampled = source.sampled_paths;
   const std::string typed = absl::StrJoin(path, "."), parent = typed.substr(0, typed.size() - path.back().size());
   if (std::ranges::count(sampled, typed) > 0) return path;
