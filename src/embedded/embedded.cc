@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "embedded/late_row_file.h"
+#include "embedded/sole_path.h"
 #include "engine/key_filter.h"
 #include "engine/program_error.h"
 #include "engine/spill/budget.h"
@@ -186,6 +187,7 @@ io::Wake EmbeddedJob::step() {
   if (!stopping_) show_result();
   if (!stopping_) check_signals();
   if (!stopping_) check_memory();
+  if (!stopping_) check_limits();
   if (!stopping_ && signals_seen_ == 0 && world_.has_reader_left && world_.has_reader_left()) lose_reader();
   if (!stopping_ && drained_ && has_settled()) {
     end_ = RunEnd::kStopped;
@@ -247,6 +249,17 @@ void EmbeddedJob::lose_reader() {
   if (std::ranges::none_of(plan_.segments.back().tasks, is_branch)) return stop_all();
   fail(make_error(ErrorId::kIo, "the reader of one output has left, so the job's other outputs are incomplete",
                   {{"next", "read that output to its end, or write it to a file"}}));
+}
+
+// Ends the input once a `limit` has passed all rows that the job's results will have. A state is left open, because an
+// update could raise the limit.
+void EmbeddedJob::check_limits() {
+  if (world_.is_replayable || has_ended_input_) return;
+  Segment& first = *segments_.front();
+  has_ended_input_ = std::ranges::any_of(first.tasks(), [&first](const auto& task) {
+    return task->counters().is_complete.get() != 0 && is_on_every_path(first.graph(), task->id());
+  });
+  if (has_ended_input_) first.tell(first.graph().sources[0], Drain{.for_good = true});
 }
 
 void EmbeddedJob::check_time() {

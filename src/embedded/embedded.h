@@ -71,6 +71,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   void check_grace(int64_t now_ns);
   void check_memory();
   void check_time();
+  void check_limits();
   void lose_reader();
   bool has_settled() const;
   void finish();
@@ -100,6 +101,6 @@ class EmbeddedJob : public io::Loop, Incarnations {
   int64_t tell_stopping_ns_ = INT64_MAX;
   int signals_seen_ = 0;
   int64_t started_ns_ = 0, ended_ns_ = 0, grace_until_ns_ = 0, next_progress_ns_ = 0;
-  bool published_ = false;
+  bool published_ = false, has_ended_input_ = false;
 };
 }  // namespace rs

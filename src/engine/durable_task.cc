@@ -232,6 +232,7 @@ StatusOr<bool> DurableTask::run(io::Wake* wake) {
   if (!work_->state()) counters_.state_bytes.set(work_->held_bytes());
   if (!done.ok()) return placed(done.status(), absl::StrCat("epoch ", closing.epoch.epoch.value));
   program_works_ = !*done && !spec().fold;
+  counters_.is_complete.set(work_->is_complete() ? 1 : 0);
   const bool ends_partition = *done && !closing.part.partial;
   const bool is_full = spec().fold && router_.held_bytes() > std::max(spool_.limit_bytes(), kLeastCombinerBytes);
   if (ends_partition || is_full) {

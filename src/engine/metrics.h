@@ -82,6 +82,7 @@ struct CommitCounters {  // Written by a CommitTimer.
 };
 
 struct TaskCounters {
+  Counter is_complete;  // It is 1 once StatefulOperator::is_complete() is true. Only `run` reads it.
   Counter tuples_in, tuples_out, bytes_in;
   Counter busy_ns;                      // in steps, and while its program has an epoch
   Counter blocked_ns;                   // between steps, while a receiver had all that it had room for

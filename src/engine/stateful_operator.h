@@ -51,6 +51,7 @@ class StatefulOperator {
   virtual bool finals_follow_from_state() const { return true; }
   virtual uint64_t held_bytes() const { return 0; }  // Without a state: the size of the closing epoch's output.
   virtual int64_t oldest_open_time() const { return kEndOfTime; }  // No open session starts before it.
+  virtual bool is_complete() const { return false; }               // No further input could make it emit anything.
   virtual ProgramCounts counts() const { return {}; }
 };
 }  // namespace rs

@@ -125,6 +125,7 @@ class LimitOperator final : public StatefulOperator {
   const std::vector<Chunk>& changes() const override { return changes_; }
   AggregateState* state() override { return &counter_; }
   bool finals_follow_from_state() const override { return false; }
+  bool is_complete() const override { return counter_.count >= spec_.end; }
 
  private:
   Status pass(std::string_view payload) {
