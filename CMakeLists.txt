@@ -21,10 +21,10 @@ rs_module(engine   USES format LIBS absl::flat_hash_map)
 rs_module(rows     USES format LIBS absl::time absl::flat_hash_map)
 rs_module(codecs   UNITS /parquet/ USES rows LIBS snappy lz4 brotlidec protobuf::libprotobuf)
 target_compile_definitions(codecs PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
-rs_module(operators UNITS /stats/ "/(table|aggregate)/" "/(window|join)/" /over/ "/(reshape|limit|flatten)/"
+rs_module(operators UNITS /stats/ "/(table|aggregate)/" "/(window|join)/" /over/ /weighted/ "/(reshape|limit|flatten)/"
           USES engine rows)
 include(cmake/connectors.cmake)
-rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" "/(kafka|postgres|s3)/"
+rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" /postgres/ "/(kafka|s3)/"
           USES engine codecs storage LIBS connector_libraries)
 rs_module(plan     USES operators connectors)
 rs_module(sql      UNITS /bind/ USES plan)

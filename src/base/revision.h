@@ -9,5 +9,7 @@ namespace rs {
 constexpr uint32_t kTimeRevision = 1;
 // From this revision on, all sources treat formats alike, and columnar files are read by rows and columns.
 constexpr uint32_t kFormatRevision = 1;
-constexpr uint32_t kCurrentRevision = kTimeRevision;
+// From this revision on, rows carry weights wherever later stages must see them change.
+constexpr uint32_t kChangesRevision = 2;
+constexpr uint32_t kCurrentRevision = kChangesRevision;
 }  // namespace rs

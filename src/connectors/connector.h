@@ -94,6 +94,7 @@ struct SourceConnector {
   bool repeatable = true;     // A recorded split can be read again, so a local sink need not log its bytes (E12a).
   bool partitioned = false;   // Each source task reads its own partitions, also with clocks (SourceTraits).
   bool has_messages = false;  // Each record is a message of its own, and not a part of a file.
+  bool gives_rows = false;    // It is a table without `json:` in front, and its lines are messages (changes.h).
   bool names_logs = true;     // Its partitions are files or logs whose names a sink may keep.
   std::span<const Setting> settings = {};
   Status (*check_name)(std::string_view name) = nullptr;  // Null: the parser accepts any name.
@@ -130,6 +131,7 @@ struct SinkConnector {
   bool takes_rows = false;            // It gets JSON lines and their table shape, without `json:` in front.
   bool partitions = false;            // Of an external sink: its path may be partitioned, as in out/{day}/.
   bool has_messages = false;          // See SourceConnector.
+  bool takes_deletions = false;       // It takes lines with signs (TableShape::has_signs).
   bool rejects_rows = false;          // Its server may refuse single rows, which Sink::take_rejected() reports.
   std::span<const Setting> settings = {};
   Status (*check_name)(std::string_view name) = nullptr;

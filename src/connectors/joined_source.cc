@@ -60,10 +60,11 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
   const Graph& graph = context.graph;
   RS_CHECK(graph.inputs() > 1 && graph.inputs() <= kMaxInputs, "Split::file can name each input");
   const bool has_join = std::ranges::any_of(graph.tasks, [](const TaskSpec& task) { return task.right_from > 0; });
-  const auto open_input = [&](Input& input) {
-    input.source =
-        open({input.graph, context.task, context.incarnation, context.clock, context.directory, context.stream,
-              &input.counters, context.woken, context.note, context.resent, traits_.sequential, context.waits});
+  const auto open_input = [&](size_t number) {
+    Input& input = *inputs_[number];
+    input.source = open({input.graph, context.task, context.incarnation, context.clock, context.directory,
+                         context.stream, &input.counters, context.woken, context.note, context.resent,
+                         traits_.sequential, context.waits, &graph, number, &shared_});
   };
   for (size_t i = 0; i < graph.inputs(); ++i) {
     Input& input = *inputs_.emplace_back(std::make_unique<Input>());
@@ -72,7 +73,7 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
     if (!input.has_clocks) input.size = known_size(input.graph);
     if (!has_join && input.size != UINT64_MAX) input.size = i;
     input.levels.assign(graph.sources.size(), kNoWatermark);
-    open_input(input);
+    open_input(i);
     const SourceTraits own = input.source->traits();
     RS_CHECK(i == 0 || own.partitioned == traits_.partitioned || graph.sources.size() == 1,
              "one task reads inputs of which only some are partitioned");
@@ -86,9 +87,9 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
   const std::vector<uint64_t> ranks = ranks_of_inputs(graph, sizes);
   for (size_t i = 0; i < ranks.size(); ++i)
     if (sizes[i] != UINT64_MAX) inputs_[i]->size = ranks[i];
-  for (const auto& input : inputs_) {
-    if (input->source->traits().sequential != traits_.sequential) open_input(*input);
-    RS_CHECK(input->source->traits().sequential == traits_.sequential, "every source can be read in order");
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (inputs_[i]->source->traits().sequential != traits_.sequential) open_input(i);
+    RS_CHECK(inputs_[i]->source->traits().sequential == traits_.sequential, "every source can be read in order");
   }
 }
 
@@ -193,6 +194,8 @@ StatusOr<Offer> JoinedSource::poll_input(size_t index, const Demand& demand) {
 
 StatusOr<Offer> JoinedSource::poll(const Demand& demand) {
   RS_CHECK(demand.reader < context_.graph.sources.size(), "a split goes to a source task");
+  for (size_t input = 0; input < inputs_.size(); ++input)
+    if (inputs_[input]->source->is_within_batch()) return poll_input(input, demand);
   Offer nothing{.kind = Offer::Kind::kEnd};
   for (const size_t input : reading_order(demand.reader)) {
     RS_ASSIGN_OR_RETURN(offer, poll_input(input, demand));
@@ -219,6 +222,10 @@ bool JoinedSource::is_caught_up() const {
 
 bool JoinedSource::has_moved() const {
   return std::ranges::any_of(inputs_, [](const auto& input) { return input->source->has_moved(); });
+}
+
+bool JoinedSource::is_within_batch() const {
+  return std::ranges::any_of(inputs_, [](const auto& input) { return input->source->is_within_batch(); });
 }
 
 bool JoinedSource::is_acknowledging() const {

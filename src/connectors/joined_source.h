@@ -21,6 +21,7 @@ class JoinedSource final : public Source {
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override;
   bool has_moved() const override;
+  bool is_within_batch() const override;
   bool is_acknowledging() const override;
   size_t splits_left(size_t most) const override;
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
@@ -64,6 +65,7 @@ class JoinedSource final : public Source {
   void add_up_counters();
 
   const SourceContext context_;
+  std::map<std::string, std::shared_ptr<void>> shared_;
   std::vector<std::unique_ptr<Input>> inputs_;  // Their sources refer to their other members.
   SourceTraits traits_;
   std::deque<Split> unacknowledged_;  // By number.

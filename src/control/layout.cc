@@ -213,9 +213,8 @@ StatusOr<std::vector<Scaling::Range>> plan_ranges(const SubmittedJob& job, const
                                                   size_t nodes) {
   RS_CHECK(stages.size() == planned.size(), "each stage was planned");
   std::vector<Scaling::Range> ranges;
-  uint32_t number = 0;  // The sources, and the stages that are chained to them, are stage 0.
   for (size_t i = 0; i < stages.size(); ++i) {
-    if (!planned[i].chained) number += 1 + planned[i].clock_tasks;
+    const uint32_t number = planned[i].group;
     if (stages[i].parallel_most == 0) continue;
     const Status possible = with_tasks(job, number, stages[i].parallel_most, output).status();
     if (!possible.ok() && !job.classic) return possible;

@@ -10,7 +10,7 @@
 namespace rs {
 namespace {
 constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3, kConnectorsLevel = 5, kExactEndsLevel = 6, kNumberedLevel = 7;
-constexpr uint64_t kRevisionsLevel = 8;
+constexpr uint64_t kRevisionsLevel = 8, kChangesLevel = 9;
 
 std::string release_key(const Uuid& node) {
   RS_CHECK(node != Uuid(), "a node announces itself under its id");
@@ -73,6 +73,10 @@ bool NodeReleases::lacks_release_7(const ClusterNode& node, int64_t now_ns) cons
 
 bool NodeReleases::lacks_release_8(const ClusterNode& node, int64_t now_ns) const {
   return is_below(kRevisionsLevel, node, now_ns);
+}
+
+bool NodeReleases::lacks_release_9(const ClusterNode& node, int64_t now_ns) const {
+  return is_below(kChangesLevel, node, now_ns);
 }
 
 bool NodeReleases::has_metrics(const ClusterNode& node) const {

@@ -24,6 +24,7 @@ struct ClusterNode {                                       // as this node sees 
   bool lacks_release_6 = false;   // The same for quarantines_rejected_rows() and has_exact_ends().
   bool lacks_release_7 = false;   // The same for SubmittedJob::is_numbered.
   bool lacks_release_8 = false;   // The same for plans of kTimeRevision.
+  bool lacks_release_9 = false;   // The same for plans of kChangesRevision.
   // Its current generation has announced kMetricsLevel. Unlike those above, this is never assumed.
   bool has_metrics = false;
   bool cut_off = false;  // It cannot connect to another node, and is the one of the two that gets no tasks (L11).

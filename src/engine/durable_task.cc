@@ -164,7 +164,7 @@ Status DurableTask::advance_epoch(io::Wake* wake) {
   if (closing.phase == Phase::kLogChanges) {
     if (!log_changes()) return Ok();
     closing.logged = 0;
-    closing.phase = closing.has_more_parts ? Phase::kFeed : Phase::kLogOutputs;
+    closing.phase = closing.has_more_parts || work_->wants_another_part() ? Phase::kFeed : Phase::kLogOutputs;
   }
   if (closing.phase == Phase::kFeed) {
     wake->kind = io::Wake::Kind::kAgain;

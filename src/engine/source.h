@@ -4,6 +4,8 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -94,6 +96,9 @@ class SplitEnumerator {
   virtual bool is_caught_up() const { return false; }
   // True if position() has advanced without a split, and an epoch should record that even if the job is idle.
   virtual bool has_moved() const { return false; }
+  // True if the splits that it has handed out need further ones in the same epoch (R7). A sequential source that is not
+  // partitioned may say so. Its poll() must then offer a split, whatever the demand is.
+  virtual bool is_within_batch() const { return false; }
   // True while it is still telling its server what was acknowledged. The task does not finish until then.
   virtual bool is_acknowledging() const { return false; }
   // How many more splits there will be, counted up to `most`. Source tasks that get none can finish early (E18).
@@ -184,5 +189,10 @@ struct SourceContext {
   std::function<void(std::string_view lines)> resent = nullptr;  // Counts the lines that skip_recorded() consumes.
   bool sequential = false;  // The source must be sequential, because another input of the job is.
   std::function<void(const std::string& cause)> waits = nullptr;  // See JobEvents::task_waits_for_server.
+  // Only in a job with several inputs: its whole graph, the number of this input, and a place in which the inputs can
+  // keep objects that they share, under names of their choice.
+  const Graph* job = nullptr;
+  size_t input = 0;
+  std::map<std::string, std::shared_ptr<void>>* shared = nullptr;
 };
 }  // namespace rs

@@ -6,7 +6,6 @@
 #include "base/failpoint.h"
 #include "base/time.h"
 #include "base/variants.h"
-#include "engine/source_task.h"
 #include "engine/spill/scratch.h"
 #include "format/text/scan.h"
 
@@ -110,14 +109,24 @@ Status SourceTask::take_lines(int64_t now_ns, io::Wake* wake) {
   if (piece.offer.kind == Offer::Kind::kEnd) pacer_->end_input();
   if (piece.offer.kind != Offer::Kind::kSplit) return Ok();
   wake->kind = io::Wake::Kind::kAgain;
+  RS_RETURN_IF_ERROR(take_split(piece.offer, now_ns));
+  while (source_->is_within_batch() && !broken(Variant::kBatchDivided)) {
+    RS_ASSIGN_OR_RETURN(offer, source_->poll(new_demand()));
+    RS_CHECK(offer.kind == Offer::Kind::kSplit, "a source has the whole batch at hand");
+    RS_RETURN_IF_ERROR(take_split(offer, now_ns));
+  }
+  return Ok();
+}
+
+Status SourceTask::take_split(const Offer& offer, int64_t now_ns) {
   const Epoch epoch = pacer_->open();
-  const size_t reader = time_.reader_of(piece.offer.file);
-  const Split split = pacer_->add(reader, piece.offer, now_ns);
+  const size_t reader = time_.reader_of(offer.file);
+  const Split split = pacer_->add(reader, offer, now_ns);
   if (reader != 0) {
     hand_out(reader, {epoch, split});
     return Ok();
   }
-  RS_RETURN_IF_ERROR(process(epoch, split, piece.offer));
+  RS_RETURN_IF_ERROR(process(epoch, split, offer));
   if (const std::optional<ReadProgress> progress = time_.end_split(split)) skew_.report(0, *progress);
   return Ok();
 }

@@ -67,6 +67,7 @@ class SourceTask : public Task, ChunkSink {
   Status pace(io::Wake* wake);
   void report_symptoms(IntakeLimit limit, int64_t now_ns);
   Status take_lines(int64_t now_ns, io::Wake* wake);
+  Status take_split(const Offer& offer, int64_t now_ns);
   StatusOr<bool> take_resent(io::Wake* wake);
   void count_resent(std::string_view lines);
   Status deal(int64_t now_ns);

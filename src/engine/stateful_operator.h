@@ -39,6 +39,9 @@ class StatefulOperator {
   // Applies the closing epoch and emits its results. Returns false if it must be called again at *wake. A large
   // result is emitted in steps of a few MiB, with Wake::kAgain.
   virtual StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) = 0;
+  // Asked after run() has returned true. If the result is true, the task logs changes() and continues the epoch with a
+  // part that has no chunks. An operator thereby changes more state in one epoch than fits in memory.
+  virtual bool wants_another_part() const { return false; }
   // Called instead while no epoch is closing and more input may come. It may ask for the next call with *wake.
   virtual Status between_epochs(io::Wake* /*wake*/) { return Ok(); }
   // What run() did to the state, as payloads of entries. Recovery passes them to state()->fold() in this order, after

@@ -38,6 +38,9 @@ struct Edge {
   bool ends = true;        // All sources that feed it are finite.
   std::string updated_at;  // The text of the last stage whose rows replace earlier ones, or empty if there is none.
 
+  bool has_weights = false;  // Rows are inserted and deleted, and an update is one of each.
+  std::string deleted_at;    // The source or stage from which on a row can vanish without a replacement, if any.
+
   bool has_unique_rows() const { return unique_key && !key_recurs; }
   bool only_appends() const { return updated_at.empty(); }
 };

@@ -154,6 +154,9 @@ StatusOr<JobSpec> parse_job(std::string_view line);
 // True if the job has a stage, a source or a sink that the releases before rows do not understand.
 bool needs_rows(const JobSpec& job);
 
+// True if the job has a source, an option or a sink that only kChangesRevision knows.
+bool needs_changes_revision(const JobSpec& job);
+
 // A few verbs have names that earlier releases did not reserve. Turns each such stage into a program if `in_path` is
 // true for its name, and adds a note. The client calls this once; one_line() then writes `exec` before the program.
 void prefer_programs(JobSpec* job, const std::function<bool(const std::string& name)>& in_path);

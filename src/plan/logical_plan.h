@@ -54,6 +54,10 @@ struct LogicalNode {
   VerbPtr verb;
   std::optional<StandIn> stand_in;  // The program that does the stage in place of a verb.
   VerbPtr after;                    // Checks or restores the rows that the stage has emitted as lines.
+  VerbPtr weight_restorer = {};     // Puts the weights back into the rows after a verb on lines.
+  // A stateful verb that nobody has typed, with tasks of its own. After a source or a stage it turns upserts into
+  // weighted rows, and before the other operators of a sink it does the reverse.
+  VerbPtr converter = {};
 
   bool on_rows = false;  // The stage works on columns instead of plain lines.
   bool fused = false;    // The stage is part of a later verb's program, so `verb` does nothing.
@@ -61,7 +65,8 @@ struct LogicalNode {
   bool keeps_tasks = false;  // It is stateless, and must not have tasks of its own (T7).
   // The job is live, but the input of this stage ends, and the stage learns of that. It emits as in a finite job.
   bool ends_early = false;
-  SinkLayout layout;  // Only a sink has one.
+  bool wants_weights = false;  // The stage's results change, and it has to delete the earlier ones.
+  SinkLayout layout;           // Only a sink has one.
 
   bool is_sink() const { return kind == Kind::kSink; }
   bool is_stateless() const { return kind == Kind::kStage && verb != nullptr && !verb->traits().stateful; }

@@ -136,6 +136,7 @@ void RowBuilder::read_source(const rows::InputFormat& format, std::vector<RowCol
   qualified_ = {};
   ambiguous_.clear();
   join_.reset();
+  weight_.reset();
   time_marks_.clear();
   if (format.is_open()) objects_.push_back({.format = format, .sample = std::move(sample)});
   columns_ = std::move(columns);
@@ -226,6 +227,7 @@ std::vector<rows::Slot*> RowBuilder::packed_slots() {
     const auto is_marked = [&](const rows::Slot* slot) { return *slot == mark.slot; };
     if (mark.bounds_window && std::ranges::none_of(slots, is_marked)) slots.push_back(&mark.slot);
   }
+  if (weight_) slots.push_back(&*weight_);
   return slots;
 }
 

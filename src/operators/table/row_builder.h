@@ -1,5 +1,6 @@
 // Follows the columns of a job's rows from stage to stage, and compiles consecutive stages into one rows::Program.
 #pragma once
+#include <array>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -116,6 +117,11 @@ class RowBuilder {
   void set_expiry(int64_t micros) { expiry_micros_ = micros; }
   std::optional<int64_t> take_expiry() { return std::exchange(expiry_micros_, {}); }
 
+  // The slot of each row's weight, if rows can be deleted. It is no column. It is the last value of a typed line, so a
+  // verb that emits weighted rows sets it before pack() or read_results(), and any other text of the row lacks it.
+  std::optional<rows::Slot> weight() const { return weight_; }
+  void set_weight(std::optional<rows::Slot> slot) { weight_ = slot; }
+
   // A verb that follows event time marks the times in its result, after it has taken the program. No row that it emits
   // after announcing the watermark W has a value below W - `micros` in this slot (T7). A mark follows its value
   // through renaming and through pack(), and the planner drops it after a verb without OperatorTraits::passes_rows.
@@ -191,6 +197,16 @@ class RowBuilder {
     size_t keys = 0;          // How many leading columns were the key of that aggregate.
   };
   Facts facts;
+  // What the planner and the stateful verb that it is about to plan tell each other about changing results.
+  struct Changes {
+    bool are_emitted = false;         // The verb emits after each epoch, and not only when its input has ended.
+    bool need_weights = false;        // If its results change, it must delete the earlier ones.
+    bool marks_empty_groups = false;  // A group that vanishes also gives the result of no rows, with the weight 0.
+    bool has_deletions = false;       // Set by the verb: one of its rows can vanish without a replacement.
+    VerbPtr converter = {};           // Set by the verb. See LogicalNode.
+    std::array<std::vector<std::string>, 2> join_keys = {};  // Set by a join: the names of each input's keys.
+  };
+  Changes changes;
   uint32_t revision = kCurrentRevision;  // See JobSpec.
   rows::YearHint year_hint;
   std::vector<std::string> numeric_dates;  // See SourceTable.
@@ -282,7 +298,7 @@ class RowBuilder {
   void read_record(rows::Slot text);
   void read_typed(std::span<rows::Slot* const> slots);
   std::vector<rows::Slot*> packed_slots();
-  bool packs_as_record() const { return record_ && keys_.empty() && !inherited_window(); }
+  bool packs_as_record() const { return record_ && keys_.empty() && !inherited_window() && !weight_; }
   bool has_fields() const;
   static bool is_within(std::string_view path, std::string_view parent);  // As user.id is within user.
 
@@ -293,6 +309,7 @@ class RowBuilder {
   std::vector<std::pair<std::string, std::string>> ambiguous_;  // Columns of both inputs, with the right one's name.
   std::shared_ptr<const PendingJoin> join_;                     // Shared by the copies of the builder.
   size_t joins_ = 0;
+  std::optional<rows::Slot> weight_;
   std::optional<PendingWindow> window_;
   std::optional<int64_t> expiry_micros_;
   std::vector<TimeMark> time_marks_;

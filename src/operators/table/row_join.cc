@@ -21,6 +21,7 @@ struct RowBuilder::PendingJoin {
   RowJoin join;
   std::array<std::vector<Carried>, 2> carried = {};
   std::vector<rows::Slot> window_bounds = {};
+  std::optional<rows::Slot> weight = {};
   // The labels of the values that the join emits for each input. All copies of the builder share them.
   using Labels = std::array<std::vector<std::string>, 2>;
   std::shared_ptr<Labels> emitted = std::make_shared<Labels>();
@@ -138,6 +139,7 @@ void RowBuilder::read_join(RowJoin row_join) {
   }
   std::vector<JoinedInput> inputs;
   for (const size_t side : {0, 1}) inputs.push_back(carry_input(side, pending.get()));
+  weight_ = pending->weight = join.has_weights ? std::optional(new_slot()) : std::nullopt;
   // complete_join() fills in the columns of this step.
   program_.steps.emplace_back(rows::Parse{.format = {.kind = rows::InputFormat::Kind::kTyped}});
   reads_checked_ = true;
@@ -322,6 +324,7 @@ void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slo
     (*pending.emitted)[side] = inputs[side].labels;
     inputs[side].program = pending.join.inputs[side].rows.take_program(needed);
   }
+  if (pending.weight) line.columns.push_back({.position = position++, .slot = *pending.weight});
   line.format.width = position;
   pending.join.complete(std::move(inputs));
 }
@@ -364,6 +367,7 @@ std::vector<rows::Step> RowBuilder::computable_join_steps(std::vector<RowColumn>
     }
     if ((*join_->emitted)[side].empty()) ++width;
   }
+  if (join_->weight) line.columns.push_back({.position = width++, .slot = *join_->weight});
   known->assign(program_.slots, false);
   const auto is_known = [known](rows::Slot slot) -> bool { return (*known)[slot]; };
   (*known)[rows::kLineSlot] = true;

@@ -31,6 +31,7 @@ struct RowJoin {
   bool is_named = false;                      // By `as`. Otherwise an ambiguous name causes a warning.
   std::vector<std::string> shared_keys = {};  // Keys with the same name on both sides appear only once.
   bool windowed = false;
+  bool has_weights = false;  // Each line of the join ends with a weight.
 
   // take_program() calls this. The join must then emit lines of InputFormat::Kind::kTyped: the start and the end of the
   // window if it has one, and the carried values of each input. An input that carries none contributes one null.

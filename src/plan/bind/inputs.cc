@@ -98,6 +98,18 @@ bool JobSpec::has_tee_or_union() const {
 
 bool JobSpec::unbounded() const { return source.unbounded() || std::ranges::any_of(joined, &SourceSpec::unbounded); }
 
+bool needs_changes_revision(const JobSpec& job) {
+  const auto is_new = [](const SourceSpec& source) {
+    return source.settings.contains("changes") || source.connector().gives_rows;
+  };
+  const auto has_new_option = [](const StageSpec& stage) {
+    return stage.kind == StageSpec::Kind::kVerb && stage.text.find(" late=update") != std::string::npos;
+  };
+  return is_new(job.source) || std::ranges::any_of(job.joined, is_new) ||
+         std::ranges::any_of(job.stages, has_new_option) ||
+         job.any_sink([](const SinkSpec& sink) { return sink.settings.contains("changes"); });
+}
+
 bool JobSpec::reads_stdin() const { return source.is_stdin() || std::ranges::any_of(joined, &SourceSpec::is_stdin); }
 
 bool JobSpec::reads_cluster() const {

@@ -157,6 +157,7 @@ class Planner {
     }
     place_output(index_ + 1);
     if (plan_.segments.size() > segments) return Ok();  // The stage is a program between two segments, and has no task.
+    planned().group = group_number(first_end());
     const bool is_linked = spec.link != StageSpec::Link::kNone;
     for (TaskId id : group()) task(id).stages.push_back(is_linked ? absl::StrJoin(spec.argv, " ") : spec.text);
     if (job_.has_tee_or_union()) {
@@ -183,7 +184,6 @@ class Planner {
       }
       if (!is_needed) continue;
       connect(TaskKind::kDurable, 1, outputs, "clock");
-      ++planned().clock_tasks;
     }
     pipeline_ = own;
   }

@@ -21,6 +21,6 @@ struct PlannedStage {
   std::vector<std::string> time = {};  // How it follows time, and what it keeps: one sentence each.
   std::string id = {};  // That of its node in the logical plan. It is empty if a terminal applies the stage.
   Edge output = {};
-  uint32_t clock_tasks = 0;  // Those that feed it. Each is a group of its own.
+  uint32_t group = 0;  // The number of its group of tasks. Clocks and converters have groups too.
 };
 }  // namespace rs

@@ -30,7 +30,8 @@ struct TableOptions {
   std::optional<bool> backslashes;
   RowSyntax syntax;  // With what only words_of() writes.
   std::string schema;
-  std::optional<bool> multiline;  // See SourceTable.
+  std::optional<bool> multiline;    // See SourceTable.
+  std::vector<std::string> unique;  // See SourceTable.
   bool ignores_directories = false, has_all_names = false;
 };
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format = TableFormat::kCsv);
@@ -58,6 +59,7 @@ struct SourceTable {
   // if the job declares that each line is a record.
   std::optional<bool> multiline = {};
   std::vector<std::string> partial_names = {};  // Of JSON: the names that some sampled file lacks. It is not recorded.
+  std::vector<std::string> unique = {};         // The columns that the source has declared as its key.
 };
 
 // Writes down what was recognized as options, for a node, which reads no files to plan a job, and for a state whose

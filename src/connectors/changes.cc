@@ -1,0 +1,50 @@
+#include "connectors/changes.h"
+
+#include <string>
+
+#include "base/error.h"
+
+namespace rs {
+namespace {
+ChangeFormat change_format_named(std::string_view name) {
+  if (name == "on" || name == "upserts") return ChangeFormat::kUpserts;
+  if (name == "debezium") return ChangeFormat::kDebezium;
+  return name == "weights" ? ChangeFormat::kWeights : ChangeFormat::kNone;
+}
+
+template <bool kOfSink>
+Status check_change_format(std::string_view value) {
+  const ChangeFormat format = change_format_named(value);
+  if (format != ChangeFormat::kNone && !(kOfSink && format == ChangeFormat::kDebezium)) return Ok();
+  return make_error(ErrorId::kBadValue, "changes=" + std::string(value) + ": invalid value",
+                    {{"next", kOfSink ? "use weights or upserts" : "use on, upserts, debezium or weights"}});
+}
+
+Status check_change_key(std::string_view value) {
+  if (("," + std::string(value) + ",").find(",,") == std::string::npos) return Ok();
+  return make_error(ErrorId::kBadValue, "key= expects names of columns", {{"next", "write it like key=order,line"}});
+}
+
+constexpr Setting kSourceChangeSettings[] = {
+    {"changes", "on|upserts|debezium|weights", "the rows are changes of a table", check_change_format<false>},
+    {"key", "COLUMN,...", "with changes=, the columns that identify a row", check_change_key},
+};
+constexpr Setting kSinkChangeSettings[] = {
+    {"changes", "weights|upserts", "how rows are taken back", check_change_format<true>},
+};
+}  // namespace
+
+ChangeFormat change_format_of(const Settings& settings) {
+  const auto found = settings.find("changes");
+  return found == settings.end() ? ChangeFormat::kNone : change_format_named(found->second);
+}
+
+std::span<const Setting> change_settings(bool of_sink) {
+  return of_sink ? std::span<const Setting>(kSinkChangeSettings) : kSourceChangeSettings;
+}
+
+bool has_change_messages(const SourceAddress& source) {
+  const SourceConnector& connector = source.connector();
+  return connector.gives_rows || (connector.has_messages && change_format_of(source.settings) > ChangeFormat::kWeights);
+}
+}  // namespace rs

@@ -1,0 +1,30 @@
+// The setting changes= of sources and sinks, and the lines in which connectors exchange changes with a job
+// (docs/formats/changes.md).
+#pragma once
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "connectors/connector.h"
+
+namespace rs {
+enum class ChangeFormat : uint8_t {
+  kNone,
+  kWeights,   // Each row has the column `weight`, which is negative in a deletion.
+  kUpserts,   // A row replaces the one with the same key. It is written changes=upserts or changes=on.
+  kDebezium,  // The same, in Debezium's envelope. Only a source has it.
+};
+ChangeFormat change_format_of(const Settings& settings);
+
+// Every source and every sink takes these settings, besides those of its connector.
+std::span<const Setting> change_settings(bool of_sink);
+
+// True if the lines of the source are messages: {"key":TEXT,"value":ROW}, with null for a deleted row.
+bool has_change_messages(const SourceAddress& source);
+
+// A source of messages can add these lines to an epoch. Each applies to the whole epoch, in this order.
+constexpr std::string_view kDiscardLine = "{\"control\":\"discard\"}\n";  // Forgets the changes that are held.
+constexpr std::string_view kClearLine = "{\"control\":\"clear\"}\n";      // Holds the deletion of all rows.
+constexpr std::string_view kHoldLine = "{\"control\":\"hold\"}\n";        // Holds the changes of this epoch.
+constexpr std::string_view kReleaseLine = "{\"control\":\"release\"}\n";  // Applies all changes that are held.
+}  // namespace rs
