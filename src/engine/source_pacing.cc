@@ -6,6 +6,7 @@
 #include "base/failpoint.h"
 #include "base/time.h"
 #include "base/variants.h"
+#include "engine/source_task.h"
 #include "engine/spill/scratch.h"
 #include "format/text/scan.h"
 
