@@ -9,6 +9,7 @@
 #include "cli/json.h"
 #include "cli/render.h"
 #include "codecs/codec.h"
+#include "connectors/changes.h"
 #include "connectors/connector.h"
 
 namespace rs {
@@ -26,7 +27,7 @@ std::string help_row(const std::string& term, std::string_view summary) {
 }
 
 template <class Connector>
-std::string help_rows(std::span<const Connector* const> connectors) {
+std::string help_rows(std::span<const Connector* const> connectors, bool of_sink) {
   std::string rows;
   std::set<std::string_view> explained;  // Several connectors may share a setting.
   for (const Connector* connector : connectors) {
@@ -37,6 +38,9 @@ std::string help_rows(std::span<const Connector* const> connectors) {
       rows += explained.insert(setting.summary).second ? help_row(term, setting.summary) : term + "\n";
     }
   }
+  rows += of_sink ? "  every sink\n" : "  every csv: or json: source\n";
+  for (const Setting& setting : change_settings(of_sink))
+    rows += help_row("    " + std::string(setting.name) + "=" + std::string(setting.values), setting.summary);
   return rows;
 }
 
@@ -60,14 +64,16 @@ struct SchemaPart {
 };
 
 template <class Connector>
-SchemaPart schema_part(std::span<const Connector* const> connectors) {
-  SchemaPart part;
+SchemaPart schema_part(std::span<const Connector* const> connectors, bool of_sink) {
+  SchemaPart part{.fields = "", .with_settings = R"({ "required": ["changes"] }, )"};
   std::vector<std::string_view> settings;
   for (const Connector* connector : connectors) {
     part.fields += schema_field(connector->scheme, definition_of(*connector), connector->summary);
     if (!connector->settings.empty())
       part.with_settings += R"({ "required": [)" + json_text(connector->scheme) + "] }, ";
-    for (const Setting& setting : connector->settings) {
+    std::vector<Setting> known(connector->settings.begin(), connector->settings.end());
+    std::ranges::copy(change_settings(of_sink), std::back_inserter(known));
+    for (const Setting& setting : known) {
       if (std::ranges::count(settings, setting.name) > 0) continue;
       settings.push_back(setting.name);
       part.fields +=
@@ -86,14 +92,14 @@ std::vector<std::string> prefixes_of(std::span<const Connector* const> connector
 }
 }  // namespace
 
-std::string sources_help() { return help_rows(source_connectors()); }
-std::string sinks_help() { return help_rows(sink_connectors()); }
+std::string sources_help() { return help_rows(source_connectors(), false); }
+std::string sinks_help() { return help_rows(sink_connectors(), true); }
 
 std::string job_schema() {
   static constexpr char kTemplate[] =
 #include <job_schema.inc>
       ;
-  const SchemaPart sources = schema_part(source_connectors()), sinks = schema_part(sink_connectors());
+  const SchemaPart sources = schema_part(source_connectors(), false), sinks = schema_part(sink_connectors(), true);
   return absl::StrReplaceAll(kTemplate, {{"$SOURCES_WITH_SETTINGS", sources.with_settings},
                                          {"$SINKS_WITH_SETTINGS", sinks.with_settings},
                                          {"$SOURCES", sources.fields},

@@ -28,7 +28,8 @@ std::string describe_properties(const Edge& edge) {
     parts.push_back(edge.unique_key->empty() ? "one row" : "one row for each " + absl::StrJoin(*edge.unique_key, ", "));
   if (!edge.event_times.empty()) parts.push_back("event time " + absl::StrJoin(edge.event_times, ", "));
   if (!edge.ends) parts.emplace_back("never ends");
-  if (!edge.only_appends()) parts.emplace_back("later rows replace earlier ones");
+  if (!edge.only_appends())
+    parts.emplace_back(edge.has_weights ? "rows have weights" : "later rows replace earlier ones");
   return parts.empty() ? "no key" : absl::StrJoin(parts, "; ");
 }
 }  // namespace rs

@@ -9,6 +9,7 @@
 #include "connectors/partitioned/partitioning.h"
 #include "connectors/range/range.h"
 #include "operators/spark_writer.h"
+#include "operators/weighted/specs.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
@@ -37,6 +38,10 @@ class ProgramWriter {
     JobSpec planned = job_;
     if (planned.sink.is_local_file() && planned.sink.path.ends_with('/')) planned.sink.path += "part";
     RS_ASSIGN_OR_RETURN(plan, plan_job(planned, {}, {.state = batches, .plans_partitions = false}));
+    if (needs_changes_revision(job_) || std::ranges::any_of(plan.segments, weighted::has_weighted_verb))
+      return make_error(ErrorId::kNotInSpark,
+                        "Spark cannot run a job whose rows can be deleted, or that reads PostgreSQL",
+                        {{"next", "omit --engine spark"}});
     if (job_.sink.partitions == kSinglePartition) {  // The stages need not compute its partition.
       job_.sink.partitions.clear();
       job_.sink.path += "/";

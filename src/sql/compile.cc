@@ -54,7 +54,8 @@ Status error_of_stages(JobSpec job, const std::map<std::string, uint32_t>& place
   RS_CHECK(!report.details.empty(), "an error with the place of a stage shows that stage");
   report.details.erase(report.details.begin());
   for (auto& [name, text] : report.details)
-    text = absl::StrReplaceAll(text, {{"fill=", "fill => "}, {"for=", "for => "}, {"offset=", "offset => "}});
+    text = absl::StrReplaceAll(
+        text, {{"fill=", "fill => "}, {"for=", "for => "}, {"late=", "late => "}, {"offset=", "offset => "}});
   return rows::with_offset(make_error(report.row->id, parts[2], report.details), offset);
 }
 
@@ -75,7 +76,7 @@ Status check_job(const std::string& text, const InspectSource& inspect, const st
 }
 
 StatusOr<CompiledQuery> compile(std::string_view text, const InspectSource& inspect, const std::string& pipe,
-                                const std::string& prefix) {
+                                const std::string& prefix, const CompileOptions& options) {
   RS_ASSIGN_OR_RETURN(script, parse_script(text));
   PlanBuilder builder;
   BoundScript bound = Binder(text, script, inspect, pipe, &builder).bind();
@@ -84,12 +85,19 @@ StatusOr<CompiledQuery> compile(std::string_view text, const InspectSource& insp
   if (bound.sinks.empty()) return compiled;
   std::vector<RelationPtr> roots;
   for (const Sink& sink : bound.sinks) roots.push_back(sink.relation);
+  builder.emits_changes = options.emits_changes;
+  builder.has_live_source = std::ranges::any_of(roots, &Relation::is_live);
   push_filters(&roots, &builder);
   lower(&roots, &builder);
   RS_RETURN_IF_ERROR(builder.error());
   for (size_t i = 0; i < roots.size(); ++i) bound.sinks[i].relation = roots[i];
-  Emitter emitter(bound.sinks, prefix, &builder);
+  using enum Emitter::StandardOutput;
+  const Emitter::StandardOutput output = options.shows_table                      ? kTerminal
+                                         : options.emits_changes || !pipe.empty() ? kUpdates
+                                                                                  : kRows;
+  Emitter emitter(bound.sinks, prefix, output, &builder);
   compiled.job = emitter.job();
+  compiled.display_order = emitter.display_order();
   RS_RETURN_IF_ERROR(builder.error());
   if (pipe.empty()) RS_RETURN_IF_ERROR(check_job(compiled.job, inspect, builder.stage_places));
   compiled.explanation = emitter.explanation() + "\nas verbs: " + compiled.job + "\n";
@@ -98,7 +106,7 @@ StatusOr<CompiledQuery> compile(std::string_view text, const InspectSource& insp
 
 StatusOr<CompiledQuery> compile_within_limit(std::string_view text, const InspectSource& inspect,
                                              const std::string& pipe, const std::string& prefix,
-                                             std::string_view path) {
+                                             const CompileOptions& options) {
   if (text.size() > kMaxScriptBytes)
     return make_error(ErrorId::kQuery, absl::StrCat("the script is longer than ", kMaxScriptBytes, " bytes"),
                       {{"next", "put long lists of values into files"}});
@@ -107,14 +115,14 @@ StatusOr<CompiledQuery> compile_within_limit(std::string_view text, const Inspec
   if (text.find('\0') != text.npos)
     return make_error(ErrorId::kQuery, "the script has a zero byte, as text in UTF-16 does",
                       {{"next", "save it as UTF-8"}});
-  StatusOr<CompiledQuery> compiled = compile(text, inspect, pipe, prefix);
-  return compiled.ok() ? compiled : in_script(compiled.status(), text, path);
+  StatusOr<CompiledQuery> compiled = compile(text, inspect, pipe, prefix, options);
+  return compiled.ok() ? compiled : in_script(compiled.status(), text, options.path);
 }
 
 bool is_query_stage(const StageSpec& stage) { return stage.type() == VerbType::kQuery; }
 
 // Returns the job with its first stage `sql` replaced.
-StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource& inspect) {
+StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource& inspect, bool emits_changes) {
   const auto stage = std::ranges::find_if(job.stages, is_query_stage);
   if (job.pipeline_of(*stage) != 0 || stage->parallel > 0)
     return at_stage(
@@ -126,7 +134,8 @@ StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource
   before.sink = {};
   after.stages.assign(stage + 1, job.stages.end());
   const std::string prefix = absl::StrCat("sql", job.branches.size(), "_"), pipe = one_line(before);
-  const StatusOr<CompiledQuery> compiled = compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, "");
+  const StatusOr<CompiledQuery> compiled =
+      compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, {.emits_changes = emits_changes});
   if (!compiled.ok()) {  // An error of the stages before the query is shown in the job.
     RS_RETURN_IF_ERROR(inspect(&before).status());
     RS_RETURN_IF_ERROR(bind_job(before).status());
@@ -140,17 +149,18 @@ StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource
 }
 }  // namespace
 
-StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSource& inspect, std::string_view path) {
-  return compile_within_limit(script, inspect, "", "sql_", path);
+StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSource& inspect,
+                                       const CompileOptions& options) {
+  return compile_within_limit(script, inspect, "", "sql_", options);
 }
 
 bool has_query_stage(const JobSpec& job) { return std::ranges::any_of(job.stages, is_query_stage); }
 
-StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect) {
+StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect, bool emits_changes) {
   JobSpec expanded = job;
   // A source of a query may have such a stage too, which stays, and is refused.
   for (auto left = std::ranges::count_if(job.stages, is_query_stage); left > 0; --left) {
-    RS_ASSIGN_OR_RETURN(line, expand_first_query(expanded, inspect));
+    RS_ASSIGN_OR_RETURN(line, expand_first_query(expanded, inspect, emits_changes));
     RS_ASSIGN_OR_RETURN(parsed, parse_job(line));
     expanded = std::move(parsed);
   }

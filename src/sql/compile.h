@@ -23,22 +23,34 @@ struct SourceSize {
 // pipe. Returns the size of the job's first source.
 using InspectSource = std::function<StatusOr<SourceSize>(JobSpec* job)>;
 
+struct CompileOptions {
+  std::string_view path = {};  // Of the file that holds the script, if any.
+  bool emits_changes = false;  // The job runs with --emit changes, so the plan cannot wait for the end of any input.
+  bool shows_table = false;    // Standard output is a terminal. If its rows change, it gets changes=weights.
+};
+
+// A key of the last ORDER BY. Rows that change have no order, but a display of them can have one.
+struct DisplayKey {
+  size_t column = 0;
+  bool descending = false;
+};
+
 struct CompiledQuery {
   std::string job;          // A one-liner for parse_job(). It is empty if the script only has definitions.
   bool explains = false;    // The last statement is EXPLAIN, so the job must be described instead of run.
   std::string explanation;  // The optimized plan, the state that it keeps, and the job. It ends with a line feed.
   std::vector<std::string> names;          // Of the script's tables and views and of their columns, for completion.
   std::vector<std::string> warnings = {};  // The result may not be what the user means.
+  std::vector<DisplayKey> display_order = {};
 };
 
-// `path` names the file that holds the script, if any. Errors have a caret: kQuery, kNeedsRetractions, and those of
-// `inspect`.
+// Errors have a caret: kQuery, kNeedsRetractions, and those of `inspect`.
 StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSource& inspect,
-                                       std::string_view path = {});
+                                       const CompileOptions& options = {});
 
 // Returns the one-liner in which each stage `sql` of `job` is replaced by the stages of its query.
 bool has_query_stage(const JobSpec& job);
-StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect);
+StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect, bool emits_changes = false);
 
 // True if the text begins like a statement of SQL, and not like a one-liner or a job file.
 bool looks_like_sql(std::string_view text);

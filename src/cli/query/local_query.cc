@@ -42,7 +42,9 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
   if (std::optional<std::string> line = line_in_state(query, options, run, backend.directory)) {
     to->compiled = {.job = *std::move(line)};
   } else {
-    RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_command(to->command, options, console, backend)));
+    Query to_run = query;
+    to_run.emits_changes = run.emit_changes;
+    RS_ASSIGN_OR_RETURN(compiled, compile_query(to_run, sources_of_command(to->command, options, console, backend)));
     to->compiled = std::move(compiled);
   }
   const bool checks = to->command == Invocation::Command::kCheck;

@@ -61,10 +61,11 @@ StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, c
 StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect) {
   if (query.job) {
     RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
-    RS_ASSIGN_OR_RETURN(line, sql::expand_query_stages(*query.job, inspect));
+    RS_ASSIGN_OR_RETURN(line, sql::expand_query_stages(*query.job, inspect, query.emits_changes));
     return sql::CompiledQuery{.job = std::move(line)};
   }
-  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(query.definitions + query.text, inspect, query.path);
+  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(query.definitions + query.text, inspect,
+                                                              {query.path, query.emits_changes, query.shows_table});
   if (query.definitions.empty() || !error_id(compiled.status())) return compiled;
   return without_definitions(compiled.status(), query.definitions);
 }

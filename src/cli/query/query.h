@@ -15,7 +15,8 @@ struct Query {
   std::optional<JobSpec> job = {};  // Set for a job that has the verb `sql`. Its programs have been resolved.
   bool is_piped = false;            // The script came from standard input.
   bool is_at_prompt = false;        // It may then consist of definitions alone.
-  std::string definitions = {};     // The statements that were entered at the prompt before `text`.
+  bool emits_changes = false, shows_table = false;  // See sql::CompileOptions.
+  std::string definitions = {};                     // The statements that were entered at the prompt before `text`.
 
   bool is_script() const { return !job; }
   // A state or a named job keeps its plan for as long as this stays the same.

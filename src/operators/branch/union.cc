@@ -11,6 +11,18 @@ namespace {
 using UnionInputs = std::array<RowBuilder*, 2>;
 using EndProgram = std::function<void(size_t, rows::Slot)>;
 
+rows::Slot typed_line(std::vector<RowColumn> values, RowBuilder* rows) {
+  if (const std::optional<rows::Slot> weight = rows->weight()) values.push_back({.slot = *weight});
+  return rows->write(rows::Write::Kind::kTyped, values);
+}
+
+// From now on, each line is a typed line of the record that the builder describes and its weight.
+void read_weighted_record(RowBuilder* rows) {
+  rows->set_weight(rows::kLineSlot);
+  rows->pack();
+  rows->take_program({});
+}
+
 // If either input has records, the rows of both become JSON objects.
 void unite_records(UnionInputs inputs, const EndProgram& end_program) {
   SampledNames names{.complete = true};
@@ -29,12 +41,15 @@ void unite_records(UnionInputs inputs, const EndProgram& end_program) {
     }
     names.types = std::make_shared<const DataType>(std::move(types));
   }
+  const bool has_weights = inputs[0]->weight().has_value();
   for (const size_t side : {0, 1}) {
     RowBuilder& rows = *inputs[side];
     const bool has_types = names.types != nullptr;
-    end_program(side, rows.is_json() && (rows.is_input() || !has_types) ? rows.line() : rows.json(has_types));
+    const rows::Slot record = rows.is_json() && (rows.is_input() || !has_types) ? rows.line() : rows.json(has_types);
+    end_program(side, has_weights ? typed_line({{.slot = record}}, &rows) : record);
   }
   inputs[0]->read_source({}, {}, std::move(names));
+  if (has_weights) read_weighted_record(inputs[0]);
 }
 
 // Returns, for each column of the result, the column of `right` that fills it, or null. The first ones are those of
@@ -97,7 +112,7 @@ void unite_columns(UnionInputs inputs, const EndProgram& end_program) {
     result[i].declared = common_declared(first.declared, second.declared);
     result[i].mark = first.mark == second.mark ? first.mark : DecimalMark::kAuto;
   }
-  for (const size_t side : {0, 1}) end_program(side, inputs[side]->write(rows::Write::Kind::kTyped, values[side]));
+  for (const size_t side : {0, 1}) end_program(side, typed_line(values[side], inputs[side]));
   inputs[0]->read_union(std::move(result), *inputs[1]);
 }
 }  // namespace
@@ -109,8 +124,12 @@ Status plan_union(UnionInputs inputs, const EndProgram& end_program) {
                           " input has plain lines, but the other one has columns",
                       {{"next", "read that input with csv: or json:, or name its columns with `parse`"}});
   if (inputs[0]->is_plain()) {
-    for (const size_t side : {0, 1}) end_program(side, inputs[side]->line());
+    const bool has_weights = inputs[0]->weight().has_value();
+    for (const size_t side : {0, 1})
+      end_program(side,
+                  has_weights ? typed_line({{.slot = inputs[side]->line()}}, inputs[side]) : inputs[side]->line());
     inputs[0]->read_line_form();
+    if (has_weights) read_weighted_record(inputs[0]);
   } else if (std::ranges::any_of(inputs, &RowBuilder::is_open)) {
     unite_records(inputs, end_program);
   } else {

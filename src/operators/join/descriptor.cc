@@ -25,6 +25,6 @@ OperatorDescriptor describe_join() {
             "pairs rows with those of a second input; `join left` also\nkeeps the unmatched ones. It takes `as NAME`, "
             "and\n`within 10m of TIME` for rows that are close in time"}},
       .decoders = {decoder_of<JoinVerb>(), second_version_of(decoder_of<JoinVerb>()), join_input_decoder(),
-                   second_version_of(join_input_decoder()), dedup_within_decoder()}};
+                   second_version_of(join_input_decoder()), weighted_join_decoder(), dedup_within_decoder()}};
 }
 }  // namespace rs

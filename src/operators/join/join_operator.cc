@@ -14,6 +14,8 @@
 #include "operators/join/join_state.h"
 #include "operators/join/specs.h"
 #include "operators/table/event_time.h"
+#include "operators/weighted/operators.h"
+#include "operators/weighted/state.h"
 #include "operators/window/window_timing.h"
 
 namespace rs {
@@ -295,18 +297,30 @@ class JoinOperator final : public StatefulOperator {
 }  // namespace
 }  // namespace joins
 
+OperatorTraits JoinVerb::traits() const { return spec.has_weights ? weighted::kWeightedTraits : JoinSpec::kTraits; }
+
+VerbDecoder weighted_join_decoder() {
+  return {JoinVerb::kWeightedForm, [](StructReader& in) {
+            JoinSpec spec{.has_weights = true};
+            in(spec);
+            return make_verb<JoinVerb>(std::move(spec));
+          }};
+}
+
 void JoinVerb::write_options(StructWriter& out) const { out(JoinSpec(spec)); }
 
 Status JoinVerb::check() const {
   const int64_t within = spec.within_micros.value_or(0);
   const bool has_valid_windows = !spec.windows || (spec.windows->is_valid() && !spec.within_micros);
-  if (has_valid_windows && within >= 0 && within <= kMaxSpanMicros && spec.right_values > 0 &&
-      spec.right_values <= rows::kMaxSlots && (spec.is_timed() || !spec.follows_epoch_time))
+  const bool needs_watermark = spec.windows || spec.follows_epoch_time;
+  if (has_valid_windows && !(spec.has_weights && needs_watermark) && within >= 0 && within <= kMaxSpanMicros &&
+      spec.right_values > 0 && spec.right_values <= rows::kMaxSlots && (spec.is_timed() || !spec.follows_epoch_time))
     return Ok();
   return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
 }
 
 ResultTiming JoinVerb::timing() const {
+  if (spec.has_weights) return {};
   if (!spec.is_timed()) return {ResultTiming::Kind::kAtOnce};
   if (spec.follows_epoch_time) return {};
   if (spec.windows) return window_timing(*spec.windows);
@@ -317,11 +331,13 @@ ResultTiming JoinVerb::timing() const {
 }
 
 std::unique_ptr<AggregateState> JoinVerb::make_state() const {
+  if (spec.has_weights) return std::make_unique<weighted::WeightedState>(nullptr);
   return std::make_unique<joins::JoinState>(spec, nullptr);
 }
 
 std::unique_ptr<StatefulOperator> JoinVerb::make_stateful(const StatefulContext& context) const {
   RS_CHECK(context.right_from != SIZE_MAX, "the task has a right input");
+  if (spec.has_weights) return weighted::make_operator(spec, context);
   return std::make_unique<joins::JoinOperator>(spec, context);
 }
 }  // namespace rs

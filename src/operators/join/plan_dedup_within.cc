@@ -6,6 +6,7 @@
 #include "operators/join/dedup_within.h"
 #include "operators/join/specs.h"
 #include "operators/table/event_time.h"
+#include "operators/weighted/plan.h"
 #include "rows/expr/caret.h"
 
 namespace rs {
@@ -57,6 +58,9 @@ void mark_dedup_time(const StageWord& time, RowBuilder* rows) {
 bool has_within_clause(std::string_view arguments) { return find_within(arguments).has_value(); }
 
 StatusOr<VerbPtr> plan_dedup_within(const VerbCall& call, RowBuilder* rows) {
+  if (rows->weight())
+    return weighted::refuse_changes("`dedup` with `within`", "it forgets rows that may yet be deleted",
+                                    "remove `within`");
   std::string text(call.arguments);
   RS_ASSIGN_OR_RETURN(options, cut_time_options(&text));
   RS_RETURN_IF_ERROR(cut_keep_option(&text));

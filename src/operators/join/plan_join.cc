@@ -9,6 +9,7 @@
 #include "operators/join/join_words.h"
 #include "operators/join/specs.h"
 #include "operators/table/row_join.h"
+#include "operators/weighted/plan.h"
 #include "rows/expr/caret.h"
 
 namespace rs {
@@ -26,6 +27,7 @@ class JoinPlanner {
 
   StatusOr<VerbPtr> plan() {
     RS_RETURN_IF_ERROR(choose_bounds());
+    RS_RETURN_IF_ERROR(choose_weights());
     for (const WordPair& key : words_.keys) RS_RETURN_IF_ERROR(add_key(key));
     for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(add_time(side));
     inputs_[kLeftSide].keeps_null_keys = spec_.is_left;
@@ -37,13 +39,17 @@ class JoinPlanner {
                  .is_named = words_.name.has_value(),
                  .shared_keys = shared_keys_,
                  .windowed = window_.has_value(),
-                 .complete = [verb, inputs = inputs_, keys = key_names_](std::array<JoinInputProgram, 2> programs) {
-                   complete(inputs, keys, std::move(programs), verb.get());
+                 .has_weights = spec_.has_weights,
+                 .complete = [verb, inputs = inputs_, keys = key_names_,
+                              weights = std::array{rows_[kLeftSide]->weight(), rows_[kRightSide]->weight()}](
+                                 std::array<JoinInputProgram, 2> programs) {
+                   complete(inputs, weights, keys, std::move(programs), verb.get());
                  }};
     RowBuilder& joined = *rows_[kLeftSide];
     rows_[kRightSide]->take_program(join.inputs[kRightSide].results);
     joined.read_join(std::move(join));
-    mark_times(&joined);
+    joined.changes.has_deletions = spec_.has_weights;
+    if (!spec_.has_weights) mark_times(&joined);
     return verb;
   }
 
@@ -52,15 +58,17 @@ class JoinPlanner {
     return left.joins() == 0 ? "right" : absl::StrCat("right", left.joins() + 1);
   }
 
-  static void complete(std::array<JoinInputSpec, 2> inputs, const std::string& keys,
-                       std::array<JoinInputProgram, 2> programs, JoinVerb* verb) {
+  static void complete(std::array<JoinInputSpec, 2> inputs, std::array<weighted::WeightSlot, 2> weights,
+                       const std::string& keys, std::array<JoinInputProgram, 2> programs, JoinVerb* verb) {
     verb->spec.right_values = static_cast<uint32_t>(std::max<size_t>(programs[kRightSide].carried.size(), 1));
     verb->spec.stored_form = absl::StrCat("keys", keys, "; left ", absl::StrJoin(programs[kLeftSide].labels, ", "),
                                           "; right ", absl::StrJoin(programs[kRightSide].labels, ", "));
     for (const size_t side : {kLeftSide, kRightSide}) {
       inputs[side].program = std::move(programs[side].program);
       inputs[side].carried = std::move(programs[side].carried);
-      verb->inputs[side] = make_join_input_verb(std::move(inputs[side]));
+      verb->inputs[side] = verb->spec.has_weights ? weighted::weighted_verb(weighted::WeightedJoinInput{
+                                                        std::move(inputs[side]), weights[side], side == kRightSide})
+                                                  : make_join_input_verb(std::move(inputs[side]));
     }
   }
 
@@ -72,6 +80,8 @@ class JoinPlanner {
       return rows::expression_error(0, "a join cannot follow sessions", "use a fixed window, or `within`");
     if (window_ && window_->row_count > 0)
       return rows::expression_error(0, "a join cannot follow a window of rows", "use a window of time, or `within`");
+    if (window_ && window_->update_micros > 0)
+      return rows::expression_error(0, "a join cannot follow a window with late=update", "raise delay= instead");
     if (window_ && window_->fill.is_on())
       return rows::expression_error(
           0, "a join cannot follow a window with fill=", "remove fill=, or move it to the window of a later aggregate");
@@ -92,6 +102,16 @@ class JoinPlanner {
     if (has_options && (!spec_.is_timed() || spec_.follows_epoch_time))
       return error("delay= and idle= need event time", "add: within 10m of TIME");
     return Ok();
+  }
+
+  // A left join needs weights even for appended rows, if a match can come after the row has been emitted without one.
+  Status choose_weights() {
+    spec_.has_weights = rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
+                        (spec_.is_left && !spec_.is_timed() && rows_[kRightSide]->changes.are_emitted);
+    if (!spec_.has_weights || !(window_ || spec_.follows_epoch_time)) return Ok();
+    return weighted::refuse_changes("a join in windows or in the time of arrival",
+                                    "it forgets rows that may yet be deleted",
+                                    "join on (time_bucket(1h, TIME)) as a further key, or write: within 10m of TIME");
   }
 
   static StatusOr<RowColumn> compile_word(const StageWord& word, RowBuilder* rows) {
@@ -123,6 +143,7 @@ class JoinPlanner {
       RS_ASSIGN_OR_RETURN(column, compile(side, key[side]));
       inputs_[side].keys.push_back(column.slot);
       names[side] = column.name;
+      rows_[kLeftSide]->changes.join_keys[side].push_back(column.name);
     }
     if (names[kLeftSide] == names[kRightSide]) shared_keys_.push_back(names[kLeftSide]);
     absl::StrAppend(&key_names_, " ", names[kLeftSide], "=", names[kRightSide]);
@@ -155,6 +176,11 @@ class JoinPlanner {
     StatusOr<RowColumn> column =
         window_ && side == kLeftSide ? RowColumn{.name = window_->time_text, .slot = *window_->time} : time_of(side);
     if (!column.ok()) return column.status();
+    if (spec_.has_weights) {
+      inputs_[side].time = rows_[side]->compute(
+          rows::call_expression("cast_time", {rows::column_expression(column->slot, column->name)}));
+      return Ok();
+    }
     TimeOptions options = words_.options;
     if (window_ && !options.delay_micros) options.delay_micros = window_->options.delay_micros;
     if (window_ && !options.idle_micros) options.idle_micros = window_->options.idle_micros;
@@ -166,6 +192,7 @@ class JoinPlanner {
   RowJoin::Input input_of(size_t side) const {
     RowJoin::Input input{.rows = *rows_[side], .results = inputs_[side].keys, .used = used_[side]};
     if (inputs_[side].time) input.results.push_back(*inputs_[side].time);
+    if (const weighted::WeightSlot weight = rows_[side]->weight()) input.results.push_back(*weight);
     return input;
   }
 

@@ -15,7 +15,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
   explicit RowSender(const rows::Program& program) : runner_(program) {}  // The program must outlive the sender.
 
   Status add(const Batch& in, Emitter& to) final;
-  void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) final;
+  void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override;
   size_t bytes() const final { return entries_.size() + routes_.size() * sizeof(Route); }
   size_t entry_bytes(std::string_view payload) const final;
   bool combines() const final { return false; }
@@ -24,6 +24,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
   // Calls send() for the rows of the batch.
   virtual void encode(const rows::RowBatch& batch, std::string_view input) = 0;
   void send(std::string_view key, std::string_view body);
+  Status refuse(std::string_view line, const Status& why) final { return to_->refuse(line, why); }
   void fail(const Status& why) { status_.Update(why); }  // Ends the job after the batch.
 
  private:
@@ -33,7 +34,6 @@ class RowSender : public Combiner, private rows::RowReceiver {
   };
 
   Status take(const rows::RowBatch& batch) final;
-  Status refuse(std::string_view line, const Status& why) final { return to_->refuse(line, why); }
   PartitionClock* clock() final { return to_->clock(); }
 
   rows::Runner runner_;

@@ -26,6 +26,7 @@ struct JoinSpec {
   bool follows_epoch_time = false;  // The time of a row is that of its epoch.
   uint32_t right_values = 1;        // In the stored rows of the right input.
   std::string stored_form = {};     // See JoinFacts.
+  bool has_weights = false;         // It is stored as the name of the form.
 
   bool is_timed() const { return within_micros || windows; }
 };
@@ -64,8 +65,11 @@ class JoinVerb final : public Verb {
  public:
   using Stored = JoinSpec;
   explicit JoinVerb(JoinSpec options) : spec(std::move(options)) {}
-  OperatorTraits traits() const override { return JoinSpec::kTraits; }
+  static constexpr StoredForm kWeightedForm = {.name = "weighted-join"};
+
+  OperatorTraits traits() const override;
   StoredForm form() const override {
+    if (spec.has_weights) return kWeightedForm;
     return form_in_version(JoinSpec::kForm, spec.windows && spec.windows->has_offset());
   }
   void write_options(StructWriter& out) const override;
@@ -84,6 +88,7 @@ std::vector<rows::Slot> used_slots(const DedupWithinSpec& spec);
 VerbPtr make_join_input_verb(JoinInputSpec spec);
 VerbPtr dedup_within_verb(DedupWithinSpec spec);
 VerbDecoder join_input_decoder();
+VerbDecoder weighted_join_decoder();
 VerbDecoder dedup_within_decoder();
 
 template <class Fields>

@@ -8,6 +8,7 @@
 #include "operators/parse_words.h"
 #include "operators/table/event_time.h"
 #include "operators/table/row_builder.h"
+#include "operators/weighted/plan.h"
 #include "rows/expr/caret.h"
 
 namespace rs {
@@ -48,6 +49,7 @@ StatusOr<VerbPtr> plan_limit(const VerbCall& call, RowBuilder* rows) {
   if (!rows->keys().empty())
     return make_error(ErrorId::kVerbUse, "`limit` counts all rows together, but `by` has set a key",
                       {{"next", "move `by` after this stage, or use `top` or `dedup` for the rows of each key"}});
+  if (rows->weight()) return weighted::plan_top({.limit = spec.end}, spec.begin, rows);
   spec.row = rows->pack();
   spec.program = rows->take_program(std::vector{spec.row});
   return limit_verb(std::move(spec));

@@ -1,5 +1,4 @@
 // The verb, and its senders, which turn each row into one entry.
-#include <bit>
 #include <string>
 #include <utility>
 
@@ -14,24 +13,12 @@
 
 namespace rs::over {
 namespace {
-// Writes the number of significant bytes, and then these from the highest on, so that bytes compare as numbers do.
-void put_ordered_number(uint64_t number, std::string* out) {
-  const auto bytes = static_cast<int>((std::bit_width(number) + 7) / 8);
-  out->push_back(static_cast<char>(bytes));
-  for (int i = bytes; i-- > 0;) out->push_back(static_cast<char>(number >> (8 * i)));
-}
-
 class OverSender final : public joins::RowSender {
  public:
-  explicit OverSender(const OverSpec& spec) : RowSender(spec.program), spec_(spec), keys_(spec.keys, false) {}
+  explicit OverSender(const OverSpec& spec)
+      : RowSender(spec.program), spec_(spec), keys_(spec.keys, false), writer_(spec) {}
 
-  void begin(Epoch epoch, const Origin& origin) override {
-    piece_.clear();
-    for (const uint64_t number :
-         {uint64_t{epoch.value}, uint64_t{origin.split}, uint64_t{origin.task.value}, uint64_t{origin.piece}})
-      put_ordered_number(number, &piece_);
-    row_number_ = 0;
-  }
+  void begin(Epoch epoch, const Origin& origin) override { writer_.begin(epoch, origin); }
 
  private:
   void encode(const rows::RowBatch& batch, std::string_view input) override {
@@ -40,7 +27,7 @@ class OverSender final : public joins::RowSender {
     for (size_t i = 0; i < batch.rows.size(); ++i) {
       body_.clear();
       if (spec_.mode == OverSpec::Mode::kEventTime) put_time(batch, batch.rows[i]);
-      put_record(batch, batch.rows[i]);
+      writer_.put(batch, batch.rows[i], &body_);
       send(spec_.keys.empty() ? "" : staged_[i].key.bytes(), body_);
     }
   }
@@ -60,38 +47,11 @@ class OverSender final : public joins::RowSender {
                     {{"next", "order by a time, or read finite input; if these are seconds, add delay=5s"}}));
   }
 
-  void put_record(const rows::RowBatch& batch, uint32_t row) {
-    const auto value = [&](rows::Slot slot) -> const rows::Value& { return batch.slots[slot][row]; };
-    const size_t order_at = body_.size();
-    for (const OrderColumn& column : spec_.order) {
-      const size_t at = body_.size();
-      rows::put_order_key(value(column.slot), column.descending, &body_);
-      if (column.nulls_first && body_[at] == '\xff') body_[at] = '\0';  // That byte is the whole key of a null.
-    }
-    const size_t ties_at = body_.size();
-    if (spec_.ties_follow_input && spec_.mode != OverSpec::Mode::kArrival) {
-      if (spec_.mode == OverSpec::Mode::kEventTime)
-        for (const rows::Slot slot : {spec_.time->partition, spec_.time->sequence})
-          put_ordered_number(static_cast<uint64_t>(value(slot).integer), &body_);
-      put_ordered_number(row_number_++, &body_.append(piece_));
-    }
-    const size_t inputs_at = body_.size();
-    for (const rows::Slot slot : spec_.inputs) {
-      typed_.clear();
-      rows::put_typed(value(slot), &typed_);
-      put_string(&body_, typed_);
-    }
-    body_.append(value(spec_.row).text());
-    end_record(ties_at - order_at, inputs_at - ties_at, &body_);
-  }
-
   const OverSpec& spec_;
   stats::KeyBuilder keys_;
   std::vector<aggregate::StagedKey> staged_;
-  // The place of the next row in the input, as in stats::Position.
-  std::string piece_;
-  uint64_t row_number_ = 0;
-  std::string body_, typed_;
+  RecordWriter writer_;
+  std::string body_;
 };
 
 class OverVerb final : public VerbOf<OverSpec> {

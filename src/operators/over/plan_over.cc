@@ -15,6 +15,7 @@
 #include "operators/stats/plan.h"
 #include "operators/table/event_time.h"
 #include "operators/table/parse_verb.h"
+#include "operators/weighted/plan.h"
 #include "rows/expr/caret.h"
 
 namespace rs {
@@ -77,7 +78,9 @@ class OverPlanner {
     RS_RETURN_IF_ERROR(plan_order());
     end_program();
     for (const rows::ListItem& each : later) RS_RETURN_IF_ERROR(assign_after(each));
-    return over_verb(std::move(spec_));
+    if (!has_weights_) return over_verb(std::move(spec_));
+    rows_.changes.has_deletions = true;
+    return weighted::weighted_verb(weighted::WeightedOver{std::move(spec_), weight_});
   }
 
  private:
@@ -90,8 +93,14 @@ class OverPlanner {
     RS_ASSIGN_OR_RETURN(options, cut_time_options(&rest));
     options_ = options;
     options_at_ = end;
-    if (const StageWord extra = next_stage_word(rest, 0); !extra.text.empty())
-      return expression_error(extra.begin, "expected a comma, delay=, idle= or the end of the stage",
+    StageWord extra = next_stage_word(rest, 0);
+    takes_any_order_ = extra.text == "late=update";
+    if (takes_any_order_) extra = next_stage_word(rest, extra.end());
+    if (takes_any_order_ && (has_time_options() || rows_.revision < kChangesRevision))
+      return expression_error(end, "late=update takes neither delay= nor idle=, and needs a job of this version",
+                              "remove those options, and start a new job");
+    if (!extra.text.empty())
+      return expression_error(extra.begin, "expected a comma, delay=, idle=, late=update or the end of the stage",
                               "write: set previous = lag(x) over (order by time)");
     RS_RETURN_IF_ERROR(refuse_directions(items));
     for (const rows::ListItem& item : items)
@@ -171,11 +180,21 @@ class OverPlanner {
     return Ok();
   }
 
-  Status refuse_live(const Syntax& tree, const std::string& why) const {
-    const std::string next = is_live_
+  // The stage keeps all rows, and corrects its results.
+  Status use_weights() {
+    has_weights_ = true;
+    spec_.mode = Mode::kSorted;
+    spec_.ties_follow_input &= !rows_.weight();
+    return Ok();
+  }
+
+  Status without_event_time(const Syntax& tree, const std::string& why) {
+    if (rows_.changes.are_emitted && !has_time_options()) return use_weights();
+    const std::string next = is_live_ && !rows_.changes.are_emitted
                                  ? "order by a time ascending, with a frame that ends; or partition the results of "
                                    "a window by window_end; or read finite input"
-                                 : "remove delay=, so that the stage waits for the end of its input";
+                             : is_live_ ? "remove delay= and idle=, so that the stage corrects its results"
+                                        : "remove delay=, so that the stage waits for the end of its input";
     const char* const what = is_live_ ? "` cannot run on live input, because " : "` cannot take delay=, because ";
     return rows::with_offset(
         make_error(ErrorId::kNeedsRetractions, absl::StrCat("`", typed(tree), what, why), {{"next", next}}),
@@ -188,6 +207,7 @@ class OverPlanner {
         std::ranges::find_if(keys_, [this](const RowColumn& key) { return rows_.is_window_bound(key.slot); });
     // The results of an aggregate or a join come in no defined order.
     spec_.ties_follow_input = !has_order || (!rows_.facts.aggregated && rows_.joins() == 0);
+    if (rows_.weight() || (takes_any_order_ && rows_.changes.are_emitted)) return use_weights();
     if (bound != keys_.end() && (is_live_ || options_.delay_micros)) {
       spec_.mode = Mode::kEachEpoch;
       choose_window_time(*bound);
@@ -197,10 +217,10 @@ class OverPlanner {
       return expression_error(options_at_, "delay= and idle= need event time", "write: over (order by time)");
     if (!is_live_ && !options_.delay_micros) {
       spec_.mode = !has_order && std::ranges::all_of(spec_.calls, is_immediate) ? Mode::kArrival : Mode::kSorted;
-      return Ok();
+      return spec_.sorts() && rows_.changes.are_emitted ? use_weights() : Ok();
     }
     for (size_t i = 0; i < trees_.size(); ++i)
-      if (const char* const why = why_not_live(spec_.calls[i], has_order)) return refuse_live(trees_[i], why);
+      if (const char* const why = why_not_live(spec_.calls[i], has_order)) return without_event_time(trees_[i], why);
     spec_.mode = has_order ? Mode::kEventTime : Mode::kArrival;
     return has_order ? choose_time(window_.order.front()) : Ok();
   }
@@ -217,12 +237,12 @@ class OverPlanner {
 
   Status choose_time(const rows::OrderKey& key) {
     if (key.descending)
-      return refuse_live(trees_[0], "in a descending order each new row would change earlier results");
+      return without_event_time(trees_[0], "in a descending order each new row would change earlier results");
     RS_ASSIGN_OR_RETURN(column, rows_.compile(*key.value, text_));
     const rows::Type type = column.type.value_or(rows::Type::kTime);
     if (type == rows::Type::kBoolean || type == rows::Type::kDuration || type == rows::Type::kNull ||
         (stats::is_numeric(type) && !has_time_options() && !rows_.lag_of(column.slot)))
-      return refuse_live(trees_[0], "`" + column.name + "` is not a time; if it is a Unix time, add delay=5s");
+      return without_event_time(trees_[0], "`" + column.name + "` is not a time; if it is a Unix time, add delay=5s");
     time_ = std::move(column);
     return Ok();
   }
@@ -277,8 +297,9 @@ class OverPlanner {
     const rows::Slot empty = rows_.compute(rows::constant_expression({}));
     for (RowColumn& result : results_) result.slot = empty;
     rows_.set_keys(std::move(results_));
+    if (has_weights_) weight_ = weighted::take_weight(&rows_);
     spec_.row = rows_.pack();
-    spec_.program = rows_.take_program(used_slots(spec_));
+    spec_.program = rows_.take_program(used_slots(weighted::WeightedOver{spec_, weight_}));
     results_ = rows_.take_keys();
     for (const rows::Step& step : spec_.program.steps) {
       const auto* const row = std::get_if<rows::Write>(&step);
@@ -325,6 +346,9 @@ class OverPlanner {
   CallPlanner call_planner_;
   TimeOptions options_;
   size_t options_at_ = 0;
+  bool takes_any_order_ = false;  // The stage has late=update.
+  bool has_weights_ = false;
+  weighted::WeightSlot weight_;        // Of the input.
   std::vector<std::string> assigned_;  // The columns that are set after the window.
   std::vector<Syntax> trees_;          // One for each of spec_.calls.
   std::vector<RowColumn> results_;     // The same.

@@ -6,7 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "engine/chunk.h"
 #include "operators/over/spec.h"
+#include "rows/program/runner.h"
 
 namespace rs::over {
 struct Record {
@@ -18,8 +20,20 @@ struct Record {
 // No record ends with this byte, which therefore marks the entries that hold the state of a key.
 constexpr char kKeyStateMark = '\xff';
 
-// A record has the order keys, the bytes that break ties, the inputs and the line. This ends it with the first two
-// sizes.
-void end_record(size_t order_bytes, size_t tie_bytes, std::string* record);
+// A record has the order keys, the bytes that break ties, the inputs, the line, and the sizes of the first two.
+class RecordWriter {
+ public:
+  explicit RecordWriter(const OverSpec& spec) : spec_(spec) {}
+  void begin(Epoch epoch, const Origin& origin);  // See Combiner.
+  void put(const rows::RowBatch& batch, uint32_t row, std::string* out);
+
+ private:
+  const OverSpec& spec_;
+  // The place of the next row in the input, as in stats::Position.
+  std::string piece_;
+  uint64_t row_number_ = 0;
+  std::string typed_;
+};
+
 std::optional<Record> read_record(std::string_view bytes, const OverSpec& spec);  // nullopt: it is malformed.
 }  // namespace rs::over

@@ -20,6 +20,11 @@ std::unique_ptr<Aggregate> make_approximate_distinct(const Aggregation& aggregat
 std::unique_ptr<Aggregate> make_quantile(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_ordered_values(const Aggregation& aggregation);
 
+// The value that min and max would return for this one. It is null if they skip it.
+rows::Value extreme_candidate(const rows::Value& value);
+// Appends what breaks ties to an order key. With `has_order`, that is the key of another value, as in arg_min.
+void end_extreme_rank(const rows::Value& value, bool has_order, std::string* rank);
+
 // Arithmetic treats a duration as its microseconds. This records which of the two kinds of value a group has had.
 class Units {
  public:

@@ -148,8 +148,7 @@ class Extreme final : public PerGroup<Best> {
 
   // Completes a candidate whose rank holds the order key.
   void complete(const Value& value, Candidate* candidate) const {
-    if (has_order_) rows::put_order_key(value, false, &candidate->rank);
-    candidate->rank.push_back(static_cast<char>(0xff - (value.type == rows::Type::kDecimal ? value.scale : 0)));
+    end_extreme_rank(value, has_order_, &candidate->rank);
     candidate->value.clear();
     rows::put_typed(value, &candidate->value);
   }
@@ -191,6 +190,19 @@ class Extreme final : public PerGroup<Best> {
   bool has_repeated_ = false;
 };
 }  // namespace
+
+Value extreme_candidate(const Value& value) {
+  const bool is_cell = value.type == rows::Type::kCell;
+  const Value read = is_cell && may_become_number(value) ? rows::as_number(value).value_or(value) : value;
+  const bool is_short =
+      read.type == rows::Type::kInteger || (read.type == rows::Type::kDecimal && fits_64_bits(read.mantissa));
+  return is_short ? rows::exact_value(rows::to_decimal(read)) : read;
+}
+
+void end_extreme_rank(const Value& value, bool has_order, std::string* rank) {
+  if (has_order) rows::put_order_key(value, false, rank);
+  rank->push_back(static_cast<char>(0xff - (value.type == rows::Type::kDecimal ? value.scale : 0)));
+}
 
 std::unique_ptr<Aggregate> make_extreme(const Aggregation& aggregation) {
   return std::make_unique<Extreme>(aggregation);

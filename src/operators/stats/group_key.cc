@@ -167,11 +167,14 @@ void KeyBuilder::build(std::span<const rows::Column> columns, rows::Selected sel
   }
 }
 
+uint8_t key_type_of(const Value& value) {
+  const int mark = value.type == Type::kCell ? static_cast<int>(value.mark) : 0;
+  return static_cast<uint8_t>(static_cast<int>(value.type) << kMarkBits | mark);
+}
+
 void KeyType::add(const GroupedRows& in) {
   for_each_value(in, slot_, [](uint8_t& code, const Value& value) {
-    const int mark = value.type == Type::kCell ? static_cast<int>(value.mark) : 0;
-    const auto seen = static_cast<uint8_t>(static_cast<int>(value.type) << kMarkBits | mark);
-    if (seen > code) code = seen;
+    if (const uint8_t seen = key_type_of(value); seen > code) code = seen;
   });
 }
 
@@ -186,9 +189,9 @@ bool KeyType::merge(GroupId group, ByteReader& in) {
   return true;
 }
 
-Value KeyType::take_column(GroupId group, std::string_view* key, rows::Arena* arena) const {
-  const auto type = static_cast<Type>(states_[group] >> kMarkBits);
-  const auto mark = static_cast<DecimalMark>(states_[group] & ((1 << kMarkBits) - 1));
+Value take_key_column(uint8_t type_code, std::string_view* key, rows::Arena* arena) {
+  const auto type = static_cast<Type>(type_code >> kMarkBits);
+  const auto mark = static_cast<DecimalMark>(type_code & ((1 << kMarkBits) - 1));
   char* const begin = arena->reserve(key->size());
   char* end = begin;
   bool quoted = key->starts_with('"');

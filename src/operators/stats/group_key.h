@@ -44,6 +44,11 @@ class KeyBuilder {
   std::vector<ShortKey> short_keys_;
 };
 
+// The code of a value's type. Of two codes, the greater one stands for both.
+uint8_t key_type_of(const rows::Value& value);
+// Removes the first column from *key, and returns its value, which refers to the key or to the arena.
+rows::Value take_key_column(uint8_t type_code, std::string_view* key, rows::Arena* arena);
+
 // Remembers the type of one column of the key. If a key has had several types, text wins.
 class KeyType final : public PerGroup<uint8_t, Accumulator> {
  public:
@@ -51,8 +56,9 @@ class KeyType final : public PerGroup<uint8_t, Accumulator> {
   void add(const GroupedRows& in) override;
   void write(GroupId group, PartWriter& out) const override;
   bool merge(GroupId group, ByteReader& in) override;
-  // Removes the first column from *key, and returns its value, which refers to the key or to the arena.
-  rows::Value take_column(GroupId group, std::string_view* key, rows::Arena* arena) const;
+  rows::Value take_column(GroupId group, std::string_view* key, rows::Arena* arena) const {
+    return take_key_column(states_[group], key, arena);
+  }
 
  private:
   const rows::Slot slot_;

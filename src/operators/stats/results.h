@@ -24,6 +24,8 @@ class GroupResults {
 std::unique_ptr<GroupResults> make_results(const StatsSpec& spec, Accumulators* to);
 std::unique_ptr<GroupResults> make_results(const TopSpec& spec, Accumulators* to);
 
+Status mixed_units(bool has_key, std::string_view key);  // The error for an Aggregate::result() that is missing.
+
 // The slot that must not be null. Other rows are left out, and counted as missing numbers.
 std::optional<rows::Slot> required_slot(const StatsSpec& spec);
 }  // namespace rs::stats

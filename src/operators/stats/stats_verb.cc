@@ -34,7 +34,7 @@ class StatsResults final : public GroupResults {
     for (const KeyType* column : keys_) put(column->take_column(group, &rest, &arena_));
     for (const Aggregate* column : aggregates_) {
       const std::optional<rows::Value> value = column->result(group, &arena_);
-      if (!value) return mixed_units(key);
+      if (!value) return mixed_units(!keys_.empty(), key);
       put(*value);
     }
     RS_CHECK(!line_.empty(), "a result has a column");
@@ -48,13 +48,6 @@ class StatsResults final : public GroupResults {
     char* const end = rows::put_typed(value, begin);
     *end = '\t';
     line_.added(static_cast<size_t>(end + 1 - begin));
-  }
-
-  Status mixed_units(std::string_view key) const {
-    const std::string place = keys_.empty() ? "" : absl::StrCat(" for the key \"", shown_line(key), "\"");
-    return make_error(ErrorId::kValueType,
-                      "an aggregate has received both durations and numbers without a unit" + place,
-                      {{"next", "give all values a unit, or convert the durations, as in sum(epoch(took))"}});
   }
 
   std::vector<const KeyType*> keys_;
@@ -129,6 +122,12 @@ class StatsVerb final : public VerbOf<StatsSpec> {
 
 std::unique_ptr<GroupResults> make_results(const StatsSpec& spec, Accumulators* to) {
   return std::make_unique<StatsResults>(spec, to);
+}
+
+Status mixed_units(bool has_key, std::string_view key) {
+  const std::string place = has_key ? absl::StrCat(" for the key \"", shown_line(key), "\"") : "";
+  return make_error(ErrorId::kValueType, "an aggregate has received both durations and numbers without a unit" + place,
+                    {{"next", "give all values a unit, or convert the durations, as in sum(epoch(took))"}});
 }
 
 std::optional<rows::Slot> required_slot(const StatsSpec& spec) {

@@ -11,6 +11,8 @@
 #include "operators/table/time_use.h"
 
 namespace rs {
+constexpr int64_t kDefaultDelayMicros = 5'000'000;
+
 constexpr int64_t kMaxSpanMicros = int64_t{3660} * 86'400 * 1'000'000;  // About ten years.
 
 // A word of a stage. Parentheses and quotes keep their content together.

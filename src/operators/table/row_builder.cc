@@ -298,7 +298,8 @@ rows::Program RowBuilder::take_program(std::span<const rows::Slot> results) {
     if (std::get<rows::Parse>(program.steps.front()).columns.empty()) program.steps.erase(program.steps.begin());
   }
   const rows::Parse* first = program.steps.empty() ? nullptr : std::get_if<rows::Parse>(&program.steps.front());
-  parsed_input_ = first != nullptr && source_format_ == first->format.kind && first->from == rows::kLineSlot;
+  if (source_format_)
+    parsed_input_ = first != nullptr && source_format_ == first->format.kind && first->from == rows::kLineSlot;
   source_format_.reset();
   has_work_ = false;
   for_each_object(&objects_, [](Object& object) { object.step.reset(); });

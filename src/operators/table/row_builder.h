@@ -180,7 +180,7 @@ class RowBuilder {
   void read_source(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample);
   // The rows are the program's input lines, unchanged.
   bool is_input() const { return record_ && record_->text == rows::kLineSlot; }
-  bool parsed_input() const { return parsed_input_; }  // The program that was taken last parses each input line.
+  bool parsed_input() const { return parsed_input_; }  // The first program after the source parses each of its lines.
   bool is_csv() const;                                 // line() is CSV in dialect() with the cells of columns().
   // line() is a JSON object.
   bool is_json() const { return is_open() && (!record_ || record_->format->kind == rows::InputFormat::Kind::kJson); }

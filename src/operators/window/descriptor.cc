@@ -19,7 +19,7 @@ namespace {
 constexpr const char* kWindowUsage =
     "write: window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m] [zone=UTC], or window session GAP [on TIME]";
 // Besides delay= and idle=, which cut_time_options() reads.
-constexpr std::string_view kWindowOptions[] = {"zone=", "offset=", "fill=", "for="};
+constexpr std::string_view kWindowOptions[] = {"zone=", "offset=", "fill=", "for=", "late="};
 
 // Returns the name of such an option with its equals sign, or else the whole word.
 std::string_view clause_name(std::string_view word) {
@@ -84,6 +84,9 @@ class WindowParser {
     while (!word_.text.empty()) RS_RETURN_IF_ERROR(clause());
     if (offset_) RS_RETURN_IF_ERROR(offset(*offset_));
     if (fill_span_) RS_RETURN_IF_ERROR(fill_span(*fill_span_));
+    if (window_.update_micros > 0 && (!window_.time || window_.fill.is_on()))
+      return rows::expression_error(typed_.find("late="), "late=update needs `on TIME`, and takes no fill=",
+                                    "write: window 1m on TIME late=update:1h");
     if (!window_.time) RS_RETURN_IF_ERROR(check_no_time_options());
     simplify_zone(&window_.fixed);
     RS_CHECK(window_.fixed.is_valid(), "each clause has checked its limits");
@@ -143,10 +146,10 @@ class WindowParser {
       return rows::expression_error(word.begin, "an option and its value are one word",
                                     "write " + std::string(name) + "=" + std::string(word_.text));
     if (name != "every" && name != "on" && !is_window_option(name))
-      return rows::expression_error(word.begin, "expected every, on, delay=, idle=, zone=, offset=, fill= or for=",
-                                    window_.time && name.find('=') == name.npos
-                                        ? "if TIME is an expression, put it in parentheses"
-                                        : kWindowUsage);
+      return rows::expression_error(
+          word.begin, "expected every, on, delay=, idle=, zone=, offset=, fill=, for= or late=",
+          window_.time && name.find('=') == name.npos ? "if TIME is an expression, put it in parentheses"
+                                                      : kWindowUsage);
     if (std::ranges::count(clauses_, name) > 0)
       return rows::expression_error(word.begin, "this option appears twice", "remove one of them");
     clauses_.push_back(name);
@@ -165,7 +168,18 @@ class WindowParser {
     if (name == "every") return step();
     if (name == "zone=") return zone(value);
     if (name == "fill=") return fill(value);
+    if (name == "late=") return late(value);
     (name == "for=" ? fill_span_ : offset_) = value;
+    return Ok();
+  }
+
+  Status late(const StageWord& word) {
+    constexpr std::string_view kUpdate = "update:";
+    if (!word.text.starts_with(kUpdate) || rows_.revision < kChangesRevision)
+      return rows::expression_error(word.begin, "expected update: and a duration, in a job of this version",
+                                    "write late=update:1h");
+    RS_ASSIGN_OR_RETURN(span, parse_span({word.text.substr(kUpdate.size()), word.begin + kUpdate.size()}));
+    window_.update_micros = span;
     return Ok();
   }
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/table/event_time.h"
+#include "operators/weighted/plan.h"
 #include "operators/window/timed_spec.h"
 
 namespace rs {
@@ -16,6 +17,12 @@ std::vector<RowColumn> bound_columns(const Timing& timing) {
 }
 
 bool is_bound_name(const RowColumn& column) { return column.name == "window_start" || column.name == "window_end"; }
+
+// No row is late if the watermark comes from an earlier stage, or if finite input has none.
+bool updates_windows(const PendingWindow& window, const RowBuilder& rows) {
+  return window.update_micros > 0 && !rows.lag_of(window.time.value()) &&
+         (rows.changes.are_emitted || window.options.delay_micros);
+}
 
 // Returns the spec for a pending window, or for a pending expiry, without its inner verb.
 std::optional<TimedSpec> take_timing(bool can_expire, RowBuilder* rows) {
@@ -35,7 +42,10 @@ std::optional<TimedSpec> take_timing(bool can_expire, RowBuilder* rows) {
   }
   rows::EventTime step{.from = *window->time, .name = window->time_text};
   if (spec.timing.kind == Timing::Kind::kFixed) step.windows = window->fixed;
-  step = use_event_time(std::move(step), window->options, rows);
+  TimeOptions options = window->options;
+  if (updates_windows(*window, *rows))
+    options.delay_micros = options.delay_micros.value_or(kDefaultDelayMicros) + window->update_micros;
+  step = use_event_time(std::move(step), options, rows);
   RS_CHECK(step.partition && step.sequence, "the step numbers the rows");
   spec.time = step.slot;
   spec.order = {step.slot, step.partition.value_or(0), step.sequence.value_or(0)};
@@ -48,6 +58,9 @@ Status check_window_without_aggregate(const std::string& verb, const RowBuilder&
   if (rows.window()->fill.is_on())
     return make_error(ErrorId::kVerbUse, verb + ": fill= needs an aggregate, whose values it can fill in",
                       {{"next", "remove fill=, or use stats, count, sum, avg, min or max"}});
+  if (rows.window()->update_micros > 0)
+    return make_error(ErrorId::kVerbUse, verb + ": late=update needs an aggregate, whose values it can correct",
+                      {{"next", "remove late=, or use stats, count, sum, avg, min or max"}});
   if (rows.window()->row_count > 0)
     return make_error(ErrorId::kVerbUse, verb + ": only an aggregate can follow a window of rows",
                       {{"next", "use stats, count, sum, avg, min or max, or a window of time"}});
@@ -100,6 +113,16 @@ VerbPtr finish_whole_rows(TimedSpec spec, Inner inner, RowBuilder* rows) {
   return timed_verb(std::move(spec));
 }
 
+// The windows stay open for longer and emit each change. The converter withholds those until the usual end.
+Status correct_closed_windows(int64_t update_micros, TimedSpec* spec, RowBuilder* rows) {
+  if (const char* const why = why_not_early(*spec))
+    return make_error(ErrorId::kVerbUse, std::string("these windows cannot take late=update, because ") + why,
+                      {{"next", "remove late=, or use a longer step after `every`"}});
+  spec->emits_early = rows->changes.has_deletions = true;
+  weighted::add_converter({.input = {}, .window_end = rows->columns()[1].slot, .update_micros = update_micros}, rows);
+  return Ok();
+}
+
 // The keys of the result keep what is known about their times.
 void read_inherited_results(TimedSpec* spec, std::vector<RowColumn> columns, RowBuilder* rows) {
   const std::vector<rows::Slot> keys = spec->keys();
@@ -118,11 +141,16 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
   const size_t keys = spec.keys.size();
   RS_CHECK(columns.size() == keys + spec.aggregations.size(), "each key and aggregate has a column");
   if (spec.aggregations.empty()) RS_RETURN_IF_ERROR(check_window_without_aggregate("distinct", *rows));
+  if (rows->weight()) return weighted::plan_stats(std::move(spec), std::move(columns), rows);
+  const bool needs_weights = rows->changes.need_weights && !spec.aggregations.empty();
+  const bool updates = rows->changes.are_emitted && rows->window() && updates_windows(*rows->window(), *rows);
+  const int64_t update_micros = updates ? rows->window()->update_micros : 0;
   const auto bound = std::ranges::find_if(spec.keys, [&](rows::Slot key) { return rows->is_window_bound(key); });
   std::optional<TimedSpec> timed = take_timing(true, rows);
   if (!timed && bound == spec.keys.end()) {
     spec.program = rows->take_program(used_slots(spec));
     rows->read_results(std::move(columns), keys);
+    if (needs_weights) weighted::add_converter({.input = {}, .first_row = weighted::result_without_input(spec)}, rows);
     return stats_verb(std::move(spec));
   }
   if (!timed) {
@@ -144,11 +172,18 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
   take_inner_program(&*timed, rows);
   rows->read_results(std::move(columns), bounds.size() + keys);
   if (!bounds.empty()) mark_bounds(*timed, rows->columns()[0].slot, rows->columns()[1].slot, rows);
+  if (updates) RS_RETURN_IF_ERROR(correct_closed_windows(update_micros, &*timed, rows));
+  if (needs_weights && timed->timing.kind == Timing::Kind::kExpiry)
+    weighted::add_converter({.input = {}, .expiry_micros = timed->timing.span_micros}, rows);
   return timed_verb(std::move(*timed));
 }
 
 StatusOr<VerbPtr> finish_top(TopSpec spec, RowBuilder* rows) {
   RS_RETURN_IF_ERROR(check_window_without_aggregate("top", *rows));
+  if (rows->weight() || (rows->changes.are_emitted && !rows->window() && !rows->inherited_window())) {
+    rows->changes.has_deletions = true;
+    return weighted::plan_top(std::move(spec), 0, rows);
+  }
   spec.tie_breaker = rows->line();
   const std::optional<rows::Slot> bound = rows->inherited_window();
   std::optional<TimedSpec> timed = take_timing(false, rows);
@@ -167,6 +202,10 @@ StatusOr<VerbPtr> finish_top(TopSpec spec, RowBuilder* rows) {
 StatusOr<VerbPtr> finish_dedup(DedupSpec spec, RowBuilder* rows) {
   RS_RETURN_IF_ERROR(check_window_without_aggregate("dedup", *rows));
   if (spec.keys.empty()) spec.keys.push_back(rows->line());
+  if (rows->weight()) return weighted::plan_top({.keys = spec.keys, .limit = 1}, 0, rows);
+  if (spec.keep_last && rows->changes.need_weights && !rows->window())
+    return weighted::plan_upserts({.input = {.keys = spec.keys}, .expiry_micros = rows->take_expiry().value_or(0)},
+                                  rows);
   if (std::optional<TimedSpec> timed = take_timing(true, rows))
     return finish_whole_rows(std::move(*timed), std::move(spec), rows);
   spec.row = rows->pack();

@@ -54,7 +54,9 @@ Status check_also_revision(const JobSpec& job) {
 void mark_early_ends(const JobSpec& job, LogicalPlan* plan) {
   const auto reports_end = [&](size_t index) {
     const LogicalNode& input = plan->nodes[index];
-    return index < plan->sources ? !job.source_of(index).unbounded() : input.ends_early && !input.stage.framed;
+    return index < plan->sources
+               ? !job.source_of(index).unbounded() && !job.source_of(index).settings.contains("changes")
+               : input.ends_early && !input.stage.framed;
   };
   for (size_t index = 0; index < job.stages.size(); ++index)
     plan->stage(index).ends_early = std::ranges::all_of(plan->stage(index).inputs, reports_end);
@@ -82,6 +84,7 @@ void derive_flow(const LogicalPlan& plan, bool emits_changes, LogicalNode* node)
   const bool summarizes = traits.stateful && !traits.passes_rows;
   output.ends = input.ends && plan.input_of(*node, node->inputs.size() - 1).ends;
   output.updated_at = emits_changes && summarizes && type != VerbType::kDistinct ? node->stage.text : input.updated_at;
+  if (output.has_weights && output.only_appends()) output.updated_at = node->stage.text;
   const bool merges_windows =
       summarizes && (groups_rows(type.value()) || type == VerbType::kPivot) && !keeps_hidden_windows(plan, *node);
   output.windowed = type == VerbType::kWindow || (input.windowed && !merges_windows);
@@ -133,7 +136,7 @@ StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
   if (job.unbounded() && !options.emit_changes && job.revision >= kTimeRevision) mark_early_ends(job, &plan);
   RS_RETURN_IF_ERROR(job.former_tables || options.former_text_rules
                          ? bind_released_tables(job, options.former_text_rules, &plan)
-                         : bind_rows(job, options.no_chain, &plan));
+                         : bind_rows(job, options, &plan));
   for (size_t input = 0; input < job.inputs(); ++input)
     plan.nodes[input].output.ends = !job.source_of(input).unbounded();
   for (size_t index = 0; index < job.stages.size(); ++index) {

@@ -23,9 +23,12 @@
 #include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
 
+#include "connectors/changes.h"
 #include "operators/branch/union.h"
+#include "operators/stats/plan.h"
 #include "operators/where/where.h"
 #include "plan/bind/bind_sink.h"
+#include "plan/bind/changes.h"
 #include "plan/bind/dates.h"
 #include "plan/table/select_files.h"
 
@@ -45,12 +48,14 @@ void describe_rows(const RowBuilder& rows, const std::vector<RowColumn>& batch_k
 
 class RowBinder {
  public:
-  RowBinder(const JobSpec& job, bool no_chain, LogicalPlan* plan)
-      : job_(job), no_chain_(no_chain), pipelines_(job.pipelines()), parsed_next_(job.inputs()), plan_(*plan) {}
+  RowBinder(const JobSpec& job, const BindOptions& options, LogicalPlan* plan)
+      : job_(job), options_(options), pipelines_(job.pipelines()), parsed_next_(job.inputs()), plan_(*plan) {}
 
   Status bind() {
+    mark_needs_for_weights();
     for (uint32_t input = 0; input < job_.inputs(); ++input) {
       begin(input);
+      RS_RETURN_IF_ERROR(begin_changes());
       describe_rows(builder(), {}, &plan_.nodes[input].output);
     }
     pipeline_ = 0;
@@ -76,6 +81,7 @@ class RowBinder {
     std::vector<RowColumn> batch_keys;  // The keys of a `by`, while they travel beside the lines as keys of batches.
     bool has_reader = false;            // The first operator after the source is known.
     bool ragged = false;
+    bool is_live = false;                    // It has rows of an endless source.
     bool has_only_line_verbs = false;        // No stage since its last plain lines needs rows by itself.
     std::string lost_at;                     // The last stage that turned rows into plain lines.
     const StageSpec* time_setter = nullptr;  // The last `window` or `expire`.
@@ -87,11 +93,42 @@ class RowBinder {
   const RowBuilder& builder() const { return pipeline().rows; }
   const SourceSpec& source() const { return job_.source_of(pipeline().input); }
 
+  bool allows_weights() const { return job_.revision >= kChangesRevision && !options_.is_classic; }
+  bool emits_changes(const LogicalNode& node) const {
+    return allows_weights() && (options_.emit_changes || (job_.unbounded() && !node.ends_early));
+  }
+
+  // It runs first, because an aggregate that needs weights works on rows, and so do the stages that give it its key.
+  void mark_needs_for_weights() {
+    std::vector<bool> expires(job_.pipelines());
+    for (size_t index = 0; index < job_.stages.size(); ++index) {
+      LogicalNode& each = plan_.stage(index);
+      const VerbDescriptor* const verb = verb_of_stage(each.stage);
+      auto follows_expiry = expires[job_.pipeline_of(each.stage)];
+      if (verb != nullptr && verb->type == VerbType::kExpiry) follows_expiry = true;
+      if (verb == nullptr || !verb->traits.stateful || !emits_changes(each)) continue;
+      each.wants_weights =
+          verb->type == VerbType::kTop || is_followed_by_need_for_weights(job_, plan_, each, follows_expiry);
+      follows_expiry = false;
+    }
+  }
+
+  Status begin_changes() {
+    LogicalNode& read = plan_.nodes[pipeline_];
+    pipeline().is_live = source().unbounded();
+    RS_RETURN_IF_ERROR(bind_source_changes(source(), options_.emit_changes || job_.unbounded(), &builder(), &read));
+    if (read.converter) note_first_reader(has_change_messages(source()) || builder().parsed_input());
+    return Ok();
+  }
+
   Status bind_sink() {
     pipeline_ = job_.pipeline_of(node().stage);
     RS_RETURN_IF_ERROR(check_time_taken(nullptr));
     if (node().sink.connector().takes_rows && node().sink.json && !unknown_) restore_keys();
-    const SinkRows rows{&builder(), unknown_, pipeline().lost_at, [this](rows::Slot line) { flush(line); }};
+    const Edge& input = plan_.input_of(node());
+    if (change_format_of(node().sink.settings) != ChangeFormat::kNone) restore_keys();
+    RS_ASSIGN_OR_RETURN(has_signs, unknown_ ? false : bind_sink_changes(node().sink, input, &builder()));
+    const SinkRows rows{&builder(), unknown_, pipeline().lost_at, [this](rows::Slot line) { flush(line); }, has_signs};
     return bind_sink_rows(sink_job(job_, node().stage.branch), plan_.nodes[node().inputs[0]], rows, &node());
   }
 
@@ -104,9 +141,40 @@ class RowBinder {
     if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
     if (!stage.is_tee()) follow_unique_key(stage, before, builder(), &output);
     describe_rows(builder(), pipeline().batch_keys, &output);
+    describe_changes(&output);
     node().output = std::move(output);
     note_output();
     return Ok();
+  }
+
+  void describe_changes(Edge* output) {
+    const StageSpec& stage = node().stage;
+    const Edge &first = plan_.input_of(node()), &last = plan_.input_of(node(), node().inputs.size() - 1);
+    if (stage.has_second_input()) pipeline().is_live |= pipelines_[job_.other_pipeline(stage)].is_live;
+    output->has_weights = builder().weight().has_value();
+    if (output->has_weights) output->deleted_at = first.deleted_at.empty() ? last.deleted_at : first.deleted_at;
+    if (output->deleted_at.empty() && builder().changes.has_deletions)
+      output->deleted_at = stage.is_join() ? stage.argv[0] : stage.text;
+    if (output->has_weights && stage.is_join()) follow_join_key(first, last, builder(), output);
+    node().converter = std::exchange(builder().changes, {}).converter;
+  }
+
+  // Programs and the verbs that cannot delete rows take each change as a new row, as they always have.
+  Status end_weights_before(const StageSpec& stage, const VerbDescriptor* verb) {
+    using enum VerbType;
+    if (!builder().weight()) return Ok();
+    const Edge& input = plan_.input_of(node());
+    const VerbType type = verb != nullptr ? verb->type : kSplit;
+    const bool takes_first_rows = (type == kDistinct || type == kDedup || type == kLimit) && !has_pending_time();
+    const bool is_ordered = type == kAggregate && has_ordered_aggregate(stage.arguments) && !has_pending_time();
+    const bool prefers_updates =
+        (is_ordered || (takes_first_rows && !node().wants_weights)) && input.deleted_at.empty();
+    if (type != kSplit && type != kExpiry && type != kSort && type != kPivot && !prefers_updates) return Ok();
+    return drop_weights(input, "`" + stage.text + "`",
+                        type == kSort
+                            ? "use `top N`, which keeps the first rows up to date"
+                            : "write the rows to a stream with changes=weights, and read that in a second job",
+                        &builder());
   }
 
   VerbPtr reader(size_t input) const {
@@ -157,8 +225,10 @@ class RowBinder {
   void read_unknown() {
     unknown_ = true;
     forget_pending_time();
+    const bool has_weights = builder().weight().has_value();
     builder().take_program({});  // This completes an earlier join.
     builder().read_source({}, {}, {});
+    if (has_weights) builder().set_weight(rows::kLineSlot);
   }
 
   void forget_pending_time() {
@@ -189,7 +259,7 @@ class RowBinder {
   }
 
   bool begins_task(const StageSpec& stage) const {
-    return no_chain_ || (stage.parallel > 0 && !stage.by_default) || stage.parallel_most > 0;
+    return options_.no_chain || (stage.parallel > 0 && !stage.by_default) || stage.parallel_most > 0;
   }
 
   // A `by` on plain lines sets the key of a batch, which only line verbs and `where` pass on. It becomes a column
@@ -197,6 +267,7 @@ class RowBinder {
   bool key_reaches_rows() const { return plan_.on_any_path(plan_.stage(index_), needs_named_key); }
   static std::optional<bool> needs_named_key(const LogicalNode& later, size_t, bool* aggregated) {
     if (later.is_sink()) return later.sink.is_table();
+    if (later.wants_weights) return true;
     const StageSpec& stage = later.stage;
     const VerbDescriptor* verb = verb_of_stage(stage);
     if (verb == nullptr && (stage.framed || program_traits(stage.argv[0]).columns == ColumnRule::kLoses))
@@ -254,7 +325,8 @@ class RowBinder {
       if (later.is_sink() || stage.link == StageSpec::Link::kUnion) return false;
       const VerbDescriptor* verb = verb_of_stage(stage);
       if (verb == nullptr) return takes_rows(stage);
-      if (verb->traits.keys != KeyEffect::kKeeps) return (named || *timed) && counts_lines(stage);
+      if (verb->traits.keys != KeyEffect::kKeeps)
+        return (named || *timed || later.wants_weights) && counts_lines(stage);
       *timed |= sets_time(stage);
       return std::nullopt;
     };
@@ -264,6 +336,7 @@ class RowBinder {
   bool works_on_rows(const StageSpec& stage, const VerbDescriptor& verb) const {
     if (is_new_stage(stage)) return true;
     if (verb.use_of_rows(stage.argv) == RowUse::kNever) return false;
+    if (builder().weight() || (plan_.stage(index_).wants_weights && verb.type != VerbType::kDistinct)) return true;
     if (job_.revision >= kTimeRevision && verb.type == VerbType::kFilter && tests_addresses(stage.argv)) return true;
     if (has_pending_time() || builder().inherited_window()) return true;
     const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
@@ -280,7 +353,8 @@ class RowBinder {
   bool counts_lines_for_table(const StageSpec& stage) {
     const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
     return counts_lines(stage) && builder().is_plain() && !has_keys && !has_pending_time() &&
-           reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows; });
+           (builder().weight() || node().wants_weights ||
+            reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows; }));
   }
 
   Status bind_tee(const StageSpec& tee) {
@@ -305,6 +379,10 @@ class RowBinder {
     if (first.rows.is_plain() && second.rows.is_plain() && has_records(first) != has_records(second))
       return make_error(ErrorId::kVerbUse,
                         "union: only one of its inputs has multiline=", {{"next", "give it to both"}});
+    const bool has_weights = first.rows.weight() || second.rows.weight();
+    for (RowBuilder* const rows : {&first.rows, &second.rows})
+      if (has_weights && !rows->weight())
+        rows->set_weight(rows->compute(rows::constant_expression(rows::Value::of_integer(1))));
     const Status united = plan_union({&first.rows, &second.rows}, [&](size_t side, rows::Slot line) {
       pipeline_ = sides[side];
       flush(line);
@@ -324,6 +402,7 @@ class RowBinder {
     if (stage.is_tee()) return bind_tee(stage);
     if (stage.link == StageSpec::Link::kUnion) return bind_union(stage);
     const VerbDescriptor* verb = verb_of_stage(stage);
+    RS_RETURN_IF_ERROR(end_weights_before(stage, verb));
     if (verb != nullptr && counts_lines_for_table(stage)) builder().set_keys(builder().columns());
     const bool on_rows = verb != nullptr && works_on_rows(stage, *verb);
     if (!on_rows || verb->type == VerbType::kSort || sets_time(stage)) RS_RETURN_IF_ERROR(check_time_taken(&stage));
@@ -332,6 +411,7 @@ class RowBinder {
     if (!verb->traits.stateful && (has_pending_time() || leads_to_timed_stage(plan_, node())))
       node().keeps_tasks = true;
     if (sets_time(stage)) pipeline().time_setter = &stage;
+    if (!on_rows && builder().weight()) return weighted_line_verb(stage, *verb);
     if (!on_rows) {
       line_verb(stage, *verb);
       return Ok();
@@ -364,8 +444,16 @@ class RowBinder {
   bool lacks_end() { return job_.unbounded() && !node().ends_early; }
 
   StatusOr<VerbPtr> plan_on_rows(const StageSpec& stage, const VerbDescriptor& verb) {
-    if (stage.is_join())
-      return plan_join(call_of(stage), stage.second, &builder(), &pipelines_[job_.other_pipeline(stage)].rows);
+    if (stage.is_join()) {
+      Pipeline& right = pipelines_[job_.other_pipeline(stage)];
+      right.rows.changes.are_emitted = allows_weights() && right.is_live;
+      return plan_join(call_of(stage), stage.second, &builder(), &right.rows);
+    }
+    builder().changes = {.are_emitted = emits_changes(node()),
+                         .need_weights = node().wants_weights,
+                         .marks_empty_groups = builder().weight() && verb.traits.stateful &&
+                                               plan_.input_of(node()).deleted_at.empty() &&
+                                               reaches_replacing_rows(plan_, node())};
     if (verb.type == VerbType::kOver) return plan_over(call_of(stage), lacks_end(), &builder());
     return verb.plan_rows(call_of(stage), &builder());
   }
@@ -395,9 +483,10 @@ class RowBinder {
     note_first_reader(builder().parsed_input());
     RS_RETURN_IF_ERROR(check_time_taken(&stage));
     // Like a join, a live window function takes no updates, and must recall after a restart that its input has ended.
-    if (builder().time_use || stage.is_join() || (verb.type == VerbType::kOver && lacks_end()))
+    const bool has_weights = builder().weight().has_value();
+    if (builder().time_use || (!has_weights && (stage.is_join() || (verb.type == VerbType::kOver && lacks_end()))))
       node().timed = {{std::exchange(builder().time_use, {})}, expires};
-    if (!planned->traits().passes_rows) builder().forget_time_marks();
+    if (!planned->traits().passes_rows && !has_weights) builder().forget_time_marks();
     node().verb = std::move(planned);
     return stage.is_join() ? end_joined_input(stage) : Ok();
   }
@@ -405,7 +494,7 @@ class RowBinder {
   Status end_joined_input(const StageSpec& join) {
     Pipeline& right = pipelines_[job_.other_pipeline(join)];
     note_first_reader(&right, right.rows.parsed_input());
-    node().timed->uses.push_back(right.rows.time_use);
+    if (node().timed) node().timed->uses.push_back(right.rows.time_use);
     // The date of a table that only adds columns to a log says nothing about the log's year.
     const bool adds_table =
         source().format == TableFormat::kNone && job_.source_of(right.input).format != TableFormat::kNone;
@@ -443,6 +532,31 @@ class RowBinder {
     read_output(stage, verb.type == VerbType::kDistinct ? ColumnRule::kKeeps : verb.columns);
     if (verb.traits.keeps_lines && !verb.traits.stateful) restore_time_marks(before);
     if (verb.traits.keys == KeyEffect::kSplits && words_reach_rows()) builder().set_keys(builder().columns());
+  }
+
+  // The weight travels beside the line, as the last of its keys.
+  Status weighted_line_verb(const StageSpec& stage, const VerbDescriptor& verb) {
+    const StatusOr<ParsedVerb> parsed = parse_verb(stage.argv);
+    if (verb.traits.keys != KeyEffect::kKeeps || verb.traits.stateful ||
+        (parsed.ok() && std::holds_alternative<StandIn>(*parsed))) {
+      RS_RETURN_IF_ERROR(
+          drop_weights(plan_.input_of(node()), "`" + stage.text + "`", "use `where`, `set` or `stats`", &builder()));
+      line_verb(stage, verb);
+      return Ok();
+    }
+    std::vector<RowColumn> keys = builder().take_keys();
+    keys.push_back({.slot = builder().weight().value()});
+    const rows::Slot key = builder().write(rows::Write::Kind::kTyped, keys);
+    builder().set_weight(std::nullopt);
+    flush(builder().line(), key);
+    read_output(stage, verb.columns);
+    node().weight_restorer = keys_into_lines_verb();
+    builder().read_keyed_lines(std::move(keys));
+    keys = builder().take_keys();
+    builder().set_weight(keys.back().slot);
+    keys.pop_back();
+    builder().set_keys(std::move(keys));
+    return Ok();
   }
 
   // A filter of lines leaves the values of the columns as they were.
@@ -513,7 +627,7 @@ class RowBinder {
   }
 
   const JobSpec& job_;
-  const bool no_chain_;
+  const BindOptions options_;
   std::vector<Pipeline> pipelines_;
   size_t pipeline_ = 0;  // That of the current stage.
   // For each input: whether the first operator after the source parses each line, in every branch.
@@ -526,5 +640,7 @@ class RowBinder {
 };
 }  // namespace
 
-Status bind_rows(const JobSpec& job, bool no_chain, LogicalPlan* plan) { return RowBinder(job, no_chain, plan).bind(); }
+Status bind_rows(const JobSpec& job, const BindOptions& options, LogicalPlan* plan) {
+  return RowBinder(job, options, plan).bind();
+}
 }  // namespace rs

@@ -6,8 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "connectors/changes.h"
 #include "operators/flatten/flatten.h"
 #include "operators/rows/rows.h"
+#include "plan/bind/changes.h"
 #include "plan/bind/flat_records.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/bind/sink_table.h"
@@ -20,7 +22,13 @@ namespace {
 class SinkBinder {
  public:
   SinkBinder(const JobSpec& job, const LogicalNode& last, const SinkRows& rows, LogicalNode* sink)
-      : job_(job), last_(last), rows_(rows), layout_(sink->layout), writer_(sink->verb), after_(sink->after) {}
+      : job_(job),
+        last_(last),
+        rows_(rows),
+        sink_(sink),
+        layout_(sink->layout),
+        writer_(sink->verb),
+        after_(sink->after) {}
 
   Status finish() {
     if (!job_.sink.partitions.empty() && !rows_.unknown) {
@@ -39,12 +47,14 @@ class SinkBinder {
                         .keys = ends_with_aggregate ? builder().facts.keys : 0,
                         .quoted = builder().dialect().quote != '\0'};
     }
+    layout_.result.has_weights = has_weight_column();
     flush_result(builder().line());
     return Ok();
   }
 
  private:
   RowBuilder& builder() { return *rows_.builder; }
+  bool has_weight_column() const { return change_format_of(job_.sink.settings) == ChangeFormat::kWeights; }
   bool sink_takes_rows() const { return job_.sink.connector().takes_rows; }
   // A sink with the setting key= is told the key of its JSON rows, as the default.
   bool sink_has_key() const {
@@ -63,17 +73,22 @@ class SinkBinder {
                                        ", but two columns are named `", column.name, "`"),
                           {{"next", "rename or drop one of them with `select`, which also takes their numbers"}});
     StatusOr<std::vector<std::string>> key = std::vector<std::string>();
-    if (sink_takes_rows() && !rows_.unknown) {
+    if (has_weight_column() && sink_takes_rows()) {
+      if (job_.sink.settings.contains("key"))
+        return make_error(ErrorId::kBadSink, "key= replaces rows, but changes=weights keeps all of them",
+                          {{"next", "remove one of the two"}});
+    } else if ((sink_takes_rows() || rows_.has_signs) && !rows_.unknown) {
       key = key_for_sink(last_.output, job_.sink, &builder());
     } else if (sink_has_key() && !rows_.unknown) {
       RowBuilder copy = builder();  // The rows stay as they are, and may have no key.
       key = key_for_sink(last_.output, {}, &copy).value_or(*key);
     }
     RS_RETURN_IF_ERROR(key.status());
-    if (sink_takes_rows() && !job_.former_ends) spell_non_finite_keys(*key, &builder());
+    if ((sink_takes_rows() || rows_.has_signs) && !job_.former_ends) spell_non_finite_keys(*key, &builder());
     const bool has_schema = job_.sink.is_external() && job_.revision >= kFormatRevision;
     if (sink_has_key() || has_schema) {
-      TableShape shape = table_shape_of(builder(), *std::move(key));
+      TableShape shape = table_shape_of(builder(), *key);
+      shape.has_signs = rows_.has_signs;
       if (has_schema) shape.schema = schema_text(known_columns(builder()));
       layout_.table_shape = encode_table_shape(shape);
     }
@@ -81,7 +96,9 @@ class SinkBinder {
       RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
       layout_.parquet = std::move(options);
     }
-    flush_result(builder().json(keeps_nan(job_)));
+    const rows::Slot json = builder().json(keeps_nan(job_));
+    RS_ASSIGN_OR_RETURN(line, rows_.has_signs ? signed_line(*key, json, last_.output, &builder(), sink_) : json);
+    flush_result(line);
     const auto types = job_.sink.options.find("types");
     if (types == job_.sink.options.end() || job_.former_ends) return Ok();
     if (!types->second.empty() || job_.revision < kFormatRevision)
@@ -144,6 +161,7 @@ class SinkBinder {
   const JobSpec& job_;
   const LogicalNode& last_;
   const SinkRows& rows_;
+  LogicalNode* const sink_;
   SinkLayout& layout_;
   VerbPtr& writer_;
   VerbPtr& after_;

@@ -14,6 +14,7 @@ struct SinkRows {
   bool unknown = false;                   // A table has not been looked at, so the columns are not known.
   std::string lost_at;                    // The last stage that turned rows into plain lines.
   std::function<void(rows::Slot)> flush;  // Ends the builder's program with this slot as its line.
+  bool has_signs = false;                 // See TableShape.
 };
 
 // Sets the writer and the layout of *sink, whose input is `last`. `job` is that of sink_job(). Errors: kBadSink,

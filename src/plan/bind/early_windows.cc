@@ -35,7 +35,11 @@ void emit_early_windows(LogicalPlan* plan, LogicalNode* node) {
   };
   if (node->stage.is_join() && plan->input_of(*node).windowed) return note("a join has no early results");
   const TimedSpec* const spec = node->verb ? options_of<TimedSpec>(*node->verb) : nullptr;
-  if (spec == nullptr || !spec->timing.adds_bounds()) return;
+  if (spec == nullptr || !spec->timing.adds_bounds() || spec->emits_early) return;
+  const auto writes_changes = [](const LogicalNode& later, size_t, bool*) {
+    return later.is_sink() ? std::optional(later.sink.settings.contains("changes")) : std::nullopt;
+  };
+  if (plan->on_any_path(*node, writes_changes)) return note("a sink with changes= needs their final results");
   if (const char* const why = why_not_early(*spec)) return note(why);
   if (const StageSpec* const later = later_stage_for_final_results(*plan, *node))
     return note("`" + later->text + "` needs their final results");

@@ -30,6 +30,27 @@ Status refuse_updates(const JobSpec& job, const std::string& updating, const Sta
   return at_stage(job, stage, make_error(ErrorId::kNeedsRetractions, message, {{"next", next}}));
 }
 
+Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan) {
+  for (const LogicalNode& node : plan.nodes) {
+    const bool is_plain_sink = node.is_sink() && !node.sink.settings.contains("changes") && !node.converter;
+    if (is_plain_sink && !plan.input_of(node).deleted_at.empty())
+      return make_error(ErrorId::kNeedsRetractions,
+                        absl::StrCat("after `", plan.input_of(node).deleted_at,
+                                     "` rows can be deleted, but the sink cannot take a row back"),
+                        {{"next", "add changes=weights after the sink, or write to postgres: or kafka:"}});
+    if (node.is_sink() ? !node.sink.settings.contains("changes") : !node.output.has_weights || node.converter) continue;
+    for (const size_t input : node.inputs) {
+      const Edge& rows = plan.nodes[input].output;
+      if (rows.has_weights || rows.only_appends()) continue;
+      if (!node.is_sink()) return refuse_updates(job, rows.updated_at, node.stage);
+      return make_error(ErrorId::kNeedsRetractions,
+                        absl::StrCat("the results of `", rows.updated_at, "` lose their weights in a later stage"),
+                        {{"next", "use verbs in place of programs, or remove changes= from the sink"}});
+    }
+  }
+  return Ok();
+}
+
 const char* final_result_advice(const JobSpec& job) {
   return job.unbounded() ? bounded_input_advice(job) : "omit --emit changes";
 }

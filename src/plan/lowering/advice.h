@@ -5,12 +5,15 @@
 
 #include "base/status.h"
 #include "plan/job.h"
+#include "plan/logical_plan.h"
 
 namespace rs {
 const char* bounded_input_advice(const JobSpec& job);  // How to turn its unbounded source into one that ends.
 const char* final_result_advice(const JobSpec& job);   // How to get final values instead of changes.
 std::string needs_end(const JobSpec& job, const std::string& verb);
 // The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
+// Refuses a job in which rows that replace earlier ones have lost their weights before they meet weighted ones.
+Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan);
 Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage);
 // What may have been meant if this program does not exist, or nothing. The parser cannot know which programs there are,
 // so a mistyped verb or a bare path is noticed only at the start.

@@ -18,6 +18,7 @@
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/sort/sort.h"
+#include "operators/weighted/specs.h"
 #include "operators/words/words.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/effects.h"
@@ -31,6 +32,7 @@
 #include "plan/lowering/cluster_options.h"
 #include "plan/lowering/finish_segment.h"
 #include "plan/lowering/sort_choice.h"
+#include "plan/lowering/source_tasks.h"
 #include "plan/lowering/task_graph.h"
 #include "plan/lowering/time_flow.h"
 #include "plan/programs/beyond_line.h"
@@ -65,7 +67,7 @@ class Planner {
     note_kafka_copy(job_, &plan_.notes);
     if (options_.rate == 0) note_arrival_times(job_, &plan_.notes);
     const BindOptions binding{options_.emit_changes, options_.no_chain, options_.former_text_rules,
-                              options_.early_windows};
+                              options_.early_windows, is_classic()};
     RS_ASSIGN_OR_RETURN(logical, bind_job(job_, binding));
     logical_ = std::move(logical);
     const LogicalNode& sink = logical_.sink();
@@ -73,6 +75,7 @@ class Planner {
     plan_.result = sink.layout.result;
     plan_.outputs = std::move(logical_.outputs);
     if (job_.describes_outputs) plan_.outputs.resize(job_.stages.size() + 1);
+    RS_RETURN_IF_ERROR(check_weights_are_kept(job_, logical_));
     RS_RETURN_IF_ERROR(start_inputs());
     place_output(0);
     for (index_ = 0; index_ < job_.stages.size(); ++index_) RS_RETURN_IF_ERROR(lower_stage());
@@ -124,6 +127,7 @@ class Planner {
 
   PlannedSink lower_sink() {
     pipeline_ = job_.pipeline_of(node().stage);
+    add_converter(node(), options_.cores);
     append_row_verbs(node().before);
     const VerbPtr& verb = node().verb;
     const bool collects = verb && verb->traits().stateful;  // It holds JSON records until their CSV header is known.
@@ -154,9 +158,16 @@ class Planner {
       append_row_verbs(node().before);
       RS_RETURN_IF_ERROR(stage(spec));
       if (node().after) append(node().after);
+      if (node().weight_restorer) append_row_verbs({node().weight_restorer});
     }
+    // A program between two segments has no task.
+    if (plan_.segments.size() == segments) list_stage(spec);
+    add_converter(node(), static_cast<uint32_t>(group().size()));
     place_output(index_ + 1);
-    if (plan_.segments.size() > segments) return Ok();  // The stage is a program between two segments, and has no task.
+    return Ok();
+  }
+
+  void list_stage(const StageSpec& spec) {
     planned().group = group_number(first_end());
     const bool is_linked = spec.link != StageSpec::Link::kNone;
     for (TaskId id : group()) task(id).stages.push_back(is_linked ? absl::StrJoin(spec.argv, " ") : spec.text);
@@ -165,7 +176,20 @@ class Planner {
     } else if (!graph_.joined.empty() && group() == graph_.sources) {
       graph_.source_stages.push_back(static_cast<uint32_t>(index_));
     }
-    return Ok();
+  }
+
+  void add_converter(const LogicalNode& owner, uint32_t tasks) {
+    const VerbPtr& verb = owner.converter;
+    if (verb == nullptr) return;
+    connect(TaskKind::kDurable, verb->traits().one_task != nullptr ? 1 : tasks,
+            {{.routing = Routing::kHash, .combine = verb}}, "changes");
+    for (const TaskId id : group()) {
+      task(id).fold = verb;
+      task(id).emit_changes = emits_changes();
+    }
+    pipeline().senders[0].time.pass_task(job_.source_of(owner.stage.input).connector().gives_rows);
+    pipeline().keyed = false;
+    if (weighted::has_row_without_input(*verb)) tick_every(kTimerTickNs);
   }
 
   bool carries_partitions() const { return job_.revision >= kTimeRevision && options_.plans_partitions; }
@@ -289,49 +313,16 @@ class Planner {
       pipeline().senders[0].end = {graph_.sources, static_cast<uint32_t>(pipeline_)};
       if (const VerbPtr& read = logical_.nodes[pipeline_].verb) append(read);
     }
+    for (pipeline_ = 0; pipeline_ < job_.inputs(); ++pipeline_)
+      add_converter(logical_.nodes[pipeline_], options_.cores);
     pipeline_ = 0;
     return Ok();
   }
 
-  // True if the tasks of this node keep a clock for a next stateful stage, to which only stateless verbs lead (T7).
-  bool has_clock(const LogicalNode& first) const {
-    return logical_.on_any_path(first, [&](const LogicalNode& next, size_t side, bool*) -> std::optional<bool> {
-      if (next.is_stateless()) return std::nullopt;
-      return next.timed &&
-             TimeFlow::needs_clock(first.output.ends, logical_.input_of(next, side), next.timed->uses.at(side));
-    });
-  }
-
-  // A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
-  // of a file (T1), and the pacer reads all of a stream. Tasks read their own partitions (E20) only if every input is
-  // partitioned. They share a rate only with a state, whose rate may differ between starts.
   uint32_t source_count() const {
-    if (options_.sources > 0) return options_.sources;
-    size_t most = 1, partitioned = 0;
-    for (size_t input = 0; input < job_.inputs(); ++input) {
-      const SourceSpec& source = job_.source_of(input);
-      const ResolvedInput found = resolved(input);
-      partitioned += source.connector().partitioned ? 1 : 0;
-      const bool file_on_stdin = source.is_stdin() && !found.files.empty();
-      const bool pinned = has_clock(logical_.nodes[input]) && !source.connector().partitioned;
-      const TableAccess access = table_access(job_, input, found.files);
-      if (access == TableAccess::kColumnar ? pinned : found.packed || access == TableAccess::kInOrder) return 1;
-      if (!(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
-      // One task reports to a stream whether all partitions have arrived there.
-      if (carries_partitions() && lists_partitions({.connector = source.scheme, .endless = source.unbounded()}) &&
-          (partitions_reach_stream(logical_, logical_.nodes[input]) ||
-           (!source.connector().partitioned && partitions_reach_clock(logical_, logical_.nodes[input]))))
-        return 1;
-      const uint32_t partitions =
-          source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : 0;
-      most = std::max<size_t>(most, pinned ? found.files.size() : partitions > 0 ? partitions : kMaxParallel);
-    }
-    if (partitioned > 0 && (partitioned < job_.inputs() || (options_.rate > 0 && !options_.state))) return 1;
-    if (cluster_ && (cluster_->classic || cluster_->rate > 0)) return 1;
-    const bool written = !job_.stages.empty() && job_.stages[0].parallel != 0 && !job_.stages[0].by_default &&
-                         job_.stages[0].parallel_most == 0;  // Source tasks are never rescaled.
-    const uint32_t wanted = written && logical_.stage(0).is_stateless() ? job_.stages[0].parallel : options_.cores;
-    return static_cast<uint32_t>(std::min<size_t>(wanted, most));
+    std::vector<ResolvedInput> inputs;
+    for (size_t input = 0; input < job_.inputs(); ++input) inputs.push_back(resolved(input));
+    return count_source_tasks(job_, logical_, inputs, options_, cluster_);
   }
 
   PlannedStage& planned() { return plan_.stages.back(); }
@@ -529,7 +520,7 @@ class Planner {
 
   // In revision 0, a task to which no key is hashed would have a clock without a watermark, and hold all windows open.
   uint32_t keyed_task_count(const StageSpec& stage) {
-    if (job_.revision >= kTimeRevision || !has_clock(node())) return task_count(stage);
+    if (job_.revision >= kTimeRevision || !keeps_clock(logical_, node())) return task_count(stage);
     if (stage.parallel == 0 || stage.by_default) return 1;
     if (std::max(stage.parallel, stage.parallel_most) > 1)
       plan_.notes.push_back("no later window closes until each task of `" + stage.text + "` has emitted rows");
@@ -556,11 +547,13 @@ class Planner {
                         {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(job_), live)}});
     }
     if (ends_early) report_ends_of_inputs();
+    if (weighted::has_row_without_input(*spec)) tick_every(kTimerTickNs);
     const bool serves_join = !traits.passes_rows && may_end_for_join();
     const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0) : spec;
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 0,
                                      traits.passes_rows || ends_early || serves_join));
-    if (const Edge& input = logical_.input_of(node()); !input.only_appends() && !is_classic())
+    if (const Edge& input = logical_.input_of(node());
+        !input.only_appends() && !is_classic() && !(input.has_weights && node().output.has_weights))
       plan_.notes.push_back(absl::StrCat("`", input.updated_at, "` emits a row for each change, and `", stage.text,
                                          "` takes each of them as a new row; for a result over the final values, ",
                                          final_result_advice(job_)));
@@ -591,7 +584,7 @@ class Planner {
     const Edge& right_rows = logical_.input_of(node(), 1);
     const auto ends_early = [](const Sender& sender) { return sender.time.ends_before_job(); };
     const bool right_ends = !job_.unbounded() || std::ranges::all_of(right.senders, ends_early);
-    if (facts.is_left && facts.keeps_all_rows && !right_ends)
+    if (facts.is_left && facts.keeps_all_rows && !right_ends && !node().output.has_weights)
       return at_stage(job_, stage,
                       make_error(ErrorId::kNeedsRetractions,
                                  "a left join would have to retract a row without a match when its match comes later",
@@ -603,7 +596,7 @@ class Planner {
     }
     link_senders(right, first_end(), output);
     if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
-    if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !right_rows.ends)
+    if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !right_rows.ends && !node().output.has_weights)
       plan_.notes.push_back("`" + stage.text + "` keeps all rows of two endless inputs; `within` would limit that");
     for (const Sender& sender : right.senders) pipeline().senders[0].time.merge(sender.time);
     pipeline().is_aggregated |= right.is_aggregated;

@@ -4,12 +4,13 @@
 #include <string>
 
 #include "engine/graph.h"
+#include "operators/table/event_time.h"
 #include "operators/table/time_use.h"
 #include "plan/edge.h"
 #include "plan/job.h"
 
 namespace rs {
-constexpr ClockSpec kDefaultClock = {.delay_micros = 5'000'000, .idle_micros = 60'000'000};
+constexpr ClockSpec kDefaultClock = {.delay_micros = kDefaultDelayMicros, .idle_micros = 60'000'000};
 
 class TimeFlow {
  public:

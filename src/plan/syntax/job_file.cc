@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
+#include "connectors/changes.h"
 #include "io/yaml_document.h"
 #include "plan/bind/inputs.h"
 #include "plan/syntax/parse_job.h"
@@ -29,8 +30,10 @@ template <class Connector>
 Schemes schemes_of(std::span<const Connector* const> connectors, bool of_sink) {
   Schemes schemes;
   std::vector<std::string_view> settings;  // A table may lie in any connector.
+  for (const Setting& setting : change_settings(of_sink)) settings.push_back(setting.name);
+  const std::vector<std::string_view> common = settings;
   for (const Connector* connector : connectors) {
-    schemes.push_back({connector->scheme, {}});
+    schemes.push_back({connector->scheme, common});
     for (const Setting& setting : connector->settings) {
       schemes.back().second.push_back(setting.name);
       if (std::ranges::count(settings, setting.name) == 0) settings.push_back(setting.name);
@@ -224,10 +227,11 @@ class JobFileReader {
   void read_sink(const YAML::Node& sink) {
     std::string scheme;
     if (!sink || sink.IsNull()) return;  // standard output
-    if (!one_of(sink, "sink", schemes_of(sink_connectors(), true), &scheme) || scheme == "stdout") return;
+    if (!one_of(sink, "sink", schemes_of(sink_connectors(), true), &scheme) || (scheme == "stdout" && sink.size() == 1))
+      return;
     const YAML::Node path = sink[scheme];
     if (!path.IsScalar()) return fault(path.Mark(), "the path of the sink must be a string", "sink: { file: out.tsv }");
-    std::vector<Token> words = {token(path, scheme + ":")};
+    std::vector<Token> words = {scheme == "stdout" ? Token{.text = "stdout:"} : token(path, scheme + ":")};
     add_options(sink, scheme, &words);
     add(parser_.sink(words, words[0].begin));
   }

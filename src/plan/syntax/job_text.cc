@@ -87,7 +87,7 @@ std::string source_words(const SourceSpec& source) {
 // " > SINK", or nothing for plain lines on standard output.
 std::string sink_words(const SinkSpec& sink) {
   const std::string place = shows_format(sink) ? " > " + table_place(sink)
-                            : sink.is_stdout() ? ""
+                            : sink.is_stdout() ? (sink.settings.empty() ? "" : " > stdout:")
                                                : " > " + sink.scheme + ":" + quote_word(typed_path(sink));
   return place + options_text(sink.options) + options_text(sink.settings);
 }

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/suggest.h"
+#include "connectors/changes.h"
 #include "connectors/external/connection.h"
 #include "connectors/kafka/schemas/settings.h"
 #include "io/local_path.h"
@@ -98,6 +99,18 @@ Status check_not_url(std::string_view scheme, std::string_view path) {
   return io::is_url(path) ? io::check_local_path(scheme, path) : Ok();
 }
 
+std::vector<Setting> all_settings(const SourceConnector& connector) {
+  std::vector<Setting> settings(connector.settings.begin(), connector.settings.end());
+  std::ranges::copy(change_settings(false), std::back_inserter(settings));
+  return settings;
+}
+
+std::vector<Setting> all_settings(const SinkConnector& connector) {
+  std::vector<Setting> settings(connector.settings.begin(), connector.settings.end());
+  std::ranges::copy(change_settings(true), std::back_inserter(settings));
+  return settings;
+}
+
 bool names_setting(const Token& word, std::span<const Setting> settings) {
   return std::ranges::count(settings, std::string_view(word.text).substr(0, word.text.find('=')), &Setting::name) > 0;
 }
@@ -174,7 +187,7 @@ Status JobParser::table_source(TokenSpan element, std::string_view scheme) {
     } else if (connector == nullptr || !is_assignment(word)) {
       return fail(ErrorId::kBadSource, word, "`" + word.text + "` is neither a file of this table nor an option",
                   head + "PATH, or " + head + "- for standard input; a stage starts with `|`");
-    } else if (names_setting(word, connector->settings)) {
+    } else if (names_setting(word, all_settings(*connector))) {
       rest.push_back(word);
     } else {
       RS_RETURN_IF_ERROR(table_option(word, false));
@@ -195,7 +208,7 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
   const auto is_table_option = [connector](const Token& more) {
     if (connector == nullptr) return is_assignment(more);
     const bool is_refused = connector->location == Location::kExternal && sets_secret(more);
-    return is_assignment(more) && !names_setting(more, connector->settings) && !is_refused;
+    return is_assignment(more) && !names_setting(more, all_settings(*connector)) && !is_refused;
   };
   std::ranges::remove_copy_if(words.subspan(1), std::back_inserter(rest), is_table_option);
   RS_RETURN_IF_ERROR(sink(rest, into));
@@ -216,11 +229,12 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
   const SourceConnector* connector = source_of(element.front().text);
   if (connector == nullptr) return unknown_scheme(element.front(), scheme, true);
   own_source().scheme = connector->scheme;
+  if (connector->gives_rows && own_source().format == TableFormat::kNone) own_source().format = TableFormat::kJson;
   size_t names = 0;
   for (const Token& word : element) {
     if (connector->location == Location::kExternal && sets_secret(word)) return at_word(word, password_in_job());
-    if (!connector->settings.empty() && is_assignment(word)) {
-      RS_RETURN_IF_ERROR(setting(word, connector->settings, &own_source().settings));
+    if (is_assignment(word) && (!connector->settings.empty() || names_setting(word, change_settings(false)))) {
+      RS_RETURN_IF_ERROR(setting(word, all_settings(*connector), &own_source().settings));
       continue;
     }
     RS_RETURN_IF_ERROR(add_path(word, *connector));
@@ -293,12 +307,13 @@ Status JobParser::sink(TokenSpan words, size_t into) {
     return fail(ErrorId::kJobSyntax, word, "expected a sink", "> file:PATH, or > stdout:");
   if (is_table_format(scheme_of(word.text))) return table_sink(words, into);
   const std::string_view scheme = scheme_of(word.text);
-  const SinkConnector* connector = sink_named(scheme);
+  const SinkConnector* connector = sink_named(word.text == "-" ? "stdout" : scheme);
   const bool is_external = connector != nullptr && connector->location == Location::kExternal;
   for (const Token& more : words.subspan(1)) {
     if (is_external && sets_secret(more)) return at_word(more, password_in_job());
-    if (connector != nullptr && !connector->settings.empty() && is_assignment(more)) {
-      RS_RETURN_IF_ERROR(setting(more, connector->settings, &own_sink().settings));
+    if (connector != nullptr && is_assignment(more) &&
+        (!connector->settings.empty() || names_setting(more, change_settings(true)))) {
+      RS_RETURN_IF_ERROR(setting(more, all_settings(*connector), &own_sink().settings));
       continue;
     }
     const bool lacks_path = connector != nullptr && connector->location != Location::kStandardStream &&

@@ -36,7 +36,13 @@ class ExternalRecognizer final : public TableInspector {
     TableSample first = live_sample({source.scheme + ":" + source.paths.at(0).text, found.sample});
     if (!found.schema.empty()) first.schema = found.schema;
     if (awaits_header(alone_, {first})) return external_table_is_empty(source);
-    return recognize_table(alone_, 1, [&](size_t) { return first; });
+    StatusOr<SourceTable> table = recognize_table(alone_, 1, [&](size_t) { return first; });
+    if (table.ok() && source.connector().gives_rows) {
+      table->schema = found.schema;
+      table->unique = found.key;
+      table->has_all_names = true;
+    }
+    return table;
   }
 
  private:

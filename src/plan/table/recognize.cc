@@ -24,6 +24,7 @@
 #include "format/text/regex.h"
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
+#include "plan/table/change_rows.h"
 #include "plan/table/columns.h"
 #include "plan/table/csv_shape.h"
 #include "plan/table/ends.h"
@@ -102,6 +103,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
   SourceTable table{.format = TableFormat::kJson, .syntax = {.comment = options.syntax.comment}};
   table.description = "JSON Lines";
   table.multiline = options.multiline;
+  table.unique = options.unique;
   const bool by_lines = options.multiline == false || (live && !reads_objects(job));
   std::map<std::string, size_t> counts;
   JsonNames names{.paths = {options.columns.begin(), options.columns.end()}, .in_order = options.columns};
@@ -565,8 +567,12 @@ bool awaits_header(const JobSpec& job, const std::vector<TableSample>& samples) 
          std::ranges::none_of(samples, has_first_row);
 }
 
-StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Samples& sample) {
+StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Samples& whole_sample) {
   RS_CHECK(job.source.format != TableFormat::kNone, "the source is a table");
+  const Samples sample = [&](size_t file) -> StatusOr<TableSample> {
+    RS_ASSIGN_OR_RETURN(taken, whole_sample(file));
+    return with_rows_of_changes(job.source, std::move(taken));
+  };
   if (job.source.codec != nullptr) return recognize_binary(job, files, sample);
   std::string warning;
   const auto noted = [&](size_t file) {

@@ -54,7 +54,7 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
 
 // The options that only words_of() writes. Messages do not offer them.
 constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields", "notes"},
-                           kWrittenJsonOptions[] = {"columns", "glued", "schema", "complete", "notes"};
+                           kWrittenJsonOptions[] = {"columns", "glued", "schema", "complete", "notes", "unique"};
 
 bool read_comment(const std::string& value, TableOptions* to) {
   to->syntax.guessed_comment = value == "auto";
@@ -119,6 +119,10 @@ std::string read_option(const std::string& name, const std::string& value, Table
   if (name == "types") return unless(parse_schema(value).ok(), "the types of a parquet: sink");
   if (name == "schema") {
     to->schema = value;
+    return "";
+  }
+  if (name == "unique") {
+    to->unique = split_cells(value, {});
     return "";
   }
   if (name == "preamble") {
@@ -204,6 +208,7 @@ TableWords words_of(const SourceTable& table) {
   if (syntax.comment != '\0') words["comment"] = syntax.guessed_comment ? "auto" : std::string(1, syntax.comment);
   if (syntax.glued) words["glued"] = "true";
   if (!table.schema.empty()) words["schema"] = table.schema;
+  if (!table.unique.empty()) words["unique"] = cells_text(table.unique);
   if (!syntax.directories.empty()) words["directories"] = syntax.directories;
   if (table.multiline) words["records"] = name_in(kRecordNames, *table.multiline);
   if (table.format != TableFormat::kCsv) return words;
@@ -237,7 +242,8 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
                        .has_all_names = options.has_all_names,
                        .syntax = options.syntax,
                        .schema = options.schema,
-                       .multiline = options.multiline};
+                       .multiline = options.multiline,
+                       .unique = options.unique};
   if (!options.separator || options.columns.empty() || options.offsets.empty())
     return make_error(ErrorId::kBadSource,
                       "a node does not inspect a table, so separator=, columns= and offset= are required",

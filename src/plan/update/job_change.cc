@@ -20,6 +20,7 @@
 #include "operators/rows/rows.h"
 #include "operators/sort/sort_verb.h"
 #include "operators/stats/specs.h"
+#include "operators/weighted/specs.h"
 #include "plan/bind/inputs.h"
 #include "plan/update/continued_clocks.h"
 #include "plan/update/held_rows.h"
@@ -441,6 +442,19 @@ void list_stages(const Stages& before, const Stages& after, const Matches& match
   }
 }
 
+// R3: a deletion must be computed as its insertion was.
+Status check_same_stages(const ComparedJob& before, const Stages& old_stages, const ComparedJob& after,
+                         const Stages& new_stages) {
+  const auto is_same = [](const Stage& old, const Stage& stage) {
+    return old.group == stage.group && old.identity->argv == stage.identity->argv;
+  };
+  if (before.identity.branches == after.identity.branches && std::ranges::equal(old_stages, new_stages, is_same))
+    return Ok();
+  return update_refused(
+      "the stages and tables of a job whose rows can be deleted cannot change, because a deletion must repeat its "
+      "insertion");
+}
+
 void list_limits(const Graph& before, const Graph& after, std::vector<std::string>* lines) {
   const auto list = [lines](const char* option, auto from, auto to, const char* unit, const char* zero) {
     const auto text = [&](auto value) { return value == 0 ? std::string(zero) : absl::StrCat(value, unit); };
@@ -481,6 +495,8 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   RS_RETURN_IF_ERROR(check_same_ends(before.identity, after.identity));
   RS_CHECK(before.graph.sources == after.graph.sources, "the source tasks keep their logs");
   const Stages old_stages = stages_of(before), new_stages = stages_of(after);
+  const bool has_weights = weighted::has_weighted_verb(before.graph) || weighted::has_weighted_verb(after.graph);
+  if (has_weights) RS_RETURN_IF_ERROR(check_same_stages(before, old_stages, after, new_stages));
   JobChange change{.stages = match_stages(old_stages, new_stages)};
   RS_RETURN_IF_ERROR(check_state_is_kept(old_stages, new_stages, change.stages, after.identity));
   RS_RETURN_IF_ERROR(check_time_is_kept(before, old_stages, after, new_stages, change.stages));
@@ -506,6 +522,9 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
       change.groups[new_stages[j].group] = old_stages[*match].group;
   }
   match_clock_tasks(before.graph, after.graph, &change.groups);
+  const std::vector<TaskId> starts = group_starts(after.graph);
+  for (uint32_t group = 0; has_weights && group < starts.size(); ++group)
+    if (after.graph.tasks[starts[group].value].fold) change.groups[group] = group;
   for (const Stage& stage : new_stages)
     if (stage.stateful && !keeps_time_senders(before.graph, after.graph, change.groups, stage.group))
       return update_refused(stage.text +

@@ -1,10 +1,15 @@
 // Functions that the planner calls on behalf of verbs. They are not in the reference.
+#include "absl/strings/escaping.h"
+#include "base/fields.h"
+#include "base/revision.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/short_condition.h"
+#include "rows/time/windows.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 #include "rows/value/short_number.h"
+#include "rows/value/times.h"
 
 namespace rs::rows {
 namespace {
@@ -153,6 +158,45 @@ std::unique_ptr<Kernel> make_short_where(std::span<const ArgumentShape> shapes, 
   return nullptr;
 }
 
+Value change_weight(Operands& in) {
+  constexpr int64_t kMostCopies = 1'000'000'000;
+  const Value weight = as_number(in[0]).value_or(Value());
+  if (weight.type == Type::kInteger && weight.integer >= -kMostCopies && weight.integer <= kMostCopies)
+    return Value::of_integer(weight.integer);
+  return in.refuse(0, {"is not an integer of at most a billion", "write 1 for an insertion and -1 for a deletion"},
+                   ErrorId::kBadChange);
+}
+
+// The arguments are a time, FixedWindows in hexadecimal, the number of one of the time's windows from 0, and 1 for its
+// end or 0 for its start. The result is null if the time has fewer windows.
+class WindowBound {
+ public:
+  bool compile(Operands& in) {
+    const bool is_hex = in.text(1).find_first_not_of("0123456789abcdef") == std::string_view::npos;
+    if (is_hex && read_fields(absl::HexStringToBytes(std::string(in.text(1))), &windows_) && windows_.is_valid()) {
+      assigner_.emplace(windows_);
+      return true;
+    }
+    in.refuse(1, {"does not describe windows", {}});
+    return false;
+  }
+
+  Value operator()(Operands& in) {
+    const Value time = as_time(in[0]).value_or(Value());
+    if (time.is_null() || !is_valid_time(time.integer)) return in.refuse(0, why_not(Type::kTime, in[0]));
+    WindowAssigner& assigner = assigner_.value();
+    const Pane& pane = assigner.pane_of(time.integer);
+    if (in.integer(2) < 0 || in.integer(2) > pane.last_window - pane.first_window) return {};
+    const int64_t window = pane.first_window + in.integer(2);
+    const int64_t bound = in.integer(3) == 0 ? assigner.window_start(window) : assigner.window_end(window);
+    return is_valid_time(bound) ? Value::of_time(bound) : in.refuse(0, {"is too close to the end of the calendar", {}});
+  }
+
+ private:
+  FixedWindows windows_;
+  std::optional<WindowAssigner> assigner_;
+};
+
 constexpr Function kVerbFunctions[] = {
     {"number", 1, 1, {}, {}, {}, make_aggregate_input<Besides::kNothing>},
     {"summand", 1, 1, {}, {}, {}, make_aggregate_input<Besides::kDurations>},
@@ -160,6 +204,15 @@ constexpr Function kVerbFunctions[] = {
     {"sortable", 1, 1, {}, {}, {}, make_sortable_input},
     {"order_key", 2, 2, {}, {}, Type::kText, by_row<printable_order_key, Need::kNullable>},
     {"where", 4, 4, {}, {}, Type::kBoolean, make_short_where},
+    {"change_weight", 1, 1, {}, {}, Type::kInteger, by_row<change_weight, Need::kNullable>, kChangesRevision},
+    {"window_bound",
+     4,
+     4,
+     {},
+     {},
+     Type::kTime,
+     with_state<WindowBound, Need::kNullable, Need::kSetting, Need::kInteger>,
+     kChangesRevision},
 };
 }  // namespace
 

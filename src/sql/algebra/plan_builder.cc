@@ -99,7 +99,8 @@ RelationPtr PlanBuilder::make(Relation relation) {
   });
   for (const RelationPtr& input : relation.inputs)
     for (const ColumnId id : relation.outer.empty() ? ColumnSet() : columns_of(*input)) relation.outer.erase(id);
-  relation.is_live = relation.scan != nullptr && relation.scan->source->is_live;
+  relation.is_live = relation.scan != nullptr && (relation.scan->source->is_live || emits_changes ||
+                                                  (has_live_source && relation.scan->source->has_changes));
   relation.has_windows =
       relation.scan != nullptr ? relation.scan->source->has_windows : relation.kind == Relation::Kind::kTimeWindow;
   relation.rows = std::clamp(estimated_rows(relation), 1.0, 1e18);

@@ -38,6 +38,9 @@ class PlanBuilder {
   // For each stage of verbs that has been written, the offset of the clause from which it comes.
   std::map<std::string, uint32_t> stage_places;
 
+  // They are set after binding. With the first, all sources count as live, and with the second, those with changes=.
+  bool emits_changes = false, has_live_source = false;
+
   const ColumnFacts& facts(ColumnId id) const { return columns_.at(id); }
   ColumnFacts& facts(ColumnId id) { return columns_.at(id); }
   Expr column(ColumnId id) const { return column_expr(id, facts(id).type); }

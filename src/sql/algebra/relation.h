@@ -26,8 +26,9 @@ struct Source {
   bool has_all_names = true;                     // No row has a column that `names` lacks.
   bool is_live = false;
   bool has_windows = false;  // Its verbs end in the results of windows.
-  bool has_updates = false;  // Its verbs end in rows that replace earlier ones.
-  bool is_reread = false;    // It is a finite columnar source, so each use reads its own columns.
+  bool has_changes = false;  // It has changes=, or its verbs end in results that change while input arrives.
+  std::optional<std::vector<std::string>> key = {};  // No two of its rows agree in these columns.
+  bool is_reread = false;  // It is a finite columnar source, so each use reads its own columns.
   double rows = 1;
   // It is set for a small CSV file. It returns the size of the table that `lookup` would make with these keys, or
   // nothing if that verb would not give the result of a join.

@@ -70,10 +70,10 @@ Table Binder::from(const TableReference& reference, Block* outer) {
   return table;
 }
 
-Table Binder::source(const Name& text, bool is_pipe) {
-  std::shared_ptr<const Source>& described = sources_[text.text];
+Table Binder::source(const Name& text, bool is_pipe, const std::vector<std::string>& primary_key) {
+  std::shared_ptr<const Source>& described = sources_[text.text + '\n' + absl::StrJoin(primary_key, ",")];
   if (described == nullptr) {
-    StatusOr<Source> found = describe_source(text.text, is_pipe, inspect_);
+    StatusOr<Source> found = describe_source(text.text, is_pipe, primary_key, inspect_);
     if (!found.ok()) builder_.fail(text.at, found.status());
     described = std::make_shared<const Source>(std::move(found).value_or(Source{.names = {"error"}}));
   }

@@ -83,7 +83,7 @@ void Binder::define(const Statement& statement, Table table) {
 }
 
 Table Binder::declared_table(const Statement& statement) {
-  Block block{.table = source(statement.text), .clause = "CREATE TABLE"};
+  Block block{.table = source(statement.text, false, statement.primary_key), .clause = "CREATE TABLE"};
   if (statement.columns.empty() && !statement.watermark) return block.table;
   Table table;
   std::vector<Output> outputs;

@@ -126,11 +126,11 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
     const Expr value = given.kind == Syntax::Kind::kColumn ? literal_expr(Type::kText, given.text) : constant(given);
     const std::optional<int64_t> micros = constant_micros(call_expr("cast_duration", Type::kInterval, {value}));
     window.options[option.text] = micros ? duration_text(*micros) : value.text;
-    constexpr std::string_view kOptions[] = {"delay", "idle", "zone", "offset", "fill", "for"};
+    constexpr std::string_view kOptions[] = {"delay", "idle", "zone", "offset", "fill", "for", "late"};
     if (std::ranges::count(kOptions, std::string_view(option.text)) == 0 ||
         !is_option_word(window.options[option.text]))
       builder_.fail(option.at, "this is not an option of a window",
-                    "the options are delay, idle, zone, offset, fill and for, as in delay => '5s'");
+                    "the options are delay, idle, zone, offset, fill, for and late, as in delay => '5s'");
   }
   windows.inputs = {block->table.relation};
   block->table.relation = builder_.make(std::move(windows));

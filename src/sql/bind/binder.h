@@ -96,7 +96,7 @@ class Binder {
 
   // These are defined in bind_from.cc.
   Table from(const TableReference& reference, Block* outer);
-  Table source(const Name& text, bool is_pipe = false);
+  Table source(const Name& text, bool is_pipe = false, const std::vector<std::string>& primary_key = {});
   Table named_table(const Name& name);
   Table join(const TableReference& reference, Block* outer);
   std::vector<Expr> match_using(const TableReference& reference, const Table& left, const Table& right, Table* joined);

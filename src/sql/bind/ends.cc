@@ -130,30 +130,37 @@ std::string source_of_reader(const std::string& function, const std::string& pat
   return scheme.empty() ? "" : with_format(path, scheme);
 }
 
-StatusOr<Source> describe_source(const std::string& text, bool is_job, const InspectSource& inspect) {
+StatusOr<Source> describe_source(const std::string& text, bool is_job, const std::vector<std::string>& primary_key,
+                                 const InspectSource& inspect) {
   const std::string trimmed(absl::StripAsciiWhitespace(text));
   if (trimmed.empty()) return make_error(ErrorId::kQuery, "the source is empty", {{"next", "write FROM 'a.csv'"}});
   RS_ASSIGN_OR_RETURN(job, parse_job(is_job ? text : with_format(trimmed, "")));
   if (!job.sink.is_stdout() || job.sink.is_table())
     return make_error(ErrorId::kQuery, "a source cannot have a sink", {{"next", "write COPY (SELECT ...) TO 'SINK'"}});
+  if (!primary_key.empty() && job.source.settings.contains("changes") && !job.source.connector().gives_rows)
+    job.source.settings.try_emplace("key", absl::StrJoin(primary_key, ","));
   Source source{.job = one_line(job), .is_live = job.unbounded()};
   job.sink.csv = true;  // For such a sink, the names of JSON are listed in the order of the records.
   RS_ASSIGN_OR_RETURN(size, inspect(&job));
   job.sink.csv = false;
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
+  const auto has_changes = [](const SourceSpec& each) { return each.settings.contains("changes"); };
   if (!plan.sink().output.group_key.empty() || (!job.stages.empty() && job.stages.back().type() == VerbType::kKey))
     return make_error(ErrorId::kIgnoredStage, "the key of a `by` does not pass into a query",
                       {{"next", "write GROUP BY"}});
   describe_columns(job, plan, &source);
   source.has_windows = plan.sink().output.windowed;
-  source.has_updates = !plan.sink().output.only_appends();
-  source.is_reread = job.source.is_container() && job.stages.empty() && !source.is_live && !job.reads_stdin();
+  source.has_changes =
+      !plan.sink().output.only_appends() || has_changes(job.source) || std::ranges::any_of(job.joined, has_changes);
+  if (plan.sink().output.has_unique_rows()) source.key = plan.sink().output.unique_key;
+  source.is_reread =
+      job.source.is_container() && job.stages.empty() && !source.is_live && !source.has_changes && !job.reads_stdin();
   source.rows = size.rows > 0    ? static_cast<double>(size.rows)
                 : size.bytes > 0 ? static_cast<double>(size.bytes) / kBytesOfUsualRow + 1
                                  : kRowsOfUnknownSource;
   // The size of a pipe is given as 1 or 0.
   if (source.job.starts_with("csv:") && job.source.scheme == "file" && job.stages.empty() && !job.reads_stdin() &&
-      job.source.paths.size() == 1 && !job.source.paths[0].glob && size.bytes > 1 &&
+      !source.has_changes && job.source.paths.size() == 1 && !job.source.paths[0].glob && size.bytes > 1 &&
       size.bytes <= kLargestLookupFileBytes) {
     source.file_name = job.source.paths[0].text.substr(job.source.paths[0].text.rfind('/') + 1);
     source.lookup_bytes = [table = source.job, names = source.names, inspect](const std::vector<std::string>& keys) {

@@ -23,8 +23,8 @@ ColumnSet used_columns(Relation relation, const ColumnSet& wanted) {
 }
 }  // namespace
 
-Emitter::Emitter(const std::vector<Sink>& sinks, std::string prefix, PlanBuilder* builder)
-    : sinks_(sinks), prefix_(std::move(prefix)), builder_(*builder) {
+Emitter::Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOutput output, PlanBuilder* builder)
+    : sinks_(sinks), prefix_(std::move(prefix)), output_(output), builder_(*builder) {
   RS_CHECK(!sinks.empty(), "a job has a result");
   std::vector<RelationPtr> roots;
   for (const Sink& sink : sinks) {
@@ -63,7 +63,8 @@ std::string Emitter::result(const Sink& sink) {
   std::vector<Selected> columns;
   for (const auto& [name, id] : sink.columns) columns.push_back({builder_.column(id), id, name});
   if (!columns.empty()) rows.select(&columns, sink.relation->at);
-  return sink.text.empty() ? rows.text() : rows.text() + " > " + sink.text;
+  const std::string text = rows.changes ? sink_of_changes(sink) : sink.text;
+  return text.empty() ? rows.text() : rows.text() + " > " + text;
 }
 
 // Drops the columns that the consumers of the relation do not need, before a stage that stores whole rows.
@@ -76,6 +77,7 @@ void Emitter::narrow(const Relation& relation, Pipeline* rows) {
 Pipeline Emitter::emit(const RelationPtr& relation) {
   if (const auto found = shared_.find(relation.get()); found != shared_.end()) return found->second;
   Pipeline rows = emit_once(*relation);
+  if (rows.changes) changing_.insert(relation.get());
   if (consumers_.at(relation.get()) > 1 && relation->scan == nullptr) {
     narrow(*relation, &rows);
     const std::string name = share(&rows, relation->at);
@@ -123,10 +125,8 @@ Pipeline Emitter::emit_once(const Relation& relation) {
 // A source is read once, so that all its uses see the same rows in each epoch.
 Pipeline Emitter::scan(const Relation& relation) {
   const Source& source = *relation.scan->source;
-  if (source.is_live && source.has_updates)
-    builder_.fail(relation.at, needs_retractions("the rows of this source replace earlier ones",
-                                                 "put a window before its aggregate"));
   Pipeline rows(source.job, &builder_);
+  rows.changes = relation.is_live && source.has_changes;
   if (const auto found = shared_sources_.find(source.job); found != shared_sources_.end())
     rows.restart(found->second);
   else if (source_uses_.at(source.job) > 1 && !source.is_reread)
@@ -164,6 +164,7 @@ Pipeline Emitter::unite(const Relation& relation) {
   Pipeline second = emit(relation.inputs[1]);
   second.select(&columns, relation.at);
   first.add("union (" + second.text() + ")", relation.at);
+  first.changes |= second.changes;
   first.times.clear();
   first.bounds.clear();
   return first;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "sql/emit/emitter.h"
+#include "sql/optimize/event_order.h"
 
 namespace rs::sql {
 namespace {
@@ -104,7 +105,9 @@ void Emitter::open_window(const Relation& windows, const std::string& time, Pipe
 Pipeline Emitter::aggregate(const Relation& relation) {
   const Relation* const windows = window_before(relation);
   Pipeline rows = emit(windows != nullptr ? windows->input() : relation.input());
-  if (relation.is_live && windows == nullptr) check_live_aggregate(relation, rows);
+  if (rows.changes && relation.input()->kind == Relation::Kind::kSort)
+    builder_.fail(relation.at, needs_retractions("these rows change, so an aggregate cannot take them in order",
+                                                 "use arg_min(x, t), arg_max(x, t), or list(x) OVER (ORDER BY t)"));
   std::vector<Selected> columns;
   std::vector<size_t> keys;
   for (const Output& key : relation.outputs) {
@@ -115,7 +118,8 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   const std::vector<PreparedCall> calls = prepare_calls(relation, needed(relation), &columns);
   const std::optional<size_t> time = include_time(windows, &columns);
   rows.select(&columns, relation.at);
-  const bool ends = windows != nullptr || !rows.bounds.empty();
+  const bool ends = !rows.changes && (windows != nullptr || !rows.bounds.empty());
+  const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows;
   states_[&relation] = !relation.is_live ? "one row for each group" : ends ? kOpenWindows : "every key, WITHOUT BOUND";
   if (windows != nullptr) open_window(*windows, time ? columns[*time].name : "", &rows);
   add_key(keys, columns, relation.at, &rows);
@@ -124,13 +128,21 @@ Pipeline Emitter::aggregate(const Relation& relation) {
     results.push_back({builder_.column(*columns[key].id), columns[key].id, columns[key].name});
   if (windows != nullptr || rows.bounds.empty()) rows.times = rows.bounds = {};
   rows.reset(results);
-  if (relation.is_live && !ends) {
+  if (relation.is_live && !ends && is_first_of_key) {
     rows.add("builtin dedup", relation.at);
     return rows;
   }
+  const bool has_weights = rows.changes;
+  rows.changes |= (relation.is_live && !ends) ||
+                  (windows != nullptr && windows->window.options.contains("late") && relation.is_live);
   std::vector<std::string> items;
-  for (const PreparedCall& call : calls)
-    items.push_back(rows.add_column(call.call->id) + " = " + call.text(columns, rows));
+  for (const PreparedCall& call : calls) {
+    std::string text = call.text(columns, rows);
+    // Any value is right, but it must be the same for the same rows.
+    if (has_weights && (call.call->function == "first" || call.call->function == "last"))
+      text.replace(0, call.call->function.size(), "max");
+    items.push_back(rows.add_column(call.call->id) + " = " + text);
+  }
   if (items.empty())
     items.push_back(rows.add_column(builder_.new_column("count", Type::kInteger).column) + " = count()");
   rows.add("builtin stats " + absl::StrJoin(items, ", "), relation.at);
@@ -138,20 +150,8 @@ Pipeline Emitter::aggregate(const Relation& relation) {
     if (const std::optional<std::string> name = bound_name(key.value, windows))
       add_bound(key.id, *name, *windows, &rows);
   if (windows != nullptr) rows.forget_names();
+  if (rows.changes) rows.times = rows.bounds = {};
   return rows;
-}
-
-// Without a window, only distinct rows can be emitted once.
-void Emitter::check_live_aggregate(const Relation& relation, const Pipeline& rows) {
-  const auto is_bound = [&](const Output& key) {
-    return key.value.is_column() && rows.bounds.contains(key.value.column);
-  };
-  if (std::ranges::any_of(relation.outputs, is_bound)) return;
-  if (relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows) return;
-  builder_.fail(relation.at,
-                needs_retractions("on live input, each new row could change the result of this aggregate or subquery",
-                                  "write FROM tumble(t, time, INTERVAL '1 minute') and GROUP BY window_start, or "
-                                  "sum(x) OVER (ORDER BY time) for a running total"));
 }
 
 Pipeline Emitter::top(const Relation& relation) {
@@ -160,12 +160,12 @@ Pipeline Emitter::top(const Relation& relation) {
   const RelationPtr& input = windows != nullptr ? windows->input() : relation.input();
   Pipeline rows = emit(input);
   const auto is_bound = [&](const Expr& key) { return key.is_column() && rows.bounds.contains(key.column); };
-  if (relation.is_live && windows == nullptr && std::ranges::none_of(relation.partition, is_bound))
-    builder_.fail(
-        relation.at,
-        needs_retractions("on live input, each new row could change which rows come first",
-                          "rank each window: QUALIFY rank() OVER (PARTITION BY window_end ORDER BY n DESC) <= 3"));
-  states_[&relation] = relation.is_live ? kOpenWindows : "the first rows of each key";
+  const bool has_weights = rows.changes;
+  rows.changes |= relation.is_live && windows == nullptr && std::ranges::none_of(relation.partition, is_bound);
+  states_[&relation] = rows.changes
+                           ? (has_weights ? "all rows, WITHOUT BOUND" : "the first rows of every key, WITHOUT BOUND")
+                       : relation.is_live ? kOpenWindows
+                                          : "the first rows of each key";
   std::vector<Selected> columns = rows.keep(needed(*input));
   std::vector<size_t> keys;
   for (const Expr& key : relation.partition)
@@ -181,12 +181,14 @@ Pipeline Emitter::top(const Relation& relation) {
   rows.times = rows.bounds = {};
   add_bound(windows->window.start, "window_start", *windows, &rows);
   add_bound(windows->window.end, "window_end", *windows, &rows);
+  if (rows.changes) rows.times = rows.bounds = {};
   rows.forget_names();
   return rows;
 }
 
 void Emitter::sort(const Relation& relation, Pipeline* rows) {
-  if (relation.is_live)
+  if (rows->changes) return;  // They have no order. Lowering has replaced a sort that decides which rows remain.
+  if (relation.is_live && builder_.has_live_source)
     builder_.fail(relation.at,
                   needs_retractions("live input never ends, so it cannot be sorted",
                                     "remove ORDER BY; the results of windows come in the order of their ends"));
@@ -202,8 +204,9 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   if (calls.empty()) return;
   const auto is_bound = [rows](const Expr& key) { return key.is_column() && rows->bounds.contains(key.column); };
   const bool is_endless = relation.is_live && std::ranges::none_of(relation.partition, is_bound);
-  if (is_endless) check_live_over(relation);
+  rows->changes |= is_endless && !follows_event_order(relation, builder_);
   states_[&relation] = !relation.is_live            ? "all rows"
+                       : rows->changes              ? "all rows, WITHOUT BOUND"
                        : !is_endless                ? kOpenWindows
                        : relation.partition.empty() ? "the frame, and the rows that wait for the watermark"
                                                     : "the frame of every key, WITHOUT BOUND";
@@ -220,32 +223,11 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   for (const PreparedCall& each : calls)
     items.push_back(absl::StrCat(rows->add_column(each.call->id), " = ", each.text(columns, *rows), " over (", ordering,
                                  ordering.empty() || each.call->frame.empty() ? "" : " ", each.call->frame, ")"));
-  const bool follows_time = is_endless && !order.empty();
-  rows->add("builtin set " + absl::StrJoin(items, ", ") + (follows_time ? delay_option(relation.order[0].value) : ""),
-            relation.at);
+  const std::string option = rows->changes                  ? " late=update"
+                             : is_endless && !order.empty() ? delay_option(relation.order[0].value)
+                                                            : "";
+  rows->add("builtin set " + absl::StrJoin(items, ", ") + option, relation.at);
   rows->times = {};
   if (!relation.is_live || is_endless) rows->bounds = {};  // Otherwise each row stays in its time window.
-}
-
-void Emitter::check_live_over(const Relation& relation) {
-  const auto refuse = [&](const std::string& reason) {
-    builder_.fail(relation.at,
-                  needs_retractions("on live input, " + reason,
-                                    "order the window by the event time, and end its frame at the current row"));
-  };
-  if (!relation.order.empty()) {
-    const SortKey& first = relation.order[0];
-    const bool may_be_time = first.value.type == Type::kAny || first.value.type == Type::kDate ||
-                             first.value.type == Type::kTimestamp || !delay_option(first.value).empty();
-    if (first.descending || !may_be_time)
-      refuse("a new row could come first in this order, and change earlier results");
-  }
-  for (const Call& call : relation.calls) {
-    const bool has_frame = !is_ranking_or_offset(call.function) || call.function.ends_with("_value");
-    if (call.function == "percent_rank" || call.function == "cume_dist" || call.function == "ntile" ||
-        (has_frame && (call.frame.ends_with("unbounded following") || (call.frame.empty() && relation.order.empty()))))
-      refuse("`" + call.function + "` here depends on all later rows");
-  }
-  RS_CHECK(!relation.calls.empty(), "the relation computes something");
 }
 }  // namespace rs::sql

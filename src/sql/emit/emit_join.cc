@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "sql/algebra/keys.h"
+#include "sql/algebra/time_difference.h"
 #include "sql/emit/emitter.h"
 
 namespace rs::sql {
@@ -14,48 +15,6 @@ namespace {
 // A cross join with more rows than this on one side is divided into kCrossJoinParts keys, so that it can spill.
 constexpr double kLargestCrossJoinSide = 50'000;
 constexpr int64_t kCrossJoinParts = 64;
-
-struct ShiftedTime {
-  Expr time;
-  int64_t micros = 0;
-};
-
-ShiftedTime without_interval(const Expr& value) {
-  if (!value.is_call("+") && !value.is_call("-")) return {value};
-  const std::optional<int64_t> micros = constant_micros(value.arguments[1]);
-  constexpr int64_t kLongest = int64_t{1} << 55;
-  if (!micros || std::abs(*micros) > kLongest) return {value};
-  ShiftedTime inner = without_interval(value.arguments[0]);
-  inner.micros += value.is_call("+") ? *micros : -*micros;
-  return inner;
-}
-
-// What the conditions of a join say about left - right, in microseconds. Both ends are included.
-struct TimeDifference {
-  Expr left, right;
-  std::optional<int64_t> least = {}, most = {};
-  bool has_interval = false;
-  std::vector<Expr> conditions = {};
-};
-
-void note_difference(const Expr& condition, const ColumnSet& left, std::vector<TimeDifference>* differences) {
-  const bool is_less = condition.is_call("<") || condition.is_call("<=");
-  if (!is_less && !condition.is_call(">") && !condition.is_call(">=")) return;
-  const size_t first = uses_any(condition.arguments[0], left) ? 0 : 1;
-  const ShiftedTime a = without_interval(condition.arguments[first]),
-                    b = without_interval(condition.arguments[1 - first]);
-  if (!uses_only(a.time, left) || uses_any(b.time, left) || uses_only(b.time, {})) return;
-  auto found =
-      std::ranges::find_if(*differences, [&](auto& each) { return each.left == a.time && each.right == b.time; });
-  if (found == differences->end()) found = differences->insert(found, {a.time, b.time});
-  const int64_t bound = b.micros - a.micros, strict = condition.text.size() == 1 ? 1 : 0;
-  if (is_less == (first == 0))
-    found->most = std::min(found->most.value_or(INT64_MAX), bound - strict);
-  else
-    found->least = std::max(found->least.value_or(INT64_MIN), bound + strict);
-  found->has_interval |= a.micros != 0 || b.micros != 0;
-  found->conditions.push_back(condition);
-}
 
 bool has_one_row(const Relation& relation) {
   using enum Relation::Kind;
@@ -78,11 +37,9 @@ std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, cons
     return time.is_column() && (rows.times.contains(time.column) || !delay_option(time).empty());
   };
   for (const auto& [a, b] : split->keys)
-    if (has_watermark(a, left) && has_watermark(b, right)) return TimeBound{a, b, 0, delay_option(a)};
-  std::vector<TimeDifference> differences;
-  for (const Expr& condition : split->others) note_difference(condition, columns_of(*join.inputs[0]), &differences);
-  for (const TimeDifference& each : differences) {
-    if (!each.least || !each.most || !each.has_interval || *each.least > *each.most) continue;
+    if (has_watermark(a, left) && has_watermark(b, right) && (join.join == JoinKind::kInner || split->others.empty()))
+      return TimeBound{a, b, 0, delay_option(a)};
+  for (const TimeDifference& each : time_differences(split->others, columns_of(*join.inputs[0]))) {
     if (!join.is_live && !(has_watermark(each.left, left) && has_watermark(each.right, right))) continue;
     const std::string delay = delay_option(delay_option(each.left).empty() ? each.right : each.left);
     if (join.join == JoinKind::kInner)
@@ -127,14 +84,11 @@ Pipeline Emitter::join(const Relation& relation) {
   const std::optional<TimeBound> bound = time_bound(relation, left, right, &split);
   const bool is_left = relation.join == JoinKind::kLeft,
              may_grow = relation.inputs[0]->is_live && relation.inputs[1]->is_live;
-  if (is_left && relation.inputs[1]->is_live && (!bound || !split.others.empty()))
-    builder_.fail(
-        relation.at,
-        needs_retractions("a row without a match may still get one from the live input",
-                          "join only on equalities and on b.time BETWEEN a.time AND a.time + INTERVAL '10 minutes'"));
-  states_[&relation] = bound      ? "the rows of the last " + duration_text(bound->within_micros)
-                       : may_grow ? "all rows of both inputs, WITHOUT BOUND"
-                                  : "the rows of each input until the other ends";
+  left.changes |= right.changes || (is_left && relation.inputs[1]->is_live && !bound);
+  RS_CHECK(!is_left || split.others.empty(), "lowering has left only equalities and a bound in time");
+  states_[&relation] = bound && !left.changes ? "the rows of the last " + duration_text(bound->within_micros)
+                       : may_grow             ? "all rows of both inputs, WITHOUT BOUND"
+                                              : "the rows of each input until the other ends";
   for (auto& [a, b] : split.keys) std::tie(a, b) = std::pair(join_key(a), join_key(b));
   // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.
   if (!is_left && !bound && (has_one_row(*relation.inputs[0]) || has_one_row(*relation.inputs[1])) &&
@@ -164,6 +118,7 @@ Pipeline Emitter::join(const Relation& relation) {
            relation.at);
   left.append_columns(right);
   if (bound && bound->left.is_column()) left.times = {bound->left.column};
+  if (left.changes) left.times = left.bounds = {};
   if (!split.others.empty()) left.filter(all_of(split.others), relation.at);
   return left;
 }

@@ -11,11 +11,16 @@
 namespace rs::sql {
 class Emitter {
  public:
+  // What standard output does with rows that change: it refuses them, lets later ones replace earlier ones, or shows
+  // the current ones.
+  enum class StandardOutput : uint8_t { kRows, kUpdates, kTerminal };
+
   // The names of shared results begin with `prefix`.
-  Emitter(const std::vector<Sink>& sinks, std::string prefix, PlanBuilder* builder);
+  Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOutput output, PlanBuilder* builder);
   std::string job();
   // The plan as a tree. Call it after job().
   std::string explanation() const;
+  std::vector<DisplayKey> display_order() const;  // Call it after job().
 
  private:
   // These are defined in emit.cc.
@@ -33,12 +38,10 @@ class Emitter {
 
   // These are defined in emit_groups.cc.
   Pipeline aggregate(const Relation& relation);
-  void check_live_aggregate(const Relation& relation, const Pipeline& rows);
   Pipeline top(const Relation& relation);
   void open_window(const Relation& windows, const std::string& time, Pipeline* rows);
   void sort(const Relation& relation, Pipeline* rows);
   void over(const Relation& relation, Pipeline* rows);
-  void check_live_over(const Relation& relation);
   std::string delay_option(const Expr& time) const;
 
   // These are defined in emit_join.cc.
@@ -57,16 +60,21 @@ class Emitter {
   std::optional<Scan> as_scan(const Relation& relation) const;
   std::optional<Pipeline> lookup(const Relation& join);  // Nothing if the join needs the verb `join`.
 
+  // This is defined in emit_changes.cc.
+  std::string sink_of_changes(const Sink& sink);
+
   // This is defined in explain.cc.
   void explain(const Relation& relation, size_t depth, std::map<const Relation*, size_t>* shown,
                std::string* text) const;
 
   const std::vector<Sink>& sinks_;
   const std::string prefix_;
+  const StandardOutput output_;
   PlanBuilder& builder_;
   std::map<const Relation*, int> consumers_;
   std::map<const Relation*, ColumnSet> needed_;
-  std::set<const Relation*> whole_;  // Their rows keep all columns of the source.
+  std::set<const Relation*> whole_;     // Their rows keep all columns of the source.
+  std::set<const Relation*> changing_;  // See Pipeline::changes.
   std::map<std::string, int> source_uses_;
   std::map<std::string, std::string> shared_sources_;
   std::map<const Relation*, Pipeline> shared_;

@@ -116,7 +116,9 @@ void Emitter::explain(const Relation& relation, size_t depth, std::map<const Rel
   text->append(2 * depth, ' ');
   if (is_shared) absl::StrAppend(text, "#", shown->emplace(&relation, shown->size() + 1).first->second, " ");
   absl::StrAppend(text, Describer(builder_, needed_.at(&relation)).describe(relation), "  [",
-                  relation.is_live ? "live" : absl::StrCat("rows: about ", std::llround(relation.rows)));
+                  changing_.contains(&relation) ? "changes"
+                  : relation.is_live            ? "live"
+                                                : absl::StrCat("rows: about ", std::llround(relation.rows)));
   if (const auto state = states_.find(&relation); state != states_.end())
     absl::StrAppend(text, "; keeps ", state->second);
   *text += "]\n";

@@ -40,6 +40,7 @@ class Pipeline {
 
   // The columns that a watermark follows since a window, and those of them that still identify a closed window.
   ColumnSet times, bounds;
+  bool changes = false;  // A row can be deleted or replaced after it has been emitted.
 
  private:
   std::string unused_name(const std::string& wanted, const std::vector<std::string>& taken) const;

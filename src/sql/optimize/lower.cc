@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/algebra/keys.h"
+#include "sql/algebra/time_difference.h"
 #include "sql/optimize/optimize.h"
 #include "sql/optimize/reduce_groups.h"
 
@@ -76,15 +77,19 @@ class Lowering {
     if (relation.kind != Relation::Kind::kJoin || relation.join == JoinKind::kInner) return builder_.make(relation);
     const RelationPtr left = relation.inputs[0], right = relation.inputs[1];
     const JoinConditions split = split_conditions(relation.conditions, columns_of(*left), columns_of(*right));
-    if (relation.join == JoinKind::kAnti && right->is_live) {
-      builder_.fail(relation.at,
-                    needs_retractions("a row without a match may still get one from the live input",
-                                      "with a finite table, relate the two only by equalities; with a live one, write "
-                                      "a LEFT JOIN with bounds in time and test it with IS NULL"));
-    }
-    if (relation.join == JoinKind::kLeft && right->is_live) return builder_.make(relation);
+    if (relation.join == JoinKind::kLeft && right->is_live &&
+        (split.others.empty() || is_bounded_in_time(relation, split)))
+      return builder_.make(relation);
     if (!uses_only(all_of(split.others), columns_of(*left))) return join_through_domain(relation);
     return join_on_keys(relation, split);
+  }
+
+  // True if `within` can replace all conditions other than the equalities. It is symmetric around a whole microsecond.
+  static bool is_bounded_in_time(const Relation& join, const JoinConditions& split) {
+    const std::vector<TimeDifference> differences = time_differences(split.others, columns_of(*join.inputs[0]));
+    return join.inputs[0]->is_live && differences.size() == 1 &&
+           differences[0].conditions.size() == split.others.size() &&
+           (differences[0].most.value() - differences[0].least.value()) % 2 == 0;
   }
 
   // The right input is reduced to its distinct keys, unless the join is a left one.
@@ -118,12 +123,8 @@ class Lowering {
     const RelationPtr pairs =
         builder_.join(JoinKind::kInner, join.inputs[1], domain.relation,
                       conjuncts_of(substituted(all_of(join.conditions), domain.columns)), join.at);
-    if (join.join == JoinKind::kLeft) {
-      if (left->is_live)
-        builder_.fail(join.at, needs_retractions("on live input, a left join with a finite table takes only equalities",
-                                                 "join on the equalities, and apply the other conditions with CASE"));
+    if (join.join == JoinKind::kLeft)
       return builder_.join(JoinKind::kLeft, left, pairs, builder_.match_domain(domain.columns), join.at);
-    }
     std::vector<Output> keys;
     Substitution matched;
     for (const auto& [id, copy] : domain.columns) matched[id] = builder_.define(copy, &keys);

@@ -1,10 +1,12 @@
 #include <algorithm>
+#include <ranges>
 #include <span>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "base/check.h"
 #include "sql/optimize/conditions.h"
+#include "sql/optimize/event_order.h"
 #include "sql/optimize/join_order.h"
 #include "sql/optimize/optimize.h"
 #include "sql/optimize/self_join.h"
@@ -111,7 +113,10 @@ class FilterPusher {
     copy.inputs = {push(relation.input(), std::move(below))};
     if (relation.kind == kProject && !is_shared(*relation.input())) compute_once(&copy);
     if (relation.kind == kAggregate) skip_renaming(relation, &copy);
+    if (relation.kind == kLimit && copy.input()->is_live && relation.limit != 0)
+      if (const RelationPtr ranked = rank_live_rows(copy)) return builder_.filter(ranked, std::move(conditions));
     if (relation.kind == kLimit) limit_sorted_rows(relation, &copy);
+    copy.is_live = copy.input()->is_live;
     if (relation.kind == kOver) keep_top_rows(&copy, &conditions);
     return builder_.filter(builder_.make(std::move(copy)), std::move(conditions));
   }
@@ -155,6 +160,27 @@ class FilterPusher {
     }
   }
 
+  // Live rows cannot be sorted, so a limit after a sort selects them by their ranks. Without a sort, it returns null.
+  RelationPtr rank_live_rows(const Relation& limit) {
+    RelationPtr sort = limit.input();
+    std::vector<RelationPtr> steps;
+    for (; sort->kind == RelationKind::kProject || sort->kind == RelationKind::kFilter; sort = sort->input())
+      steps.push_back(sort);
+    if (sort->kind != RelationKind::kSort) return nullptr;
+    const bool has_filter = std::ranges::count(steps, RelationKind::kFilter, &Relation::kind) > 0;
+    if (has_filter)
+      builder_.fail(limit.at, "on live input, LIMIT cannot follow the ORDER BY of a filtered subquery",
+                    "write ORDER BY right before LIMIT");
+    Relation ranking{.kind = RelationKind::kTop, .at = sort->at, .inputs = sort->inputs, .order = sort->order};
+    const bool is_short = limit.limit && *limit.limit + limit.offset <= kMostTopRows && !sort->has_windows;
+    if (is_short) ranking.limit = *limit.limit + limit.offset;
+    if (is_short) ranking.inputs = {builder_.make(ranking)};
+    RelationPtr rows =
+        is_short && limit.offset == 0 ? ranking.input() : builder_.slice(ranking, limit.offset, limit.limit);
+    for (const RelationPtr& step : std::views::reverse(steps)) rows = builder_.with_inputs(*step, {rows});
+    return rows;
+  }
+
   // After a window, the verb `top` ranks each window by itself.
   void limit_sorted_rows(const Relation& original, Relation* limit) {
     const RelationPtr sort = limit->input();
@@ -180,7 +206,7 @@ class FilterPusher {
              builder_.facts(key.column).bounds.value_or(TimeWindow::Kind::kSession) != TimeWindow::Kind::kSession;
     });
     if (call.function != "row_number" && call.function != "rank") return;
-    if ((over->is_live || over->has_windows) && !ranks_windows) return;
+    if (!ranks_windows && (over->has_windows || (over->is_live && follows_event_order(*over, builder_)))) return;
     const auto bound =
         std::ranges::find_if(*conditions, [&](auto& each) { return highest_number(each, call.id).has_value(); });
     if (bound == conditions->end()) return;

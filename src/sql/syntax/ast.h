@@ -102,6 +102,7 @@ struct Statement {
   NamedQuery definition = {};  // A table and a setting have only the name, and kQuery and kCopy only the query.
   Name text = {};              // The source, the sink, or the value of a setting.
   std::vector<ColumnDefinition> columns = {};
+  std::vector<std::string> primary_key = {};
   std::optional<NamedValue> watermark = {};
   std::vector<std::pair<Name, std::string>> options = {};  // Of COPY.
 };

@@ -84,7 +84,7 @@ void ScriptParser::create(Statement* statement) {
   statement->text = quoted_text("a source", kForms);
 }
 
-// As in other stream processors, constraints are accepted and not enforced.
+// The primary key identifies the rows of a source with changes=. Otherwise, constraints are not enforced.
 void ScriptParser::table_element(Statement* table) {
   if (at("watermark") && peek().keyword == "for") {
     advance();
@@ -102,8 +102,11 @@ void ScriptParser::table_element(Statement* table) {
     table->columns.push_back({std::move(name), std::move(value)});
   }
   while (at_any({"primary", "key", "not", "null", "unique", "enforced"})) {
+    const bool is_key = at("key");
     advance();
-    identifiers_if_enclosed();
+    const std::vector<Name> names = identifiers_if_enclosed();
+    for (const Name& name : is_key ? names : std::vector<Name>()) table->primary_key.push_back(name.text);
+    if (is_key && names.empty() && !table->columns.empty()) table->primary_key = {table->columns.back().name.text};
   }
   if (at_any({"default", "check", "references", "generated", "["}))
     refuse(at("[") ? "an array type" : absl::AsciiStrToUpper(token_.text), "declare only a name, or a name and a type");

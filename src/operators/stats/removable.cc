@@ -1,0 +1,169 @@
+#include "operators/stats/removable.h"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+
+#include "base/check.h"
+#include "operators/stats/aggregates.h"
+#include "rows/value/convert.h"
+#include "rows/value/numbers.h"
+
+namespace rs::stats {
+namespace {
+using rows::Value;
+
+// The class of an exact number is its scale.
+constexpr uint8_t kFloatTerms = aggregate::kMaxDigits + 1, kNanTerms = kFloatTerms + 1, kInfiniteTerms = kNanTerms + 1;
+
+uint8_t class_of_term(const Value& number) {
+  if (number.type != rows::Type::kFloat) return rows::to_decimal(number).scale;
+  if (std::isfinite(number.real)) return kFloatTerms;
+  return std::isnan(number.real) ? kNanTerms : kInfiniteTerms + (number.real < 0 ? 1 : 0);
+}
+
+Value negated_term(const Value& number) {
+  if (number.type == rows::Type::kFloat) return Value::of_float(-number.real);
+  const aggregate::Decimal exact = rows::to_decimal(number);
+  return rows::exact_value({-exact.mantissa, exact.scale});
+}
+
+// Adds the number or its square so many times, by doubling it.
+void add_copies(const Value& number, bool is_squared, uint64_t times, ExactSum* sum) {
+  ExactSum power;
+  ExactSum& first = times == 1 ? *sum : power;
+  is_squared ? first.add_square(number) : first.add(number);
+  if (times == 1) return;
+  for (std::string bytes; times > 0; times >>= 1) {
+    bytes.clear();
+    power.write(&bytes);
+    for (ExactSum* const to : {(times & 1) != 0 ? sum : nullptr, &power}) {
+      ByteReader in(bytes);
+      RS_CHECK(to == nullptr || to->merge(in, 2 * aggregate::kMaxDigits), "the sum has just been written");
+    }
+  }
+}
+}  // namespace
+
+Value UnitCounts::count(const Value& value, int64_t times) {
+  if (value.type == rows::Type::kDuration) {
+    durations_ += static_cast<uint64_t>(times);
+    return Value::of_integer(value.integer);
+  }
+  if (!value.is_number()) return {};
+  const bool is_zero = value.type == rows::Type::kFloat ? value.real == 0 : rows::to_decimal(value).mantissa == 0;
+  numbers_ += is_zero ? 0 : static_cast<uint64_t>(times);
+  return value;
+}
+
+std::optional<Value> UnitCounts::apply(const Value& number) const {
+  Units units;
+  if (durations_ > 0) units.note(Value::of_duration(1));
+  if (numbers_ > 0) units.note(Value::of_integer(1));
+  return units.apply(number);
+}
+
+void UnitCounts::write(std::string* out) const {
+  put_varint(out, durations_);
+  put_varint(out, numbers_);
+}
+
+void UnitCounts::read(ByteReader& in) {
+  durations_ = in.varint();
+  numbers_ = in.varint();
+}
+
+void RemovableSum::Terms::write(std::string* out) const {
+  put_fixed(out, id);
+  put_varint(out, count);
+  for (const ExactSum* each : {&sum, &squares, &removed_squares}) each->write(out);
+}
+
+bool RemovableSum::Terms::merge(ByteReader& in) {
+  id = in.fixed<uint8_t>();
+  count += in.varint();
+  return sum.merge(in, aggregate::kMaxDigits) && squares.merge(in, 2 * sum.scale()) &&
+         removed_squares.merge(in, squares.scale());
+}
+
+bool RemovableSum::add(const Value& value, int64_t times) {
+  const Value number = units_.count(value, times);
+  if (number.is_null()) return true;
+  const uint64_t copies = times < 0 ? 0 - static_cast<uint64_t>(times) : static_cast<uint64_t>(times);
+  auto terms = std::ranges::find(classes_, class_of_term(number), &Terms::id);
+  if (times < 0 && (terms == classes_.end() || terms->count < copies)) return false;
+  if (terms == classes_.end()) terms = classes_.insert(terms, Terms{.id = class_of_term(number)});
+  terms->count += static_cast<uint64_t>(times);
+  if (terms->count == 0) {
+    classes_.erase(terms);
+  } else if (times > 0 || terms->id <= kFloatTerms) {
+    add_copies(times > 0 ? number : negated_term(number), false, copies, &terms->sum);
+    if (has_squares()) add_copies(number, true, copies, times > 0 ? &terms->squares : &terms->removed_squares);
+  }
+  return true;
+}
+
+std::optional<Value> RemovableSum::result() const {
+  if (classes_.empty()) return Value();
+  if (classes_.size() == 1) return result_of(classes_[0]);
+  std::string bytes;
+  for (const Terms& terms : classes_) terms.write(&bytes);
+  Terms all;
+  for (ByteReader in(bytes); !in.done();) RS_CHECK(all.merge(in), "the sums have just been written");
+  return result_of(all);
+}
+
+void RemovableSum::write(std::string* out) const {
+  units_.write(out);
+  put_varint(out, classes_.size());
+  for (const Terms& terms : classes_) terms.write(out);
+}
+
+bool RemovableSum::read(ByteReader& in) {
+  units_.read(in);
+  classes_.clear();
+  for (uint64_t left = in.varint(); left > 0; --left)
+    if (!classes_.emplace_back().merge(in) || classes_.back().count == 0) return false;
+  return in.ok();
+}
+
+std::optional<Value> RemovableSum::result_of(const Terms& terms) const {
+  if (has_squares()) return spread_of(terms);
+  const bool is_sum = kind_ == Aggregation::Kind::kSum;
+  if (const auto sum = kind_ == Aggregation::Kind::kAverage ? std::nullopt : terms.sum.decimal())
+    return units_.apply(rows::exact_value(is_sum ? *sum : aggregate::quotient(*sum, terms.count)));
+  return units_.apply(Value::of_float(terms.sum.mean(is_sum ? 1 : terms.count)));
+}
+
+std::optional<Value> RemovableSum::spread_of(const Terms& terms) const {
+  using enum Aggregation::Kind;
+  const uint64_t divisor = terms.count - (kind_ == kStddev || kind_ == kVariance ? 1 : 0);
+  if (divisor == 0) return Value();
+  if (!terms.sum.is_finite() || !terms.squares.is_finite())
+    return Value::of_float(std::numeric_limits<double>::quiet_NaN());
+  const int scale = terms.squares.scale();
+  const BigNumber sum = terms.sum.numerator(), minus_one(-1);
+  BigNumber spread = terms.squares.numerator();
+  spread.add(
+      terms.removed_squares.numerator().times_power_of_ten(scale - terms.removed_squares.scale()).times(minus_one));
+  spread = spread.times(BigNumber(terms.count));
+  spread.add(sum.times(sum).times(minus_one));
+  spread = spread.over(terms.count).over(divisor).over_power_of_ten(scale);
+  return units_.apply(Value::of_float(kind_ < kVariance ? spread.square_root() : spread.to_double()));
+}
+
+Value exact_quantile(bool is_discrete, int64_t fraction, uint64_t total,
+                     const std::function<double(uint64_t)>& value_at) {
+  RS_CHECK(total > 0, "a quantile has values");
+  const __int128 scaled = static_cast<__int128>(is_discrete ? total : total - 1) * fraction;
+  if (is_discrete) {
+    const double real = value_at(static_cast<uint64_t>(scaled == 0 ? 0 : (scaled - 1) / Aggregation::kWhole));
+    const bool is_whole = real == std::floor(real) && std::abs(real) <= 0x1p53;
+    return is_whole ? Value::of_integer(static_cast<int64_t>(real)) : Value::of_float(real);
+  }
+  const auto rank = static_cast<uint64_t>(scaled / Aggregation::kWhole);
+  const double weight = static_cast<double>(scaled % Aggregation::kWhole) / Aggregation::kWhole;
+  const double low = value_at(rank), high = weight == 0 ? low : value_at(rank + 1);
+  return Value::of_float(low == high ? low : low * (1 - weight) + high * weight);
+}
+}  // namespace rs::stats

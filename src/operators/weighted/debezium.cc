@@ -1,0 +1,177 @@
+#include "operators/weighted/debezium.h"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <ranges>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "rows/value/convert.h"
+#include "rows/value/times.h"
+
+namespace rs::weighted {
+namespace {
+// The second is the first in Base64, as a column of bytes has it.
+constexpr std::string_view kOmitted = "__debezium_unavailable_value",
+                           kOmittedBytes = "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ";
+constexpr size_t kLongestDecimalBytes = 1024;
+constexpr int64_t kLargestScale = 16383;
+
+// The elements of an array, or the keys and values of an object in turn. Any other text has none.
+std::vector<std::string_view> children_of(std::string_view json) {
+  std::vector<JsonSpan> spans;
+  std::vector<std::string_view> children;
+  if (!JsonScanner({}).scan_children(json, &spans)) return children;
+  children.reserve(spans.size());
+  for (const JsonSpan& span : spans) children.push_back(span.in(json));
+  return children;
+}
+
+// `key` has its quotes. The result is empty if there is no such member.
+std::string_view member_in(const std::vector<std::string_view>& members, std::string_view key) {
+  for (size_t i = 0; i + 1 < members.size(); i += 2)
+    if (members[i] == key) return members[i + 1];
+  return "";
+}
+
+std::string_view unquoted(std::string_view json) {
+  return json.size() >= 2 && json[0] == '"' ? json.substr(1, json.size() - 2) : json;
+}
+
+std::optional<int64_t> integer_in(std::string_view text) {
+  int64_t number = 0;
+  const std::from_chars_result read = std::from_chars(text.begin(), text.end(), number);
+  return read.ec == std::errc() && read.ptr == text.end() ? std::optional(number) : std::nullopt;
+}
+
+// The bytes are a big-endian number in two's complement.
+bool put_base64_decimal(std::string_view base64, int64_t scale, std::string* out) {
+  std::string bytes, digits;
+  std::string text(base64);
+  std::erase(text, '\\');
+  if (!absl::Base64Unescape(text, &bytes) || bytes.empty() || bytes.size() > kLongestDecimalBytes ||
+      std::abs(std::max(scale, -2 * kLargestScale)) > kLargestScale)
+    return false;
+  const bool is_negative = static_cast<signed char>(bytes[0]) < 0;
+  for (unsigned carry = 1; char& byte : std::views::reverse(bytes)) {
+    if (!is_negative) break;
+    carry += static_cast<uint8_t>(~byte);
+    byte = static_cast<char>(carry);
+    carry >>= 8;
+  }
+  while (std::ssize(digits) <= std::max<int64_t>(scale, 0) || bytes.find_first_not_of('\0') != bytes.npos) {
+    unsigned rest = 0;
+    for (char& byte : bytes) {
+      rest = rest << 8 | static_cast<uint8_t>(byte);
+      byte = static_cast<char>(rest / 10);
+      rest %= 10;
+    }
+    digits += static_cast<char>('0' + rest);
+  }
+  if (scale > 0) digits.insert(static_cast<size_t>(scale), ".");
+  out->append(is_negative ? "-" : "").append(digits.rbegin(), digits.rend());
+  if (scale < 0 && digits != "0") out->append(static_cast<size_t>(-scale), '0');
+  return true;
+}
+
+bool is_omitted(std::string_view text) {
+  return text.find(kOmitted) != text.npos || text.find(kOmittedBytes) != text.npos;
+}
+
+std::string_view json_in_line(std::string_view line, rows::Arena* arena) {
+  return rows::read_typed(line.substr(0, line.find('\t')), arena).value_or(rows::Value()).text();
+}
+}  // namespace
+
+void DebeziumTypes::read_schema(std::string_view schema) {
+  using enum Column::Kind;
+  constexpr std::pair<std::string_view, Column::Kind> kTypes[] = {
+      {"org.apache.kafka.connect.data.Decimal", kDecimal},  {"io.debezium.data.VariableScaleDecimal", kScaledDecimal},
+      {"org.apache.kafka.connect.data.Date", kDate},        {"io.debezium.time.Date", kDate},
+      {"org.apache.kafka.connect.data.Timestamp", kMillis}, {"io.debezium.time.Timestamp", kMillis},
+      {"io.debezium.time.MicroTimestamp", kMicros},         {"io.debezium.time.NanoTimestamp", kNanos}};
+  schema_.assign(schema);
+  columns_.clear();
+  for (const std::string_view part : children_of(member_in(children_of(schema), R"("fields")"))) {
+    if (member_in(children_of(part), R"("field")") != R"("after")") continue;
+    for (const std::string_view field : children_of(member_in(children_of(part), R"("fields")"))) {
+      const std::vector<std::string_view> members = children_of(field);
+      const auto* const type = std::ranges::find(kTypes, unquoted(member_in(members, R"("name")")),
+                                                 &std::pair<std::string_view, Column::Kind>::first);
+      if (type == std::end(kTypes)) continue;
+      const std::string_view scale = member_in(children_of(member_in(members, R"("parameters")")), R"("scale")");
+      columns_.push_back(
+          {std::string(member_in(members, R"("field")")), type->second, integer_in(unquoted(scale)).value_or(0)});
+    }
+  }
+}
+
+bool DebeziumTypes::put_value(const Column& column, std::string_view value, std::string* out) {
+  using enum Column::Kind;
+  RS_CHECK(!value.empty(), "a member has a value");
+  if (column.kind == kDecimal && value[0] == '"') return put_base64_decimal(unquoted(value), column.scale, out);
+  if (column.kind == kScaledDecimal && value[0] == '{') {
+    const std::vector<std::string_view> members = children_of(value);
+    const std::optional<int64_t> scale = integer_in(member_in(members, R"("scale")"));
+    return scale && put_base64_decimal(unquoted(member_in(members, R"("value")")), *scale, out);
+  }
+  const std::optional<int64_t> number = column.kind >= kDate ? integer_in(value) : std::nullopt;
+  int64_t micros = column.kind == kNanos ? number.value_or(0) / 1000 : number.value_or(0);
+  const int64_t unit = column.kind == kDate ? rows::kDayMicros : column.kind == kMillis ? 1000 : 1;
+  if (!number || __builtin_mul_overflow(micros, unit, &micros) || !rows::is_valid_time(micros)) {
+    out->append(value);  // It is null, or stands for infinity.
+    return true;
+  }
+  rows::Arena arena;
+  const std::string_view text = rows::to_text(rows::Value::of_time(micros), &arena);
+  rows::put_json_string(column.kind == kDate ? text.substr(0, text.find('T')) : text, out);
+  return true;
+}
+
+Status DebeziumTypes::decode(std::string_view schema, std::string_view row, std::string* out) {
+  if (schema != schema_) read_schema(schema);
+  out->clear();
+  size_t copied = 0;
+  if (columns_.empty() || !scanner_.scan_children(row, &members_)) members_.clear();
+  for (size_t i = 0; i < members_.size(); i += 2) {
+    const auto column = std::ranges::find(columns_, members_[i].in(row), &Column::key);
+    const JsonSpan& value = members_[i + 1];
+    if (column == columns_.end() || is_omitted(value.in(row))) continue;
+    out->append(row.substr(copied, value.begin - copied));
+    copied = value.end;
+    if (!put_value(*column, value.in(row), out))
+      return make_error(ErrorId::kBadChange, "the decimal in the column " + column->key + " is malformed",
+                        {{"next", "set decimal.handling.mode=string in Debezium"}});
+  }
+  out->append(row.substr(copied));
+  return Ok();
+}
+
+Status replace_debezium_row(std::string_view next, std::string* line) {
+  if (!is_omitted(next)) {
+    line->assign(next);
+    return Ok();
+  }
+  rows::Arena arena;
+  const std::vector<std::string_view> members = children_of(json_in_line(next, &arena));
+  const std::vector<std::string_view> old_members = children_of(json_in_line(*line, &arena));
+  std::string row = "{";
+  for (size_t i = 0; i + 1 < members.size(); i += 2) {
+    const std::string_view value = members[i + 1];
+    const bool is_copied = value.size() <= kOmittedBytes.size() + sizeof R"([""]==)" && is_omitted(value);
+    const std::string_view kept = is_copied ? member_in(old_members, members[i]) : value;
+    if (kept.empty())
+      return make_error(ErrorId::kBadChange,
+                        "Debezium has omitted the column " + std::string(members[i]) + ", and no earlier change has it",
+                        {{"next", "read the topic from its first snapshot, or give the table REPLICA IDENTITY FULL"}});
+    row.append(i == 0 ? "" : ",").append(members[i]).append(":").append(kept);
+  }
+  line->clear();
+  rows::put_typed(rows::Value::of_text(row.append("}")), line);
+  line->push_back('\t');
+  return Ok();
+}
+}  // namespace rs::weighted

@@ -1,0 +1,141 @@
+#include "operators/weighted/epoch_input.h"
+
+#include <algorithm>
+#include <cstring>
+#include <tuple>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "engine/entries.h"
+#include "engine/spill/scratch.h"
+#include "operators/aggregate/faults.h"
+#include "operators/stats/big_number.h"
+
+namespace rs::weighted {
+namespace {
+// The entry is known to be well formed.
+[[gnu::always_inline]] inline Change change_at(const char* entry, uint64_t hash) {
+  uint64_t key_bytes = 0, body_bytes = 0, weight = 0;
+  const char* const key = aggregate::get_varint(entry, entry + aggregate::kMaxVarint, &key_bytes);
+  const char* const body = aggregate::get_varint(key + key_bytes, key + key_bytes + aggregate::kMaxVarint, &body_bytes);
+  const char* const row = aggregate::get_varint(body, body + body_bytes, &weight);
+  return {{{key, key_bytes}, hash}, {row, body + body_bytes}, stats::unzigzag(weight)};
+}
+
+uint64_t leading_bytes(std::string_view row) {
+  uint64_t word = 0;
+  row.copy(reinterpret_cast<char*>(&word), sizeof word);
+  return __builtin_bswap64(word);
+}
+}  // namespace
+
+void EpochInput::clear() {
+  controls_ = 0;
+  arrivals_ = next_item_ = next_sorted_ = 0;
+  front_ = next_ = {};
+  chunks_.clear();
+  if (items_.size() < items_.capacity() / 16) items_ = std::vector<Item>();
+  items_.clear();
+  sorter_.reset();
+  sorted_.clear();
+  is_sorter_empty_ = false;
+}
+
+Status EpochInput::add(std::vector<Chunk> chunks, bool is_last_part) {
+  if (!is_last_part && !sorter_) {
+    RS_CHECK(scratch_ != nullptr, "only a task with a budget divides an epoch");
+    sorter_.emplace(scratch_, scratch_->buffer_bytes());
+  }
+  if (order_ == Order::kArrival) sort_by_split(&chunks);
+  for (const Chunk& chunk : chunks) RS_RETURN_IF_ERROR(add_entries(*chunk.payload));
+  if (!is_last_part) return Ok();
+  if (!sorter_) {
+    chunks_ = std::move(chunks);
+    sort_items();
+  }
+  read_next();
+  pop();
+  return status_;
+}
+
+Status EpochInput::add_entries(std::string_view payload) {
+  while (!payload.empty()) {
+    const std::string_view entry = payload.substr(0, aggregate::sized_entry_bytes(payload));
+    ByteReader in(entry);
+    const std::string_view key = in.string();
+    ByteReader body(in.string());
+    const bool is_control = body.varint() == 0;
+    if (!in.ok() || !body.ok()) return aggregate::malformed_payload();
+    payload.remove_prefix(entry.size());
+    const std::string_view row = body.raw(body.remaining());
+    if (is_control) {
+      controls_ |= row.empty() ? 0 : static_cast<uint8_t>(row[0]);
+    } else if (!sorter_) {
+      const uint64_t rank = order_ == Order::kAny    ? hash64(row)
+                            : order_ == Order::kRows ? leading_bytes(row)
+                                                     : ++arrivals_;
+      items_.push_back({hash64(key), rank, entry.data()});
+    } else {
+      key_.clear();
+      put_string(&key_, key);
+      order_ == Order::kArrival ? put_fixed(&key_, __builtin_bswap64(++arrivals_)) : void(key_.append(row));
+      sorter_->add(hash64(key), key_, entry);
+    }
+  }
+  return Ok();
+}
+
+// Two keys with one hash are rare, so the first sort leaves their rows mixed.
+void EpochInput::sort_items() {
+  std::ranges::sort(items_, [](const Item& a, const Item& b) {
+    if (a.hash != b.hash) return a.hash < b.hash;
+    return a.rank != b.rank ? a.rank < b.rank : change_at(a.entry, 0).row < change_at(b.entry, 0).row;
+  });
+  const auto key_of = [](const Item& item) { return change_at(item.entry, 0).group.bytes; };
+  const auto collide = [&](const Item& a, const Item& b) { return a.hash == b.hash && key_of(a) != key_of(b); };
+  if (std::ranges::adjacent_find(items_, collide) == items_.end()) return;
+  std::ranges::stable_sort(items_, {}, [&](const Item& item) { return std::pair(item.hash, key_of(item)); });
+}
+
+void EpochInput::read_next() {
+  constexpr size_t kItemsAhead = 8, kSortedStepBytes = size_t{1} << 20;
+  next_ = {};
+  if (!sorter_) {
+    if (next_item_ + kItemsAhead < items_.size()) __builtin_prefetch(items_[next_item_ + kItemsAhead].entry);
+    if (next_item_ == items_.size()) return;
+    const Item& item = items_[next_item_++];
+    next_ = change_at(item.entry, item.hash);
+    return;
+  }
+  while (next_sorted_ == sorted_.size() && !is_sorter_empty_) {
+    sorted_.clear();
+    next_sorted_ = 0;
+    const StatusOr<bool> step =
+        sorter_->emit_step(kSortedStepBytes, [this](std::string_view more) { sorted_ += more; });
+    status_.Update(step.status());
+    is_sorter_empty_ = step.value_or(true);
+  }
+  if (next_sorted_ == sorted_.size()) return;
+  next_ = change_at(sorted_.data() + next_sorted_, 0);
+  next_.group.hash = hash64(next_.group.bytes);
+  next_sorted_ = static_cast<size_t>(next_.row.end() - sorted_.data());
+}
+
+void EpochInput::pop() {
+  do {
+    front_ = next_;
+    if (empty()) return;
+    if (sorter_) {
+      front_.group.bytes = key_.assign(next_.group.bytes);
+      front_.row = row_.assign(next_.row);
+    }
+    const auto repeats_front = [this] {
+      return order_ != Order::kArrival && next_.weight != 0 && next_.group.hash == front_.group.hash &&
+             next_.row == front_.row && next_.group.bytes == front_.group.bytes;
+    };
+    for (read_next(); repeats_front(); read_next())
+      front_.weight = static_cast<int64_t>(static_cast<uint64_t>(front_.weight) + static_cast<uint64_t>(next_.weight));
+  } while (empty());
+}
+}  // namespace rs::weighted

@@ -1,0 +1,72 @@
+// Collects the changes of one epoch from all its channels and parts, and returns them group by group (R1). An epoch
+// that comes in several parts is sorted on disk.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "engine/chunk.h"
+#include "engine/spill/sorter.h"
+#include "engine/spill/state_store.h"
+
+namespace rs::weighted {
+// The bits of an entry with the weight zero, which a source of messages sends to all tasks (connectors/changes.h).
+enum Control : uint8_t { kDiscard = 1, kClear = 2, kHold = 4, kRelease = 8 };
+
+struct Change {
+  StateStore::Key group;
+  std::string_view row;
+  int64_t weight = 0;
+};
+
+class EpochInput {
+ public:
+  // The order within a group. Except in kArrival, the weights of equal rows are summed, and rows with zero are omitted.
+  enum class Order : uint8_t { kAny, kRows, kArrival };
+
+  EpochInput(Order order, Scratch* scratch) : order_(order), scratch_(scratch) {}
+
+  void clear();
+  Status add(std::vector<Chunk> chunks, bool is_last_part);
+  uint8_t controls() const { return controls_; }
+
+  // These may be used after the last part. A change is valid until pop(). An error ends the changes early.
+  bool empty() const { return front_.weight == 0; }
+  bool is_in(const StateStore::Key& group) const {
+    return !empty() && front_.group.hash == group.hash && front_.group.bytes == group.bytes;
+  }
+  const Change& front() const { return front_; }
+  void pop();
+  const Status& status() const { return status_; }
+
+ private:
+  struct Item {
+    uint64_t hash = 0;
+    uint64_t rank = 0;  // It orders the items of a group, unless it is equal.
+    const char* entry = nullptr;
+  };
+
+  Status add_entries(std::string_view payload);
+  void sort_items();
+  void read_next();
+
+  const Order order_;
+  Scratch* const scratch_;
+  uint8_t controls_ = 0;
+  uint64_t arrivals_ = 0;
+  Status status_;
+  Change front_, next_;  // The weight of next_ is zero at the end.
+
+  std::vector<Chunk> chunks_;
+  std::vector<Item> items_;
+  size_t next_item_ = 0;
+
+  std::optional<spill::Sorter> sorter_;
+  bool is_sorter_empty_ = false;
+  std::string sorted_, key_, row_;  // The latter two hold front_ while it comes from the sorter.
+  size_t next_sorted_ = 0;
+};
+}  // namespace rs::weighted

@@ -1,0 +1,36 @@
+// An aggregate from which values can be deleted. One object serves all groups in turn.
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "operators/stats/specs.h"
+#include "operators/weighted/ordered_store.h"
+#include "rows/value/arena.h"
+
+namespace rs::weighted {
+// The rows of the present group. Each aggregate begins its own rows with a prefix.
+class GroupRows {
+ public:
+  virtual ~GroupRows() = default;
+  virtual int64_t add(std::string_view row, int64_t weight) = 0;  // Returns the new count.
+  virtual OrderedStore::Cursor& seek(std::string_view from) = 0;
+  virtual int64_t step_back(std::string* row) = 0;  // See OrderedStore.
+};
+
+class GroupAggregate {
+ public:
+  virtual ~GroupAggregate() = default;
+  // What it keeps beside its rows. A reader that is at its end stands for an empty group.
+  virtual void read(ByteReader& in) = 0;
+  virtual void write(std::string* out) const = 0;
+  // `order` is the second argument of arg_min and arg_max. Returns false if the value is known not to be there.
+  virtual bool add(const rows::Value& value, const rows::Value& order, int64_t weight, rows::Arena* arena) = 0;
+  virtual std::optional<rows::Value> result(rows::Arena* arena) = 0;  // See stats::Aggregate.
+};
+
+// `number` is unique within the stage. REQUIRES: the aggregation does not follow the order of its rows.
+std::unique_ptr<GroupAggregate> make_group_aggregate(const Aggregation& aggregation, size_t number, GroupRows* rows);
+}  // namespace rs::weighted

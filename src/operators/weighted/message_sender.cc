@@ -1,0 +1,192 @@
+// Reads the change messages of a source (docs/formats/changes.md), and sends an upsert or a deletion for each.
+#include <array>
+#include <utility>
+
+#include "absl/strings/str_split.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "format/json/scanner.h"
+#include "operators/join/row_sender.h"
+#include "operators/stats/big_number.h"
+#include "operators/weighted/debezium.h"
+#include "operators/weighted/epoch_input.h"
+#include "operators/weighted/operators.h"
+#include "rows/value/convert.h"
+
+namespace rs::weighted {
+namespace {
+using SpanKind = JsonSpan::Kind;
+
+Status bad_change(const std::string& message, const char* next) {
+  return make_error(ErrorId::kBadChange, message, {{"next", next}});
+}
+
+// The numbers of the paths that the scanner looks for.
+class MessagePaths {
+ public:
+  struct Row {
+    size_t whole = 0;
+    std::vector<size_t> key = {};
+  };
+  struct Payload {
+    size_t operation = 0;
+    Row before = {}, after = {};
+  };
+
+  explicit MessagePaths(const MessageFormat& format) {
+    const JsonPath root = format.has_envelope ? JsonPath{{"value"}} : JsonPath();
+    if (format.has_envelope) {
+      key = add({}, "key");
+      control = add({}, "control");
+      value = add({}, "value");
+    }
+    if (!format.is_debezium) return;
+    schema = add(root, "schema");
+    payloads = {payload_at(root, format), payload_at(below(root, "payload"), format)};
+  }
+
+  std::vector<JsonPath> all;
+  size_t key = 0, control = 0, value = 0, schema = 0;
+  std::array<Payload, 2> payloads;  // Without and with a schema beside it.
+
+ private:
+  static JsonPath below(JsonPath path, const std::string& names) {
+    for (const absl::string_view name : absl::StrSplit(names, '.')) path.push_back({std::string(name)});
+    return path;
+  }
+  size_t add(const JsonPath& parent, const std::string& names) {
+    all.push_back(below(parent, names));
+    return all.size() - 1;
+  }
+  Payload payload_at(const JsonPath& path, const MessageFormat& format) {
+    Payload payload{add(path, "op"), {add(path, "before")}, {add(path, "after")}};
+    for (const std::string& column : format.key) {
+      payload.before.key.push_back(add(below(path, "before"), column));
+      payload.after.key.push_back(add(below(path, "after"), column));
+    }
+    return payload;
+  }
+};
+
+class MessageSender final : public joins::RowSender {
+ public:
+  MessageSender(const KeyedRows& input, bool uses_keys)
+      : RowSender(input.program),
+        format_(input.messages.value()),
+        uses_keys_(uses_keys),
+        paths_(format_),
+        scanner_(paths_.all) {
+    RS_CHECK(format_.has_envelope || (format_.is_debezium && !format_.key.empty()), "a message has a key");
+  }
+
+  void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override {
+    RowSender::flush(owner, payloads);
+    if (controls_ == 0) return;
+    const std::string body = {'\0', static_cast<char>(std::exchange(controls_, 0))};
+    for (std::string& payload : *payloads) {
+      put_string(&payload, "");
+      put_string(&payload, body);
+    }
+  }
+
+ private:
+  void encode(const rows::RowBatch& batch, std::string_view) override {
+    for (const uint32_t row : batch.rows) {
+      line_ = batch.slots[rows::kLineSlot][row].text();
+      if (const Status read = read_message(); !read.ok()) fail(refuse(line_, read));
+    }
+  }
+
+  SpanKind kind_at(size_t path) const { return scanner_.found(path).kind; }
+  std::string_view text_at(size_t path) const { return scanner_.found(path).in(line_); }
+
+  Status read_message() {
+    if (!scanner_.scan(line_)) return bad_change("a change is not JSON: " + scanner_.fault(), "correct the source");
+    if (format_.has_envelope && kind_at(paths_.control) == SpanKind::kString) {
+      const std::string_view word = text_at(paths_.control);
+      controls_ |= word == R"("hold")" ? kHold : word == R"("release")" ? kRelease : 0;
+      controls_ |= word == R"("discard")" ? kDiscard : word == R"("clear")" ? kClear : 0;
+      return Ok();
+    }
+    const JsonSpan value = format_.has_envelope ? scanner_.found(paths_.value) : scanner_.whole();
+    const bool is_tombstone = value.kind <= SpanKind::kNull;
+    if (!is_tombstone && value.kind != SpanKind::kObject)
+      return bad_change("the value of a change is not a JSON object", "read rows of JSON, Avro or Protobuf");
+    if (is_tombstone && format_.is_debezium) return Ok();  // The deletion has come before it.
+    if (format_.is_debezium) return read_debezium();
+    RS_RETURN_IF_ERROR(take_message_key());
+    send_change(is_tombstone ? "" : value.in(line_));
+    return Ok();
+  }
+
+  Status take_message_key() {
+    key_.assign(uses_keys_ ? text_at(paths_.key) : "");
+    if (!uses_keys_ || kind_at(paths_.key) > SpanKind::kNull) return Ok();
+    return bad_change("a message has no key, so it cannot replace a row",
+                      format_.is_debezium ? "name the columns of the key with key=" : "give each message a key");
+  }
+
+  // Returns false if the row lacks a column of the key.
+  bool take_key(const MessagePaths::Row& row) {
+    key_.clear();
+    for (const size_t path : row.key) {
+      if (kind_at(path) <= SpanKind::kNull) return false;
+      put_string(&key_, text_at(path));
+    }
+    return true;
+  }
+
+  Status read_debezium() {
+    const bool has_schema = kind_at(paths_.payloads[1].operation) != SpanKind::kAbsent;
+    const MessagePaths::Payload& payload = paths_.payloads[has_schema ? 1 : 0];
+    const std::string_view operation = text_at(payload.operation);
+    if (operation == R"("m")") return Ok();
+    if (operation == R"("t")")
+      return bad_change("the source table was truncated", "set skipped.operations=t in Debezium, and use DELETE");
+    const bool deletes = operation == R"("d")";
+    if (!deletes && (kind_at(payload.after.whole) != SpanKind::kObject || operation.empty()))
+      return bad_change("the record is not a change in Debezium's format: it lacks `op` or `after`",
+                        "if the records are the rows themselves, write changes=upserts");
+    std::string_view row = deletes ? "" : text_at(payload.after.whole);
+    if (has_schema && !deletes) {
+      RS_RETURN_IF_ERROR(types_.decode(text_at(paths_.schema), row, &decoded_));
+      row = decoded_;
+    }
+    if (format_.key.empty()) {
+      RS_RETURN_IF_ERROR(take_message_key());
+    } else {
+      const bool has_old_key = take_key(payload.before);
+      old_key_.assign(key_);
+      if (deletes ? !has_old_key : !take_key(payload.after))
+        return bad_change("a change lacks a column of the key", "name the table's primary key in key=");
+      if (has_old_key && old_key_ != key_) send(old_key_, kDeletionBody);
+    }
+    send_change(row);
+    return Ok();
+  }
+
+  // An empty row deletes the key.
+  void send_change(std::string_view row) {
+    if (row.empty()) return send(key_, kDeletionBody);
+    body_.assign(1, static_cast<char>(stats::zigzag(1)));
+    rows::put_typed(rows::Value::of_text(row), &body_);
+    send(key_, body_.append(1, '\t'));
+  }
+
+  static constexpr std::string_view kDeletionBody = "\x01";  // The weight -1.
+  const MessageFormat& format_;
+  const bool uses_keys_;
+  const MessagePaths paths_;
+  JsonScanner scanner_;
+  DebeziumTypes types_;
+  uint8_t controls_ = 0;  // Since the last flush.
+  std::string_view line_;
+  std::string key_, old_key_, body_, decoded_;
+};
+}  // namespace
+
+std::unique_ptr<Combiner> make_message_sender(const KeyedRows& input, bool uses_keys) {
+  return std::make_unique<MessageSender>(input, uses_keys);
+}
+}  // namespace rs::weighted

@@ -1,0 +1,27 @@
+// The two halves of each verb on weighted rows. A spec must outlive what these functions make.
+#pragma once
+#include <memory>
+
+#include "engine/aggregate.h"
+#include "engine/stateful_operator.h"
+#include "operators/weighted/specs.h"
+
+namespace rs::weighted {
+std::unique_ptr<Combiner> make_sender(const WeightedStats& spec);
+std::unique_ptr<Combiner> make_sender(const WeightedTop& spec);
+std::unique_ptr<Combiner> make_sender(const WeightedOver& spec);
+std::unique_ptr<Combiner> make_sender(const WeightedJoinInput& spec);
+std::unique_ptr<Combiner> make_sender(const UpsertsToWeights& spec);
+std::unique_ptr<Combiner> make_sender(const WeightsToUpserts& spec);
+std::unique_ptr<Combiner> make_sender(const FinalRows& spec);
+// The key of each row is empty unless the sender `uses_keys`. A deletion has the weight -1.
+std::unique_ptr<Combiner> make_message_sender(const KeyedRows& input, bool uses_keys);
+
+std::unique_ptr<StatefulOperator> make_operator(const WeightedStats& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_operator(const WeightedTop& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_operator(const WeightedOver& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_operator(const JoinSpec& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_operator(const UpsertsToWeights& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_operator(const WeightsToUpserts& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_operator(const FinalRows& spec, const StatefulContext& context);
+}  // namespace rs::weighted

@@ -1,0 +1,90 @@
+// Counts byte strings, called rows, in groups, and keeps the rows of each group in order. It may be larger than memory.
+//
+// Each group is a B+tree whose pages are values of a StateStore, so a small group is one value, and changing a row
+// rewrites a number of pages that is logarithmic in the size of its group. Pages are never merged; an empty one is
+// removed. The rules of StateStore about make_room() and errors apply.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/spill/state_store.h"
+
+namespace rs::weighted {
+class OrderedStore {
+ public:
+  using Group = StateStore::Key;
+  using Visit = std::function<void(std::string_view group, std::string_view row, int64_t count)>;
+  class Cursor;
+
+  explicit OrderedStore(Scratch* scratch) : roots_(scratch), pages_(scratch) {}
+
+  // Returns the new count. A row whose count is zero is not stored.
+  int64_t add(const Group& group, std::string_view row, int64_t weight);
+  // Replaces *row with the greatest row before it, and returns its count. Returns zero if there is none.
+  int64_t step_back(const Group& group, std::string* row);
+  void clear(const Group& only_group);  // REQUIRES: no other group has rows.
+  // Visits the next few MiB of rows, in no order. See StateStore::scan_step().
+  StatusOr<bool> scan_step(const Visit& visit);
+
+  Status make_room();
+  size_t groups() const { return roots_.keys(); }
+  size_t bytes() const { return roots_.bytes() + pages_.bytes(); }
+
+ private:
+  static constexpr int64_t kRoot = 0;
+  // A page on the way from the root to a leaf, and the bytes of the entry that leads on.
+  struct Turn {
+    int64_t page = kRoot;
+    size_t begin = 0, end = 0;
+  };
+  // The leaf has the rows from `lower` up to `upper`. All three refer to pages.
+  struct Leaf {
+    int64_t page = kRoot;
+    std::string_view bytes = {};
+    std::optional<std::string_view> lower = {}, upper = {};
+  };
+
+  Leaf find_leaf(const Group& group, std::string_view row, bool is_before_row);
+  std::string_view read(const Group& group, int64_t page);
+  void write(const Group& group, int64_t page, std::string_view bytes);
+  void erase(const Group& group, int64_t page);
+  StateStore::Key page_key(const Group& group, int64_t page);
+  void store_edited(const Group& group, int64_t page);
+  int64_t split_edited(const Group& group, int64_t page, size_t middle);
+
+  StateStore roots_, pages_;
+  int64_t last_page_ = kRoot;
+  bool has_scanned_roots_ = false;
+  std::vector<Turn> path_;
+  std::string edited_, sibling_, separator_, key_;
+};
+
+// Reads the rows of a group in order. It has a copy of its leaf, so the store may spill or change meanwhile. It then
+// sees the changes of later rows or not.
+class OrderedStore::Cursor {
+ public:
+  explicit Cursor(OrderedStore* store) : store_(*store) {}
+
+  // Moves to the first row that is not less than `from`. The bytes of the group must last until the next call.
+  void seek(const Group& group, std::string_view from);
+  void next();
+  bool is_valid() const { return count_ != 0; }
+  std::string_view row() const { return row_; }  // It is valid until the cursor moves.
+  int64_t count() const { return count_; }
+
+ private:
+  void load(std::string_view from);
+
+  OrderedStore& store_;
+  Group group_;
+  std::string leaf_, upper_, from_;
+  bool has_upper_ = false;
+  size_t next_ = 0;
+  std::string_view row_;
+  int64_t count_ = 0;
+};
+}  // namespace rs::weighted

@@ -1,0 +1,148 @@
+// The stored options of the verbs on weighted rows. Each of them emits typed lines whose last value is the weight.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "operators/descriptor.h"
+#include "operators/join/specs.h"
+#include "operators/over/spec.h"
+#include "operators/stats/specs.h"
+
+namespace rs {
+struct Graph;
+}
+
+namespace rs::weighted {
+constexpr OperatorTraits kWeightedTraits = {.stateful = true, .keys = KeyEffect::kDrops};
+using WeightSlot = std::optional<rows::Slot>;  // Without one, the input only appends.
+
+struct WeightedStats {
+  static constexpr StoredForm kForm = {.name = "weighted-stats"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  StatsSpec stats;
+  WeightSlot weight;
+  bool marks_empty_groups = false;  // See RowBuilder::Changes.
+};
+
+// It also serves `dedup` and `limit`, which have no ranks.
+struct WeightedTop {
+  static constexpr StoredForm kForm = {.name = "weighted-top"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  TopSpec top;
+  WeightSlot weight;
+  uint64_t skipped = 0;  // So many of the first `top.limit` rows are not emitted.
+};
+
+struct WeightedOver {
+  static constexpr StoredForm kForm = {.name = "weighted-over"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  over::OverSpec over;
+  WeightSlot weight;
+};
+
+struct WeightedJoinInput {
+  static constexpr StoredForm kForm = {.name = "weighted-join-input"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  JoinInputSpec input;
+  WeightSlot weight;
+  bool is_right = false;
+};
+
+// The lines of a source that are JSON messages instead of rows (docs/formats/changes.md).
+struct MessageFormat {
+  bool has_envelope = false;          // See has_change_messages().
+  bool is_debezium = false;           // The value is Debezium's envelope.
+  std::vector<std::string> key = {};  // Members of the row. Without any, the key is that of the message.
+};
+
+// What the converters between weights and upserts take from each row.
+struct KeyedRows {
+  rows::Program program = {};
+  std::vector<rows::Slot> keys = {};
+  rows::Slot row = 0;  // The line to emit, as kText.
+  WeightSlot weight = {};
+  std::optional<MessageFormat> messages = {};  // If it is set, the members above are not used.
+};
+
+// Keeps the current row of each key, and emits the difference that each epoch makes.
+struct UpsertsToWeights {
+  static constexpr StoredForm kForm = {.name = "upserts-to-weights"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  KeyedRows input;
+  bool emits_at_end = false;   // It emits only the rows that remain at the end of the input.
+  std::string first_row = {};  // Unless it is empty, there is no key, and this is the row before any input.
+  int64_t expiry_micros = 0;   // If it is positive, a key is deleted after so long without a row.
+  // The end of the row's window. The row waits until the watermark is `update_micros` before that, and is forgotten
+  // when the watermark reaches it.
+  std::optional<rows::Slot> window_end = {};
+  int64_t update_micros = 0;
+};
+
+// For each key that an epoch has changed, it emits the new row, or else the old one with a negative weight (R8).
+struct WeightsToUpserts {
+  static constexpr StoredForm kForm = {.name = "weights-to-upserts"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  KeyedRows input;
+};
+
+// Emits the rows whose weights remain at the end of the input. Messages are emitted in order when they are released.
+struct FinalRows {
+  static constexpr StoredForm kForm = {.name = "final-rows"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  KeyedRows input;
+};
+
+// The slots that a verb reads, to which its program can be pruned.
+std::vector<rows::Slot> used_slots(const WeightedStats& spec);
+std::vector<rows::Slot> used_slots(const WeightedTop& spec);
+std::vector<rows::Slot> used_slots(const WeightedOver& spec);
+std::vector<rows::Slot> used_slots(const WeightedJoinInput& spec);
+std::vector<rows::Slot> used_slots(const UpsertsToWeights& spec);
+std::vector<rows::Slot> used_slots(const WeightsToUpserts& spec);
+std::vector<rows::Slot> used_slots(const FinalRows& spec);
+
+template <class Spec>
+VerbPtr weighted_verb(Spec spec);
+// True for a total that has a result before any input, and therefore needs an epoch even if the job is idle.
+bool has_row_without_input(const Verb& verb);
+bool has_weighted_verb(const Graph& graph);
+
+template <class Fields>
+void fields_of(WeightedStats& spec, Fields& f) {
+  f(spec.stats, spec.weight, spec.marks_empty_groups);
+}
+template <class Fields>
+void fields_of(WeightedTop& spec, Fields& f) {
+  f(spec.top, spec.weight, spec.skipped);
+}
+template <class Fields>
+void fields_of(WeightedOver& spec, Fields& f) {
+  f(spec.over, spec.weight);
+}
+template <class Fields>
+void fields_of(WeightedJoinInput& spec, Fields& f) {
+  f(spec.input, spec.weight, spec.is_right);
+}
+template <class Fields>
+void fields_of(MessageFormat& format, Fields& f) {
+  f(format.has_envelope, format.is_debezium, format.key);
+}
+template <class Fields>
+void fields_of(KeyedRows& input, Fields& f) {
+  f(input.program, input.keys, input.row, input.weight, input.messages);
+}
+template <class Fields>
+void fields_of(UpsertsToWeights& spec, Fields& f) {
+  f(spec.input, spec.emits_at_end, spec.first_row, spec.expiry_micros, spec.window_end, spec.update_micros);
+}
+template <class Fields>
+void fields_of(WeightsToUpserts& spec, Fields& f) {
+  f(spec.input);
+}
+template <class Fields>
+void fields_of(FinalRows& spec, Fields& f) {
+  f(spec.input);
+}
+}  // namespace rs::weighted

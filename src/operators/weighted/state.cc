@@ -1,0 +1,91 @@
+#include "operators/weighted/state.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "engine/group_payloads.h"
+#include "operators/aggregate/faults.h"
+#include "operators/stats/big_number.h"
+
+namespace rs::weighted {
+namespace {
+// The first byte of a body. The number of the Values is added to the last two.
+enum EntryTag : uint8_t { kRowsTag = 0, kValueTag = 1, kErasureTag = 3, kTagLimit = 5 };
+
+void put_state_entry(std::string_view key, int tag, uint64_t number, std::string_view bytes, std::string* payload) {
+  std::string head(1, static_cast<char>(tag));
+  put_varint(&head, number);
+  put_string(payload, key);
+  put_varint(payload, head.size() + bytes.size());
+  payload->append(head).append(bytes);
+}
+
+// The usual due time, which is none, becomes zero.
+uint64_t due_code(int64_t due) { return static_cast<uint64_t>(due ^ StateStore::kNeverDue); }
+}  // namespace
+
+void put_rows_entry(std::string_view group, std::string_view row, int64_t weight, std::string* payload) {
+  put_state_entry(group, kRowsTag, stats::zigzag(weight), row, payload);
+}
+
+void put_value_entry(Values values, const StateStore::Entry& entry, std::string* payload) {
+  put_state_entry(entry.key.bytes, kValueTag + static_cast<int>(values), due_code(entry.due), entry.value, payload);
+}
+
+void put_erasure_entry(Values values, std::string_view key, std::string* payload) {
+  put_state_entry(key, kErasureTag + static_cast<int>(values), 0, "", payload);
+}
+
+Status WeightedState::make_room() {
+  RS_RETURN_IF_ERROR(rows_.make_room());
+  RS_RETURN_IF_ERROR(values_[0].make_room());
+  return values_[1].make_room();
+}
+
+Status WeightedState::fold(std::string_view payload) {
+  constexpr size_t kEntriesBetweenSpills = 256;
+  ByteReader in(payload);
+  for (size_t entries = 1; !in.done(); ++entries) {
+    const std::string_view key = in.string();
+    ByteReader body(in.string());
+    const auto tag = body.fixed<uint8_t>();
+    const uint64_t number = body.varint();
+    if (!in.ok() || !body.ok() || tag >= kTagLimit || (tag == kRowsTag && number == 0))
+      return aggregate::malformed_payload();
+    const std::string_view bytes = body.raw(body.remaining());
+    if (tag == kRowsTag)
+      rows_.add(key, bytes, stats::unzigzag(number));
+    else if (tag < kErasureTag)
+      values_[tag - kValueTag].put(key, bytes, static_cast<int64_t>(number) ^ StateStore::kNeverDue);
+    else
+      values_[tag - kErasureTag].erase(key);
+    if (entries % kEntriesBetweenSpills == 0) RS_RETURN_IF_ERROR(make_room());
+  }
+  return make_room();
+}
+
+void WeightedState::snapshot(const Groups& sink) const {
+  for (bool is_done = false; !is_done;) {
+    const StatusOr<bool> step = visit_step(sink);
+    RS_CHECK(step.ok(), "a state that is visited at once is in memory");
+    is_done = *step;
+  }
+}
+
+StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {
+  GroupPayloads groups(sink);
+  const auto put_row = [&groups](std::string_view group, std::string_view row, int64_t count) {
+    put_rows_entry(group, row, count, groups.of(group));
+  };
+  const auto put_value = [&](const StateStore::Entry& entry) {
+    put_value_entry(static_cast<Values>(snapshot_part_), entry, groups.of(entry.key.bytes));
+  };
+  const bool is_last = snapshot_part_ == values_.size();
+  RS_ASSIGN_OR_RETURN(is_done, is_last ? rows_.scan_step(put_row) : values_[snapshot_part_].scan_step(put_value));
+  if (is_done) snapshot_part_ = is_last ? 0 : snapshot_part_ + 1;
+  return is_done && is_last;
+}
+
+size_t WeightedState::keys() const { return std::max(rows_.groups(), values_[0].keys()) + values_[1].keys(); }
+}  // namespace rs::weighted

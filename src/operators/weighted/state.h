@@ -1,0 +1,47 @@
+// The state of every operator on weighted rows, and its entries in logs and snapshots (docs/formats/changes.md).
+#pragma once
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "engine/aggregate.h"
+#include "engine/entries.h"
+#include "operators/weighted/ordered_store.h"
+
+namespace rs::weighted {
+// Besides its rows, a key can have a value in each of these.
+enum class Values : uint8_t { kCurrent, kHeld };
+
+// These append an entry that makes the same change as OrderedStore::add(), StateStore::put() or StateStore::erase().
+void put_rows_entry(std::string_view group, std::string_view row, int64_t weight, std::string* payload);
+void put_value_entry(Values values, const StateStore::Entry& entry, std::string* payload);
+void put_erasure_entry(Values values, std::string_view key, std::string* payload);
+
+class WeightedState final : public AggregateState {
+ public:
+  explicit WeightedState(Scratch* scratch) : rows_(scratch), values_{StateStore(scratch), StateStore(scratch)} {}
+
+  OrderedStore& rows() { return rows_; }
+  StateStore& values(Values which) { return values_[static_cast<size_t>(which)]; }
+  Status make_room();
+
+  Status fold(std::string_view payload) override;
+  void finals(const Lines&) override {}
+  void track_changes(bool) override {}
+  void take_changed(const Lines&) override {}
+  void snapshot(const Groups& sink) const override;
+  StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
+  size_t keys() const override;
+  size_t bytes() const override { return rows_.bytes() + values_[0].bytes() + values_[1].bytes(); }
+  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
+
+ private:
+  StatusOr<bool> visit_step(const Groups& sink) const;
+
+  // A snapshot moves their cursors.
+  mutable OrderedStore rows_;
+  mutable std::array<StateStore, 2> values_;
+  mutable size_t snapshot_part_ = 0;
+};
+}  // namespace rs::weighted

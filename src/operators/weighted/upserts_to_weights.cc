@@ -1,0 +1,143 @@
+// Turns rows that replace those with the same key into weighted rows. It is the only operator on weighted rows that
+// depends on the order of its input, and it never trusts the old row that a source reports (R3).
+//
+// The value of a key is its line. A held value waits for the end of its transaction (R7) or of its window, and is
+// empty if it deletes the key.
+#include <utility>
+
+#include "base/check.h"
+#include "base/variants.h"
+#include "operators/weighted/debezium.h"
+#include "operators/weighted/operators.h"
+#include "operators/weighted/sender.h"
+#include "operators/weighted/weighted_operator.h"
+
+namespace rs::weighted {
+namespace {
+class UpsertSender final : public WeightedSender {
+ public:
+  explicit UpsertSender(const UpsertsToWeights& spec)
+      : WeightedSender(spec.input.program, spec.input.keys, std::nullopt), spec_(spec) {}
+
+ private:
+  bool put_row(const rows::RowBatch& batch, uint32_t row, std::string_view*, std::string* body) override {
+    if (spec_.window_end) put_sortable(batch.slots[*spec_.window_end][row].integer, body);
+    body->append(batch.slots[spec_.input.row][row].text());
+    return true;
+  }
+
+  const UpsertsToWeights& spec_;
+};
+
+class UpsertsOperator final : public WeightedOperator {
+ public:
+  UpsertsOperator(const UpsertsToWeights& spec, const StatefulContext& context)
+      : WeightedOperator(EpochInput::Order::kArrival, context),
+        spec_(spec),
+        is_debezium_(spec.input.messages && spec.input.messages->is_debezium),
+        current_(state_.values(Values::kCurrent)),
+        held_(state_.values(Values::kHeld)) {}
+
+ private:
+  using Entry = StateStore::Entry;
+
+  Steps apply_epoch() override {
+    const uint8_t controls = input_.controls();
+    holds_ = (controls & (kHold | kClear)) != 0 && !broken(Variant::kHeldChangesApplied);
+    if ((controls & (kDiscard | kClear)) != 0) co_await end_holding(false);
+    if ((controls & kClear) != 0) co_await scan(&current_, &UpsertsOperator::hold_deletion);
+    if (!spec_.first_row.empty() && input_.empty() && !current_.get({""})) replace({{""}, spec_.first_row});
+    co_await update_groups();
+    if ((controls & kRelease) != 0) co_await end_holding(true);
+    if (spec_.window_end || spec_.expiry_micros > 0) co_await follow_time();
+    if (spec_.emits_at_end && closed_.final) co_await scan(&current_, &UpsertsOperator::emit_final);
+  }
+
+  Steps update(Group key) override {
+    if (is_debezium_) line_.assign(current_.get(key).value_or(Entry()).value);
+    for (; input_.is_in(key); input_.pop()) {
+      const Change& change = input_.front();
+      if (change.weight < 0)
+        line_.clear();
+      else if (is_debezium_)
+        fail(replace_debezium_row(change.row, &line_));
+      else
+        line_.assign(change.row);
+      co_await pause();
+    }
+    if (spec_.window_end)
+      put_value(Values::kHeld,
+                {key, std::string_view(line_).substr(sizeof(int64_t)), read_sortable(line_) - spec_.update_micros});
+    else if (holds_)
+      put_value(Values::kHeld, {key, line_});
+    else
+      replace({key, line_, spec_.expiry_micros > 0 ? now_micros() + spec_.expiry_micros : StateStore::kNeverDue});
+  }
+
+  void replace(const Entry& next) {
+    const Entry old = current_.get(next.key).value_or(Entry());
+    if (old.value == next.value && (old.due == next.due || next.value.empty())) return;
+    if (old.value != next.value && !spec_.emits_at_end) {
+      const bool trusts_change = broken(Variant::kDeletionRespelled) && !next.value.empty();
+      if (!old.value.empty()) emit(trusts_change ? next.value : old.value, -1);
+      if (!next.value.empty()) emit(next.value, 1);
+    }
+    next.value.empty() ? erase_value(Values::kCurrent, next.key) : put_value(Values::kCurrent, next);
+  }
+
+  Steps scan(StateStore* store, void (UpsertsOperator::*visit)(const Entry&)) {
+    const std::function<void(const Entry&)> each = [this, visit](const Entry& entry) { (this->*visit)(entry); };
+    for (bool is_done = store->keys() == 0; !is_done;) {
+      const StatusOr<bool> step = store->scan_step(each);
+      fail(step.status());
+      is_done = step.value_or(true);
+      co_await pause_after_scan_step();
+    }
+  }
+  void hold_deletion(const Entry& entry) { put_value(Values::kHeld, {entry.key, ""}); }
+  void emit_final(const Entry& entry) { emit(entry.value, 1); }
+  void forget_held(const Entry& entry) { log_erasure(Values::kHeld, entry.key.bytes); }
+  void apply_held(const Entry& entry) {
+    replace(entry);
+    forget_held(entry);
+  }
+
+  Steps end_holding(bool applies) {
+    co_await scan(&held_, applies ? &UpsertsOperator::apply_held : &UpsertsOperator::forget_held);
+    held_.clear();
+  }
+
+  int64_t now_micros() const { return closed_.time_ns / 1000; }
+
+  // The result of a window that can no longer change is forgotten, but stays in the output.
+  Steps follow_time() {
+    const int64_t time = spec_.window_end ? closed_.progress.lowest() : now_micros();
+    while (const std::optional<Entry> due = held_.take_due(time)) {
+      RS_CHECK(spec_.window_end.has_value(), "only the results of windows are held until a time");
+      replace({due->key, due->value, due->due + spec_.update_micros});
+      erase_value(Values::kHeld, {line_.assign(due->key.bytes), due->key.hash});
+      co_await pause();
+    }
+    while (const std::optional<Entry> due = current_.take_due(time)) {
+      if (!spec_.window_end) emit(due->value, -1);
+      erase_value(Values::kCurrent, {line_.assign(due->key.bytes), due->key.hash});
+      co_await pause();
+    }
+  }
+
+  const UpsertsToWeights& spec_;
+  const bool is_debezium_;
+  StateStore &current_, &held_;
+  bool holds_ = false;  // In the present epoch.
+  std::string line_;
+};
+}  // namespace
+
+std::unique_ptr<Combiner> make_sender(const UpsertsToWeights& spec) {
+  return spec.input.messages ? make_message_sender(spec.input, true) : std::make_unique<UpsertSender>(spec);
+}
+
+std::unique_ptr<StatefulOperator> make_operator(const UpsertsToWeights& spec, const StatefulContext& context) {
+  return std::make_unique<UpsertsOperator>(spec, context);
+}
+}  // namespace rs::weighted

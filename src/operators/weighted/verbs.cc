@@ -1,0 +1,129 @@
+// The verbs on weighted rows. Nobody types them: the planner chooses them where rows can change.
+#include <algorithm>
+#include <type_traits>
+
+#include "base/error.h"
+#include "engine/graph.h"
+#include "operators/weighted/operators.h"
+#include "operators/weighted/state.h"
+
+namespace rs {
+namespace weighted {
+namespace {
+const StatsSpec& inner_of(const WeightedStats& spec) { return spec.stats; }
+const TopSpec& inner_of(const WeightedTop& spec) { return spec.top; }
+const over::OverSpec& inner_of(const WeightedOver& spec) { return spec.over; }
+const auto& inner_of(const auto& spec) { return spec.input; }
+
+std::vector<rows::Slot> with_slot(std::vector<rows::Slot> slots, std::optional<rows::Slot> slot) {
+  if (slot) slots.push_back(*slot);
+  return slots;
+}
+
+std::vector<rows::Slot> slots_of_input(const KeyedRows& input) {
+  return with_slot(with_slot(input.keys, input.row), input.weight);
+}
+
+bool is_valid_spec(const WeightedStats& spec) {
+  const auto can_delete = [](const Aggregation& each) { return each.is_valid() && !each.follows_order(); };
+  return std::ranges::all_of(spec.stats.aggregations, can_delete);
+}
+bool is_valid_spec(const WeightedOver& spec) { return over::is_valid(spec.over); }
+bool is_valid_spec(const auto&) { return true; }
+
+// The common base, by which a graph is known to have such verbs.
+struct TakesWeights {
+  virtual ~TakesWeights() = default;
+};
+
+template <class Spec>
+class WeightedVerb final : public VerbOf<Spec>, public TakesWeights {
+ public:
+  using VerbOf<Spec>::VerbOf;
+  using VerbOf<Spec>::options;
+
+  OperatorTraits traits() const override {
+    OperatorTraits traits = Spec::kTraits;
+    if (!has_key()) traits.one_task = "a stage without a key";
+    return traits;
+  }
+  RowInput row_input() const override {
+    return messages() != nullptr ? RowInput() : RowInput{&inner_of(options()).program, used_slots(options())};
+  }
+  Status check() const override {
+    if (!is_valid_spec(options())) return make_error(ErrorId::kStateDamaged, "a verb of the stored plan is malformed");
+    return rows::check_program(inner_of(options()).program, used_slots(options()));
+  }
+  std::unique_ptr<Combiner> make_combiner() const override { return make_sender(options()); }
+  std::unique_ptr<AggregateState> make_state() const override { return std::make_unique<WeightedState>(nullptr); }
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+    if constexpr (std::is_same_v<Spec, WeightedJoinInput>)
+      return OperatorSpec::make_stateful(context);
+    else
+      return make_operator(options(), context);
+  }
+
+ private:
+  const MessageFormat* messages() const {
+    if constexpr (requires { options().input.messages; })
+      if (options().input.messages) return &*options().input.messages;
+    return nullptr;
+  }
+  bool has_key() const {
+    const bool has_messages = messages() != nullptr;
+    return std::is_same_v<Spec, FinalRows> ? !has_messages : has_messages || !inner_of(options()).keys.empty();
+  }
+};
+}  // namespace
+
+std::vector<rows::Slot> used_slots(const WeightedStats& spec) { return with_slot(used_slots(spec.stats), spec.weight); }
+std::vector<rows::Slot> used_slots(const WeightedTop& spec) { return with_slot(used_slots(spec.top), spec.weight); }
+std::vector<rows::Slot> used_slots(const WeightedOver& spec) { return with_slot(used_slots(spec.over), spec.weight); }
+std::vector<rows::Slot> used_slots(const WeightsToUpserts& spec) { return slots_of_input(spec.input); }
+std::vector<rows::Slot> used_slots(const FinalRows& spec) { return slots_of_input(spec.input); }
+
+std::vector<rows::Slot> used_slots(const UpsertsToWeights& spec) {
+  return with_slot(slots_of_input(spec.input), spec.window_end);
+}
+
+std::vector<rows::Slot> used_slots(const WeightedJoinInput& spec) {
+  std::vector<rows::Slot> slots = spec.input.keys;
+  slots.insert(slots.end(), spec.input.carried.begin(), spec.input.carried.end());
+  return with_slot(with_slot(std::move(slots), spec.input.time), spec.weight);
+}
+
+template <class Spec>
+VerbPtr weighted_verb(Spec spec) {
+  return make_verb<WeightedVerb<Spec>>(std::move(spec));
+}
+template VerbPtr weighted_verb(WeightedStats);
+template VerbPtr weighted_verb(WeightedTop);
+template VerbPtr weighted_verb(WeightedOver);
+template VerbPtr weighted_verb(WeightedJoinInput);
+template VerbPtr weighted_verb(UpsertsToWeights);
+template VerbPtr weighted_verb(WeightsToUpserts);
+template VerbPtr weighted_verb(FinalRows);
+
+bool has_row_without_input(const Verb& verb) {
+  const auto* const total = options_of<WeightedStats>(verb);
+  const auto* const converter = options_of<UpsertsToWeights>(verb);
+  return (total != nullptr && total->stats.keys.empty()) || (converter != nullptr && !converter->first_row.empty());
+}
+
+bool has_weighted_verb(const Graph& graph) {
+  const auto sends_weights = [](const OutputSpec& output) {
+    return dynamic_cast<const TakesWeights*>(output.combine.get()) != nullptr;
+  };
+  return std::ranges::any_of(graph.tasks,
+                             [&](const TaskSpec& task) { return std::ranges::any_of(task.outputs, sends_weights); });
+}
+}  // namespace weighted
+
+OperatorDescriptor describe_weighted() {
+  using namespace weighted;  // NOLINT(google-build-using-namespace)
+  return {.decoders = {decoder_of<WeightedVerb<WeightedStats>>(), decoder_of<WeightedVerb<WeightedTop>>(),
+                       decoder_of<WeightedVerb<WeightedOver>>(), decoder_of<WeightedVerb<WeightedJoinInput>>(),
+                       decoder_of<WeightedVerb<UpsertsToWeights>>(), decoder_of<WeightedVerb<WeightsToUpserts>>(),
+                       decoder_of<WeightedVerb<FinalRows>>()}};
+}
+}  // namespace rs

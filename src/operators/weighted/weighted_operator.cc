@@ -1,0 +1,159 @@
+#include "operators/weighted/weighted_operator.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/variants.h"
+#include "engine/spill/scratch.h"
+#include "format/text/field.h"
+#include "rows/value/convert.h"
+
+namespace rs::weighted {
+namespace {
+constexpr size_t kMostLoggedBytes = size_t{4} << 20;
+}  // namespace
+
+WeightedOperator::WeightedOperator(EpochInput::Order order, const StatefulContext& context)
+    : input_(order, context.scratch),
+      state_(context.scratch),
+      scratch_(context.scratch),
+      out_(context.chain),
+      most_logged_bytes_(std::min(kMostLoggedBytes, scratch_ != nullptr ? scratch_->buffer_bytes() : SIZE_MAX)),
+      differences_(context.scratch),
+      difference_(&differences_) {}
+
+void WeightedOperator::chunk(size_t, Chunk chunk) {
+  RS_CHECK(chunk.kind == PayloadKind::kEntries, "a sender has made entries of the rows");
+  open_.push_back(std::move(chunk));
+}
+
+void WeightedOperator::seal() {
+  RS_CHECK(!epoch_ || (wants_another_part_ && open_.empty()), "one epoch is applied at a time");
+  closing_ = std::exchange(open_, {});
+  out_.clear_changes();
+  logged_bytes_ = 0;
+}
+
+StatusOr<bool> WeightedOperator::run(const ClosedEpoch& closed, io::Wake* wake) {
+  work_ = 0;
+  if (epoch_) {
+    std::exchange(paused_, nullptr).resume();
+  } else {
+    const bool is_last_part = !closed.partial || broken(Variant::kEmitsEachPart);
+    RS_RETURN_IF_ERROR(input_.add(std::exchange(closing_, {}), is_last_part));
+    if (!is_last_part) return true;
+    closed_ = closed;
+    epoch_.emplace(apply_epoch());
+  }
+  const bool is_done = epoch_->await_ready();
+  RS_CHECK(is_done || paused_, "an epoch suspends only in pause()");
+  // A failed read makes a key seem absent, so its error comes before any other.
+  RS_RETURN_IF_ERROR(input_.status());
+  RS_RETURN_IF_ERROR(state_.make_room());
+  RS_RETURN_IF_ERROR(differences_.make_room());
+  RS_RETURN_IF_ERROR(status_);
+  wants_another_part_ = !is_done && logged_bytes_ >= most_logged_bytes_;
+  if (is_done) {
+    RS_CHECK(input_.empty() && !has_differences_, "the epoch has been applied whole");
+    epoch_.reset();
+    input_.clear();
+  }
+  return out_.end_step(is_done || wants_another_part_, closed.epoch, wake);
+}
+
+bool WeightedOperator::ends_step() {
+  fail(state_.make_room());
+  fail(differences_.make_room());
+  return !status_.ok() || work_ >= kWorkOfStep || out_.is_step_full() || logged_bytes_ >= most_logged_bytes_;
+}
+
+WeightedOperator::Pause WeightedOperator::pause_after_scan_step() {
+  work_ = kWorkOfStep - 1;
+  return pause();
+}
+
+Steps WeightedOperator::update_groups() {
+  while (!input_.empty()) {
+    const Group group(group_.assign(input_.front().group.bytes), input_.front().group.hash);
+    co_await update(group);
+    co_await pause();
+  }
+}
+
+void WeightedOperator::fail_negative_count(std::string_view typed_values) {
+  if (broken(Variant::kNegativeCountIgnored)) return;
+  fail(make_error(ErrorId::kNegativeCount, "a row was deleted more often than it was inserted",
+                  {{"row", shown_values(typed_values)},
+                   {"next", "make each deletion repeat the values of its insertion, and start over with --fresh"}}));
+}
+
+std::string* WeightedOperator::log_entry(size_t bytes) {
+  constexpr size_t kFramingBytes = 4;
+  logged_bytes_ += bytes + kFramingBytes;
+  return out_.entry();
+}
+
+void WeightedOperator::add_row(const Group& group, std::string_view row, int64_t weight) {
+  if (add_row_unchecked(group, row, weight) < 0) fail_negative_count(typed_part(row));
+}
+
+int64_t WeightedOperator::add_row_unchecked(const Group& group, std::string_view row, int64_t weight) {
+  put_rows_entry(group.bytes, row, weight, log_entry(group.bytes.size() + row.size()));
+  return state_.rows().add(group, row, weight);
+}
+
+void WeightedOperator::put_value(Values values, const StateStore::Entry& entry) {
+  if (!broken(Variant::kHeldChangesNotLogged) || values != Values::kHeld)
+    put_value_entry(values, entry, log_entry(entry.key.bytes.size() + entry.value.size()));
+  state_.values(values).put(entry.key, entry.value, entry.due);
+}
+
+void WeightedOperator::erase_value(Values values, const StateStore::Key& key) {
+  log_erasure(values, key.bytes);
+  state_.values(values).erase(key);
+}
+
+void WeightedOperator::log_erasure(Values values, std::string_view key) {
+  put_erasure_entry(values, key, log_entry(key.size()));
+}
+
+void WeightedOperator::emit(std::string_view line, int64_t weight) {
+  constexpr size_t kLongestWeight = 24;
+  char* const begin = out_.line().append(line).append("i:").room(kLongestWeight);
+  out_.line().added(static_cast<size_t>(std::to_chars(begin, begin + kLongestWeight, weight).ptr - begin));
+  out_.end_line();
+}
+
+void WeightedOperator::add_difference(std::string_view line, int64_t weight) {
+  has_differences_ = true;
+  differences_.add({"", 0}, line, weight);
+}
+
+Steps WeightedOperator::emit_differences() {
+  if (!has_differences_) co_return;
+  const Group all("", 0);
+  for (int pass = 0; pass < 2; ++pass) {
+    for (difference_.seek(all, ""); difference_.is_valid(); difference_.next()) {
+      if ((difference_.count() < 0) == (pass == 0)) emit(difference_.row(), difference_.count());
+      co_await pause();
+    }
+  }
+  differences_.clear(all);
+  has_differences_ = false;
+}
+
+std::string shown_values(std::string_view typed_values) {
+  std::string text;
+  rows::Arena arena;
+  if (typed_values.ends_with('\t')) typed_values.remove_suffix(1);
+  for (const absl::string_view cell : absl::StrSplit(std::string(typed_values), '\t')) {
+    const rows::Value value = rows::read_typed({cell.data(), cell.size()}, &arena).value_or(rows::Value());
+    text.append(text.empty() ? "" : ", ").append(value.is_null() ? "null" : rows::to_text(value, &arena));
+  }
+  return shown_line(text);
+}
+}  // namespace rs::weighted

@@ -1,0 +1,96 @@
+// The base of the operators on weighted rows (docs/design/0073-changes.md). It gathers a whole epoch, runs the
+// operator's coroutine in steps, and logs each change that this makes to the state.
+#pragma once
+#include <coroutine>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/operator_spec.h"
+#include "engine/stateful_operator.h"
+#include "operators/join/epoch_output.h"
+#include "operators/weighted/epoch_input.h"
+#include "operators/weighted/state.h"
+#include "operators/weighted/steps.h"
+
+namespace rs::weighted {
+class WeightedOperator : public StatefulOperator {
+ public:
+  WeightedOperator(EpochInput::Order order, const StatefulContext& context);
+
+  void chunk(size_t in, Chunk chunk) final;
+  void discard() final { open_.clear(); }
+  void seal() final;
+  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) final;
+  bool wants_another_part() const final { return wants_another_part_; }
+  const std::vector<Chunk>& changes() const final { return out_.changes(); }
+  AggregateState* state() final { return &state_; }
+  bool finals_follow_from_state() const final { return false; }
+
+ protected:
+  using Group = OrderedStore::Group;
+  using Cursor = OrderedStore::Cursor;
+  // Awaiting it lets the state spill, and suspends the epoch if its step is over or an error has occurred.
+  struct Pause {
+    bool await_ready() const { return ++owner->work_ % kWorkBetweenChecks != 0 || !owner->ends_step(); }
+    void await_suspend(std::coroutine_handle<> paused) const { owner->paused_ = paused; }
+    void await_resume() const {}
+
+    WeightedOperator* owner = nullptr;
+  };
+
+  virtual Steps apply_epoch() { return update_groups(); }
+  Steps update_groups();
+  // Pops all changes of the group. Its bytes last until the coroutine ends.
+  virtual Steps update(Group group) = 0;
+  // The values of a row of the input, for messages.
+  virtual std::string_view typed_part(std::string_view row) const { return row; }
+
+  // A loop awaits this in each round, and holds no view into the state when it does.
+  Pause pause() { return {this}; }
+  Pause pause_after_scan_step();
+  void fail(const Status& why) { status_.Update(why); }
+  void fail_negative_count(std::string_view typed_values);
+
+  // These change the state, and log that. A negative count fails the job (R4).
+  void add_row(const Group& group, std::string_view row, int64_t weight);
+  int64_t add_row_unchecked(const Group& group, std::string_view row, int64_t weight);  // Returns the new count.
+  void put_value(Values values, const StateStore::Entry& entry);
+  void erase_value(Values values, const StateStore::Key& key);
+  void log_erasure(Values values, std::string_view key);
+
+  // `line` is a typed line whose last value, which is the weight, is missing after its tab.
+  void emit(std::string_view line, int64_t weight);
+  // Collects lines whose weights may cancel, until emit_differences().
+  void add_difference(std::string_view line, int64_t weight);
+  Steps emit_differences();
+
+  EpochInput input_;
+  WeightedState state_;
+  ClosedEpoch closed_;
+  Scratch* const scratch_;
+
+ private:
+  static constexpr uint64_t kWorkBetweenChecks = 32, kWorkOfStep = 1 << 17;
+
+  bool ends_step();
+  std::string* log_entry(size_t bytes);
+
+  std::vector<Chunk> open_, closing_;
+  joins::EpochOutput out_;
+  const size_t most_logged_bytes_;  // Of one part.
+  size_t logged_bytes_ = 0;
+  uint64_t work_ = 0;  // The pauses in this step.
+  bool wants_another_part_ = false;
+  Status status_;
+  std::string group_;
+  OrderedStore differences_;
+  Cursor difference_;
+  bool has_differences_ = false;
+  std::optional<Steps> epoch_;
+  std::coroutine_handle<> paused_;
+};
+
+std::string shown_values(std::string_view typed_values);  // The values of a typed line, for messages.
+}  // namespace rs::weighted

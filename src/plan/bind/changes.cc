@@ -1,0 +1,209 @@
+#include "plan/bind/changes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/changes.h"
+#include "operators/join/dedup_within.h"
+#include "operators/reshape/reshape.h"
+#include "operators/stats/plan.h"
+#include "operators/weighted/plan.h"
+#include "plan/syntax/spelling.h"
+
+namespace rs {
+namespace {
+constexpr const char* kWeightColumn = "weight";
+
+bool has_changes(const SourceSpec& source) { return source.settings.contains("changes"); }
+bool upserts_by_default(const SinkSpec& sink) { return sink.connector().takes_rows && !sink.settings.contains("mode"); }
+
+// Earlier releases gave such a stage each change as a new row, and that may be just what the job means.
+bool takes_replacing_rows(const StageSpec& stage) {
+  const std::optional<VerbType> type = stage.type();
+  return !type || type == VerbType::kSplit || type == VerbType::kExpiry || type == VerbType::kSort ||
+         type == VerbType::kPivot;
+}
+
+std::vector<std::string> key_of_source(const SourceSpec& source) {
+  if (source.settings.contains("key")) return absl::StrSplit(source.settings.at("key"), ',');
+  return source.table ? source.table->unique : std::vector<std::string>();
+}
+
+Status bind_weight_column(RowBuilder* rows) {
+  const StatusOr<RowColumn> column = rows->find(kWeightColumn);
+  if (!column.ok())
+    return make_error(ErrorId::kNoColumn, "changes=weights needs a column `weight`, which the source lacks",
+                      {{"next", "add it, with 1 for an insertion and -1 for a deletion"}});
+  rows->set_weight(
+      rows->compute(rows::call_expression("change_weight", {rows::column_expression(column->slot, column->name)})));
+  return reshape::plan_drop({.argv = {}, .arguments = kWeightColumn}, rows).status();
+}
+
+StatusOr<VerbPtr> plan_source_upserts(const SourceSpec& source, bool emits_changes, RowBuilder* rows) {
+  const bool has_envelope = has_change_messages(source);
+  const bool is_debezium = change_format_of(source.settings) == ChangeFormat::kDebezium;
+  const std::vector<std::string> key = key_of_source(source);
+  if (key.empty() && !has_envelope)
+    return make_error(ErrorId::kBadSource, "changes=" + source.settings.at("changes") + " needs the key of the rows",
+                      {{"next", "add key=COLUMN,... after the source"}});
+  if ((has_envelope || is_debezium) && source.format != TableFormat::kJson)
+    return make_error(ErrorId::kBadSource, "these changes are not CSV", {{"next", "write json: before the source"}});
+  weighted::UpsertsToWeights spec{.input = {}, .emits_at_end = !emits_changes};
+  for (const std::string& name : key) {
+    RS_ASSIGN_OR_RETURN(column, rows->find(name));
+    if (!has_envelope && !is_debezium) spec.input.keys.push_back(column.slot);
+  }
+  if (has_envelope || is_debezium)
+    spec.input.messages = {has_envelope, is_debezium, is_debezium ? key : std::vector<std::string>()};
+  return weighted::plan_upserts(std::move(spec), rows);
+}
+
+void drop_deletions(RowBuilder* rows) {
+  rows->add_step(rows::Filter{weighted::compare_weight(">=", *rows)});
+  rows->set_weight(std::nullopt);
+}
+
+bool contains_names(const std::vector<std::string>& all, const std::vector<std::string>& names) {
+  return std::ranges::all_of(names, [&](const std::string& name) { return std::ranges::count(all, name) > 0; });
+}
+}  // namespace
+
+bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan, const LogicalNode& node,
+                                     bool follows_expiry) {
+  const bool has_changing_source = has_changes(job.source) || std::ranges::any_of(job.joined, has_changes);
+  // The flag says that a result can have passed a stage which its replacement does not pass.
+  return plan.on_any_path(node, [&](const LogicalNode& later, size_t, bool* can_vanish) -> std::optional<bool> {
+    using enum VerbType;
+    if (later.is_sink())
+      return later.sink.settings.contains("changes") ||
+             (*can_vanish && !follows_expiry && upserts_by_default(later.sink));
+    if (takes_replacing_rows(later.stage)) return false;
+    const VerbType type = later.stage.type().value();
+    if (type == kAggregate) return !has_ordered_aggregate(later.stage.arguments);
+    if (type == kWindow || type == kTop || type == kJoin || type == kOver) return true;
+    if ((type == kDedup && has_within_clause(later.stage.arguments)) || (type == kUnion && has_changing_source))
+      return true;
+    *can_vanish |= type == kFilter;
+    return std::nullopt;
+  });
+}
+
+bool reaches_replacing_rows(const LogicalPlan& plan, const LogicalNode& node) {
+  return plan.on_any_path(node, [](const LogicalNode& later, size_t, bool*) -> std::optional<bool> {
+    if (later.is_sink()) return !later.sink.settings.contains("changes") && !upserts_by_default(later.sink);
+    if (takes_replacing_rows(later.stage)) return true;
+    return verb_of_stage(later.stage)->traits.stateful ? std::optional(false) : std::nullopt;
+  });
+}
+
+Status bind_source_changes(const SourceSpec& source, bool emits_changes, RowBuilder* rows, LogicalNode* node) {
+  const ChangeFormat format = change_format_of(source.settings);
+  if (format == ChangeFormat::kNone && source.settings.contains("key"))
+    return make_error(ErrorId::kBadSource,
+                      "key= after a source needs changes=", {{"next", "add changes=upserts, or remove key="}});
+  if (format == ChangeFormat::kNone && !source.connector().gives_rows) return Ok();
+  if (rows->revision < kChangesRevision)
+    return make_error(ErrorId::kBadSource, "a job under the rules of an older version cannot read changes",
+                      {{"next", "start a new job, on a cluster after upgrading all nodes"}});
+  if (source.format == TableFormat::kNone)
+    return make_error(ErrorId::kBadSource, "changes= needs rows, not plain lines",
+                      {{"next", "write json: or csv: before the source"}});
+  if (source.connector().gives_rows && format != ChangeFormat::kNone && format != ChangeFormat::kUpserts)
+    return make_error(ErrorId::kBadSource, source.scheme + ": reports its own changes", {{"next", "write changes=on"}});
+  if (format == ChangeFormat::kNone) {
+    node->converter = weighted::plan_final_rows({{.messages = weighted::MessageFormat{.has_envelope = true}}}, rows);
+  } else if (format == ChangeFormat::kWeights) {
+    RS_RETURN_IF_ERROR(bind_weight_column(rows));
+    if (!emits_changes) node->converter = weighted::plan_final_rows({}, rows);
+  } else {
+    RS_ASSIGN_OR_RETURN(converter, plan_source_upserts(source, emits_changes, rows));
+    node->converter = std::move(converter);
+  }
+  Edge& edge = node->output;
+  edge.has_weights = emits_changes && format != ChangeFormat::kNone;
+  if (!edge.has_weights) rows->set_weight(std::nullopt);
+  if (edge.has_weights) edge.updated_at = edge.deleted_at = "changes=" + source.settings.at("changes");
+  if (std::vector<std::string> key = key_of_source(source); !key.empty()) edge.unique_key = std::move(key);
+  return Ok();
+}
+
+Status drop_weights(const Edge& edge, const std::string& subject, const std::string& next, RowBuilder* rows) {
+  RS_CHECK(edge.has_weights && rows->weight(), "the rows have weights");
+  if (!edge.deleted_at.empty())
+    return make_error(
+        ErrorId::kNeedsRetractions,
+        absl::StrCat("after `", edge.deleted_at, "` rows can be deleted, but ", subject, " cannot take a row back"),
+        {{"next", next}});
+  drop_deletions(rows);
+  return Ok();
+}
+
+StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuilder* rows) {
+  const ChangeFormat format = change_format_of(sink.settings);
+  const bool takes_deletions = sink.connector().takes_deletions;
+  if (format != ChangeFormat::kNone && rows->revision < kChangesRevision)
+    return make_error(ErrorId::kBadSink, "a job under the rules of an older version cannot write changes",
+                      {{"next", "start a new job, on a cluster after upgrading all nodes"}});
+  if (format == ChangeFormat::kWeights) {
+    if (rows->has_column(kWeightColumn))
+      return make_error(ErrorId::kBadSink, "changes=weights adds the column `weight`, but the rows already have one",
+                        {{"next", "give that column another name: rename NEW = weight"}});
+    if (edge.has_weights) rows->add_step(rows::Filter{weighted::compare_weight("!=", *rows)});
+    const rows::Slot weight = edge.has_weights ? rows->weight().value()
+                                               : rows->compute(rows::constant_expression(rows::Value::of_integer(1)));
+    rows->set({.name = kWeightColumn, .slot = weight, .type = rows::Type::kInteger});
+    rows->set_weight(std::nullopt);
+    return false;
+  }
+  const bool deletes = edge.has_weights && takes_deletions && !sink.settings.contains("mode") &&
+                       (sink.connector().takes_rows || !edge.deleted_at.empty());
+  if (format == ChangeFormat::kNone && !deletes) {
+    if (edge.has_weights) drop_deletions(rows);
+    return false;
+  }
+  if (!takes_deletions || sink.settings.contains("mode"))
+    return make_error(ErrorId::kBadSink, "changes=upserts needs a sink that replaces and deletes rows",
+                      {{"next", "write changes=weights, or use postgres: or kafka:"}});
+  if (!sink.json || (sink.settings.contains("key") && sink.settings.at("key") == "none"))
+    return make_error(ErrorId::kNeedsRetractions, "to replace and delete rows, a topic needs records with keys",
+                      {{"next", "write json: before the sink and omit key=none, or add changes=weights"}});
+  return true;
+}
+
+StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot json, const Edge& edge,
+                                 RowBuilder* rows, LogicalNode* sink) {
+  if (key.empty() && !edge.unique_key)
+    return make_error(
+        ErrorId::kNeedsRetractions,
+        absl::StrCat("to replace and delete rows, the sink needs their key",
+                     edge.key_lost_at.empty() ? "" : ", which `" + edge.key_lost_at + "` drops or changes"),
+        {{"next", "add key=COLUMN,... after the sink, or changes=weights"}});
+  const auto text = [](std::string_view sign) { return rows::constant_expression(rows::Value::of_text(sign)); };
+  rows::Expression sign = text("+");
+  if (edge.has_weights) {
+    std::vector<rows::Slot> slots;
+    for (const std::string& name : key) {
+      RS_ASSIGN_OR_RETURN(column, rows->find(name));
+      slots.push_back(column.slot);
+    }
+    sink->converter = weighted::plan_sink_rows(std::move(slots), json, rows);
+    json = rows->columns().at(0).slot;
+    sign = rows::call_expression("", {weighted::compare_weight(">", *rows), text("+"), text("-")});
+    sign.nodes.back().kind = rows::Node::Kind::kCase;
+  }
+  return rows->compute(rows::call_expression("||", {sign, rows::column_expression(json, "row")}));
+}
+
+// A left row has at most one match if the join names the whole key of the right input.
+void follow_join_key(const Edge& left, const Edge& right, const RowBuilder& rows, Edge* edge) {
+  if (!left.has_unique_rows() || !right.has_unique_rows()) return;
+  std::vector<std::string> key = left.unique_key.value();
+  if (!contains_names(rows.changes.join_keys[1], right.unique_key.value())) return;
+  edge->unique_key = std::move(key);
+  edge->key_lost_at.clear();
+}
+}  // namespace rs

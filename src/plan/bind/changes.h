@@ -1,0 +1,32 @@
+// Decides where the rows of a job have weights, and binds the ends at which they begin and end
+// (docs/design/0073-changes.md).
+#pragma once
+#include <string>
+
+#include "operators/table/row_builder.h"
+#include "plan/logical_plan.h"
+
+namespace rs {
+// True if a later stage or sink would be wrong unless this stage deletes the results that it replaces.
+bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan, const LogicalNode& node,
+                                     bool follows_expiry);
+// True if a program or a sink gets the stage's results as rows that replace earlier ones.
+bool reaches_replacing_rows(const LogicalPlan& plan, const LogicalNode& node);
+
+// If the source has changes=, or its lines are messages, turns them into weighted rows, or into final rows unless the
+// job `emits_changes`. Sets the converter of the node, and the key and the weights of its edge.
+Status bind_source_changes(const SourceSpec& source, bool emits_changes, RowBuilder* rows, LogicalNode* node);
+
+// Drops the deletions and the weights, which leaves rows that replace earlier ones. If a row of the edge can vanish
+// without a replacement, it fails with kNeedsRetractions instead. `subject` is what would take the rows.
+Status drop_weights(const Edge& edge, const std::string& subject, const std::string& next, RowBuilder* rows);
+
+// Prepares the rows for a sink: as a column, as lines with signs, or by drop_weights(). Returns true for the second.
+StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuilder* rows);
+// Returns the slot of the JSON line with its sign. Sets the converter of the sink if the rows have weights.
+StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot json, const Edge& edge,
+                                 RowBuilder* rows, LogicalNode* sink);
+
+// Sets the unique key of the weighted rows of a join. `rows` describes them.
+void follow_join_key(const Edge& left, const Edge& right, const RowBuilder& rows, Edge* edge);
+}  // namespace rs

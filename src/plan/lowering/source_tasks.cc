@@ -1,0 +1,51 @@
+#include "plan/lowering/source_tasks.h"
+
+#include <algorithm>
+
+#include "connectors/external/external.h"
+#include "plan/bind/table_records.h"
+#include "plan/lowering/carried_partitions.h"
+#include "plan/lowering/time_flow.h"
+#include "plan/table/ends.h"
+
+namespace rs {
+bool keeps_clock(const LogicalPlan& plan, const LogicalNode& node) {
+  return plan.on_any_path(node, [&](const LogicalNode& next, size_t side, bool*) -> std::optional<bool> {
+    if (next.is_stateless()) return std::nullopt;
+    return next.timed && TimeFlow::needs_clock(node.output.ends, plan.input_of(next, side), next.timed->uses.at(side));
+  });
+}
+
+// A stateless first stage with a written parallelism decides how many tasks read. With a clock, one task reads all
+// of a file (T1), and the pacer reads all of a stream. Tasks read their own partitions (E20) only if every input is
+// partitioned. They share a rate only with a state, whose rate may differ between starts.
+uint32_t count_source_tasks(const JobSpec& job, const LogicalPlan& plan, const std::vector<ResolvedInput>& inputs,
+                            const PlanOptions& options, const ClusterOptions* cluster) {
+  if (options.sources > 0) return options.sources;
+  size_t most = 1, partitioned = 0;
+  for (size_t input = 0; input < job.inputs(); ++input) {
+    const SourceSpec& source = job.source_of(input);
+    const ResolvedInput& found = inputs.at(input);
+    partitioned += source.connector().partitioned ? 1 : 0;
+    const bool file_on_stdin = source.is_stdin() && !found.files.empty();
+    const bool pinned = keeps_clock(plan, plan.nodes[input]) && !source.connector().partitioned;
+    const TableAccess access = table_access(job, input, found.files);
+    if (access == TableAccess::kColumnar ? pinned : found.packed || access == TableAccess::kInOrder) return 1;
+    if (!(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
+    // One task reports to a stream whether all partitions have arrived there.
+    if (job.revision >= kTimeRevision && options.plans_partitions &&
+        lists_partitions({.connector = source.scheme, .endless = source.unbounded()}) &&
+        (partitions_reach_stream(plan, plan.nodes[input]) ||
+         (!source.connector().partitioned && partitions_reach_clock(plan, plan.nodes[input]))))
+      return 1;
+    const uint32_t partitions = source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : 0;
+    most = std::max<size_t>(most, pinned ? found.files.size() : partitions > 0 ? partitions : kMaxParallel);
+  }
+  if (partitioned > 0 && (partitioned < job.inputs() || (options.rate > 0 && !options.state))) return 1;
+  if (cluster && (cluster->classic || cluster->rate > 0)) return 1;
+  const bool written = !job.stages.empty() && job.stages[0].parallel != 0 && !job.stages[0].by_default &&
+                       job.stages[0].parallel_most == 0;  // Source tasks are never rescaled.
+  const uint32_t wanted = written && plan.stage(0).is_stateless() ? job.stages[0].parallel : options.cores;
+  return static_cast<uint32_t>(std::min<size_t>(wanted, most));
+}
+}  // namespace rs
