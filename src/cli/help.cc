@@ -14,6 +14,7 @@
 #include "cli/connector_help.h"
 #include "cli/exit_codes.h"
 #include "cli/help_branches_page.h"
+#include "cli/help_changes_page.h"
 #include "cli/help_client_pages.h"
 #include "cli/help_connections_page.h"
 #include "cli/help_job_pages.h"
@@ -40,13 +41,13 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,    kSqlPage,      kSubmitPage,      kJobsPage,       kTapPage,       kResumePage,  kUpdatePage,
-    kWaitPage,   kDlqPage,      kPipelinePage,    kConnectorsPage, kVerbsPage,     kRowsPage,    kExpressionsPage,
-    kTimePage,   kBranchesPage, kConnectionsPage, kTablesPage,     kOperatorsPage, kJobFilePage, kStatePage,
-    kSparkPage,  kNodePage,     kNodeRunPage,     kNodeConfigPage, kMachinesPage,  kHttpsPage,   kUiPage,
-    kStatusPage, kConfigPage,   kLogsPage,        kGrepPage,       kFsPage,        kStreamPage,  kShellPage,
-    kDevPage,    kExplainPage,  kCompletionPage,  kVersionPage,    kExitPage,      kErrorsPage,  kSchemaPage,
-    kManPage};
+    kRunPage,    kSqlPage,      kSubmitPage,   kJobsPage,        kTapPage,        kResumePage,    kUpdatePage,
+    kWaitPage,   kDlqPage,      kPipelinePage, kConnectorsPage,  kVerbsPage,      kRowsPage,      kExpressionsPage,
+    kTimePage,   kBranchesPage, kChangesPage,  kConnectionsPage, kTablesPage,     kOperatorsPage, kJobFilePage,
+    kStatePage,  kSparkPage,    kNodePage,     kNodeRunPage,     kNodeConfigPage, kMachinesPage,  kHttpsPage,
+    kUiPage,     kStatusPage,   kConfigPage,   kLogsPage,        kGrepPage,       kFsPage,        kStreamPage,
+    kShellPage,  kDevPage,      kExplainPage,  kCompletionPage,  kVersionPage,    kExitPage,      kErrorsPage,
+    kSchemaPage, kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");

@@ -43,7 +43,7 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to->compiled = {.job = *std::move(line)};
   } else {
     Query to_run = query;
-    to_run.emits_changes = run.emit_changes;
+    to_run.emits_changes = !options.emit.empty();
     RS_ASSIGN_OR_RETURN(compiled, compile_query(to_run, sources_of_command(to->command, options, console, backend)));
     to->compiled = std::move(compiled);
   }

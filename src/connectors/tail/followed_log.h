@@ -19,6 +19,7 @@ struct TailContext {
   std::function<void(const std::string&)> note;  // Tells the user.
   LogSearch::IsOpen is_open;                     // Whether any log has this file open.
   std::unique_ptr<const Multiline> multiline = nullptr;
+  bool ends_when_idle = false;  // The source has until=idle.
   int64_t now_ns = 0;
   uint32_t next_number = 0;          // For the next new file.
   uint64_t acknowledged_splits = 0;  // No split below this number is needed again.
@@ -42,7 +43,8 @@ class FollowedLog {
     std::string_view text;         // In the context's buffer.
   };
   StatusOr<Lines> peek();
-  bool is_behind() const;  // It may have lines that have not been read.
+  bool is_behind() const;         // It may have lines that have not been read.
+  bool has_unread_bytes() const;  // The same, but an unfinished line or record counts too.
   void close_finished();
   bool is_abandoned() const;  // The name has long been gone, and no file is needed any more.
   std::string place(FollowedFile& file, uint64_t offset) const;

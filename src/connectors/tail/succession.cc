@@ -40,7 +40,8 @@ std::string FollowedLog::place(FollowedFile& file, uint64_t offset) const {
 StatusOr<std::string_view> FollowedLog::read(FollowedFile& file) {
   RS_CHECK(file.queued && !file.wanted, "a file is read when its place in the log is known");
   const bool over = &file != present_ && is_quiet(file, &file != &files_.back() ? kLingerNs : kAbandonNs);
-  const bool finish = (file.finishing || over) && file.mark.stage != FileStage::kContinued;
+  const bool is_last_chance = context_.ends_when_idle && is_quiet(file, kQuietNs);
+  const bool finish = (file.finishing || over || is_last_chance) && file.mark.stage != FileStage::kContinued;
   // The file that continues this one has its last record too.
   const bool quiet = is_quiet(file, Multiline::kQuietNs) && file.mark.stage != FileStage::kContinued;
   const StatusOr<std::string_view> lines =
@@ -80,6 +81,12 @@ StatusOr<FollowedLog::Lines> FollowedLog::peek() {
 bool FollowedLog::is_behind() const {
   return std::ranges::any_of(files_,
                              [](const FollowedFile& file) { return file.queued && (file.wanted || !file.at_end()); });
+}
+
+bool FollowedLog::has_unread_bytes() const {
+  return is_behind() || std::ranges::any_of(files_, [](const FollowedFile& file) {
+           return !file.is_blank() && (!file.queued || (file.text() != nullptr && file.mark.size > file.mark.read));
+         });
 }
 
 // The next file waits a little, so that late lines keep their order. False: not yet.

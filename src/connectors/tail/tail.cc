@@ -115,6 +115,7 @@ Tail::Tail(const Graph& graph, const std::vector<TailEpoch>& epochs, io::Directo
            std::function<void(const std::string&)> note)
     : graph_(graph), context_{directory, graph.read_line_bytes, std::move(note)} {
   context_.multiline = Multiline::of(graph.source.multiline);
+  context_.ends_when_idle = graph.source.config == kUntilIdle;
   context_.is_open = [this](const io::FileStat& stat) {
     return std::ranges::any_of(logs_, [&](auto& log) {
       return std::ranges::any_of(log.second.files(), [&](const FollowedFile& file) { return file.is(stat); });

@@ -12,6 +12,8 @@
 #include "engine/graph.h"
 
 namespace rs {
+constexpr std::string_view kUntilIdle = "idle";  // The value of until=, which is also the `config` of the source.
+
 // Fills in the head of a file that a job is to follow, so that it is recognized before any epoch is recorded.
 Status note_head(InputFile* file, io::Directory* directory);
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "base/check.h"
 #include "base/error.h"
@@ -18,7 +19,14 @@ constexpr int64_t kStalledLookNs = 10 * kMillisecond;  // Logs are watched also 
 class TailSource final : public Source {
  public:
   explicit TailSource(const SourceContext& context)
-      : context_(context), multiline_(Multiline::of(context.graph.source.multiline)) {}
+      : context_(context), multiline_(Multiline::of(context.graph.source.multiline)) {
+    if (context.graph.source.config != kUntilIdle) return;
+    std::shared_ptr<void> own;
+    std::shared_ptr<void>& place = context.shared != nullptr ? (*context.shared)["tail until=idle"] : own;
+    if (place == nullptr) place = std::make_shared<Ending>();
+    ending_ = std::static_pointer_cast<Ending>(place);
+    ending_->unread.insert(context.input);
+  }
 
   SourceTraits traits() const override { return {.sequential = true}; }
 
@@ -42,9 +50,12 @@ class TailSource final : public Source {
   }
 
   StatusOr<Offer> poll(const Demand& demand) override {
+    if (ending_ && ending_->unread.empty()) return Offer{.kind = Offer::Kind::kEnd};
     const auto watermark_of = [&demand](const std::string& log) { return demand.watermark_of(0, hash64(log)); };
     RS_ASSIGN_OR_RETURN(whole, demand.watermark_of ? tail().peek(watermark_of) : tail().peek());
     silent_ = whole.empty();
+    if (ending_) note_progress();
+    if (ending_ && ending_->unread.empty()) return Offer{.kind = Offer::Kind::kEnd};
     if (silent_) return Offer{.kind = Offer::Kind::kRetry};
     const std::string_view lines = first_lines(joined(whole), demand.lines);
     const Split split = tail().consume(whole.substr(0, lines.size()), demand.number);
@@ -90,6 +101,19 @@ class TailSource final : public Source {
   }
 
  private:
+  // The inputs of a job that have until=idle end together, so that no stage learns of an end while rows still come.
+  struct Ending {
+    std::set<size_t> unread;  // The inputs that had bytes left at their last poll.
+  };
+
+  void note_progress() {
+    const auto has_bytes = [](const auto& log) { return log.second.has_unread_bytes(); };
+    if (silent_ && std::ranges::none_of(tail().logs(), has_bytes))
+      ending_->unread.erase(context_.input);
+    else
+      ending_->unread.insert(context_.input);
+  }
+
   Tail& tail() {
     RS_CHECK(tail_.has_value(), "only the pacer reads followed logs, and it restores them first");
     return *tail_;
@@ -107,9 +131,19 @@ class TailSource final : public Source {
   const std::unique_ptr<const Multiline> multiline_;
   std::string joined_;
   std::optional<Tail> tail_;
+  std::shared_ptr<Ending> ending_;         // It is null without until=idle.
   bool silent_ = false;                    // The last poll found no line.
   std::map<uint64_t, std::string> texts_;  // The recorded lines of small splits that are not acknowledged, by number.
 };
+
+Status check_until(std::string_view value) {
+  if (value == kUntilIdle) return Ok();
+  return make_error(ErrorId::kBadSource, "until=" + std::string(value) + ": invalid value",
+                    {{"next", "use until=idle, or omit it for a job that never ends"}});
+}
+
+constexpr Setting kTailSettings[] = {kMultilineSettings[0],
+                                     {"until", "idle", "run as a live job, but end when all is read", check_until}};
 }  // namespace
 
 const SourceConnector kTailSource = {
@@ -119,7 +153,7 @@ const SourceConnector kTailSource = {
     .patterns = true,
     .parallel = false,
     .repeatable = false,
-    .settings = kMultilineSettings,
+    .settings = kTailSettings,
     .is_endless = [](const SourceAddress&) { return true; },
     .list = list_plain_files,
     .open = [](const SourceContext& context, StorageClient*) -> std::unique_ptr<Source> {

@@ -279,6 +279,7 @@ class Planner {
                       .files = std::move(found.files)};
     if (source.is_external() || source.is_generated() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
+    if (source.scheme == "tail" && source.settings.contains("until")) bound.source.config = source.settings.at("until");
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
     bind_table_records(job_, input, bound.files, &bound.source);
     if (!source.table || cluster_ || is_live(source) || bound.files.empty()) return bound;

@@ -77,8 +77,9 @@ RelationPtr aggregate_group(GroupedCalls group, uint32_t at, PlanBuilder* builde
   return builder->aggregate(group.input, std::move(group.keys), std::move(group.calls), at);
 }
 
-// Within time windows, the verb's own distinct count keeps the aggregate in one piece.
-std::vector<Call> for_windows(std::vector<Call> calls, TimeWindow::Kind kind, uint32_t at, PlanBuilder* builder) {
+// The verb's own distinct count keeps an aggregate in one piece.
+std::vector<Call> in_one_piece(std::vector<Call> calls, std::optional<TimeWindow::Kind> kind, uint32_t at,
+                               PlanBuilder* builder) {
   for (Call& call : calls) {
     if (call.is_distinct && call.function == "count")
       call = {.id = call.id, .function = "count_distinct", .arguments = {group_key(call.arguments[0])}};
@@ -100,7 +101,10 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
     builder->fail(at, "on live input, exact quantiles and aggregates with ORDER BY are not supported",
                   "use approx_quantile(x, 0.5); first(x) and list(x) follow the time of the window");
   std::vector<GroupedCalls> groups = {{input, keys, {}}};
-  for (const Call& call : windows ? for_windows(calls, *windows, at, builder) : calls) {
+  // On live input, each piece would keep and join all results again for every change.
+  const bool has_pieces = std::ranges::any_of(calls, [&](const Call& call) { return !share_input(calls[0], call); });
+  for (const Call& call :
+       windows || (input->is_live && has_pieces) ? in_one_piece(calls, windows, at, builder) : calls) {
     auto group = std::ranges::find_if(
         groups, [&](const GroupedCalls& each) { return each.calls.empty() || share_input(each.calls[0], call); });
     if (group == groups.end()) {

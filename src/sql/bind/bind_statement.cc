@@ -110,7 +110,8 @@ void Binder::add_sink(const Statement& statement) {
   const std::vector<Definition> unused = definitions_;
   const Table table = query(*statement.definition.query, nullptr);
   definitions_ = unused;
-  Sink sink{table.relation};
+  Sink sink{.relation = table.relation,
+            .at = statement.kind == Statement::Kind::kCopy ? statement.text.at : statement.at};
   std::set<std::string> taken;
   for (const NamedColumn& column :
        passes_whole_rows(*table.relation) ? std::vector<NamedColumn>() : fixed_columns(table, statement.at)) {

@@ -17,6 +17,7 @@ struct Sink {
   std::vector<std::pair<std::string, ColumnId>> columns = {};
   std::string text = {};  // What follows `>` in the job. It is empty for plain standard output.
   bool is_stdout = true;
+  uint32_t at = 0;  // The offset of the sink in the script, or else of its statement.
 };
 
 struct BoundScript {

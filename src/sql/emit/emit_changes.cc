@@ -111,7 +111,7 @@ std::string Emitter::sink_of_changes(const Sink& sink) {
   if (sink.text.empty() && output_ == StandardOutput::kTerminal) return "stdout: changes=weights";
   if (output_ != StandardOutput::kUpdates)
     builder_.fail(
-        sink.relation->at,
+        sink.at,
         make_error(
             ErrorId::kNeedsRetractions, "this result changes as input arrives, but its sink cannot take a row back",
             {{"next", absl::StrCat("write COPY (...) TO '", sink.text.empty() ? "csv:-" : sink.text,
