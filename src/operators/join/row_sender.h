@@ -16,7 +16,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
 
   Status add(const Batch& in, Emitter& to) final;
   void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override;
-  size_t bytes() const final { return entries_.size() + routes_.size() * sizeof(Route); }
+  size_t bytes() const override { return entries_.size() + routes_.size() * sizeof(Route); }
   size_t entry_bytes(std::string_view payload) const final;
   bool combines() const final { return false; }
 

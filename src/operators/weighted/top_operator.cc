@@ -3,8 +3,10 @@
 // A stored row is its rank, its tie breaker, its line, and the offsets of the latter two. The state has all rows of a
 // group, unless none can be deleted; then it has only the leaders.
 #include <algorithm>
+#include <deque>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "operators/weighted/operators.h"
@@ -28,25 +30,68 @@ std::string_view line_of(std::string_view row) {
   return row.substr(0, row.size() - kOffsetsBytes).substr(offsets_in(row).second);
 }
 
+// If the input only appends, it sends only the first rows of each key since the last flush.
 class TopSender final : public WeightedSender {
  public:
   explicit TopSender(const WeightedTop& spec)
-      : WeightedSender(spec.top.program, spec.top.keys, spec.weight), spec_(spec.top) {}
+      : WeightedSender(spec.top.program, spec.top.keys, spec.weight),
+        spec_(spec.top),
+        keeps_leaders_(!spec.weight && !spec.top.with_ties && spec.top.limit > 0) {}
+
+  size_t bytes() const override { return WeightedSender::bytes() + held_bytes_; }
+
+  void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override {
+    for (const HeldGroup& group : groups_)
+      for (const std::string& body : group.bodies) send(group.key, body);
+    places_.clear();
+    groups_.clear();
+    held_bytes_ = 0;
+    WeightedSender::flush(owner, payloads);
+  }
 
  private:
-  bool put_row(const rows::RowBatch& batch, uint32_t row, std::string_view*, std::string* body) override {
+  // Each body begins with the weight 1, in one byte. They form a heap whose front is the last of the rows.
+  struct HeldGroup {
+    std::string key;
+    std::vector<std::string> bodies = {};
+  };
+
+  bool put_row(const rows::RowBatch& batch, uint32_t row, std::string_view* key, std::string* body) override {
     const size_t begin = body->size();
     for (const RankColumn& rank : spec_.ranks) rows::put_order_key(batch.slots[rank.slot][row], !rank.ascending, body);
     const size_t rank_bytes = body->size() - begin;
+    std::vector<std::string>* const held = keeps_leaders_ ? &group_of(*key).bodies : nullptr;
+    const bool is_full = held != nullptr && held->size() == spec_.limit;
+    if (is_full && held->front().compare(0, body->size(), *body) < 0) return false;
     body->append(batch.slots[spec_.tie_breaker][row].text()).push_back('\0');
     const size_t line_offset = body->size() - begin;
     body->append(batch.slots[spec_.row][row].text());
     put_fixed(body, static_cast<uint32_t>(rank_bytes));
     put_fixed(body, static_cast<uint32_t>(line_offset));
-    return true;
+    if (held == nullptr || body->size() + key->size() > kLongestHeldBytes) return true;
+    if (is_full && held->front() <= *body) return false;
+    if (is_full) std::ranges::pop_heap(*held);
+    std::string& kept = is_full ? held->back() : held->emplace_back();
+    held_bytes_ = held_bytes_ + body->size() - kept.size();
+    kept = *body;
+    std::ranges::push_heap(*held);
+    return false;
   }
 
+  HeldGroup& group_of(std::string_view key) {
+    if (const auto found = places_.find(key); found != places_.end()) return *found->second;
+    HeldGroup& group = groups_.emplace_back(HeldGroup{std::string(key)});
+    places_.emplace(group.key, &group);
+    held_bytes_ += sizeof group + key.size();
+    return group;
+  }
+
+  static constexpr size_t kLongestHeldBytes = size_t{64} << 10;  // A longer row is sent at once, which checks its size.
   const TopSpec& spec_;
+  const bool keeps_leaders_;
+  std::deque<HeldGroup> groups_;  // In the order of the input, so that a replay sends the same bytes (E3).
+  absl::flat_hash_map<std::string_view, HeldGroup*> places_;
+  size_t held_bytes_ = 0;
 };
 
 // The first rows of a group in order, each with the number of its copies that are part of the result.
