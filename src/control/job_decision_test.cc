@@ -267,6 +267,15 @@ TEST_F(JobDecisionTest, WhatNoRetryCuresEndsAnEndlessJobToo) {
   }
 }
 
+TEST_F(JobDecisionTest, LostTransactionsEndAJobAtOnce) {
+  record_.endless = true;
+  ProcessReport& exited = report(0, State::kExited);
+  exited.own_failure = true;
+  exited.failure_kind = FailureKind::kPermanent;
+  exited.failure = "the brokers have lost transactions in kafka://prod/out";
+  EXPECT_EQ(decision().value().next.state, JobState::kFailed);
+}
+
 TEST_F(JobDecisionTest, AJobWaitsUntilTheFailedProcessCommitsAnEpoch) {
   record_.retry_for_ms = 60'000;
   ASSERT_TRUE(fail(5));

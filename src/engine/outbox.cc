@@ -193,6 +193,11 @@ void Outbox::welcome(size_t o) {
         make_error(ErrorId::kDataLoss, absl::StrCat("task ", out.spec.to.value, " requested epoch ", out.want.value,
                                                     ", which was trimmed after every receiver had acknowledged it")));
   }
+  // Another receiver keeps these epochs from being trimmed, but this channel has passed them and would skip them.
+  if (out.want <= std::max(base_, counted(out)))
+    return owner_->outbox_stop(make_error(
+        ErrorId::kDataLoss,
+        absl::StrCat("task ", out.spec.to.value, " requested epoch ", out.want.value, ", which it had acknowledged")));
   bool ended = final_.value != 0;  // its receivers go on without it (E18)
   if (options_.kind != TaskKind::kTransparent && !ended && out.claimed > std::max(newest, recorded_)) {
     return owner_->outbox_stop(make_error(

@@ -182,6 +182,17 @@ TEST_F(OutboxTest, TrimmedIsGoneForTheCurrentIncarnationOnly) {
   EXPECT_EQ(error_id(stopped_), ErrorId::kDataLoss);
 }
 
+TEST_F(OutboxTest, AReceiverThatTakesAnAcknowledgementBackMeansDataLoss) {
+  open(TaskKind::kTransparent);
+  both_hello();
+  commit(1, "a\n");
+  say(0, Ack{Epoch(1)});
+  hello(1, 0, 1);
+  EXPECT_TRUE(stopped_.ok()) << "this one has acknowledged nothing";
+  hello(0, 0, 1);
+  EXPECT_EQ(error_id(stopped_), ErrorId::kDataLoss);
+}
+
 TEST_F(OutboxTest, AReceiverThatKnowsMoreThanTheLogMeansDataLoss) {
   open(TaskKind::kDurable, Epoch(0), Epoch(0));
   hello(0, 4, 5);

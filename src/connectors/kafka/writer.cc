@@ -74,7 +74,8 @@ StatusOr<KafkaMarker> KafkaWriter::find_marker() {
       RS_RETURN_IF_ERROR(consumer->poll(&search));
     if (search.reached < upto && !broken(Variant::kKafkaTimeoutEndsSearch))
       return make_error(ErrorId::kServerAway, "cannot read " + cluster_.name_of(topic) +
-                                                  " to its end; a transaction of another writer may be open");
+                                                  " to its end; a transaction of another writer may be open, or hang "
+                                                  "(see kafka-transactions.sh find-hanging)");
     consumer->stop(0);
     upto = from;
   }
