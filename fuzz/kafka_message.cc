@@ -30,10 +30,11 @@ void make_lines(std::string_view bytes) {
   const auto schema = std::make_shared<const WriterSchema>(
       WriterSchema{schema_prefix(0), {R"({"type":"record","name":"R","fields":[{"name":"a","type":"string"}]})"}});
   for (const ExternalEnd& end :
-       {ExternalEnd{.is_csv = true}, ExternalEnd{.is_json = true}, ExternalEnd{.codec = "avro"}}) {
+       {ExternalEnd{.is_csv = true}, ExternalEnd{.is_json = true}, ExternalEnd{.codec = "avro"},
+        ExternalEnd{.settings = {{"changes", "on"}}, .is_json = true}}) {
     KafkaLineMaker maker(kafka_line_format(end, kFormatRevision), {schema}, nullptr);
     MessageLines made;
-    const Status status = maker.make({.value = bytes, .headers = {&header, bytes.size() % 2}}, &made);
+    const Status status = maker.make({.key = bytes, .value = bytes, .headers = {&header, bytes.size() % 2}}, &made);
     KafkaRun run;
     if (made.count > 0) run.add(0, made);
     RS_CHECK(status.ok() && run.count == count_newlines(run.lines), "any message becomes whole lines");

@@ -8,9 +8,31 @@
 #include "connectors/joined_source.h"
 #include "connectors/registry.h"
 #include "connectors/stream/shipper.h"
+#include "connectors/table_shape.h"
 #include "engine/time/time_paths.h"
 
 namespace rs {
+namespace {
+uint32_t transaction_of(const TaskSpec& task) {
+  return task.sink ? decode_table_shape(task.sink->table_shape).value_or(TableShape()).transaction : 0;
+}
+
+// Returns nothing unless the task is the last of those that share its transaction.
+std::vector<std::pair<ExternalEnd, SinkContent>> tables_committed_by(const Graph& graph, TaskId id) {
+  std::vector<std::pair<ExternalEnd, SinkContent>> tables;
+  const uint32_t transaction = transaction_of(graph.tasks[id.value]);
+  for (uint32_t other = 0; transaction != 0 && other < graph.tasks.size(); ++other) {
+    if (other == id.value || transaction_of(graph.tasks[other]) != transaction) continue;
+    if (other > id.value) return {};
+    RS_CHECK(begins_group(graph.tasks[other]), "a table that shares a transaction has one task");
+    const SinkSpecPhysical& spec = graph.tasks[other].sink.value();
+    const ExternalEnd end = decode_end(spec.config).value();
+    tables.emplace_back(end, content_of(spec, end));
+  }
+  return tables;
+}
+}  // namespace
+
 std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context) {
   const auto open = [this](const SourceContext& input) { return open_input(input); };
   std::unique_ptr<Source> source = graph_.inputs() > 1 ? std::make_unique<JoinedSource>(context, open) : open(context);
@@ -77,6 +99,7 @@ ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation sel
   const SinkSpecPhysical& spec = graph_.tasks[task.value].sink.value();
   ExternalSinkContext context{.end = decode_end(spec.config).value(), .access = cluster_.external};
   context.content = content_of(spec, context.end);
+  context.other_tables = tables_committed_by(graph_, task);
   context.layout = cluster_.layout;
   context.task = cluster_.one_writer ? 0 : task.value;
   context.writer = writer_name(context.end.job, cluster_.one_writer ? 0 : context.layout, context.task);

@@ -13,6 +13,7 @@
 #include "base/variants.h"
 #include "engine/place.h"
 #include "engine/quarantine_row.h"
+#include "engine/row_framing.h"
 #include "format/table/dialect.h"
 
 namespace rs {
@@ -25,6 +26,20 @@ ChunkKey chunk_key(const WrittenChunk& chunk) { return {chunk.whole.digest, chun
 std::string shown_row(const std::string& line) {
   constexpr size_t kShownRowBytes = 400;
   return line.size() <= kShownRowBytes ? line : line.substr(0, kShownRowBytes) + "...";
+}
+
+// A rejected line without its RowFraming.
+struct UnframedRow {
+  std::string line;
+  std::string reason;  // It tells whether the row was to be deleted.
+};
+
+UnframedRow unframed_row(const std::string& line, const Status& why) {
+  const RowFraming framing = framing_of(why).value_or(RowFraming());
+  const size_t bytes = framing.place_bytes + (framing.has_sign ? 1 : 0);
+  RS_CHECK(bytes <= line.size(), "the framing is a part of the line");
+  const char* const kind = !framing.has_sign ? "" : line[bytes - 1] == '-' ? kRejectedDeletion : kRejectedUpsert;
+  return {line.substr(bytes), kind + report_of(why).message};
 }
 
 std::string origin_of_row(const Graph& graph, const Chunk& chunk, uint64_t begin) {
@@ -147,18 +162,20 @@ uint64_t RejectedRows::first_position() const {
 }
 
 std::string quarantine_text(const RejectedRows::Found& found, const Status& why, std::vector<std::string> key) {
-  const ErrorReport report = report_of(why);
+  const UnframedRow row = unframed_row(found.line, why);
+  if (std::optional<RowFraming> framing = framing_of(why)) key = std::move(framing->key);
   return quarantine_text({.place = found.where,
-                          .code = report.row->number,
-                          .reason = absl::StrReplaceAll(report.message, {{"\t", " "}, {"\n", " "}}),
-                          .line = found.line,
+                          .code = report_of(why).row->number,
+                          .reason = absl::StrReplaceAll(row.reason, {{"\t", " "}, {"\n", " "}}),
+                          .line = row.line,
                           .sink_key = std::move(key)});
 }
 
 // The server's own "where" refers to a statement that the user has never seen, so it is replaced.
 Status rejection_error(const Graph& graph, const RejectedRows::Found& found, const Status& why) {
   const ErrorReport report = report_of(why);
-  ErrorDetails details = {{"where", found.where}, {"tuple", shown_row(found.line)}};
+  const UnframedRow row = unframed_row(found.line, why);
+  ErrorDetails details = {{"where", found.where}, {"tuple", shown_row(row.line)}};
   std::string next;
   for (const auto& [name, value] : report.details) {
     if (name == "next") next = value + "; or ";
@@ -167,6 +184,6 @@ Status rejection_error(const Graph& graph, const RejectedRows::Found& found, con
   const bool quarantines = std::ranges::any_of(graph.tasks, is_quarantine) && !graph.quarantines_only_late_rows;
   details.emplace_back("next", next + (quarantines ? "upgrade all nodes and resume the job, to quarantine such rows"
                                                    : "add --on-error quarantine to set such rows aside and continue"));
-  return make_error(report.row->id, report.message, details);
+  return make_error(report.row->id, row.reason, details);
 }
 }  // namespace rs

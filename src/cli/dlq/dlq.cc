@@ -212,6 +212,8 @@ class DlqCommand {
     if (undelivered_) RS_RETURN_IF_ERROR(complete_interrupted());
     if (const size_t done = std::erase_if(entries, std::mem_fn(&DlqEntry::appended)); done > 0)
       tell("skipped " + count_of(done, "line", "lines") + " that an earlier replay has appended");
+    RS_RETURN_IF_ERROR(leave_rows(is_rejected_deletion, "that the sink could not delete",
+                                  "delete them yourself, and then: rainstorm dlq drop", &entries, true));
     if (command_.through.empty()) RS_RETURN_IF_ERROR(set_late_rows_aside(&entries));
     const auto is_result = [](const DlqEntry* entry) { return entry->row.sink_key.has_value(); };
     if (!job_.branches.empty() && command_.through.empty() &&
@@ -253,7 +255,14 @@ class DlqCommand {
     const auto first = std::stable_partition(entries->begin(), entries->end(), is_other);
     DlqEntries rejected(first, entries->end());
     entries->erase(first, entries->end());
-    RS_RETURN_IF_ERROR(leave_merging_keys(&rejected, entries->empty()));
+    if (command_.words.size() <= 1) {
+      RS_RETURN_IF_ERROR(leave_rows(may_replace_other_key, "whose key the table takes for another",
+                                    "correct the type of the key, and name the rows: rainstorm dlq replay", &rejected,
+                                    entries->empty()));
+      RS_RETURN_IF_ERROR(leave_rows(is_rejected_upsert, "that the job may since have replaced or deleted",
+                                    "name those that are still current: rainstorm dlq replay", &rejected,
+                                    entries->empty()));
+    }
     for (auto begin = rejected.begin(), end = begin; begin != rejected.end(); begin = end) {
       const QuarantineRow& leading = (*begin)->row;
       std::string lines;
@@ -275,14 +284,13 @@ class DlqCommand {
     return rejected.size();
   }
 
-  // Removes the rows that might replace those of other keys, unless the user has named them.
-  Status leave_merging_keys(DlqEntries* rows, bool is_all) const {
-    if (command_.words.size() > 1) return Ok();
-    const size_t left = std::erase_if(*rows, [](const DlqEntry* entry) { return may_replace_other_key(entry->row); });
+  // Removes the rows whose replay could do harm. With `is_all`, there is nothing to replay besides *rows.
+  Status leave_rows(bool (*is_unsafe)(const QuarantineRow&), const char* which, const char* advice, DlqEntries* rows,
+                    bool is_all) const {
+    const size_t left = std::erase_if(*rows, [is_unsafe](const DlqEntry* entry) { return is_unsafe(entry->row); });
     if (left == 0) return Ok();
-    const std::string what = count_of(left, "row", "rows") + " whose key the table takes for another";
-    const std::string next =
-        "correct the type of the key, and name the rows: rainstorm dlq replay " + name_ + " ID ...";
+    const std::string what = absl::StrCat(count_of(left, "row", "rows"), " ", which);
+    const std::string next = absl::StrCat(advice, " ", name_, " ID ...");
     if (is_all && rows->empty()) return make_error(ErrorId::kReplayRefused, "not replaying " + what, {{"next", next}});
     tell("skipped " + what + "; " + next);
     return Ok();

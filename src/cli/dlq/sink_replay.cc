@@ -4,9 +4,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "cli/dlq/store.h"
 #include "connectors/postgres/rejections.h"
+#include "engine/row_framing.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {
@@ -21,8 +23,12 @@ bool needs_exact_values(const QuarantineRow& row) {
 StatusOr<JobSpec> sink_replay_job(const SinkSpec& sink, const QuarantineRow& row) {
   if (!sink.connector().rejects_rows) return cannot_append("the job is no longer known");
   std::vector<std::string> key = row.sink_key.value_or(std::vector<std::string>());
+  RS_CHECK(!is_rejected_deletion(row), "a replay only writes rows");
+  if (is_rejected_upsert(row) && key.empty()) return cannot_append("the row has no key by which to replace another");
   JobSpec job{.sink = sink};
   Settings& settings = job.sink.settings;
+  settings.erase("changes");
+  if (is_rejected_upsert(row) && sink.connector().has_messages) settings["changes"] = "upserts";  // For its key.
   // Rows of CSV are sent as plain lines, because parsing and writing them again could change their bytes.
   if ((sink.csv || settings.contains("cells")) && !key.empty()) {
     settings["cells"] = key.back();
@@ -48,11 +54,18 @@ StatusOr<JobSpec> sink_replay_job(const SinkSpec& sink, const QuarantineRow& row
 }
 
 bool can_share_replay(const QuarantineRow& a, const QuarantineRow& b) {
-  return a.sink_key == b.sink_key && needs_exact_values(a) == needs_exact_values(b);
+  return a.sink_key == b.sink_key && needs_exact_values(a) == needs_exact_values(b) &&
+         is_rejected_upsert(a) == is_rejected_upsert(b);
 }
 
 bool may_replace_other_key(const QuarantineRow& row) {
   return row.sink_key && absl::StrContains(row.reason, postgres::kKeysWouldMerge);
+}
+
+bool is_rejected_upsert(const QuarantineRow& row) { return row.sink_key && row.reason.starts_with(kRejectedUpsert); }
+
+bool is_rejected_deletion(const QuarantineRow& row) {
+  return row.sink_key && row.reason.starts_with(kRejectedDeletion);
 }
 
 bool failed_on_row(const Status& failure) {

@@ -18,6 +18,10 @@ bool can_share_replay(const QuarantineRow& a, const QuarantineRow& b);  // True 
 // True if the row was rejected because the table takes its key for another. A new job may not notice that.
 bool may_replace_other_key(const QuarantineRow& row);
 
+// True for a row of a changing result, which a later change of its key may have overtaken.
+bool is_rejected_upsert(const QuarantineRow& row);
+bool is_rejected_deletion(const QuarantineRow& row);  // No replay may write such a row.
+
 // True if such a job has failed on one of its rows, which proves that it has committed none.
 bool failed_on_row(const Status& failure);
 }  // namespace rs

@@ -91,6 +91,13 @@ StatusOr<std::vector<uint32_t>> KafkaCatalog::add_partitions(uint32_t topic, uin
   return numbers;
 }
 
+bool KafkaCatalog::has_grown(uint32_t topic, uint32_t count) const {
+  const bool was_found_later = topic >= topics_.size() - changes_.topics.size();
+  for (KafkaPlace place{topic, spreads_.at(topic).count}; place.index < count; ++place.index)
+    if (!was_found_later || reads(place)) return true;
+  return false;
+}
+
 void KafkaCatalog::append_partition(KafkaPlace place) {
   partitions_.emplace(next_number(), Partition{place});
   spreads_[place.topic].count = place.index + 1;

@@ -43,6 +43,9 @@ class KafkaCatalog {
   void delete_topic(uint32_t topic);
   // Notes that the topic has so many partitions, and returns the numbers of the new ones that this task reads.
   StatusOr<std::vector<uint32_t>> add_partitions(uint32_t topic, uint32_t count);
+  // True if `count` is more than the topic has had. In a topic that was found later, only the task that would read one
+  // of the new partitions can tell.
+  bool has_grown(uint32_t topic, uint32_t count) const;
 
   const KafkaChanges& changes() const { return changes_; }
   // Continues with what changes() returned later, in a copy or in an earlier incarnation. False if that is damaged.

@@ -1,5 +1,6 @@
 #include "connectors/kafka/envelope.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "absl/strings/escaping.h"
@@ -113,6 +114,27 @@ void put_envelope(const KafkaMessage& message, std::string* out, std::string_vie
     absl::StrAppend(out, ms);
   if (!message.topic.empty()) put_bytes_member("topic", message.topic, &out->append(","));
   absl::StrAppend(out, ",\"partition\":", message.partition, ",\"offset\":", message.offset, "}");
+}
+
+// The key is percent-encoded, so that it needs no escapes. Each of several topics has keys of its own.
+void put_change(const KafkaMessage& message, std::string_view value, std::string* out) {
+  RS_CHECK(!value.empty(), "a deleted row is null");
+  out->append(message.key ? "{\"key\":\"" : "{\"key\":null");
+  if (message.key) {
+    if (!message.topic.empty()) out->append(message.topic).push_back('/');
+    for (const char c : *message.key) {
+      const auto byte = static_cast<uint8_t>(c);
+      if (byte >= ' ' && byte < 0x7f && c != '%' && c != '"' && c != '\\')
+        out->push_back(c);
+      else
+        out->append({'%', "0123456789ABCDEF"[byte >> 4], "0123456789ABCDEF"[byte & 15]});
+    }
+    out->push_back('"');
+  }
+  out->append(",\"value\":").append(value);
+  const auto is_line_break = [](char c) { return c == '\n' || c == '\r'; };
+  std::replace_if(out->end() - static_cast<std::ptrdiff_t>(value.size()), out->end(), is_line_break, ' ');
+  out->push_back('}');
 }
 
 std::optional<std::string_view> json_value_bytes(const JsonSpan& span, std::string_view text, MessageStore* store) {

@@ -13,6 +13,8 @@ namespace rs {
 bool is_unicode_text(std::string_view text);  // True if it is well-formed UTF-8.
 // It adds no line end. Unless `decoded` is empty, that JSON object stands for the value.
 void put_envelope(const KafkaMessage& message, std::string* out, std::string_view decoded = {});
+// Writes a change (connectors/changes.h) without a line end. `value` is valid JSON, and may have several lines.
+void put_change(const KafkaMessage& message, std::string_view value, std::string* out);
 
 // Owns the bytes of messages that do not lie in their lines.
 struct MessageStore {

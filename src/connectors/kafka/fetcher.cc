@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "connectors/kafka/change_topics.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/topics.h"
 #include "engine/source.h"
@@ -36,7 +37,7 @@ KafkaFetcher::KafkaFetcher(const ExternalEnd& end, const ExternalAccess& access,
       reading_(std::move(reading)),
       maker_(reading_.format, known, std::make_unique<SchemaRegistry>(end, access)),
       returned_(std::move(offsets)),
-      warns_(!reading_.format.envelope && reading_.format.codec == nullptr) {}
+      warns_(!reading_.format.envelope && !reading_.format.has_changes && reading_.format.codec == nullptr) {}
 
 // The next call starts a new consumer where the last result ended.
 void KafkaFetcher::forget_reading() {
@@ -119,6 +120,9 @@ Status KafkaFetcher::check_topics(bool seeks_topics) {
   for (auto& [number, partition] : partitions_)
     if (partition.out_of_range) RS_RETURN_IF_ERROR(explain_out_of_range(number, &partition));
   if (catalog.is_finite()) return Ok();
+  for (const auto& [name, topic] : known)
+    if (reading_.format.has_changes && catalog.has_grown(topic, found.at(name).partitions))
+      return kafka_keys_moved(cluster_.name_of(name));
   RS_ASSIGN_OR_RETURN(new_topics, seeks_topics ? find_new_topics(known) : std::vector<NewTopic>());
   const size_t partitions = catalog.partitions().size();
   for (const auto& [name, topic] : known) RS_RETURN_IF_ERROR(add_partitions(topic, found.at(name).partitions));

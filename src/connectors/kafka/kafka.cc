@@ -166,6 +166,7 @@ const SinkConnector kKafkaSink = {
     .summary = "a Kafka topic, in transactions; created if necessary",
     .location = Location::kExternal,
     .has_messages = true,
+    .takes_deletions = true,
     .rejects_rows = true,
     .settings = kKafkaSinkSettings,
     .check_name = check_kafka_sink_url,

@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "connectors/kafka/lost_transactions.h"
+#include "engine/row_framing.h"
 
 namespace rs {
 namespace {
@@ -76,8 +78,9 @@ Status KafkaSink::take(Outcome outcome) {
     case Phase::kSearching:
       if (last_.incarnation > outcome.marker.incarnation ||
           (last_.incarnation == outcome.marker.incarnation && last_.appends > outcome.marker.appends))
-        return make_error(ErrorId::kDataLoss, "the brokers have lost transactions in " + context_.end.url.text(),
-                          {{"why", "the job's marker is older than one that they had confirmed"}});
+        return make_error(ErrorId::kDataLoss, kKafkaLostTransactions + context_.end.url.text(),
+                          {{"why", "the job's marker is older than one that they had confirmed"},
+                           {"next", "start over with a new topic; if you resume the job, it may repeat some results"}});
       last_ = std::move(outcome.marker);
       if (!reads_first) return resume();
       fence(0);
@@ -224,6 +227,8 @@ Status KafkaSink::try_next() {
       Outcome outcome{.key = writer.key()};
       const auto attempt = [&writer](std::string_view lines) { return writer.try_send(lines); };
       outcome.status = search_rejected_rows(pieces, attempt, wanted, &outcome.rejected);
+      for (RejectedRow& row : outcome.rejected)
+        if (writer.maker().has_signs()) row.why = with_framing(row.why, {.has_sign = true, .key = outcome.key});
       return outcome;
     });
     return Ok();

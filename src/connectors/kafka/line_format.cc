@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/revision.h"
+#include "connectors/changes.h"
 #include "connectors/external/csv_layout.h"
 #include "connectors/kafka/envelope.h"
 #include "connectors/kafka/stored.h"
@@ -44,7 +45,8 @@ bool survives_json(std::string_view line, bool is_written_as_json) {
 KafkaLineFormat kafka_line_format(const Settings& settings) {
   const auto value_of = [&](const std::string& name) { return settings.contains(name) ? settings.at(name) : ""; };
   KafkaLineFormat format{.envelope = value_of("format") == "envelope",
-                         .skips_tombstones = value_of("tombstones") == "skip"};
+                         .skips_tombstones = value_of("tombstones") == "skip",
+                         .has_changes = change_format_of(settings) > ChangeFormat::kWeights};
   const std::string copy = value_of(kKafkaCopy), newline = value_of("newline");
   if (!copy.empty()) format.copy = copy == "json" ? Copy::kJson : copy == "records" ? Copy::kRecords : Copy::kLines;
   if (newline == "refuse") format.newline = Newline::kRefuse;

@@ -18,6 +18,7 @@ struct KafkaLineFormat {
 
   bool envelope = false;
   bool skips_tombstones = false;
+  bool has_changes = false;  // Each message becomes one line with its key and its value (connectors/changes.h).
   Newline newline = Newline::kDrop;
   Copy copy = Copy::kNone;
   std::optional<RecordLayout> records = {};  // If it is set, a value is read like a file of JSON or CSV.
@@ -28,7 +29,7 @@ struct KafkaLineFormat {
   bool skips(const KafkaMessage& message) const { return skips_tombstones && !message.value; }
   // See KafkaConsumerOptions::details. A refused message is set aside as an envelope.
   bool needs_details() const {
-    return envelope || newline != Newline::kDrop || copy != Copy::kNone || codec != nullptr;
+    return envelope || has_changes || newline != Newline::kDrop || copy != Copy::kNone || codec != nullptr;
   }
 };
 KafkaLineFormat kafka_line_format(const Settings& settings);  // For plain lines.

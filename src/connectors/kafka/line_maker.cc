@@ -44,6 +44,8 @@ Status KafkaLineMaker::make(const KafkaMessage& message, MessageLines* lines) {
     *lines = {.count = 0};
   } else if (decoder_ && message.value) {
     return decode(message, lines);
+  } else if (format_.has_changes) {
+    *lines = change_line(message);
   } else if (format_.envelope) {
     KafkaMessage shown = message;
     if (format_.drops_prefix && message.value) shown.value = without_json_prefix(*message.value);
@@ -72,8 +74,23 @@ Status KafkaLineMaker::decode(const KafkaMessage& message, MessageLines* lines) 
   }
   RS_CHECK(scratch_.ends_with('}'), "a row is an object");
   if (format_.envelope) put_envelope(message, &text_, scratch_);
-  *lines = {.text = format_.envelope ? text_ : scratch_, .schema = &decoder_->schema()};
+  if (format_.has_changes) put_change(message, scratch_, &text_);
+  *lines = {.text = text_.empty() ? scratch_ : text_, .schema = &decoder_->schema()};
   return Ok();
+}
+
+// The value is checked here, because any other text could add members to the line.
+MessageLines KafkaLineMaker::change_line(const KafkaMessage& message) {
+  std::string_view value = without_json_prefix(message.value.value_or("null"));
+  if (value.starts_with(kByteOrderMark)) value.remove_prefix(kByteOrderMark.size());
+  const bool is_json = scanner_.scan(value);
+  if (is_json && (scanner_.whole().kind == JsonSpan::Kind::kObject || scanner_.whole().kind == JsonSpan::Kind::kNull)) {
+    put_change(message, scanner_.whole().in(value), &text_);
+    return {text_};
+  }
+  std::string what = describe_binary_value(value);
+  if (what.empty()) what = is_json ? "not a JSON object" : "not JSON: " + scanner_.fault();
+  return refuse(message, KafkaRefusal::kBadMessage, "the value of a message is " + what);
 }
 
 MessageLines KafkaLineMaker::text_lines(const KafkaMessage& message) {

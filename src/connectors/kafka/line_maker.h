@@ -9,6 +9,7 @@
 #include "connectors/kafka/line_format.h"
 #include "connectors/kafka/run.h"
 #include "connectors/kafka/schemas/decoder.h"
+#include "format/json/scanner.h"
 
 namespace rs {
 class KafkaLineMaker {
@@ -23,11 +24,13 @@ class KafkaLineMaker {
 
  private:
   Status decode(const KafkaMessage& message, MessageLines* lines);
+  MessageLines change_line(const KafkaMessage& message);
   MessageLines text_lines(const KafkaMessage& message);
   std::optional<MessageLines> split_records(std::string_view value);
 
   const KafkaLineFormat format_;
   std::optional<ValueDecoder> decoder_;
+  JsonScanner scanner_{{}};
   std::string text_, scratch_, reason_;
   std::vector<std::string_view> objects_;
 };

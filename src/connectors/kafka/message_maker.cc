@@ -9,13 +9,14 @@
 #include "base/error.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/stored.h"
-#include "connectors/table_shape.h"
 #include "format/table/cells.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 
 namespace rs {
 namespace {
+constexpr std::string_view kKeyOfOnlyRow = "row";  // That of a changing result without a key.
+
 std::optional<uint32_t> key_field_number(const std::string& column, std::string_view csv_header, char separator) {
   if (csv_header.ends_with('\n')) csv_header.remove_suffix(1);
   const std::vector<std::string> names = split_cells(csv_header, {separator});
@@ -49,6 +50,8 @@ JsonPath key_path(const std::string& column) {
 StatusOr<std::unique_ptr<KafkaMessageMaker>> KafkaMessageMaker::for_sink(const Settings& settings,
                                                                          const SinkContent& content,
                                                                          bool is_compacted) {
+  RS_ASSIGN_OR_RETURN(shape, decode_table_shape(content.table_shape));
+  if (shape.has_signs) return for_table(settings, shape);
   const std::string given = settings.contains("key") ? settings.at("key") : "";
   const bool envelope = settings.contains("format") && settings.at("format") == "envelope";
   if (envelope && !given.empty())
@@ -63,13 +66,30 @@ StatusOr<std::unique_ptr<KafkaMessageMaker>> KafkaMessageMaker::for_sink(const S
   if (envelope || given == "none") return create(content, envelope, {});
   const char separator = settings.contains(kKafkaSeparator) ? settings.at(kKafkaSeparator)[0] : ',';
   if (!given.empty()) return create(content, false, absl::StrSplit(given, ','), separator);
-  RS_ASSIGN_OR_RETURN(shape, decode_table_shape(content.table_shape));
   RS_ASSIGN_OR_RETURN(maker, create(content, false, shape.key));
   const auto is_window = [&](size_t part) {
     return shape.key[part] == "window_start" || shape.key[part] == "window_end";
   };
   if (!is_compacted) std::erase_if(maker->parts_, is_window);
   return std::move(maker);
+}
+
+// The planner has applied key=. The names are those of members, even if they have dots.
+StatusOr<std::unique_ptr<KafkaMessageMaker>> KafkaMessageMaker::for_table(const Settings& settings,
+                                                                          const TableShape& shape) {
+  for (const auto& [name, value] : settings)
+    if ((name == "key" && value == "none") || (name == "format" && value == "envelope") || name == "cells")
+      return make_error(ErrorId::kBadSink, name + "=" + value + " cannot be used for rows that change",
+                        {{"why", "each row needs a key of its own, under which a tombstone deletes it"},
+                         {"next", "remove that setting, or add changes=weights to write each change as a message"}});
+  auto maker = std::make_unique<KafkaMessageMaker>();
+  maker->has_signs_ = true;
+  maker->key_columns_ = shape.key;
+  maker->include_window();
+  std::vector<JsonPath> paths;
+  for (const std::string& column : shape.key) paths.push_back({{.name = column}});
+  if (!paths.empty()) maker->json_.emplace(std::move(paths));
+  return maker;
 }
 
 void KafkaMessageMaker::include_window() {
@@ -132,11 +152,15 @@ StatusOr<std::span<const KafkaMessage>> KafkaMessageMaker::make(std::string_view
 }
 
 Status KafkaMessageMaker::add(std::string_view line) {
+  RS_CHECK(!has_signs_ || line.starts_with('+') || line.starts_with('-'), "a change has a sign");
+  const bool is_deletion = has_signs_ && line[0] == '-';
+  if (has_signs_) line.remove_prefix(1);
   RS_ASSIGN_OR_RETURN(message, envelopes_ ? envelopes_->read(line, &store_) : KafkaMessage{.value = line});
   if (!envelopes_ && writes_keys()) {
     RS_ASSIGN_OR_RETURN(key, key_of(line));
     message.key = key;
   }
+  if (is_deletion) message.value.reset();
   if (encoder_ && message.value) RS_RETURN_IF_ERROR(encode(&message));
   messages_.push_back(message);
   return Ok();
@@ -159,16 +183,20 @@ void KafkaMessageMaker::observe(std::string_view lines) {
   RS_CHECK(encoder_ != nullptr, "only a schema depends on the rows");
   MessageStore store;
   for_each_line(lines, [&](std::string_view line) {
+    if (has_signs_ && line.starts_with('-')) return;
+    if (has_signs_) line = line.substr(1);
     const StatusOr<KafkaMessage> message = envelopes_ ? envelopes_->read(line, &store) : KafkaMessage{.value = line};
     if (message.ok() && message->value) encoder_->observe(*message->value);
   });
 }
 
-// The values of several columns are joined by tabs.
+// The values of several columns are joined by tabs. A tombstone needs a key, so with signs a single value is spelled
+// like one of several.
 StatusOr<std::optional<std::string_view>> KafkaMessageMaker::key_of(std::string_view line) {
   if (json_ && !json_->scan(line))
     return make_error(ErrorId::kKafkaRejected, "a result has no key, because it is not JSON: " + json_->fault());
-  if (parts_.size() == 1) return key_part(line, parts_[0]);
+  if (parts_.empty()) return std::optional(kKeyOfOnlyRow);
+  if (parts_.size() == 1 && !has_signs_) return key_part(line, parts_[0]);
   std::string& key = store_.texts.emplace_back();
   for (const size_t part : parts_) {
     if (part != parts_[0]) key.push_back('\t');

@@ -11,6 +11,7 @@
 #include "connectors/external/external.h"
 #include "connectors/kafka/envelope.h"
 #include "connectors/kafka/schemas/encoder.h"
+#include "connectors/table_shape.h"
 
 namespace rs {
 class KafkaMessageMaker {
@@ -21,7 +22,8 @@ class KafkaMessageMaker {
   // `key` lists columns by name, or by their number from 1. Errors: kNoColumn.
   static StatusOr<std::unique_ptr<KafkaMessageMaker>> create(const SinkContent& content, bool envelope,
                                                              const std::vector<std::string>& key, char separator = ',');
-  bool writes_keys() const { return envelopes_ || !parts_.empty(); }
+  bool has_signs() const { return has_signs_; }  // See TableShape.
+  bool writes_keys() const { return envelopes_ || has_signs_ || !parts_.empty(); }
   // True if the results of different windows get the same key, so that compaction would keep only one of them.
   bool omits_window() const { return parts_.size() < key_columns_.size(); }
   void include_window();  // From now on, keys are made as for a compacted topic.
@@ -35,6 +37,7 @@ class KafkaMessageMaker {
   void observe(std::string_view lines);                     // Shows their values to the encoder.
 
  private:
+  static StatusOr<std::unique_ptr<KafkaMessageMaker>> for_table(const Settings& settings, const TableShape& shape);
   Status add(std::string_view line);
   Status encode(KafkaMessage* message);
   StatusOr<std::optional<std::string_view>> key_of(std::string_view line);
@@ -46,6 +49,7 @@ class KafkaMessageMaker {
   std::vector<std::string> key_columns_;  // Names in JSON, and otherwise numbers.
   std::vector<size_t> parts_;             // The indexes of the key's columns that are in use.
   bool is_csv_ = false;
+  bool has_signs_ = false;
   char separator_ = ',';
   std::unique_ptr<ValueEncoder> encoder_;
   std::string value_;  // The one that is being encoded.

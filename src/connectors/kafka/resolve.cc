@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "base/check.h"
 #include "connectors/kafka/catalog.h"
+#include "connectors/kafka/change_topics.h"
 #include "connectors/kafka/message_maker.h"
 #include "connectors/kafka/sample.h"
 #include "connectors/kafka/topics.h"
@@ -63,8 +64,9 @@ Status check_lag_group(KafkaCluster& cluster, const std::string& group, const st
 }
 
 // Returns a topic without partitions if `check --connect` finds that the job could create it.
-StatusOr<KafkaTopic> output_topic(KafkaCluster& cluster, const ExternalRequest& request) {
+StatusOr<KafkaTopic> output_topic(KafkaCluster& cluster, const ExternalRequest& request, bool has_signs) {
   KafkaNewTopic wanted{.name = cluster.topic(), .only_validates = request.only_checks};
+  if (has_signs) wanted.settings["cleanup.policy"] = "compact";
   const bool is_number = absl::SimpleAtoi(setting_or(request.end, "partitions", "0"), &wanted.partitions);
   RS_CHECK(is_number, "the parser has checked the settings");
   StatusOr<KafkaTopic> found = find_topic(cluster, wanted.name, {.write = true});
@@ -126,6 +128,7 @@ Status try_transactions(KafkaCluster& cluster) {
 
 StatusOr<ExternalInput> resolve_kafka_source(const ExternalRequest& request) {
   KafkaCluster cluster(request.end.url, request.access);
+  RS_RETURN_IF_ERROR(check_change_settings(request.end));
   RS_ASSIGN_OR_RETURN(names, selected_topics(cluster));
   if (names.empty())
     return make_error(ErrorId::kServerLacks, "no Kafka topic matches " + cluster.topic(),
@@ -134,6 +137,7 @@ StatusOr<ExternalInput> resolve_kafka_source(const ExternalRequest& request) {
   ExternalInput input;
   for (const std::string& name : names) {
     RS_ASSIGN_OR_RETURN(extent, present_extent(cluster, request, name));
+    RS_RETURN_IF_ERROR(check_change_topic(cluster, request.end, name, extent));
     input.partitions += static_cast<uint32_t>(extent.begin.size());
     extents.topics.emplace_back(name, std::move(extent));
   }
@@ -155,7 +159,7 @@ StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {
   const bool names_progress = end.settings.contains("progress");
   const std::string name = setting_or(end, "progress", std::string(kProgressPrefix) + uuid_text(end.job));
   if (name == cluster.topic()) return unfit_for_progress(cluster, name);
-  RS_ASSIGN_OR_RETURN(topic, output_topic(cluster, request));
+  RS_ASSIGN_OR_RETURN(topic, output_topic(cluster, request, maker->has_signs()));
   const StatusOr<KafkaTopicRules> rules =
       topic.partitions == 0 ? KafkaTopicRules{} : cluster.ask(&KafkaAdmin::rules, cluster.topic());
   if (is_outage(rules.status())) return rules.status();

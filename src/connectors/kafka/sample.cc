@@ -51,6 +51,7 @@ class KafkaSampler final : KafkaConsumer::Events {
   void message(uint32_t, const KafkaMessage& message) override {
     next_ = message.offset + 1;
     if (message.offset >= end_ || is_full()) return;
+    if (reading_.format.has_changes && !message.value) return;  // A tombstone shows no columns.
     MessageLines made;
     failure_ = maker_.make(message, &made);
     if (made.refusal == KafkaRefusal::kBadMessage && bad_messages_++ == 0) first_reason = made.reason;

@@ -57,9 +57,14 @@ Clauses::Clauses(const TableMapping& mapping, const RowShape& shape)
     : table(quote_table(mapping.table.name)), scanned((mapping.table.is_partitioned ? "" : "ONLY ") + table + " AS t") {
   RS_CHECK(shape.size() == mapping.table.columns.size(), "the shape belongs to the table");
   for (uint32_t i = 0; i < shape.size(); ++i) {
-    if (shape[i] == Presence::kAbsent) continue;
     const TableColumn& column = mapping.table.columns[i];
+    const bool is_reset = mapping.resets_columns && column.may_insert && !column.is_generated && !column.is_numbered;
+    if (shape[i] == Presence::kAbsent && !is_reset) continue;
     const std::string name = quote_name(column.name), value = absl::StrCat("s.c", i, "::", column.base_type);
+    if (shape[i] == Presence::kAbsent) {
+      replacements.push_back(assignments.emplace_back(name + " = DEFAULT"));
+      continue;
+    }
     names.push_back(name);
     values.push_back(value);
     if (std::ranges::count(mapping.key, i, &TableMapping::KeyColumn::column) > 0) {
@@ -147,6 +152,19 @@ std::string write_declared_rows(const TableMapping& mapping, std::span<const Row
     absl::StrAppend(&code, i == 0 ? "\nIF" : "\nELSIF", " s.shape = ", i, " THEN ",
                     write_one_row(Clauses(mapping, shapes[i]), keys_repeat && mapping.table.shows_row_places));
   return "DO " + quote_text(code + " END IF; END LOOP; CLOSE batch; END");
+}
+
+std::string delete_rows(const TableMapping& mapping, const RowShape& shape) {
+  const Clauses clauses(mapping, shape);
+  if (clauses.key.empty()) return "DELETE FROM " + clauses.scanned;
+  return absl::StrCat("DELETE FROM ", clauses.scanned, " USING ", rows_from_parameters({&shape, 1}), clauses.where());
+}
+
+std::string find_any_row(const TableMapping& mapping, const RowShape& shape) {
+  const Clauses clauses(mapping, shape);
+  return absl::StrCat("SELECT FROM ", clauses.scanned,
+                      clauses.key.empty() ? "" : ", " + rows_from_parameters({&shape, 1}) + clauses.where(),
+                      " LIMIT 1");
 }
 
 std::string cast_values(const TableColumn& column) {

@@ -21,6 +21,10 @@ std::string update_then_insert_rows(const TableMapping& mapping, const RowShape&
 std::string declare_rows(std::span<const RowShape> shapes);
 std::string write_declared_rows(const TableMapping& mapping, std::span<const RowShape> shapes, bool keys_repeat);
 
+// The shape of these two has only the columns of the key. If the table has no key, they concern all of its rows.
+std::string delete_rows(const TableMapping& mapping, const RowShape& shape);
+std::string find_any_row(const TableMapping& mapping, const RowShape& shape);
+
 std::string cast_values(const TableColumn& column);  // Fails if one of the values does not fit the column's type.
 
 // For each key, returns whether the table has rounded it or holds it in another spelling, and the key as it is stored.

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <numeric>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "connectors/postgres/batch_statements.h"
 
 namespace rs::postgres {
@@ -40,8 +40,7 @@ Status BatchWriter::write() {
   for (uint32_t column = 0; column < mapping_.table.columns.size(); ++column) RS_RETURN_IF_ERROR(check_values(column));
   RS_ASSIGN_OR_RETURN(is_written, write_together());
   for (size_t row = 0; !is_written && row < batch_.size();) RS_RETURN_IF_ERROR(write_in_order(&row));
-  const auto needs_no_check = [&](const TableMapping::KeyColumn& key) { return is_unambiguous(mapping_, key); };
-  return std::ranges::all_of(mapping_.key, needs_no_check) ? Ok() : check_stored_keys();
+  return has_ambiguous_key() ? check_stored_keys() : Ok();
 }
 
 // Casts the values that are never written, and those whose failure could not be told from that of the statement.
@@ -102,8 +101,13 @@ Status BatchWriter::write_in_order(size_t* next_row) {
   return session_.run(write_declared_rows(mapping_, shapes, keys.size() < rows.size()));
 }
 
-// It runs after the rows have been written, so that it also finds two spellings within the batch.
-Status BatchWriter::check_stored_keys() {
+bool BatchWriter::has_ambiguous_key() const {
+  const auto needs_no_check = [&](const TableMapping::KeyColumn& key) { return is_unambiguous(mapping_, key); };
+  return !std::ranges::all_of(mapping_.key, needs_no_check);
+}
+
+// The shapes have only the columns of the key.
+std::map<RowShape, std::vector<size_t>> BatchWriter::rows_by_key_shape() const {
   std::map<RowShape, std::vector<size_t>> rows_by_shape;
   RowShape shape(mapping_.table.columns.size(), Presence::kAbsent);
   for (size_t row = 0; row < batch_.size(); ++row) {
@@ -111,9 +115,20 @@ Status BatchWriter::check_stored_keys() {
       shape[key.column] = batch_.field(row, key.column) ? Presence::kValue : Presence::kNullKey;
     rows_by_shape[shape].push_back(row);
   }
-  for (const auto& [key_shape, rows] : rows_by_shape) {
-    RS_ASSIGN_OR_RETURN(keys, session_.query(check_keys(mapping_, key_shape), parameters(rows, {&key_shape, 1}), 2));
-    if (keys.size() != rows.size()) return session_.unexpected_response();
+  return rows_by_shape;
+}
+
+// Returns the result of check_keys().
+StatusOr<SqlRows> BatchWriter::stored_keys(const RowShape& shape, std::span<const size_t> rows) {
+  RS_ASSIGN_OR_RETURN(keys, session_.query(check_keys(mapping_, shape), parameters(rows, {&shape, 1}), 2));
+  if (keys.size() != rows.size()) return session_.unexpected_response();
+  return keys;
+}
+
+// It runs after the rows have been written, so that it also finds two spellings within the batch.
+Status BatchWriter::check_stored_keys() {
+  for (const auto& [shape, rows] : rows_by_key_shape()) {
+    RS_ASSIGN_OR_RETURN(keys, stored_keys(shape, rows));
     for (size_t i = 0; i < rows.size(); ++i) {
       const std::string& stored = keys[i][1];
       if (keys[i][0] != "f" || !spellings_.admit(std::hash<std::string>()(stored), batch_.key_spelling(rows[i])))
@@ -121,6 +136,40 @@ Status BatchWriter::check_stored_keys() {
     }
   }
   return Ok();
+}
+
+// Returns the rows whose keys the table would accept. Any other was rejected when it was inserted, and its deletion
+// would hit the row of another key.
+StatusOr<std::vector<size_t>> BatchWriter::release_keys(const RowShape& shape, std::span<const size_t> rows) {
+  RS_ASSIGN_OR_RETURN(keys, stored_keys(shape, rows));
+  std::vector<size_t> released;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const uint64_t stored = std::hash<std::string>()(keys[i][1]);
+    if (keys[i][0] != "f" || !spellings_.admit(stored, batch_.key_spelling(rows[i]))) continue;
+    spellings_.release(stored);
+    released.push_back(rows[i]);
+  }
+  return released;
+}
+
+Status BatchWriter::remove() {
+  RS_CHECK(!mapping_.key.empty(), "rows are deleted by their key");
+  for (const auto& [shape, all] : rows_by_key_shape()) {
+    RS_ASSIGN_OR_RETURN(rows, has_ambiguous_key() ? release_keys(shape, all) : StatusOr<std::vector<size_t>>(all));
+    const std::vector<std::string> keys = parameters(rows, {&shape, 1});
+    RS_RETURN_IF_ERROR(session_.change(delete_rows(mapping_, shape), keys).status());
+    RS_RETURN_IF_ERROR(check_deleted(&session_, mapping_, shape, keys));
+  }
+  return Ok();
+}
+
+Status check_deleted(SqlSession* session, const TableMapping& mapping, const RowShape& shape,
+                     const std::vector<std::string>& parameters) {
+  if (!mapping.table.has_row_security || (mapping.key.empty() && !mapping.table.shows_row_places)) return Ok();
+  RS_ASSIGN_OR_RETURN(left, session->query(find_any_row(mapping, shape), parameters, 0));
+  if (left.empty()) return Ok();
+  return make_error(ErrorId::kRowRejected, "a policy of table " + mapping.table.name.text() + " protects the row",
+                    {{"next", "let the policy for DELETE cover all rows that the job writes"}});
 }
 
 std::vector<std::string> BatchWriter::parameters(std::span<const size_t> rows, std::span<const RowShape> shapes) const {

@@ -73,7 +73,9 @@ constexpr const char* kListColumns = R"(WITH RECURSIVE chain (attnum, depth, typ
     CASE WHEN array_type IS NOT NULL THEN v.typdelim::text END, modifier,
     a.atthasdef OR a.attidentity <> '' OR t.typdefault IS NOT NULL, a.attnotnull, a.attgenerated <> '',
     a.attidentity = 'a', has_column_privilege(a.attrelid, a.attnum, 'INSERT'),
-    NOT EXISTS (SELECT FROM pg_collation WHERE oid = a.attcollation AND NOT collisdeterministic)
+    NOT EXISTS (SELECT FROM pg_collation WHERE oid = a.attcollation AND NOT collisdeterministic),
+    a.attidentity <> '' OR EXISTS (SELECT FROM pg_attrdef WHERE adrelid = a.attrelid AND adnum = a.attnum
+                                   AND pg_get_expr(adbin, adrelid) LIKE 'nextval(%')
   FROM chain JOIN pg_attribute a ON a.attrelid = to_regclass($1) AND a.attnum = chain.attnum
   JOIN pg_type t ON t.oid = a.atttypid JOIN pg_type v ON v.oid = chain.type ORDER BY a.attnum, depth DESC)";
 enum ColumnFact : uint8_t {
@@ -90,6 +92,7 @@ enum ColumnFact : uint8_t {
   kIsFixedIdentity,
   kMayInsertColumn,
   kComparesBytes,
+  kIsNumbered,
   kColumnFacts
 };
 
@@ -121,6 +124,7 @@ TableColumn column_from(const std::vector<std::string>& facts) {
                      .is_not_null = facts[kIsNotNull] == "t",
                      .is_generated = facts[kIsGenerated] == "t",
                      .is_fixed_identity = facts[kIsFixedIdentity] == "t",
+                     .is_numbered = facts[kIsNumbered] == "t",
                      .may_insert = facts[kMayInsertColumn] == "t",
                      .is_text = (type == "text" || type == "varchar") && facts[kComparesBytes] == "t"};
   column.is_bytea = type == "bytea";
@@ -243,7 +247,8 @@ StatusOr<TableMapping> match_table(SqlSession* session, const Target& target, Ta
   TableMapping mapping{.table = std::move(table),
                        .is_own = target.creates_table,
                        .fills_columns = target.shape.open,
-                       .keeps_values = target.keeps_values};
+                       .keeps_values = target.keeps_values,
+                       .resets_columns = target.shape.has_signs && target.shape.open};
   std::vector<std::string> names;
   for (const std::string& name : target.shape.key) {
     const std::optional<uint32_t> column = find_column(mapping.table.columns, name, !mapping.is_own);
@@ -260,6 +265,14 @@ StatusOr<TableMapping> match_table(SqlSession* session, const Target& target, Ta
   RS_ASSIGN_OR_RETURN(nulls_are_equal, find_unique_index(session, target.table, names));
   for (TableMapping::KeyColumn& key : mapping.key) key.allows_null = nulls_are_equal;
   return mapping;
+}
+
+Status check_deletion_policy(SqlSession* session, const TableName& table) {
+  RS_ASSIGN_OR_RETURN(rows, session->query(kListPolicies, {quote_table(table)}, 1));
+  if (rows.size() != 1) return session->unexpected_response();
+  if (rows[0][0].find_first_of("*d") != std::string::npos) return Ok();
+  return unfit_table(table, "has row-level security, and its policies do not let this user delete",
+                     "CREATE POLICY on " + quote_table(table) + " for DELETE");
 }
 
 Status no_such_column(ErrorId id, const Table& table, const std::string& name) {

@@ -18,6 +18,8 @@ StatusOr<std::optional<Table>> read_table(SqlSession* session, const TableName& 
 // Matches the target's shape with the columns of its table, and its key with a unique index. Errors: kTableUnfit.
 StatusOr<TableMapping> match_table(SqlSession* session, const Target& target, Table table);
 
+Status check_deletion_policy(SqlSession* session, const TableName& table);  // For a table with row-level security.
+
 Status no_such_column(ErrorId id, const Table& table, const std::string& name);
 Status unfit_table(const TableName& table, std::string_view problem, std::string next);
 }  // namespace rs::postgres

@@ -175,13 +175,14 @@ class NewColumns {
   std::map<std::string, size_t> positions_;
 };
 
-void add_sample(std::string_view sample, NewColumns* columns) {
+void add_sample(std::string_view sample, bool has_signs, NewColumns* columns) {
   RS_CHECK(sample.empty() || sample.back() == '\n', "the lines are complete");
   JsonScanner scanner({});
   std::vector<JsonSpan> children;
   while (!sample.empty()) {
-    const std::string_view line = sample.substr(0, sample.find('\n'));
+    std::string_view line = sample.substr(0, sample.find('\n'));
     sample.remove_prefix(line.size() + 1);
+    if (has_signs) line = line.substr(1);
     if (!scanner.scan_children(line, &children) || scanner.whole().kind != JsonSpan::Kind::kObject) continue;
     for (size_t i = 0; i < children.size(); i += 2) {
       if (children[i + 1].kind == JsonSpan::Kind::kNull) continue;
@@ -204,7 +205,7 @@ StatusOr<TableColumns> missing_columns(const TableColumns& existing, const Table
   }
   for (const std::string& name : shape.key)
     if (columns.find(name) == nullptr && !columns.has(name)) return no_column_error(ErrorId::kTableUnfit, name);
-  add_sample(sample, &columns);
+  add_sample(sample, shape.has_signs, &columns);
   if (shape.open) std::ranges::stable_sort(columns.found, {}, &NewColumn::rank);
   const DataType declared = parse_schema(shape.schema).value_or(DataType());
   TableColumns missing;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/status.h"
 #include "connectors/external/connection.h"
@@ -26,6 +27,8 @@ struct Target {
   bool creates_table = false;
   TableShape shape = {};
   bool keeps_values = false;  // The sink has values=exact.
+  // The writer's transactions also write these tables. They have the places from 0, and this one has the last.
+  std::vector<Target> other_tables = {};
 };
 
 // The row of a writer in the progress table.
@@ -62,8 +65,9 @@ class Database {
   // Begins a transaction by replacing the row with `next`, provided that it has the same incarnation as `next` and
   // this number of `appends`. Returns whether it had.
   virtual StatusOr<bool> begin(uint64_t appends, const Progress& next) = 0;
-  // Each line is a JSON object that ends with a line feed. All calls in one transaction have the same `mode`.
-  virtual Status write(std::string_view lines, WriteMode mode) = 0;
+  // `table` is a place (Target::other_tables). Each line is a JSON object that ends with a line feed, and follows a
+  // sign if the table's shape has signs. They take effect in order. All calls in one transaction have the same `mode`.
+  virtual Status write(size_t table, std::string_view lines, WriteMode mode) = 0;
   virtual Status commit() = 0;
   virtual void disconnect() = 0;  // Rolls back an open transaction.
 };

@@ -26,7 +26,10 @@ class FakePostgres final : public PostgresLibrary {
     return Placement{"public", !state_.tables.contains(target.table.name)};
   }
   std::unique_ptr<Database> open(const Target& target) override {
-    return std::make_unique<Client>(this, target.table.name);
+    std::vector<std::string> tables;
+    for (const Target& other : target.other_tables) tables.push_back(other.table.name);
+    tables.push_back(target.table.name);
+    return std::make_unique<Client>(this, std::move(tables));
   }
 
   std::string table(const std::string& name) const {
@@ -66,15 +69,15 @@ class FakePostgres final : public PostgresLibrary {
     Session session;
     std::string table;
     bool is_alive = true;
-    std::optional<Progress> next = {};  // What the open transaction has made of the progress row.
-    std::string lines = {};
+    std::optional<Progress> next = {};              // What the open transaction has made of the progress row.
+    std::map<std::string, std::string> lines = {};  // By table.
     bool commit_is_delayed = false;
     bool holds_lock() const { return is_alive && next.has_value(); }
   };
 
   class Client final : public Database {
    public:
-    Client(FakePostgres* server, std::string table) : server_(*server), table_(std::move(table)) {}
+    Client(FakePostgres* server, std::vector<std::string> tables) : server_(*server), tables_(std::move(tables)) {}
     // The simulated world may destroy a client after the server, so this must not use the server.
     ~Client() override {
       if (backend_ && !lingers_) backend_->is_alive = false;
@@ -83,7 +86,7 @@ class FakePostgres final : public PostgresLibrary {
     Status connect(const Session& session) override {
       disconnect();
       if (server_.is_down) return away();
-      backend_ = server_.backends_.emplace_back(std::make_shared<Backend>(Backend{session, table_}));
+      backend_ = server_.backends_.emplace_back(std::make_shared<Backend>(Backend{session, tables_.back()}));
       lingers_ = server_.random_.chance(server_.linger_chance);
       return request([] {});
     }
@@ -121,9 +124,9 @@ class FakePostgres final : public PostgresLibrary {
       if (is_blocked) return away();
       return backend_->next.has_value();
     }
-    Status write(std::string_view lines, WriteMode) override {
-      const bool is_rejected = server_.rejects && server_.rejects(table_, lines);
-      RS_RETURN_IF_ERROR(request([&] { backend_->lines += is_rejected ? "" : lines; }));
+    Status write(size_t table, std::string_view lines, WriteMode) override {
+      const bool is_rejected = server_.rejects && server_.rejects(tables_.at(table), lines);
+      RS_RETURN_IF_ERROR(request([&] { backend_->lines[tables_.at(table)] += is_rejected ? "" : lines; }));
       return is_rejected ? make_error(ErrorId::kRowRejected, "the fake table rejected a row") : Ok();
     }
     Status commit() override {
@@ -153,7 +156,7 @@ class FakePostgres final : public PostgresLibrary {
     }
 
     FakePostgres& server_;
-    const std::string table_;
+    const std::vector<std::string> tables_;
     std::shared_ptr<Backend> backend_;
     bool lingers_ = false;
   };
@@ -171,7 +174,8 @@ class FakePostgres final : public PostgresLibrary {
       durable_ = state_;
     }
     if (backend->next) state_.progress[backend->session.writer] = *std::exchange(backend->next, std::nullopt);
-    state_.tables[backend->table] += std::exchange(backend->lines, {});
+    state_.tables.try_emplace(backend->table);
+    for (const auto& [table, lines] : std::exchange(backend->lines, {})) state_.tables[table] += lines;
     notify();
   }
   void deliver_delayed_commits() {

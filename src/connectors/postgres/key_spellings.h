@@ -15,10 +15,16 @@ class KeySpellings {
   bool admit(uint64_t stored, uint64_t spelling) {
     if (recent_.size() >= kRememberedKeys) older_ = std::exchange(recent_, {});
     const auto old = older_.find(stored);
-    return recent_.try_emplace(stored, old == older_.end() ? spelling : old->second).first->second == spelling;
+    const uint64_t known = recent_.try_emplace(stored, old == older_.end() ? spelling : old->second).first->second;
+    return known == spelling || known == kAnySpelling;
   }
 
+  // A deleted key may return in another spelling. A transaction that is repeated then has both, so neither is in force.
+  void release(uint64_t stored) { recent_[stored] = kAnySpelling; }
+
  private:
+  static constexpr uint64_t kAnySpelling = UINT64_MAX;
+
   absl::flat_hash_map<uint64_t, uint64_t> recent_, older_;
 };
 }  // namespace rs::postgres

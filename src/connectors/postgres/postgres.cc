@@ -41,13 +41,21 @@ StatusOr<Target> typed_target(const ExternalEnd& end, const ExternalAccess& acce
                 false,   std::move(shape),   end.settings.contains("values")};
 }
 
-StatusOr<std::unique_ptr<Database>> open_database(const ExternalEnd& end, const ExternalAccess& access,
-                                                  std::string_view table_shape) {
+StatusOr<Target> placed_target(const ExternalEnd& end, const ExternalAccess& access, std::string_view table_shape) {
   RS_ASSIGN_OR_RETURN(target, typed_target(end, access, table_shape));
   RS_ASSIGN_OR_RETURN(placement, decode_placement(end.config));
   target.table.schema = std::move(placement.schema);
   target.creates_table = placement.creates_table;
-  return access.libraries.postgres->open(target);
+  return target;
+}
+
+StatusOr<std::unique_ptr<Database>> open_database(const ExternalSinkContext& context) {
+  RS_ASSIGN_OR_RETURN(target, placed_target(context.end, context.access, context.content.table_shape));
+  for (const auto& [end, content] : context.other_tables) {
+    RS_ASSIGN_OR_RETURN(other, placed_target(end, context.access, content.table_shape));
+    target.other_tables.push_back(std::move(other));
+  }
+  return context.access.libraries.postgres->open(target);
 }
 
 StatusOr<std::string> resolve_table(const ExternalRequest& request) {
@@ -57,12 +65,12 @@ StatusOr<std::string> resolve_table(const ExternalRequest& request) {
 }
 
 std::unique_ptr<Sink> open_table(const ExternalSinkContext& context) {
-  return std::make_unique<PostgresSink>(context,
-                                        open_database(context.end, context.access, context.content.table_shape));
+  return std::make_unique<PostgresSink>(context, open_database(context));
 }
 
 Status fence_table_writer(const FenceRequest& request) {
-  RS_ASSIGN_OR_RETURN(database, open_database(request.end, request.access, ""));
+  RS_ASSIGN_OR_RETURN(target, placed_target(request.end, request.access, ""));
+  const std::unique_ptr<Database> database = request.access.libraries.postgres->open(target);
   const bool may_resume = request.ending == FenceRequest::Ending::kPaused;
   RS_RETURN_IF_ERROR(database->connect({request.writer, may_resume ? request.incarnation : kRetiredIncarnation}));
   RS_RETURN_IF_ERROR(database->end_older_sessions());
@@ -85,6 +93,7 @@ const SinkConnector kPostgresSink = {
     .summary = "adds or replaces rows of a table, creating it if necessary",
     .location = Location::kExternal,
     .takes_rows = true,
+    .takes_deletions = true,
     .rejects_rows = true,
     .settings = postgres::kSettings,
     .check_name = postgres::check_url,

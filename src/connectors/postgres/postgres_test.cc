@@ -15,6 +15,7 @@
 #include "connectors/postgres/sink.h"
 #include "connectors/postgres/sql_database.h"
 #include "connectors/postgres/statements.h"
+#include "engine/row_framing.h"
 #include "io/sim/call_threads.h"
 #include "io/sim/random.h"
 #include "rows/value/convert.h"
@@ -135,6 +136,41 @@ TEST(PostgresSink, AZombieWithAnOpenSessionWritesNothing) {
   EXPECT_EQ(error_id(zombie_status), ErrorId::kWriterFenced);
   const ScopedVariant variant(Variant::kPostgresIgnoresFence);
   EXPECT_EQ(table_after_zombie(&zombie_status), "row\nrow\n");
+}
+
+TEST(PostgresSink, EachEpochDeletesFirstAndASearchFindsTheLineOfARejectedChange) {
+  io::SimWorld world(1);
+  FakePostgres server;
+  server.rejects = [](const std::string&, std::string_view lines) { return lines.find("bad") != lines.npos; };
+  const std::unique_ptr<io::CallThreads> threads = io::sim_call_threads(&world, world.boot().id);
+  std::string token;
+  const ExternalSinkContext context{
+      .access = {.threads = threads.get()},
+      .writer = "writer",
+      .incarnation = 1,
+      .clock = &world.clock,
+      .last_token = &token,
+      .other_tables = {{{}, {.table_shape = encode_table_shape({.key = {"k"}, .has_signs = true})}}}};
+  PostgresSink sink(context, server.open({.table = {.name = "log"}, .other_tables = {{.table = {.name = "t"}}}}));
+  const auto write = [&](const std::vector<std::vector<std::string>>& epochs) {
+    for (const std::vector<std::string>& pieces : epochs) {
+      for (const std::string& piece : pieces) sink.write({std::make_shared<const std::string>(piece)});
+      sink.append("token", {});
+    }
+    do {
+      sink.step();
+    } while (world.scheduler.step());
+  };
+  write({});
+  write({{"0+a\n0-b\n", "1-5\n", "0-c\n"}, {"0+b\n0-a\n"}});
+  EXPECT_EQ(server.table("t"), "-b\n-c\n+a\n-a\n+b\n");
+  EXPECT_EQ(server.table("log"), "-5\n");
+  write({{"1x\n", "0+d\n0-bad\n0-b\n"}});
+  const RejectedRow row = sink.take_rejected().at(0);
+  EXPECT_EQ(std::tuple(row.piece, row.begin, row.size), std::tuple(1U, 4U, 6U));
+  const RowFraming framing = framing_of(row.why).value();
+  EXPECT_TRUE(framing.place_bytes == 1 && framing.has_sign && framing.key == std::vector<std::string>{"k"});
+  EXPECT_EQ(place_prefix(3, 11) + place_prefix(0, 1), "03");
 }
 
 TEST(PostgresCopy, MembersGoToTheirColumnsInAnyOrder) {

@@ -47,6 +47,15 @@ Status check_shape(SqlSession* session, const TableMapping& mapping, const RowSh
                               quote_table(mapping.table.name), " to the user", alternative));
 }
 
+Status check_deletions(SqlSession* session, const TableMapping& mapping) {
+  const TableName& name = mapping.table.name;
+  if (mapping.table.has_row_security) RS_RETURN_IF_ERROR(check_deletion_policy(session, name));
+  RowShape shape(mapping.table.columns.size(), Presence::kAbsent);
+  for (const TableMapping::KeyColumn& key : mapping.key) shape[key.column] = Presence::kValue;
+  return explain(session, delete_rows(mapping, shape), std::vector<std::string>(mapping.key.size(), "{}"),
+                 "GRANT DELETE ON " + quote_table(name) + " to the user");
+}
+
 Status check_existing_table(SqlSession* session, const Target& target, Table table, bool only_checks) {
   RS_ASSIGN_OR_RETURN(mapping, match_table(session, target, std::move(table)));
   const TableColumns& columns = mapping.table.columns;
@@ -55,6 +64,7 @@ Status check_existing_table(SqlSession* session, const Target& target, Table tab
     shape[find_column(columns, planned.name, true).value()] = Presence::kValue;
   for (const TableMapping::KeyColumn& key : mapping.key) shape[key.column] = Presence::kValue;
   RS_RETURN_IF_ERROR(check_shape(session, mapping, shape, ""));
+  if (target.shape.has_signs) RS_RETURN_IF_ERROR(check_deletions(session, mapping));
   if (!only_checks) return Ok();
   RS_ASSIGN_OR_RETURN(sequences, session->query(kListForbiddenSequences, {quote_table(target.table)}, 2));
   for (const auto& row : sequences)

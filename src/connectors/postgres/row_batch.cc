@@ -44,6 +44,16 @@ Status RowBatch::add() {
   return Ok();
 }
 
+void RowBatch::add_key() {
+  RS_CHECK(!mapping_.key.empty() && last_of_key_.empty(), "the batch has only keys");
+  if (!read_key_cells().ok()) return;
+  added_cells_ += width_;
+  spelling_.clear();
+  reader_.put_key_spelling(&spelling_);
+  cells_.insert(cells_.end(), next_.begin(), next_.end());
+  spellings_.push_back(std::hash<std::string>()(spelling_));
+}
+
 void RowBatch::clear() {
   text_.clear();
   cells_.clear();
@@ -74,14 +84,20 @@ std::vector<Field> RowBatch::replaced_values(uint32_t column) const {
   return values;
 }
 
-Status RowBatch::read_cells() {
+Status RowBatch::read_key_cells() {
   std::ranges::fill(next_, Cell());
   Field field;
-  bool is_empty = mapping_.key.empty();
   for (const TableMapping::KeyColumn& key : mapping_.key) {
     RS_RETURN_IF_ERROR(reader_.key_field(key, &field));
     next_[key.column] = store(field);
   }
+  return Ok();
+}
+
+Status RowBatch::read_cells() {
+  RS_RETURN_IF_ERROR(read_key_cells());
+  Field field;
+  bool is_empty = mapping_.key.empty();
   for (uint32_t column = 0; column < width_; ++column) {
     if (is_key_[column] != 0 || !reader_.has(column)) continue;
     RS_RETURN_IF_ERROR(reader_.field(column, &field));
@@ -108,9 +124,11 @@ Field RowBatch::field_of(const Cell& cell) const {
 bool RowBatch::can_merge_into(const LastRow& last) const {
   if (mapping_.table.rows_interact || mapping_.table.checks_rows) return false;
   for (size_t column = 0; column < width_; ++column) {
-    if (next_[column].kind == Cell::Kind::kAbsent || is_key_[column] != 0) continue;
-    const TableColumn& definition = mapping_.table.columns[column];
     const Cell& cell = cells_[last.row * width_ + column];
+    const bool is_absent = next_[column].kind == Cell::Kind::kAbsent;
+    if (is_absent && cell.kind != Cell::Kind::kAbsent && mapping_.resets_columns) return false;
+    if (is_absent || is_key_[column] != 0) continue;
+    const TableColumn& definition = mapping_.table.columns[column];
     if (definition.is_fixed_identity || (cell.kind == Cell::Kind::kAbsent && last.may_insert) ||
         (cell.kind == Cell::Kind::kNull && definition.is_not_null) ||
         (definition.max_characters > 0 && cell.size > definition.max_characters))

@@ -20,6 +20,8 @@ class RowBatch {
   explicit RowBatch(RowReader* reader);  // The reader must outlive the batch.
 
   Status add();  // Takes the row that the reader has read last. Errors: kRowRejected.
+  // Takes only the key of that row, unless the table would reject the key and so cannot hold it.
+  void add_key();
   void clear();
   bool is_full() const;
   size_t size() const { return spellings_.size(); }
@@ -41,6 +43,7 @@ class RowBatch {
     size_t row = 0;
     bool may_insert = true;  // It is the first row of its key in the batch.
   };
+  Status read_key_cells();
   Status read_cells();
   Cell store(Field field);
   Field field_of(const Cell& cell) const;

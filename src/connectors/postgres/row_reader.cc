@@ -29,11 +29,24 @@ RowReader::RowReader(TableMapping mapping)
     RS_CHECK(key.column < values_.size(), "the key consists of columns of the table");
 }
 
-StatusOr<bool> RowReader::read(std::string_view line) {
+Status RowReader::scan(std::string_view line) {
   line_ = line;
   if (!scanner_.scan_children(line, &children_) || scanner_.whole().kind != JsonSpan::Kind::kObject)
     return make_error(ErrorId::kRowRejected, "a row for PostgreSQL is not a JSON object");
   std::ranges::fill(values_, JsonSpan());
+  return Ok();
+}
+
+Status RowReader::read_key(std::string_view line) {
+  RS_RETURN_IF_ERROR(scan(line));
+  for (size_t position = 0; 2 * position < children_.size(); ++position)
+    if (const uint32_t column = member_at(position, children_[2 * position]).column; column != kNoColumn)
+      values_[column] = children_[2 * position + 1];
+  return Ok();
+}
+
+StatusOr<bool> RowReader::read(std::string_view line) {
+  RS_RETURN_IF_ERROR(scan(line));
   for (size_t position = 0; 2 * position < children_.size(); ++position) {
     const Member& member = member_at(position, children_[2 * position]);
     const JsonSpan& value = children_[2 * position + 1];

@@ -25,6 +25,7 @@ class RowReader {
 
   // Returns false if the row has a value for which there is no column. The line must last until the next call.
   StatusOr<bool> read(std::string_view line);
+  Status read_key(std::string_view line);  // The same for a deleted row, whose other members do not matter.
   const std::string& unknown_member() const { return unknown_member_; }
 
   // These describe the row that read() has accepted. A field is valid until the next call.
@@ -43,6 +44,7 @@ class RowReader {
     std::string name;  // The content of that string.
     uint32_t column = kNoColumn;
   };
+  Status scan(std::string_view line);
   const Member& member_at(size_t position, const JsonSpan& key);
   Status check_repeated(size_t position) const;
 

@@ -15,12 +15,24 @@ namespace {
 // senders could not prepare the next transaction meanwhile.
 constexpr uint64_t kTransactionBytes = 16u << 20;
 constexpr uint64_t kCallBytes = 1u << 20;
+
+// If a shape is damaged, the database is an error too.
+std::shared_ptr<const TableLines> table_lines_of(const ExternalSinkContext& context) {
+  std::vector<TableShape> shapes;
+  const auto add = [&](const SinkContent& content) {
+    shapes.push_back(decode_table_shape(content.table_shape).value_or(TableShape()));
+  };
+  for (const auto& [end, content] : context.other_tables) add(content);
+  add(context.content);
+  return std::make_shared<const TableLines>(std::move(shapes));
+}
 }  // namespace
 
 PostgresSink::PostgresSink(const ExternalSinkContext& context, StatusOr<std::unique_ptr<Database>> database)
     : session_{context.writer, context.incarnation, !broken(Variant::kPostgresAsyncCommit)},
       url_(context.end.url.text()),
       key_(decode_table_shape(context.content.table_shape).value_or(TableShape()).key),
+      tables_(table_lines_of(context)),
       clock_(*context.clock),
       last_token_(context.last_token),
       backoff_(context.clock, context.waits),
@@ -153,7 +165,7 @@ void PostgresSink::begin() {
   uint64_t bytes = waiting_.front().bytes;
   for (batch_ = 1; batch_ < waiting_.size() && bytes + waiting_[batch_].bytes <= kTransactionBytes; ++batch_)
     bytes += waiting_[batch_].bytes;
-  next_append_ = next_piece_ = 0;
+  next_append_ = next_pass_ = next_piece_ = 0;
   rejected_.clear();
   const Progress next{session_.incarnation, appends_ + batch_, waiting_[batch_ - 1].token};
   call(Phase::kBegin, [appends = appends_, next](Database& database) {
@@ -164,36 +176,41 @@ void PostgresSink::begin() {
   });
 }
 
-// Only the task's thread may read the pieces, so each call gets a few of them.
-void PostgresSink::write_or_commit() {
-  std::vector<NumberedPiece> pieces;
+// Only the task's thread may read the pieces, so each call gets a few of them. Each pass reads all of an epoch's.
+StatusOr<std::vector<PostgresSink::PieceInPass>> PostgresSink::next_pieces() {
+  std::vector<PieceInPass> pieces;
   for (uint64_t bytes = 0; next_append_ < batch_ && bytes < kCallBytes && rejected_.size() < most_rejected_;) {
     const std::vector<StoredPtr>& stored = waiting_[next_append_].pieces;
     if (next_piece_ == stored.size()) {
-      ++next_append_;
       next_piece_ = 0;
+      next_pass_ = (next_pass_ + 1) % tables_->passes();
+      if (next_pass_ == 0) ++next_append_;
       continue;
     }
-    StatusOr<std::shared_ptr<const std::string>> piece = stored[next_piece_]->read();
-    if (!piece.ok()) return stop(piece.status());
-    bytes += (*piece)->size();
-    pieces.push_back({next_append_, next_piece_++, *std::move(piece)});
+    RS_ASSIGN_OR_RETURN(piece, stored[next_piece_]->read());
+    bytes += piece->size();
+    pieces.push_back({next_pass_, {next_append_, next_piece_++, std::move(piece)}});
   }
-  if (pieces.empty() && !rejected_.empty()) return end_search();
-  if (pieces.empty()) {
+  return pieces;
+}
+
+void PostgresSink::write_or_commit() {
+  StatusOr<std::vector<PieceInPass>> next = next_pieces();
+  if (!next.ok()) return stop(next.status());
+  if (next->empty() && !rejected_.empty()) return end_search();
+  if (next->empty()) {
     in_doubt_ = true;
     return call(Phase::kCommit, [](Database& database) { return Reply{database.commit()}; });
   }
   const size_t wanted = mode_ != WriteMode::kBulk ? most_rejected_ - rejected_.size() : 0;
-  call(Phase::kWrite, [pieces = std::move(pieces), wanted, mode = mode_](Database& database) {
+  call(Phase::kWrite, [pieces = *std::move(next), tables = tables_, wanted, mode = mode_](Database& database) {
     Reply reply;
-    if (wanted > 0) {
-      const auto attempt = [&](std::string_view lines) { return database.write(lines, mode); };
-      reply.status = search_rejected_rows(pieces, attempt, wanted, &reply.rejected);
-      return reply;
+    for (const PieceInPass& each : pieces) {
+      const auto attempt = [&](std::string_view lines) { return tables->write(each.pass, lines, mode, &database); };
+      reply.status = mode == WriteMode::kBulk ? attempt(*each.piece.lines)
+                                              : search_rejected_rows({each.piece}, attempt, wanted, &reply.rejected);
+      if (!reply.status.ok()) break;
     }
-    for (const NumberedPiece& piece : pieces)
-      if (reply.status.ok()) reply.status = database.write(*piece.lines, WriteMode::kBulk);
     return reply;
   });
 }

@@ -13,6 +13,7 @@
 #include "connectors/external/external.h"
 #include "connectors/external/row_search.h"
 #include "connectors/postgres/database.h"
+#include "connectors/postgres/table_lines.h"
 
 namespace rs::postgres {
 class PostgresSink final : public Sink {
@@ -45,12 +46,17 @@ class PostgresSink final : public Sink {
     uint64_t bytes = 0;
     std::string token;
   };
+  struct PieceInPass {
+    size_t pass = 0;  // See TableLines.
+    NumberedPiece piece;
+  };
 
   void call(Phase phase, std::function<Reply(Database&)> function, int64_t pause_ns = 0);
   void take(Reply reply);
   void connect(int64_t pause_ns);
   void take_progress(Progress progress);
   void begin();
+  StatusOr<std::vector<PieceInPass>> next_pieces();
   void write_or_commit();
   void end_search();
   void count_commit();
@@ -60,6 +66,7 @@ class PostgresSink final : public Sink {
   const Session session_;
   const std::string url_;
   const std::vector<std::string> key_;
+  const std::shared_ptr<const TableLines> tables_;  // Shared with calls that outlive the sink.
   io::Clock& clock_;
   std::string* last_token_;  // Null once it has been filled in.
   Backoff backoff_;
@@ -70,10 +77,10 @@ class PostgresSink final : public Sink {
   Status status_ = absl::UnavailableError("the table is being opened");
   Append open_;
   std::deque<Append> waiting_;
-  size_t batch_ = 0;                         // So many of them are in the transaction.
-  size_t next_append_ = 0, next_piece_ = 0;  // What the transaction writes next.
-  bool in_doubt_ = false;                    // Its commit has been requested, and the outcome is not known.
-  uint64_t appends_ = 0;                     // Progress::appends, as far as it is known.
+  size_t batch_ = 0;                                         // So many of them are in the transaction.
+  size_t next_append_ = 0, next_pass_ = 0, next_piece_ = 0;  // What the transaction writes next.
+  bool in_doubt_ = false;  // Its commit has been requested, and the outcome is not known.
+  uint64_t appends_ = 0;   // Progress::appends, as far as it is known.
   uint64_t committed_ = 0;
   WriteMode mode_ = WriteMode::kBulk;  // Of the open or next transaction. The other modes search for rejected rows.
   size_t most_rejected_ = 1;

@@ -30,13 +30,21 @@ std::string session_name(const Session& session) {
   return name;
 }
 
+SqlDatabase::SqlDatabase(Target target, std::unique_ptr<SqlConnection> connection)
+    : target_(std::move(target)), current_(target_), sql_(&current_, std::move(connection)) {
+  TableWriter::NoteCreation note;
+  if (!target_.other_tables.empty()) note = [this](const TableName& table) { return note_creation(table); };
+  for (const Target& other : target_.other_tables) writers_.emplace_back(&sql_, &other, note);
+  writers_.emplace_back(&sql_, &target_, note);
+}
+
 StatusOr<Placement> SqlDatabase::prepare(bool only_checks) {
   RS_RETURN_IF_ERROR(sql_.connect());
-  StatusOr<Placement> placement = run_preflight(&sql_, &target_, only_checks);
+  StatusOr<Placement> placement = run_preflight(&sql_, &current_, only_checks);
   if (!is_outage(placement.status())) return placement;
   // Another job may have created the progress table at the same moment.
   RS_RETURN_IF_ERROR(sql_.connect());
-  return run_preflight(&sql_, &target_, only_checks);
+  return run_preflight(&sql_, &current_, only_checks);
 }
 
 Status SqlDatabase::connect(const Session& session) {
@@ -82,21 +90,37 @@ StatusOr<bool> SqlDatabase::begin(uint64_t appends, const Progress& next) {
                                         {session_.writer, absl::StrCat(next.incarnation), absl::StrCat(appends),
                                          absl::StrCat(next.appends), absl::BytesToHexString(next.token)}));
   sql_.begin_rows();
-  writer_.begin(appends > 0);
+  for (TableWriter& writer : writers_) writer.begin(appends > 0);
   writes_rows_ = true;
   return rows == 1;
 }
 
-Status SqlDatabase::write(std::string_view lines, WriteMode mode) {
+Status SqlDatabase::turn_to(size_t table) {
+  if (table != place_) RS_RETURN_IF_ERROR(writers_[place_].end_statement());
+  place_ = table;
+  current_.table = writers_.at(table).table();
+  return Ok();
+}
+
+StatusOr<bool> SqlDatabase::note_creation(const TableName& table) {
+  RS_ASSIGN_OR_RETURN(rows, sql_.change(note_created_table(target_.table.schema), {session_.writer, table.text()}));
+  return rows == 1;
+}
+
+Status SqlDatabase::write(size_t table, std::string_view lines, WriteMode mode) {
   RS_CHECK(writes_rows_, "a transaction has begun");
+  RS_RETURN_IF_ERROR(turn_to(table));
   if (mode == WriteMode::kImmediateTrial) RS_RETURN_IF_ERROR(sql_.run("SET CONSTRAINTS ALL IMMEDIATE"));
-  return mode == WriteMode::kBulk ? writer_.write(lines) : writer_.try_write(lines);
+  return mode == WriteMode::kBulk ? writers_[table].write(lines) : writers_[table].try_write(lines);
 }
 
 Status SqlDatabase::commit() {
   RS_CHECK(writes_rows_, "a transaction has begun");
   writes_rows_ = false;
-  RS_RETURN_IF_ERROR(writer_.finish());
+  for (size_t table = 0; table < writers_.size(); ++table) {
+    RS_RETURN_IF_ERROR(turn_to(table));
+    RS_RETURN_IF_ERROR(writers_[table].finish());
+  }
   return sql_.run("COMMIT");
 }
 

@@ -1,5 +1,6 @@
 // Implements Database with SQL statements.
 #pragma once
+#include <deque>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,8 +16,7 @@ std::string session_name(const Session& session);
 
 class SqlDatabase final : public Database {
  public:
-  SqlDatabase(Target target, std::unique_ptr<SqlConnection> connection)
-      : target_(std::move(target)), sql_(&target_, std::move(connection)), writer_(&sql_, &target_) {}
+  SqlDatabase(Target target, std::unique_ptr<SqlConnection> connection);
 
   StatusOr<Placement> prepare(bool only_checks);  // See PostgresLibrary.
 
@@ -24,15 +24,20 @@ class SqlDatabase final : public Database {
   Status end_older_sessions() override;
   StatusOr<Progress> fence() override;
   StatusOr<bool> begin(uint64_t appends, const Progress& next) override;
-  Status write(std::string_view lines, WriteMode mode) override;
+  Status write(size_t table, std::string_view lines, WriteMode mode) override;
   Status commit() override;
   void disconnect() override;
 
  private:
-  Target target_;
+  Status turn_to(size_t table);
+  StatusOr<bool> note_creation(const TableName& table);
+
+  const Target target_;
+  Target current_;  // That of the session, whose errors name the table that is being written.
   SqlSession sql_;
   Session session_;
-  TableWriter writer_;
-  bool writes_rows_ = false;  // A transaction has begun with begin().
+  std::deque<TableWriter> writers_;  // By place.
+  size_t place_ = 0;                 // Only this writer may have an unfinished statement.
+  bool writes_rows_ = false;         // A transaction has begun with begin().
 };
 }  // namespace rs::postgres

@@ -73,6 +73,12 @@ std::string advance_writer(const std::string& schema) {
                       " WHERE writer = $1 AND incarnation = $2 AND appends = $3");
 }
 
+std::string note_created_table(const std::string& schema) {
+  return absl::StrCat("UPDATE ", progress_table(schema),
+                      " SET target = target || '/' || $2::text"
+                      " WHERE writer = $1 AND strpos(target || '/', '/' || $2::text || '/') = 0");
+}
+
 std::string forget_retired_writers(const std::string& schema) {
   return absl::StrCat("DELETE FROM ", progress_table(schema), " WHERE incarnation = ", kRetiredIncarnation,
                       " AND updated < now() - interval '7 days'");

@@ -19,6 +19,8 @@ std::string quote_table(const TableName& table);
 std::string create_progress_table(const std::string& schema);
 std::string fence_writer(const std::string& schema);    // Parameters: writer, incarnation, table.
 std::string advance_writer(const std::string& schema);  // Writer, incarnation, appends, new appends, token in hex.
+// Changes one row, unless the writer has created the table before. Parameters: writer, table.
+std::string note_created_table(const std::string& schema);
 std::string forget_retired_writers(const std::string& schema);
 
 // The parameter of both is the name of a session. The first waits a moment if the writer has older transactions, and

@@ -26,6 +26,7 @@ struct TableColumn {
   bool is_not_null = false;
   bool is_generated = false;       // The server computes it from other columns.
   bool is_fixed_identity = false;  // It is GENERATED ALWAYS AS IDENTITY, so an update cannot assign it.
+  bool is_numbered = false;        // Its default comes from a sequence.
   bool may_insert = true;
   bool is_text = false;              // It stores any text as it is, and compares by bytes.
   bool has_exotic_type = false;      // Its type may report a malformed value with any SQLSTATE.
@@ -60,5 +61,6 @@ struct TableMapping {
   bool is_own = false;              // The job has created the table, so names are exact and types are guesses.
   bool fills_columns = false;       // COPY may write null for an absent member, if the column has no default.
   bool keeps_values = false;        // Values are checked as if the types were guesses.
+  bool resets_columns = false;      // An upsert gives a column its default if the row lacks the member.
 };
 }  // namespace rs::postgres

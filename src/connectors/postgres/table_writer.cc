@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/postgres/batch_statements.h"
 #include "connectors/postgres/batch_writer.h"
 #include "connectors/postgres/catalog.h"
 #include "connectors/postgres/column_types.h"
@@ -23,7 +24,8 @@ void TableWriter::begin(bool has_commits) {
 }
 
 Status TableWriter::write(std::string_view lines) {
-  if (reader_ || has_commits_ || !target_.creates_table) return write_lines(lines);
+  const bool has_types = note_creation_ ? has_found_table_ : has_commits_;
+  if (reader_ || has_types || !target_.creates_table) return write_lines(lines);
   sample_.append(lines);
   return sample_.size() < kSampleBytes ? Ok() : write_lines(std::exchange(sample_, {}));
 }
@@ -45,13 +47,14 @@ Status TableWriter::try_write(std::string_view lines) {
 // The first commit creates the table even if all its rows have been set aside, because later ones expect the table.
 Status TableWriter::finish() {
   RS_RETURN_IF_ERROR(write_lines(std::exchange(sample_, {})));
-  if (!reader_ && !has_commits_) RS_RETURN_IF_ERROR(adapt_to(""));
+  if (!reader_ && !has_commits_ && !note_creation_) RS_RETURN_IF_ERROR(adapt_to(""));
   return end_statement();
 }
 
 void TableWriter::forget_table() {
   encoder_.reset();
   batch_.reset();
+  deletions_.reset();
   reader_.reset();
   buffer_.clear();
   copied_bytes_ = 0;
@@ -62,7 +65,12 @@ Status TableWriter::write_lines(std::string_view lines) {
   if (!reader_ && !lines.empty()) RS_RETURN_IF_ERROR(adapt_to(lines));
   for (bool has_adapted = false; !lines.empty();) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
-    RS_ASSIGN_OR_RETURN(fits, reader_->read(line));
+    if (target_.shape.has_signs && line.starts_with('-')) {
+      RS_RETURN_IF_ERROR(delete_row(line.substr(1)));
+      lines.remove_prefix(line.size() + 1);
+      continue;
+    }
+    RS_ASSIGN_OR_RETURN(fits, reader_->read(line.substr(target_.shape.has_signs ? 1 : 0)));
     if (fits) {
       RS_RETURN_IF_ERROR(write_row());
       lines.remove_prefix(line.size() + 1);
@@ -80,6 +88,8 @@ Status TableWriter::write_lines(std::string_view lines) {
 }
 
 Status TableWriter::write_row() {
+  RS_RETURN_IF_ERROR(send_deletions());
+  if (target_.shape.has_signs && !deletions_) RS_RETURN_IF_ERROR(delete_only_row());
   if (batch_) {
     RS_RETURN_IF_ERROR(batch_->add());
     return batch_->is_full() ? end_statement() : Ok();
@@ -91,12 +101,39 @@ Status TableWriter::write_row() {
   return encoder_->encode(&buffer_);
 }
 
+Status TableWriter::delete_row(std::string_view line) {
+  if (!deletions_) return delete_only_row();
+  RS_CHECK(batch_.has_value(), "rows with a key are not copied");
+  if (batch_->size() > 0) RS_RETURN_IF_ERROR(end_statement());
+  RS_RETURN_IF_ERROR(reader_->read_key(line));
+  deletions_->add_key();
+  return deletions_->is_full() ? send_deletions() : Ok();
+}
+
+// A table with several rows holds more than this job's result, and must not be emptied.
+Status TableWriter::delete_only_row() {
+  RS_RETURN_IF_ERROR(end_statement());
+  const TableMapping& mapping = reader_->mapping();
+  const RowShape no_key(mapping.table.columns.size(), Presence::kAbsent);
+  RS_ASSIGN_OR_RETURN(deleted, session_.change(delete_rows(mapping, no_key), {}));
+  if (deleted <= 1) return check_deleted(&session_, mapping, no_key, {});
+  return unfit_table(target_.table, "has several rows, but the result is a single row that replaces them",
+                     "empty the table, or name another one");
+}
+
+Status TableWriter::send_deletions() {
+  if (!deletions_ || deletions_->size() == 0) return Ok();
+  RS_RETURN_IF_ERROR(BatchWriter(&session_, &reader_->mapping(), &*deletions_, &spellings_).remove());
+  deletions_->clear();
+  return Ok();
+}
+
 // Runs before the first rows of a transaction, and when a row has a member that the known columns lack.
 Status TableWriter::adapt_to(std::string_view lines) {
   RS_CHECK(copied_bytes_ == 0 && buffer_.empty(), "no statement is open");
   RS_ASSIGN_OR_RETURN(table, table_for(lines));
   // Without a replica identity, a published table refuses updates. An index with nullable columns cannot be one.
-  if (target_.creates_table && !target_.shape.key.empty() && table.lacks_replica_identity)
+  if (target_.creates_table && (!target_.shape.key.empty() || target_.shape.has_signs) && table.lacks_replica_identity)
     RS_RETURN_IF_ERROR(session_.run(identify_by_whole_rows(table.name)));
   RS_ASSIGN_OR_RETURN(mapping, match_table(&session_, target_, std::move(table)));
   forget_table();
@@ -107,7 +144,16 @@ Status TableWriter::adapt_to(std::string_view lines) {
   } else {
     batch_.emplace(&*reader_);
   }
+  if (target_.shape.has_signs && !target_.shape.key.empty()) deletions_.emplace(&*reader_);
   return Ok();
+}
+
+Status TableWriter::check_may_be_missing() {
+  RS_ASSIGN_OR_RETURN(is_new, note_creation_ ? note_creation_(target_.table) : StatusOr<bool>(!has_commits_));
+  if (is_new && target_.creates_table) return Ok();
+  return make_error(has_found_table_ ? ErrorId::kTableUnfit : ErrorId::kDataLoss,
+                    "table " + target_.table.text() + " does not exist, because it has been dropped or renamed",
+                    {{"next", "restore the table, or start over with --fresh"}});
 }
 
 // Returns the table, after creating or extending it if it is the job's own.
@@ -115,10 +161,7 @@ StatusOr<Table> TableWriter::table_for(std::string_view lines) {
   const TableName& name = target_.table;
   const std::vector<std::string>& key = target_.shape.key;
   RS_ASSIGN_OR_RETURN(existing, read_table(&session_, name, !key.empty()));
-  if (!existing && (has_commits_ || !target_.creates_table))
-    return make_error(has_found_table_ ? ErrorId::kTableUnfit : ErrorId::kDataLoss,
-                      "table " + name.text() + " does not exist, because it has been dropped or renamed",
-                      {{"next", "restore the table, or start over with --fresh"}});
+  if (!existing) RS_RETURN_IF_ERROR(check_may_be_missing());
   has_found_table_ = true;
   if (!target_.creates_table) return *std::move(existing);
   // The sample is read only once a row has shown that it is needed.
@@ -130,7 +173,8 @@ StatusOr<Table> TableWriter::table_for(std::string_view lines) {
   const bool allows_null_keys = session_.server_version() >= kFirstVersionWithNullKeys;
   RS_RETURN_IF_ERROR(
       session_.create(existing ? add_columns(name, missing) : create_table(name, missing, key, allows_null_keys)));
-  if (!existing && !key.empty() && allows_null_keys) RS_RETURN_IF_ERROR(session_.run(identify_by_whole_rows(name)));
+  if (!existing && (key.empty() ? target_.shape.has_signs : allows_null_keys))
+    RS_RETURN_IF_ERROR(session_.run(identify_by_whole_rows(name)));
   RS_ASSIGN_OR_RETURN(table, read_table(&session_, name, !key.empty()));
   if (!table) return session_.unexpected_response();
   return *std::move(table);
@@ -146,6 +190,7 @@ Status TableWriter::send_buffer() {
 }
 
 Status TableWriter::end_statement() {
+  RS_RETURN_IF_ERROR(send_deletions());
   if (batch_) {
     RS_RETURN_IF_ERROR(BatchWriter(&session_, &reader_->mapping(), &*batch_, &spellings_).write());
     batch_->clear();

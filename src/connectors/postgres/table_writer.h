@@ -1,10 +1,13 @@
 // Writes rows to the target's table within a transaction of its session. Appends go in by COPY. Upserts, and appends
-// under row-level security, go in by batches. A missing table is created in the transaction of its first rows.
+// under row-level security, go in by batches, as do deletions. A missing table is created in the transaction of its
+// first rows.
 #pragma once
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "connectors/postgres/copy_encoder.h"
 #include "connectors/postgres/key_spellings.h"
@@ -15,25 +18,35 @@ namespace rs::postgres {
 // It lasts through reconnections, and each transaction looks the table up again.
 class TableWriter {
  public:
-  TableWriter(SqlSession* session, const Target* target) : session_(*session), target_(*target) {}
+  // A table that shares its transactions may get its first rows after many commits, so its creation is recorded. This
+  // does so within the transaction, and returns false if it has been recorded before. It is null for other tables.
+  using NoteCreation = std::function<StatusOr<bool>(const TableName&)>;
+  TableWriter(SqlSession* session, const Target* target, NoteCreation note_creation)
+      : session_(*session), target_(*target), note_creation_(std::move(note_creation)) {}
+  const TableName& table() const { return target_.table; }
 
   // Starts a transaction's rows. With `has_commits`, the job has committed before, so a missing table is data loss.
   void begin(bool has_commits);
   Status write(std::string_view lines);
   Status try_write(std::string_view lines);  // See WriteMode::kTrial.
+  Status end_statement();                    // Must precede any other use of the session.
   Status finish();                           // Must precede the commit.
 
  private:
   void forget_table();
   Status write_lines(std::string_view lines);
   Status write_row();
+  Status delete_row(std::string_view line);
+  Status delete_only_row();
   Status adapt_to(std::string_view lines);
   StatusOr<Table> table_for(std::string_view lines);
+  Status check_may_be_missing();
   Status send_buffer();
-  Status end_statement();
+  Status send_deletions();
 
   SqlSession& session_;
   const Target& target_;
+  const NoteCreation note_creation_;
   bool has_commits_ = false;
   bool has_found_table_ = false;  // If the table vanishes after that, its owner may be about to put it back.
   // A column that is created again after a rollback gets the same type, so the table rejects the same rows.
@@ -44,6 +57,7 @@ class TableWriter {
   std::optional<RowReader> reader_;     // It is empty until the table has been looked up.
   std::optional<CopyEncoder> encoder_;  // With a reader, there is either an encoder or a batch.
   std::optional<RowBatch> batch_;
+  std::optional<RowBatch> deletions_;  // The keys to delete. If there are any, no other rows wait.
   TextBuffer buffer_;
   uint64_t copied_bytes_ = 0;  // Of the open COPY statement. It is zero if there is none.
 };

@@ -1,6 +1,7 @@
 #include "operators/records/records.h"
 
 #include "operators/descriptor.h"
+#include "operators/records/table_place.h"
 
 namespace rs {
 namespace {
@@ -25,5 +26,9 @@ class WriteRecordsVerb final : public VerbOf<WriteRecords> {
 
 VerbPtr write_records_verb() { return make_verb<WriteRecordsVerb>({}); }
 
-OperatorDescriptor describe_records() { return {.decoders = {decoder_of<WriteRecordsVerb>()}}; }
+OperatorDescriptor describe_records() {
+  OperatorDescriptor records{.decoders = table_place_decoders()};
+  records.decoders.push_back(decoder_of<WriteRecordsVerb>());
+  return records;
+}
 }  // namespace rs

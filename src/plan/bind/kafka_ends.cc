@@ -22,7 +22,8 @@ bool only_selects_lines(const StageSpec& stage) {
 }
 
 bool copies_topic(const JobSpec& job) {
-  if (job.source.scheme != "kafka" || job.sink.scheme != "kafka") return false;
+  if (job.source.scheme != "kafka" || job.sink.scheme != "kafka" || job.source.settings.contains("changes"))
+    return false;
   if (has_kafka_setting(job.source.settings, "format", "envelope") ||
       has_kafka_setting(job.sink.settings, "format", "envelope"))
     return false;

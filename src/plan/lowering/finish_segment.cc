@@ -6,8 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/variants.h"
+#include "connectors/table_shape.h"
 #include "engine/chunk.h"
 #include "plan/bind/external_plan.h"
+#include "plan/lowering/shared_transactions.h"
 
 namespace rs {
 namespace {
@@ -48,6 +51,9 @@ class SegmentFinisher {
         cluster_(cluster),
         plan_(*plan) {
     RS_CHECK(!sinks_.empty(), "a segment has a result");
+    const auto has_weights = [](const LogicalNode& node) { return node.output.has_weights; };
+    if (std::ranges::any_of(segment.logical.nodes, has_weights) && !broken(Variant::kTablesCommitApart))
+      share_transactions(&sinks_, &graph_);
   }
 
   void finish_in_process() {
@@ -76,7 +82,7 @@ class SegmentFinisher {
       const bool is_last = &sink == &sinks_.back(), to_folder = is_last && cluster_->output.ends_with('/');
       const auto sink_of = [&](size_t number) {
         const std::string part = to_folder ? absl::StrCat("part-", absl::Dec(number + 1, absl::kZeroPad5)) : "";
-        return token_sink(*sink.node, is_last ? cluster_->output + part : output_name(sink.node->sink));
+        return token_sink(sink, is_last ? cluster_->output + part : output_name(sink.node->sink));
       };
       // With several sinks each has a process of its own, so that the job's metrics tell them apart.
       const bool grows = !job_.stages.empty() && job_.stages.back().parallel_most > 0;
@@ -102,7 +108,7 @@ class SegmentFinisher {
   SinkSpecPhysical sink_in_process(const PlannedSink& planned) const {
     if (planned.node == nullptr) return {.mode = SinkMode::kStream};
     const LogicalNode& node = *planned.node;
-    if (node.sink.on_cluster()) return token_sink(node, node.sink.path);
+    if (node.sink.on_cluster()) return token_sink(planned, node.sink.path);
     SinkSpecPhysical sink{.path = node.sink.path, .overwrite = options_.overwrite, .header = node.layout.header};
     sink.partitioning = node.layout.partitioning;
     sink.parquet = node.layout.parquet;
@@ -146,10 +152,16 @@ class SegmentFinisher {
     }
   }
 
-  SinkSpecPhysical token_sink(const LogicalNode& node, std::string name) const {
+  SinkSpecPhysical token_sink(const PlannedSink& planned, std::string name) const {
+    const LogicalNode& node = *planned.node;
     SinkSpecPhysical sink{.mode = SinkMode::kToken, .path = std::move(name), .config = resolved(node).config};
     sink.partitioning = node.layout.partitioning;
     sink.table_shape = node.layout.table_shape;
+    if (planned.transaction != 0) {
+      TableShape shape = decode_table_shape(sink.table_shape).value();
+      shape.transaction = planned.transaction;
+      sink.table_shape = encode_table_shape(shape);
+    }
     sink.parquet = node.layout.parquet;
     if (node.sink.on_cluster()) sink.connector = node.sink.scheme;
     sink.rejects_rows = node.sink.connector().rejects_rows;
@@ -191,7 +203,7 @@ class SegmentFinisher {
   const PlanOptions& options_;
 
   const SegmentTraits traits_;
-  const std::vector<PlannedSink> sinks_;
+  std::vector<PlannedSink> sinks_;
   Graph graph_;
   const ClusterOptions* const cluster_;  // Null if the job runs in one process.
   JobPlan& plan_;

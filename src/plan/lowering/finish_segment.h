@@ -21,6 +21,7 @@ struct PlannedSink {
   std::vector<PipelineEnd> ends;      // There are several after a union.
   bool is_aggregated = false;         // They all come from SegmentTraits::aggregates.
   bool is_repeatable = false;         // A replay of the source gives the same bytes in the same order.
+  uint32_t transaction = 0;           // See TableShape.
 };
 
 struct PlannedSegment {
@@ -29,6 +30,7 @@ struct PlannedSegment {
   SegmentTraits traits;
   std::vector<PlannedSink> sinks;  // In the order of JobSpec::sinks().
   Graph graph;
+  const LogicalPlan& logical;
 };
 
 // Both of these append the graph to plan->segments.

@@ -115,7 +115,7 @@ class Planner {
   const LogicalNode& node() const { return logical_.stage(index_); }  // That of the current stage or sink.
 
   PlannedSegment segment(std::vector<PlannedSink> sinks) {
-    return {job_, options_, segment_, std::move(sinks), std::move(graph_)};
+    return {job_, options_, segment_, std::move(sinks), std::move(graph_), logical_};
   }
 
   PlannedSink rows_for(const LogicalNode* sink) const {
