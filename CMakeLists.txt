@@ -24,7 +24,7 @@ target_compile_definitions(codecs PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}"
 rs_module(operators UNITS /stats/ "/(table|aggregate)/" "/(window|join)/" /over/ /weighted/ "/(reshape|limit|flatten)/"
           USES engine rows)
 include(cmake/connectors.cmake)
-rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" /postgres/ "/(kafka|s3)/"
+rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" /source/ /postgres/ "/(kafka|s3)/"
           USES engine codecs storage LIBS connector_libraries)
 rs_module(plan     USES operators connectors)
 rs_module(sql      UNITS /bind/ USES plan)

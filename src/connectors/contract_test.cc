@@ -78,12 +78,12 @@ struct SourceCase {
   bool rated = false;  // A job with a rate reads in order, a few lines at a time.
 };
 
-// Only Spark reads hdfs://, and a generated source cannot be given any input.
+// Only Spark reads hdfs://, a generated source cannot be given any input, and a table has no lines of its own.
 std::vector<SourceCase> source_cases() {
   std::vector<SourceCase> cases;
   for (const SourceConnector* connector : source_connectors())
     for (const bool rated : {false, true})
-      if (connector->scheme != "hdfs" && connector->location != Location::kGenerated)
+      if (connector->scheme != "hdfs" && connector->location != Location::kGenerated && !connector->gives_rows)
         cases.push_back({connector, rated});
   return cases;
 }

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "connectors/external/resolve.h"
+#include "connectors/external/source_ends.h"
 #include "connectors/file/sink_task.h"
 #include "connectors/joined_source.h"
 #include "connectors/registry.h"
@@ -53,7 +54,9 @@ std::unique_ptr<Source> JobConnectors::open_input(const SourceContext& context) 
   RS_CHECK(connector != nullptr, "a graph names registered connectors");
   if (connector->external != nullptr) {
     RS_CHECK(cluster_.external.threads != nullptr, "the job can reach other systems");
-    return connector->external->open(context, decode_end(context.graph.source.config).value(), cluster_.external);
+    ExternalEnd end = decode_end(context.graph.source.config).value();
+    if (cluster_.temporary) end.settings[kWithoutState] = "";
+    return connector->external->open(context, end, cluster_.external);
   }
   RS_CHECK(connector->location != Location::kCluster || cluster_.storage != nullptr, "the job can reach its source");
   return connector->open(context, cluster_.storage);

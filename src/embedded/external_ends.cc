@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/external/configured_connections.h"
+#include "connectors/external/source_ends.h"
+#include "embedded/state_record.h"
 #include "io/real/call_threads.h"
 #include "io/real/credential_sources.h"
 #include "io/real/real.h"
@@ -96,5 +98,16 @@ void end_external_sink(const std::string& sink_config, const std::function<void(
   const Status fenced = call_until_signal([request] { return fence_external(request); });
   if (!fenced.ok() && warn)
     warn("could not remove the job's progress records at " + end->url.text() + ": " + report_of(fenced).message);
+}
+
+void end_external_sources(const StateJob& job, const std::function<void(const std::string&)>& warn) {
+  std::vector<std::string> configs = {job.source_config};
+  for (const StateInput& input : job.joined) configs.push_back(input.config);
+  for (const std::string& config : configs) {
+    if (!keeps_data_on_server(config)) continue;
+    const Status removed =
+        call_until_signal([config, access = own_access(nullptr)] { return remove_external_source(config, access); });
+    if (!removed.ok() && warn) warn(report_of(removed).message);
+  }
 }
 }  // namespace rs

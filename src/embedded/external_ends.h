@@ -11,6 +11,8 @@
 #include "plan/table/external_table.h"
 
 namespace rs {
+struct StateJob;
+
 class ExternalEnds {
  public:
   // `name` is that of the job or its state. `only_checks` is for `check --connect`, which tries more than a start does.
@@ -34,4 +36,6 @@ ExternalAccess own_access(io::CallThreads* threads);  // With the user's own con
 // Removes what the server keeps for the sink of a job that will never write again. `sink_config` is that of any sink.
 // A failure goes to `warn`, which may be null.
 void end_external_sink(const std::string& sink_config, const std::function<void(const std::string&)>& warn);
+// The same for the sources of a job that will never read again, such as their replication slots.
+void end_external_sources(const StateJob& job, const std::function<void(const std::string&)>& warn);
 }  // namespace rs

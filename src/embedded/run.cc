@@ -165,11 +165,12 @@ class EmbeddedRun {
     return sinks_.resolve_last(site_.job);
   }
 
-  // Without a state, no later start continues the writers of an unfinished job in other systems.
+  // Without a state, no later start continues the writers and readers of an unfinished job in other systems.
   void close_writers(bool finished) {
     for (const SinkSpecPhysical& sink : token_sinks_)
       if (finished || (!state_ && find_sink(sink.connector)->external != nullptr))
         cluster_.close_writer(sink, record_.job_id);
+    if (finished || !state_) end_external_sources(record_, watch_.warn);
   }
 
   // Plans the job as a first start would, and touches nothing.

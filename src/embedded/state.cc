@@ -73,8 +73,10 @@ Status remove_state(const std::string& folder) {
   RS_RETURN_IF_ERROR((*state)->clear());
   for (const StateSink& sink : has_writer ? (*record)->sinks() : std::vector<StateSink>())
     end_external_sink(sink.config, nullptr);
+  std::string left;  // A replication slot that stays would fill the server's disk, so the user must hear of it.
+  if (has_writer) end_external_sources(**record, [&left](const std::string& why) { left = why; });
   RS_RETURN_IF_ERROR((*state)->remove_lock());
   directory->remove(folder).IgnoreError();  // it may hold other things
-  return Ok();
+  return left.empty() ? Ok() : make_error(ErrorId::kServerRefused, "removed the state, but " + left);
 }
 }  // namespace rs

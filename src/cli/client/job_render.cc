@@ -117,6 +117,14 @@ void add_event_time(const Json& job, Table* rows) {
     rows->push_back(
         {"ahead", count_of(number_in(job, "ahead_rows"), "row", "rows") + " dated more than an hour ahead"});
 }
+
+// The lag of a PostgreSQL source takes up room on its server.
+std::string lag_note(const JobSpec& job) {
+  for (size_t input = 0; input < job.inputs(); ++input)
+    if (job.source_of(input).scheme == "postgres" && job.source_of(input).unbounded())
+      return ", including the WAL that its replication slot holds";
+  return "";
+}
 }  // namespace
 
 std::vector<std::string> event_time_lines(const Json& job) {
@@ -241,7 +249,8 @@ std::string job_text(const Json& job) {
   if (!ended.empty()) rows.push_back({"ended", ended});
   rows.insert(rows.end(), {{"time", time_of(job)}, {"in", in}, {"out", count_in(job, "tuples_out") + " tuples"}});
   if (ended.empty()) rows.push_back({"rate", rate_of(job) + " tuples/s"});
-  if (job.contains("lag_bytes")) rows.push_back({"lag", bytes_text(static_cast<double>(number_in(job, "lag_bytes")))});
+  if (job.contains("lag_bytes"))
+    rows.push_back({"lag", bytes_text(static_cast<double>(number_in(job, "lag_bytes"))) + lag_note(typed)});
   if (job.contains("expiring_bytes")) rows.push_back({"warning", expiring_text(job)});
   add_event_time(job, &rows);
   rows.insert(rows.end(),

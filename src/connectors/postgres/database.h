@@ -71,6 +71,8 @@ class Database {
   virtual Status commit() = 0;
   virtual void disconnect() = 0;  // Rolls back an open transaction.
 };
+
+class SourceLibrary;  // See source/upstream.h.
 }  // namespace rs::postgres
 
 namespace rs {
@@ -80,5 +82,6 @@ class PostgresLibrary {
   // Checks that the target can take the job's rows, and creates the progress table unless `only_checks`. It blocks.
   virtual StatusOr<postgres::Placement> prepare(const postgres::Target& target, bool only_checks) = 0;
   virtual std::unique_ptr<postgres::Database> open(const postgres::Target& target) = 0;  // Does not connect yet.
+  virtual postgres::SourceLibrary* sources() { return nullptr; }                         // Only a fake may lack it.
 };
 }  // namespace rs

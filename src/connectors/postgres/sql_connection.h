@@ -1,4 +1,4 @@
-// The part of libpq that the sink uses (library/libpq_connection.cc). All calls block, and belong to one thread.
+// The part of libpq that the connector uses (library/libpq_connection.cc). All calls block, and belong to one thread.
 // After an error without a SQLSTATE, the connection must be closed or replaced.
 #pragma once
 #include <cstdint>
@@ -17,10 +17,19 @@ struct SqlError {
   std::string routine = {};  // The function of the server that has reported it. Unlike the texts, it is not translated.
 };
 
+constexpr std::string_view kObjectInUse = "55006";  // The SQLSTATE of a replication slot that another session has.
+
+struct SqlField {
+  std::string name = {};
+  uint32_t type = 0;  // Its OID. For a domain, it is that of the base type.
+  int32_t modifier = -1;
+};
+
 struct SqlResult {
   std::optional<SqlError> error = {};
   std::vector<std::vector<std::string>> rows = {};  // Values are text, and null is empty.
   uint64_t changed_rows = 0;
+  std::vector<SqlField> fields = {};
 };
 
 class SqlConnection {
@@ -35,5 +44,22 @@ class SqlConnection {
   virtual SqlResult execute(const std::string& statement, const std::vector<std::string>& parameters) = 0;
   virtual std::optional<SqlError> send_copy(std::string_view rows) = 0;
   virtual SqlResult end_copy() = 0;
+};
+
+struct CopyData {
+  std::optional<SqlError> error = {};
+  std::string_view bytes = {};  // One message, which is valid until the next call. It is empty if none has arrived.
+  bool has_ended = false;
+};
+
+// What a source needs as well. execute() returns as soon as the server begins to send the data of COPY or of
+// replication. A connection with the keyword `replication` takes no parameters.
+class ReadingConnection : public SqlConnection {
+ public:
+  // The two halves of execute(), for a statement that may take long. await() returns nothing after `wait_ns` of
+  // silence.
+  virtual std::optional<SqlError> send(const std::string& statement) = 0;
+  virtual std::optional<SqlResult> await(int64_t wait_ns) = 0;
+  virtual CopyData receive_copy(int64_t wait_ns) = 0;
 };
 }  // namespace rs::postgres

@@ -88,6 +88,21 @@ std::string_view without_own_block(std::string_view context) {
   return statement == std::string_view::npos ? "" : context.substr(0, statement);
 }
 
+// Another session may have the replication slot, or may have created it a moment ago.
+Status reading_error(const SqlError& error, const std::string& server) {
+  constexpr std::string_view kDuplicateObject = "42710";
+  const std::string cause =
+      short_line(error.message.substr(0, error.state.empty() ? error.message.find('\n') : ~size_t{0}));
+  const bool is_write = error.state == "25006";  // The transaction of a source is read-only.
+  if ((may_pass(error) && !is_write) || is_in_any_class(error, {kObjectInUse, kDuplicateObject}))
+    return make_error(ErrorId::kServerAway, absl::StrCat("PostgreSQL at ", server, ": ", cause));
+  ErrorDetails details;
+  if (!error.detail.empty()) details.emplace_back("detail", short_line(error.detail));
+  details.emplace_back("sqlstate", error.state);
+  return make_error(is_in_any_class(error, {"42", "3F"}) ? ErrorId::kTableNotFollowed : ErrorId::kServerRefused,
+                    absl::StrCat("could not read from PostgreSQL at ", server, ": ", cause), details);
+}
+
 std::string setting_of(const Keywords& keywords, const std::string& name) {
   return keywords.contains(name) ? keywords.at(name) : "";
 }
@@ -203,7 +218,9 @@ StatusOr<std::vector<Keywords>> SqlSession::find_addresses() {
   settings_ = std::move(settings);
   server_ = absl::StrCat(settings_.get("host", "localhost"), ":", settings_.get("port", "5432"));
   std::vector<Keywords> addresses;
-  for (const Keywords& keywords : split_hosts(session_keywords(settings_, target_.database))) {
+  Keywords all = session_keywords(settings_, target_.database);
+  for (const auto& [name, value] : source_keywords_.value_or(Keywords())) all[name] = value;
+  for (const Keywords& keywords : split_hosts(all)) {
     const std::string host = setting_of(keywords, "host");
     const bool is_name = !host.empty() && host[0] != '/' && host[0] != '@' && !keywords.contains("hostaddr");
     const std::vector<std::string> found = is_name ? connection_->addresses_of(host) : std::vector<std::string>();
@@ -243,6 +260,12 @@ StatusOr<SqlRows> SqlSession::query(const std::string& statement, const std::vec
   return std::move(result.rows);
 }
 
+StatusOr<std::vector<SqlField>> SqlSession::describe(const std::string& statement) {
+  SqlResult result = connection_->execute(statement, {});
+  RS_RETURN_IF_ERROR(status_of(result.error));
+  return std::move(result.fields);
+}
+
 StatusOr<uint64_t> SqlSession::change(const std::string& statement, const std::vector<std::string>& parameters) {
   const SqlResult result = connection_->execute(statement, parameters);
   RS_RETURN_IF_ERROR(status_of(result.error));
@@ -274,6 +297,7 @@ SqlError SqlSession::redacted(SqlError error) const {
 }
 
 Status SqlSession::status_of(const std::optional<SqlError>& error) const {
+  if (error && source_keywords_) return reading_error(redacted(*error), server_);
   return error ? statement_error(redacted(*error), server_, target_.table, activity_) : Ok();
 }
 }  // namespace rs::postgres

@@ -31,6 +31,8 @@ class SqlSession {
   // The target must outlive the session.
   SqlSession(const Target* target, std::unique_ptr<SqlConnection> connection);
 
+  // Makes it the session of a source, which connects with these further keywords, and reports errors as its own.
+  void read_with(const Keywords& keywords) { source_keywords_ = keywords; }
   Status connect();  // Tries each address of each host, beginning with the one that has worked last.
   // Begins a transaction, during which the session has this application_name.
   Status begin(const std::string& name, bool commits_durably);
@@ -40,6 +42,7 @@ class SqlSession {
 
   // Fails unless each row of the result has `width` values.
   StatusOr<SqlRows> query(const std::string& statement, const std::vector<std::string>& parameters, size_t width);
+  StatusOr<std::vector<SqlField>> describe(const std::string& statement);  // Runs it, and returns its columns.
   StatusOr<uint64_t> change(const std::string& statement, const std::vector<std::string>& parameters);  // Counts rows.
   Status run(const std::string& statement) { return change(statement, {}).status(); }
   // Like run(), but it is an outage if another session creates the same table at the same time.
@@ -48,15 +51,16 @@ class SqlSession {
   Status send_copy(std::string_view rows);
   Status end_copy();
   Status unexpected_response() const;
+  Status status_of(const std::optional<SqlError>& error) const;
 
  private:
   StatusOr<std::vector<Keywords>> find_addresses();
   Status read_version();
   SqlError redacted(SqlError error) const;
-  Status status_of(const std::optional<SqlError>& error) const;
 
   const Target& target_;
   const std::unique_ptr<SqlConnection> connection_;
+  std::optional<Keywords> source_keywords_;
   Connection settings_;
   std::string server_;
   Keywords last_address_;

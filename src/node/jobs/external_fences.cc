@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "connectors/external/backoff.h"
+#include "connectors/external/source_ends.h"
 
 namespace rs {
 void ExternalFences::add(const SinkSpecPhysical& sink, uint32_t layout, uint32_t task,
@@ -26,8 +27,13 @@ void ExternalFences::end_sink(const SinkSpecPhysical& sink) {
     requests_.back().ending = FenceRequest::Ending::kJobDone;
 }
 
+void ExternalFences::end_source(const SourceBinding& source) {
+  RS_CHECK(!call_, "sources are added before the first call");
+  if (keeps_data_on_server(source.config)) sources_.push_back(source.config);
+}
+
 bool ExternalFences::start(bool job_is_done) {
-  if (requests_.empty()) return false;
+  if (requests_.empty() && sources_.empty()) return false;
   RS_CHECK(access_.threads != nullptr, "a node can reach other systems");
   // Each sink goes by an id of its own, and its last request removes what its server keeps.
   std::set<Uuid> ended;
@@ -38,6 +44,11 @@ bool ExternalFences::start(bool job_is_done) {
 }
 
 void ExternalFences::call(int64_t pause_ns) {
+  if (!sources_.empty()) {
+    const auto remove = [config = sources_.back(), access = access_] { return remove_external_source(config, access); };
+    call_.emplace(access_.threads, remove, wake_, pause_ns);
+    return;
+  }
   call_.emplace(
       access_.threads, [request = requests_[next_]] { return fence_external(request); }, wake_, pause_ns);
 }
@@ -49,6 +60,16 @@ bool ExternalFences::step(const std::string& job) {
   call_.reset();
   if (is_outage(*fenced) && ++failures_ < kMostFenceFailures) {
     call(kSecond);
+    return false;
+  }
+  if (!sources_.empty()) {
+    if (!fenced->ok())
+      log_event(LogLevel::kWarn, "could not clean up after a source of a job",
+                {{"job", job}, {"reason", report_of(*fenced).message}});
+    sources_.pop_back();
+    failures_ = 0;
+    if (sources_.empty() && requests_.empty()) return true;
+    call(0);
     return false;
   }
   if (!fenced->ok())

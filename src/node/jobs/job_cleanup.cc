@@ -102,6 +102,7 @@ class JobCleanup::Removal {
         close_writer(*job, *job->graph.tasks[id].sink, TaskId(id));
     }
     for (size_t input = 0; input < job->graph.inputs() && deletes && has_ended(record_.state); ++input) {
+      fences_.end_source(job->graph.source_of(input));
       for (const InputFile& file : job->graph.files_of(input)) {
         if (!file.path.starts_with(kUploadFolder) || job->graph.source_of(input).connector != "hydfs") continue;
         ++left_;

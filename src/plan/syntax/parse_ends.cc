@@ -52,6 +52,7 @@ std::string list_schemes(std::string text, std::span<const Connector* const> con
 
 // The connector with the longest scheme that the word begins with, so `tail:hydfs:` wins over `tail:`.
 const SourceConnector* source_of(std::string_view word) {
+  if (word.starts_with("postgresql:")) return find_source("postgres");
   const SourceConnector* found = nullptr;
   for (const SourceConnector* source : source_connectors())
     if (word.starts_with(std::string(source->scheme) + ":") && (!found || source->scheme.size() > found->scheme.size()))
@@ -263,7 +264,7 @@ Status JobParser::setting(const Token& word, std::span<const Setting> known, Set
 }
 
 Status JobParser::add_path(const Token& word, const SourceConnector& connector) {
-  const std::string head = std::string(connector.scheme) + ":";
+  const std::string head = word.text.starts_with("postgresql:") ? "postgresql:" : std::string(connector.scheme) + ":";
   if (word.text.starts_with(head) && source_of(word.text) != &connector)
     return fail(ErrorId::kBadSource, word,
                 "a source has only one kind of path, and this one starts with `" + head + "`",

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "connectors/external/external.h"
+#include "connectors/postgres/source/sql_upstream.h"
 #include "connectors/postgres/sql_database.h"
 #include "io/real/call_threads.h"
 
@@ -59,7 +60,7 @@ SqlError error_of(const PGresult* result) {
   return error;
 }
 
-class LibpqConnection final : public SqlConnection {
+class LibpqConnection final : public ReadingConnection {
  public:
   void set_patience(int64_t ns) override { patience_ns_ = ns; }
 
@@ -80,6 +81,7 @@ class LibpqConnection final : public SqlConnection {
   std::optional<SqlError> connect(const Keywords& keywords) override {
     close();
     connection_.reset(start_connecting(keywords));
+    replicates_ = keywords.contains("replication");
     RS_CHECK(connection_ != nullptr, "there is memory for a connection");
     if (PQstatus(raw()) == CONNECTION_BAD) return last_error();
     PQsetNoticeProcessor(
@@ -99,6 +101,8 @@ class LibpqConnection final : public SqlConnection {
 
   SqlResult execute(const std::string& statement, const std::vector<std::string>& parameters) override {
     if (is_copying_ && PQputCopyEnd(raw(), "the rows are withdrawn") == 1) receive();
+    RS_CHECK(!replicates_ || parameters.empty(), "a replication connection knows only the simple protocol");
+    if (replicates_) return PQsendQuery(raw(), statement.c_str()) == 1 ? receive() : SqlResult{last_error()};
     std::vector<const char*> values;
     values.reserve(parameters.size());
     for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
@@ -124,6 +128,31 @@ class LibpqConnection final : public SqlConnection {
     return receive();
   }
 
+  std::optional<SqlError> send(const std::string& statement) override {
+    return PQsendQuery(raw(), statement.c_str()) == 1 && flush() ? std::nullopt : std::optional(last_error());
+  }
+
+  std::optional<SqlResult> await(int64_t wait_ns) override {
+    while (PQisBusy(raw()) != 0) {
+      if (!is_ready(POLLIN, wait_ns) && !is_given_up()) return std::nullopt;
+      if (is_given_up() || PQconsumeInput(raw()) != 1) return SqlResult{last_error()};
+    }
+    return receive();
+  }
+
+  // It reads once before it waits, because TLS may hold bytes that the socket no longer shows.
+  CopyData receive_copy(int64_t wait_ns) override {
+    for (bool has_read = false;; has_read = true) {
+      char* bytes = nullptr;
+      const int size = PQgetCopyData(raw(), &bytes, 1);
+      copy_data_.reset(bytes);
+      if (size > 0) return {.bytes = {bytes, static_cast<size_t>(size)}};
+      if (size == -1) return {.error = receive().error, .has_ended = true};
+      if (size == 0 && has_read && !is_ready(POLLIN, wait_ns) && !is_given_up()) return {};
+      if (size < 0 || is_given_up() || PQconsumeInput(raw()) != 1) return {last_error()};
+    }
+  }
+
  private:
   PGconn* raw() const {
     RS_CHECK(connection_ != nullptr, "connect() comes first");
@@ -135,11 +164,19 @@ class LibpqConnection final : public SqlConnection {
     return {.message = "no response for " + std::to_string(patience_ns_ / kSecond) + " s"};
   }
 
-  bool wait(short events) {
+  bool is_given_up() const { return PQsocket(raw()) < 0 || io::is_call_abandoned(); }
+
+  bool is_ready(short events, int64_t wait_ns) const {
     pollfd socket{.fd = PQsocket(raw()), .events = events, .revents = 0};
-    if (socket.fd < 0) return false;
-    for (int64_t left_ns = patience_ns_; left_ns > 0 && !io::is_call_abandoned(); left_ns -= kPollMs * kMillisecond)
+    if (wait_ns == 0) return ::poll(&socket, 1, 0) > 0;
+    for (int64_t left_ns = wait_ns; left_ns > 0 && !is_given_up(); left_ns -= kPollMs * kMillisecond)
       if (::poll(&socket, 1, kPollMs) > 0) return true;
+    return false;
+  }
+
+  bool wait(short events) {
+    if (PQsocket(raw()) < 0) return false;
+    if (is_ready(events, patience_ns_)) return true;
     timed_out_ = true;
     return false;
   }
@@ -151,7 +188,7 @@ class LibpqConnection final : public SqlConnection {
     return true;
   }
 
-  // Reads until the statement is complete or awaits the data of COPY.
+  // Reads until the statement is complete, or the data of COPY or of replication come next.
   SqlResult receive() {
     is_copying_ = false;
     if (!flush()) return {last_error()};
@@ -163,13 +200,15 @@ class LibpqConnection final : public SqlConnection {
       if (part == nullptr) return result;
       const ExecStatusType status = PQresultStatus(part.get());
       is_copying_ = status == PGRES_COPY_IN;
-      if (is_copying_) return result;
+      if (is_copying_ || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH) return result;
       if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) {
         if (!result.error) result.error = error_of(part.get());
         if (PQstatus(raw()) == CONNECTION_BAD) return result;
         continue;
       }
       result.changed_rows = std::strtoull(PQcmdTuples(part.get()), nullptr, 10);
+      for (int field = 0; field < PQnfields(part.get()); ++field)
+        result.fields.push_back({PQfname(part.get(), field), PQftype(part.get(), field), PQfmod(part.get(), field)});
       for (int row = 0; row < PQntuples(part.get()); ++row) {
         std::vector<std::string>& values = result.rows.emplace_back();
         for (int field = 0; field < PQnfields(part.get()); ++field)
@@ -179,7 +218,8 @@ class LibpqConnection final : public SqlConnection {
   }
 
   int64_t patience_ns_ = kServerPatienceNs;
-  bool timed_out_ = false, is_copying_ = false;
+  bool timed_out_ = false, is_copying_ = false, replicates_ = false;
+  std::unique_ptr<char, decltype(&PQfreemem)> copy_data_{nullptr, PQfreemem};
   std::unique_ptr<PGconn, decltype(&PQfinish)> connection_{nullptr, PQfinish};
 };
 
@@ -191,6 +231,10 @@ class Libpq final : public PostgresLibrary {
   std::unique_ptr<Database> open(const Target& target) override {
     return std::make_unique<SqlDatabase>(target, std::make_unique<LibpqConnection>());
   }
+  SourceLibrary* sources() override { return &sources_; }
+
+ private:
+  SqlSourceLibrary sources_{[] { return std::make_unique<LibpqConnection>(); }};
 };
 }  // namespace
 }  // namespace rs::postgres

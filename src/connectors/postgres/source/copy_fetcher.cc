@@ -1,0 +1,74 @@
+// Reads a table or a query once. Its snapshot ends with the connection, so an interrupted copy begins again.
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/variants.h"
+#include "connectors/changes.h"
+#include "connectors/postgres/source/fetcher.h"
+#include "connectors/postgres/source/row_lines.h"
+
+namespace rs::postgres {
+namespace {
+class CopyFetcher final : public Fetcher {
+ public:
+  CopyFetcher(SourceLibrary* library, Subscription subscription, size_t batch_bytes)
+      : library_(*library), subscription_(std::move(subscription)), batch_bytes_(batch_bytes) {
+    RS_CHECK(subscription_.tables.size() == 1 && subscription_.slot.empty(), "one table is read, and not followed");
+  }
+
+  StatusOr<Fetched> fetch(const FetchRequest& request) override {
+    if (!request.reads) return Fetched();
+    StatusOr<Fetched> fetched = read();
+    if (!fetched.ok()) upstream_.reset();
+    return fetched;
+  }
+
+ private:
+  Status start() {
+    lines_ = broken(Variant::kPostgresKeepsHalf) ? "" : kDiscardLine;
+    upstream_ = library_.open(subscription_);
+    RS_RETURN_IF_ERROR(upstream_->connect());
+    RS_RETURN_IF_ERROR(upstream_->open_snapshot(Upstream::Snapshot::kPlain).status());
+    return upstream_->start_copy(0, {});
+  }
+
+  StatusOr<Fetched> read() {
+    if (upstream_ == nullptr) RS_RETURN_IF_ERROR(start());
+    do {
+      RS_ASSIGN_OR_RETURN(row, upstream_->receive(true));
+      if (!row) return Fetched();
+      if (row->empty()) return end_batch(true);
+      RS_RETURN_IF_ERROR(take_copied_row(subscription_.tables[0], *row, &buffer_, &cells_));
+      put_row_line(subscription_.tables[0], cells_, &lines_);
+    } while (lines_.size() < batch_bytes_);
+    return end_batch(false);
+  }
+
+  Fetched end_batch(bool is_last) {
+    if (is_last) upstream_.reset();
+    LineBatch batch{.has_controls = true, .position = {.copied_tables = is_last ? 1U : 0U}};
+    batch.lines.push_back(std::exchange(lines_, {}));
+    batch.lines[0].append(is_last ? kReleaseLine : kHoldLine);
+    return {std::move(batch)};
+  }
+
+  SourceLibrary& library_;
+  const Subscription subscription_;
+  const size_t batch_bytes_;
+  std::unique_ptr<Upstream> upstream_;
+  std::string lines_, buffer_;
+  Cells cells_;
+};
+}  // namespace
+
+std::unique_ptr<Fetcher> make_copy_fetcher(SourceLibrary* library, Subscription subscription, size_t batch_bytes) {
+  return std::make_unique<CopyFetcher>(library, std::move(subscription), batch_bytes);
+}
+
+Status take_copied_row(const SourceTable& table, std::string_view row, std::string* buffer, Cells* cells) {
+  buffer->assign(row);
+  if (decode_copy_row(buffer, cells) && cells->size() == table.columns.size()) return Ok();
+  return make_error(ErrorId::kServerRefused, "PostgreSQL sent a malformed row of " + table.text());
+}
+}  // namespace rs::postgres

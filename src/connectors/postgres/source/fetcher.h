@@ -1,0 +1,59 @@
+// The blocking half of the source, which turns what the server sends into batches of lines
+// (docs/design/0074-postgres-source.md). A fetcher belongs to the thread of a ClientQueue.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "connectors/postgres/source/upstream.h"
+
+namespace rs::postgres {
+// Where a fetcher continues after a batch.
+struct ReadPosition {
+  uint32_t copied_tables = 0;
+  std::vector<std::string> last_key = {};  // Of the rows that were copied from the next table, if any.
+  Lsn lsn = 0;         // The transactions that commit before it have been read. Zero until the slot is known.
+  Lsn held_until = 0;  // The lines so far are no consistent state of the tables until `lsn` reaches it.
+  std::vector<TableVersion> versions = {};
+};
+template <class Fields>
+void fields_of(ReadPosition& position, Fields& f) {
+  f(position.copied_tables, position.last_key, position.lsn, position.held_until, position.versions);
+}
+
+// All lines of a batch must go into one epoch (R7).
+struct LineBatch {
+  std::vector<std::string> lines = {};  // For each table.
+  bool has_controls = false;            // They apply to a whole epoch, so it cannot share one with another batch.
+  ReadPosition position = {};
+};
+
+struct FetchRequest {
+  bool reads = true;      // There is room for a batch.
+  bool inspects = false;  // It is time to look at the slot and the catalog, and to confirm `durable`.
+  Lsn durable = 0;
+};
+
+struct Fetched {
+  std::optional<LineBatch> batch = {};
+  std::optional<uint64_t> held_bytes = {};  // The log that the slot keeps on the server.
+  bool awaits_transactions = false;         // The server cannot take a snapshot yet.
+};
+
+class Fetcher {
+ public:
+  virtual ~Fetcher() = default;
+  // Returns within about a second unless the server is slow. After an outage, the next call connects again.
+  virtual StatusOr<Fetched> fetch(const FetchRequest& request) = 0;
+};
+
+// A batch ends after about `batch_bytes`, or after twice as many within a transaction.
+std::unique_ptr<Fetcher> make_change_fetcher(SourceLibrary* library, Subscription subscription, ReadPosition position,
+                                             size_t batch_bytes);
+std::unique_ptr<Fetcher> make_copy_fetcher(SourceLibrary* library, Subscription subscription, size_t batch_bytes);
+
+// Decodes a row that Upstream::receive() has returned. The cells refer to *buffer. Errors: kServerRefused.
+Status take_copied_row(const SourceTable& table, std::string_view row, std::string* buffer, Cells* cells);
+}  // namespace rs::postgres

@@ -1,0 +1,43 @@
+// Decodes what a server sends during logical replication with version 1 of pgoutput, and the rows of COPY in its text
+// format. Results refer to the bytes that they were decoded from.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace rs::postgres {
+using Lsn = uint64_t;  // A place in the server's write-ahead log. Zero stands for none.
+
+struct Cell {
+  enum class Kind : uint8_t { kNull, kText, kUnchanged };  // The server omits a large value that an update has kept.
+  Kind kind = Kind::kNull;
+  std::string_view text = {};
+  bool operator==(const Cell&) const = default;
+};
+using Cells = std::vector<Cell>;
+
+struct StreamMessage {
+  enum class Kind : uint8_t { kKeepalive, kBegin, kCommit, kRelation, kInsert, kUpdate, kDelete, kTruncate, kOther };
+  struct Column {
+    std::string_view name = {};
+    uint32_t type = 0;
+    bool operator==(const Column&) const = default;
+  };
+  Kind kind = Kind::kOther;
+  // kKeepalive: all transactions that commit before it have been sent. kBegin: where the commit record of the
+  // transaction begins. kCommit: where that record ends.
+  Lsn lsn = 0;
+  std::vector<uint32_t> tables = {};  // Their OIDs. Only kTruncate may have several.
+  std::vector<Column> columns = {};   // Of kRelation.
+  Cells old_row = {}, new_row = {};   // An old row may be absent, or have nulls outside the key.
+  bool operator==(const StreamMessage&) const = default;
+};
+
+// `bytes` is the content of one CopyData message. Returns false if it is malformed.
+bool decode_stream_message(std::string_view bytes, StreamMessage* message);
+std::string encode_status_update(Lsn confirmed);  // It asks for a keepalive in return.
+
+// Splits one row with its line feed, and removes the escapes in place. Returns false if it is malformed.
+bool decode_copy_row(std::string* row, Cells* cells);
+}  // namespace rs::postgres

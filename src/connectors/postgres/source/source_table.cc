@@ -1,0 +1,88 @@
+#include "connectors/postgres/source/source_table.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "base/fields.h"
+#include "connectors/postgres/statements.h"
+
+namespace rs::postgres {
+template <class Fields>
+void fields_of(SourceColumn& column, Fields& f) {
+  f(column.name, column.base_type, column.modifier, column.type, column.number);
+}
+template <class Fields>
+void fields_of(SourceTable& table, Fields& f) {
+  f(table.database, table.name.schema, table.name.name, table.query, table.columns);
+  f(table.oid, table.key, table.is_partitioned, table.follows_truncate);
+}
+
+namespace {
+constexpr std::string_view kSourceTableTag = "PGT1";
+
+bool is_usable(const SourceTable& table) {
+  const bool has_name = is_valid_name(table.name.schema) && is_valid_name(table.name.name);
+  return (table.query.empty() ? has_name : table.key.empty()) && !table.columns.empty() &&
+         std::ranges::all_of(table.columns, is_valid_name, &SourceColumn::name) &&
+         std::ranges::all_of(table.key, [&](uint32_t column) { return column < table.columns.size(); });
+}
+
+// The stream reports neither the rows that a partition brings, nor those that it takes with it or loses by TRUNCATE.
+Status check_partitions(const SourceTable& table, const TableVersion& before, const TableState& now) {
+  for (const auto& [oid, node] : before.files) {
+    const auto file = std::ranges::find(now.files, oid, &TableState::File::oid);
+    if (file == now.files.end()) return table_changed(table, "has lost a partition");
+    if (file->node != node) return table_changed(table, "has a partition that was truncated or rewritten");
+  }
+  for (const TableState::File& file : now.files)
+    if (file.was_attached && std::ranges::count(before.files, std::pair(file.oid, file.node)) == 0)
+      return table_changed(table, "has a new partition that was attached, and may have brought rows");
+  return Ok();
+}
+}  // namespace
+
+std::string encode_source_table(const SourceTable& table) {
+  RS_CHECK(is_usable(table), "the table has been described");
+  return std::string(kSourceTableTag) + write_fields(table);
+}
+
+StatusOr<SourceTable> decode_source_table(std::string_view bytes) {
+  SourceTable table;
+  if (bytes.starts_with(kSourceTableTag) && read_fields(bytes.substr(kSourceTableTag.size()), &table) &&
+      is_usable(table))
+    return table;
+  return make_error(ErrorId::kStateDamaged, "could not decode the stored description of the PostgreSQL source");
+}
+
+Status table_changed(const SourceTable& table, const std::string& how) {
+  return make_error(ErrorId::kTableChanged, table.text() + " " + how,
+                    {{"next", "start over with --fresh, or submit the job again"}});
+}
+
+StatusOr<TableVersion> check_unchanged(const SourceTable& table, const TableVersion& before, const TableState& now) {
+  RS_CHECK(table.oid != 0 && !table.key.empty(), "the table is followed");
+  if (now.oid != table.oid) return table_changed(table, "was dropped, renamed or replaced");
+  TableVersion version;
+  size_t key_columns = 0;
+  for (uint32_t i = 0; i < table.columns.size(); ++i) {
+    const SourceColumn& column = table.columns[i];
+    const auto found = std::ranges::find(now.columns, column.name, &TableState::Column::name);
+    if (found == now.columns.end() || found->number != column.number)
+      return table_changed(table, "has lost its column " + column.name);
+    if (found->type != column.type) return table_changed(table, "has another type in its column " + column.name);
+    version.columns.push_back(found->version);
+    key_columns += found->place_in_key > 0 && std::ranges::count(table.key, i) > 0 ? 1 : 0;
+  }
+  const auto others = static_cast<size_t>(std::ranges::count(now.columns, 0U, &TableState::Column::place_in_key));
+  if (key_columns != table.key.size() || key_columns + others != now.columns.size())
+    return table_changed(table, "has another primary key or replica identity");
+  for (const TableState::File& file : now.files) version.files.emplace_back(file.oid, file.node);
+  if (before.columns.empty()) return version;
+  if (table.is_partitioned) RS_RETURN_IF_ERROR(check_partitions(table, before, now));
+  // VACUUM FULL changes only the file, and SET DEFAULT only the column. ALTER TYPE ... USING changes both.
+  if (!table.is_partitioned && version.files != before.files && version.columns != before.columns)
+    return table_changed(table, "was rewritten with an altered column");
+  return version;
+}
+}  // namespace rs::postgres

@@ -1,0 +1,169 @@
+// Runs the source in a real source task under seeded crashes and lost connections. A model of the stage after it
+// applies the lines, and must show a state that the database has had after every epoch.
+#include <gtest/gtest.h>
+
+#include <cstdio>
+
+#include "base/variants.h"
+#include "connectors/changes.h"
+#include "connectors/connector_rig.h"
+#include "connectors/external/test_external.h"
+#include "connectors/postgres/source/fake_upstream.h"
+#include "format/text/scan.h"
+
+namespace rs::postgres {
+namespace {
+// What docs/formats/changes.md says of the lines of one source.
+struct AppliedTable {
+  void apply(const std::string& epoch) {
+    const auto has = [&](std::string_view control) { return epoch.find(control) != std::string::npos; };
+    if (has(kDiscardLine)) held.clear();
+    for (const auto& [key, value] : has(kClearLine) ? rows : FakeUpstream::Rows()) held.emplace_back(key, 0);
+    const size_t earlier = has(kHoldLine) || has(kClearLine) || has(kReleaseLine) ? 0 : held.size();
+    for_each_line(epoch, [this](std::string_view text) {
+      const std::string line(text);
+      int key = 0, value = 0;
+      if (const size_t row = line.find("{\"k\":"); row != std::string::npos) {
+        EXPECT_EQ(std::sscanf(line.c_str() + row, "{\"k\":%d,\"v\":%d}}", &key, &value), 2) << line;
+        held.emplace_back(key, value);
+      } else if (std::sscanf(line.c_str(), "{\"key\":\"%d\",\"value\":null}", &key) == 1) {
+        held.emplace_back(key, 0);
+      }
+    });
+    if (!has(kReleaseLine) && (has(kHoldLine) || has(kClearLine))) return;
+    for (size_t i = earlier; i < held.size(); ++i, ++applied) rows[held[i].first] = held[i].second;
+    std::erase_if(rows, [](const auto& row) { return row.second == 0; });
+    held.resize(earlier);
+  }
+
+  FakeUpstream::Rows rows;
+  std::vector<std::pair<int, int>> held;  // A value of zero stands for a deletion.
+  size_t applied = 0;
+};
+
+enum class SourceStory { kFollowed, kWithoutState, kSlotRecreated, kFinite };
+
+class SourceRun : public ConnectorRig {
+ public:
+  SourceRun(SourceStory story, uint64_t seed) : story_(story), random_(seed, "story"), server_(seed) {
+    connectors_ = &all_;
+    graph_.policy.live_epoch_bytes = 200;
+    graph_.tasks = {{.name = "source", .kind = TaskKind::kSource}, {.name = "receiver"}};
+    graph_.sources = {TaskId(0)};
+    graph_.tasks[0].joined_chains.resize(kInputs - 1);
+    for (uint32_t input = 0; input < kInputs; ++input) {
+      SourceAddress address{"postgres", {{"//db/t" + std::to_string(input % 2)}}};
+      if (story != SourceStory::kFinite) address.settings = {{"changes", "on"}, {"truncate", "delete"}};
+      const ExternalInput found = resolve_external(address, {}, {derived_uuid("job"), "", access()}).value();
+      const SourceBinding source{.connector = "postgres", .config = found.config, .endless = address.unbounded()};
+      (input == 0 ? graph_.source : graph_.joined.emplace_back().source) = source;
+      graph_.tasks[0].outputs.push_back({.channels = {ChannelId(input)}, .input = input});
+      graph_.channels.push_back({TaskId(0), TaskId(1)});
+    }
+  }
+  ~SourceRun() override { task_.reset(); }
+
+  // Returns what went wrong, or nothing.
+  std::string play() {
+    server_.commit(80);
+    restart();
+    server_.break_chance = 0.005;
+    for (int step = 0; step < 150 && problem_.empty() && failure_.ok(); ++step) {
+      if (story_ != SourceStory::kFinite && random_.chance(0.2)) server_.commit(random_.chance(0.1) ? 40 : 3);
+      if (story_ != SourceStory::kWithoutState && !finished_ && random_.chance(0.04)) restart();
+      advance();
+    }
+    server_.break_chance = 0;
+    for (int step = 0; step < 5000 && problem_.empty() && failure_.ok() && !has_settled(); ++step) advance();
+    if (has_recreated_ && error_id(failure_) == ErrorId::kSourceVanished) return problem_;
+    if (!failure_.ok()) return report_of(failure_).message;
+    return problem_.empty() && !has_settled() ? "the job has not caught up" : problem_;
+  }
+
+ private:
+  static constexpr uint32_t kInputs = 3;  // The first table is named twice.
+
+  void TestBody() override {}
+  ExternalAccess access() { return {&threads_, std::make_shared<FixedConnections>(), {.postgres = &server_}}; }
+
+  void restart() {
+    if (story_ == SourceStory::kSlotRecreated && epoch_ > 20) {
+      server_.commit(5);
+      server_.confirmed = server_.log_end();
+      has_recreated_ = true;
+    }
+    start(TaskId(0));
+    for (uint32_t input = 0; input < kInputs; ++input) dial(input, epoch_);
+  }
+
+  void advance() {
+    world_.clock.spend(static_cast<int64_t>(random_.below(600)) * kMillisecond);
+    for (uint64_t calls = random_.below(4); calls > 0 && threads_.answer(); --calls) run();
+    if (random_.coin()) sync();
+    if (random_.chance(0.3)) return;
+    while (std::ranges::count(sent<End>(kInputs - 1), Epoch(epoch_ + 1), &End::epoch) > 0) apply(++epoch_);
+  }
+
+  void apply(uint64_t epoch) {
+    for (uint32_t input = 0; input < kInputs; ++input) {
+      std::string lines;
+      for (const Data& data : sent<Data>(input))
+        if (data.chunk.epoch == Epoch(epoch)) lines += *data.chunk.payload;
+      tables_[input].apply(lines);
+      acknowledge(input, epoch);
+    }
+    const FakeUpstream::Tables shown = {tables_[0].rows, tables_[1].rows};
+    if (story_ == SourceStory::kFinite) {
+      for (uint32_t input = 0; input < kInputs; ++input)
+        if (tables_[input].applied != 0 && tables_[input].applied != server_.states.back()[input % 2].size())
+          problem_ = "a copy is incomplete, or repeats rows";
+      return;
+    }
+    while (state_ < server_.states.size() && server_.states[state_] != shown) ++state_;
+    if (state_ == server_.states.size() || tables_[0].rows != tables_[2].rows)
+      problem_ = "the tables show a state that the database never had, or an earlier one";
+  }
+
+  bool has_settled() const {
+    const bool is_current = FakeUpstream::Tables{tables_[0].rows, tables_[1].rows} == server_.states.back();
+    return is_current && (story_ == SourceStory::kFinite ? finished_ : server_.confirmed == server_.log_end());
+  }
+
+  const SourceStory story_;
+  io::SimRandom random_;
+  FakeUpstream server_;
+  TestCallThreads threads_;
+  JobConnectors all_{&graph_, {.temporary = story_ == SourceStory::kWithoutState, .external = access()}};
+  AppliedTable tables_[kInputs];
+  uint64_t epoch_ = 0;
+  size_t state_ = 0;
+  bool has_recreated_ = false;
+  std::string problem_;
+};
+
+constexpr uint64_t kSourceSeeds = 60;
+
+TEST(PostgresSourceTest, EveryEpochShowsAStateOfTheDatabase) {
+  for (const SourceStory story :
+       {SourceStory::kFollowed, SourceStory::kWithoutState, SourceStory::kSlotRecreated, SourceStory::kFinite})
+    for (uint64_t seed = 1; seed <= kSourceSeeds; ++seed)
+      ASSERT_EQ(SourceRun(story, seed).play(), "") << "story " << static_cast<int>(story) << ", seed " << seed;
+}
+
+TEST(PostgresSourceTest, BrokenVariantsAreCaught) {
+  const std::tuple<Variant, SourceStory, std::string> cases[] = {
+      {Variant::kPostgresConfirmsEarly, SourceStory::kFollowed, "beyond the job's position"},
+      {Variant::kPostgresReleasesEarly, SourceStory::kFollowed, "never had"},
+      {Variant::kBatchDivided, SourceStory::kFollowed, "never had"},
+      {Variant::kPostgresSlotUnchecked, SourceStory::kSlotRecreated, "never had"},
+      {Variant::kPostgresKeepsHalf, SourceStory::kFinite, "repeats rows"}};
+  for (const auto& [variant, story, words] : cases) {
+    broken_variant = variant;
+    uint64_t seed = 1;
+    while (seed <= kSourceSeeds && SourceRun(story, seed).play().find(words) == std::string::npos) ++seed;
+    broken_variant = Variant::kNone;
+    EXPECT_LE(seed, kSourceSeeds) << "variant " << static_cast<int>(variant);
+  }
+}
+}  // namespace
+}  // namespace rs::postgres

@@ -1,0 +1,78 @@
+// What a source does in a PostgreSQL database. sql_upstream.h implements it in SQL, and fake_upstream.h simulates it.
+// All calls block. After any error, the Upstream is destroyed, which closes its connections.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/external/connection.h"
+#include "connectors/postgres/source/pgoutput.h"
+#include "connectors/postgres/source/source_table.h"
+
+namespace rs::postgres {
+// The tables that a job follows in one database, or one table or query that it reads once.
+struct Subscription {
+  Url url;
+  std::shared_ptr<const Connections> connections;
+  std::vector<SourceTable> tables = {};
+  std::string slot = {};      // Also the name of the publication. It is empty unless the tables are followed.
+  bool is_temporary = false;  // The slot ends with the connection.
+  uint64_t incarnation = 0;
+};
+
+struct SlotState {
+  bool exists = false;
+  bool is_lost = false;  // The server has removed log that the slot needs.
+  Lsn confirmed = 0;     // Zero while the slot is being created.
+  Lsn log_end = 0;
+  uint64_t held_bytes = 0;
+};
+
+struct Inspection {
+  SlotState slot = {};
+  std::vector<TableState> tables = {};  // It is empty while a table is being copied.
+};
+
+class Upstream {
+ public:
+  enum class Snapshot {
+    kPlain,
+    kOfNewSlot,  // Creates the publication and the slot.
+    kOfNow,      // The slot exists already, and is not changed.
+  };
+  virtual ~Upstream() = default;
+  virtual Status connect() = 0;  // Also ends a session that uses the slot, unless it is of a later incarnation.
+  virtual StatusOr<Inspection> inspect() = 0;
+  // Begins a read-only transaction. Unless it is kPlain, it sees exactly the commits before the returned place.
+  // Returns nothing while the server waits for other transactions to end, and is then called again.
+  virtual StatusOr<std::optional<Lsn>> open_snapshot(Snapshot kind) = 0;
+  // Begins to send the rows of the snapshot, in the order of their key. If `after` is not empty, it is a key to skip
+  // to.
+  virtual Status start_copy(size_t table, const std::vector<std::string>& after) = 0;
+  // Ends the snapshot, and begins to send the transactions that commit at or after `from`. The server silently starts
+  // at the slot's confirmed place instead if that is later.
+  virtual Status start_stream(Lsn from) = 0;
+  // Returns the next row of the copy, an empty text at its end, or the next message of the stream. The text is valid
+  // until the next call. With `waits`, it returns nothing only after about half a second of silence.
+  virtual StatusOr<std::optional<std::string_view>> receive(bool waits) = 0;
+  virtual Status confirm(Lsn durable) = 0;  // The server may forget the transactions before it.
+};
+
+struct Description {
+  SourceTable table;
+  std::string sample = {};  // See ExternalInput.
+};
+
+class SourceLibrary {
+ public:
+  virtual ~SourceLibrary() = default;
+  // Completes the one table of `wanted`, and checks that it can be read, and followed if there is a slot. It changes
+  // nothing on the server.
+  virtual StatusOr<Description> describe(const Subscription& wanted) = 0;
+  virtual std::unique_ptr<Upstream> open(const Subscription& subscription) = 0;  // Does not connect yet.
+  virtual Status unsubscribe(const Subscription& subscription) = 0;              // Drops the slot and the publication.
+};
+}  // namespace rs::postgres
