@@ -67,6 +67,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(sql_logic TIMEOUT 600 LABEL job COMMAND ${tests}/sql_logic --binary $<TARGET_FILE:rainstorm>)
     rs_test(sql_logic_long TIMEOUT 3600 LABEL job LONG COMMAND ${tests}/sql_logic --long --binary $<TARGET_FILE:rainstorm>)
     set_tests_properties(sql_logic sql_logic_long PROPERTIES SKIP_RETURN_CODE 77)
+    rs_test(lookup_reload TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/lookup_reload --binary $<TARGET_FILE:rainstorm>)
     rs_test(over TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/over --binary $<TARGET_FILE:rainstorm>)
     rs_test(branches TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/branches --binary $<TARGET_FILE:rainstorm>)
     rs_test(branches_long TIMEOUT 3600 LABEL job LONG CLUSTER

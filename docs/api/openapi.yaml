@@ -1125,6 +1125,7 @@ components:
           description: present for the results of windows; the indexes of the columns with their bounds
           properties: { start: { type: integer }, end: { type: integer } }
         output: { type: string, description: "results: the job's sink" }
+        current: { type: boolean, description: "results: present if the sink has changes=weights; the rows are those that exist now, in the order of their values" }
         stage: { type: string, description: "tap: the name of the stage" }
         stages:
           type: array
@@ -1133,7 +1134,7 @@ components:
             type: object
             properties: { name: { type: string }, stage: { type: integer, description: "as in the list of tasks" }, text: { type: string } }
         lines: { type: array, items: { type: string }, description: "tap with follow: the records as they are, if the format is json" }
-        note: { type: string, description: "tap: why rows or columns are missing" }
+        note: { type: string, description: "tap and results: why rows or columns are missing" }
         errors: { type: array, description: preview, items: { $ref: "#/components/schemas/DraftError" } }
         warnings: { type: array, description: preview, items: { type: string } }
         input_lines: { type: integer, description: "preview: the lines that were read" }

@@ -12,6 +12,7 @@
 #include "engine/program_error.h"
 #include "engine/spill/budget.h"
 #include "engine/time/time_paths.h"
+#include "plan/bind/table_watch.h"
 
 namespace rs {
 namespace {
@@ -80,8 +81,10 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
 
   void send(TaskId to, Incarnation, Message message) override {
     if (const Data* data = output != nullptr ? std::get_if<Data>(&message.body) : nullptr)
-      if (const auto& sink = graph_->tasks[to.value].sink; sink && !sink->refused && sink->branch_id == 0)
-        output->add(data->chunk);
+      if (writes_result(to)) output->add(data->chunk);
+    // A sink writes each epoch in one step, and then acknowledges it.
+    if (result != nullptr && std::holds_alternative<Ack>(message.body) && writes_result(message.from))
+      result->end_epoch();
     tasks_[to.value]->post(std::move(message));
     runner_->wake(tasks_[to.value].get());
   }
@@ -111,10 +114,15 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
   JobConnectors connectors;
   std::set<TaskId> finished;
   OutputBuffer* output = nullptr;  // If it is set, it gets what goes to the sink of the result.
+  ResultQueue* result = nullptr;   // If it is set, that sink writes to it.
   bool ended = false;
   uint64_t state_bytes = 0;  // The budget of each task.
 
  private:
+  bool writes_result(TaskId task) const {
+    const std::optional<SinkSpecPhysical>& sink = graph_->tasks[task.value].sink;
+    return sink && !sink->refused && sink->branch_id == 0;
+  }
   void put(JobEvent event) {
     job_->events_.put(std::move(event));
     runner_->wake(job_);
@@ -154,6 +162,7 @@ Status EmbeddedJob::start() {
     Graph& graph = plan_.segments[i];
     if (!options_.is_memory_default) fit_epochs_to_memory(scratch.process_bytes, graph.sources.size(), &graph);
     segments_.push_back(std::make_unique<Segment>(this, i, &plan_.segments[i]));
+    watch_lookup_tables({.clock = world_.clock, .events = segments_[i].get(), .files = world_.directory}, &graph);
     TaskWorld task_world{.clock = world_.clock,
                          .directory = world_.directory,
                          .children = world_.children,
@@ -168,7 +177,8 @@ Status EmbeddedJob::start() {
     task_world.stream_out = i + 1 == plan_.segments.size() ? world_.stream_out : programs_[i]->input();
     segments_[i]->make_tasks(task_world, scratch, self_, world_.runner);
   }
-  if (watch_.inspect && !world_.drains) output_ = std::make_shared<OutputBuffer>();
+  if (watch_.inspect && !world_.drains && world_.job != nullptr) output_ = std::make_shared<OutputBuffer>(*world_.job);
+  if (result_) segments_.back()->result = &*result_;
   segments_.back()->output = output_.get();
   const TaskId pacer = segments_[0]->graph().sources[0];  // It must hear of a drain before it can take anything in.
   if (world_.drains) segments_[0]->tasks()[pacer.value]->post({kPacerLink, 0, pacer, Incarnation(0), Drain{}});
@@ -184,7 +194,7 @@ io::Wake EmbeddedJob::step() {
   for (const JobEvent& event : events_.take()) {
     if (!stopping_) take(event);
   }
-  if (!stopping_) show_result();
+  if (const Status shown = stopping_ ? Ok() : show_result(); !shown.ok()) fail(shown);
   if (!stopping_) check_signals();
   if (!stopping_) check_memory();
   if (!stopping_) check_limits();
@@ -219,8 +229,9 @@ void EmbeddedJob::take(const JobEvent& event) {
       return;
     }
     case JobEvent::Kind::kNoted: {
-      // Sources report input that is missing, lost or read twice. Other tasks only report that they wait.
-      const auto& show = segment.graph().tasks[event.task.value].kind == TaskKind::kSource ? watch_.warn : watch_.note;
+      // Sources and lookups report input that is missing, lost or read twice. Other tasks only report that they wait.
+      const TaskSpec& task = segment.graph().tasks[event.task.value];
+      const auto& show = task.kind == TaskKind::kSource || task.fold ? watch_.warn : watch_.note;
       if (show) show(event.note);
       return;
     }
@@ -329,9 +340,14 @@ bool EmbeddedJob::all_finished() const {
   });
 }
 
-void EmbeddedJob::show_result() {
-  if (!result_) return;
-  if (const Status shown = watch_.result(result_->take()); !shown.ok()) fail(shown);
+Status EmbeddedJob::show_result() {
+  if (!result_) return Ok();
+  const ResultQueue::Taken taken = result_->take();
+  const std::string_view bytes = taken.bytes;
+  const size_t end = taken.epoch_end.value_or(0);
+  if (end > 0) RS_RETURN_IF_ERROR(watch_.result(bytes.substr(0, end)));
+  if (taken.epoch_end) RS_RETURN_IF_ERROR(watch_.result(""));
+  return end < bytes.size() ? watch_.result(bytes.substr(end)) : Ok();
 }
 
 // The old plan that drains before an update or a rescale is not shown.
@@ -431,7 +447,7 @@ void EmbeddedJob::stop_all() {
   for (auto& segment : segments_) segment->stop();
   if (world_.close_logs) world_.close_logs();
   if (result_) result_->close();
-  if (result_ && failure_.ok()) failure_ = watch_.result(result_->take());
+  if (failure_.ok()) failure_ = show_result();
 }
 
 Progress EmbeddedJob::progress() const {

@@ -65,7 +65,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   void take(const JobEvent& event);
   void note_outage(const JobEvent& event);
   void fail(const Status& why);
-  void show_result();
+  Status show_result();
   void show_tasks() const;
   void check_signals();
   void check_grace(int64_t now_ns);

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "connectors/external/configured_connections.h"
 #include "connectors/external/source_ends.h"
+#include "connectors/postgres/source/table_rows.h"
 #include "embedded/state_record.h"
 #include "io/real/call_threads.h"
 #include "io/real/credential_sources.h"
@@ -47,6 +48,13 @@ StatusOr<ExternalTable> resolve_until_signal(JobSpec job, size_t input, const Ex
 
 ExternalAccess own_access(io::CallThreads* threads) {
   return linked_access(threads, io::real_credential_sources(), {});
+}
+
+StatusOr<std::string> read_database_rows(const SourceSpec& source, size_t most_bytes) {
+  RS_CHECK(source.connector().gives_rows, "the source is a table of a database");
+  return call_until_signal([address = SourceAddress(source), access = own_access(nullptr), most_bytes] {
+    return postgres::read_table_rows(address, access, most_bytes);
+  });
 }
 
 ExternalEnds::ExternalEnds(std::string name, bool only_checks, io::Clock* clock, io::Random* random)

@@ -33,6 +33,9 @@ class ExternalEnds {
 
 ExternalAccess own_access(io::CallThreads* threads);  // With the user's own connections.
 
+// For TableServers::database, with those connections.
+StatusOr<std::string> read_database_rows(const SourceSpec& source, size_t most_bytes);
+
 // Removes what the server keeps for the sink of a job that will never write again. `sink_config` is that of any sink.
 // A failure goes to `warn`, which may be null.
 void end_external_sink(const std::string& sink_config, const std::function<void(const std::string&)>& warn);

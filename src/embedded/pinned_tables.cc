@@ -33,7 +33,7 @@ Status use_pinned_tables(const JobIdentity& recorded, const std::string& folder,
     if (!encoded.ok())
       return make_error(ErrorId::kStateDamaged, "could not read the state's copy of the table of `" + stage.text +
                                                     "`: " + std::string(encoded.status().message()));
-    if (warn)
+    if (warn && !is_reloading_lookup(stage))
       warn(stage.argv[1] + (stage.table ? " has changed" : " cannot be read now") +
            "; using the state's copy of the table (--update takes the new content)");
     RS_RETURN_IF_ERROR(restore_lookup_table(pin, *encoded, &stage));

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "connectors/changes.h"
 #include "embedded/embedded.h"
 #include "embedded/journal/null_log.h"
 #include "io/memory_directory.h"
@@ -26,10 +27,15 @@ StatusOr<InputFile> read_sample_instead(size_t input, const std::string& text, J
   const std::string path = input == 0 ? "sample" : absl::StrCat("sample-", input + 1);
   files->put(path, text);
   SourceSpec& source = job->source_of(input);
+  // A sample has only the values of messages, so they are plain rows unless they have Debezium's envelope.
+  const bool has_changes = !has_change_messages(source) || change_format_of(source.settings) == ChangeFormat::kDebezium;
   source.scheme = "file";
   source.paths = {{path}};
   source.dates = {.first_start = io::real_clock()->wall_ns() / kSecond};
-  std::erase_if(source.settings, [](const auto& setting) { return setting.first != "multiline"; });
+  std::erase_if(source.settings, [&](const auto& setting) {
+    const bool is_about_changes = setting.first == "changes" || setting.first == "key";
+    return setting.first != "multiline" && !(is_about_changes && has_changes);
+  });
   if (source.format != TableFormat::kNone) {
     // The rest of the input may have further keys.
     const auto sample = [&](size_t) { return TableSample{path, text, true}; };

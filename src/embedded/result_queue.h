@@ -2,9 +2,11 @@
 // display can therefore draw all three without locks of its own.
 #pragma once
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "io/file.h"
 #include "io/real/signals.h"
 
@@ -16,9 +18,20 @@ class ResultQueue : public io::File {
     while (!try_append(bytes)) io::nap_ns(kFullNs);
     return Ok();
   }
-  std::string take() {
+  void end_epoch() {
     const std::lock_guard<std::mutex> lock(mutex_);
-    return std::exchange(bytes_, {});
+    epoch_end_ = bytes_.size();
+  }
+  struct Taken {
+    std::string bytes;
+    std::optional<size_t> epoch_end;  // The last offset in them, if any, up to which the output is whole epochs.
+  };
+  Taken take() {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    Taken taken{std::exchange(bytes_, {}), std::exchange(epoch_end_, {})};
+    RS_CHECK(taken.epoch_end.value_or(0) <= taken.bytes.size(), "an epoch ends within the bytes");
+    if (taken.epoch_end == taken.bytes.size()) epoch_end_ = 0;
+    return taken;
   }
   // Releases a waiting writer. Its bytes, and all later ones, are dropped.
   void close() {
@@ -49,6 +62,7 @@ class ResultQueue : public io::File {
 
   std::mutex mutex_;
   std::string bytes_;
+  std::optional<size_t> epoch_end_ = 0;
   bool closed_ = false;
 };
 }  // namespace rs

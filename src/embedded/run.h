@@ -70,7 +70,7 @@ struct RunWatch {
   std::function<void(const std::string& text)> note = nullptr;  // One sentence about what the job does.
   std::function<void(const std::string& text)> warn = nullptr;  // The result may be wrong or incomplete.
   // If both are set and the result has columns, it goes to `result` instead of standard output. That is called about
-  // every 50 ms, also without bytes. An error from either fails the job.
+  // every 50 ms, and without bytes whenever the output so far is whole epochs. An error from either fails the job.
   std::function<Status(const ResultShape& shape)> open_result = nullptr;
   std::function<Status(std::string_view bytes)> result = nullptr;
   // Asked about any other result, with the job and its tables. If it returns true, the result goes to `result` too.

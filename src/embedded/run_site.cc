@@ -11,6 +11,7 @@
 #include "connectors/range/range.h"
 #include "connectors/tail/tail.h"
 #include "embedded/check.h"
+#include "embedded/external_ends.h"
 #include "io/path.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -34,7 +35,7 @@ Status RunSite::look() {
   RS_RETURN_IF_ERROR(check_streams());
   RS_RETURN_IF_ERROR(check_temp_folder());
   RS_RETURN_IF_ERROR(take_in_patterns(&directory_, &job));
-  unread_table = read_lookup_tables(&directory_, &job);
+  unread_table = read_lookup_tables(&directory_, &job, {read_database_rows});
   if (!options_.state || options_.update) RS_RETURN_IF_ERROR(unread_table);
   recognize_operators(&job, &directory_);
   listed.assign(job.inputs(), {});

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "connectors/partitioned/partitioning.h"
 #include "connectors/range/range.h"
+#include "embedded/external_ends.h"
 #include "operators/spark_writer.h"
 #include "operators/weighted/specs.h"
 #include "plan/bind/lookup_tables.h"
@@ -31,7 +32,10 @@ class ProgramWriter {
   StatusOr<SparkProgram> write() {
     for (StageSpec& stage : job_.stages) stage.parallel_most = 0;  // Spark chooses the number of tasks.
     RS_RETURN_IF_ERROR(take_in_patterns(&context_.files, &job_));
-    RS_RETURN_IF_ERROR(read_lookup_tables(&context_.files, &job_));
+    if (std::ranges::any_of(job_.stages, is_reloading_lookup))
+      return make_error(ErrorId::kNotInSpark, "Spark cannot follow the table of a lookup with reload=",
+                        {{"next", "remove reload=, or run the job without Spark"}});
+    RS_RETURN_IF_ERROR(read_lookup_tables(&context_.files, &job_, {read_database_rows}));
     recognize_operators(&job_, &context_.files);
     RS_ASSIGN_OR_RETURN(frames, look_at_sources());
     const bool batches = job_.unbounded() && !job_.sink.is_stdout();

@@ -16,6 +16,7 @@
 #include "engine/spill/budget.h"
 #include "engine/task.h"
 #include "io/path.h"
+#include "plan/bind/table_watch.h"
 #include "worker/channels.h"
 #include "worker/node_link.h"
 #include "worker/node_storage.h"
@@ -46,7 +47,8 @@ ProcessReport introduce(const SubmittedJob& job, const TaskStart& start, int64_t
   return report;
 }
 
-SubmittedJob fitted_to_memory(SubmittedJob job) {
+SubmittedJob ready_to_run(SubmittedJob job, const TableWatchDeps& tables) {
+  watch_lookup_tables(tables, &job.graph);
   if (job.graph.memory_bytes > 0) fit_epochs_to_memory(job.graph.memory_bytes, 1, &job.graph);
   return job;
 }
@@ -143,7 +145,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
 
 TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, const TaskProcessDeps& deps)
     : start_(std::move(start)),
-      job_(fitted_to_memory(std::move(job))),
+      job_(ready_to_run(std::move(job), {.clock = deps.clock, .events = this, .storage = &storage_})),
       deps_(deps),
       layout_(record.layout),
       self_(introduce(job_, start_, deps.pid)),

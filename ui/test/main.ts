@@ -22,6 +22,7 @@ const STEPS = [
   acting.honoursAReadOnlyToken,
   acting.worksWithTheKeyboardInDarkAndNarrow,
   acting.writesPreviewsAndSubmitsSql,
+  watching.showsTheCurrentRowsOfAChangingResult,
   watching.staysResponsiveWithAThousandTasks,
   watching.showsAKilledNode,
   watching.reportsTheLossOfItsOwnNode,

@@ -1,7 +1,9 @@
 // Steps in which a user watches a job and the cluster.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
+import { appendFileSync } from "node:fs";
+import { join } from "node:path";
 
 import type { Page } from "playwright-core";
 
@@ -15,6 +17,12 @@ const SOME_RATE = /^[1-9][\d.]*k? rows\/s/;
 
 async function assertNoMarkup(page: Page): Promise<void> {
   assert.equal(await page.locator("main img, main b:text-is('bold')").count(), 0, "text from a user became HTML");
+}
+
+function printedLink(run: ChildProcessWithoutNullStreams): Promise<string> {
+  let printed = "";
+  run.stderr.on("data", (chunk: Buffer) => (printed += chunk.toString()));
+  return eventually(() => Promise.resolve(/http:\S+(?=\s)/.exec(printed)?.[0] ?? assert.fail(printed)));
 }
 
 export async function showsTheGraphAndTheHistory({ page, traffic, shoot }: Context) {
@@ -72,6 +80,42 @@ export async function marksTheBottleneckAndExplainsScaling({ page, cluster, traf
   });
   await shoot("bottleneck");
   traffic.linesPerSecond = 100;
+}
+
+export async function showsTheCurrentRowsOfAChangingResult({ page, cluster, browser, faults, shoot }: Context) {
+  const stages = "changes=weights | by city | stats total=sum(amount)";
+  const cells = (shown: Page, wanted: string[]) =>
+    eventually(async () => assert.deepEqual(await rows(shown, "Results").locator("td").allInnerTexts(), wanted));
+  cluster.write("orders.csv", "city,amount,weight\nOslo,5,1\nLima,7,1\nRome,1,1\n");
+  await cluster.run("fs", "put", "orders.csv", "orders");
+  await cluster.run("submit", "--detach", "--name", "current", `csv:tail:hydfs:orders ${stages} > json:stream:totals changes=weights`);
+  await visit(page, "jobs/current/results");
+  await cells(page, ["Lima", "7", "Oslo", "5", "Rome", "1"]);
+  const changes = "Lima,7,-1\nOslo,10,1\n";
+  cluster.write("more.csv", changes);
+  await cluster.run("fs", "append", "orders", "more.csv");
+  await cells(page, ["Oslo", "15", "Rome", "1"]);
+  await see(page, "Current rows");
+  await shoot("current-rows");
+  await cluster.run("stop", "current");
+
+  await visit(page, "new");
+  await page.getByLabel("Text of the job").fill(`csv:tail:hydfs:orders ${stages} | top 1 total`);
+  await page.getByLabel("Text of the job").press("Control+Enter");
+  await see(rows(page, "Preview"), "15");
+
+  const job = `csv:tail:orders.csv ${stages} > csv:- changes=weights`;
+  const run = spawn(cluster.binary, ["run", "--ui", job], { cwd: cluster.directory, env: { PATH: process.env.PATH } });
+  try {
+    const local = await openPage(browser, await printedLink(run), faults);
+    await local.getByRole("link", { name: "Results" }).click();
+    await cells(local, ["Lima", "7", "Oslo", "5", "Rome", "1"]);
+    appendFileSync(join(cluster.directory, "orders.csv"), changes);
+    await cells(local, ["Oslo", "15", "Rome", "1"]);
+    await local.close();
+  } finally {
+    run.kill("SIGKILL");
+  }
 }
 
 // A thousand processes do not fit into CI, so the node's response is replaced by copies of a real task.
@@ -140,11 +184,8 @@ export async function showsARunInOneProcess({ cluster, browser, faults, shoot }:
   const options = { cwd: cluster.directory, env: { PATH: process.env.PATH } };
   const run = spawn(cluster.binary, ["run", "--ui", "grep rain | replace rain storm"], options);
   try {
-    let printed = "";
-    run.stderr.on("data", (chunk: Buffer) => (printed += chunk.toString()));
     run.stdin.write("rain one\nsun\nrain two\n");
-    const link = await eventually(() => Promise.resolve(/http:\S+(?=\s)/.exec(printed)?.[0] ?? assert.fail(printed)));
-    const page = await openPage(browser, link, faults);
+    const page = await openPage(browser, await printedLink(run), faults);
     await see(page.locator(".graph"), "replace");
     assert.equal(await page.getByRole("link", { name: "Cluster" }).count(), 0);
     await shoot("run", page);

@@ -9,6 +9,7 @@
 #include "cli/client/submit_table.h"
 #include "cli/notes.h"
 #include "connectors/file/inputs.h"
+#include "embedded/external_ends.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/schema_files.h"
@@ -27,7 +28,8 @@ Status check_input_exists(const SourceSpec& source, ApiClient* client) {
 // Returns the job with its tables, if a cluster can plan it.
 StatusOr<JobSpec> planned_job(const RunOptions& run, ApiClient* client) {
   JobSpec job = run.job;
-  RS_RETURN_IF_ERROR(read_lookup_tables(client->backend().directory, &job));
+  RS_RETURN_IF_ERROR(
+      read_lookup_tables(client->backend().directory, &job, {read_database_rows, storage_calls(client)}));
   RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &job));
   for (size_t input = 0; input < job.inputs(); ++input)
     RS_RETURN_IF_ERROR(check_input_exists(job.source_of(input), client));

@@ -44,7 +44,7 @@ class JobFollower {
       // What the job committed before it ended is in the output when that is read behind its end.
       const bool ended = is_over();
       Status round = what_.shows_output ? read_output() : Ok();
-      if (what_.display != nullptr && shown_.ok()) shown_ = what_.display->take("");
+      if (what_.display != nullptr && shown_.ok() && round.ok()) shown_ = what_.display->take("");
       RS_RETURN_IF_ERROR(shown_);
       if (console_.out_fault()) return job_;
       if (round.ok() && ended) return job_;

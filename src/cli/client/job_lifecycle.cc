@@ -148,7 +148,7 @@ class LifecycleCommand {
 
   Status update() {
     RS_CHECK(command_.words.size() == 2, "the parser requires a job and its new definition");
-    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_, &command_));
+    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_, client_, &command_));
     RS_ASSIGN_OR_RETURN(body, option_fields(command_));
     RS_ASSIGN_OR_RETURN(before, find_changeable_job());
     RS_ASSIGN_OR_RETURN(compiled, definition.query
@@ -158,8 +158,7 @@ class LifecycleCommand {
       console_.out(explanation_text(compiled, command_.json));
       return Ok();
     }
-    if (definition.query)
-      RS_RETURN_IF_ERROR(take_compiled_job(compiled, command_, console_, backend_.directory, &definition));
+    if (definition.query) RS_RETURN_IF_ERROR(take_compiled_job(compiled, command_, console_, client_, &definition));
     RS_ASSIGN_OR_RETURN(shipped, ship_update(&definition, before));
     RS_CHECK(shipped.uploads.empty(), "an updated job keeps its input");
     print_notes(definition.notes, command_, console_);

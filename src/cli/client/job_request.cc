@@ -9,11 +9,13 @@
 #include "base/error.h"
 #include "cli/client/job_render.h"
 #include "cli/client/jobs.h"
+#include "cli/client/submit_table.h"
 #include "cli/format.h"
 #include "cli/json.h"
 #include "cli/local_programs.h"
 #include "cli/options.h"
 #include "cli/values.h"
+#include "embedded/external_ends.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/pending_time.h"
 #include "plan/bind/schema_files.h"
@@ -114,9 +116,14 @@ Status check_encoding(const std::string& text, const std::string& what) {
 }
 
 // The programs of the job have been resolved.
-Status complete_definition(const ClientCommand& command, io::Directory* files, JobDefinition* definition) {
+Status complete_definition(const ClientCommand& command, io::Directory* files, ApiClient* client,
+                           JobDefinition* definition) {
   JobSpec& job = definition->job;
-  RS_RETURN_IF_ERROR(read_lookup_tables(files, &job));
+  const auto ask_cluster = [client](storage::Request request) -> StatusOr<storage::Reply> {
+    if (client->node().empty()) RS_RETURN_IF_ERROR(client->choose(ApiClient::Whose::kAny));
+    return storage_calls(client)(std::move(request));
+  };
+  RS_RETURN_IF_ERROR(read_lookup_tables(files, &job, {read_database_rows, ask_cluster}));
   if (command.classic) add_classic_keys(&job);
   // A node must not need this machine's scripts or PATH to read the job as this machine does.
   const bool resolved = !job.notes.empty() || std::ranges::any_of(job.stages, &StageSpec::framed);
@@ -130,7 +137,7 @@ Status complete_definition(const ClientCommand& command, io::Directory* files, J
 }  // namespace
 
 StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console,
-                                            const ClientBackend& backend, ClientCommand* command) {
+                                            const ClientBackend& backend, ApiClient* client, ClientCommand* command) {
   RS_CHECK(command->kind == Kind::kSubmit || command->kind == Kind::kUpdate, "only these commands accept a job");
   io::Directory* const files = backend.directory;
   RS_ASSIGN_OR_RETURN(script, script_in_argument(argument, console, backend));
@@ -147,17 +154,18 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
   if (sql::has_query_stage(definition.job))
     definition.query = Query{.text = definition.typed, .job = definition.job};
   else
-    RS_RETURN_IF_ERROR(complete_definition(*command, files, &definition));
+    RS_RETURN_IF_ERROR(complete_definition(*command, files, client, &definition));
   return definition;
 }
 
 Status take_compiled_job(const sql::CompiledQuery& compiled, const ClientCommand& command, const Console& console,
-                         io::Directory* files, JobDefinition* definition) {
+                         ApiClient* client, JobDefinition* definition) {
+  io::Directory* const files = client->backend().directory;
   RS_CHECK(definition->query.has_value(), "the job was compiled from a query");
   RS_ASSIGN_OR_RETURN(job, parse_compiled(compiled, *definition->query, console, files));
   definition->job = std::move(job);
   definition->typed = compiled.job;
-  return complete_definition(command, files, definition);
+  return complete_definition(command, files, client, definition);
 }
 
 StatusOr<Json> option_fields(const ClientCommand& command) {

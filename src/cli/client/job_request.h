@@ -20,11 +20,11 @@ struct JobDefinition {
 };
 
 // `argument` is a job, a script, or the path of a file with either. The options of a job file are added to *command,
-// unless it has them.
+// unless it has them. The client chooses a node only if the table of a lookup is in the cluster.
 StatusOr<JobDefinition> read_job_definition(const std::string& argument, const Console& console,
-                                            const ClientBackend& backend, ClientCommand* command);
+                                            const ClientBackend& backend, ApiClient* client, ClientCommand* command);
 Status take_compiled_job(const sql::CompiledQuery& compiled, const ClientCommand& command, const Console& console,
-                         io::Directory* files, JobDefinition* definition);
+                         ApiClient* client, JobDefinition* definition);
 
 // Validates the command's options and returns their fields. An option that was not given has no field, so the request
 // is as old as its options allow, and a resumed or updated job keeps its value.

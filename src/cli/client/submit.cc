@@ -20,6 +20,7 @@
 #include "cli/notes.h"
 #include "cli/query/named_query.h"
 #include "cli/render.h"
+#include "cli/result/changing_result.h"
 #include "cli/result/display.h"
 #include "connectors/file/output.h"
 #include "connectors/kafka/schemas/settings.h"
@@ -101,21 +102,25 @@ class Submission {
   }
 
   Status read() {
-    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[0], console_, backend_, &command_));
+    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[0], console_, backend_, client_, &command_));
     if (command_.name.empty()) command_.name = definition.name;
     RS_ASSIGN_OR_RETURN(fields, option_fields(command_));
     print_notes(definition.notes, command_, console_);
     body_ = std::move(fields);
     query_ = definition.query;
+    const bool may_show_table =
+        !command_.json && !command_.detach && !command_.classic && !command_.plan && command_.emit.empty();
+    if (query_) query_->emits_changes = !command_.emit.empty();
+    if (query_) query_->shows_table = may_show_table && can_redraw(console_);
     if (query_) RS_RETURN_IF_ERROR(compile(*query_));
     if (compiled_.explains) return Ok();
-    if (query_) RS_RETURN_IF_ERROR(take_compiled_job(compiled_, command_, console_, backend_.directory, &definition));
+    if (query_) RS_RETURN_IF_ERROR(take_compiled_job(compiled_, command_, console_, client_, &definition));
     job_ = std::move(definition.job);
     typed_ = definition.typed;
     line_ = definition.line;
-    if (!command_.json && !command_.detach && !command_.classic && !command_.plan && command_.emit.empty())
-      display_ = ResultDisplay::for_job(&job_, console_, backend_, query_ && query_->is_script());
-    if (display_ && !display_->final_stages().empty()) line_ = one_line(job_);
+    const Settings settings = job_.sink.settings;
+    if (may_show_table) display_ = ResultDisplay::for_job(&job_, console_, backend_, query_ && query_->is_script());
+    if ((display_ && !display_->final_stages().empty()) || job_.sink.settings != settings) line_ = one_line(job_);
     return has_table(job_) ? Ok() : check();
   }
 

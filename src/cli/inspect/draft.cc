@@ -20,6 +20,7 @@
 #include "cli/inspect/stored_plan.h"
 #include "cli/options.h"
 #include "cli/query/sources.h"
+#include "cli/result/changing_result.h"
 #include "connectors/range/range.h"
 #include "embedded/preview.h"
 #include "format/packing.h"
@@ -103,6 +104,9 @@ class Draft {
 
   Json preview() {
     if (job_) check_programs();
+    // A preview shows final rows, so it does not matter whether the sink could take others back.
+    if (job_ && job_->sink.is_stdout() && needs_weights_on_terminal(*job_))
+      job_->sink.settings.emplace("changes", "weights");
     if (job_) plan();
     std::vector<std::string> samples;
     for (size_t input = 0; errors_.empty() && input < job_->inputs(); ++input) {
@@ -160,7 +164,7 @@ class Draft {
     if (job_ && !may_read(*job_)) job_.reset();
     if (!errors_.empty()) return;
     ClientCommand command = command_;  // It receives the options of a job file.
-    add(read_job_definition(command.words[0], context_.console, context_.backend, &command).status());
+    add(read_job_definition(command.words[0], context_.console, context_.backend, context_.client, &command).status());
     add(option_fields(command).status());
     emits_changes_ = !command.emit.empty();
     quarantines_ = !command.on_error.empty() && command.on_error != "fail";

@@ -13,12 +13,14 @@
 #include "cli/inspect/row_table.h"
 #include "cli/inspect/stored_lines.h"
 #include "cli/inspect/stored_plan.h"
+#include "plan/bind/current_rows.h"
 #include "plan/bind/inputs.h"
 #include "storage/start.h"
 
 namespace rs {
 namespace {
 constexpr uint64_t kResultBytes = uint64_t{256} << 10;
+constexpr uint64_t kChangeBytes = uint64_t{16} << 20;  // Of an output with weights.
 constexpr uint64_t kQuarantineBytes = uint64_t{4} << 20;
 constexpr size_t kResultFiles = 8;  // Of a directory: those with the last names.
 
@@ -52,6 +54,14 @@ StatusOr<LastLines> read_last_parts(const std::string& directory, const StorageC
   return all;
 }
 
+Json table_of_changes(const RowShape& shape, bool is_csv, const LastLines& last, uint64_t most_rows) {
+  CurrentRows rows(shape, is_csv);
+  rows.add(last.lines);
+  Json table = current_table(shape, rows.lines(most_rows), rows.size() > most_rows || last.has_expired);
+  if (last.is_cut || last.has_expired) table["note"] = "rows that have not changed recently are missing";
+  return table;
+}
+
 // "TIME LEVEL TEXT", or what a program has written.
 Json log_entry(const Json& found) {
   std::string text = text_in(found, "line");
@@ -79,10 +89,19 @@ StatusOr<Json> inspect_results(const InspectorContext& context) {
                       {{"next", "use that server's own tools, or tap the job's last stage"}});
   if (!job.sink.partitions.empty() && !output.ends_with('/')) output += '/';
   const storage::Target target{sink == "stream" ? Kind::kStream : Kind::kFile, output};
+  RowShape shape = result_shape(job);
+  bool has_weights = writes_weights(job.sink, shape);
+  if (has_weights && output.ends_with('/')) {  // The last lines of several files do not add up to a table.
+    has_weights = false;
+    shape.has_whole_key = false;
+    shape.columns.emplace_back("weight");
+  }
+  const uint64_t begin = number_in(listed, "output_begin"), rows = context.start.order.rows;
   RS_ASSIGN_OR_RETURN(last, output.ends_with('/')
                                 ? read_last_parts(output, call)
-                                : read_last_lines(target, number_in(listed, "output_begin"), kResultBytes, call));
-  Json table = row_table(result_shape(job), last.lines, context.start.order.rows, true);
+                                : read_last_lines(target, begin, has_weights ? kChangeBytes : kResultBytes, call));
+  Json table =
+      has_weights ? table_of_changes(shape, job.sink.csv, last, rows) : row_table(shape, last.lines, rows, true);
   if (last.is_cut) table["more"] = true;
   table["output"] = sink + ":" + output;
   return table;

@@ -196,6 +196,13 @@ Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, 
   return json;
 }
 
+Json current_table(const RowShape& shape, std::string_view lines, bool has_more) {
+  RS_CHECK(shape.format != RowShape::Format::kLines, "rows with weights have a shape");
+  Json table = row_table(shape, lines, SIZE_MAX);
+  table.update({{"current", true}, {"more", has_more}});
+  return table;
+}
+
 Json quarantine_rows(std::string_view lines, bool late) {
   Json rows = Json::array();
   for (const std::string_view line : lines_in(lines)) {

@@ -17,6 +17,9 @@ constexpr size_t kMaxJsonColumns = 64;  // Further keys of JSON records are not 
 // earlier ones with its key. If the lines do not have this shape, they are shown as they are.
 Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, bool latest_by_key = false);
 
+// Shows the lines of CurrentRows.
+Json current_table(const RowShape& shape, std::string_view lines, bool has_more);
+
 // The late rows, or the other rows, among the lines of a quarantine.
 Json quarantine_rows(std::string_view lines, bool late);
 

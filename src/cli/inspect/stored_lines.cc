@@ -19,7 +19,7 @@ StatusOr<LastLines> read_last_lines(storage::Target target, uint64_t from, uint6
   RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(call(storage::Stat{target})));
   target.id = info.id;
   const uint64_t end = info.range.end, first = std::clamp(from, info.range.first, end);
-  LastLines last{.is_cut = end - first > most_bytes};
+  LastLines last{.is_cut = end - first > most_bytes, .has_expired = info.range.first > from};
   // The additional byte tells whether the first line is complete.
   RS_ASSIGN_OR_RETURN(text, read_stored(target, last.is_cut ? end - most_bytes - 1 : first, end, call));
   text.resize(text.rfind('\n') + 1);

@@ -9,8 +9,9 @@ namespace rs {
 StatusOr<std::string> read_stored_file(const std::string& name, const StorageCall& call);
 
 struct LastLines {
-  std::string lines;    // Complete ones.
-  bool is_cut = false;  // Others come before them.
+  std::string lines;         // Complete ones.
+  bool is_cut = false;       // Others come before them.
+  bool has_expired = false;  // Retention has deleted some that were asked for.
 };
 // The lines within the last `most_bytes` of the target that begin at or after the line boundary `from`.
 StatusOr<LastLines> read_last_lines(storage::Target target, uint64_t from, uint64_t most_bytes,

@@ -6,6 +6,7 @@
 #include "cli/client/cluster_call.h"
 #include "cli/notes.h"
 #include "cli/query/sources.h"
+#include "cli/result/changing_result.h"
 #include "embedded/state_folder.h"
 
 namespace rs {
@@ -44,6 +45,8 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
   } else {
     Query to_run = query;
     to_run.emits_changes = !options.emit.empty();
+    to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&
+                         !options.json && options.emit.empty() && !options.engine.starts_with("spark");
     RS_ASSIGN_OR_RETURN(compiled, compile_query(to_run, sources_of_command(to->command, options, console, backend)));
     to->compiled = std::move(compiled);
   }

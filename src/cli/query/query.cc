@@ -5,11 +5,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/local_file.h"
 #include "cli/json.h"
 #include "cli/local_programs.h"
+#include "cli/result/changing_result.h"
 #include "io/local_path.h"
 
 namespace rs {
@@ -29,6 +31,20 @@ Status without_definitions(const Status& error, const std::string& definitions) 
   else
     report.details.emplace_back("note", "this is an earlier definition; leave the prompt to discard it");
   return make_error(report.row->id, report.message, report.details);
+}
+
+// Rewrites the job as a user of verbs would type it for a terminal, with ORDER BY as a last `sort`. A named job keeps
+// only this text.
+void leave_weights_to_display(sql::CompiledQuery* compiled) {
+  constexpr std::string_view kSink = " > stdout: changes=weights";
+  std::string& line = compiled->job;
+  if (!line.ends_with(kSink)) return;
+  line.resize(line.size() - kSink.size());
+  std::string keys;
+  for (const sql::DisplayKey& key : compiled->display_order)
+    absl::StrAppend(&keys, keys.empty() ? "" : ", ", key.column + 1, key.descending ? " desc" : "");
+  if (keys.empty() && needs_weights_on_terminal(parse_job(line).value_or(JobSpec()))) return;
+  absl::StrAppend(&line, " | sort ", keys.empty() ? "1" : keys);
 }
 }  // namespace
 
@@ -64,8 +80,13 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
     RS_ASSIGN_OR_RETURN(line, sql::expand_query_stages(*query.job, inspect, query.emits_changes));
     return sql::CompiledQuery{.job = std::move(line)};
   }
-  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(query.definitions + query.text, inspect,
-                                                              {query.path, query.emits_changes, query.shows_table});
+  const std::string script = query.definitions + query.text;
+  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(script, inspect, {query.path, query.emits_changes});
+  // The second attempt tells the weights that a terminal needs from those that the script has asked for.
+  if (query.shows_table && error_id(compiled.status()) == ErrorId::kNeedsRetractions) {
+    compiled = sql::compile_script(script, inspect, {query.path, query.emits_changes, true});
+    if (compiled.ok()) leave_weights_to_display(&*compiled);
+  }
   if (query.definitions.empty() || !error_id(compiled.status())) return compiled;
   return without_definitions(compiled.status(), query.definitions);
 }

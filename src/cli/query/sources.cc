@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "cli/client/submit_table.h"
 #include "cli/local_programs.h"
+#include "embedded/external_ends.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/schema_files.h"
@@ -39,7 +40,8 @@ StatusOr<InputSize> inspect_within(SourceReach reach, const InspectionDeps& deps
 sql::InspectSource sources_of_run(InspectionDeps deps, SourceReach reach, const Console& console) {
   return [deps = std::move(deps), reach, &console](JobSpec* job) -> StatusOr<sql::SourceSize> {
     resolve_local_programs(job, console, deps.files);
-    const Status read = read_lookup_tables(deps.files, job);
+    const Status read = read_lookup_tables(
+        deps.files, job, reach == SourceReach::kOffline ? TableServers() : TableServers{read_database_rows});
     if (reach != SourceReach::kOffline) RS_RETURN_IF_ERROR(read);
     return inspect_each_input([&](size_t input, JobSpec* each) { return inspect_within(reach, deps, input, each); },
                               job);
@@ -50,7 +52,7 @@ sql::InspectSource sources_of_submit(const Console& console, ApiClient* client) 
   return [&console, client](JobSpec* job) -> StatusOr<sql::SourceSize> {
     io::Directory* const files = client->backend().directory;
     resolve_local_programs(job, console, files);
-    RS_RETURN_IF_ERROR(read_lookup_tables(files, job));
+    RS_RETURN_IF_ERROR(read_lookup_tables(files, job, {read_database_rows, storage_calls(client)}));
     const auto inspect = [&](size_t input, JobSpec* each) -> StatusOr<InputSize> {
       const SourceSpec& source = each->source_of(input);
       if (source.on_cluster()) return inspect_through_node(input, client, each);

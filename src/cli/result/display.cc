@@ -7,12 +7,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "cli/format.h"
 #include "cli/inspect/row_table.h"
+#include "cli/result/changing_result.h"
 #include "cli/result/final_stages.h"
 #include "cli/result/layout.h"
 #include "format/table/cells.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/current_rows.h"
 #include "plan/bind/stage_output.h"
 #include "plan/syntax/spelling.h"
 
@@ -20,6 +23,7 @@ namespace rs {
 namespace {
 constexpr size_t kMeasuredRows = 10'000, kMeasuredBytes = size_t{4} << 20;  // Of a finite result, before it is printed.
 constexpr size_t kFinalRows = 1'000;                                        // Of the table that a live job leaves.
+constexpr uint64_t kMostCurrentRows = 1'000'000, kMostCurrentMiB = 512;     // Of a result with weights.
 constexpr int64_t kRefreshMs = 200;
 constexpr int64_t kRefreshShare = 5;  // A large table is drawn less often, so that it takes a fifth of the time.
 
@@ -34,8 +38,11 @@ void for_each_complete_line(std::string_view bytes, std::string* partial, Visit&
   *partial += bytes;
 }
 
-std::string in_result_dialect(std::string line, const ResultShape& shape) {
-  return shape.quoted ? std::move(line) : quoted_row(line, shape.columns.size());
+RowShape row_shape_of(const ResultShape& result) {
+  RowShape shape{.format = RowShape::Format::kCells, .columns = result.columns};
+  if (!result.quoted) shape.dialect.quote = '\0';
+  if (result.has_weights) shape.columns.pop_back();
+  return shape;
 }
 
 std::string result_row(const Cells& cells) {
@@ -46,6 +53,43 @@ std::string result_row(const Cells& cells) {
   }
   return row;
 }
+
+// Rewrites lines of any shape in kResultDialect. A line that cannot be split becomes one cell.
+class RowRewriter {
+ public:
+  RowRewriter() = default;
+  explicit RowRewriter(RowShape shape) : shape_(std::move(shape)) {
+    if (has_records()) shape_.columns.clear();
+  }
+  bool has_records() const { return shape_.format == RowShape::Format::kJson; }
+  const Cells& columns() const { return shape_.columns; }  // A key that no earlier record had adds one.
+
+  std::string row_of(std::string line) {
+    if (!has_records() && shape_.dialect.separator == kResultDialect.separator) {
+      if (shape_.dialect.quote == kResultDialect.quote) return line;
+      if (shape_.dialect.quote == '\0') return quoted_row(line, shape_.columns.size());
+    }
+    const Cells cells = has_records() ? cells_of_record(line) : split_cells(line, shape_.dialect);
+    return result_row(cells.empty() ? Cells{line} : cells);
+  }
+
+ private:
+  Cells cells_of_record(const std::string& line) {
+    Cells& names = shape_.columns;
+    Cells cells;
+    for (const auto& [name, value] : record_cells(line).value_or(RecordCells())) {
+      const size_t column = column_numbers_.emplace(name, names.size()).first->second;
+      if (column == names.size()) names.push_back(name);
+      cells.resize(std::max(cells.size(), column + 1));
+      cells[column] = value.value_or("");
+    }
+    if (names.empty()) names.emplace_back();
+    return cells;
+  }
+
+  RowShape shape_;
+  std::map<std::string, size_t> column_numbers_;  // Of the keys of records.
+};
 
 std::string styled_header(const TableLayout& layout, const Console& console) {
   return console.may_colour() ? "\x1b[1m" + layout.header() + "\x1b[0m" : layout.header();
@@ -60,23 +104,23 @@ class GrowingDisplay : public ResultDisplay {
 
   StatusOr<std::vector<std::string>> open(const ResultShape& shape) override {
     layout_.emplace(shape.columns);
-    shape_ = shape;
+    rows_ = RowRewriter(row_shape_of(shape));
+    keys_ = shape.keys;
     return std::vector<std::string>();
   }
 
   bool open_other(const JobSpec& job) override {
     const RowShape shape = is_script_ ? result_shape(job) : RowShape();
-    has_records_ = shape.format == RowShape::Format::kJson;
-    if (has_records_) layout_.emplace(Cells(1));  // print() replaces it when the first keys are known.
-    if (shape.format != RowShape::Format::kCells) return has_records_;
-    dialect_ = shape.dialect;
-    return open({.columns = shape.columns}).ok();
+    if (shape.format != RowShape::Format::kCells && shape.format != RowShape::Format::kJson) return false;
+    rows_ = RowRewriter(shape);
+    layout_.emplace(rows_.has_records() ? Cells(1) : shape.columns);  // For records, print() replaces it.
+    return true;
   }
 
   Status take(std::string_view bytes) override {
     for_each_complete_line(bytes, &partial_, [this](std::string line) {
       held_bytes_ += line.size();
-      held_.push_back(row_of(std::move(line)));
+      held_.push_back(rows_.row_of(std::move(line)));
       if (held_.size() > kMeasuredRows || held_bytes_ > kMeasuredBytes) print();
     });
     if (is_live_ && !held_.empty()) print();
@@ -89,45 +133,24 @@ class GrowingDisplay : public ResultDisplay {
 
   Status finish(bool complete) override {
     if (!layout_) return Ok();
-    if (header_.empty() && shape_.keys > 0) sort_by_key();
+    if (header_.empty() && keys_ > 0) sort_by_key();
     if (complete || !held_.empty()) print();
     return Ok();
   }
 
  private:
-  // Returns the line in kResultDialect. One that cannot be split becomes one cell.
-  std::string row_of(std::string line) {
-    if (!dialect_ && !has_records_) return in_result_dialect(std::move(line), shape_);
-    const Cells cells = dialect_ ? split_cells(line, *dialect_) : cells_of_record(line);
-    return result_row(cells.empty() ? Cells{line} : cells);
-  }
-
-  // A key that no earlier record had adds a column, and the header is then printed again.
-  Cells cells_of_record(const std::string& line) {
-    Cells& names = shape_.columns;
-    Cells cells;
-    for (const auto& [name, value] : record_cells(line).value_or(RecordCells())) {
-      const size_t column = column_numbers_.emplace(name, names.size()).first->second;
-      if (column == names.size()) names.push_back(name);
-      cells.resize(std::max(cells.size(), column + 1));
-      cells[column] = value.value_or("");
-    }
-    if (names.empty()) names.emplace_back();
-    return cells;
-  }
-
   void sort_by_key() {
     std::multimap<std::string, std::string> sorted;
-    for (const std::string& line : held_) sorted.emplace(row_order_key(line, shape_.keys), line);
+    for (const std::string& line : held_) sorted.emplace(row_order_key(line, keys_), line);
     held_.clear();
     for (auto& [key, line] : sorted) held_.push_back(std::move(line));
   }
 
   void print() {
     RS_CHECK(layout_.has_value(), "the display is open");
-    if (shape_.columns.empty()) return;  // There was no record.
-    if (has_records_ && (header_.empty() || layout_->size() < shape_.columns.size())) {
-      layout_.emplace(shape_.columns);
+    if (rows_.columns().empty()) return;  // There was no record.
+    if (rows_.has_records() && (header_.empty() || layout_->size() < rows_.columns().size())) {
+      layout_.emplace(rows_.columns());
       header_.clear();
     }
     std::vector<Cells> rows;
@@ -143,10 +166,8 @@ class GrowingDisplay : public ResultDisplay {
 
   const Console& console_;
   const bool is_live_, is_script_;
-  ResultShape shape_;
-  std::optional<CsvDialect> dialect_;             // Of the lines, if it is not that of results.
-  bool has_records_ = false;                      // The lines are JSON objects instead.
-  std::map<std::string, size_t> column_numbers_;  // Of their keys.
+  RowRewriter rows_;
+  size_t keys_ = 0;  // See ResultShape.
   std::optional<TableLayout> layout_;
   std::string partial_;
   std::vector<std::string> held_;
@@ -154,8 +175,9 @@ class GrowingDisplay : public ResultDisplay {
   std::string header_;  // Empty until it has been printed.
 };
 
-// Keeps the latest row of each key. Between two frames the cursor rests at the top of the table. Drawing therefore
-// needs no count of the lines on the screen, which a terminal changes when it is resized.
+// Keeps the latest row of each key, or the sum of changes with weights. Between two frames the cursor rests at the top
+// of the table. Drawing therefore needs no count of the lines on the screen, which a terminal changes when it is
+// resized.
 class LiveDisplay : public ResultDisplay {
  public:
   LiveDisplay(std::vector<StageSpec> stages, const Console& console, const ClientBackend& backend)
@@ -164,24 +186,24 @@ class LiveDisplay : public ResultDisplay {
   std::vector<StageSpec> final_stages() const override { return stages_; }
 
   StatusOr<std::vector<std::string>> open(const ResultShape& shape) override {
-    RS_CHECK(shape.keys < shape.columns.size(), "the job ends with stats, which has an aggregate");
-    shape_ = shape;
-    columns_ = shape.columns;
-    if (stages_.empty()) return std::vector<std::string>();
-    RS_ASSIGN_OR_RETURN(planned, FinalStages::plan(stages_, shape.columns, backend_.directory));
-    columns_ = planned.columns();
-    return final_stages_.emplace(std::move(planned)).warnings();
+    RS_CHECK(shape.keys < shape.columns.size(), "the last column is an aggregate or the weight");
+    keys_ = shape.keys;
+    RS_RETURN_IF_ERROR(open_rows(row_shape_of(shape), shape.has_weights));
+    return final_stages_ ? final_stages_->warnings() : std::vector<std::string>();
+  }
+
+  bool open_other(const JobSpec& job) override {
+    const RowShape shape = result_shape(job);
+    if (!writes_weights(job.sink, shape)) return false;
+    failure_ = open_rows(shape, true);
+    return true;
   }
 
   Status take(std::string_view bytes) override {
-    for_each_complete_line(bytes, &partial_, [this](std::string line) {
-      line = in_result_dialect(std::move(line), shape_);
-      std::string& row = rows_[row_order_key(line, shape_.keys)];
-      row = std::move(line);
-      changed_ = true;
-    });
+    RS_RETURN_IF_ERROR(failure_);
+    RS_RETURN_IF_ERROR(add(bytes));
     const int64_t begin_ms = backend_.now_ms();
-    if (begin_ms < due_ms_) return Ok();
+    if (begin_ms < due_ms_ || is_within_epoch_) return Ok();
     RS_RETURN_IF_ERROR(select_rows());
     const int64_t end_ms = backend_.now_ms();
     due_ms_ = end_ms + std::max(kRefreshMs, (end_ms - begin_ms) * (kRefreshShare - 1));
@@ -198,10 +220,10 @@ class LiveDisplay : public ResultDisplay {
 
   Status finish(bool /*complete*/) override {
     const bool was_shown = !frame_.empty();
-    const Status selected = select_rows();
+    const Status selected = is_within_epoch_ ? Ok() : select_rows();
     clear();
     RS_RETURN_IF_ERROR(selected);
-    if (!was_shown && rows_.empty()) return Ok();
+    if (!was_shown && rows_.empty() && row_count_ == 0) return Ok();
     std::string text;
     for (const std::string& line : table_lines(shown_.size(), 0)) absl::StrAppend(&text, line, "\n");
     if (row_count_ > shown_.size()) absl::StrAppend(&text, hidden_text(shown_.size()), "\n");
@@ -210,30 +232,72 @@ class LiveDisplay : public ResultDisplay {
   }
 
  private:
+  Status open_rows(const RowShape& shape, bool has_weights) {
+    RS_CHECK(rows_.empty() && !changes_, "a display is opened once, before its first row");
+    if (has_weights) changes_.emplace(shape, false);
+    input_ = RowRewriter(shape);
+    output_ = {.format = input_.has_records() ? shape.format : RowShape::Format::kCells, .columns = input_.columns()};
+    if (!stages_.empty()) {
+      RS_ASSIGN_OR_RETURN(planned, FinalStages::plan(stages_, output_, backend_.directory));
+      output_ = final_stages_.emplace(std::move(planned)).shape();
+    }
+    columns_ = RowRewriter(output_).columns();
+    return Ok();
+  }
+
+  Status add(std::string_view bytes) {
+    changed_ |= !bytes.empty();
+    if (!changes_) {
+      for_each_complete_line(bytes, &partial_, [this](std::string line) {
+        line = input_.row_of(std::move(line));
+        std::string& row = rows_[row_order_key(line, keys_)];
+        row = std::move(line);
+      });
+      return Ok();
+    }
+    is_within_epoch_ = !bytes.empty();
+    changes_->add(bytes);
+    if (changes_->bytes() <= kMostCurrentMiB << 20 && (is_within_epoch_ || changes_->size() <= kMostCurrentRows))
+      return Ok();
+    return make_error(
+        ErrorId::kMemory,
+        absl::StrCat("a live table can have ", grouped(kMostCurrentRows), " rows and ", kMostCurrentMiB, " MiB"),
+        {{"next", "select fewer rows, or print the changes with > stdout: changes=weights"}});
+  }
+
+  // The first rows before the final stages, as records or in kResultDialect.
+  std::string current_lines(uint64_t most) {
+    std::string lines, partial;
+    for (auto row = rows_.begin(); row != rows_.end() && most > 0; ++row, --most)
+      absl::StrAppend(&lines, row->second, "\n");
+    if (!changes_) return lines;
+    if (input_.has_records()) return changes_->lines(most);
+    for_each_complete_line(changes_->lines(most), &partial,
+                           [&](std::string line) { absl::StrAppend(&lines, input_.row_of(std::move(line)), "\n"); });
+    return lines;
+  }
+
   // Sets shown_ to the first rows of the result.
   Status select_rows() {
     if (!std::exchange(changed_, false)) return Ok();
+    std::string partial;
+    RS_ASSIGN_OR_RETURN(lines, final_stages_ ? final_stages_->run(current_lines(UINT64_MAX))
+                                             : StatusOr<std::string>(current_lines(kFinalRows)));
     shown_.clear();
-    if (!final_stages_) {
-      row_count_ = rows_.size();
-      for (auto row = rows_.begin(); row != rows_.end() && shown_.size() < kFinalRows; ++row)
-        shown_.push_back(row->second);
-      return Ok();
-    }
     row_count_ = 0;
-    std::string input, partial;
-    for (const auto& [key, line] : rows_) absl::StrAppend(&input, line, "\n");
-    RS_ASSIGN_OR_RETURN(output, final_stages_->run(std::move(input)));
-    for_each_complete_line(output, &partial, [this](std::string line) {
-      if (++row_count_ <= kFinalRows) shown_.push_back(std::move(line));
+    RowRewriter rows(output_);
+    for_each_complete_line(lines, &partial, [&](std::string line) {
+      if (++row_count_ <= kFinalRows) shown_.push_back(rows.row_of(std::move(line)));
     });
+    if (!final_stages_) row_count_ = changes_ ? changes_->size() : rows_.size();
+    if (!rows.columns().empty()) columns_ = rows.columns();
     return Ok();
   }
 
   // The header and the first `count` rows. They are cut to `width` unless that is 0.
   std::vector<std::string> table_lines(size_t count, size_t width) const {
     RS_CHECK(count <= shown_.size(), "only selected rows are shown");
-    TableLayout layout(columns_);
+    TableLayout layout(columns_.empty() ? Cells(1) : columns_);  // No record has come yet.
     std::vector<Cells> rows;
     for (size_t i = 0; i < count; ++i) layout.measure(rows.emplace_back(printable_cells(shown_[i], layout.size())));
     if (width > 0) layout.fit(width);
@@ -267,11 +331,16 @@ class LiveDisplay : public ResultDisplay {
   const std::vector<StageSpec> stages_;
   const Console& console_;
   const ClientBackend& backend_;
-  ResultShape shape_;
+  Status failure_;  // A mistake in the final stages, which open_other() could not return.
+  RowRewriter input_;
+  size_t keys_ = 0;  // See ResultShape.
   std::optional<FinalStages> final_stages_;
+  RowShape output_;                   // Of the final stages, or of their input if there are none.
   std::vector<std::string> columns_;  // After the final stages.
   std::string partial_;
   std::map<std::string, std::string> rows_;  // By row_order_key().
+  std::optional<CurrentRows> changes_;       // In place of those, if the lines have weights.
+  bool is_within_epoch_ = false;             // Only a part of its changes may have come.
   bool changed_ = false;                     // Since shown_ was selected.
   std::vector<std::string> shown_;
   size_t row_count_ = 0;  // After the final stages, including those beyond shown_.
@@ -280,11 +349,9 @@ class LiveDisplay : public ResultDisplay {
   io::ScreenSize size_;
   int64_t due_ms_ = INT64_MIN;
 };
-}  // namespace
 
-std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console,
-                                                      const ClientBackend& backend, bool is_script) {
-  if (!console.stdout_is_terminal || !job->sink.is_stdout() || job->sink.is_table()) return nullptr;
+std::unique_ptr<ResultDisplay> display_without_weights(JobSpec* job, const Console& console,
+                                                       const ClientBackend& backend, bool is_script) {
   std::vector<StageSpec>& stages = job->stages;
   // A pipe may deliver its rows slowly, so they are not held back to be measured.
   const auto for_other_rows = [&]() -> std::unique_ptr<ResultDisplay> {
@@ -300,12 +367,28 @@ std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Consol
   const auto after_stats = std::find_if(stages.rbegin(), stages.rend(), is_own_stats).base();
   if (after_stats == stages.begin()) return for_other_rows();
   if (!job->unbounded()) return std::make_unique<GrowingDisplay>(console, false, is_script);
-  const bool moves_cursor = console.environment("TERM").value_or("dumb") != "dumb";
-  if (!moves_cursor || std::ranges::any_of(after_stats, stages.end(), &StageSpec::is_tee) ||
+  if (!can_redraw(console) || std::ranges::any_of(after_stats, stages.end(), &StageSpec::is_tee) ||
       !std::all_of(after_stats, stages.end(), can_be_final_stage))
     return for_other_rows();
   std::vector<StageSpec> moved(after_stats, stages.end());
   stages.erase(after_stats, stages.end());
   return std::make_unique<LiveDisplay>(std::move(moved), console, backend);
+}
+}  // namespace
+
+std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console,
+                                                      const ClientBackend& backend, bool is_script) {
+  if (!console.stdout_is_terminal || !job->sink.is_stdout() || job->sink.is_table() ||
+      job->sink.settings.contains("changes"))
+    return nullptr;
+  JobSpec plain = *job;
+  std::unique_ptr<ResultDisplay> display = display_without_weights(&plain, console, backend, is_script);
+  if (!needs_weights_on_terminal(plain)) {
+    *job = std::move(plain);
+    return display;
+  }
+  job->sink.settings["changes"] = "weights";
+  if (!can_redraw(console)) return nullptr;  // The changes are then printed as they are.
+  return std::make_unique<LiveDisplay>(take_ordering_stages(job), console, backend);
 }
 }  // namespace rs

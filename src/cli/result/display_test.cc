@@ -56,6 +56,22 @@ TEST_F(ResultDisplayTest, OnlyStatsOnATerminalIsATable) {
   EXPECT_FALSE(display_of("file:a | stats count()"));
 }
 
+TEST_F(ResultDisplayTest, APartOfAnEpochIsNeverDrawn) {
+  const std::unique_ptr<ResultDisplay> display = display_of("csv:tail:a changes=weights | by k | stats n=count()");
+  ASSERT_TRUE(display && display->open({.columns = {"k", "n", "weight"}, .has_weights = true}).ok());
+  const auto drawn_after = [&](std::string_view bytes) {
+    now_ms_ += 1000;
+    out_.clear();
+    EXPECT_TRUE(display->take(bytes).ok());
+    return out_;
+  };
+  EXPECT_EQ(drawn_after("a\t1\t1\n"), "");
+  EXPECT_NE(drawn_after("").find("a  1"), std::string::npos);
+  EXPECT_EQ(drawn_after("a\t1\t-1\n"), "");
+  EXPECT_TRUE(display->finish(false).ok());
+  EXPECT_TRUE(out_.ends_with("a  1\n")) << out_;
+}
+
 TEST_F(ResultDisplayTest, KeysAreInTheOrderOfTheirValues) {
   EXPECT_EQ(table_of("file:a | stats count()", {{"k", "what"}, 1}, "10\tab\n\t\"c\td\"\n9\t\n"),
             " k  what\n 9\n10  ab\n    c\\td\n");

@@ -5,7 +5,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/error.h"
+#include "embedded/external_ends.h"
 #include "engine/chunk_router.h"
+#include "engine/stateful_operator.h"
 #include "format/text/scan.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
@@ -29,10 +32,17 @@ class TaskEnd : public Emitter {
     if (!combiner_) return std::move(lines_);
     std::vector<std::string> payloads(1);
     combiner_->flush(std::vector<uint32_t>(kKeyGroups, 0), &payloads);
-    const std::unique_ptr<AggregateState> state = fold_->make_state();
-    RS_RETURN_IF_ERROR(state->fold(payloads[0]));
-    state->finals([this](std::string_view lines) { lines_ += lines; });
-    return std::move(lines_);
+    TaskEnd results(nullptr);
+    Chain chain(std::span<const OperatorSpecPtr>(), &results);
+    const std::unique_ptr<StatefulOperator> work = fold_->make_stateful({.chain = &chain});
+    work->chunk(0, make_chunk(Epoch(1), Origin(), PayloadKind::kEntries, std::move(payloads[0]), 0));
+    work->seal();
+    for (bool done = false; !done;) {
+      io::Wake wake;
+      RS_ASSIGN_OR_RETURN(has_run, work->run({.epoch = Epoch(1), .final = true}, &wake));
+      done = has_run;
+    }
+    return std::move(results.lines_);
   }
 
  private:
@@ -58,34 +68,44 @@ StatusOr<std::string> run_task_in_place(const TaskSpec& task, std::string_view l
 bool can_be_final_stage(const StageSpec& stage) {
   using enum VerbType;
   const VerbDescriptor* verb = verb_of_stage(stage);
-  if (verb == nullptr) return false;
+  if (verb == nullptr || is_reloading_lookup(stage)) return false;
   if (verb->type == kProject) return verb->plan_rows != nullptr;
   return verb->type == kFilter || verb->type == kLookup || verb->type == kKey || verb->type == kTop;
 }
 
-StatusOr<FinalStages> FinalStages::plan(std::vector<StageSpec> stages, const std::vector<std::string>& columns,
-                                        io::Directory* files) {
-  RS_CHECK(!columns.empty() && std::ranges::all_of(stages, can_be_final_stage), "verbs work on the rows of stats");
+bool sorts_by_columns(const StageSpec& stage) {
+  return stage.type() == VerbType::kSort && verb_of_stage(stage)->use_of_rows(stage.argv) == RowUse::kAlways;
+}
+
+StatusOr<FinalStages> FinalStages::plan(std::vector<StageSpec> stages, const RowShape& input, io::Directory* files) {
+  const bool has_records = input.format == RowShape::Format::kJson;
+  RS_CHECK(has_records || !input.columns.empty(), "the verbs work on rows");
   SourceTable table;
+  table.format = has_records ? TableFormat::kJson : TableFormat::kCsv;
   table.dialect = kResultDialect;
   table.encoding = Encoding::kUtf8;
-  table.names = columns;
-  table.decimals.assign(columns.size(), DecimalMark::kPlain);
+  if (!has_records) table.names = input.columns;
+  table.decimals.assign(table.names.size(), DecimalMark::kPlain);
   JobSpec job;
-  job.source.format = TableFormat::kCsv;
+  job.source.format = table.format;
   job.source.table = std::move(table);
   job.stages = std::move(stages);
   job.reads_results = true;
   for (StageSpec& stage : job.stages) stage.parallel = stage.parallel_most = 0;
   const auto lacks_table = [](const StageSpec& stage) { return is_lookup(stage) && stage.table == nullptr; };
-  if (std::ranges::any_of(job.stages, lacks_table)) RS_RETURN_IF_ERROR(read_lookup_tables(files, &job));
+  if (std::ranges::any_of(job.stages, lacks_table))
+    RS_RETURN_IF_ERROR(read_lookup_tables(files, &job, {read_database_rows}));
   RS_ASSIGN_OR_RETURN(planned, plan_job(job, {}, {.cores = 1, .state = true}));
-  RS_CHECK(planned.segments.size() == 1 && !planned.result.columns.empty(), "these verbs keep rows as rows");
   FinalStages result;
+  result.shape_ =
+      planned.result.columns.empty() ? result_shape(job) : RowShape{RowShape::Format::kCells, planned.result.columns};
+  const auto runs_program = [](const TaskSpec& task) { return task.program.has_value(); };
+  if (planned.segments.size() > 1 || std::ranges::any_of(planned.segments[0].tasks, runs_program))
+    return make_error(ErrorId::kOptionClash, "a live table cannot apply a stage that needs a program",
+                      {{"next", "sort only by columns, and use only built-in verbs after that"}});
   result.tasks_ = std::move(planned.segments[0].tasks);
   RS_CHECK(result.tasks_.back().kind == TaskKind::kSink, "a plan ends with its sink");
   result.tasks_.pop_back();
-  result.columns_ = std::move(planned.result.columns);
   result.warnings_ = std::move(planned.notes);
   return result;
 }

@@ -8,25 +8,29 @@
 #include "base/status.h"
 #include "engine/graph.h"
 #include "io/file.h"
+#include "plan/bind/stage_output.h"
 #include "plan/job.h"
 
 namespace rs {
 // True if the verb can be applied by a display.
 bool can_be_final_stage(const StageSpec& stage);
+// True for `sort` by columns. A display can apply it, and a `limit` after it, to rows with weights.
+bool sorts_by_columns(const StageSpec& stage);
 
 class FinalStages {
  public:
-  // `columns` are those of the input, and `files` has the tables of `lookup`. Returns the errors of plan_job().
-  static StatusOr<FinalStages> plan(std::vector<StageSpec> stages, const std::vector<std::string>& columns,
-                                    io::Directory* files);
+  // The input has cells in kResultDialect, or JSON records. `files` has the tables of `lookup`. Returns the errors of
+  // plan_job().
+  static StatusOr<FinalStages> plan(std::vector<StageSpec> stages, const RowShape& input, io::Directory* files);
 
-  const std::vector<std::string>& columns() const { return columns_; }  // Of the output.
+  const RowShape& shape() const { return shape_; }  // Of the output.
   const std::vector<std::string>& warnings() const { return warnings_; }
-  // Takes and returns complete lines in kResultDialect. A row that a stage refuses is an error.
+  // Takes and returns complete lines. A row that a stage refuses is an error.
   StatusOr<std::string> run(std::string lines) const;
 
  private:
   std::vector<TaskSpec> tasks_;  // One after the other, without the sink.
-  std::vector<std::string> columns_, warnings_;
+  RowShape shape_;
+  std::vector<std::string> warnings_;
 };
 }  // namespace rs

@@ -28,15 +28,18 @@ const JobSpec& viewed_job(const RunView& view) {
 }  // namespace
 
 LocalResults::LocalResults(const LocalJob& job, const RunView& view)
-    : job_(job),
-      output_(view.output),
-      shape_(result_shape(viewed_job(view))),
-      sink_(view.job->sink.scheme + ":" + view.job->sink.path) {}
+    : job_(job), output_(view.output), sink_(viewed_job(view).sink.scheme + ":" + view.job->sink.path) {}
 
 StatusOr<std::unique_ptr<Inspection>> LocalResults::begin(const InspectionOrder& order) {
   RS_CHECK(order.kind == InspectionOrder::Kind::kResults, "a run serves no other inspection");
   RS_RETURN_IF_ERROR(job_.check_name(order.job));
-  Json table = row_table(shape_, output_->lines(), order.rows, true);
+  Json table;
+  if (output_->has_weights()) {
+    const OutputBuffer::Current current = output_->current_rows(order.rows);
+    table = current_table(output_->shape(), current.lines, current.has_more);
+  } else {
+    table = row_table(output_->shape(), output_->lines(), order.rows, true);
+  }
   table["output"] = sink_;
   return std::make_unique<ReadyInspection>("200\n" + dumped(table) + "\n");
 }

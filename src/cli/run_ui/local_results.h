@@ -16,7 +16,6 @@ class LocalResults final : public InspectionService {
  private:
   const LocalJob& job_;
   const std::shared_ptr<const OutputBuffer> output_;
-  const RowShape shape_;
   const std::string sink_;
 };
 }  // namespace rs

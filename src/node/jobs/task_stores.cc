@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "connectors/registry.h"
+#include "plan/bind/table_watch.h"
 
 namespace rs {
 namespace {
@@ -18,7 +19,8 @@ constexpr unsigned kDropBits = 24;                   // so often may an incarnat
 StoreFailed failed(TaskId task, const Status& why) { return {task, why.code(), report_of(why).message}; }
 
 // A task process runs beside the programs of users. It may use only the streams and files whose ids it was given, and
-// learn only of those below the names that its sources follow. It may create only the files of a partitioned output.
+// learn only of those below the names that its sources or lookups follow. It may create only the files of a partitioned
+// output.
 bool may_ask(const SubmittedJob& job, const storage::Request& request) {
   const auto* watch = std::get_if<storage::WatchFiles>(&request);
   const auto* list = std::get_if<storage::ListFiles>(&request);
@@ -27,6 +29,7 @@ bool may_ask(const SubmittedJob& job, const storage::Request& request) {
     const std::vector<std::string>& names = job.graph.source_of(input).names;
     if ((watch && watch->names == names) || (list && std::ranges::count(names, list->name) > 0)) return true;
   }
+  if (list != nullptr && watches_stored_table(job.graph, list->name)) return true;
   if (const auto* create = std::get_if<storage::Create>(&request)) {
     return create->target.kind == storage::Target::Kind::kFile &&
            std::ranges::any_of(job.graph.tasks, [create](const TaskSpec& task) {

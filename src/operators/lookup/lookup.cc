@@ -1,6 +1,7 @@
 #include "operators/lookup/lookup.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -10,22 +11,16 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "base/time.h"
 #include "operators/descriptor.h"
+#include "operators/lookup/reloading_lookup.h"
 #include "operators/parse_words.h"
+#include "operators/table/event_time.h"
 #include "operators/table/row_builder.h"
 
 namespace rs {
-template <class Fields>
-void fields_of(LookupTable::Column& column, Fields& f) {
-  f(column.name, choice(column.mark, DecimalMark::kPlain));
-}
-template <class Fields>
-void fields_of(LookupTable& table, Fields& f) {
-  f(table.keys, table.columns, table.rows);
-}
-
 namespace {
-constexpr std::string_view kLookupMark = "RSL1", kTypedLookupMark = "RSL2";
+constexpr std::string_view kLookupMark = "RSL1", kTypedLookupMark = "RSL2", kReloadedLookupMark = "RSL3";
 constexpr size_t kPinBytes = 17;
 
 Status wrong_lookup(std::string_view what) {
@@ -51,12 +46,51 @@ Status lookup_name_clash(const std::string& name, const LookupWords& words) {
       {{"next", "add prefix=t_ before `on` to rename the table's columns, or drop the column with select"}});
 }
 
+StatusOr<int64_t> parse_reload(std::string_view text) {
+  constexpr int64_t kShortestNs = 100 * kMillisecond;
+  const int64_t ns = parse_span({text}).value_or(0) * 1000;
+  if (ns >= kShortestNs) return ns;
+  return wrong_use("lookup", "reload= expects a duration of at least 100ms",
+                   "lookup csv:rates.csv reload=10s on currency");
+}
+
+Status check_reloadable(const RowBuilder& builder) {
+  if (builder.revision < kChangesRevision)
+    return make_error(ErrorId::kVerbUse, "a job under the rules of an older version lacks reload=",
+                      {{"next", "start a new job, on a cluster after upgrading all nodes"}});
+  if (!builder.weight()) return Ok();
+  return make_error(
+      ErrorId::kNeedsRetractions,
+      "reload= cannot be used on rows that change, because a deletion could get other values than its insertion",
+      {{"next", "remove reload=, move the lookup before the stage whose results change, or use join left"}});
+}
+
+// The added columns travel as nulls, which the task replaces. The builder thus describes its output like any packed
+// row.
+VerbPtr plan_reloading(const VerbCall& call, const LookupWords& words, const rows::Lookup& step, RowBuilder* builder) {
+  ReloadingLookupSpec spec{.keys = step.keys, .row = builder->pack(), .first = *call.table};
+  spec.words.assign(call.argv.begin(), call.argv.end() - (words.pin.empty() ? 0 : 1));
+  std::vector<rows::Slot> results = spec.keys;
+  results.push_back(spec.row);
+  spec.program = builder->take_program(results);
+  const auto* packed = std::get_if<rows::Write>(&spec.program.steps.back());
+  RS_CHECK(packed != nullptr && packed->slot == spec.row, "a row with added columns is packed as typed values");
+  for (const rows::Slot slot : step.slots) {
+    const auto found = std::ranges::find(packed->columns, slot, &rows::WrittenColumn::slot);
+    spec.positions.push_back(found == packed->columns.end() ? kUnusedLookupColumn
+                                                            : static_cast<uint32_t>(found - packed->columns.begin()));
+  }
+  return reloading_lookup_verb(std::move(spec));
+}
+
 StatusOr<VerbPtr> plan_lookup(const VerbCall& call, RowBuilder* builder) {
   RS_ASSIGN_OR_RETURN(words, parse_lookup_words(call.argv));
   if (call.table == nullptr || call.table->keys != words.keys.size())
     return make_error(ErrorId::kLookupTable, "the table " + words.source[0] + " did not come with the job",
                       {{"next", "start the job with rainstorm run or rainstorm submit, which read the table"}});
-  rows::Lookup step{.keys = {}, .table = call.table->rows, .slots = {}};
+  const bool reloads = words.reload_ns > 0;
+  if (reloads) RS_RETURN_IF_ERROR(check_reloadable(*builder));
+  rows::Lookup step{.keys = {}, .table = reloads ? "" : call.table->rows, .slots = {}};
   for (const LookupWords::Key& key : words.keys) {
     RS_ASSIGN_OR_RETURN(column, builder->find(key.of_row));
     step.keys.push_back(column.slot);
@@ -69,9 +103,13 @@ StatusOr<VerbPtr> plan_lookup(const VerbCall& call, RowBuilder* builder) {
     if (types != nullptr) added.back().declared = DeclaredType(types, types->member(column.name));
     step.slots.push_back(added.back().slot);
   }
-  builder->add_step(std::move(step));
+  if (reloads) {
+    for (const rows::Slot slot : step.slots) builder->add_step(rows::Compute{rows::constant_expression({}), slot});
+  } else {
+    builder->add_step(step);
+  }
   for (const RowColumn& column : added) builder->set(column);
-  return VerbPtr();
+  return reloads ? plan_reloading(call, words, step, builder) : VerbPtr();
 }
 }  // namespace
 
@@ -82,18 +120,22 @@ StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
     words.pin = argv.back();
     argv = argv.first(argv.size() - 1);
   }
-  if (argv.size() < 2 || !(argv[1].starts_with("csv:") || argv[1].starts_with("json:") ||
-                           argv[1].starts_with("parquet:") || argv[1].starts_with("avro:")))
-    return wrong_lookup("expected a table, csv:PATH or json:PATH");
+  const auto names_table = [&](const char* prefix) { return argv.size() > 1 && argv[1].starts_with(prefix); };
+  if (std::ranges::none_of(std::array{"csv:", "json:", "parquet:", "avro:", "postgres:", "postgresql:"}, names_table))
+    return wrong_lookup("expected a table: csv:PATH, json:PATH or postgres://HOST/TABLE");
   const auto on = std::ranges::find(argv, "on");
   if (on == argv.end()) return wrong_lookup("expected `on` and the key after the table");
   for (auto word = argv.begin() + 1; word != on; ++word) {
-    if (word->starts_with("prefix="))
+    if (word->starts_with("prefix=")) {
       words.prefix = word->substr(word->find('=') + 1);
-    else if (*word == "add=all")
+    } else if (word->starts_with("reload=")) {
+      RS_ASSIGN_OR_RETURN(ns, parse_reload(std::string_view(*word).substr(word->find('=') + 1)));
+      words.reload_ns = ns;
+    } else if (*word == "add=all") {
       words.adds_keys = true;
-    else
+    } else {
       words.source.push_back(*word);
+    }
   }
   const std::vector<std::string> keys = absl::StrSplit(absl::StrJoin(on + 1, argv.end(), " "), ',');
   for (const std::string& key : keys) {
@@ -107,16 +149,18 @@ StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
 }
 
 std::string encode_lookup_table(const LookupTable& table) {
-  std::string head(table.schema.empty() ? kLookupMark : kTypedLookupMark);
-  if (!table.schema.empty()) put_string(&head, table.schema);
+  std::string head(table.is_reloaded ? kReloadedLookupMark : table.schema.empty() ? kLookupMark : kTypedLookupMark);
+  if (head != kLookupMark) put_string(&head, table.schema);
   return head + write_fields(table);
 }
 
 std::optional<LookupTable> decode_lookup_table(std::string_view bytes) {
   LookupTable table;
   ByteReader in(bytes);
-  const std::string_view mark = in.raw(kLookupMark.size()), schema = mark == kTypedLookupMark ? in.string() : "";
-  if ((mark != kLookupMark && schema.empty()) || !read_fields(in.raw(in.remaining()), &table)) return std::nullopt;
+  const std::string_view mark = in.raw(kLookupMark.size()), schema = mark != kLookupMark ? in.string() : "";
+  table.is_reloaded = mark == kReloadedLookupMark;
+  const bool is_known = mark == kLookupMark || table.is_reloaded || (mark == kTypedLookupMark && !schema.empty());
+  if (!is_known || !read_fields(in.raw(in.remaining()), &table)) return std::nullopt;
   table.schema = schema;
   return table;
 }
@@ -136,7 +180,13 @@ OperatorDescriptor describe_lookup() {
                      .traits = {},
                      .columns = ColumnRule::kNames,
                      .column_names = lookup_key_names,
-                     .plan_rows = plan_lookup}},
-          .help = {{"lookup TABLE on A", "adds the columns of a csv: or json: file, as a left join"}}};
+                     .plan_rows = plan_lookup,
+                     // The state of reload= is only a version of the table, so any update may follow it.
+                     .added_results =
+                         [](std::string_view, std::string_view) {
+                           return StatusOr<std::vector<std::string>>(std::vector<std::string>());
+                         }}},
+          .help = {{"lookup TABLE on A", "adds the columns of a csv: or json: file, as a left join"}},
+          .decoders = {reloading_lookup_decoder()}};
 }
 }  // namespace rs

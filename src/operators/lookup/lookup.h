@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/fields.h"
 #include "base/status.h"
 #include "format/table/dialect.h"
 #include "operators/verb.h"
@@ -15,9 +16,10 @@ struct LookupWords {
   struct Key {
     std::string of_row, of_table;
   };
-  std::vector<std::string> source;  // csv:PATH or json:PATH, and the options of that source.
+  std::vector<std::string> source;  // A source such as csv:PATH, and its options.
   std::string prefix;               // For the names of the added columns.
   bool adds_keys = false;           // `add=all`: the keys are added too, and no row may be repeated.
+  int64_t reload_ns = 0;            // How often the table is checked for a new version. Zero: never.
   std::vector<Key> keys;            // Never empty.
   std::string pin;                  // The last word if it is a pin, as in the text that a node gets.
 };
@@ -32,7 +34,16 @@ struct LookupTable {
   std::vector<Column> columns = {};  // Those that the stage adds.
   std::string rows = {};             // See rows::Lookup::table.
   std::string schema = {};           // The types of the columns, if the stage names a binary format.
+  bool is_reloaded = false;          // It is only the first version. Older nodes cannot decode such a table.
 };
+template <class Fields>
+void fields_of(LookupTable::Column& column, Fields& f) {
+  f(column.name, choice(column.mark, DecimalMark::kPlain));
+}
+template <class Fields>
+void fields_of(LookupTable& table, Fields& f) {
+  f(table.keys, table.columns, table.rows);
+}
 // The format is described in docs/formats/job.md.
 std::string encode_lookup_table(const LookupTable& table);
 std::optional<LookupTable> decode_lookup_table(std::string_view bytes);

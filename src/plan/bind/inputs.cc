@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "plan/bind/lookup_tables.h"
 
 namespace rs {
 JobSpec sink_job(const JobSpec& job, uint32_t branch) {
@@ -106,7 +107,7 @@ bool needs_changes_revision(const JobSpec& job) {
     return stage.kind == StageSpec::Kind::kVerb && stage.text.find(" late=update") != std::string::npos;
   };
   return is_new(job.source) || std::ranges::any_of(job.joined, is_new) ||
-         std::ranges::any_of(job.stages, has_new_option) ||
+         std::ranges::any_of(job.stages, has_new_option) || std::ranges::any_of(job.stages, is_reloading_lookup) ||
          job.any_sink([](const SinkSpec& sink) { return sink.settings.contains("changes"); });
 }
 

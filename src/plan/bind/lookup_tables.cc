@@ -17,7 +17,8 @@
 #include "format/json/text.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
-#include "operators/lookup/lookup.h"
+#include "io/memory_directory.h"
+#include "operators/table/row_builder.h"
 #include "operators/table_columns.h"
 #include "plan/syntax/words.h"
 #include "plan/table/ends.h"
@@ -29,6 +30,7 @@
 namespace rs {
 namespace {
 constexpr size_t kMostLookupColumns = 1000;
+constexpr std::string_view kCopiedRows = "rows";  // The file in memory that holds the rows of a database.
 
 Status lookup_too_large(const std::string& name, const std::string& limit) {
   return make_error(ErrorId::kLookupTable, absl::StrCat(name, " is too large for lookup: the limit is ", limit),
@@ -53,19 +55,31 @@ class CollectedRows final : public Emitter {
   std::string lines;
 };
 
+Status lookup_not_local(const LookupWords& words) {
+  return make_error(ErrorId::kLookupTable,
+                    "the table of lookup must be a local file, and " + words.source[0] + " is not",
+                    {{"next", "copy it to a file first; rainstorm submit can also read one file in HyDFS"}});
+}
+
+Status check_reload_on_cluster(const LookupWords& words) {
+  if (words.reload_ns == 0 || !stored_table_name(words).empty()) return Ok();
+  const std::string format = words.source[0].substr(0, words.source[0].find(':'));
+  return make_error(ErrorId::kLookupTable,
+                    "on a cluster, reload= follows only a file in HyDFS, and " + words.source[0] + " is not one",
+                    {{"next", "store it with rainstorm fs put FILE NAME, and write lookup " + format + ":hydfs:NAME"}});
+}
+
 // Returns a job with only this source, and the files of that source.
 StatusOr<JobSpec> recognize_lookup(const LookupWords& words, io::Directory* directory, std::vector<InputFile>* files) {
-  std::string line;
-  for (const std::string& word : words.source) absl::StrAppend(&line, quote_word(word), " ");
-  RS_ASSIGN_OR_RETURN(job, parse_job(line));
-  if (job.source.scheme != "file" || !job.source.settings.empty())
-    return make_error(ErrorId::kLookupTable,
-                      "the table of lookup must be a local file, and " + words.source[0] + " is not",
-                      {{"next", "copy it to a file first; for a file in HyDFS, use rainstorm fs get"}});
+  RS_ASSIGN_OR_RETURN(source, lookup_source(words));
+  JobSpec job{.source = std::move(source)};
+  if (job.source.connector().gives_rows) job.source = parse_job("json:" + std::string(kCopiedRows)).value().source;
+  if (!stored_table_name(words).empty()) job.source.scheme = "file";  // The directory has a copy.
+  if (job.source.scheme != "file" || !job.source.settings.empty()) return lookup_not_local(words);
   RS_ASSIGN_OR_RETURN(inputs, expand_inputs(job.source, *directory));
   uint64_t bytes = 0;
   for (const InputPath& input : inputs) bytes += input.stat.size;
-  if (bytes > kMostLookupBytes) return lookup_too_long(words.source[0]);
+  RS_RETURN_IF_ERROR(check_lookup_file_bytes(words, bytes));
   JobSpec hinted = job;  // The names of the keys help to find the header.
   hinted.stages = {{.kind = StageSpec::Kind::kVerb, .argv = {"by"}}};
   for (const LookupWords::Key& key : words.keys) hinted.stages[0].argv.push_back(key.of_table);
@@ -84,7 +98,7 @@ StatusOr<JobSpec> recognize_lookup(const LookupWords& words, io::Directory* dire
 
 // Reads the files as a source task would, and returns one line for each row.
 StatusOr<std::string> read_lookup_rows(const JobSpec& job, const std::vector<InputFile>& files,
-                                       io::Directory* directory) {
+                                       io::Directory* directory, bool needs_last_break) {
   const VerbPtr verb = table_reader(job, false);
   const std::unique_ptr<Operator> cleaner = verb->make();
   SplitReader reader(&files, directory, SplitReader::Kind::kPacked, kLargestLineLimitBytes);
@@ -106,6 +120,8 @@ StatusOr<std::string> read_lookup_rows(const JobSpec& job, const std::vector<Inp
           rows);
       if (!status.ok()) return in_lookup_table(status, files[file].path);
       offset += block.size();
+      if (needs_last_break && offset > size)  // The reader has added it.
+        return make_error(ErrorId::kLookupTable, "its last line has no line break, so it may be incomplete");
     }
     RS_RETURN_IF_ERROR(reader.unchanged(file));
   }
@@ -208,21 +224,49 @@ StatusOr<std::vector<uint32_t>> lookup_order(const LookupWords& words, TableColu
       {{"next", "add add=all before `on`; to keep only the rows that match, test the added key with `is not null`"}});
 }
 
-StatusOr<LookupTable> read_lookup_table(const LookupWords& words, io::Directory* directory,
+// The same for a later version: the keys, and then the columns of the first one.
+StatusOr<std::vector<uint32_t>> later_lookup_order(const LookupWords& words, const LookupTable& first,
+                                                   const std::string& schema, TableColumns columns) {
+  std::vector<uint32_t> order;
+  const auto lacks = [](const std::string& name) {
+    return make_error(ErrorId::kLookupTable, "it lacks the column `" + name + "`");
+  };
+  for (const LookupWords::Key& key : words.keys) {
+    const StatusOr<NamedColumn> column = columns.find(key.of_table);
+    if (!column.ok()) return lacks(key.of_table);
+    order.push_back(column->place.number - 1);
+  }
+  const DeclaredType old_types = declared_row(first.schema, kFormatRevision);
+  const DeclaredType types = declared_row(schema, kFormatRevision);
+  for (const LookupTable::Column& column : first.columns) {
+    const auto found = std::ranges::find(columns.names, column.name);
+    if (found == columns.names.end()) return lacks(column.name);
+    order.push_back(static_cast<uint32_t>(found - columns.names.begin()));
+    if (old_types == nullptr || old_types->member(column.name) == nullptr) continue;
+    if (types == nullptr || types->member(column.name) == nullptr ||
+        !common_declared({old_types, old_types->member(column.name)}, {types, types->member(column.name)}))
+      return make_error(ErrorId::kLookupTable, "the column `" + column.name + "` has another type");
+  }
+  return order;
+}
+
+// `first` is null unless this is a later version.
+StatusOr<LookupTable> read_lookup_table(const LookupWords& words, const LookupTable* first, io::Directory* directory,
                                         std::vector<std::string>* notes) {
   std::vector<InputFile> files;
   RS_ASSIGN_OR_RETURN(job, recognize_lookup(words, directory, &files));
-  RS_ASSIGN_OR_RETURN(lines, read_lookup_rows(job, files, directory));
   const SourceTable source = job.source.table.value_or(SourceTable());
-  notes->insert(notes->end(), source.notes.begin(), source.notes.end());
   const bool is_json = source.format == TableFormat::kJson;
+  RS_ASSIGN_OR_RETURN(lines, read_lookup_rows(job, files, directory, first != nullptr && !is_json));
+  notes->insert(notes->end(), source.notes.begin(), source.notes.end());
   TableColumns columns{.names = is_json ? json_keys_of(lines) : source.names, .decimals = source.decimals};
   if (columns.names.size() > kMostLookupColumns)
     return lookup_too_large(words.source[0], absl::StrCat(kMostLookupColumns, " columns"));
   columns.decimals.resize(columns.names.size(), DecimalMark::kPlain);
-  RS_ASSIGN_OR_RETURN(order, lookup_order(words, columns));
+  RS_ASSIGN_OR_RETURN(order, first != nullptr ? later_lookup_order(words, *first, source.schema, columns)
+                                              : lookup_order(words, columns));
 
-  LookupTable table{.keys = static_cast<uint32_t>(words.keys.size())};
+  LookupTable table{.keys = static_cast<uint32_t>(words.keys.size()), .is_reloaded = words.reload_ns > 0};
   if (job.source.codec != nullptr) table.schema = source.schema;
   using Kind = rows::InputFormat::Kind;
   rows::Parse parse{.format = {.kind = is_json ? Kind::kJson : Kind::kCsv, .dialect = source.dialect}};
@@ -239,17 +283,80 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, io::Directory*
   RS_RETURN_IF_ERROR(runner.flush(writer));
   return table;
 }
+
+StatusOr<LookupTable> read_database_table(const LookupWords& words, const SourceSpec& source,
+                                          const TableServers& servers) {
+  if (words.reload_ns > 0)
+    return make_error(ErrorId::kLookupTable, "reload= follows only files",
+                      {{"next", "to follow the table, use: join left " + words.source[0] + " changes=on on KEY"}});
+  if (!servers.database) return lookup_not_local(words);
+  RS_ASSIGN_OR_RETURN(lines, servers.database(source, kMostLookupBytes));
+  if (lines.empty())
+    return make_error(
+        ErrorId::kLookupTable, words.source[0] + " has no rows, so lookup would find nothing",
+        {{"next", "fill the table first, or follow it with: join left " + words.source[0] + " changes=on on KEY"}});
+  io::MemoryDirectory copy;
+  copy.put(std::string(kCopiedRows), std::move(lines));
+  std::vector<std::string> notes;
+  return read_lookup_table(words, nullptr, &copy, &notes);
+}
+
+StatusOr<LookupTable> read_first_version(const LookupWords& words, io::Directory* files, const TableServers& servers,
+                                         std::vector<std::string>* notes) {
+  RS_ASSIGN_OR_RETURN(source, lookup_source(words));
+  if (source.connector().gives_rows) return read_database_table(words, source, servers);
+  const StorageCall& cluster = servers.cluster;
+  if (cluster) RS_RETURN_IF_ERROR(check_reload_on_cluster(words));
+  const std::string name = stored_table_name(words);
+  if (name.empty()) return read_lookup_table(words, nullptr, files, notes);
+  if (!cluster) return lookup_not_local(words);
+  storage::Target target{storage::Target::Kind::kFile, name};
+  RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(cluster(storage::Stat{target})));
+  RS_RETURN_IF_ERROR(check_lookup_file_bytes(words, info.range.end));
+  target.id = info.id;
+  RS_ASSIGN_OR_RETURN(content, read_stored(target, 0, info.range.end, cluster));
+  io::MemoryDirectory copy;
+  copy.put(name, std::move(content));
+  return read_lookup_table(words, nullptr, &copy, notes);
+}
 }  // namespace
 
 bool is_lookup(const StageSpec& stage) { return stage.type() == VerbType::kLookup; }
 
-Status read_lookup_tables(io::Directory* files, JobSpec* job) {
+bool is_reloading_lookup(const StageSpec& stage) {
+  return is_lookup(stage) && parse_lookup_words(stage.argv).value_or(LookupWords()).reload_ns > 0;
+}
+
+StatusOr<SourceSpec> lookup_source(const LookupWords& words) {
+  std::string line;
+  for (const std::string& word : words.source) absl::StrAppend(&line, quote_word(word), " ");
+  RS_ASSIGN_OR_RETURN(job, parse_job(line));
+  return std::move(job.source);
+}
+
+std::string stored_table_name(const LookupWords& words) {
+  const SourceSpec source = lookup_source(words).value_or(SourceSpec());
+  const bool is_one_file = source.scheme == "hydfs" && source.paths.size() == 1 && !source.paths[0].text.ends_with('/');
+  return is_one_file ? source.paths[0].text : "";
+}
+
+Status check_lookup_file_bytes(const LookupWords& words, uint64_t bytes) {
+  return bytes > kMostLookupBytes ? lookup_too_long(words.source[0]) : Ok();
+}
+
+StatusOr<LookupTable> read_later_version(const LookupWords& words, const LookupTable& first, io::Directory* files) {
+  RS_CHECK(words.keys.size() == first.keys, "the first version was read for these words");
+  std::vector<std::string> notes;
+  return read_lookup_table(words, &first, files, &notes);
+}
+
+Status read_lookup_tables(io::Directory* files, JobSpec* job, const TableServers& servers) {
   Status first_error;
   for (StageSpec& stage : job->stages) {
     if (!is_lookup(stage)) continue;
     RS_ASSIGN_OR_RETURN(words, parse_lookup_words(stage.argv));
     if (!words.pin.empty()) stage.argv.pop_back();  // The stage was copied from a job on a cluster.
-    StatusOr<LookupTable> table = read_lookup_table(words, files, &job->notes);
+    StatusOr<LookupTable> table = read_first_version(words, files, servers, &job->notes);
     first_error.Update(table.status());
     if (!table.ok()) continue;  // A state may have a copy of this one, and still needs to know the others.
     stage.reads = table_pin(encode_lookup_table(*table));
@@ -280,6 +387,7 @@ Status give_shipped_tables(const PinnedTables& tables, JobSpec* job) {
   for (StageSpec& stage : job->stages) {
     const auto table = is_lookup(stage) ? tables.find(stage.argv.back()) : tables.end();
     if (table != tables.end()) RS_RETURN_IF_ERROR(restore_lookup_table(table->first, table->second, &stage));
+    if (is_reloading_lookup(stage)) RS_RETURN_IF_ERROR(check_reload_on_cluster(parse_lookup_words(stage.argv).value()));
     if (is_lookup(stage) && !stage.table)
       return make_error(ErrorId::kLookupTable, "the table of `" + stage.text + "` did not come with the job",
                         {{"next", "submit the job with rainstorm submit, which reads the table and sends it"}});

@@ -1,23 +1,41 @@
 // Reads the tables of a job's `lookup` stages. Whoever plans a job first gives each such stage its StageSpec::table.
 #pragma once
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
 
 #include "base/status.h"
 #include "io/file.h"
+#include "operators/lookup/lookup.h"
 #include "plan/job.h"
+#include "plan/table/cluster_table.h"
 
 namespace rs {
 constexpr size_t kMostLookupBytes = size_t{32} << 20;  // Of the files of one table, after decompression.
 constexpr size_t kMostEncodedLookupBytes = 4 * kMostLookupBytes;
 
 bool is_lookup(const StageSpec& stage);
+bool is_reloading_lookup(const StageSpec& stage);  // It has reload=.
 
-// Reads the local files of each table, and sets StageSpec::reads to its pin. Errors: kLookupTable, and those of a
-// source.
-Status read_lookup_tables(io::Directory* files, JobSpec* job);
+StatusOr<SourceSpec> lookup_source(const LookupWords& words);
+std::string stored_table_name(const LookupWords& words);  // Empty unless the table is one file in HyDFS.
+Status check_lookup_file_bytes(const LookupWords& words, uint64_t bytes);
+
+// Where tables may come from, besides local files. Both functions wait.
+struct TableServers {
+  // Returns the rows of a source that gives_rows as JSON lines, which may have at most so many bytes.
+  std::function<StatusOr<std::string>(const SourceSpec&, size_t)> database = nullptr;
+  StorageCall cluster = nullptr;  // Set only if a cluster will run the job. A table with reload= must then be there.
+};
+
+// Reads each table, and sets StageSpec::reads to its pin. Errors: kLookupTable, and those of a source.
+Status read_lookup_tables(io::Directory* files, JobSpec* job, const TableServers& servers = {});
+
+// Reads the table again, with the columns of `first`. Fails if one of them is missing, or if a CSV file ends within a
+// line. For a table in HyDFS, `files` has a copy under its name.
+StatusOr<LookupTable> read_later_version(const LookupWords& words, const LookupTable& first, io::Directory* files);
 
 // Gives a stage the table that was pinned earlier. Fails with kStateDamaged unless `encoded` has that pin.
 Status restore_lookup_table(const std::string& pin, std::string_view encoded, StageSpec* stage);

@@ -28,7 +28,7 @@ StageOutput output_of_join(RowBuilder rows) {
   return output;
 }
 
-StageOutput output_of_rows(RowBuilder rows) {
+StageOutput output_without_weights(RowBuilder rows) {
   if (rows.follows_join()) return output_of_join(std::move(rows));
   StageOutput output;
   rows::Slot line = rows::kLineSlot;
@@ -46,6 +46,16 @@ StageOutput output_of_rows(RowBuilder rows) {
   if (rows.has_work() || line != rows::kLineSlot)
     output.finish = {run_rows_verb({rows.take_program(std::vector{line}), line})};
   return output;
+}
+
+// A weight is shown as a last column, whose name no other column has.
+StageOutput output_of_rows(RowBuilder rows) {
+  const std::optional<rows::Slot> weight = rows.weight();
+  if (!weight) return output_without_weights(std::move(rows));
+  std::string name = "weight";
+  while (rows.has_column(name)) name += '_';
+  rows.set({.name = name, .slot = *weight});
+  return output_without_weights(std::move(rows));
 }
 
 // Totals of plain lines have no columns in the plan, so their key is followed here.
@@ -93,6 +103,7 @@ RowShape result_shape(JobSpec job) {
   const size_t last_node = plan->sink().inputs[0];
   const StageOutput& last = plan->outputs[last_node < plan->sources ? 0 : last_node - plan->sources + 1];
   RowShape shape = last.shape;
+  if (plan->sink().output.has_weights && shape.format == RowShape::Format::kCells) shape.columns.pop_back();
   if (job.sink.json) shape.format = RowShape::Format::kJson;
   if (job.sink.csv) shape.dialect = {.separator = plan->sink().layout.separator};
   const bool is_known = job.sink.csv ? shape.format == RowShape::Format::kCells : job.sink.json || last.is_written;

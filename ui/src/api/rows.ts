@@ -21,6 +21,9 @@ export interface RowTable {
 
 export interface Results extends RowTable {
   output?: string;
+  /** The rows are the sum of an output with weights, in the order of their values. */
+  current?: boolean;
+  note?: string;
 }
 
 export interface Tap extends RowTable {

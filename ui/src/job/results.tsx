@@ -19,7 +19,8 @@ export function ResultsTab({ job }: { job: Job }) {
   const [filter, setFilter] = useState("");
   const results = useJson<Results>(route`/jobs/${job.job}/results?rows=1000`, paused ? undefined : rowsIntervalMs(job));
   const { data } = results;
-  const note = data && `${data.more ? "the last " : ""}${plural(data.rows.length, "row")}${data.output ? ` of ${data.output}` : ""}`;
+  const part = !data?.more || data.note ? "" : data.current ? "the first " : "the last ";
+  const note = data && `${part}${plural(data.rows.length, "row")}${data.output ? ` of ${data.output}` : ""}${data.note ? `; ${data.note}` : ""}`;
   const tools = (
     <>
       <Filter label="Filter rows" value={filter} onChange={setFilter} />
@@ -27,13 +28,13 @@ export function ResultsTab({ job }: { job: Job }) {
     </>
   );
   return (
-    <Card title="Latest results" note={note} tools={tools}>
+    <Card title={data?.current ? "Current rows" : "Latest results"} note={note} tools={tools}>
       <Loaded from={results}>
         {(table) => {
           const rows = table.rows.filter((row) => matches(filter, row.join(" ")));
-          const none = hasEnded(job) ? "The job wrote no results." : "The job has not written a result yet.";
+          const none = table.current ? "The result has no rows." : hasEnded(job) ? "The job wrote no results." : "The job has not written a result yet.";
           // A live result is read from its newest row, and a final one in the order in which the job wrote it.
-          const shown = job.endless ? newestFirst({ ...table, rows }) : rows;
+          const shown = job.endless && !table.current ? newestFirst({ ...table, rows }) : rows;
           return (
             <>
               <WindowChart table={filter ? { ...table, rows } : table} />
