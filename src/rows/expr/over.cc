@@ -100,10 +100,8 @@ Syntax SyntaxParser::order_keys() {
     std::string direction = at("desc") ? "desc" : "asc";
     if (at("asc") || at("desc")) advance();
     if (accept("nulls")) {
-      if (accept("first"))
-        direction += " nulls first";
-      else
-        expect("last", "write nulls first or nulls last");
+      direction += at("first") ? " nulls first" : " nulls last";
+      if (!accept("first")) expect("last", "write nulls first or nulls last");
     }
     const uint32_t place = value.at;
     keys.push_back(call(direction, place, trees(std::move(value))));

@@ -130,6 +130,20 @@ class ElementAt : ArrayBody {
   std::optional<JsonReader> members_;  // Finds key_.
 };
 
+struct IntegerSeries {
+  Value operator()(Operands& in) const {
+    const int64_t last = in.integer(1), step = in.size() > 2 ? in.integer(2) : 1;
+    if (step == 0) return in.refuse(2, {"is not a step", "use a number other than zero"});
+    std::string& out = in.empty_buffer().append("[");
+    for (int64_t next = in.integer(0); (step > 0 ? next <= last : next >= last) && !in.is_too_long(out.size());) {
+      out.append(out.size() > 1 ? "," : "").append(std::to_string(next));
+      if (__builtin_add_overflow(next, step, &next)) break;
+    }
+    out += ']';
+    return in.buffered(Type::kJson);
+  }
+};
+
 template <bool kRefuses>
 class CastToJson {
  public:
@@ -280,6 +294,8 @@ constexpr Function kJsonFunctions[] = {
      with_state<ElementAt, Need::kAny>},
     {"array_to_string", 2, 2, "array_to_string(array, separator)", "joins the elements", Type::kText,
      with_state<JoinElements, Need::kAny, Need::kText>},
+    {"generate_series", 2, 3, "generate_series(a, b[, step])", "an array of the whole numbers from a to b", Type::kJson,
+     with_state<IntegerSeries, Need::kInteger>, kChangesRevision},
     {"json_extract",
      2,
      2,

@@ -130,6 +130,7 @@ constexpr Function kJsonTranslations[] = {
     {"list_has", translate_list_contains},
     {"list_extract", translate_list_extract},
     {"array_to_string", translate_array_to_string},
+    {"generate_series", nullptr},
     {"json_extract", translate_json_extract},
     {"json_extract_string", translate_json_extract_string},
     {"cast_json", translate_cast_json<"json_of_text">},

@@ -180,10 +180,11 @@ Expr Binder::call(const Syntax& tree, Block* block) {
   if (name == "proctime" && tree.arguments.empty()) return call_expr(name, Type::kTimestamp, {});
   if (const std::optional<size_t> bound = window_bound_named(name); bound && !block->window_bounds.empty())
     return block->window_bounds[*bound];
-  if (name == "unnest" && tree.arguments.size() == 1 && block->clause == std::string_view("SELECT")) {
+  const bool is_series = name == "generate_series";  // As in PostgreSQL, it gives rows in a select list.
+  if ((is_series || (name == "unnest" && tree.arguments.size() == 1)) && block->clause == std::string_view("SELECT")) {
     if (std::exchange(block->has_unnest, true))
       builder_.fail(tree.at, "several UNNESTs in a select list are not supported", "join them in FROM");
-    return unnest(tree.arguments[0], tree.at, block);
+    return unnest(is_series ? tree : tree.arguments[0], tree.at, block);
   }
   if (const std::string message = misplaced_call(name); !message.empty()) builder_.fail(tree.at, message, "");
   if (tree.distinct) builder_.fail(tree.at, "DISTINCT is only allowed in an aggregate", "remove it");
@@ -235,8 +236,12 @@ Expr Binder::regrouped(Expr value, const Block& block) {
 }
 
 Expr Binder::unnest(const Syntax& array, uint32_t at, Block* block) {
-  const Expr elements = value(array, block);
-  Expr element = builder_.new_column("element", elements.is_call("string_split") ? Type::kText : Type::kAny);
+  const bool is_series = is_named_call(array, "generate_series");
+  std::vector<Expr> bounds;
+  for (size_t i = 0; is_series && i < array.arguments.size(); ++i) bounds.push_back(value(array.arguments[i], block));
+  const Expr elements = is_series ? bind_function(array.text, std::move(bounds), at, &builder_) : value(array, block);
+  const Type type = is_series ? Type::kInteger : elements.is_call("string_split") ? Type::kText : Type::kAny;
+  Expr element = builder_.new_column("element", type);
   RS_CHECK(block->table.relation != nullptr, "the clause has rows");
   block->table.relation = builder_.make({.kind = Relation::Kind::kUnnest,
                                          .at = at,

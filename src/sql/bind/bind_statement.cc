@@ -63,8 +63,10 @@ void Binder::statement(const Statement& statement) {
     case Statement::Kind::kView:
       return define(statement, renamed(query(*statement.definition.query, nullptr), statement.definition.columns));
     case Statement::Kind::kSet:
+      if (same_name(name.text, "default_null_order")) return;  // The parser has applied it.
       if (!same_name(name.text, "integer_division"))
-        builder_.fail(name.at, "the setting `" + name.text + "` is not supported", "the only one is integer_division");
+        builder_.fail(name.at, "the setting `" + name.text + "` is not supported",
+                      "the settings are integer_division and default_null_order");
       integer_division_ = statement.text.text == "true" || statement.text.text == "on";
       if (!integer_division_ && statement.text.text != "false" && statement.text.text != "off")
         builder_.fail(statement.text.at, "expected true or false", "write SET integer_division = true");

@@ -4,6 +4,7 @@
 #include <cctype>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
@@ -99,6 +100,27 @@ Type result_type(const std::string& name, std::vector<Expr>* arguments) {
   return unify(results);
 }
 
+// Turns the pattern of PostgreSQL's to_timestamp(text, pattern) into a format of strptime().
+Expr strptime_format(const Expr& pattern, PlanBuilder* builder) {
+  constexpr std::pair<std::string_view, std::string_view> kFields[] = {
+      {"YYYY", "%Y"}, {"MONTH", "%B"}, {"MON", "%b"}, {"MM", "%m"}, {"DDD", "%j"}, {"DD", "%d"}, {"HH24", "%H"},
+      {"HH12", "%I"}, {"HH", "%I"},    {"MI", "%M"},  {"SS", "%S"}, {"AM", "%p"},  {"PM", "%p"}, {"%", "%%"}};
+  const std::string text = absl::AsciiStrToUpper(pattern.text);
+  bool is_known = pattern.is_literal() && pattern.type == Type::kText && text.find("SSSS") == text.npos;
+  std::string format;
+  for (std::string_view rest = text; is_known && !rest.empty();) {
+    const auto field = std::ranges::find_if(kFields, [&](const auto& each) { return rest.starts_with(each.first); });
+    const bool is_field = field != std::end(kFields);
+    is_known = is_field || std::string_view(" -/.,:").find(rest[0]) != rest.npos;
+    format += is_field ? field->second : rest.substr(0, 1);
+    rest.remove_prefix(is_field ? field->first.size() : 1);
+  }
+  if (!is_known)
+    builder->fail(pattern.at, "this pattern of to_timestamp is not supported",
+                  "use a constant of YYYY, MM, Mon, Month, DD, HH24, HH12, AM, MI and SS, or call strptime");
+  return literal_expr(Type::kText, format);
+}
+
 // A date counts in days. The difference of columns without a type does so in the rows in which both spell dates.
 std::optional<Expr> date_arithmetic(const std::string& name, std::vector<Expr> operands) {
   if (operands.size() != 2 || (name != "+" && name != "-")) return std::nullopt;
@@ -147,6 +169,10 @@ Expr bind_function(std::string name, std::vector<Expr> arguments, uint32_t at, P
     builder->fail(at, "`field` is not supported in SQL", "name the field in the source: 'file:a | set x = field(3)'");
   if (name == "mod" && arguments.size() == 2) name = "%";
   if (name == "nvl") name = "coalesce";
+  if (name == "to_timestamp" && arguments.size() == 2) {
+    name = "strptime";
+    arguments[1] = strptime_format(arguments[1], builder);
+  }
   if (std::optional<Expr> result = date_arithmetic(name, arguments)) return *std::move(result);
 
   const bool compares_bytes = needs_bytes(name, arguments);

@@ -37,7 +37,15 @@ Syntax ScriptParser::operand() {
     fail_expected("a value", absl::StrCat("if this is the name of a column, write \"", token_.text, "\""));
     return {};
   }
-  return SyntaxParser::operand();
+  return with_null_order(SyntaxParser::operand());
+}
+
+Syntax ScriptParser::with_null_order(Syntax tree) const {
+  if (!nulls_first_ascending_ && !nulls_first_descending_) return tree;
+  const bool is_key = tree.kind == Syntax::Kind::kCall && (tree.text == "asc" || tree.text == "desc");
+  if (is_key && (tree.text == "asc" ? nulls_first_ascending_ : nulls_first_descending_)) tree.text += " nulls first";
+  for (Syntax& argument : tree.arguments) argument = with_null_order(std::move(argument));
+  return tree;
 }
 
 Syntax ScriptParser::list_literal() {

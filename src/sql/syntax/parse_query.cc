@@ -78,7 +78,7 @@ Query ScriptParser::simple_query() {
 void ScriptParser::ordering_and_limit(Query* query) {
   if (accept("order")) {
     expect("by", "write ORDER BY a, b DESC");
-    query->order = order_keys();
+    query->order = with_null_order(order_keys());
   }
   while (at_any({"limit", "offset", "fetch"})) {
     const bool is_offset = at("offset"), is_fetch = at("fetch");
@@ -126,7 +126,7 @@ Select ScriptParser::select() {
     Name name = identifier("the name of a window");
     expect("as", "write WINDOW w AS (PARTITION BY a ORDER BY b)");
     Syntax definition = window_definition(literal(rows::Type::kNull, "null", name.at));
-    result.windows.push_back({std::move(name), std::move(definition)});
+    result.windows.push_back({std::move(name), with_null_order(std::move(definition))});
   }
   if (accept("qualify")) result.qualify = expression();
   return result;

@@ -151,6 +151,13 @@ void ScriptParser::setting(Statement* statement) {
   if (!accept("to")) expect("=", "write SET integer_division = true");
   statement->text = {absl::AsciiStrToLower(token_.text), token_.begin};
   advance();
+  if (absl::AsciiStrToLower(statement->definition.name.text) != "default_null_order") return;
+  const std::string& order = statement->text.text;
+  nulls_first_ascending_ = order == "nulls_first" || order == "nulls_first_on_asc_last_on_desc";
+  nulls_first_descending_ = order == "nulls_first" || order == "nulls_last_on_asc_first_on_desc";
+  if (!nulls_first_ascending_ && !nulls_first_descending_ && order != "nulls_last")
+    fail(statement->text.at, "this is not an order of nulls",
+         "write nulls_last, nulls_first, nulls_last_on_asc_first_on_desc or nulls_first_on_asc_last_on_desc");
 }
 
 StatusOr<Script> parse_script(std::string_view text) { return ScriptParser(text).script(); }

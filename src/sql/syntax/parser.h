@@ -48,6 +48,7 @@ class ScriptParser final : public rows::SyntaxParser {
   Syntax keyword_function(const std::string& name, uint32_t begin);
   Syntax trim_function(uint32_t begin);
   Syntax list_literal();
+  Syntax with_null_order(Syntax tree) const;  // Applies default_null_order to all order keys in the tree.
   std::vector<Syntax> expressions();
   bool at_identifier() const;
   bool at_any(std::initializer_list<std::string_view> keywords) const;
@@ -61,5 +62,6 @@ class ScriptParser final : public rows::SyntaxParser {
 
   std::vector<QueryPtr> subqueries_;
   size_t tables_ = 0;
+  bool nulls_first_ascending_ = false, nulls_first_descending_ = false;
 };
 }  // namespace rs::sql
