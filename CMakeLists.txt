@@ -43,7 +43,7 @@ set(commit_source ${CMAKE_BINARY_DIR}/generated/commit.cc)
 add_custom_target(commit BYPRODUCTS ${commit_source}
                   COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 target_sources(cli PRIVATE ${commit_source})
-rs_module(sim      USES node embedded)
+rs_module(sim      UNITS /changes/ USES node embedded)
 # These tests simulate long series of faults. They are too slow for the quick tests, so the test sim_sweeps runs them.
 set(sim_sweeps "JobsRun.EachFault*:JobsRun.TheLeaderDiesAndPauses*:FailureRuleTest.Submissions*")
 set_tests_properties(sim_test PROPERTIES ENVIRONMENT GTEST_FILTER=-${sim_sweeps})

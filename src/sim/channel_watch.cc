@@ -79,6 +79,13 @@ void ChannelWatch::begin_behind(Epoch epoch) {
   for (uint32_t channel = 0; channel < graph_.channels.size(); ++channel) acknowledged(ChannelId(channel), epoch);
 }
 
+void ChannelWatch::begin_layout(Epoch epoch) {
+  begin_anew();
+  sending_.clear();
+  epoch_bytes_.clear();
+  begin_behind(epoch);
+}
+
 Epoch ChannelWatch::acknowledged_to(TaskId sender) {
   std::optional<Epoch> least;
   for (const OutputSpec& output : graph_.tasks[sender.value].outputs) {

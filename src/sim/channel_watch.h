@@ -28,6 +28,7 @@ class ChannelWatch {
   void begin_anew();               // a job without a state: nothing of an earlier start counts
   void ignore(ChannelId channel);  // Its messages are not shown to this watch, so it holds no window back.
   void begin_behind(Epoch epoch);  // a later layout: everybody has that from the one before
+  void begin_layout(Epoch epoch);  // The same, after the graph has been replaced by that of the later layout.
   void lying(const std::set<ChannelId>& channels) { lying_ = channels; }
   // A record that looks like a torn tail is cut: its epoch may come with other content while nobody has committed it,
   // and a task may state a smaller last, until its peers see that and stop the job.

@@ -9,6 +9,7 @@
 #include "connectors/external/row_search.h"
 #include "engine/added_quarantine.h"
 #include "engine/spill/scratch.h"
+#include "sim/changes/changing_ends.h"
 
 namespace rs::sim {
 struct EngineHost::Life : public JobEvents {
@@ -93,7 +94,7 @@ void EngineHost::boot() {
   postgres_.run_in(process_->id);
   kafka_.run_in(process_->id);
   s3_.run_in(process_->id);
-  draining_ = leaving_;
+  draining_ = leaving_ || wants_rescale_;
   Status ready = open_logs();
   if (ready.ok()) ready = open_streams();
   if (!ready.ok()) {
@@ -111,12 +112,68 @@ Status EngineHost::open_logs() {
     logs_ = std::make_unique<LogWatch>(&nothing_, &verdict_);
     return Ok();
   }
-  JournalDeps deps{process_->directory.get(), &process_->random, process_->runner.get(), "state"};
-  StatusOr<std::unique_ptr<Journal>> journal = Journal::recover(deps, journal_options_);
+  if (const std::optional<Settled> settled = std::exchange(settled_, {})) RS_RETURN_IF_ERROR(change_layout(*settled));
+  StatusOr<std::unique_ptr<Journal>> journal = Journal::recover(journal_deps(), journal_options_);
   if (!journal.ok()) return journal.status();
   journal_ = *std::move(journal);
-  logs_ = std::make_unique<LogWatch>(journal_.get(), &verdict_);
+  LogStore* const store = job_.plan_again ? &layout_logs_.emplace(journal_.get(), layout_, job_.graph)
+                                          : static_cast<LogStore*>(journal_.get());
+  logs_ = std::make_unique<LogWatch>(store, &verdict_);
   process_->runner->start(journal_.get(), "journal");
+  return layout_logs_ ? layout_logs_->forget_others(Incarnation(++minted_)) : Ok();
+}
+
+JournalDeps EngineHost::journal_deps() {
+  return {process_->directory.get(), &process_->random, process_->runner.get(), "state"};
+}
+
+void EngineHost::rescale() {
+  RS_CHECK(job_.plan_again != nullptr, "the job can be planned with other numbers of tasks");
+  wants_rescale_ = true;
+  drain();
+}
+
+// True once all that the drained job has recorded is in its output. A job that has read all its input is not rescaled.
+bool EngineHost::has_settled() {
+  const Task* const pacer = find({job_.graph.sources[0], current(job_.graph.sources[0])});
+  RS_CHECK(pacer != nullptr, "the pacer has reported the drain");
+  Settled settled{Epoch(pacer->counters().settled.get())};
+  bool has_ended = false;
+  for (const TaskId id : job_.mortal) {
+    const Task* const task = find({id, current(id)});
+    if (task == nullptr || task->counters().settled.get() < settled.last.value) return false;
+    const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[id.value].sink;
+    if (sink) settled.sink_tuples[sink->branch_id] = task->counters().tuples_out.get();
+    has_ended |= sink && task->inbox().all_final();
+  }
+  if (!has_ended) settled_ = std::move(settled);
+  wants_rescale_ = false;
+  return true;
+}
+
+// Does what `rainstorm run` does between the drain and the start of the new tasks. A crash keeps the old layout.
+Status EngineHost::change_layout(const Settled& settled) {
+  constexpr uint64_t kReaders = 1000;  // Each new task reads the old logs as an incarnation of its own.
+  RS_ASSIGN_OR_RETURN(next, job_.plan_again({job_.identity, job_.graph}));
+  RS_ASSIGN_OR_RETURN(journal, Journal::recover(journal_deps(), journal_options_));
+  const Incarnation writer(std::exchange(minted_, minted_ + kReaders) + 1);
+  Scratch scratch({.directory = process_->directory.get(), .path = "scratch", .state_bytes = job_.state_bytes});
+  RS_ASSIGN_OR_RETURN(layout, write_next_layout({job_.graph, next.graph, next.origins, layout_, writer,
+                                                 settled.sink_tuples, job_.state_bytes > 0 ? &scratch : nullptr},
+                                                journal.get()));
+  journal->close();
+  while (journal->step().kind != io::Wake::Kind::kDone)
+    RS_CHECK(journal->status().ok(), "a journal that fails is done");
+  RS_RETURN_IF_ERROR(journal->status());
+  check_held();
+  most_held_.clear();
+  job_.graph = std::move(next.graph);
+  job_.identity = std::move(next.identity);
+  job_.mortal.clear();
+  for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) job_.mortal.emplace_back(task);
+  network_.watch().begin_layout(settled.last);
+  layout_ = layout;
+  world_.trace.add("rescaled", ++counts_.rescales);
   return Ok();
 }
 
@@ -172,6 +229,10 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
   if (s3_.connectors() != nullptr) world.connectors = s3_.connectors();
   if (sink && sink->connector == "kafka") world.sinks = &kafka_;
   if (kafka_.connectors() != nullptr) world.connectors = kafka_.connectors();
+  if (job_.changes) {
+    world.sinks = job_.changes.get();
+    world.connectors = job_.changes.get();
+  }
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
   if (job_.state_bytes > 0) {
@@ -285,6 +346,7 @@ void EngineHost::tear_down() {
   for (const auto& [end, life] : lives_) life->count(&counts_);
   lives_.clear();
   logs_.reset();
+  layout_logs_.reset();
   journal_.reset();
   stream_in_.reset();
   if (stream_out_) world_.disk.put(job_.outputs[0].path, "");  // its reader has gone
@@ -314,7 +376,7 @@ void EngineHost::settle() {
   }
   finished_ = finished == job_.graph.tasks.size() && publish();
   if (process_ && !up()) return settle();  // it died over that, and nothing else will happen
-  if (drained && !finished_) left();
+  if (drained && !finished_ && (!wants_rescale_ || has_settled())) left();
 }
 
 bool EngineHost::publish() {
@@ -385,7 +447,8 @@ void EngineHost::job_failed(const Status& why) {
                (id == ErrorId::kNondeterminism && excuses_.input_changed);
   bool lie = id == ErrorId::kNondeterminism && job_.lies;
   bool unclaimed = id == ErrorId::kOutputExists;  // the damaged record was the one that made the output the state's own
-  bool for_good = ((damage || unclaimed) && excuses_.damaged) || (input && excuses_.input_changed) || lie;
+  bool for_good = ((damage || unclaimed) && excuses_.damaged) || (input && excuses_.input_changed) || lie ||
+                  (id == ErrorId::kNegativeCount && job_.changes && job_.changes->must_fail());
   bool program = id == ErrorId::kProgramFailed || id == ErrorId::kProgramStart;
   bool mended = (code == absl::StatusCode::kResourceExhausted && excuses_.disk_full) ||
                 (code == absl::StatusCode::kInternal && excuses_.disk_errors) || (program && excuses_.programs_fail) ||

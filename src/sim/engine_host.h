@@ -16,6 +16,7 @@
 #include "connectors/job_connectors.h"
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
+#include "embedded/new_layout.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"
 #include "sim/log_watch.h"
@@ -35,7 +36,7 @@ struct Excuses {  // reasons that were given to the job
 
 struct HostCounts {
   uint64_t boots = 0, task_deaths = 0, zombies = 0, zombies_fenced = 0, restarts_by_hand = 0, snapshots = 0;
-  uint64_t drained = 0, epochs_tried_again = 0, spilled_bytes = 0;
+  uint64_t drained = 0, epochs_tried_again = 0, spilled_bytes = 0, rescales = 0;
 };
 
 class EngineHost : public Exchange, Incarnations {
@@ -53,6 +54,7 @@ class EngineHost : public Exchange, Incarnations {
   void crash_process();
   void drain();               // INT or TERM: it leaves, and is started again
   void leave();               // the same, for good
+  void rescale();             // Drains it, and starts it again with the tasks of Job::plan_again.
   void bring_other_stream();  // to the next start
   void crash_task(TaskId task);
   void make_zombie(TaskId task, int64_t pause_ns);
@@ -77,11 +79,18 @@ class EngineHost : public Exchange, Incarnations {
 
  private:
   struct Life;
+  struct Settled {  // What a rescale needs to know of the drained job.
+    Epoch last;
+    std::map<uint64_t, uint64_t> sink_tuples = {};
+  };
   Incarnation mint(TaskId task) { return current_[task] = Incarnation(++minted_); }
   Incarnation current(TaskId task) override { return current_[task]; }
   void boot();
   Status open_logs();
   Status open_streams();
+  JournalDeps journal_deps();
+  bool has_settled();
+  Status change_layout(const Settled& settled);
   void feed_stream(size_t from);
   void tell_drain();
   bool publish();
@@ -112,6 +121,10 @@ class EngineHost : public Exchange, Incarnations {
 
   std::optional<io::SimProcess> process_;
   std::unique_ptr<Journal> journal_;
+  std::optional<LayoutLogs> layout_logs_;
+  uint32_t layout_ = 0;
+  bool wants_rescale_ = false;
+  std::optional<Settled> settled_;  // The next start changes the layout.
   NullLogStore nothing_;
   SimSinks sinks_;
   SimPostgres postgres_{&world_, &job_};

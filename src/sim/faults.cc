@@ -48,6 +48,7 @@ void FaultInjector::plan(int64_t horizon_ns) {
   at_random("server_crash", horizon_ns, &FaultInjector::server_crash);
   at_random("server_break", horizon_ns, &FaultInjector::server_break);
   at_random("server_rewind", horizon_ns, &FaultInjector::server_rewind);
+  at_random("rescale", horizon_ns, &FaultInjector::rescale);
 }
 
 void FaultInjector::at_random(const std::string& name, int64_t horizon_ns, Act act) {
@@ -249,6 +250,8 @@ void FaultInjector::restore() {
 }
 
 void FaultInjector::drain() { host_.drain(); }
+
+void FaultInjector::rescale() { host_.rescale(); }
 
 void FaultInjector::server_crash() {
   const auto down_ns = static_cast<int64_t>(random_.below(200'000'000));

@@ -24,6 +24,7 @@
 //                   compression, or leaving a hole of NULs
 //   restore         the job is killed, and a log is replaced by a copy of itself
 //   drain           somebody sends INT: the job leaves when what it took in is done, and is run again
+//   rescale         the same, and the next start moves the state to other numbers of tasks
 //   wall_jump       somebody sets the clock
 //   server_crash    a connector's server loses its sessions and what was not durable, and is down for a while
 //   server_break    a connection to it breaks, before or after a request has taken effect
@@ -71,6 +72,7 @@ class FaultInjector {
   FutureLog& some_log();
   void write_log(FutureLog* log, size_t bytes);
   void drain();
+  void rescale();
   void server_crash();
   void server_break();
   void server_rewind();

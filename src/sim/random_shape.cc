@@ -82,6 +82,7 @@ class Drawer {
 }  // namespace
 
 Workload with_shape(const Workload& workload, uint64_t seed) {
-  return workload.stages.empty() && workload.queries.empty() ? Drawer(workload, seed).draw() : workload;
+  return workload.stages.empty() && workload.queries.empty() && !workload.has_changes() ? Drawer(workload, seed).draw()
+                                                                                        : workload;
 }
 }  // namespace rs::sim

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/changes/changing_ends.h"
+#include "sim/changes/changing_job.h"
 #include "sim/engine_host.h"
 #include "sim/faults.h"
 #include "sim/outputs.h"
@@ -25,7 +27,7 @@ class JobRun {
   }
 
   Outcome go() {
-    job_ = make_job(workload_, &world_);
+    job_ = workload_.has_changes() ? make_changing_job(workload_, &world_, &verdict_) : make_job(workload_, &world_);
     for (uint32_t c = 0; c < job_.graph.channels.size(); ++c) {
       auto name = [&](TaskId task) { return job_.graph.tasks[task.value].name; };
       const ChannelSpec& channel = job_.graph.channels[c];
@@ -83,7 +85,7 @@ class JobRun {
       host_->settle();
       parquet_->look();
       outputs_->look();
-      if (mended_ && job_.endless() && is_whole()) host_->leave();
+      if (mended_ && job_.endless() && !job_.changes && is_whole()) host_->leave();
     }
   }
 
@@ -98,6 +100,7 @@ class JobRun {
   // E18: the output is there, whole and durable; then the power goes, and it still is.
   void check_end() {
     host_->check_held();
+    if (job_.changes) return job_.changes->finished();
     if (job_.endless()) return;  // it left when all was there
     outputs_->finished();
     check_late_count();
@@ -134,6 +137,8 @@ class JobRun {
     (*counts)["zombies that failed"] = host.zombies_fenced;
     (*counts)["restarts by hand"] = host.restarts_by_hand;
     (*counts)["drained"] = host.drained;
+    (*counts)["rescales"] = host.rescales;
+    (*counts)["epochs compared with a recomputation"] = job_.changes ? job_.changes->compared_epochs() : 0;
     (*counts)["epochs tried again"] = host.epochs_tried_again;
     (*counts)["bytes spilled"] = host.spilled_bytes;
     (*counts)["late rows"] = host_->late_rows();

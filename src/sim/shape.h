@@ -9,6 +9,7 @@
 
 #include "engine/graph.h"
 #include "io/sim/world.h"
+#include "plan/update/job_change.h"
 #include "sim/reference.h"
 #include "sim/workload.h"
 
@@ -29,6 +30,14 @@ struct FutureLog {
   std::string to_come;  // What its writer will append.
 };
 
+class ChangingEnds;
+
+struct NextLayout {
+  Graph graph;
+  JobIdentity identity = {};
+  std::vector<std::optional<uint32_t>> origins = {};  // JobChange::groups
+};
+
 struct Job {
   Graph graph;
   std::vector<Output> outputs;
@@ -47,6 +56,9 @@ struct Job {
   uint64_t state_bytes = 0;                      // A task spills what exceeds this. Zero: it has no scratch space.
   std::set<std::string> checked_outputs;         // Their servers reject each line with kRejectedWord.
   bool adds_sink_channel = false;                // The quarantine gets its channel from the sink after a rejection.
+  std::shared_ptr<ChangingEnds> changes;         // If it is set, it has all sources and sinks, and checks the results.
+  std::function<StatusOr<NextLayout>(const ComparedJob&)> plan_again;  // With other numbers of tasks. It may be null.
+  JobIdentity identity;                                                // Only a job with `plan_again` has one.
   bool rejects(const std::string& output, std::string_view lines) const;
   bool endless() const { return graph.source.endless; }
 };

@@ -74,7 +74,9 @@ SimSinks::Act SimSinks::append(Line* line, const std::string& token, const Sink:
   if (line->writer != session.writer) return refuse();
   session.token = token;
   std::string& content = contents_[line->output];
+  const size_t before = content.size();
   for (const auto& piece : bytes) content += *piece;
+  if (on_append) on_append(line->output, token, std::string_view(content).substr(before));
   world_.disk.put(line->output, content);
   return [](Line* appended) { ++appended->committed; };
 }

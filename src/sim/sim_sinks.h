@@ -20,6 +20,8 @@ class SimSinks final : public SinkStore {
   std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
                              std::function<void()> woken) override;
   uint64_t fenced() const { return fenced_; }
+  // If it is set, it is called for each append that takes effect.
+  std::function<void(const std::string& output, const std::string& token, std::string_view bytes)> on_append;
 
  private:
   struct Session {  // of a task, in an output

@@ -41,6 +41,9 @@ const std::map<std::string, Range>& knob_table() {
       {"first_stages", {0, 0}},    // Programs and `dedup` before the query.
       {"ordered", {0, 0}},         // 1: each partition is in order, so no row may be late.
       {"state_bytes", {1, 2000}},  // The memory budget of each task, in half of the runs.
+      // Only for `input = changes`, which also uses `state_bytes`.
+      {"transactions", {3, 16}},
+      {"group_rows", {0, 0}},  // The first table begins with so many rows, nearly all with one key.
   };
   return kTable;
 }
@@ -70,7 +73,8 @@ class Parser {
 
   StatusOr<Workload> parse(std::string_view text) {
     RS_RETURN_IF_ERROR(read_lines(workload_.name, text, [this](const Line& read) { return line(read); }));
-    if (workload_.stages.empty() && workload_.queries.empty() && !workload_.knobs.contains("stages")) {
+    if (workload_.stages.empty() && workload_.queries.empty() && !workload_.has_changes() &&
+        !workload_.knobs.contains("stages")) {
       return absl::InvalidArgumentError(workload_.name + ": no stage");
     }
     return std::move(workload_);
@@ -101,11 +105,11 @@ class Parser {
   }
 
   Status input(const std::vector<std::string>& words) {
-    constexpr std::array<std::string_view, 9> kInputs = {"files",   "packed", "tail",  "logs",      "stream",
-                                                         "objects", "prefix", "topic", "live_topic"};
+    constexpr std::array<std::string_view, 10> kInputs = {"files",   "packed", "tail",  "logs",       "stream",
+                                                          "objects", "prefix", "topic", "live_topic", "changes"};
     if (words.size() != 1 || std::find(kInputs.begin(), kInputs.end(), words[0]) == kInputs.end())
       return absl::InvalidArgumentError(
-          "input = files, packed, tail, logs, stream, objects, prefix, topic or live_topic");
+          "input = files, packed, tail, logs, stream, objects, prefix, topic, live_topic or changes");
     workload_.input = words[0];
     return Ok();
   }
@@ -143,7 +147,7 @@ const std::vector<std::string>& fault_names() {
       "task_crash", "zombie",       "process_crash", "crash_in_disk", "power_loss", "sync_error",  "full_disk",
       "slow_disk",  "flip",         "break",         "ack_late",      "pause",      "child_crash", "child_hang",
       "input",      "wall_jump",    "grow",          "rotate",        "drain",      "read_error",  "operator_error",
-      "restore",    "server_crash", "server_break",  "server_rewind"};
+      "restore",    "server_crash", "server_break",  "server_rewind", "rescale"};
   return kNames;
 }
 

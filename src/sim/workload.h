@@ -8,6 +8,7 @@
 //                                 anew to each start
 //   input = objects|prefix        objects in S3: all are there at the start, or they appear while the job runs
 //   input = topic|live_topic      partitions in Kafka: read to their end, or followed while messages arrive
+//   input = changes               instead of stages: the seed draws a job on changing tables (changes/changing_job.h)
 //   query = NAME ...              instead of stages: the seed picks one of these (time/timed_query.h)
 //   knob NAME = LOW [HIGH]        a number that each seed draws anew
 //   fault NAME = LOW [HIGH]       how many of it a seed may meet
@@ -45,6 +46,7 @@ struct Workload {
   std::vector<std::string> aims, mortal, queries;
 
   bool reads_kafka() const { return input.ends_with("topic"); }
+  bool has_changes() const { return input == "changes"; }
   Range knob(const std::string& knob) const;    // as written, or the default of the table in workload.cc
   Range fault(const std::string& fault) const;  // 0 if it is not written
 };

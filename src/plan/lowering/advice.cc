@@ -43,9 +43,11 @@ Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan) {
       const Edge& rows = plan.nodes[input].output;
       if (rows.has_weights || rows.only_appends()) continue;
       if (!node.is_sink()) return refuse_updates(job, rows.updated_at, node.stage);
-      return make_error(ErrorId::kNeedsRetractions,
-                        absl::StrCat("the results of `", rows.updated_at, "` lose their weights in a later stage"),
-                        {{"next", "use verbs in place of programs, or remove changes= from the sink"}});
+      return make_error(
+          ErrorId::kNeedsRetractions,
+          absl::StrCat("the results of `", rows.updated_at, "` lose their weights in a later stage"),
+          {{"next",
+            "use verbs in place of programs and `top N` in place of `sort`, or remove changes= from the sink"}});
     }
   }
   return Ok();
