@@ -107,6 +107,7 @@ class TailSource final : public Source {
   };
 
   void note_progress() {
+    RS_CHECK(ending_ != nullptr, "the source has until=idle");
     const auto has_bytes = [](const auto& log) { return log.second.has_unread_bytes(); };
     if (silent_ && std::ranges::none_of(tail().logs(), has_bytes))
       ending_->unread.erase(context_.input);

@@ -30,6 +30,7 @@ Value negated_term(const Value& number) {
 
 // Adds the number or its square so many times, by doubling it.
 void add_copies(const Value& number, bool is_squared, uint64_t times, ExactSum* sum) {
+  RS_CHECK(times > 0 && number.is_number(), "a number is added at least once");
   ExactSum power;
   ExactSum& first = times == 1 ? *sum : power;
   is_squared ? first.add_square(number) : first.add(number);
@@ -128,6 +129,7 @@ bool RemovableSum::read(ByteReader& in) {
 }
 
 std::optional<Value> RemovableSum::result_of(const Terms& terms) const {
+  RS_CHECK(terms.count > 0, "an empty class has been removed");
   if (has_squares()) return spread_of(terms);
   const bool is_sum = kind_ == Aggregation::Kind::kSum;
   if (const auto sum = kind_ == Aggregation::Kind::kAverage ? std::nullopt : terms.sum.decimal())

@@ -43,6 +43,7 @@ void EpochInput::clear() {
 }
 
 Status EpochInput::add(std::vector<Chunk> chunks, bool is_last_part) {
+  RS_CHECK(empty(), "the changes of the previous epoch have been taken");
   if (!is_last_part && !sorter_) {
     RS_CHECK(scratch_ != nullptr, "only a task with a budget divides an epoch");
     sorter_.emplace(scratch_, scratch_->buffer_bytes());
@@ -88,6 +89,7 @@ Status EpochInput::add_entries(std::string_view payload) {
 
 // Two keys with one hash are rare, so the first sort leaves their rows mixed.
 void EpochInput::sort_items() {
+  RS_CHECK(next_item_ == 0 && !sorter_, "the items are sorted before any is read");
   std::ranges::sort(items_, [](const Item& a, const Item& b) {
     if (a.hash != b.hash) return a.hash < b.hash;
     return a.rank != b.rank ? a.rank < b.rank : change_at(a.entry, 0).row < change_at(b.entry, 0).row;

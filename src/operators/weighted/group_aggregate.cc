@@ -149,6 +149,7 @@ class GroupQuantile final : public AggregateWithRows {
   }
 
   double value_at(uint64_t rank) {
+    RS_CHECK(rank < total_, "the rank is that of a value");
     put_sortable(place_, &new_row());
     while (rank < below_) {
       const int64_t count = rows_.step_back(&row_);

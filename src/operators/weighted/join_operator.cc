@@ -58,6 +58,7 @@ class WeightedJoinOperator final : public WeightedOperator {
   std::string_view typed_part(std::string_view row) const override { return row.substr(values_offset_); }
 
   Steps update(Group group) override {
+    RS_CHECK(insertions_.first() == insertions_.end(), "the insertions of the previous key have been applied");
     for (; input_.is_in(group); input_.pop()) {
       const Change& change = input_.front();
       if (group.bytes.empty()) {
@@ -84,6 +85,7 @@ class WeightedJoinOperator final : public WeightedOperator {
 
   // Rows without a match are collected as differences, because one may lose its last match and gain another.
   Steps apply(Group group, std::string_view row, int64_t weight) {
+    RS_CHECK(row.size() >= values_offset_, "a row begins with its side and its time");
     const bool is_left = row[0] == kLeftRow;
     if (weight < 0) add_row(group, row, weight);
     bool has_match = false, is_only_match = false;

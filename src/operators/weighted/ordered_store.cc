@@ -120,6 +120,7 @@ void OrderedStore::store_edited(const Group& group, int64_t page) {
     if (edited_.size() == 1) {
       erase(group, page);
       if (page == kRoot) return;
+      RS_CHECK(!path_.empty(), "only the root has no parent");
       const Turn parent = path_.back();
       path_.pop_back();
       page = parent.page;
@@ -138,6 +139,7 @@ void OrderedStore::store_edited(const Group& group, int64_t page) {
 
 // Stores both halves of edited_, replaces it with their parent, and returns the number of that.
 int64_t OrderedStore::split_edited(const Group& group, int64_t page, size_t middle) {
+  RS_CHECK(middle > 1 && middle < edited_.size(), "both halves have entries");
   std::string_view separator = entry_at(edited_, middle).row;
   if (edited_[0] == kLeafPage) {  // The shortest prefix that exceeds the previous row suffices.
     PageEntry previous = entry_at(edited_, 1);
@@ -176,6 +178,7 @@ int64_t OrderedStore::step_back(const Group& group, std::string* row) {
 }
 
 void OrderedStore::clear(const Group& only_group) {
+  RS_CHECK(!has_scanned_roots_, "no scan is under way");
   if (pages_.keys() == 0 && !roots_.has_spilled()) return roots_.erase(only_group);
   roots_.clear();
   pages_.clear();
@@ -215,6 +218,7 @@ void OrderedStore::Cursor::load(std::string_view from) {
 
 void OrderedStore::Cursor::next() {
   while (next_ == leaf_.size() && has_upper_) load(from_.assign(upper_));
+  RS_CHECK(next_ <= leaf_.size(), "the cursor is within its copy of the leaf");
   const PageEntry entry = next_ < leaf_.size() ? entry_at(leaf_, next_) : PageEntry{.end = next_};
   row_ = entry.row;
   count_ = entry.number;

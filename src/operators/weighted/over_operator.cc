@@ -123,6 +123,7 @@ class OverOperator final : public WeightedOperator {
   }
 
   void push_row(over::Partition* partition, int64_t* pushed) {
+    RS_CHECK(cursor_.is_valid(), "a row remains");
     const std::optional<over::Record> record = over::read_record(cursor_.row(), spec_);
     record ? partition->push(*record, 0, &work_) : fail(aggregate::malformed_payload());
     if (++*pushed < cursor_.count()) return;

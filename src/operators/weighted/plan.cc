@@ -19,6 +19,7 @@ rows::Expression integer_constant(int64_t number) { return rows::constant_expres
 
 // Returns a slot with the numbers from 0 up to `count`, and a row for each.
 rows::Slot repeat_rows(int64_t count, RowBuilder* rows) {
+  RS_CHECK(count > 1, "a row in one window needs no copies");
   std::vector<int64_t> numbers(static_cast<size_t>(count));
   std::iota(numbers.begin(), numbers.end(), 0);
   const std::string array = absl::StrCat("[", absl::StrJoin(numbers, ","), "]");
@@ -122,6 +123,7 @@ VerbPtr plan_upserts(UpsertsToWeights spec, RowBuilder* rows) {
 VerbPtr plan_final_rows(FinalRows spec, RowBuilder* rows) { return finish_keyed_rows(std::move(spec), rows); }
 
 VerbPtr plan_sink_rows(std::vector<rows::Slot> keys, rows::Slot line, RowBuilder* rows) {
+  RS_CHECK(rows->weight().has_value(), "rows without weights go to the sink as they are");
   rows->forget_time_marks();
   rows->take_keys();
   rows->select({{.name = "row", .slot = line, .type = rows::Type::kText}});

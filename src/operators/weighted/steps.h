@@ -2,8 +2,9 @@
 // itself, so does each coroutine that awaits it, and they all continue when the innermost one is resumed.
 #pragma once
 #include <coroutine>
-#include <cstdlib>
 #include <utility>
+
+#include "base/check.h"
 
 namespace rs::weighted {
 class [[nodiscard]] Steps {
@@ -19,7 +20,7 @@ class [[nodiscard]] Steps {
     std::suspend_never initial_suspend() const noexcept { return {}; }
     ResumeCaller final_suspend() const noexcept { return {}; }
     void return_void() const {}
-    void unhandled_exception() const { std::abort(); }
+    void unhandled_exception() const { RS_CHECK(false, "operators throw no exceptions"); }
 
     std::coroutine_handle<> caller = std::noop_coroutine();
   };

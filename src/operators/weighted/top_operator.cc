@@ -69,6 +69,7 @@ class TopSender final : public WeightedSender {
     put_fixed(body, static_cast<uint32_t>(rank_bytes));
     put_fixed(body, static_cast<uint32_t>(line_offset));
     if (held == nullptr || body->size() + key->size() > kLongestHeldBytes) return true;
+    RS_CHECK(held->size() <= spec_.limit, "only leaders are held");
     if (is_full && held->front() <= *body) return false;
     if (is_full) std::ranges::pop_heap(*held);
     std::string& kept = is_full ? held->back() : held->emplace_back();
@@ -175,6 +176,7 @@ class TopOperator final : public WeightedOperator {
 
   // Emits the copies that `from` has beyond those of `others`.
   void emit_lost(const Leaders& from, const Leaders& others, int64_t sign) {
+    RS_CHECK(sign == 1 || sign == -1, "copies are inserted or deleted");
     for (size_t i = 0, other = 0; i < from.size(); ++i) {
       while (other < others.size() && others.row(other) < from.row(i)) ++other;
       const bool stays = other < others.size() && others.row(other) == from.row(i);

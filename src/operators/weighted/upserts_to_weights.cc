@@ -75,6 +75,7 @@ class UpsertsOperator final : public WeightedOperator {
   }
 
   void replace(const Entry& next) {
+    RS_CHECK(next.value.empty() || next.value.ends_with('\t'), "a line leaves room for its weight");
     const Entry old = current_.get(next.key).value_or(Entry());
     if (old.value == next.value && (old.due == next.due || next.value.empty())) return;
     if (old.value != next.value && !spec_.emits_at_end) {

@@ -77,6 +77,7 @@ WeightedOperator::Pause WeightedOperator::pause_after_scan_step() {
 }
 
 Steps WeightedOperator::update_groups() {
+  RS_CHECK(!closed_.partial || broken(Variant::kEmitsEachPart), "only a whole epoch is applied");
   while (!input_.empty()) {
     const Group group(group_.assign(input_.front().group.bytes), input_.front().group.hash);
     co_await update(group);
@@ -129,6 +130,7 @@ void WeightedOperator::emit(std::string_view line, int64_t weight) {
 }
 
 void WeightedOperator::add_difference(std::string_view line, int64_t weight) {
+  RS_CHECK(weight != 0, "a difference has a weight");
   has_differences_ = true;
   differences_.add({"", 0}, line, weight);
 }

@@ -44,6 +44,7 @@ Status bind_weight_column(RowBuilder* rows) {
 }
 
 StatusOr<VerbPtr> plan_source_upserts(const SourceSpec& source, bool emits_changes, RowBuilder* rows) {
+  RS_CHECK(source.settings.contains("changes"), "the source has changes");
   const bool has_envelope = has_change_messages(source);
   const bool is_debezium = change_format_of(source.settings) == ChangeFormat::kDebezium;
   const std::vector<std::string> key = key_of_source(source);
@@ -182,6 +183,7 @@ StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot
         absl::StrCat("to replace and delete rows, the sink needs their key",
                      edge.key_lost_at.empty() ? "" : ", which `" + edge.key_lost_at + "` drops or changes"),
         {{"next", "add key=COLUMN,... after the sink, or changes=weights"}});
+  RS_CHECK(sink->is_sink() && !sink->converter, "the rows of a sink are converted once");
   const auto text = [](std::string_view sign) { return rows::constant_expression(rows::Value::of_text(sign)); };
   rows::Expression sign = text("+");
   if (edge.has_weights) {
@@ -200,6 +202,7 @@ StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot
 
 // A left row has at most one match if the join names the whole key of the right input.
 void follow_join_key(const Edge& left, const Edge& right, const RowBuilder& rows, Edge* edge) {
+  RS_CHECK(edge->has_weights, "the join has weights");
   if (!left.has_unique_rows() || !right.has_unique_rows()) return;
   std::vector<std::string> key = left.unique_key.value();
   if (!contains_names(rows.changes.join_keys[1], right.unique_key.value())) return;

@@ -48,6 +48,7 @@ UniqueKey projected_key(const ColumnSet& key, const std::vector<Output>& outputs
 
 // A row has at most one match if the equalities name the whole key of the other input.
 UniqueKey key_of_join(const Relation& join, const UniqueKey& left, const UniqueKey& right) {
+  RS_CHECK(join.join <= JoinKind::kLeft, "lowering has removed the other kinds");
   if (!left || !right) return std::nullopt;
   ColumnSet free_left = *left, free_right = *right;
   for (const auto& [a, b] :
@@ -62,6 +63,7 @@ UniqueKey key_of_join(const Relation& join, const UniqueKey& left, const UniqueK
 }
 
 UniqueKey key_of_first_rows(const Relation& top, const UniqueKey& input) {
+  RS_CHECK(top.kind == Relation::Kind::kTop, "the relation ranks its rows");
   if (top.limit != 1 || top.has_ties) return input;
   ColumnSet key;
   for (const Expr& value : top.partition) {

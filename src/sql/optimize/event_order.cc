@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "sql/bind/binder.h"
 
 namespace rs::sql {
 bool follows_event_order(const Relation& over, const PlanBuilder& builder) {
+  RS_CHECK(over.kind == Relation::Kind::kOver, "the relation has window functions");
   if (!over.order.empty()) {
     const Expr& first = over.order[0].value;
     const bool is_like_time = first.type == Type::kAny || first.type == Type::kDate || first.type == Type::kTimestamp;

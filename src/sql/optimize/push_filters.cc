@@ -162,6 +162,7 @@ class FilterPusher {
 
   // Live rows cannot be sorted, so a limit after a sort selects them by their ranks. Without a sort, it returns null.
   RelationPtr rank_live_rows(const Relation& limit) {
+    RS_CHECK(limit.kind == RelationKind::kLimit && limit.limit != 0, "some rows are selected");
     RelationPtr sort = limit.input();
     std::vector<RelationPtr> steps;
     for (; sort->kind == RelationKind::kProject || sort->kind == RelationKind::kFilter; sort = sort->input())
