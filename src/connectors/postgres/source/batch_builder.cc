@@ -105,6 +105,7 @@ Status BatchBuilder::add_change(size_t table, const StreamMessage& change) {
   return Ok();
 }
 
+// The rows of a batch that releases are held too, or the older ones that it releases would replace them.
 LineBatch BatchBuilder::take(bool holds, ReadPosition position) {
   LineBatch batch{.position = std::move(position)};
   for (Part& part : parts_) {
@@ -112,7 +113,7 @@ LineBatch BatchBuilder::take(bool holds, ReadPosition position) {
     const size_t row_bytes = lines.size();
     const bool clears = std::exchange(part.clears, false);
     if (clears) lines.append(kDiscardLine).append(kClearLine);
-    if (holds && !lines.empty()) lines.append(kHoldLine);
+    if ((holds || is_holding_) && !lines.empty()) lines.append(kHoldLine);
     if (!holds && (is_holding_ || clears)) lines.append(kReleaseLine);
     batch.has_controls |= lines.size() > row_bytes;
   }

@@ -49,7 +49,7 @@ class CopyFetcher final : public Fetcher {
     if (is_last) upstream_.reset();
     LineBatch batch{.has_controls = true, .position = {.copied_tables = is_last ? 1U : 0U}};
     batch.lines.push_back(std::exchange(lines_, {}));
-    batch.lines[0].append(is_last ? kReleaseLine : kHoldLine);
+    batch.lines[0].append(kHoldLine).append(is_last ? kReleaseLine : "");
     return {std::move(batch)};
   }
 

@@ -15,29 +15,36 @@ namespace rs::postgres {
 namespace {
 // What docs/formats/changes.md says of the lines of one source.
 struct AppliedTable {
+  using Changes = std::vector<std::pair<int, int>>;  // A value of zero stands for a deletion.
+
   void apply(const std::string& epoch) {
     const auto has = [&](std::string_view control) { return epoch.find(control) != std::string::npos; };
     if (has(kDiscardLine)) held.clear();
     for (const auto& [key, value] : has(kClearLine) ? rows : FakeUpstream::Rows()) held.emplace_back(key, 0);
-    const size_t earlier = has(kHoldLine) || has(kClearLine) || has(kReleaseLine) ? 0 : held.size();
-    for_each_line(epoch, [this](std::string_view text) {
+    Changes unheld;
+    Changes& changes = has(kHoldLine) || has(kClearLine) ? held : unheld;
+    for_each_line(epoch, [&changes](std::string_view text) {
       const std::string line(text);
       int key = 0, value = 0;
       if (const size_t row = line.find("{\"k\":"); row != std::string::npos) {
         EXPECT_EQ(std::sscanf(line.c_str() + row, "{\"k\":%d,\"v\":%d}}", &key, &value), 2) << line;
-        held.emplace_back(key, value);
+        changes.emplace_back(key, value);
       } else if (std::sscanf(line.c_str(), "{\"key\":\"%d\",\"value\":null}", &key) == 1) {
-        held.emplace_back(key, 0);
+        changes.emplace_back(key, 0);
       }
     });
-    if (!has(kReleaseLine) && (has(kHoldLine) || has(kClearLine))) return;
-    for (size_t i = earlier; i < held.size(); ++i, ++applied) rows[held[i].first] = held[i].second;
+    replace(unheld);
+    if (has(kReleaseLine)) replace(std::exchange(held, {}));
+  }
+
+  void replace(const Changes& changes) {
+    for (const auto& [key, value] : changes) rows[key] = value;
     std::erase_if(rows, [](const auto& row) { return row.second == 0; });
-    held.resize(earlier);
+    applied += changes.size();
   }
 
   FakeUpstream::Rows rows;
-  std::vector<std::pair<int, int>> held;  // A value of zero stands for a deletion.
+  Changes held;
   size_t applied = 0;
 };
 
