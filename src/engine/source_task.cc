@@ -337,7 +337,7 @@ void SourceTask::write_record(SourceRecord record, uint64_t done_inputs) {
   const Epoch epoch = record.epoch;
   commit_timer_.begin(epoch, record.time_ns);
   recording_ = {epoch, writer.end()};
-  recorded_[epoch] = {std::move(record), recording_->second};
+  recorded_[epoch] = {std::move(record), writer.first_position()};  // A trim must keep all parts of a long one.
 }
 
 // E1: END(e) leaves when this task has worked off its splits of e and the record of them is durable.
