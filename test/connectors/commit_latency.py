@@ -4,32 +4,39 @@ import os
 import subprocess
 import tempfile
 import time
+from pathlib import Path
 
 from postgres_server import PostgresServer
 
 STAGES = "stats total=sum(v)"
-PAUSE_S = 0.02
+PAUSE_S, POLL_S, PATIENCE_S = 0.02, 0.0002, 60
+
+
+def await_total(output: Path, total: int) -> None:
+    deadline = time.monotonic() + PATIENCE_S
+    line = json.dumps({"total": total, "weight": 1}, separators=(",", ":")) + "\n"
+    while not output.exists() or line not in output.read_text():
+        if time.monotonic() > deadline:
+            raise OSError(f"the job has not written the total {total}")
+        time.sleep(POLL_S)
 
 
 def commit_latencies_ms(binary: str, server: PostgresServer, commits: int, folder: str) -> list[float]:
-    """Each time runs from sending an INSERT until the new sum is read from the job's output. The state is put into `folder`."""
+    """Each time runs from sending an INSERT until the new sum is in the job's output file, which lies below `folder`."""
     times = []
     environment = os.environ | server.environment()
     with tempfile.TemporaryDirectory(dir=folder) as scratch, server.connect() as writer:
-        writer.execute("DROP TABLE IF EXISTS timed; CREATE TABLE timed (k int PRIMARY KEY, v int); INSERT INTO timed VALUES (0, 0)")
-        job_text = f"{server.url('timed')} changes=on | {STAGES} > json:- changes=weights"
-        with subprocess.Popen([binary, "run", "-q", "--state", f"{scratch}/state", job_text], env=environment,
-                              stdout=subprocess.PIPE) as job:
+        writer.execute("DROP TABLE IF EXISTS timed; CREATE TABLE timed (k int PRIMARY KEY, v int)")
+        text = f"{server.url('timed')} changes=on | {STAGES} > json:out.jsonl changes=weights"
+        with subprocess.Popen([binary, "run", "-q", "--state", "./state", text], env=environment, cwd=scratch) as job:
             try:
-                for total in range(commits + 1):
+                for total in range(1, commits + 2):
                     time.sleep(PAUSE_S)
                     start = time.monotonic()
-                    if total > 0:
-                        writer.execute("INSERT INTO timed VALUES (%s, 1)", [total])
-                    if {"total": total, "weight": 1} not in map(json.loads, job.stdout or []):
-                        raise OSError("the job has ended")
+                    writer.execute("INSERT INTO timed VALUES (%s, 1)", [total])
+                    await_total(Path(scratch, "out.jsonl"), total)
                     times.append((time.monotonic() - start) * 1000)
             finally:
                 job.kill()
-        subprocess.run([binary, "state", "rm", f"{scratch}/state"], env=environment, check=True, capture_output=True)
-    return times[1:]  # The first is that of the copy.
+        subprocess.run([binary, "state", "rm", "./state"], env=environment, cwd=scratch, check=True, capture_output=True)
+    return times[1:]  # The first includes the start of the job.
