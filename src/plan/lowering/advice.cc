@@ -32,7 +32,10 @@ Status refuse_updates(const JobSpec& job, const std::string& updating, const Sta
 
 Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan) {
   for (const LogicalNode& node : plan.nodes) {
-    const bool is_plain_sink = node.is_sink() && !node.sink.settings.contains("changes") && !node.converter;
+    // A sink that deletes rows has no converter yet if the job's sources have not been looked at.
+    const bool is_plain_sink = node.is_sink() && !node.sink.settings.contains("changes") &&
+                               !(plan.input_of(node).has_weights && node.sink.connector().takes_deletions &&
+                                 !node.sink.settings.contains("mode"));
     if (is_plain_sink && !plan.input_of(node).deleted_at.empty())
       return make_error(ErrorId::kNeedsRetractions,
                         absl::StrCat("after `", plan.input_of(node).deleted_at,
