@@ -92,8 +92,9 @@ std::string describe_table_sink(const JobSpec& job, uint32_t branch) {
   const SinkSpec& sink = job.sink_of(branch);
   RS_CHECK(sink.connector().takes_rows, "the sink is a table");
   const std::string bytes = bind_sink(job, branch).value_or(SinkLayout()).table_shape;
-  const std::vector<std::string> key = decode_table_shape(bytes).value().key;
-  const std::string how = key.empty() ? "appends" : "upserts by " + absl::StrJoin(key, ", ");
+  const TableShape shape = decode_table_shape(bytes).value();
+  const char* const without_key = shape.has_signs ? "keeps one row" : "appends";
+  const std::string how = shape.key.empty() ? without_key : "upserts by " + absl::StrJoin(shape.key, ", ");
   return absl::StrCat(sink.scheme, ":", sink.path, " (", how, ")");
 }
 
