@@ -24,6 +24,7 @@
 #include "cli/result/display.h"
 #include "connectors/file/output.h"
 #include "connectors/kafka/schemas/settings.h"
+#include "control/job_record.h"
 #include "control/layout.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/schema_files.h"
@@ -118,10 +119,26 @@ class Submission {
     job_ = std::move(definition.job);
     typed_ = definition.typed;
     line_ = definition.line;
-    const Settings settings = job_.sink.settings;
-    if (may_show_table) display_ = ResultDisplay::for_job(&job_, console_, backend_, query_ && query_->is_script());
-    if ((display_ && !display_->final_stages().empty()) || job_.sink.settings != settings) line_ = one_line(job_);
+    if (may_show_table && console_.stdout_is_terminal) choose_display();
     return has_table(job_) ? Ok() : check();
+  }
+
+  // A job is recognized by its typed text, so that must say whether its output has weights.
+  void choose_display() {
+    const Settings settings = job_.sink.settings;
+    display_ =
+        ResultDisplay::for_job(&job_, console_, backend_, query_ && query_->is_script(), !exists_without_weights());
+    if (display_ && !display_->final_stages().empty()) line_ = one_line(job_);
+    if (job_.sink.settings != settings) typed_ = line_ = one_line(job_);
+  }
+
+  // An error is reported when the job is submitted.
+  bool exists_without_weights() {
+    if (command_.name.empty() || command_.fresh || !job_.unbounded() || !job_.sink.is_stdout()) return false;
+    if (client_->node().empty() && !client_->choose(ApiClient::Whose::kAny).ok()) return false;
+    const std::string text = text_in(ask_job(command_.name, client_).value_or(Json::object()), "text");
+    return !text.empty() && text.size() < kMostRecordText &&
+           !parse_job(text).value_or(JobSpec()).sink.settings.contains("changes");
   }
 
   // It chooses the node, because the sources may lie in the cluster.

@@ -377,13 +377,14 @@ std::unique_ptr<ResultDisplay> display_without_weights(JobSpec* job, const Conso
 }  // namespace
 
 std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console,
-                                                      const ClientBackend& backend, bool is_script) {
+                                                      const ClientBackend& backend, bool is_script,
+                                                      bool may_add_weights) {
   if (!console.stdout_is_terminal || !job->sink.is_stdout() || job->sink.is_table() ||
       job->sink.settings.contains("changes"))
     return nullptr;
   JobSpec plain = *job;
   std::unique_ptr<ResultDisplay> display = display_without_weights(&plain, console, backend, is_script);
-  if (!needs_weights_on_terminal(plain)) {
+  if (!may_add_weights || !needs_weights_on_terminal(plain)) {
     *job = std::move(plain);
     return display;
   }

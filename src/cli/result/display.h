@@ -19,7 +19,7 @@ class ResultDisplay {
   // Returns null if the output of the job is to be printed as lines. If its source never ends and its last `stats` has
   // no window, the stages after that move from *job to the display. If its rows need weights, its sink gets them.
   static std::unique_ptr<ResultDisplay> for_job(JobSpec* job, const Console& console, const ClientBackend& backend,
-                                                bool is_script = false);
+                                                bool is_script = false, bool may_add_weights = true);
   virtual ~ResultDisplay() = default;
 
   virtual std::vector<StageSpec> final_stages() const { return {}; }  // Those that were moved.
