@@ -55,6 +55,7 @@ class SourceRun : public ConnectorRig {
   SourceRun(SourceStory story, uint64_t seed) : story_(story), random_(seed, "story"), server_(seed) {
     connectors_ = &all_;
     graph_.policy.live_epoch_bytes = 200;
+    graph_.policy.first_epoch_bytes = graph_.policy.epoch_bytes = 100;  // An epoch is often due within a batch.
     graph_.tasks = {{.name = "source", .kind = TaskKind::kSource}, {.name = "receiver"}};
     graph_.sources = {TaskId(0)};
     graph_.tasks[0].joined_chains.resize(kInputs - 1);
