@@ -35,7 +35,8 @@ class TaskEnd : public Emitter {
     TaskEnd results(nullptr);
     Chain chain(std::span<const OperatorSpecPtr>(), &results);
     const std::unique_ptr<StatefulOperator> work = fold_->make_stateful({.chain = &chain});
-    work->chunk(0, make_chunk(Epoch(1), Origin(), PayloadKind::kEntries, std::move(payloads[0]), 0));
+    if (!payloads[0].empty())
+      work->chunk(0, make_chunk(Epoch(1), Origin(), PayloadKind::kEntries, std::move(payloads[0]), 0));
     work->seal();
     for (bool done = false; !done;) {
       io::Wake wake;
