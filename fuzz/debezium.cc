@@ -26,7 +26,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
        {rs::weighted::MessageFormat{true, false}, {true, true}, {true, true, key}, {false, true, key}}) {
     const rs::weighted::KeyedRows input{.messages = format};
     ChangeRefusals refusals;
-    RS_CHECK(rs::weighted::make_message_sender(input, true)->add({text, {&all, 1}}, refusals).ok(), "only lines are refused");
+    RS_CHECK(rs::weighted::make_message_sender(input, true)->add({text, {&all, 1}}, refusals).ok(),
+             "only lines are refused");
   }
   return 0;
 }

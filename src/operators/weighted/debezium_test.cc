@@ -38,7 +38,8 @@ TEST(Debezium, DamagedMessagesAreDecodedOrRefused) {
   std::mt19937_64 dice(2);
   DebeziumTypes types;
   for (int round = 0; round < 5000; ++round) {
-    std::string schema = schema_of_column(round % 2 == 0 ? "io.debezium.data.VariableScaleDecimal" : "io.debezium.time.Date", 2);
+    std::string schema =
+        schema_of_column(round % 2 == 0 ? "io.debezium.data.VariableScaleDecimal" : "io.debezium.time.Date", 2);
     std::string row = round % 2 == 0 ? R"({"x":{"scale":3,"value":"AQID"}})" : R"({"x":20000})", decoded;
     std::string& damaged = dice() % 2 == 0 ? schema : row;
     damaged[dice() % damaged.size()] = R"({}[]":,-9\ )"[dice() % 11];

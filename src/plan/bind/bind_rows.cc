@@ -264,10 +264,12 @@ class RowBinder {
 
   // A `by` on plain lines sets the key of a batch, which only line verbs and `where` pass on. It becomes a column
   // instead if its key goes to a verb on rows, or if the columns of the aggregate's result need names.
-  bool key_reaches_rows() const { return plan_.on_any_path(plan_.stage(index_), needs_named_key); }
+  bool key_reaches_rows() const { return plan_.on_any_path(plan_.stage(index_), needs_row_key); }
+  static std::optional<bool> needs_row_key(const LogicalNode& later, size_t side, bool* aggregated) {
+    return later.wants_weights ? true : needs_named_key(later, side, aggregated);
+  }
   static std::optional<bool> needs_named_key(const LogicalNode& later, size_t, bool* aggregated) {
     if (later.is_sink()) return later.sink.is_table();
-    if (later.wants_weights) return true;
     const StageSpec& stage = later.stage;
     const VerbDescriptor* verb = verb_of_stage(stage);
     if (verb == nullptr && (stage.framed || program_traits(stage.argv[0]).columns == ColumnRule::kLoses))
@@ -282,23 +284,40 @@ class RowBinder {
   }
 
   // The results of an aggregate on plain lines are rows if any branch needs that. For the other branches they become
-  // plain lines again, so that a branch never changes what the stages of another one mean.
+  // plain lines again, so that a branch never changes what the stages of another one mean. The same holds for
+  // results that are rows only for the sake of their weights, so that a live job means what the finite one does.
   void restore_plain_lines(const StageSpec& stage) {
     const bool is_keyed = !builder().keys().empty() || !pipeline().batch_keys.empty() || has_pending_time();
     if (builder().is_plain() && !is_keyed) pipeline().has_only_line_verbs = !source().settings.contains("multiline");
-    if (stage.is_tee() || job_.branches.empty()) return;
-    const bool is_result = builder().facts.aggregated;
+    if (stage.is_tee()) return;
+    const bool has_weights = builder().weight().has_value();
+    const bool is_result = builder().facts.aggregated || (has_weights && !builder().is_plain());
     if (takes_rows(stage) || (is_new_on_lines(stage) && (is_result || stage.type() != VerbType::kFilter)))
       pipeline().has_only_line_verbs = false;
-    if (!pipeline().has_only_line_verbs || !is_result || is_keyed) return;
-    const auto step = [](const LogicalNode& later, size_t side, bool*) {
+    if (!pipeline().has_only_line_verbs || !is_result || is_keyed || (job_.branches.empty() && !has_weights)) return;
+    // With weights, `top` ranks by the column of the last aggregate.
+    const auto step = [has_weights](const LogicalNode& later, size_t side, bool* has_aggregate) -> std::optional<bool> {
+      const std::optional<VerbType> type = later.is_sink() ? std::nullopt : later.stage.type();
+      if (has_weights && type == VerbType::kTop && !*has_aggregate) return true;
+      *has_aggregate |= type == VerbType::kAggregate;
       bool aggregated = true;
       return needs_named_key(later, side, &aggregated);
     };
-    const std::optional<bool> own = step(node(), 0, nullptr);
-    if (own ? *own : plan_.on_any_path(node(), step)) return;
-    flush(builder().line());
+    bool has_aggregate = false;
+    const std::optional<bool> own = step(node(), 0, &has_aggregate);
+    const auto next = [&](const LogicalNode& later, size_t side, bool* flag) {
+      return step(later, side, &(*flag |= has_aggregate));
+    };
+    if (own ? *own : plan_.on_any_path(node(), next)) return;
+    const rows::Slot line = builder().line();
+    flush(has_weights ? builder().write(rows::Write::Kind::kTyped,
+                                        std::vector<RowColumn>{{.slot = line}, {.slot = builder().weight().value()}})
+                      : line);
     read_plain_lines();
+    if (!has_weights) return;
+    builder().set_weight(rows::kLineSlot);
+    builder().pack();
+    builder().take_program({});
   }
 
   void read_plain_lines() {
@@ -349,12 +368,15 @@ class RowBinder {
            (verb.type == VerbType::kKey && key_reaches_rows());
   }
 
-  // `count` takes each plain line as its key, and a table needs that key and the count as two columns.
+  // `count` takes each plain line as its key, and a table needs that key and the count as two columns. So does
+  // every aggregate of plain lines that needs weights.
   bool counts_lines_for_table(const StageSpec& stage) {
     const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
-    return counts_lines(stage) && builder().is_plain() && !has_keys && !has_pending_time() &&
-           (builder().weight() || node().wants_weights ||
-            reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows; }));
+    if (!builder().is_plain() || has_keys || has_pending_time()) return false;
+    const bool is_line_aggregate =
+        stage.type() == VerbType::kAggregate && !is_new_stage(stage) && !is_new_on_lines(stage);
+    if (is_line_aggregate && (builder().weight() || node().wants_weights)) return true;
+    return counts_lines(stage) && reaches_sink([](const SinkSpec& sink) { return sink.connector().takes_rows; });
   }
 
   Status bind_tee(const StageSpec& tee) {

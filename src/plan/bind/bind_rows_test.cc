@@ -300,7 +300,8 @@ TEST(RowEffects, AUselessStageGetsAWarning) {
   for (const char* line : {"file:x | by 1 | 2x cat", "file:x | by 1 | 2x cat | by 2 | count",
                            "file:x | sort -u | count", "file:x | sort | head | count", "csv:x | set a = 1 | count"})
     EXPECT_EQ(notes(line), "") << line;
-  EXPECT_NE(notes("file:x | count | count", {.emit_changes = true}).find("each change"), std::string::npos);
+  EXPECT_NE(notes("file:x | count | ./a | count", {.emit_changes = true}).find("each change"), std::string::npos);
+  EXPECT_EQ(notes("file:x | count | count", {.emit_changes = true}), "");
   EXPECT_EQ(notes("file:x | distinct | count", {.emit_changes = true}), "");
 }
 

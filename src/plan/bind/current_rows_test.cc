@@ -45,7 +45,7 @@ TEST(CurrentRowsTest, AddsUpCells) {
 
 TEST(CurrentRowsTest, AddsUpRecords) {
   expect_sums_of_changes({.format = RowShape::Format::kJson},
-                         {"{}", R"({"a":9})", R"({"a":10,"b":{"weight":1}})", R"({"a":"x:,{"})"});
+                         {R"({"a":9})", R"({"a":10,"b":{"weight":1}})", R"({"a":"x:,{"})", "{}"});
 }
 }  // namespace
 }  // namespace rs

@@ -233,9 +233,9 @@ TEST(Plan, ErrorsSayWhatToWriteInstead) {
       {"file:a | 3x exec wc", {}, ErrorId::kBeyondLine, "`3x exec wc` depends on", "omit --state and any task count"},
       {"tail:a | count | top 1",
        {},
-       ErrorId::kOptionClash,
-       "top produces its result only at the end",
-       "file: instead of tail:"},
+       ErrorId::kNeedsRetractions,
+       "after `top 1` rows can be deleted",
+       "add changes=weights"},
   };
   for (const Row& row : rows) {
     const auto planned = plan(row.line, row.options);
@@ -310,9 +310,10 @@ TEST(Plan, TheRateIsTheFirstSegments) {
   EXPECT_EQ(planned->segments[1].policy.rate, 0);
 }
 
-TEST(Plan, TopHasNoChanges) {
-  EXPECT_EQ(error_id(plan("file:a | top 3", {.emit_changes = true}).status()), ErrorId::kOptionClash);
-  EXPECT_EQ(error_id(plan("tail:a | top 3").status()), ErrorId::kOptionClash);
+TEST(Plan, LiveTopNeedsASinkThatDeletes) {
+  EXPECT_EQ(error_id(plan("file:a | top 3", {.emit_changes = true}).status()), ErrorId::kNeedsRetractions);
+  EXPECT_EQ(error_id(plan("tail:a | top 3").status()), ErrorId::kNeedsRetractions);
+  EXPECT_TRUE(plan("tail:a | count | top 3 > stdout: changes=weights").ok());
 }
 
 TEST(Plan, WhatWasPerhapsMeant) {

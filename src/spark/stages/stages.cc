@@ -373,6 +373,9 @@ class StageTranslator {
 
 StatusOr<Stages> translate_stages(const JobSpec& job, const std::vector<SourceFrame>& sources, bool batches) {
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
+  for (const LogicalNode& node : plan.nodes)
+    if (node.output.has_weights || node.converter)
+      return not_in_spark("a result that changes", "Spark cannot take a row back", "omit --engine spark");
   if (plan.sink().verb != nullptr && options_of<FlattenSpec>(*plan.sink().verb) != nullptr)
     return not_in_spark("writing JSON records as CSV", "Spark does not flatten them",
                         "select the columns: ... | select A,B > csv:FILE");

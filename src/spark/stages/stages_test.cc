@@ -36,7 +36,8 @@ TEST(SparkStages, ChoosesTheOutputModeOfALiveJob) {
   const Stages totals = stages_of("tail:a | by 1 | sum 2", true).value();
   EXPECT_TRUE(totals.updates && totals.has_state);
   EXPECT_FALSE(totals.aggregates_updates);
-  EXPECT_TRUE(stages_of("tail:a | count | sum 2", true).value().aggregates_updates);
+  EXPECT_TRUE(stages_of("tail:a | count | 1x ./pass | sum 2", true).value().aggregates_updates);
+  EXPECT_EQ(error_id(stages_of("tail:a | count | sum 2", true).status()), ErrorId::kNotInSpark);
   const Stages ranked = stages_of("tail:a | window 1m on 1 | by 2 | count | top 1", true).value();
   EXPECT_TRUE(!ranked.updates && ranked.has_state);
   EXPECT_NE(absl::StrJoin(ranked.batch_statements, "").find("row_number"), std::string::npos);

@@ -91,6 +91,8 @@ constexpr Function kVerbFunctions[] = {
     {"sortable", checked_argument<Value::Accepts::kAnything>},
     {"order_key", [](Arguments arguments) -> StatusOr<Value> { return arguments[0]; }},
     {"where", short_where},
+    {"change_weight", nullptr},
+    {"window_bound", nullptr},
     {"fits_columns", refuse_flattening},
     {"edit_members", refuse_member_edits},
     {"member_pairs", refuse_unpivot},
