@@ -100,8 +100,11 @@ class Job:
             raise LeftOut("the job chooses its engine")
         if "--emit" in options:
             raise LeftOut("--emit changes writes a line for each epoch")
+        if any("until=idle" in word for word in self.text):
+            raise LeftOut("a live job writes the changes of each epoch")
         with self.workspace() as space:
             self.read_plan(space)
+            self.is_ordered &= not any("changes=" in word for word in self.text)  # The rows that remain have no order.
             saved = space.rainstorm("run", "--save", "-", "--", *self.text)
             check_success(saved, b"RS1022", "a job file cannot hold the job")
             self.job_file = saved.stdout.decode()
