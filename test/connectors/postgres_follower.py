@@ -53,7 +53,9 @@ class Follower(Client):
         return self.running(*self.command(table, options))
 
     def changes(self):
-        text = self.read("out.jsonl")
+        text = ""
+        with contextlib.suppress(FileNotFoundError):  # A job with --fresh removes the file as it starts.
+            text = self.read("out.jsonl")
         return [json.loads(line) for line in text[:text.rfind("\n") + 1].splitlines()]
 
     def rows(self):
