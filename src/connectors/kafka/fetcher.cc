@@ -70,7 +70,7 @@ Status KafkaFetcher::read(bool seeks_topics) {
   if (maker_.decoder() != nullptr) RS_RETURN_IF_ERROR(maker_.decoder()->refresh());
   const bool is_first = consumer_ == nullptr;
   RS_RETURN_IF_ERROR(start_partitions());
-  RS_RETURN_IF_ERROR(consumer_->poll(this));
+  if (const Status polled = consumer_->poll(this); !polled.ok()) return explain_failed_poll(polled);
   RS_RETURN_IF_ERROR(failure_);
   const bool has_news = std::ranges::any_of(partitions_, [this](const auto& entry) {
     const auto known = returned_.find(entry.first);
@@ -80,6 +80,14 @@ Status KafkaFetcher::read(bool seeks_topics) {
   if (!has_news && !is_first && !seeks_topics && --polls_until_check_ > 0) return Ok();
   polls_until_check_ = kQuietPollsPerCheck;
   return check_topics(seeks_topics);
+}
+
+// If a topic was deleted, or created again with fewer partitions, every poll fails as it does in an outage.
+Status KafkaFetcher::explain_failed_poll(const Status& failure) {
+  if (!is_outage(failure)) return failure;
+  forget_reading();
+  const Status checked = check_topics(false);
+  return is_outage(checked) || (checked.ok() && !fetched_.changes) ? failure : checked;
 }
 
 Status KafkaFetcher::start_partitions() {

@@ -63,6 +63,7 @@ class KafkaFetcher final : KafkaConsumer::Events {
   void warn_if_binary(uint32_t number, const KafkaMessage& message, const MessageLines& made);
   void forget_reading();
   Status read(bool seeks_topics);
+  Status explain_failed_poll(const Status& failure);
   Status start_partitions();
   Status check_topics(bool seeks_topics);
   void skip_topic(uint32_t topic);
