@@ -657,8 +657,9 @@ class EmbeddedRun {
 
   void tune_allocator() const {
     constexpr size_t kKeptFreeBytes = size_t{256} << 20;
-    io::tune_allocator(options_.is_memory_default ? kKeptFreeBytes
-                                                  : std::min<size_t>(options_.memory_bytes / 256, kKeptFreeBytes));
+    // Memory that is returned to the system costs page faults later, which only a small budget is worth.
+    const size_t share = options_.memory_bytes / (options_.memory_bytes > size_t{1} << 30 ? 16 : 256);
+    io::tune_allocator(options_.is_memory_default ? kKeptFreeBytes : std::min(share, kKeptFreeBytes));
   }
 
   // On quiet input, no failed write would tell the job that the reader of its only output has left.

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/variants.h"
+#include "embedded/journal/segment.h"
 
 namespace rs::journal {
 namespace {
@@ -105,6 +106,9 @@ uint64_t CommitQueue::append(const Session& session, std::string_view record) {
   }
   Batch& batch = batches_.back();
   const uint64_t position = m.next++;
+  // With room for the padding, a large group is not copied again when it is sealed.
+  if (const size_t needed = batch.group.size() + size + kAlign; needed > batch.group.capacity())
+    batch.group.reserve(needed);
   put_record(&batch.group, session.task, position, session.writer, record);
   batch.records.push_back({&m, {0, batch.group.size() - record.size(), record.size(), crc, session.writer}});
   const bool wake = signal();
