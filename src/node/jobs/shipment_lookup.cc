@@ -47,7 +47,7 @@ void ShipmentLookup::read_next_table() {
   const auto is_table = [](const ShippedFile& file) { return file.path.starts_with(kShippedTablePath); };
   const auto next = std::ranges::find_if(shipment_.files, is_table);
   if (next == shipment_.files.end()) return finish(std::move(shipment_));
-  const ShippedFile file = *next;
+  const ShippedFile file = *next;  // NOLINT(performance-unnecessary-copy-initialization): it is erased.
   shipment_.files.erase(next);
   std::string& table = shipment_.tables[file.path.substr(kShippedTablePath.size())];
   const auto take = [this, &table](std::string_view piece) {

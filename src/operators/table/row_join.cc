@@ -280,7 +280,7 @@ void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slo
     std::vector<PendingJoin::Carried>& carried = pending.carried[side];
     const auto found = std::ranges::find(carried, parse.from, &PendingJoin::Carried::after);
     if (found == carried.end()) return false;
-    const PendingJoin::Carried text = *found;
+    const PendingJoin::Carried text = *found;  // NOLINT(performance-unnecessary-copy-initialization): the list changes.
     RowBuilder& input = pending.join.inputs[side].rows;
     Object* record = nullptr;
     for_each_object(&input.objects_, [&](Object& object) {
