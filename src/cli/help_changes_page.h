@@ -10,6 +10,7 @@ inline constexpr HelpPage kChangesPage = {"changes", "results that follow update
   SOURCE changes=weights
   > SINK changes=weights
   window SIZE on TIME late=update:TIME
+  where TIME > now() - DURATION
 
 After every epoch, a live result equals its query run from scratch on the input
 so far. Rows that can change have a weight: 1 inserts a row, and -1 deletes it.
@@ -24,7 +25,8 @@ A PostgreSQL sink deletes and upserts by key, Kafka gets tombstones, and a
 terminal shows the current table. Any other sink needs changes=weights if rows
 can vanish. The key is that of the last `by`, unless the sink has key=.
 
-late=update:1h corrects a closed window for an hour of event time.
+late=update:1h corrects a closed window for an hour of event time. A filter
+with now() deletes each row when it becomes too old.
 
   rainstorm run 'postgres://shop/orders changes=on | by country
     | stats revenue=sum(total) > postgres://reports/revenue'

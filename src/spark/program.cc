@@ -11,6 +11,7 @@
 #include "embedded/external_ends.h"
 #include "operators/spark_writer.h"
 #include "operators/weighted/specs.h"
+#include "plan/bind/changes.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
@@ -35,6 +36,9 @@ class ProgramWriter {
     if (std::ranges::any_of(job_.stages, is_reloading_lookup))
       return make_error(ErrorId::kNotInSpark, "Spark cannot follow the table of a lookup with reload=",
                         {{"next", "remove reload=, or run the job without Spark"}});
+    if (std::ranges::any_of(job_.stages, is_temporal_filter))
+      return make_error(ErrorId::kNotInSpark, "Spark cannot run a filter with now()",
+                        {{"next", "write the time into the job, or run it without Spark"}});
     RS_RETURN_IF_ERROR(read_lookup_tables(&context_.files, &job_, {read_database_rows}));
     recognize_operators(&job_, &context_.files);
     RS_ASSIGN_OR_RETURN(frames, look_at_sources());

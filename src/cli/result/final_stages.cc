@@ -10,6 +10,7 @@
 #include "engine/chunk_router.h"
 #include "engine/stateful_operator.h"
 #include "format/text/scan.h"
+#include "plan/bind/changes.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
 #include "plan/syntax/spelling.h"
@@ -69,7 +70,7 @@ StatusOr<std::string> run_task_in_place(const TaskSpec& task, std::string_view l
 bool can_be_final_stage(const StageSpec& stage) {
   using enum VerbType;
   const VerbDescriptor* verb = verb_of_stage(stage);
-  if (verb == nullptr || is_reloading_lookup(stage)) return false;
+  if (verb == nullptr || is_reloading_lookup(stage) || is_temporal_filter(stage)) return false;
   if (verb->type == kProject) return verb->plan_rows != nullptr;
   return verb->type == kFilter || verb->type == kLookup || verb->type == kKey || verb->type == kTop;
 }

@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "base/check.h"
 #include "operators/table/read_time.h"
+#include "rows/time/pinned_zone.h"
 
 namespace rs {
 using FormatKind = rows::InputFormat::Kind;
@@ -25,6 +26,9 @@ bool RowBuilder::is_csv() const {
 }
 
 void RowBuilder::add_step(rows::Step step) {
+  if (auto* const filter = std::get_if<rows::Filter>(&step); filter != nullptr && weight_)
+    rows::pin_zones(&filter->condition);
+  if (auto* const each = std::get_if<rows::Compute>(&step); each != nullptr && weight_) rows::pin_zones(&each->value);
   program_.steps.push_back(std::move(step));
   has_work_ = true;
 }

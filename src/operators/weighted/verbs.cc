@@ -29,6 +29,7 @@ bool is_valid_spec(const WeightedStats& spec) {
   return std::ranges::all_of(spec.stats.aggregations, can_delete);
 }
 bool is_valid_spec(const WeightedOver& spec) { return over::is_valid(spec.over); }
+bool is_valid_spec(const TemporalFilter& spec) { return !spec.input.messages; }
 bool is_valid_spec(const auto&) { return true; }
 
 // The common base, by which a graph is known to have such verbs.
@@ -86,6 +87,12 @@ std::vector<rows::Slot> used_slots(const UpsertsToWeights& spec) {
   return with_slot(slots_of_input(spec.input), spec.window_end);
 }
 
+std::vector<rows::Slot> used_slots(const TemporalFilter& spec) {
+  std::vector<rows::Slot> slots = slots_of_input(spec.input);
+  for (const TimeLimit& limit : spec.limits) slots.push_back(limit.slot);
+  return slots;
+}
+
 std::vector<rows::Slot> used_slots(const WeightedJoinInput& spec) {
   std::vector<rows::Slot> slots = spec.input.keys;
   slots.insert(slots.end(), spec.input.carried.begin(), spec.input.carried.end());
@@ -103,6 +110,7 @@ template VerbPtr weighted_verb(WeightedJoinInput);
 template VerbPtr weighted_verb(UpsertsToWeights);
 template VerbPtr weighted_verb(WeightsToUpserts);
 template VerbPtr weighted_verb(FinalRows);
+template VerbPtr weighted_verb(TemporalFilter);
 
 bool has_row_without_input(const Verb& verb) {
   const auto* const total = options_of<WeightedStats>(verb);
@@ -124,6 +132,6 @@ OperatorDescriptor describe_weighted() {
   return {.decoders = {decoder_of<WeightedVerb<WeightedStats>>(), decoder_of<WeightedVerb<WeightedTop>>(),
                        decoder_of<WeightedVerb<WeightedOver>>(), decoder_of<WeightedVerb<WeightedJoinInput>>(),
                        decoder_of<WeightedVerb<UpsertsToWeights>>(), decoder_of<WeightedVerb<WeightsToUpserts>>(),
-                       decoder_of<WeightedVerb<FinalRows>>()}};
+                       decoder_of<WeightedVerb<FinalRows>>(), decoder_of<WeightedVerb<TemporalFilter>>()}};
 }
 }  // namespace rs

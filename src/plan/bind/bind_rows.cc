@@ -26,6 +26,7 @@
 #include "connectors/changes.h"
 #include "operators/branch/union.h"
 #include "operators/stats/plan.h"
+#include "operators/weighted/temporal_filter.h"
 #include "operators/where/where.h"
 #include "plan/bind/bind_sink.h"
 #include "plan/bind/changes.h"
@@ -353,7 +354,7 @@ class RowBinder {
   }
 
   bool works_on_rows(const StageSpec& stage, const VerbDescriptor& verb) const {
-    if (is_new_stage(stage)) return true;
+    if (is_new_stage(stage) || is_temporal_filter(stage)) return true;
     if (verb.use_of_rows(stage.argv) == RowUse::kNever) return false;
     if (builder().weight() || (plan_.stage(index_).wants_weights && verb.type != VerbType::kDistinct)) return true;
     if (job_.revision >= kTimeRevision && verb.type == VerbType::kFilter && tests_addresses(stage.argv)) return true;
@@ -477,7 +478,21 @@ class RowBinder {
                                                plan_.input_of(node()).deleted_at.empty() &&
                                                reaches_replacing_rows(plan_, node())};
     if (verb.type == VerbType::kOver) return plan_over(call_of(stage), lacks_end(), &builder());
+    if (allows_weights() && is_temporal_filter(stage)) return plan_filter_with_now(stage);
     return verb.plan_rows(call_of(stage), &builder());
+  }
+
+  // In a finite job, now() is the first whole second after its first start, so no existing row is from the future.
+  StatusOr<VerbPtr> plan_filter_with_now(const StageSpec& stage) {
+    if (emits_changes(node())) {
+      node().keeps_tasks = false;
+      return weighted::plan_temporal_filter(stage.arguments, &builder());
+    }
+    if (job_.unbounded())
+      return make_error(ErrorId::kNeedsRetractions, "now() cannot filter a finite input of a live job",
+                        {{"next", "move the condition after the join, or follow that input with tail:"}});
+    RS_RETURN_IF_ERROR(weighted::plan_filter_at(job_.source.dates.first_start + 1, stage.arguments, &builder()));
+    return VerbPtr();
   }
 
   Status row_verb(const StageSpec& stage, const VerbDescriptor& verb) {
@@ -485,6 +500,7 @@ class RowBinder {
       return make_error(ErrorId::kVerbUse,
                         "a job under the rules of an older version lacks the verb `" + stage.argv[0] + "`",
                         {{"next", "start a new job, on a cluster after upgrading all nodes"}});
+    if (builder().weight()) RS_RETURN_IF_ERROR(check_zones_are_constant(stage));
     restore_keys();
     if (is_lookup(stage) && !stage.table) {
       read_unknown();

@@ -12,7 +12,9 @@
 #include "operators/reshape/reshape.h"
 #include "operators/stats/plan.h"
 #include "operators/weighted/plan.h"
+#include "operators/weighted/temporal_filter.h"
 #include "plan/syntax/spelling.h"
+#include "rows/expr/lexer.h"
 
 namespace rs {
 namespace {
@@ -73,6 +75,23 @@ bool contains_names(const std::vector<std::string>& all, const std::vector<std::
 }
 }  // namespace
 
+bool is_temporal_filter(const StageSpec& stage) {
+  return stage.type() == VerbType::kFilter && weighted::calls_now(stage.arguments);
+}
+
+Status check_zones_are_constant(const StageSpec& stage) {
+  using Kind = rows::Lexeme::Kind;
+  const auto after = [&](const rows::Lexeme& token) { return rows::next_lexeme(stage.arguments, token.end); };
+  for (rows::Lexeme token = after({}); token.kind != Kind::kEnd; token = after(token)) {
+    const rows::Lexeme next = after(token);
+    const bool is_call = (token.keyword == "timezone" || token.keyword == "to_utc") && next.keyword == "(";
+    if ((is_call || (token.keyword == "time" && next.keyword == "zone")) && after(next).kind != Kind::kText)
+      return weighted::refuse_changes("a time zone from a column", "its rules may change before a row is deleted",
+                                      "name each zone: case when ... then timezone('Europe/Oslo', t) ... end");
+  }
+  return Ok();
+}
+
 bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan, const LogicalNode& node,
                                      bool follows_expiry) {
   const bool has_changing_source = has_changes(job.source) || std::ranges::any_of(job.joined, has_changes);
@@ -85,7 +104,8 @@ bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan
     if (takes_replacing_rows(later.stage)) return false;
     const VerbType type = later.stage.type().value();
     if (type == kAggregate) return !has_ordered_aggregate(later.stage.arguments);
-    if (type == kWindow || type == kTop || type == kJoin || type == kOver) return true;
+    if (type == kWindow || type == kTop || type == kJoin || type == kOver || is_temporal_filter(later.stage))
+      return true;
     if ((type == kDedup && has_within_clause(later.stage.arguments)) || (type == kUnion && has_changing_source))
       return true;
     *can_vanish |= type == kFilter;

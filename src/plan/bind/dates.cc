@@ -34,7 +34,7 @@ InputDates dates_at_first_start(const SourceSpec& source, std::span<const InputF
     for (const InputFile& file : files)
       dates.files.push_back(source.on_cluster() ? date_of_upload(file.path) : date_of_file(file.at_start));
   }
-  if (dates.files.empty()) dates.first_start = wall_ns / kSecond;
+  dates.first_start = wall_ns / kSecond;
   return dates;
 }
 
@@ -49,7 +49,7 @@ std::string upload_date_suffix(const io::FileStat& file) {
 
 rows::YearHint year_hint_of(const InputDates& dates) {
   rows::YearHint hint{.follows_arrival = dates.files.empty()};
-  hint.add_date(dates.first_start * rows::kSecondMicros);
+  if (dates.files.empty()) hint.add_date(dates.first_start * rows::kSecondMicros);
   for (const int64_t date : dates.files) hint.add_date(date * rows::kSecondMicros);
   return hint;
 }

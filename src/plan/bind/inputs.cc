@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "plan/bind/changes.h"
 #include "plan/bind/lookup_tables.h"
 
 namespace rs {
@@ -104,7 +105,8 @@ bool needs_changes_revision(const JobSpec& job) {
     return source.settings.contains("changes") || source.connector().gives_rows;
   };
   const auto has_new_option = [](const StageSpec& stage) {
-    return stage.kind == StageSpec::Kind::kVerb && stage.text.find(" late=update") != std::string::npos;
+    return stage.kind == StageSpec::Kind::kVerb &&
+           (stage.text.find(" late=update") != std::string::npos || is_temporal_filter(stage));
   };
   return is_new(job.source) || std::ranges::any_of(job.joined, is_new) ||
          std::ranges::any_of(job.stages, has_new_option) || std::ranges::any_of(job.stages, is_reloading_lookup) ||

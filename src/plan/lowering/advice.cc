@@ -3,12 +3,38 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/registry.h"
 #include "plan/syntax/spelling.h"
+#include "rows/expr/syntax.h"
 
 namespace rs {
+namespace {
+constexpr std::string_view kColumnOfCounts = "count";
+
+// A result passes for good if the condition reads only its key, or is a lower limit of a count of appended rows.
+bool keeps_passing(const StageSpec& filter, const Edge& input) {
+  std::string condition = filter.arguments;
+  if (condition.empty()) {  // In the short form, what follows the sign is a constant, which need not have quotes.
+    const std::string words = absl::StrJoin(filter.argv.begin() + 1, filter.argv.end(), " ");
+    const size_t sign = words.find_first_of("=!<>~");
+    if (sign == words.npos || !verb_of_stage(filter)->compares) return true;
+    condition = words.substr(0, sign) + (words[sign] == '>' ? " > 0" : " = 0");
+  }
+  const StatusOr<rows::Syntax> tree = rows::parse_expression(condition);
+  if (!tree.ok()) return true;
+  const auto is_key = [&](const rows::Syntax* column) {
+    return input.unique_key && std::ranges::count(*input.unique_key, column->text) > 0;
+  };
+  const std::vector<const rows::Syntax*> columns = rows::columns_in(*tree);
+  if (!columns.empty() && std::ranges::all_of(columns, is_key)) return true;
+  return (tree->text == ">" || tree->text == ">=") && tree->kind == rows::Syntax::Kind::kCall &&
+         tree->arguments[0].text == kColumnOfCounts && tree->arguments[1].kind == rows::Syntax::Kind::kLiteral;
+}
+}  // namespace
+
 const char* bounded_input_advice(const JobSpec& job) {
   RS_CHECK(job.unbounded(), "only an unbounded source needs this advice");
   const SourceSpec& source =
@@ -54,6 +80,20 @@ Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan) {
     }
   }
   return Ok();
+}
+
+void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* notes) {
+  const auto keeps_rows = [](const LogicalNode& later, size_t, bool*) -> std::optional<bool> {
+    if (!later.is_sink()) return later.is_stateless() ? std::nullopt : std::optional(false);
+    return !later.sink.settings.contains("changes") && !later.sink.connector().takes_rows;
+  };
+  for (const LogicalNode& node : plan.nodes) {
+    if (!node.is_stateless() || node.stage.type() != VerbType::kFilter) continue;
+    const Edge& input = plan.input_of(node);
+    if (input.only_appends() || keeps_passing(node.stage, input) || !plan.on_any_path(node, keeps_rows)) continue;
+    notes->push_back(absl::StrCat("a result of `", input.updated_at, "` stays in the output even if it later fails `",
+                                  node.stage.text, "`; to take it back, add changes=weights after the sink"));
+  }
 }
 
 const char* final_result_advice(const JobSpec& job) {

@@ -11,9 +11,11 @@ namespace rs {
 const char* bounded_input_advice(const JobSpec& job);  // How to turn its unbounded source into one that ends.
 const char* final_result_advice(const JobSpec& job);   // How to get final values instead of changes.
 std::string needs_end(const JobSpec& job, const std::string& verb);
-// The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
 // Refuses a job in which rows that replace earlier ones have lost their weights before they meet weighted ones.
 Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan);
+// Warns of each `where` after which a sink that cannot delete rows may keep a result that no longer passes.
+void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* notes);
+// The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
 Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage);
 // What may have been meant if this program does not exist, or nothing. The parser cannot know which programs there are,
 // so a mistyped verb or a bare path is noticed only at the start.

@@ -18,7 +18,7 @@
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/sort/sort.h"
-#include "operators/weighted/specs.h"
+#include "operators/weighted/temporal_filter.h"
 #include "operators/words/words.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/effects.h"
@@ -76,6 +76,7 @@ class Planner {
     plan_.outputs = std::move(logical_.outputs);
     if (job_.describes_outputs) plan_.outputs.resize(job_.stages.size() + 1);
     RS_RETURN_IF_ERROR(check_weights_are_kept(job_, logical_));
+    if (!is_classic()) warn_of_stale_results(logical_, &plan_.notes);
     RS_RETURN_IF_ERROR(start_inputs());
     place_output(0);
     for (index_ = 0; index_ < job_.stages.size(); ++index_) RS_RETURN_IF_ERROR(lower_stage());
@@ -548,7 +549,8 @@ class Planner {
                         {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(job_), live)}});
     }
     if (ends_early) report_ends_of_inputs();
-    if (weighted::has_row_without_input(*spec)) tick_every(kTimerTickNs);
+    if (weighted::has_row_without_input(*spec) || options_of<weighted::TemporalFilter>(*spec) != nullptr)
+      tick_every(kTimerTickNs);
     const bool serves_join = !traits.passes_rows && may_end_for_join();
     const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0) : spec;
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 0,

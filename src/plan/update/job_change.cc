@@ -21,11 +21,13 @@
 #include "operators/sort/sort_verb.h"
 #include "operators/stats/specs.h"
 #include "operators/weighted/specs.h"
+#include "operators/window/timed_spec.h"
 #include "plan/bind/inputs.h"
 #include "plan/update/continued_clocks.h"
 #include "plan/update/held_rows.h"
 #include "plan/update/lineage.h"
 #include "plan/update/time_change.h"
+#include "rows/time/pinned_zone.h"
 
 namespace rs {
 namespace {
@@ -442,14 +444,33 @@ void list_stages(const Stages& before, const Stages& after, const Matches& match
   }
 }
 
+std::set<std::string> pinned_zones(const Graph& graph) {
+  std::set<std::string> zones;
+  const auto add = [&zones](const OperatorSpecPtr& spec) {
+    const rows::Program* const program = spec ? spec->row_input().program : nullptr;
+    for (const rows::Step& step : program != nullptr ? std::span(program->steps) : std::span<const rows::Step>())
+      if (const rows::Expression* const value = rows::expression_of(step)) rows::add_pinned_zones(*value, &zones);
+  };
+  for (const TaskSpec& task : graph.tasks) {
+    for (const uint32_t chain : chain_numbers(task)) std::ranges::for_each(chain_of(task, chain), add);
+    for (const OutputSpec& output : task.outputs) add(output.combine);
+    if (const auto* timed = task.fold ? options_of<TimedSpec>(*task.fold) : nullptr)
+      zones.insert(write_fields(rows::Zone(timed->timing.windows.zone)));
+  }
+  return zones;
+}
+
 // R3: a deletion must be computed as its insertion was.
 Status check_same_stages(const ComparedJob& before, const Stages& old_stages, const ComparedJob& after,
                          const Stages& new_stages) {
   const auto is_same = [](const Stage& old, const Stage& stage) {
     return old.group == stage.group && old.identity->argv == stage.identity->argv;
   };
-  if (before.identity.branches == after.identity.branches && std::ranges::equal(old_stages, new_stages, is_same))
-    return Ok();
+  if (before.identity.branches == after.identity.branches && std::ranges::equal(old_stages, new_stages, is_same)) {
+    if (pinned_zones(before.graph) == pinned_zones(after.graph)) return Ok();
+    return update_refused(
+        "the rules of a time zone have changed since the job began, and a deletion must repeat its insertion");
+  }
   return update_refused(
       "the stages and tables of a job whose rows can be deleted cannot change, because a deletion must repeat its "
       "insertion");
@@ -495,7 +516,9 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   RS_RETURN_IF_ERROR(check_same_ends(before.identity, after.identity));
   RS_CHECK(before.graph.sources == after.graph.sources, "the source tasks keep their logs");
   const Stages old_stages = stages_of(before), new_stages = stages_of(after);
-  const bool has_weights = weighted::has_weighted_verb(before.graph) || weighted::has_weighted_verb(after.graph);
+  const auto reads_weights = [](const std::string& source) { return source.find(" changes=weights") != source.npos; };
+  const bool has_weights = weighted::has_weighted_verb(before.graph) || weighted::has_weighted_verb(after.graph) ||
+                           std::ranges::any_of(before.identity.sources, reads_weights);
   if (has_weights) RS_RETURN_IF_ERROR(check_same_stages(before, old_stages, after, new_stages));
   JobChange change{.stages = match_stages(old_stages, new_stages)};
   RS_RETURN_IF_ERROR(check_state_is_kept(old_stages, new_stages, change.stages, after.identity));

@@ -37,6 +37,9 @@ bool compares_values(std::string_view function) {
 }
 
 Status unrepeatable_error(const Syntax& tree) {
+  if (tree.text == "now")
+    return expression_error(tree.at, "now() is allowed only in a filter, because a replay must compute the same values",
+                            "compare it with a time, as in: where ts > now() - interval 1 hour");
   const bool is_random = tree.text.find("rand") != std::string::npos || tree.text == "uuid";
   return expression_error(
       tree.at, "`" + tree.text + "` is not available, because a replay after a crash must compute the same values",

@@ -6,6 +6,7 @@
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/settings.h"
+#include "rows/time/pinned_zone.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 #include "rows/value/times.h"
@@ -185,8 +186,10 @@ Value name_of_month(Operands& in) { return Value::of_text(month_name(day_of(in.i
 template <bool kToLocal>
 struct ShiftZone {
   bool compile(Operands& in) {
+    const size_t sign = in.text(0).find(kPinnedZoneSign);
+    if (sign != std::string_view::npos) pinned = read_pinned_zone(in.text(0).substr(sign + 1));
+    const std::string name(in.text(0).substr(0, pinned ? sign : std::string_view::npos));
     // Abseil would also read any file, and the machine's own zone, which differs between the nodes of a cluster.
-    const std::string name(in.text(0));
     const auto fits = [](char c) {
       return is_ascii_letter(c) || is_ascii_digit(c) || c == '/' || c == '_' || c == '-' || c == '+';
     };
@@ -206,18 +209,23 @@ struct ShiftZone {
   Value operator()(Operands& in) const {
     const int64_t time = in.integer(1);
     if (has_no_year(in[1])) return refuse_no_year(in, 1);  // The offset depends on the year.
+    const int64_t seconds = floor_divide(time, kSecondMicros);
     if (!kToLocal) {
-      const int64_t seconds = floor_divide(time, kSecondMicros);
+      if (const std::optional<int32_t> offset = pinned ? offset_at_wall_time(*pinned, seconds) : std::nullopt)
+        return checked_time(in, 1, time - *offset * kSecondMicros);
       const absl::TimeZone::TimeInfo info = zone.At(absl::CivilSecond(1970) + seconds);
       // A wall time that occurs twice is the later one, and one that is skipped has the offset before the change.
       return checked_time(in, 1, absl::ToUnixMicros(std::max(info.pre, info.post)) + time - seconds * kSecondMicros);
     }
-    const Value local = checked_time(in, 1, time + zone.At(absl::FromUnixMicros(time)).offset * kSecondMicros);
+    std::optional<int32_t> offset = pinned ? offset_at_time(*pinned, seconds) : std::nullopt;
+    if (!offset) offset = zone.At(absl::FromUnixMicros(time)).offset;
+    const Value local = checked_time(in, 1, time + *offset * kSecondMicros);
     if (local.is_null()) return local;
     return local.spelled(in.arena()->commit(print_time(local.integer, in.arena()->reserve(kMaxTimeText)) - 1));
   }
 
   absl::TimeZone zone;
+  std::optional<Zone> pinned;  // It takes precedence in the years that it covers.
 };
 
 template <DatePart kPart>

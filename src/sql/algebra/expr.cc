@@ -117,6 +117,8 @@ bool uses_only(const Expr& value, const ColumnSet& columns) {
   return std::ranges::all_of(value.arguments, [&](const Expr& argument) { return uses_only(argument, columns); });
 }
 
+bool uses_now(const Expr& value) { return value.is_call("now") || std::ranges::any_of(value.arguments, uses_now); }
+
 size_t size_of(const Expr& value) {
   size_t size = 1;
   for (const Expr& argument : value.arguments) size += size_of(argument);

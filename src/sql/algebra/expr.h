@@ -65,6 +65,7 @@ void add_columns(const Expr& value, ColumnSet* columns);
 ColumnSet columns_of(const Expr& value);
 bool uses_any(const Expr& value, const ColumnSet& columns);
 bool uses_only(const Expr& value, const ColumnSet& columns);
+bool uses_now(const Expr& value);
 size_t size_of(const Expr& value);  // The number of its nodes.
 Expr substituted(Expr value, const Substitution& substitution);
 

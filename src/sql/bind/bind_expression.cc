@@ -129,6 +129,9 @@ Expr Binder::unknown_column(const Syntax& name, Block* block) {
                               return same_name(table, name.path[0].name);
                             });
   const std::string& wanted = name.path[is_qualified].name;
+  if (const std::string lower = absl::AsciiStrToLower(wanted);
+      !name.quoted && !is_qualified && lower.starts_with("current_") && rows::is_unrepeatable(lower))
+    return bind_function(lower, {}, name.at, &builder_);
   const std::string near = nearest_name(wanted, names);
   for (Block* each = block; each != nullptr && (near.empty() || name.quoted || is_qualified); each = each->outer) {
     const auto has_table = [&](const NamedColumn& column) { return same_name(column.table, name.path[0].name); };
@@ -143,8 +146,6 @@ Expr Binder::unknown_column(const Syntax& name, Block* block) {
   next += absl::StrJoin(names.begin(), names.begin() + std::min(names.size(), kNamesShown), ", ");
   if (name.quoted && !names.empty()) next = "put text in single quotes; " + next;
   if (!near.empty() && !same_name(near, wanted)) next = "did you mean " + near + "?";
-  if (rows::is_unrepeatable(absl::AsciiStrToLower(wanted)))
-    bind_function(absl::AsciiStrToLower(wanted), {}, name.at, &builder_);
   builder_.fail(name.at, "there is no column `" + name.text + "`", next);
   return {};
 }

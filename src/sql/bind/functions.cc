@@ -21,7 +21,7 @@ bool is_one_of(const std::string& name, std::initializer_list<std::string_view> 
 
 void check_call(Expr call, PlanBuilder* builder) {
   for (Expr& argument : call.arguments)
-    if (!uses_only(argument, {})) argument = column_expr(0, Type::kAny);
+    if (!uses_only(argument, {}) || uses_now(argument)) argument = column_expr(0, Type::kAny);
   const std::string text = expr_text(call, [](const Expr&) { return "x"; });
   const StatusOr<rows::Syntax> tree = rows::parse_expression(text);
   const rows::Scope scope{.column = [](const rows::Syntax&) { return rows::BoundColumn(); }};
@@ -167,6 +167,11 @@ Expr bind_literal(const Syntax& literal, PlanBuilder* builder) {
 Expr bind_function(std::string name, std::vector<Expr> arguments, uint32_t at, PlanBuilder* builder) {
   if (name == "field")
     builder->fail(at, "`field` is not supported in SQL", "name the field in the source: 'file:a | set x = field(3)'");
+  if ((name == "now" || name == "current_timestamp") && arguments.empty()) {
+    Expr now = call_expr("now", Type::kTimestamp, {});
+    now.at = at;
+    return now;
+  }
   if (name == "mod" && arguments.size() == 2) name = "%";
   if (name == "nvl") name = "coalesce";
   if (name == "to_timestamp" && arguments.size() == 2) {

@@ -53,6 +53,10 @@ void Pipeline::add(const std::string& stage, uint32_t at) {
 
 void Pipeline::filter(const Expr& condition, uint32_t at) {
   const std::string text = spell(condition);
+  if (uses_now(condition) && (builder_->has_live_source || builder_->emits_changes)) {
+    changes = true;
+    times = {};
+  }
   add(text.starts_with('(') ? "where " + text : "where (" + text + ")", at);
 }
 

@@ -32,6 +32,14 @@ Conditions take_within(Conditions* conditions, const ColumnSet& columns) {
   return take_conditions(conditions, [&](const Expr& condition) { return uses_only(condition, columns); });
 }
 
+// The same for an input of a join. In a live job, only live rows can be filtered by now().
+Conditions take_for_input(Conditions* conditions, const Relation& input, bool is_join_live) {
+  const ColumnSet columns = columns_of(input);
+  return take_conditions(conditions, [&](const Expr& condition) {
+    return uses_only(condition, columns) && (input.is_live || !is_join_live || !uses_now(condition));
+  });
+}
+
 // The same for conditions that can be expressed in the input of a relation with these outputs.
 Conditions take_below(Conditions* conditions, const std::vector<Output>& outputs) {
   const Substitution definitions = definitions_of(outputs);
@@ -238,7 +246,7 @@ class FilterPusher {
       flatten(join, &graph);
       return join_graph(std::move(graph), join.at);
     }
-    RelationPtr left = push(join.inputs[0], take_within(&conditions, columns_of(*join.inputs[0])));
+    RelationPtr left = push(join.inputs[0], take_for_input(&conditions, *join.inputs[0], join.is_live));
     return builder_.filter(with_left_input(join, std::move(left)), std::move(conditions));
   }
 
@@ -264,9 +272,10 @@ class FilterPusher {
   }
 
   RelationPtr join_graph(JoinGraph graph, uint32_t at) {
+    const bool is_live = std::ranges::any_of(graph.tables, &Relation::is_live);
     for (RelationPtr& table : graph.tables) {
       const ColumnSet columns = columns_of(*table);
-      Conditions own = take_within(&graph.conditions, columns);
+      Conditions own = take_for_input(&graph.conditions, *table, is_live);
       for (const Expr& condition : graph.conditions)
         if (std::optional<Expr> implied = implied_condition(condition, columns)) own.push_back(*std::move(implied));
       table = push(table, std::move(own));

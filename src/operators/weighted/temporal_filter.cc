@@ -1,0 +1,107 @@
+// Keeps each row until the time of an epoch has passed its upper limit. Since that time never goes back, a row that is
+// too old needs no state, and neither does its deletion.
+//
+// A key is the two limits of a row and its line. Its value is the number of copies. It is due at the lower limit until
+// it has been emitted, and then at the upper one.
+#include "operators/weighted/temporal_filter.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "base/check.h"
+#include "operators/weighted/operators.h"
+#include "operators/weighted/sender.h"
+#include "operators/weighted/weighted_operator.h"
+
+namespace rs::weighted {
+namespace {
+constexpr size_t kLimitBytes = sizeof(int64_t);
+
+class TemporalSender final : public WeightedSender {
+ public:
+  explicit TemporalSender(const TemporalFilter& spec)
+      : WeightedSender(spec.input.program, {}, spec.input.weight), spec_(spec) {}
+
+ private:
+  bool put_row(const rows::RowBatch& batch, uint32_t row, std::string_view* key, std::string*) override {
+    int64_t begin = std::numeric_limits<int64_t>::min(), end = StateStore::kNeverDue;
+    for (const TimeLimit& limit : spec_.limits) {
+      const rows::Value& value = batch.slots[limit.slot][row];
+      if (value.type != rows::Type::kDuration) return false;  // A comparison with null is not true.
+      const int64_t time = std::min(value.integer, StateStore::kNeverDue - 1) + (limit.is_after ? 1 : 0);
+      if (limit.is_end) end = std::min(end, time);
+      if (!limit.is_end) begin = std::max(begin, time);
+    }
+    key_.clear();
+    put_sortable(begin, &key_);
+    put_sortable(end, &key_);
+    *key = key_.append(batch.slots[spec_.input.row][row].text());
+    return begin < end;
+  }
+
+  const TemporalFilter& spec_;
+  std::string key_;
+};
+
+class TemporalOperator final : public WeightedOperator {
+ public:
+  explicit TemporalOperator(const StatefulContext& context)
+      : WeightedOperator(EpochInput::Order::kAny, context), kept_(state_.values(Values::kCurrent)) {}
+
+ private:
+  struct Row {
+    explicit Row(std::string_view key)
+        : begin(read_sortable(key)), end(read_sortable(key.substr(kLimitBytes))), line(key.substr(2 * kLimitBytes)) {}
+    int64_t begin, end;
+    std::string_view line;
+  };
+
+  static int64_t copies_in(std::string_view value) { return value.empty() ? 0 : read_sortable(value); }
+  int64_t now_micros() const { return closed_.time_ns / 1000; }
+
+  // The state is brought to the time of the epoch first, so that a change finds its row as that time has left it.
+  Steps apply_epoch() override {
+    while (const std::optional<StateStore::Entry> due = kept_.take_due(now_micros())) {
+      const Group key(key_.assign(due->key.bytes), due->key.hash);
+      const Row row(key.bytes);
+      const int64_t copies = copies_in(due->value);
+      const bool was_emitted = due->due == row.end, has_ended = row.end <= now_micros();
+      if (was_emitted || !has_ended) emit(row.line, was_emitted ? -copies : copies);
+      store(key, has_ended ? 0 : copies, row.end);
+      co_await pause();
+    }
+    co_await update_groups();
+  }
+
+  Steps update(Group key) override {
+    const int64_t weight = input_.front().weight;
+    input_.pop();
+    RS_CHECK(!input_.is_in(key), "the changes of a key have been summed");
+    const Row row(key.bytes);
+    if (row.end <= now_micros()) co_return;
+    int64_t copies = copies_in(kept_.get(key).value_or(StateStore::Entry()).value);
+    if (__builtin_add_overflow(copies, weight, &copies) || copies < 0) co_return fail_negative_count(row.line);
+    const bool passes = row.begin <= now_micros();
+    if (passes) emit(row.line, weight);
+    store(key, copies, passes ? row.end : row.begin);
+  }
+
+  void store(const Group& key, int64_t copies, int64_t due) {
+    RS_CHECK(copies == 0 || due > now_micros(), "a stored row changes in a later epoch");
+    if (copies == 0) return erase_value(Values::kCurrent, key);
+    value_.clear();
+    put_sortable(copies, &value_);
+    put_value(Values::kCurrent, {key, value_, due});
+  }
+
+  StateStore& kept_;
+  std::string key_, value_;
+};
+}  // namespace
+
+std::unique_ptr<Combiner> make_sender(const TemporalFilter& spec) { return std::make_unique<TemporalSender>(spec); }
+
+std::unique_ptr<StatefulOperator> make_operator(const TemporalFilter&, const StatefulContext& context) {
+  return std::make_unique<TemporalOperator>(context);
+}
+}  // namespace rs::weighted

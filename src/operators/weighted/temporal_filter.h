@@ -1,0 +1,41 @@
+// A `where` that compares a value with now(). In a live job, rows enter and leave its result as time passes.
+#pragma once
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "operators/table/row_builder.h"
+#include "operators/weighted/specs.h"
+
+namespace rs::weighted {
+// The first time at which a row passes, or the first at which it no longer does.
+struct TimeLimit {
+  rows::Slot slot = 0;  // A duration since 1970.
+  bool is_end = false;
+  bool is_after = false;  // The limit is one microsecond after that value.
+};
+
+struct TemporalFilter {
+  static constexpr StoredForm kForm = {.name = "temporal-filter"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  KeyedRows input;
+  std::vector<TimeLimit> limits = {};
+};
+
+template <class Fields>
+void fields_of(TimeLimit& limit, Fields& f) {
+  f(limit.slot, limit.is_end, limit.is_after);
+}
+template <class Fields>
+void fields_of(TemporalFilter& spec, Fields& f) {
+  f(spec.input, spec.limits);
+}
+std::vector<rows::Slot> used_slots(const TemporalFilter& spec);
+
+// False also if the text is no expression.
+bool calls_now(std::string_view condition);
+
+// Both functions require calls_now(condition). In the first, now() is the time of each epoch (E16).
+StatusOr<VerbPtr> plan_temporal_filter(std::string_view condition, RowBuilder* rows);
+Status plan_filter_at(int64_t now_seconds, std::string_view condition, RowBuilder* rows);
+}  // namespace rs::weighted
