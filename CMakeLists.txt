@@ -45,7 +45,8 @@ add_custom_target(commit BYPRODUCTS ${commit_source}
 target_sources(cli PRIVATE ${commit_source})
 rs_module(sim      UNITS /changes/ USES node embedded)
 # These tests simulate long series of faults. They are too slow for the quick tests, so the test sim_sweeps runs them.
-set(sim_sweeps "JobsRun.EachFault*:JobsRun.TheLeaderDiesAndPauses*:FailureRuleTest.Submissions*")
+string(JOIN ":" sim_sweeps JobsRun.EachFault* JobsRun.TheLeaderDiesAndPauses* JobsRun.StormsMeet* ClusterRun.FaultsHappen
+       FailureRuleTest.Submissions* FailureRuleTest.DataFlowsWhile*)
 set_tests_properties(sim_test PROPERTIES ENVIRONMENT GTEST_FILTER=-${sim_sweeps})
 set_tests_properties(meta_test sim_test PROPERTIES COST 1000)  # The longest tests start first.
 

@@ -61,11 +61,13 @@ def eventually(what, holds, patience=PATIENCE_S):
     """Seconds until it held; what `holds` answers last is part of the failure."""
     start = time.monotonic()
     while True:
+        asked = time.monotonic()
         answer = holds()
         if answer is True:
             return time.monotonic() - start
         if time.monotonic() - start > patience:
             raise Failed(f"{what}: not within {patience} s; {answer}")
+        time.sleep(min(time.monotonic() - asked, 0.25))  # A costly question must leave time for the work that it awaits.
         WRITINGS.wait()
 
 
