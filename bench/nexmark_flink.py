@@ -1,15 +1,17 @@
 """Runs the Nexmark queries on Flink SQL, one after another in one JVM, and checks their answers."""
 from __future__ import annotations
 
+import math
 import os
 import shutil
 import subprocess
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 import guard
 from engines import OPENS
-from nexmark_answers import Answers
+from nexmark_answers import Answers, lines_in
 from nexmark_inputs import PARTITIONS
 from nexmark_queries import COLUMNS, GRADES, Query
 from nexmark_runs import Run
@@ -22,7 +24,6 @@ from real_cluster import Failed
 JVM_OPTIONS = ["-Xmx3430m", "-XX:+UseParallelGC", "-XX:NewRatio=3"]
 RECOMMENDED = {
     "taskmanager.memory.managed.size": "2847m",
-    "state.backend.type": "rocksdb",
     "execution.checkpointing.mode": "EXACTLY_ONCE",
     "execution.checkpointing.interval": "180s",
     "execution.checkpointing.incremental": "true",
@@ -50,8 +51,8 @@ CHANGED = {
     "taskmanager.bind-host": "127.0.0.1",
 }
 OPEN_TIES = ("q9", "q18", "q19")  # Only the number of rows is certain.
-# The last window of q12 never closes in Flink, and the output of q19 does not tell deleted rows from others.
-UNCHECKED = ("q12", "q19")
+UNCHECKED = ("q12",)  # Its last window never closes in Flink.
+BACKENDS = {"heap": "hashmap", "RocksDB": "rocksdb"}
 
 
 def install(place: Place) -> str:
@@ -64,19 +65,21 @@ def install(place: Place) -> str:
     return next(built.glob("lib/flink-clients-*.jar")).stem.removeprefix("flink-clients-")
 
 
-def script(query: Query, events: Path, delay: str, output: Path | None) -> str:
-    """Without `output`, the result is discarded."""
+def file_sink(output: Path, has_weights: bool) -> str:
+    return (f"'connector' = 'filesystem', 'path' = '{output}', 'format' = 'buffered-json', "
+            f"'buffered-json.weights' = '{str(has_weights).lower()}'")
+
+
+def script(query: Query, events: Path, delay: str, output: Path) -> str:
     statements = [f"CREATE TABLE {table} ({columns}, ts AS CAST(TO_TIMESTAMP_LTZ(date_time, 3) AS TIMESTAMP(3)), "
                   f"WATERMARK FOR ts AS ts - INTERVAL {delay}) "
                   f"WITH ('connector' = 'filesystem', 'path' = '{events / table}', 'format' = 'json')"
                   for table, columns in COLUMNS.items()]
-    sink = (f"'connector' = 'filesystem', 'path' = '{output}', 'format' = 'buffered-json'" if output
-            else "'connector' = 'blackhole'")
     partitions = "PARTITIONED BY (dt, hm)" if query.name == "q10" else ""
     return ";\n".join([*statements,
                        "CREATE VIEW graded_bids AS SELECT *, date_format(ts, 'yyyy-MM-dd') AS `day`, "
                        f"date_format(ts, 'HH:mm') AS clock, {GRADES} FROM bids",
-                       f"CREATE TABLE results {partitions} WITH ({sink}) AS {query.sql('flink')}"])
+                       f"CREATE TABLE results {partitions} WITH ({file_sink(output, query.changes)}) AS {query.sql('flink')}"])
 
 
 class Flink:
@@ -86,6 +89,7 @@ class Flink:
         self.directory, self.errors = Path(place.path("scratch", "flink")), place.path("flink.errors")
         shutil.rmtree(self.directory, ignore_errors=True)
         self.directory.mkdir(parents=True)
+        self.output = self.directory / "out"
         settings = RECOMMENDED | CHANGED | {"execution.checkpointing.dir": (self.directory / "checkpoints").as_uri(),
                                             "pipeline.global-job-parameters.labels": str(labels)}
         with open(self.errors, "ab") as errors:
@@ -99,28 +103,40 @@ class Flink:
         self.process.kill()
         self.process.communicate()
 
-    def run(self, query: Query, answers: Answers, limit_s: int, is_small: bool) -> Run:
-        """Where RainStorm writes only the final rows of an updating query, Flink's updates are discarded, as in Nexmark.
+    def run(self, query: Query, answers: Answers, backend: str, limit_s: int, is_small: bool) -> Run:
+        """In a small run, such as a warm-up, one reader may get two files before another has started. It therefore has a
+        delay that no row can exceed."""
+        run = self.execute(script(query, answers.events, "'1' DAY" if is_small else "'4' SECONDS", self.output), backend, limit_s)
+        if run.finished and query.name not in UNCHECKED:
+            answers.check(query, self.output, "Flink", only_count=query.name in OPEN_TIES)
+        return run
 
-        A small run, such as a warm-up, writes them, so that they can be checked. One reader may get two of its files before
-        another has started, so it has a delay that no row can exceed."""
+    def execute(self, statements: str, backend: str, limit_s: int) -> Run:
+        """Runs a script that writes to `output`."""
         assert self.process.stdin and self.process.stdout
-        output, path = self.directory / "out", self.directory / "query.sql"
-        writes = is_small or not query.key or query.emits_changes
-        shutil.rmtree(output, ignore_errors=True)
-        path.write_text(script(query, answers.events, "'1' DAY" if is_small else "'4' SECONDS", output if writes else None))
+        shutil.rmtree(self.output, ignore_errors=True)
+        path = self.directory / "query.sql"
+        path.write_text(statements)
         Path(f"/proc/{self.process.pid}/clear_refs").write_text("5")  # Resets the peak of resident memory.
         start, machine, own = time.monotonic(), text_of("/proc/stat"), cpu_seconds(self.process.pid)
-        print(limit_s, path, file=self.process.stdin, flush=True)
+        print(limit_s, BACKENDS[backend], path, file=self.process.stdin, flush=True)
         reply = self.process.stdout.readline().split()
         if not reply:
-            raise Failed(f"{query.name}: Flink ended with code {self.process.wait()}; see {self.errors}")
+            raise Failed(f"Flink ended with code {self.process.wait()}; see {self.errors}")
         own_share = (cpu_seconds(self.process.pid) - own) / (time.monotonic() - start) / (os.cpu_count() or 1)
         others = guard.busy_share(machine, text_of("/proc/stat")) - own_share
         kibibytes = int(first_value(text_of(f"/proc/{self.process.pid}/status"), "VmHWM").split()[0])
-        run = Run(float(reply[1]), kibibytes * 1024 / 1e6, float(reply[2]) / float(reply[1]), reply[0] == "finished", others)
         time.sleep(0.3)  # The job's cluster is shutting down.
-        if run.finished and writes and query.name not in UNCHECKED:
-            answers.check(query, output, "Flink", has_changes=bool(query.key), only_count=query.name in OPEN_TIES)
-        shutil.rmtree(output, ignore_errors=True)
-        return run
+        return Run(float(reply[1]), kibibytes * 1024 / 1e6, float(reply[2]) / float(reply[1]), reply[0] == "finished", others,
+                   lines_in(self.output))
+
+
+def runs_with_better_backend(run: Callable[[str, int], Run], warm_up: Callable[[str], object], backends: list[str], count: int,
+                             limit_s: int) -> tuple[str, list[Run]]:
+    """Tries each backend once, for no longer than the best one so far has taken. Returns the best, and `count` of its runs."""
+    first: dict[str, Run] = {}
+    for backend in backends:
+        warm_up(backend)
+        first[backend] = run(backend, min([limit_s, *(math.ceil(each.seconds) for each in first.values())]))
+    best = min(first, key=lambda backend: (not first[backend].finished, first[backend].seconds))
+    return best, [first[best], *(run(best, limit_s) for _ in range(count - 1))]

@@ -16,23 +16,17 @@ COLUMNS = {
     "bids": "auction BIGINT, bidder BIGINT, price BIGINT, channel STRING, url STRING, date_time BIGINT, extra STRING",
 }
 GRADES = "price < 10000 AS low, price BETWEEN 10000 AND 999999 AS middle, price >= 1000000 AS high"
-# How the work of the two engines compares in a query. Only the first two kinds count towards a mean.
-STATELESS, STATEFUL = "equal, stateless", "equal"
-FINITE = "finite input"  # RainStorm relies on the end of the input, while Flink streams.
-REWRITTEN = "rewritten"  # The job has a cheaper plan than Nexmark's SQL.
+VERBS, SQL, LIVE = "verbs", "SQL", "SQL on live input"
 
 
 @dataclass(frozen=True)
 class Query:
     name: str
     title: str
-    work: str
-    key: str = ""  # If the result is updated as events arrive, the columns that identify one of its rows.
-    in_sql: bool = False  # RainStorm runs the example in SQL instead of the one in verbs.
-
-    @property
-    def has_equal_work(self) -> bool:
-        return self.work in (STATELESS, STATEFUL)
+    is_stateless: bool = False
+    key: str = ""  # If the example in verbs writes updates, the columns that identify one of its rows.
+    form: str = VERBS  # How RainStorm runs it.
+    has_peer: bool = True  # Flink can run it.
 
     @property
     def script(self) -> Path:
@@ -40,20 +34,22 @@ class Query:
 
     @property
     def sql_script(self) -> Path:
-        """It exists if the query only appends."""
         return self.script.with_suffix(".sql")
+
+    @property
+    def changes(self) -> bool:
+        """Whether its result changes on live input. In SQL, each row of the output then has a weight."""
+        return "changes=weights" in self.sql_script.read_text()
 
     @property
     def arguments(self) -> list[str]:
         """The options of the example, followed by its job."""
-        if self.in_sql:
+        if self.form == SQL:
             return [str(self.sql_script)]
+        if self.form == LIVE:
+            return [re.sub(r"'(\w+/\*\.jsonl)'", r"'json:tail:\1 until=idle'", self.sql_script.read_text())]
         words = shlex.split(self.script.read_text(), comments=True)
         return words[words.index("$@") + 1:]
-
-    @property
-    def emits_changes(self) -> bool:
-        return "--emit" in self.arguments
 
     def sql(self, engine: str) -> str:
         text = Path(ROOT, "bench", "peers", "nexmark.sql").read_text()
@@ -62,26 +58,27 @@ class Query:
 
 
 QUERIES = {query.name: query for query in (
-    Query("q0", "pass-through", STATELESS),
-    Query("q1", "currency conversion", STATELESS),
-    Query("q2", "selection", STATELESS),
-    Query("q3", "local sellers", FINITE),
-    Query("q4", "average price by category", FINITE, "category"),
-    Query("q5", "hot items", REWRITTEN),
-    Query("q7", "highest bid", REWRITTEN),
-    Query("q8", "new sellers", STATEFUL),
-    Query("q9", "winning bids", FINITE, "id"),
-    Query("q10", "archive", STATELESS),
-    Query("q11", "sessions", STATEFUL),
-    Query("q12", "processing time", STATEFUL),
-    Query("q13", "enrichment", STATELESS),
-    Query("q14", "calculation", STATELESS),
-    Query("q15", "daily report", STATEFUL, "day"),
-    Query("q16", "channel report", STATEFUL, "channel, day"),
-    Query("q17", "auction report", STATEFUL, "auction, day"),
-    Query("q18", "last bid", FINITE, "bidder, auction"),
-    Query("q19", "top ten", FINITE, "auction, bidder, price, date_time, extra"),
-    Query("q20", "expanded bids", FINITE),
-    Query("q21", "channel ids", STATELESS),
-    Query("q22", "directories", STATELESS),
+    Query("q0", "pass-through", is_stateless=True),
+    Query("q1", "currency conversion", is_stateless=True),
+    Query("q2", "selection", is_stateless=True),
+    Query("q3", "local sellers"),
+    Query("q4", "average price by category"),
+    Query("q5", "hot items"),
+    Query("q6", "average price by seller", has_peer=False),
+    Query("q7", "highest bid"),
+    Query("q8", "new sellers"),
+    Query("q9", "winning bids"),
+    Query("q10", "archive", is_stateless=True),
+    Query("q11", "sessions"),
+    Query("q12", "processing time"),
+    Query("q13", "enrichment", is_stateless=True),
+    Query("q14", "calculation", is_stateless=True),
+    Query("q15", "daily report", key="day"),
+    Query("q16", "channel report", key="channel, day"),
+    Query("q17", "auction report", key="auction, day"),
+    Query("q18", "last bid"),
+    Query("q19", "top ten"),
+    Query("q20", "expanded bids"),
+    Query("q21", "channel ids", is_stateless=True),
+    Query("q22", "directories", is_stateless=True),
 )}

@@ -5,7 +5,7 @@ import math
 from dataclasses import dataclass
 from statistics import geometric_mean, median
 
-from nexmark_queries import QUERIES, STATELESS
+from nexmark_queries import QUERIES
 from nexmark_runs import Run
 from plots import paired_bars
 from report import number, spread, table
@@ -35,10 +35,10 @@ def ratio_of(samples: Samples, query: str) -> Ratio:
     return Ratio(flink / ours, f"{query}: Flink, cancelled [s]" in samples)
 
 
-def equal_work(samples: Samples) -> dict[str, Ratio]:
-    """Returns the ratios of the measured queries in which both engines do the same work."""
+def ratios_of(samples: Samples) -> dict[str, Ratio]:
+    """Returns the ratios of the queries that both engines have run."""
     return {name: ratio_of(samples, name) for name, query in QUERIES.items()
-            if query.has_equal_work and f"{name}: RainStorm [s]" in samples}
+            if query.has_peer and f"{name}: RainStorm [s]" in samples}
 
 
 def mean_of(ratios: list[Ratio]) -> Ratio:
@@ -54,7 +54,8 @@ class Race:
     """One query on both engines."""
     name: str
     ours: list[Run]
-    flink: list[Run]
+    backend: str
+    flink: list[Run]  # It is empty if Flink cannot run the query.
 
     @property
     def is_bound(self) -> bool:
@@ -63,10 +64,11 @@ class Race:
 
     def samples(self) -> Samples:
         flink = "Flink, cancelled" if self.is_bound else "Flink"
-        return {f"{self.name}: RainStorm [s]": [run.seconds for run in self.ours],
-                f"{self.name}: RainStorm [MB]": [run.megabytes for run in self.ours],
-                f"{self.name}: {flink} [s]": [run.seconds for run in self.flink],
-                f"{self.name}: {flink} [MB]": [run.megabytes for run in self.flink]}
+        found = {f"{self.name}: RainStorm [s]": [run.seconds for run in self.ours],
+                 f"{self.name}: RainStorm [MB]": [run.megabytes for run in self.ours],
+                 f"{self.name}: {flink} [s]": [run.seconds for run in self.flink],
+                 f"{self.name}: {flink} [MB]": [run.megabytes for run in self.flink]}
+        return {name: values for name, values in found.items() if values}
 
 
 def rates(runs: list[Run], events: int) -> str:
@@ -75,18 +77,25 @@ def rates(runs: list[Run], events: int) -> str:
 
 
 def comparison(races: list[Race], events: int) -> str:
-    return table(["query", "work", "RainStorm, M events/s", "Flink, M events/s", "ratio", "RainStorm, MB", "Flink, MB",
-                  "Flink, cores"],
-                 [[f"{race.name} {QUERIES[race.name].title}", QUERIES[race.name].work, rates(race.ours, events),
-                   rates(race.flink, events), ratio_of(race.samples(), race.name).text("> "), number(peak(race.ours)),
-                   number(peak(race.flink)), f"{median(run.cores for run in race.flink):.1f}"] for race in races])
+    def row(race: Race) -> list[str]:
+        query = QUERIES[race.name]
+        ours = [rates(race.ours, events), number(peak(race.ours))]
+        flink = [rates(race.flink, events), number(peak(race.flink))] if race.flink else ["refused", ""]
+        lines = " and ".join(number(median(run.lines for run in runs) / 1e3) for runs in (race.ours, race.flink) if runs)
+        return [f"{race.name} {query.title}", ours[0], flink[0],
+                ratio_of(race.samples(), race.name).text("> ") if race.flink else "", "" if query.is_stateless else race.backend,
+                ours[1], flink[1], lines if query.changes else ""]
+
+    return table(["query", "RainStorm, M events/s", "Flink, M events/s", "ratio", "Flink's state", "RainStorm, MB", "Flink, MB",
+                  "thousands of changes that they write"], [row(race) for race in races])
 
 
 def means(samples: Samples) -> str:
-    """Returns the table of the geometric means, which leave out the queries with unequal work."""
-    equal = equal_work(samples)
-    groups = {"equal work": equal, "the stateless ones among them": {name: ratio for name, ratio in equal.items()
-                                                                     if QUERIES[name].work == STATELESS}}
+    """Returns the table of the geometric means."""
+    found = ratios_of(samples)
+    groups = {"all": found,
+              "stateless": {name: ratio for name, ratio in found.items() if QUERIES[name].is_stateless},
+              "with results that change": {name: ratio for name, ratio in found.items() if QUERIES[name].changes}}
     rows = []
     for title, ratios in groups.items():
         if ordered := sorted(ratios, key=lambda name: ratios[name].value):
@@ -96,10 +105,10 @@ def means(samples: Samples) -> str:
 
 
 def plot(samples: Samples, events: int) -> str:
-    """Draws the queries with equal work, of which the samples must have at least one."""
-    ratios = equal_work(samples)
+    """Draws the queries that both engines have run, of which the samples must have at least one."""
+    ratios = ratios_of(samples)
     rows = [(f"{name} {QUERIES[name].title}", *median_seconds(samples, name), f"{ratio.text('> ')} ×")
             for name, ratio in ratios.items()]
-    return paired_bars(f"Nexmark's {len(rows)} queries with equal work: geometric mean {mean_of(list(ratios.values())).text()} ×",
-                       f"seconds for {events / 1e6:g} million events, exactly once (>: Flink was cancelled)",
-                       ("RainStorm", "Flink SQL"), rows)
+    mean = mean_of(list(ratios.values()))
+    return paired_bars(f"Nexmark in SQL on live input, {len(rows)} queries: geometric mean {mean.text()} ×",
+                       f"seconds for {events / 1e6:g} million events, exactly once", ("RainStorm", "Flink SQL"), rows)

@@ -11,7 +11,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from nexmark_answers import Answers
+from nexmark_answers import Answers, lines_in
 from nexmark_queries import COLUMNS, Query
 from place import ROOT
 from job_faults import read_if_there
@@ -29,6 +29,7 @@ class Run:
     cores: float = 0       # CPU time divided by `seconds`; not measured on a cluster.
     finished: bool = True  # If not, the job was cancelled after `seconds`.
     others: float = 0      # The share of the machine that other work used meanwhile; measured only for Flink.
+    lines: int = 0         # Of the output.
 
 
 def children_cpu_seconds() -> float:
@@ -49,9 +50,11 @@ def run_in_process(binary: str, query: Query, answers: Answers, directory: Path,
     seconds, cpu = time.monotonic() - start, children_cpu_seconds() - cpu_at_start
     check(done.returncode == 0, f"{query.name}: {done.stderr.partition('Traceback')[0]}")
     output = directory / query.name
-    answers.check(query, output if output.exists() else output.with_suffix(".jsonl"), "RainStorm", query.emits_changes)
+    output = output if output.exists() else output.with_suffix(".jsonl")
+    answers.check(query, output, "RainStorm")
+    lines = lines_in(output)
     shutil.rmtree(directory)
-    return Run(seconds, int(done.stdout) * 1024 / 1e6, cpu / seconds)
+    return Run(seconds, int(done.stdout) * 1024 / 1e6, cpu / seconds, lines=lines)
 
 
 def resident_megabytes(pid: int) -> float:
@@ -67,7 +70,7 @@ def upload(cluster: Cluster, events: Path) -> None:
 
 
 def run_on_cluster(cluster: Cluster, query: Query, answers: Answers, directory: Path, options: list[str]) -> Run:
-    """Submits the example with the uploaded events as its input, and a directory of HyDFS as its output."""
+    """Submits the example in verbs with the uploaded events as its input, and a directory of HyDFS as its output."""
     *flags, job = query.arguments
     job = re.sub(r"json:(\w+)/\*\.jsonl", r"json:hydfs:\1/", job)
     job = re.sub(rf"> json:{query.name}(\.jsonl|/)", "> json:hydfs:out/", job)
@@ -87,6 +90,6 @@ def run_on_cluster(cluster: Cluster, query: Query, answers: Answers, directory: 
         cluster.run("fs", "get", "-q", name, str(directory / name))
         cluster.run("fs", "rm", "-q", name)
     cluster.run("jobs", "rm", query.name)
-    answers.check(query, directory, "RainStorm", query.emits_changes)
+    answers.check(query, directory, "RainStorm")
     shutil.rmtree(directory, ignore_errors=True)
     return Run(seconds, megabytes)

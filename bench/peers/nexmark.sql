@@ -48,6 +48,15 @@ SELECT auction, bids
 FROM counts JOIN records
   ON counts.window_start = records.window_start AND counts.window_end = records.window_end AND bids >= most
 
+-- q6
+WITH sales AS (SELECT * FROM (SELECT id, seller, price, bids.date_time AS sold,
+                                     row_number() OVER (PARTITION BY id ORDER BY price DESC, bids.date_time) AS place
+                              FROM (SELECT id, seller, date_time, expires FROM auctions) AS auctions
+                              JOIN bids ON id = auction AND bids.date_time BETWEEN auctions.date_time AND expires)
+               WHERE place = 1)
+SELECT seller, cast(floor(avg(price) OVER (PARTITION BY seller ORDER BY sold, id ROWS BETWEEN 10 PRECEDING AND CURRENT ROW)) AS BIGINT) AS average
+FROM sales
+
 -- q7 duckdb
 SELECT auction, price, bidder, date_time, extra
 FROM bids SEMI JOIN (SELECT date_time // 10000 AS period, max(price) AS highest FROM bids GROUP BY period)

@@ -190,8 +190,9 @@ def check_the_recipe_that_follows_a_log(site: Testbed) -> None:
 
 
 def check_nexmark(site: Testbed) -> None:
-    assert set(QUERIES) == {path.stem for path in (ROOT / "examples/nexmark").glob("q*.sh")}
-    report(nexmark(site, list(QUERIES)))
+    names = [name for name, query in QUERIES.items() if query.script.exists()]
+    assert set(names) == {path.stem for path in (ROOT / "examples/nexmark").glob("q*.sh")}
+    report(nexmark(site, names))
 
 
 def ancestors(pid: int) -> Iterator[int]:

@@ -21,9 +21,9 @@ import org.apache.flink.table.functions.ScalarFunction;
 /**
  * Runs one SQL script after another in the same JVM. The arguments are Flink's settings, as NAME=VALUE.
  *
- * <p>Each line of input has a time limit in seconds and the path of a script, whose last statement starts a job. The
- * answer is a line with "finished" or "cancelled", the job's seconds, and the CPU seconds of this process in that time.
- * Planning the query and starting the cluster are not counted.
+ * <p>Each line of input has a time limit in seconds, a state backend, and the path of a script, whose last statement
+ * starts a job. The answer is a line with "finished" or "cancelled", the job's seconds, and the CPU seconds of this
+ * process in that time. Planning the query and starting the cluster are not counted.
  */
 public final class Nexmark {
   /** The number of times that a text has an ASCII letter (q14). */
@@ -88,9 +88,10 @@ public final class Nexmark {
       for (String argument : arguments) settings.setString(argument.split("=", 2)[0], argument.split("=", 2)[1]);
       var requests = new BufferedReader(new InputStreamReader(System.in));
       for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-        String[] words = line.split(" ", 2);
+        String[] words = line.split(" ", 3);
+        settings.setString("state.backend.type", words[1]);
         System.gc();  // A job does not pay for the garbage of the one before.
-        System.out.println(run(settings, Long.parseLong(words[0]), Path.of(words[1])));
+        System.out.println(run(settings, Long.parseLong(words[0]), Path.of(words[2])));
       }
       System.exit(0);
     } catch (Exception failure) {
