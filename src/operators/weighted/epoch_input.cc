@@ -32,7 +32,7 @@ uint64_t leading_bytes(std::string_view row) {
 
 void EpochInput::clear() {
   controls_ = 0;
-  arrivals_ = next_item_ = next_sorted_ = 0;
+  arrivals_ = next_item_ = next_sorted_ = announced_items_ = 0;
   front_ = next_ = {};
   chunks_.clear();
   if (items_.size() < items_.capacity() / 16) items_ = std::vector<Item>();
@@ -90,14 +90,27 @@ Status EpochInput::add_entries(std::string_view payload) {
 // Two keys with one hash are rare, so the first sort leaves their rows mixed.
 void EpochInput::sort_items() {
   RS_CHECK(next_item_ == 0 && !sorter_, "the items are sorted before any is read");
-  std::ranges::sort(items_, [](const Item& a, const Item& b) {
-    if (a.hash != b.hash) return a.hash < b.hash;
-    return a.rank != b.rank ? a.rank < b.rank : change_at(a.entry, 0).row < change_at(b.entry, 0).row;
-  });
+  const auto place_of = [](const Item& item) { return std::pair(item.hash, item.rank); };
+  std::ranges::sort(items_, {}, place_of);
+  // The rows themselves are read only where the ranks are equal.
+  for (auto first = items_.begin(), end = first; first != items_.end(); first = end) {
+    while (end != items_.end() && place_of(*end) == place_of(*first)) ++end;
+    if (end - first > 1)
+      std::ranges::sort(first, end, {}, [](const Item& item) { return change_at(item.entry, 0).row; });
+  }
   const auto key_of = [](const Item& item) { return change_at(item.entry, 0).group.bytes; };
   const auto collide = [&](const Item& a, const Item& b) { return a.hash == b.hash && key_of(a) != key_of(b); };
   if (std::ranges::adjacent_find(items_, collide) == items_.end()) return;
   std::ranges::stable_sort(items_, {}, [&](const Item& item) { return std::pair(item.hash, key_of(item)); });
+}
+
+std::span<const StateStore::Key> EpochInput::take_upcoming_groups() {
+  constexpr size_t kItemsAnnounced = 32;
+  upcoming_.clear();
+  if (announced_items_ > next_item_) return upcoming_;
+  announced_items_ = std::min(items_.size(), next_item_ + kItemsAnnounced);
+  for (size_t i = next_item_; i < announced_items_; ++i) upcoming_.emplace_back("", items_[i].hash);
+  return upcoming_;
 }
 
 void EpochInput::read_next() {

@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,6 +41,8 @@ class EpochInput {
   }
   const Change& front() const { return front_; }
   void pop();
+  // For prefetching: the hashes of the groups that come soon, unless an earlier call has returned them.
+  std::span<const StateStore::Key> take_upcoming_groups();
   const Status& status() const { return status_; }
 
  private:
@@ -62,7 +65,8 @@ class EpochInput {
 
   std::vector<Chunk> chunks_;
   std::vector<Item> items_;
-  size_t next_item_ = 0;
+  size_t next_item_ = 0, announced_items_ = 0;
+  std::vector<StateStore::Key> upcoming_;
 
   std::optional<spill::Sorter> sorter_;
   bool is_sorter_empty_ = false;

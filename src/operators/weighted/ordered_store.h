@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,7 @@ class OrderedStore {
   // Visits the next few MiB of rows, in no order. See StateStore::scan_step().
   StatusOr<bool> scan_step(const Visit& visit);
 
+  void prefetch(std::span<const Group> groups) const { roots_.prefetch(groups); }
   Status make_room();
   size_t groups() const { return roots_.keys(); }
   size_t bytes() const { return roots_.bytes() + pages_.bytes(); }

@@ -79,6 +79,10 @@ WeightedOperator::Pause WeightedOperator::pause_after_scan_step() {
 Steps WeightedOperator::update_groups() {
   RS_CHECK(!closed_.partial || broken(Variant::kEmitsEachPart), "only a whole epoch is applied");
   while (!input_.empty()) {
+    if (const std::span<const Group> upcoming = input_.take_upcoming_groups(); !upcoming.empty()) {
+      state_.rows().prefetch(upcoming);
+      state_.values(Values::kCurrent).prefetch(upcoming);
+    }
     const Group group(group_.assign(input_.front().group.bytes), input_.front().group.hash);
     co_await update(group);
     co_await pause();
