@@ -94,7 +94,9 @@ class MessageSender final : public joins::RowSender {
   void encode(const rows::RowBatch& batch, std::string_view) override {
     for (const uint32_t row : batch.rows) {
       line_ = batch.slots[rows::kLineSlot][row].text();
-      if (const Status read = read_message(); !read.ok()) fail(refuse(line_, read));
+      const Status read = read_message();
+      if (read.ok()) continue;
+      if (const Status refused = refuse(line_, read); !refused.ok()) return fail(refused);
     }
   }
 

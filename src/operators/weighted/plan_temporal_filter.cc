@@ -56,8 +56,10 @@ StatusOr<TimeLimit> plan_limit(const Syntax& comparison, std::string_view text, 
   difference.text = "-";
   const int slope = orders ? slope_of(difference) : 0;
   if (slope == 0)
-    return rows::expression_error(comparison.at, "on live input, now() can only be a lower or an upper limit of a time",
-                                  "write TIME > now() - interval 30 days, and join other conditions with `and`");
+    return rows::expression_error(
+        comparison.at,
+        "on live input, now() can only be a lower or an upper limit of a time, plus or minus a fixed duration",
+        "write TIME > now() - interval 30 days, since months differ in length, and join other conditions with `and`");
   if (slope > 0) std::swap(difference.arguments[0], difference.arguments[1]);
   RS_ASSIGN_OR_RETURN(limit, rows->compile(with_now_at(0, std::move(difference)), text));
   const bool is_end = (sign[0] == '>') == (slope < 0);
