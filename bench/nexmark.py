@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the 23 queries of Nexmark in SQL on RainStorm and on Flink, as live jobs, and compares every answer with DuckDB's.
 
-It takes about an hour, and needs Cargo, Maven, Java 17 and 25 GB of disk. The events are generated once, into data/ of the
+The contest takes 40 minutes. It needs Cargo, Maven, Java 17 and 25 GB of disk. The events are generated once, into data/ of the
 working directory. To tune a query without waiting for Flink:
 
   ./dev bench nexmark -k alone --queries q5,q8 --events 1000000

@@ -67,7 +67,7 @@ def eventually(what, holds, patience=PATIENCE_S):
             return time.monotonic() - start
         if time.monotonic() - start > patience:
             raise Failed(f"{what}: not within {patience} s; {answer}")
-        time.sleep(min(time.monotonic() - asked, 0.25))  # A costly question must leave time for the work that it awaits.
+        time.sleep(min(time.monotonic() - asked, 0.25))  # An expensive check must not starve the cluster.
         WRITINGS.wait()
 
 

@@ -7,6 +7,6 @@
 namespace rs {
 struct InputDates {
   std::vector<int64_t> files = {};  // For each file of a finite input, if its source dates them.
-  int64_t first_start = 0;          // For any other input.
+  int64_t first_start = 0;          // It dates any other input, and gives now() its value in a finite job.
 };
 }  // namespace rs

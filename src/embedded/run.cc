@@ -657,7 +657,7 @@ class EmbeddedRun {
 
   void tune_allocator() const {
     constexpr size_t kKeptFreeBytes = size_t{256} << 20;
-    // Memory that is returned to the system costs page faults later, which only a small budget is worth.
+    // Returning freed memory to the system causes page faults later, so a large budget keeps more of it.
     const size_t share = options_.memory_bytes / (options_.memory_bytes > size_t{1} << 30 ? 16 : 256);
     io::tune_allocator(options_.is_memory_default ? kKeptFreeBytes : std::min(share, kKeptFreeBytes));
   }

@@ -33,7 +33,7 @@ Syntax with_now_at(int64_t seconds, Syntax tree) {
   return tree;
 }
 
-// Returns 1 or -1 if the value rises or falls with now(), by as much. Otherwise it returns 0.
+// Returns the coefficient of now(), 1 or -1, if the value is a sum that contains it once. Otherwise it returns 0.
 int slope_of(const Syntax& tree) {
   if (is_now(tree)) return 1;
   if ((!is_call_of(tree, "+") && !is_call_of(tree, "-")) || std::ranges::count_if(tree.arguments, has_now) != 1)
@@ -47,7 +47,7 @@ void add_conjuncts(const Syntax& tree, std::vector<Syntax>* conjuncts) {
   for (const Syntax& argument : tree.arguments) add_conjuncts(argument, conjuncts);
 }
 
-// The two sides of the comparison are equal at the limit, so the limit follows from their difference in 1970.
+// The limit is the time at which both sides are equal. That is their difference when now() is the Unix epoch.
 StatusOr<TimeLimit> plan_limit(const Syntax& comparison, std::string_view text, RowBuilder* rows) {
   const std::string& sign = comparison.text;
   const bool orders =

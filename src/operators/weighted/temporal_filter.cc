@@ -1,8 +1,8 @@
-// Keeps each row until the time of an epoch has passed its upper limit. Since that time never goes back, a row that is
-// too old needs no state, and neither does its deletion.
+// Each row passes the filter during an interval of epoch time, and is stored until that interval ends. Since the epoch
+// time never goes back, a row whose interval has ended needs no state, and neither does its deletion.
 //
-// A key is the two limits of a row and its line. Its value is the number of copies. It is due at the lower limit until
-// it has been emitted, and then at the upper one.
+// A key is the beginning and the end of the interval, followed by the row's line. Its value is the number of copies.
+// It is due at the beginning until the row has been emitted, and then at the end.
 #include "operators/weighted/temporal_filter.h"
 
 #include <algorithm>
@@ -59,7 +59,7 @@ class TemporalOperator final : public WeightedOperator {
   static int64_t copies_in(std::string_view value) { return value.empty() ? 0 : read_sortable(value); }
   int64_t now_micros() const { return closed_.time_ns / 1000; }
 
-  // The state is brought to the time of the epoch first, so that a change finds its row as that time has left it.
+  // Due rows are handled before the changes, so that a stored row has been emitted exactly if its interval has begun.
   Steps apply_epoch() override {
     while (const std::optional<StateStore::Entry> due = kept_.take_due(now_micros())) {
       const Group key(key_.assign(due->key.bytes), due->key.hash);

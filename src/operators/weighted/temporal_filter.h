@@ -32,10 +32,10 @@ void fields_of(TemporalFilter& spec, Fields& f) {
 }
 std::vector<rows::Slot> used_slots(const TemporalFilter& spec);
 
-// False also if the text is no expression.
+// Returns false for a text that is not a valid expression.
 bool calls_now(std::string_view condition);
 
-// Both functions require calls_now(condition). In the first, now() is the time of each epoch (E16).
+// Both require calls_now(condition). In the first, now() is the time of each epoch (E16); in the second, it is fixed.
 StatusOr<VerbPtr> plan_temporal_filter(std::string_view condition, RowBuilder* rows);
 Status plan_filter_at(int64_t now_seconds, std::string_view condition, RowBuilder* rows);
 }  // namespace rs::weighted

@@ -9,7 +9,7 @@
 namespace rs {
 bool is_temporal_filter(const StageSpec& stage);  // It is a `where` that calls now().
 
-// R3: refuses a stage on weighted rows whose time zone is no constant, because the plan cannot hold its offsets.
+// R3: refuses a stage on weighted rows whose time zone is not a constant, because the plan cannot hold its offsets.
 Status check_zones_are_constant(const StageSpec& stage);
 
 // True if a later stage or sink would be wrong unless this stage deletes the results that it replaces.

@@ -14,7 +14,7 @@ namespace rs {
 namespace {
 constexpr std::string_view kColumnOfCounts = "count";
 
-// A result passes for good if the condition reads only its key, or is a lower limit of a count of appended rows.
+// A result that has passed keeps passing if the condition reads only its key, or is a lower limit of a count.
 bool keeps_passing(const StageSpec& filter, const Edge& input) {
   std::string condition = filter.arguments;
   if (condition.empty()) {  // In the short form, what follows the sign is a constant, which need not have quotes.
