@@ -6,7 +6,7 @@ include(cmake/module.cmake)
 enable_testing()
 
 # The arrows of ARCHITECTURE.md. A module sees the headers of what it names here, and nothing else.
-rs_module(base     LIBS absl::status absl::statusor absl::cord absl::strings xxhash isal spdlog fmt)
+rs_module(base     UNITS _avx2 LIBS absl::status absl::statusor absl::cord absl::strings xxhash isal spdlog fmt)
 include(cmake/error_ids.cmake)
 rs_module(io       UNITS /real/ /sim/ /options/ USES base LIBS ssl crypto yaml-cpp edit)
 rs_embed(io python_package.inc NAMED ../../python/rainstorm/*.py ../../python/rainstorm/py.typed)

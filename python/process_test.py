@@ -10,7 +10,7 @@ import pytest
 HERE = Path(__file__).parent
 EXAMPLES = HERE.parent / "examples"
 HELLO, STEP, FLUSH = ("hello", b"version=1", b"keyed=1"), ("step", b"time=5000"), ("flush",)
-READY, DONE = ("ready", b"version=1"), ("done",)
+READY, DONE = ("ready", b"version=1", b"partial=1"), ("done",)
 SUM = """
     @operator
     def op(batch, ctx):
@@ -49,8 +49,15 @@ def test_the_cache_is_loaded_changed_and_forgotten(argv):
     answers, _ = converse(argv, HELLO, ("state", b"a", b"2"), ("novelty", b"ignored"),
                           STEP, ("keys", b"a", b"a"), ("lines", b"x", b""), ("lines", b"a"), FLUSH,
                           ("forget", b"a", b"unknown"), STEP, ("lines", b"a"), FLUSH, STEP, ("keys", b""), ("lines", b"x"), FLUSH)
-    assert answers == [READY, ("out", b"a\t3", b"a\t4"), ("out", b"a\t5"), ("put", b"a", b"5"), DONE,
+    ready = READY if len(argv) > 1 else READY[:2]
+    assert answers == [ready, ("out", b"a\t3", b"a\t4"), ("out", b"a\t5"), ("put", b"a", b"5"), DONE,
                        ("out", b"a\t1"), ("put", b"a", b"1"), DONE, ("out", b"\t1"), ("put", b"", b"1"), DONE]
+
+
+def test_clear_empties_the_cache():
+    answers, _ = converse([sys.executable, EXAMPLES / "aggregate_by_key.py"], HELLO, ("state", b"a", b"2", b"b", b"5"),
+                          ("clear",), ("state", b"b", b"7"), STEP, ("lines", b"a", b"b"), FLUSH)
+    assert answers[1] == ("out", b"a\t1", b"b\t8")
 
 
 def test_any_bytes_survive_in_lines_and_keys():
@@ -79,7 +86,7 @@ def test_only_changes_are_sent_and_the_end_sees_them():
         op.on_end(lambda ctx: [str(ctx.state)])
         """), HELLO, ("state", b"same", b"1", b"gone", b"2", b"idle", b"3"), STEP, ("lines", b"same", b"gone"), FLUSH,
         STEP, ("timers", b"same", b"7000"), ("end",), FLUSH)
-    assert answers == [(*READY, b"expire=1500"), ("delete", b"gone"), ("timer", b"same", b"7000", b"gone", b""), DONE,
+    assert answers == [(*READY[:2], b"expire=1500"), ("delete", b"gone"), ("timer", b"same", b"7000", b"gone", b""), DONE,
                        ("out", b"{'idle': 3, 'same': 11}"), DONE]
 
 

@@ -100,7 +100,8 @@ def test_wrong_outputs_are_explained():
 def test_the_handshake_declares_rows_and_an_error_names_the_row():
     answers, _ = converse(python(COUNT), (*HELLO, b"rows=1"), STEP, ("keys", b"a"), ("lines", b'{"n":2}'), FLUSH,
                           STEP, ("keys", b"a", b"a"), ("lines", b'{"n":1}', b'{"m":1}'), FLUSH)
-    assert answers[:4] == [("ready", b"version=1", b"rows=1"), ("out", b'{"n":2,"total":2}'), ("put", b"a", b"2"), DONE]
+    assert answers[0] == ("ready", b"version=1", b"rows=1", b"partial=1")
+    assert answers[1:4] == [("out", b'{"n":2,"total":2}'), ("put", b"a", b"2"), DONE]
     assert answers[4][:2] == ("error", b'{"m":1}') and answers[4][-1] == b"KeyError: 'n'"
 
 

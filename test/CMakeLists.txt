@@ -123,6 +123,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(shipping TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/shipping --binary $<TARGET_FILE:rainstorm>)
     rs_test(live TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/live --binary $<TARGET_FILE:rainstorm>)
     rs_test(streams TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/streams --binary $<TARGET_FILE:rainstorm>)
+    rs_test(scale TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/scale --binary $<TARGET_FILE:rainstorm>)
     rs_test(demo_live TIMEOUT 300 LABEL job QUICK CLUSTER COMMAND ${tests}/demo --live --binary $<TARGET_FILE:rainstorm>)
     rs_test(transfers TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/transfers --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_jobs TIMEOUT 600 LABEL job CLUSTER

@@ -578,7 +578,7 @@ paths:
         is among the stream's latest 100,000. After 429, 503, 504 or a broken connection, retry with the same key.
       parameters:
         - { name: name, in: path, required: true, schema: { type: string } }
-        - { name: producer, in: query, description: "the writer's name; together with log, it selects the partition", schema: { type: string, default: http } }
+        - { name: producer, in: query, description: "the writer's name; it selects the stream's partition, and together with log the clock of the lines", schema: { type: string, default: http } }
         - { name: log, in: query, description: "the log that the lines came from", schema: { type: string } }
         - { name: watermark, in: query, description: "no later line of this producer has an earlier event time", schema: { type: string, format: date-time } }
       requestBody:
@@ -593,6 +593,7 @@ paths:
                 required: [name, offset, bytes, lines]
                 properties:
                   name: { type: string }
+                  partition: { type: integer, description: "only if the stream has several" }
                   offset: { type: integer, description: "offset of the first line" }
                   bytes: { type: integer }
                   lines: { type: integer }
@@ -613,6 +614,7 @@ paths:
         - { name: from, in: query, description: "oldest, latest, an ISO 8601 time, or an age such as 10m", schema: { type: string, default: oldest } }
         - { name: offset, in: query, description: "instead of from: resume at this byte", schema: { type: integer, minimum: 0 } }
         - { name: follow, in: query, schema: { type: boolean } }
+        - { name: partition, in: query, description: "without it, the lines of all partitions are interleaved and have no offsets", schema: { type: integer, minimum: 0 } }
       responses:
         "200": { description: lines, content: { text/plain: { schema: { type: string } } } }
         "409": { $ref: "#/components/responses/Problem", description: "retention has deleted the offset" }
@@ -1077,6 +1079,7 @@ components:
         quarantine: { type: boolean, default: false, description: "write bad lines to .jobs/ID/quarantine and continue" }
         max_line_bytes: { type: integer, minimum: 0, maximum: 16777216, description: "maximum line length; 0 means 1 MiB" }
         memory_bytes: { type: integer, minimum: 0, description: "memory limit for each task process, beyond which its state spills to disk; 0 means half of the machine's memory" }
+        latency_ms: { type: integer, minimum: 0, maximum: 60000, description: "how long a live job may collect input before it commits; 0 means the default" }
         batch_timeout_ms: { type: integer, minimum: 0, description: "time limit per batch; with 0, a program is killed after 10 minutes without using CPU time" }
         program_memory_bytes: { type: integer, minimum: 0, description: "memory limit for a program and its children; 0 means half of the machine's memory" }
         program_processes: { type: integer, minimum: 0, description: "limit on a program's processes and threads; 0 means 4096" }
@@ -1517,6 +1520,7 @@ components:
         keep:
           description: 'an age ("7d"), a size ("10GB"), a list of both, or "forever"'
           oneOf: [{ type: string }, { type: array, items: { type: string } }]
+        partitions: { type: integer, minimum: 1, maximum: 64, default: 1, description: "only when the stream is created" }
     Stream:
       type: object
       required: [name]
@@ -1534,6 +1538,12 @@ components:
         oldest: { type: string, format: date-time, description: "append time of the first retained line" }
         newest: { type: string, format: date-time }
         replicas: { type: array, items: { type: string }, description: "in a listing: the nodes that store it" }
+        partitions:
+          type: array
+          description: only if it has several; its own offsets are then their sums
+          items:
+            type: object
+            properties: { lines: { type: integer }, first_offset: { type: integer }, end_offset: { type: integer } }
         writers:
           type: array
           description: the 256 most recent ones

@@ -69,11 +69,14 @@ class Session:
                 expire = [f"expire={self.operator.expire_ms}"] if self.operator.expire_ms else []
                 rows = ["rows=1"] if self.operator.rows else []
                 event_time = ["event_time=1"] if settings(body).get("event_time") == "1" else []
-                self.send_lines(b"ready", ["version=1", *expire, *rows, *event_time])
+                partial = ["partial=1"] if self.operator.end_function is None else []
+                self.send_lines(b"ready", ["version=1", *expire, *rows, *event_time, *partial])
                 self.sink.flush()
             elif name == b"state":
                 pairs = decode_lines(body)
                 self.stored.update(zip(pairs[0::2], pairs[1::2]))
+            elif name == b"clear":
+                self.stored.clear()
             elif name == b"forget":
                 for key in decode_lines(body):
                     self.stored.pop(key, None)

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "api/problem.h"
 #include "api/secrets.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
 #include "io/seal.h"
+#include "storage/protocol.h"
 
 namespace rs {
 namespace {
@@ -39,6 +41,20 @@ Status check_rights(const Route& route, const ApiRequest& request) {
   if (!caller.read_only || reads || route.access == Access::kReader) return Ok();
   return make_error(ErrorId::kReadOnlyToken, caller.name + " is read-only",
                     {{"next", "use a token that was created without --read-only"}});
+}
+
+// Returns nothing unless the route is one of those with which readers and writers fill a node.
+std::optional<ApiReply> refuse_stream_request(const Route& route) {
+  const Status why = make_error(ErrorId::kStreamBusy,
+                                absl::StrCat("this node already serves ", kMostStreamRequests, " readers and writers"),
+                                {{"next", "use another node, or try again later"}});
+  if (route.path == "/api/v1/storage") return ApiReply{200, "application/octet-stream", storage::encode(why)};
+  if (!route.path.ends_with("/lines") && (route.path != "/api/v1/streams/{name}" || route.method != "POST"))
+    return std::nullopt;
+  io::HttpAnswer answer = problem_answer(why);
+  ApiReply reply{answer.status, "application/problem+json", std::move(answer.body)};
+  reply.headers.emplace_back("Retry-After", "1");
+  return reply;
 }
 }  // namespace
 
@@ -168,6 +184,8 @@ StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Cal
   RS_CHECK(asked.words.size() <= 2, "no route has more words of its own");
   *audit = AuditLine::of(found, asked);
   RS_RETURN_IF_ERROR(check_rights(found, asked));
+  if (late_.size() + streams_.size() >= kMostStreamRequests)
+    if (std::optional<ApiReply> refusal = refuse_stream_request(found)) return *std::move(refusal);
   return found.handle(asked, node_);
 }
 

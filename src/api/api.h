@@ -15,6 +15,9 @@
 #include "io/http.h"
 
 namespace rs {
+// The requests for streams and storage that a node serves at once. Its listeners take some more, for its operator.
+constexpr size_t kMostStreamRequests = 4096, kMostApiConnections = kMostStreamRequests + 512;
+
 class Api {
  public:
   // `server`, `node` and `clock` are borrowed. The token is not empty, and goes into no log and no answer.

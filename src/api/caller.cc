@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "storage/partitions.h"
 
 namespace rs {
 namespace {
@@ -35,7 +36,8 @@ Status check_stream_route(const Caller& caller, std::string_view method, std::st
 Status limit_to_stream(const Caller& caller, storage::Request* request) {
   RS_CHECK(!caller.append_to.empty(), "the caller is limited to a stream");
   const storage::Target* target = storage::target_of(*request);
-  if (target == nullptr || target->kind != storage::Target::Kind::kStream || target->name != caller.append_to)
+  if (target == nullptr || target->kind != storage::Target::Kind::kStream ||
+      storage::stream_of(target->name) != caller.append_to)
     return only_appends(caller);
   if (const auto* create = std::get_if<storage::Create>(request); create != nullptr && create->may_exist)
     *request = storage::Stat{{.name = caller.append_to}};

@@ -9,6 +9,7 @@
 #include "api/problem.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "storage/partitions.h"
 #include "storage/pending_reply.h"
 #include "storage/start.h"
 
@@ -38,9 +39,12 @@ class IngestReply final : public LateReply {
     if (!reply) return std::nullopt;
     if (!reply->ok()) return stream_problem(reply->status());
     const auto& answer = std::get<storage::Appended>(**reply);
-    if (answer.outcome == storage::Appended::Outcome::kCommitted)
-      return json_reply(
-          {{"name", append_.target.name}, {"offset", answer.offset}, {"bytes", answer.bytes}, {"lines", answer.lines}});
+    if (answer.outcome == storage::Appended::Outcome::kCommitted) {
+      Json json = {
+          {"name", append_.target.name}, {"offset", answer.offset}, {"bytes", answer.bytes}, {"lines", answer.lines}};
+      if (answer.partition) json["partition"] = *answer.partition;
+      return json_reply(json);
+    }
     append_.part = answer.outcome == storage::Appended::Outcome::kStaged ? append_.part + 1 : 0;
     send_part();
     return std::nullopt;
@@ -106,6 +110,32 @@ class LineSource final : public BodySource {
   storage::PendingReply pending_;
 };
 
+// Interleaves the whole lines of several partitions.
+class MergedLines final : public BodySource {
+ public:
+  explicit MergedLines(std::vector<std::unique_ptr<LineSource>> sources) : sources_(std::move(sources)) {}
+
+  State pull(size_t at_most, std::string* to) override {
+    const size_t before = to->size();
+    for (size_t turns = sources_.size(); turns > 0 && to->size() - before < at_most; --turns) {
+      const size_t size = to->size();
+      const State state = sources_[next_]->pull(at_most - (size - before), to);
+      if (state == State::kCut) return state;
+      if (to->size() > size) is_within_line_ = !to->ends_with('\n');
+      if (is_within_line_) break;
+      if (state == State::kEnd) sources_.erase(sources_.begin() + static_cast<ptrdiff_t>(next_));
+      if (sources_.empty()) return State::kEnd;
+      next_ = (state == State::kEnd ? next_ : next_ + 1) % sources_.size();
+    }
+    return State::kOpen;
+  }
+
+ private:
+  std::vector<std::unique_ptr<LineSource>> sources_;
+  size_t next_ = 0;
+  bool is_within_line_ = false;
+};
+
 class LinesReply final : public LateReply {
  public:
   struct Order {
@@ -113,6 +143,7 @@ class LinesReply final : public LateReply {
     storage::Start start = {};
     std::optional<uint64_t> offset = {};  // Instead of `start`.
     bool follow = false;
+    std::optional<uint64_t> partition = {};
   };
   LinesReply(storage::Service* service, Order order) : service_(service), order_(std::move(order)) {
     pending_.send(service, storage::Stat{{.name = order_.name}, order_.start.owner_time_ns()});
@@ -122,7 +153,12 @@ class LinesReply final : public LateReply {
     const std::optional<StatusOr<storage::Reply>> stat = pending_.take();
     if (!stat) return std::nullopt;
     if (!stat->ok()) return stream_problem(stat->status());
-    const auto& info = std::get<storage::Info>(**stat);
+    const auto& whole = std::get<storage::Info>(**stat);
+    const std::vector<storage::Partition> partitions = storage::partitions_of({.name = order_.name}, whole);
+    if (order_.partition >= partitions.size())
+      return bad_field("partition", absl::StrCat("at most ", partitions.size() - 1));
+    if (!order_.partition && partitions.size() > 1) return read_all(whole.id, partitions);
+    const auto& [target, info] = partitions[order_.partition.value_or(0)];
     const uint64_t offset = order_.offset.value_or(order_.start.offset_in(info));
     if (offset > info.range.end) return bad_field("offset", absl::StrCat("at most the stream's end, ", info.range.end));
     if (offset < info.range.first)
@@ -130,13 +166,26 @@ class LinesReply final : public LateReply {
           ErrorId::kStreamExpired,
           absl::StrCat("retention has deleted bytes ", offset, " to ", info.range.first, " of stream ", order_.name)));
     ApiReply reply{200, "text/plain; charset=utf-8"};
-    reply.stream = std::make_unique<LineSource>(service_, storage::Target{.name = order_.name, .id = info.id}, offset,
-                                                info.range.end, order_.follow);
-    reply.headers = {{"X-Rainstorm-Stream", uuid_text(info.id)}, {"X-Rainstorm-From", absl::StrCat(offset)}};
+    reply.stream = std::make_unique<LineSource>(service_, target, offset, info.range.end, order_.follow);
+    reply.headers = {{"X-Rainstorm-Stream", uuid_text(whole.id)}, {"X-Rainstorm-From", absl::StrCat(offset)}};
     return reply;
   }
 
  private:
+  ApiReply read_all(const Uuid& stream, const std::vector<storage::Partition>& partitions) const {
+    if (order_.offset)
+      return stream_problem(storage::needs_one_partition(order_.name, "offsets of its own", "add partition=N"));
+    std::vector<std::unique_ptr<LineSource>> sources;
+    sources.reserve(partitions.size());
+    for (const auto& [target, info] : partitions)
+      sources.push_back(
+          std::make_unique<LineSource>(service_, target, order_.start.offset_in(info), info.range.end, order_.follow));
+    ApiReply reply{200, "text/plain; charset=utf-8"};
+    reply.stream = std::make_unique<MergedLines>(std::move(sources));
+    reply.headers = {{"X-Rainstorm-Stream", uuid_text(stream)}};
+    return reply;
+  }
+
   storage::Service* const service_;
   const Order order_;
   storage::PendingReply pending_;
@@ -196,6 +245,10 @@ StatusOr<ApiReply> get_stream_lines(const ApiRequest& request, const NodeService
   if (offset != nullptr) {
     RS_ASSIGN_OR_RETURN(number, read_number("offset", *offset));
     order.offset = number;
+  }
+  if (const std::string* partition = request.parameter("partition")) {
+    RS_ASSIGN_OR_RETURN(number, read_number("partition", *partition));
+    order.partition = number;
   }
   ApiReply reply;
   reply.late = std::make_unique<LinesReply>(service, std::move(order));

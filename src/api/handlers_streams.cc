@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "absl/strings/str_cat.h"
 #include "api/handlers.h"
 #include "api/json.h"
 #include "base/check.h"
@@ -27,6 +28,9 @@ Json json_of_stream(const std::string& name, const storage::Info& info, bool wit
     json["oldest"] = time_text(info.oldest_ns);
     json["newest"] = time_text(info.newest_ns);
   }
+  for (const storage::PartitionRange& each : info.partitions)
+    json["partitions"].push_back(
+        {{"lines", each.end_line - each.first_line}, {"first_offset", each.first}, {"end_offset", each.end}});
   if (!with_writers) return json;
   json["writers"] = Json::array();
   for (const storage::WriterInfo& writer : info.writers) {
@@ -73,7 +77,7 @@ class StreamListReply final : public LateReply {
       if (!reply) return std::nullopt;
       if (reply->ok()) {
         streams_.push_back(json_of_stream(name, std::get<storage::Info>(**reply), false));
-        streams_.back()["replicas"] = rows_.front().nodes;
+        if (!streams_.back().contains("partitions")) streams_.back()["replicas"] = rows_.front().nodes;
       } else if (error_id(reply->status()) != ErrorId::kStreamMissing) {
         streams_.push_back({{"name", name}, {"error", problem_json(reply->status())}});
       }
@@ -112,8 +116,7 @@ class StreamListReply final : public LateReply {
 };
 
 // Returns nothing if the body names no retention.
-StatusOr<std::optional<storage::Retention>> read_retention(const io::HttpRequest& request) {
-  RS_ASSIGN_OR_RETURN(body, read_object(request, {"keep"}));
+StatusOr<std::optional<storage::Retention>> read_retention(const Json& body) {
   if (!body.contains("keep")) return std::nullopt;
   const Json limits = body["keep"].is_array() ? body["keep"] : Json::array({body["keep"]});
   if (limits.empty() || !std::all_of(limits.begin(), limits.end(), [](const Json& limit) { return limit.is_string(); }))
@@ -147,13 +150,20 @@ StatusOr<ApiReply> get_stream(const ApiRequest& request, const NodeService& node
 
 StatusOr<ApiReply> put_stream(const ApiRequest& request, const NodeService& node) {
   RS_ASSIGN_OR_RETURN(streams, streams_of(node));
-  RS_ASSIGN_OR_RETURN(retention, read_retention(request.http));
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"keep", "partitions"}));
+  RS_ASSIGN_OR_RETURN(retention, read_retention(body));
+  const Json partitions = body.value("partitions", Json(1U));
+  if (!partitions.is_number_unsigned() || partitions < 1 || partitions > storage::kMaxPartitions)
+    return bad_field("partitions", absl::StrCat("a number from 1 to ", storage::kMaxPartitions));
   return answer_with_info(node, storage::Create{{.name = request.words.at(0), .id = streams->new_id()},
-                                                retention.value_or(storage::kDefaultRetention)});
+                                                retention.value_or(storage::kDefaultRetention),
+                                                false,
+                                                partitions.get<uint32_t>()});
 }
 
 StatusOr<ApiReply> patch_stream(const ApiRequest& request, const NodeService& node) {
-  RS_ASSIGN_OR_RETURN(retention, read_retention(request.http));
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"keep"}));
+  RS_ASSIGN_OR_RETURN(retention, read_retention(body));
   if (!retention) return bad_field("keep", "the new retention");
   return answer_with_info(node, storage::SetRetention{{.name = request.words.at(0)}, *retention});
 }

@@ -27,7 +27,8 @@ std::vector<std::string_view> fields_of(Kind kind) {
                                           "batch_timeout_ms",
                                           "program_memory_bytes",
                                           "program_processes",
-                                          "memory_bytes"};
+                                          "memory_bytes",
+                                          "latency_ms"};
   if (kind != Kind::kResume)
     fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate"});
   if (kind == Kind::kSubmit)
@@ -111,11 +112,12 @@ Status read_scalars(const Json& body, JobRequest* job) {
        {std::pair("max_line_bytes", &job->max_line_bytes), std::pair("batch_timeout_ms", &job->batch_timeout_ms),
         std::pair("program_memory_bytes", &job->program_memory_bytes),
         std::pair("program_processes", &job->program_processes), std::pair("keep_state_ms", &job->keep_state_ms),
-        std::pair("memory_bytes", &job->memory_bytes)}) {
+        std::pair("memory_bytes", &job->memory_bytes), std::pair("latency_ms", &job->latency_ms)}) {
     if (body.contains(name) && !body[name].is_number_unsigned())
       return bad_field(name, "a non-negative integer (0 for the default)");
     *value = body.value(name, uint64_t{0});
   }
+  if (job->latency_ms > 60'000) return bad_field("latency_ms", "at most 60000");
   return Ok();
 }
 

@@ -46,6 +46,7 @@ struct JobRequest {
   std::vector<JobProgram> programs;
   bool quarantine = false;  // Bad lines are kept aside, and the job goes on.
   uint64_t max_line_bytes = 0, batch_timeout_ms = 0, program_memory_bytes = 0, program_processes = 0;  // 0: the default
+  uint64_t latency_ms = 0;    // See Graph. 0: the default
   uint64_t memory_bytes = 0;  // The limit for each task process. 0: the default
   std::vector<UploadedFile> files;
   std::string requirements;                              // The content of a pip requirements file.

@@ -31,21 +31,24 @@ bool matches(std::string_view pattern, std::string_view path, std::vector<std::s
 }
 
 std::vector<Route> with_stream_routes(std::vector<Route> all) {
-  all.insert(
-      all.end(),
-      {{"POST", "/api/v1/storage", Access::kReader, kStorageRequestBytes, {}, post_storage},
-       {"GET", "/api/v1/streams", Access::kUser, 0, {}, get_streams},
-       {"GET", "/api/v1/streams/{name}", Access::kUser, 0, {}, get_stream},
-       {"PUT", "/api/v1/streams/{name}", Access::kUser, kBody, {}, put_stream},
-       {"PATCH", "/api/v1/streams/{name}", Access::kUser, kBody, {}, patch_stream},
-       {"DELETE", "/api/v1/streams/{name}", Access::kUser, 0, {}, delete_stream},
-       {"POST",
-        "/api/v1/streams/{name}",
-        Access::kUser,
-        kMaxIngestBodyBytes,
-        {"producer", "log", "watermark"},
-        post_stream_lines},
-       {"GET", "/api/v1/streams/{name}/lines", Access::kUser, 0, {"from", "offset", "follow"}, get_stream_lines}});
+  all.insert(all.end(), {{"POST", "/api/v1/storage", Access::kReader, kStorageRequestBytes, {}, post_storage},
+                         {"GET", "/api/v1/streams", Access::kUser, 0, {}, get_streams},
+                         {"GET", "/api/v1/streams/{name}", Access::kUser, 0, {}, get_stream},
+                         {"PUT", "/api/v1/streams/{name}", Access::kUser, kBody, {}, put_stream},
+                         {"PATCH", "/api/v1/streams/{name}", Access::kUser, kBody, {}, patch_stream},
+                         {"DELETE", "/api/v1/streams/{name}", Access::kUser, 0, {}, delete_stream},
+                         {"POST",
+                          "/api/v1/streams/{name}",
+                          Access::kUser,
+                          kMaxIngestBodyBytes,
+                          {"producer", "log", "watermark"},
+                          post_stream_lines},
+                         {"GET",
+                          "/api/v1/streams/{name}/lines",
+                          Access::kUser,
+                          0,
+                          {"from", "offset", "follow", "partition"},
+                          get_stream_lines}});
   return all;
 }
 

@@ -7,6 +7,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/hash_avx2.h"
 #include "base/stream_hash.h"
 
 namespace rs {
@@ -43,6 +44,10 @@ constexpr std::array<uint32_t, 64> kMoves = [] {
 uint64_t hash64(std::string_view bytes) { return hash64(bytes, kSeed); }
 
 uint64_t hash64(std::string_view bytes, uint64_t seed) {
+#ifdef __x86_64__
+  constexpr size_t kLongBytes = 1024;
+  if (bytes.size() >= kLongBytes && __builtin_cpu_supports("avx2")) return hash64_avx2(bytes, seed);
+#endif
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), seed);
 }
 

@@ -1,7 +1,6 @@
 #include "base/uuid.h"
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_format.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/hash.h"
@@ -20,8 +19,13 @@ Uuid random_uuid(uint64_t a, uint64_t b) {
 Uuid derived_uuid(std::string_view bytes) { return random_uuid(hash64(bytes, 1), hash64(bytes, 2)); }
 
 std::string uuid_text(const Uuid& uuid) {
-  return absl::StrFormat("%08x-%04x-%04x-%04x-%012x", uuid.high >> 32, (uuid.high >> 16) & 0xffff, uuid.high & 0xffff,
-                         uuid.low >> 48, uuid.low & 0xffffffffffff);
+  std::string text(kTextBytes, '-');
+  for (size_t i = 0, digit = 0; i < kTextBytes; ++i) {
+    if (dash_at(i)) continue;
+    const uint64_t half = digit < kUuidBytes ? uuid.high : uuid.low;
+    text[i] = "0123456789abcdef"[half >> (60 - 4 * (digit++ % kUuidBytes)) & 0xf];
+  }
+  return text;
 }
 
 std::optional<Uuid> parse_uuid(std::string_view text) {

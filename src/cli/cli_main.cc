@@ -56,7 +56,8 @@ ClientBackend client_backend(const io::Surroundings& surroundings) {
           .random = random_number,
           .terminal = io::open_terminal,
           .line_editor = io::open_line_editor,
-          .resolve = resolve_api};
+          .resolve = resolve_api,
+          .wall_ns = wall_time_ns};
 }
 }  // namespace
 

@@ -58,6 +58,8 @@ has finished. The name works wherever an id does.
   --at-least-once        allow duplicates after a crash, but no loss
   --on-error quarantine  set bad lines aside and continue (rainstorm help dlq)
   --max-line SIZE        maximum line length (default: 1MiB; at most 16MiB)
+  --latency TIME         how long a live job may collect input before it commits
+                         (1ms to 1m). A longer time costs less CPU and disk
   --memory SIZE          limit for each task process, beyond which its state
                          spills to the node's disk (default: half of the
                          machine's memory)

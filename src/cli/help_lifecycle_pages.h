@@ -20,6 +20,7 @@ Programs, files, variables and limits stay as they are, except for those given:
   --skip-missing         continue after input that retention has removed
   --retry-for TIME|forever
                          how long to retry a failing task
+  --latency TIME         how long the job may collect input before it commits
   --memory SIZE          limit for each task process
   --max-line SIZE, --batch-timeout TIME, --program-memory SIZE,
   --program-processes N  limits (rainstorm help dlq)

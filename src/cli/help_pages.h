@@ -59,11 +59,12 @@ failure, the same command resumes where the job stopped.
                     limits for programs (see rainstorm help dlq)
   --max-line SIZE   maximum line length (default: 1MiB; at most 16MiB)
   --grace TIME      time allowed for stopping after Ctrl-C (default: 10s)
+  --latency TIME    how long a live job may collect input before it commits
+                    (1ms to 1m). A longer time costs less CPU and disk
   --memory SIZE     limit for the whole process, such as 500MiB. Aggregates,
-                    windows, joins and dedup spill to disk to stay within it,
-                    and so does sort, but not on lines with a state
-                    (default: they
-                    spill beyond a quarter of the machine's memory)
+                    windows, joins, dedup and operators spill to disk to stay
+                    within it, and so does sort, but not on lines with a state
+                    (default: a quarter of the machine's memory for state)
   --temp-dir DIR    where to spill (default: $TMPDIR, or /tmp)
   --profile[=F.svg] report how long each task was busy, blocked and idle, and
                     optionally draw a diagram

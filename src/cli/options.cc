@@ -36,10 +36,10 @@ constexpr std::array<std::string_view, 17> kJobCommands = {"dlq",    "submit", "
 constexpr std::array<std::string_view, 4> kLaterCommands = {"test", "init", "demo", "op"};
 
 // These options of `run` belong to a job rather than to one start of it, so a job file may hold them.
-constexpr std::array<std::string_view, 15> kJobOptions = {
-    "state",     "rate",     "emit",         "stdin",         "on-error",       "grace",
-    "memory",    "temp-dir", "max-line",     "batch-timeout", "program-memory", "program-processes",
-    "retry-for", "no-chain", "at-least-once"};
+constexpr std::array<std::string_view, 16> kJobOptions = {
+    "state",     "rate",     "emit",          "stdin",         "on-error",       "grace",
+    "memory",    "temp-dir", "max-line",      "batch-timeout", "program-memory", "program-processes",
+    "retry-for", "no-chain", "at-least-once", "latency"};
 
 Status usage(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kUsage, message, {{"next", std::string(next)}});
@@ -116,6 +116,7 @@ Status read_values(const CommandOptions& raw, const Console& console, RunOptions
     run->grace_ms = *grace;
   }
   run->memory_bytes = policy.memory_bytes;
+  run->latency_ms = policy.latency_ms;
   run->temp_folder = raw.temp_folder.empty() ? console.environment("TMPDIR").value_or("") : raw.temp_folder;
   if (raw.state.empty()) return Ok();
   auto folder = state_folder(console, raw.state);

@@ -120,6 +120,7 @@ struct SinkContext {
   bool temporary = false;  // The job has no state, so nobody will ask for its token again.
   std::string* last_token = nullptr;
   std::function<void()> woken = nullptr;
+  io::Clock* clock = nullptr;  // A sink of results in event time needs it.
 };
 
 struct SinkConnector {

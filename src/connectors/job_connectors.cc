@@ -8,6 +8,7 @@
 #include "connectors/file/sink_task.h"
 #include "connectors/joined_source.h"
 #include "connectors/registry.h"
+#include "connectors/stream/keyed_sink.h"
 #include "connectors/stream/shipper.h"
 #include "connectors/table_shape.h"
 #include "engine/time/time_paths.h"
@@ -86,7 +87,8 @@ std::unique_ptr<Sink> JobConnectors::open(TaskId task, Incarnation writer, const
                           .label = cluster_.label,
                           .temporary = cluster_.temporary,
                           .last_token = last_token,
-                          .woken = std::move(woken)});
+                          .woken = std::move(woken),
+                          .clock = cluster_.clock});
 }
 
 const ExternalSink* JobConnectors::external_sink(TaskId task) const {

@@ -49,7 +49,9 @@ uint64_t known_size(const Graph& graph) {
     return *extent->end - extent->begin;
   uint64_t bytes = 0;
   for (const InputFile& file : graph.files) bytes += file.at_start.size;
-  return graph.files.empty() ? UINT64_MAX : bytes;
+  const std::vector<StreamExtent> extents = decode_extents(graph.source.config);
+  for (const StreamExtent& extent : extents) bytes += extent.end.value_or(extent.begin) - extent.begin;
+  return graph.files.empty() && extents.empty() ? UINT64_MAX : bytes;
 }
 
 // The id of a file is Split::file, with the input's bits. Other ids only have to differ within their input.
@@ -64,7 +66,7 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
     Input& input = *inputs_[number];
     input.source = open({input.graph, context.task, context.incarnation, context.clock, context.directory,
                          context.stream, &input.counters, context.woken, context.note, context.resent,
-                         traits_.sequential, context.waits, &graph, number, &shared_});
+                         traits_.sequential, context.waits, &graph, number, &shared_, context.schedule});
   };
   for (size_t i = 0; i < graph.inputs(); ++i) {
     Input& input = *inputs_.emplace_back(std::make_unique<Input>());

@@ -32,13 +32,16 @@ void RangeCache::clear_error() {
 }
 
 void RangeCache::evict() {
-  std::erase_if(pieces_, [this](const auto& piece) {
+  for (auto next = pieces_.begin(); next != pieces_.end();) {
+    const auto piece = next++;
     const bool is_held = std::ranges::any_of(held_, [&](const auto& holder) {
-      return holder.second.first < piece.second.end && piece.first < holder.second.second;
+      return holder.second.first < piece->second.end && piece->first < holder.second.second;
     });
-    if (!is_held && piece.second.pending) --requests_;
-    return !is_held;
-  });
+    if (is_held) continue;
+    if (piece->second.pending) --requests_;
+    client_.recycle(std::move(piece->second.bytes));
+    pieces_.erase(piece);
+  }
 }
 
 // A reply may be shorter than its request. The rest is requested again by whoever needs it.

@@ -16,6 +16,7 @@ class PendingReply {
  public:
   virtual ~PendingReply() = default;
   virtual std::optional<StatusOr<storage::Reply>> take() = 0;  // Returns nothing until the reply has arrived.
+  virtual bool is_repeated() const { return false; }           // See StorageClient::send_repeatedly().
 };
 
 class StorageClient {
@@ -24,6 +25,20 @@ class StorageClient {
   // The client of a running job repeats a request for as long as the cluster is away, so every error is final. `woken`
   // may be called from any thread when the reply has arrived.
   virtual std::unique_ptr<PendingReply> send(storage::Request request, std::function<void()> woken) = 0;
+
+  // Like send(), for a watch or a report that is sent every second. A client may have it repeated elsewhere, so that an
+  // idle task is not woken. The reply is then the first error, the first with news, or the last one within `span_ns`.
+  struct Repetition {
+    int64_t span_ns = 0;
+    std::optional<uint64_t> known = {};  // storage::news_digest() of a reply without news. Nothing: none has any.
+  };
+  virtual std::unique_ptr<PendingReply> send_repeatedly(storage::Request request, const Repetition& /*repetition*/,
+                                                        std::function<void()> woken) {
+    return send(std::move(request), std::move(woken));
+  }
+
+  // Takes back the text of a reply that is no longer needed. Reading into it again saves clearing a new buffer.
+  virtual void recycle(std::string&& /*text*/) {}
 };
 
 // The reply as the kind that its request is answered with.

@@ -9,6 +9,7 @@
 namespace rs {
 namespace {
 constexpr uint64_t kMergedBytes = 4u << 20;  // Waiting epochs are merged up to this size.
+constexpr int64_t kReportNs = 900 * kMillisecond, kRepeatedReportNs = 60 * kSecond;
 constexpr size_t kSpanBytes = storage::kMaxTextBytes / 2;
 
 // Copies the bytes [from, from + length) of the concatenated pieces.
@@ -45,6 +46,7 @@ StorageSink::StorageSink(const SinkContext& context, storage::Target target, std
     : client_(*context.storage),
       writer_{std::move(target), context.writer, context.label.substr(0, storage::kMaxLabelBytes), context.temporary},
       woken_(context.woken),
+      clock_(context.clock),
       last_token_(context.last_token),
       prefix_(std::move(prefix)) {
   open_writer();
@@ -58,14 +60,29 @@ void StorageSink::set_watermark(int64_t watermark) {
   if (watermark > -kLargest && watermark < kLargest) open_.watermark_ns = watermark * 1000;
 }
 
-// A report that fails is not repeated, since the next one follows soon.
-void StorageSink::report_results(int64_t watermark, bool has_open_windows) {
+uint64_t StorageSink::most_append_bytes() const {
+  return writer_.target.kind == storage::Target::Kind::kStream ? storage::kMaxAppendBytes : UINT64_MAX;
+}
+
+void StorageSink::report_results(int64_t watermark, std::optional<bool> has_open_windows) {
+  std::optional<storage::ResultsProgress> results;
+  if (has_open_windows && writer_.target.kind == storage::Target::Kind::kStream)
+    results = {watermark, *has_open_windows};
+  if (std::exchange(results_, results) != results) reporting_.reset();
+}
+
+// A report that fails is not repeated at once, since the next one follows soon.
+int64_t StorageSink::step() {
+  advance();
   take_reply<storage::Range>(&reporting_);
-  if (reporting_ || !waiting_.empty()) return;
-  reporting_ = client_.send(
-      storage::ReportShipper{
-          .target = writer_.target, .label = writer_.label, .results = {{watermark, has_open_windows}}},
-      woken_);
+  if (!results_ || reporting_ || !waiting_.empty()) return kNever;
+  RS_CHECK(clock_ != nullptr, "a sink of results has a clock");
+  if (clock_->now_ns() < next_report_ns_) return next_report_ns_;
+  next_report_ns_ = clock_->now_ns() + kReportNs;
+  reporting_ = client_.send_repeatedly(
+      storage::ReportShipper{.target = writer_.target, .label = writer_.label, .results = results_},
+      {kRepeatedReportNs}, woken_);
+  return kNever;
 }
 
 void StorageSink::write(Bytes bytes) {

@@ -17,13 +17,15 @@ class StorageSink final : public Sink {
 
   void set_log(std::string_view log) override { log_ = log; }
   void set_watermark(int64_t watermark) override;
-  void report_results(int64_t watermark, bool has_open_windows) override;
+  void report_results(int64_t watermark, std::optional<bool> has_open_windows) override;
   void write(Bytes bytes) override;
   Status write_stored(const StoredPtr& bytes) override;
   void drop() override { open_ = {}; }
   void append(std::string token, Bytes bytes) override;
   uint64_t committed() override;
   Status status() override;
+  uint64_t most_append_bytes() const override;
+  int64_t step() override;
 
  private:
   struct Batch {
@@ -47,6 +49,9 @@ class StorageSink final : public Sink {
   StorageClient& client_;
   const storage::OpenWriter writer_;
   const std::function<void()> woken_;
+  io::Clock* const clock_;
+  std::optional<storage::ResultsProgress> results_;  // The owner forgets it, so it is reported every second.
+  int64_t next_report_ns_ = 0;
   std::string* last_token_;  // Null once it has been filled in.
   std::string prefix_, log_;
   Status status_ = absl::UnavailableError("the output is being opened");

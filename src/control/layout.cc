@@ -59,12 +59,31 @@ Status refused_rescale(std::string_view why, const char* next = "choose another 
   return make_error(ErrorId::kBadParallel, std::string(why), {{"next", next}});
 }
 
+// The pacer must be able to deal any split to any source task, and those must keep nothing from one epoch to the next.
+Status check_sources_rescalable(const Graph& graph, const TaskSpec& task) {
+  const auto refused = [](const std::string& which) {
+    return refused_rescale("source tasks cannot be rescaled if " + which, kUnchainHint);
+  };
+  if (!has_endless_input(graph)) return refused("the input is finite");
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    const SourceBinding& source = graph.source_of(input);
+    if (source.connector != "stream") return refused("they read " + source.connector + ":");
+    if (!source.multiline.empty()) return refused("records span several lines");
+  }
+  if (graph.policy.rate > 0) return refused("the job has a rate");
+  if (std::ranges::any_of(task.outputs, [](const OutputSpec& output) { return output.clock.has_value(); }))
+    return refused("they follow event time");
+  if (std::ranges::any_of(task.outputs, &OutputSpec::carries_partitions))
+    return refused("they keep the logs of their input apart for a window or a stream");
+  return Ok();
+}
+
 Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uint32_t> group, uint32_t tasks) {
   if (tasks == 0 || tasks > kMostTasks)
     return refused_rescale(absl::StrCat("a stage must have 1 to ", kMostTasks, " tasks"),
                            "specify a number in that range");
   if (!group) return refused_rescale("the job has no such stage", kUnchainHint);
-  return check_rescalable(job.graph.tasks[shape.groups[*group].first]);
+  return check_rescalable(job.graph, job.graph.tasks[shape.groups[*group].first]);
 }
 
 // Do the lines that a group sends carry keys? `by` sets them, and an aggregate or a program drops them.
@@ -77,7 +96,7 @@ bool sends_keys(const Graph& graph, const Shape& shape, uint32_t group) {
 
 // A stage that was planned as one task got everything. Now it gets the routing that the planner gives several.
 void spread_over(const Shape& shape, uint32_t group, SubmittedJob* job) {
-  RS_CHECK(group > 0, "the sources keep their size");
+  RS_CHECK(group > 0, "the sources have no input");
   const Routing classic =
       sends_keys(job->graph, shape, shape.sender(job->graph, group)) ? Routing::kHash : Routing::kSpread;
   for (TaskSpec& sender : job->graph.tasks)
@@ -144,8 +163,8 @@ std::vector<uint32_t> group_sizes(const Graph& graph) {
   return sizes;
 }
 
-Status check_rescalable(const TaskSpec& task) {
-  if (task.kind == TaskKind::kSource) return refused_rescale("source tasks cannot be rescaled", kUnchainHint);
+Status check_rescalable(const Graph& graph, const TaskSpec& task) {
+  if (task.kind == TaskKind::kSource) return check_sources_rescalable(graph, task);
   if (task.kind == TaskKind::kSink) return refused_rescale("the task that orders the output cannot be rescaled");
   if (is_clock_task(task)) return refused_rescale("the task that keeps the clocks cannot be rescaled");
   const char* const alone = task.fold ? task.fold->traits().one_task : nullptr;
@@ -188,9 +207,11 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
   }
   const Shape now(next);
   connect(job, old, now, &next.graph);
-  if (tasks > 1) spread_over(now, *changed, &next);
+  next.graph.sources.clear();
+  for (uint32_t source = 0; source < now.groups[0].size; ++source) next.graph.sources.emplace_back(source);
+  if (tasks > 1 && *changed > 0) spread_over(now, *changed, &next);
   if (output.ends_with('/')) add_part_files(now.groups[last], sinks.size, output, &next);
-  RS_CHECK(is_sound(next.graph) && next.graph.sources == job.graph.sources, "a layout is a job that can run");
+  RS_CHECK(is_sound(next.graph), "a layout is a job that can run");
   return next;
 }
 
@@ -267,6 +288,8 @@ std::vector<FormerTask> former_tasks(const SubmittedJob& job) {
     if (const uint32_t origin = origin_of(job, group); origin != kNewGroup)
       successors[origin] = &job.graph.tasks[shape.groups[group].first];
   std::vector<FormerTask> tasks;
+  for (uint32_t i = shape.groups[0].size; !job.former.empty() && i < job.former[0]; ++i)
+    tasks.push_back({TaskId(first_former_id(job, 0) + i), 0, i});
   for (uint32_t origin = 1; origin < job.former.size(); ++origin) {
     const TaskSpec* const successor = successors[origin];
     if (successor != nullptr && successor->kind == TaskKind::kTransparent) continue;

@@ -16,7 +16,8 @@ namespace rs {
 // Of the groups of tasks that do the same (begins_group), in their order.
 std::vector<uint32_t> group_sizes(const Graph& graph);
 
-Status check_rescalable(const TaskSpec& task);  // kBadParallel: the size of this task's stage cannot change.
+// Fails with kBadParallel if the size of this task's stage cannot change.
+Status check_rescalable(const Graph& graph, const TaskSpec& task);
 
 // The job with `tasks` tasks in one of its stages, as `rainstorm tasks` numbers them: the sources are stage 0. Sources
 // keep their ids, and so their logs. `output` is that of the job's record. If it is a folder, each added sink gets a
@@ -52,6 +53,6 @@ struct FormerTask {
   uint32_t group = 0, number = 0;  // In that layout: its group, and its place there from 0.
   const TaskSpec* sink = nullptr;  // If it was a sink: a sink of this layout with the same role.
 };
-// The tasks of the previous layout that may have left a log, except for the sources, which keep theirs.
+// The tasks of the previous layout that may have left a log, except for the remaining sources, which keep theirs.
 std::vector<FormerTask> former_tasks(const SubmittedJob& job);
 }  // namespace rs

@@ -79,6 +79,10 @@ bool NodeReleases::lacks_release_9(const ClusterNode& node, int64_t now_ns) cons
   return is_below(kChangesLevel, node, now_ns);
 }
 
+bool NodeReleases::lacks_release_10(const ClusterNode& node, int64_t now_ns) const {
+  return is_below(kRestLevel, node, now_ns);
+}
+
 bool NodeReleases::has_metrics(const ClusterNode& node) const {
   const auto announced = announced_.find(release_key(node.node));
   return announced != announced_.end() && announced->second.generation >= node.generation &&

@@ -50,11 +50,12 @@ Uuid choose_node(const std::vector<Uuid>& living, const ProcessCounts& of_job, c
   return *best;
 }
 
-void assign_processes(JobRecord* record, size_t processes, const std::vector<Uuid>& living, ProcessCounts running) {
+void assign_processes(JobRecord* record, size_t processes, const std::vector<Uuid>& living, ProcessCounts running,
+                      const std::vector<Uuid>& for_sources) {
   RS_CHECK(record->processes.empty(), "a new job, or a new layout");
   ProcessCounts own;
   for (size_t i = 0; i < processes; ++i) {
-    const Uuid node = choose_node(living, own, running);
+    const Uuid node = i < for_sources.size() ? for_sources[i] : choose_node(living, own, running);
     ++own[node];
     ++running[node];
     record->processes.push_back({.node = node, .incarnation = Incarnation(++record->minted)});

@@ -25,6 +25,7 @@ struct ClusterNode {                                       // as this node sees 
   bool lacks_release_7 = false;   // The same for SubmittedJob::is_numbered.
   bool lacks_release_8 = false;   // The same for plans of kTimeRevision.
   bool lacks_release_9 = false;   // The same for plans of kChangesRevision.
+  bool lacks_release_10 = false;  // The same for jobs that rest, or have a latency or hints of replicas.
   // Its current generation has announced kMetricsLevel. Unlike those above, this is never assumed.
   bool has_metrics = false;
   bool cut_off = false;  // It cannot connect to another node, and is the one of the two that gets no tasks (L11).
@@ -50,6 +51,8 @@ Uuid choose_node(const std::vector<Uuid>& living, const ProcessCounts& of_job, c
                  const Uuid& last = {});
 
 // The first assignment of a new job or layout: spreads its processes evenly over the living nodes, and so those of each
-// stage whose processes stand one behind the other. `running`: the processes of all other jobs.
-void assign_processes(JobRecord* record, size_t processes, const std::vector<Uuid>& living, ProcessCounts running);
+// stage whose processes stand one behind the other. `running`: the processes of all other jobs. The first processes,
+// which are the sources, go to the nodes in `for_sources`.
+void assign_processes(JobRecord* record, size_t processes, const std::vector<Uuid>& living, ProcessCounts running,
+                      const std::vector<Uuid>& for_sources = {});
 }  // namespace rs

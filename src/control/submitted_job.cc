@@ -55,6 +55,12 @@ void copy_fields(Copier& copier, RemovedSink& sink, stored::RemovedSink& message
 }
 
 template <class Copier>
+void copy_fields(Copier& copier, InputReplicas& replicas, stored::InputReplicas& message) {
+  RS_COPY_VALUES(replicas.nodes, nodes);
+  RS_COPY_VALUES(replicas.files, files);
+}
+
+template <class Copier>
 void copy_fields(Copier& copier, SubmittedJob& job, stored::Job& message) {
   RS_COPY_VALUE(job.id, id);
   RS_COPY_VALUE(job.text, text);
@@ -76,6 +82,9 @@ void copy_fields(Copier& copier, SubmittedJob& job, stored::Job& message) {
   RS_COPY_VALUE(job.former_ends, former_ends);
   RS_COPY_MESSAGES(job.branch_outputs, branch_outputs);
   RS_COPY_MESSAGES(job.removed_sinks, removed_sinks);
+  RS_COPY_VALUE(job.rests, rests);
+  RS_COPY_MESSAGES(job.replicas, replicas);
+  RS_COPY_VALUES(job.source_layouts, source_layouts);
 }
 
 namespace {

@@ -51,6 +51,12 @@ struct RemovedSink {
   std::optional<JobOutput> output = {};
 };
 
+// The nodes that stored some of the job's files when it was submitted (H20). It is only a hint.
+struct InputReplicas {
+  std::vector<Uuid> nodes;
+  std::vector<uint32_t> files;  // As in Split::file.
+};
+
 struct SubmittedJob {
   std::string id;    // "j12"
   std::string text;  // as it was typed
@@ -80,11 +86,18 @@ struct SubmittedJob {
   bool is_numbered = false;
   std::vector<JobOutput> branch_outputs = {};  // The files that the sinks of branches write.
   std::vector<RemovedSink> removed_sinks = {};
+  // These three need kRestLevel on all nodes. The first says that the tasks and connections of an idle job rest (E22).
+  bool rests = false;
+  std::vector<InputReplicas> replicas = {};  // Empty if every node has a replica of every input.
+  // For each source task of this layout or the one before, the layout that added it. Empty: all are from the first.
+  std::vector<uint32_t> source_layouts = {};
   std::vector<TappableStage> stages = {};  // Empty if they would repeat large tables.
 };
 constexpr uint32_t kNewGroup = UINT32_MAX;
 constexpr std::string_view kJobFolder = ".jobs/";
-constexpr std::string_view kUploadFolder = ".jobs/uploads/";  // inputs that were uploaded for one job each
+constexpr std::string_view kUploadFolder = ".jobs/uploads/";    // inputs that were uploaded for one job each
+constexpr std::string_view kProgramFolder = ".jobs/programs/";  // Its files are named HASH.DAY, or only HASH.
+constexpr int64_t upload_day(int64_t wall_ns) { return wall_ns / (int64_t{86'400} * 1'000'000'000); }
 inline std::string quarantine_name(const std::string& job) { return std::string(kJobFolder) + job + "/quarantine"; }
 
 // True for a sink that appends to a HyDFS file. Only these have a JobOutput; other connectors keep a config.

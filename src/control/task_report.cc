@@ -113,7 +113,7 @@ ProcessReport describe_process(const SubmittedJob& job, ProcessId process) {
                          ? operation_of(task)
                          : steps_of_branches(job, TaskId(first.value - task.number));
   report.writes_output = sink && !sink->refused;
-  ProcessMetrics metrics{.is_quarantine = sink && sink->refused, .rescalable = check_rescalable(task).ok()};
+  ProcessMetrics metrics{.is_quarantine = sink && sink->refused, .rescalable = check_rescalable(job.graph, task).ok()};
   if (task.kind == TaskKind::kSource) metrics.input = inputs_text(job.graph);
   if (sink && sink->branch_id != 0)
     metrics.input = (sink->mode == SinkMode::kToken ? sink->connector : "file") + ":" + sink->path;

@@ -12,6 +12,7 @@
 #include "io/real/host.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "plan/bind/kafka_ends.h"
 #include "plan/lowering/cluster_check.h"
 
 namespace rs {
@@ -105,7 +106,9 @@ StatusOr<std::string> ClusterEnds::resolve_sink(const JobSpec& job, uint32_t bra
     RS_ASSIGN_OR_RETURN(call, connect());
     RS_RETURN_IF_ERROR(write_cluster_header(sink, header, new_id(), call));
   }
-  const auto resolve = [&sink](Resolver* resolver) { return sink.connector().resolve(sink, resolver); };
+  const auto resolve = [address = sink_to_resolve(job, branch)](Resolver* resolver) {
+    return address.connector().resolve(address, resolver);
+  };
   return wait_for(resolve, kNever);
 }
 

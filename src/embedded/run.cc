@@ -614,6 +614,7 @@ class EmbeddedRun {
       RS_ASSIGN_OR_RETURN(earlier, decode_plan(stored));
       use_stored_tasks(std::move(earlier.graph), &graph);
     }
+    graph.latency_ms = options_.latency_ms;
     if (record_.quarantine_added && !has_added_quarantine(graph))
       add_quarantine({.mode = SinkMode::kAppend, .path = record_.quarantine}, &plan->segments.front());
     quarantine_rejected_rows(&plan->segments.back());

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "operators/registry.h"
+#include "plan/bind/stream_key.h"
 #include "plan/syntax/spelling.h"
 
 namespace rs {
@@ -38,6 +39,7 @@ StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, uint3
   RS_CHECK(planned.segments.size() == 1, "a job with a state has one segment");
   JobIdentity identity = identity_of(job, working_directory);
   const ComparedJob after{identity, planned.segments[0]};
+  RS_RETURN_IF_ERROR(check_same_stream_keys(before.graph, job));
   RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
   std::optional<Graph> fallback = with_replaced_program(before, after);
   if (!fallback) fallback = without_removed_programs(before, after);

@@ -64,6 +64,10 @@ class AggregateState {
   virtual StatusOr<bool> take_changed_step(const Lines& sink);
   virtual StatusOr<bool> snapshot_step(const Groups& sink);  // A key group may come in several payloads.
 
+  // Moves the state to disk, and lets an empty state of the same operator refer to those files. That one can then write
+  // a snapshot while this one goes on changing, and reports any error. Returns false if this kind of state cannot.
+  virtual bool share_with(AggregateState* /*empty*/) { return false; }
+
   // Recovery and rescaling call this after the entries of a snapshot and after those of each logged epoch. It drops,
   // without output, whatever had been emitted or had expired by then (T4). The progress never decreases from call to
   // call. In a rescale, keys from the snapshot of another task may be ahead of it until the last call.

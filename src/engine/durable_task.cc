@@ -28,9 +28,7 @@ constexpr uint32_t kFlushPieces = 4096;             // The origins of two flushe
 // True for a task that emits its final values when its own input has ended, as all do in a live job (T4).
 bool ends_before_its_job(const Graph& graph, const TaskSpec& task) {
   if (!task.fold || task.emit_changes || !graph.has_watermarks || graph.inputs() == 1) return false;
-  for (size_t input = 0; input < graph.inputs(); ++input)
-    if (graph.source_of(input).endless) return true;
-  return task.ends_early;
+  return has_endless_input(graph) || task.ends_early;
 }
 }  // namespace
 
@@ -112,14 +110,21 @@ StatusOr<io::Wake> DurableTask::work() {
   }
   io::Wake wake;
   if (settle()) wake.kind = io::Wake::Kind::kAgain;
-  if (unwritten_) continue_snapshot();
-  const bool may_close = !closing_ && !unwritten_ && (!commit_ || is_operator());
+  if (may_continue_snapshot()) continue_snapshot();
+  const bool may_close = !closing_ && !is_stopped_by_snapshot() && (!commit_ || is_operator());
   if (may_close && inbox_.complete() && outbox_.may_open(inbox_.open())) close_epoch();
   if (closing_) RS_RETURN_IF_ERROR(advance_epoch(&wake));
-  if (unwritten_ && !is_congested(unwritten_->writer)) wake.kind = io::Wake::Kind::kAgain;
+  if (may_continue_snapshot() && !is_congested(unwritten_->writer)) wake.kind = io::Wake::Kind::kAgain;
   if (!closing_ && wake.kind == io::Wake::Kind::kIdle && !inbox_.all_final())
     RS_RETURN_IF_ERROR(work_->between_epochs(&wake));
   return wake;
+}
+
+std::optional<Deadline> DurableTask::deadline(const Deadline& later) {
+  if (closing_ || is_stopped_by_snapshot() || !replay_.done()) return std::nullopt;
+  if (inbox_.all_final()) return later;
+  if (time_.has_clock() && inbox_.had_input()) return kUnknownDeadline;  // This saves a search after each epoch.
+  return earliest(work_->deadline(time_.progress()), time_.deadline(later));
 }
 
 void DurableTask::close_epoch() {
@@ -127,6 +132,7 @@ void DurableTask::close_epoch() {
   if (!holds_input()) work_->seal();
   closing_ = Closing{.epoch = inbox_.close(), .input = std::move(input)};
   commit_timer_.begin(closing_->epoch.epoch, closing_->epoch.time_ns);
+  if (closing_->epoch.final) unwritten_.reset();
   closing_->epoch.progress = time_.after(closing_->epoch.progress);
   uint64_t bytes = 0;
   for (const auto& [in, chunk] : closing_->input) bytes += chunk.bytes();
@@ -331,6 +337,8 @@ bool DurableTask::settle() {
   bool moved = false;
   if (snapshotting_ && durable >= snapshotting_->position) {
     failpoint("durable.snapshot-durable");
+    RS_CHECK(snapshot_first_ > snapshot_position_, "a snapshot begins after the one before it");
+    if (snapshot_position_ != 0) older_snapshots_.push_back(snapshot_position_);
     snapshot_position_ = snapshot_first_;
     snapshot_epoch_ = snapshotting_->epoch;
     snapshotting_.reset();
@@ -362,36 +370,48 @@ void DurableTask::snapshot() {
       many_records ? snapshot_bytes_ : std::max(kSnapshotBytes, snapshot_bytes_) * (graph_.has_watermarks ? 2 : 1);
   const uint64_t enough = std::max(usual, log_bytes_while_spilled());
   const bool has_grown = logged_bytes_ >= enough && log_->live_bytes() >= enough + snapshot_bytes_;
-  if (log_->keeps_records() && (has_grown || log_->wants_snapshot())) begin_snapshot(inbox_.state());
+  if (log_->keeps_records() && (has_grown || log_->wants_snapshot()))
+    begin_snapshot(inbox_.state(), copy_of_spilled_state());
 }
 
 // A snapshot of a spilled state passes over the disk several times, so it should at least halve the log. That is the
 // rule only for finite input, which bounds the log in any case.
 uint64_t DurableTask::log_bytes_while_spilled() const {
-  for (size_t input = 0; input < graph_.inputs(); ++input)
-    if (graph_.source_of(input).endless) return 0;
-  return world_.scratch == nullptr ? 0 : 2 * world_.scratch->spilled_bytes();
+  return world_.scratch == nullptr || has_endless_input(graph_) ? 0 : 2 * world_.scratch->spilled_bytes();
 }
 
-void DurableTask::begin_snapshot(const InboxState& inbox) {
-  unwritten_.emplace(Snapshotting{SectionWriter(log_.get()), inbox}).writer.snapshot_begin();
+// Returns null for a state in memory, whose snapshot is quick.
+std::unique_ptr<StatefulOperator> DurableTask::copy_of_spilled_state() {
+  RS_CHECK(!closing_ && work_->state() != nullptr, "the copy is that of a state after a whole epoch");
+  if (world_.scratch == nullptr || !world_.scratch->has_spilled_state() || has_whole_input(spec())) return nullptr;
+  std::unique_ptr<StatefulOperator> copy = make_work();
+  return work_->state()->share_with(copy->state()) ? std::move(copy) : nullptr;
+}
+
+void DurableTask::begin_snapshot(const InboxState& inbox, std::unique_ptr<StatefulOperator> copy) {
+  RS_CHECK(!unwritten_, "the sections of two snapshots never mix");
+  unwritten_.emplace(Snapshotting{SectionWriter(log_.get()), inbox, time_.for_snapshot(), std::move(copy)});
+  unwritten_->writer.snapshot_begin();
+  logged_bytes_ = 0;
   continue_snapshot();
 }
 
-// No epoch closes until the last section has been appended.
+// E9: the records of later epochs may lie between those of the snapshot.
 void DurableTask::continue_snapshot() {
   RS_CHECK(unwritten_ && !snapshotting_, "one snapshot is written at a time");
   SectionWriter& writer = unwritten_->writer;
   if (is_congested(writer)) return;
-  const StatusOr<bool> done = work_->state() ? put_groups(work_->state(), &writer, &unwritten_->bytes) : true;
+  AggregateState* const state = (unwritten_->copy ? unwritten_->copy : work_)->state();
+  const StatusOr<bool> done = state ? put_groups(state, &writer, &unwritten_->bytes) : true;
   if (!done.ok()) return fail(done.status());
+  if (unwritten_->copy) writer.end();
   if (!*done) return;
+  if (broken(Variant::kSnapshotNamesLastEpoch) && !closing_) unwritten_->inbox = inbox_.state();
   const InboxState& inbox = unwritten_->inbox;
-  writer.snapshot({.epoch = inbox.last, .incarnation = self_, .inbox = inbox, .time = time_.for_snapshot()});
+  writer.snapshot({.epoch = inbox.last, .incarnation = self_, .inbox = inbox, .time = unwritten_->time});
   snapshotting_ = Commit{inbox.last, writer.end()};
   snapshot_first_ = writer.first_position();
   snapshot_bytes_ = unwritten_->bytes;
-  logged_bytes_ = 0;
   unwritten_.reset();
 }
 
@@ -404,9 +424,13 @@ void DurableTask::trim() {
   size_t keep = work_->state() ? 0 : commit_ ? 2 : 1;
   while (positions_.size() > keep && positions_.front().first <= gone) positions_.pop_front();
   uint64_t needed = positions_.empty() ? snapshot_position_ : positions_.front().second;
-  if (work_->state() && snapshot_position_ != 0) needed = std::min(needed, snapshot_position_);
-  if (work_->state() && snapshot_position_ == 0) return;
-  log_->trim(needed);
+  if (work_->state() == nullptr) return log_->trim(needed);
+  // The log must begin where a snapshot does, because the remaining sections of a cut one would look like damage.
+  uint64_t start = 0;
+  for (; !older_snapshots_.empty() && older_snapshots_.front() <= needed; older_snapshots_.pop_front())
+    start = older_snapshots_.front();
+  if (snapshot_position_ <= needed) start = snapshot_position_;
+  if (start != 0) log_->trim(start);
 }
 
 void DurableTask::outbox_acknowledged(Epoch) { trim(); }

@@ -45,6 +45,8 @@ class DurableTask : public Task, ChunkSink {
   struct Snapshotting {  // While its sections are being written.
     SectionWriter writer;
     InboxState inbox;
+    std::optional<TimeRecord> time;
+    std::unique_ptr<StatefulOperator> copy = nullptr;  // It shares the files of the state. Without it, no epoch closes.
     uint64_t bytes = 0;
   };
   struct Recovery {
@@ -58,6 +60,7 @@ class DurableTask : public Task, ChunkSink {
   Status recover(LogContents&& contents) override;
   StatusOr<io::Wake> work() override;
   bool finished() const override { return outbox_.drained(); }
+  std::optional<Deadline> deadline(const Deadline& later) override;
   void inbox_chunk(size_t in, Chunk chunk) override;
   void inbox_discard() override;
   void outbox_acknowledged(Epoch epoch) override;
@@ -89,8 +92,12 @@ class DurableTask : public Task, ChunkSink {
   void count_state();
   bool settle();  // commits that have become durable
   void snapshot();
-  void begin_snapshot(const InboxState& inbox);
+  void begin_snapshot(const InboxState& inbox, std::unique_ptr<StatefulOperator> copy = nullptr);
+  std::unique_ptr<StatefulOperator> copy_of_spilled_state();
   void continue_snapshot();
+  bool is_stopped_by_snapshot() const { return unwritten_ && unwritten_->copy == nullptr; }
+  // The sections of a snapshot must not come between those of an epoch.
+  bool may_continue_snapshot() const { return unwritten_ && !(closing_ && closing_->writer); }
   bool is_congested(const SectionWriter& writer) const { return writer.is_congested(spool_.limit_bytes()); }
   uint64_t log_bytes_while_spilled() const;
   void trim();
@@ -108,6 +115,7 @@ class DurableTask : public Task, ChunkSink {
   std::deque<std::pair<Epoch, uint64_t>> positions_;  // epoch, first record
   uint64_t snapshot_position_ = 0;                    // of the last one that is durable
   Epoch snapshot_epoch_;
+  std::deque<uint64_t> older_snapshots_;  // Where those begin that unacknowledged epochs keep in the log.
   std::optional<Snapshotting> unwritten_;
   std::optional<Commit> snapshotting_;
   uint64_t snapshot_first_ = 0, snapshot_bytes_ = 0;

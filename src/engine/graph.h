@@ -170,7 +170,7 @@ struct SourcePolicy {                      // E1
   int64_t live_min_ns = 1'000'000, live_max_ns = 20'000'000;
   uint64_t split_bytes = kSplitBytes;
   uint32_t combine_splits = 32;  // pre-combining flushes after so many splits of a task (E3); see formats/state.md
-  int64_t tick_ns = 0;           // An idle job closes an empty epoch this often, so that timers fire. 0: never.
+  int64_t tick_ns = 0;           // An idle job closes empty epochs at most this often (E22). 0: never.
 };
 
 // Lists the paths that the names and patterns of a `tail:` source stand for at this moment.
@@ -228,12 +228,19 @@ struct Graph {
   uint64_t memory_bytes = 0;  // On a cluster: the limit for each task process (`submit --memory`). Zero: the default.
   // With branches or unions, in place of `source_stages`: for each stage of the segment, the group that lists it.
   std::vector<uint32_t> stage_groups = {};
-  uint32_t revision = 0;  // That of the rules by which it was planned (base/revision.h).
+  uint64_t latency_ms = 0;  // How long results may wait for more input (`--latency`). Zero: the default.
+  uint32_t revision = 0;    // That of the rules by which it was planned (base/revision.h).
 
   size_t inputs() const { return 1 + joined.size(); }
   const SourceBinding& source_of(size_t input) const { return input == 0 ? source : joined[input - 1].source; }
   const std::vector<InputFile>& files_of(size_t input) const { return input == 0 ? files : joined[input - 1].files; }
 };
+
+inline bool has_endless_input(const Graph& graph) {
+  for (size_t input = 0; input < graph.inputs(); ++input)
+    if (graph.source_of(input).endless) return true;
+  return false;
+}
 
 // Returns the first task of each group.
 inline std::vector<TaskId> group_starts(const Graph& graph) {

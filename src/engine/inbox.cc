@@ -114,6 +114,7 @@ void Inbox::dial(size_t in) {
   channel.welcomed = false;
   channel.early.clear();
   channel.owed = 0;
+  channel.announced = kUnknownDeadline;
   const Epoch empty = empty_through(in);
   if (!asking_) channel.start = std::max(channel.start, empty);
   const Hello hello = asking_ ? Hello{options_.self, Epoch(first_asked_ > 0 ? 0 : durable_.value), kAsksForStart}
@@ -304,6 +305,7 @@ ClosedEpoch Inbox::close() {
   RS_CHECK(complete(), "an epoch closes when all its channels have ended");
   ClosedEpoch closed{.epoch = open(), .final = true};
   std::vector<bool> finals = state_.finals;
+  had_input_ = std::ranges::any_of(channels_, [](const Channel& channel) { return channel.got > 0; });
   for (size_t in = 0; in < channels_.size(); ++in) {
     Channel& channel = channels_[in];
     if (channel.final_now) finals[in] = true;
@@ -345,6 +347,17 @@ void Inbox::durable(Epoch epoch) {
   for (size_t in = 0; in < channels_.size(); ++in) {
     const Channel& channel = channels_[in];
     owner_->inbox_send(in, channel.peer, channel.connection, Ack{epoch});
+  }
+}
+
+void Inbox::announce(const Deadline& deadline) {
+  for (size_t in = 0; in < channels_.size(); ++in) {
+    Channel& channel = channels_[in];
+    const Deadline next = had_input_ ? earliest(deadline, channel.announced) : deadline;
+    if (!channel.welcomed || next == channel.announced) continue;
+    if (broken(Variant::kEarlierDeadlineUntold) && channel.announced != kUnknownDeadline) continue;
+    channel.announced = next;
+    owner_->inbox_send(in, channel.peer, channel.connection, next);
   }
 }
 

@@ -74,6 +74,11 @@ class Inbox {
   void durable(Epoch epoch);                                  // every effect up to here is durable: acknowledge (E6)
   void handled(size_t in, uint64_t bytes);                    // returns credit
 
+  // Tells the senders a deadline that is earlier than the last one. A later one is sent only after an epoch without
+  // input, because it would otherwise follow nearly every epoch (E22).
+  void announce(const Deadline& deadline);
+  bool had_input() const { return had_input_; }  // In the last closed epoch.
+
   bool started() const { return started_; }
   Epoch open() const { return state_.last.next(); }
   Epoch committed() const { return durable_; }
@@ -97,9 +102,10 @@ class Inbox {
     bool done = false;       // END of the open epoch came, or the channel is final
     bool final_now = false;  // the END said so
     int64_t time_ns = 0;
-    int64_t watermark = kNoWatermark;  // From the END of the open epoch.
-    InputStatus status;                // The same.
-    std::deque<Message> early;         // of later epochs
+    int64_t watermark = kNoWatermark;       // From the END of the open epoch.
+    InputStatus status;                     // The same.
+    Deadline announced = kUnknownDeadline;  // On this connection.
+    std::deque<Message> early;              // of later epochs
   };
 
   void dial(size_t in);
@@ -128,5 +134,6 @@ class Inbox {
   bool asking_ = false;     // From ask_for_start() until start_recorded().
   size_t first_asked_ = 0;  // The channels before this index are not dialled meanwhile.
   bool stopped_ = false;
+  bool had_input_ = false;
 };
 }  // namespace rs

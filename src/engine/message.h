@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/watermark.h"
 #include "engine/chunk.h"
+#include "engine/deadline.h"
 #include "engine/split.h"
 #include "engine/time/input_status.h"
 
@@ -129,8 +130,9 @@ struct Drain {            // to the pacer: take no more in, finish what is open
   bool for_good = false;  // nobody goes on with it later: what was taken in is all of the input, and has an end (E18)
 };
 
-using Body = std::variant<Hello, Ack, Compared, Credit, Welcome, Data, End, Closed, Broken, PacerHello, PacerDeal,
-                          PacerClose, PacerDone, PacerRecorded, PeerIs, Stop, Drain, SourceReport, PacerIntake>;
+using Body =
+    std::variant<Hello, Ack, Compared, Credit, Welcome, Data, End, Closed, Broken, PacerHello, PacerDeal, PacerClose,
+                 PacerDone, PacerRecorded, PeerIs, Stop, Drain, SourceReport, PacerIntake, Deadline>;
 
 struct Message {
   ChannelId channel;  // index into Graph::channels; kPacerLink for Pacer*, Broken of that link

@@ -52,8 +52,9 @@ struct ResultTiming {
   Rule oldest_after = [](int64_t watermark) { return watermark; };
   // Returns the end of the last window that this watermark closes, if the ends do not depend on the rows.
   Rule last_end = [](int64_t) { return kNoWatermark; };
-  bool has_windows = false;      // Its results also have a time up to completed_at().
-  bool keeps_old_times = false;  // Values in its results can be older than oldest_after() by any amount.
+  bool has_windows = false;           // Its results also have a time up to completed_at().
+  bool keeps_old_times = false;       // Values in its results can be older than oldest_after() by any amount.
+  bool waits_for_window_end = false;  // It emits nothing unless last_end() changes.
 };
 
 // What a DURABLE task gives to its operator. The pointers outlive the operator.

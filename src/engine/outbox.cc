@@ -117,10 +117,18 @@ void Outbox::receive(size_t o, const Message& message) {
     advance();
   } else if (const auto* credit = std::get_if<Credit>(&message.body)) {
     out.credit = std::min(out.credit + credit->bytes, options_.credit_bytes);
+  } else if (const auto* deadline = std::get_if<Deadline>(&message.body)) {
+    out.deadline = *deadline;
   } else {
-    RS_CHECK(false, "only Hello, Ack, Compared, Credit come up a channel");
+    RS_CHECK(false, "only Hello, Ack, Compared, Credit and Deadline come up a channel");
   }
   pump();
+}
+
+Deadline Outbox::deadline() const {
+  Deadline all;
+  for (const Out& out : outs_) all = earliest(all, out.deadline);
+  return all;
 }
 
 void Outbox::hello(size_t o, const Message& message, const Hello& hello) {
@@ -132,6 +140,7 @@ void Outbox::hello(size_t o, const Message& message, const Hello& hello) {
   out.receiver = hello.receiver;
   out.connection = message.connection;
   out.claimed = std::max(out.claimed, hello.last);
+  out.deadline = kUnknownDeadline;
   out.want = hello.want == kAsksForStart ? Epoch(0) : hello.want;
   out.asks = hello.want == kAsksForStart;
   // E19: no epoch ends until the added quarantine has recorded its start and dialled again; see confirmed().

@@ -61,6 +61,7 @@ class Outbox {
   void restored(Epoch epoch);        // its chunks have been put again
   bool drained() const;              // the final epoch is acknowledged by all (E18)
   Epoch final_epoch() const { return final_; }
+  Deadline deadline() const;  // The earliest one of its receivers (E22).
   uint64_t held_bytes() const;
   size_t size() const { return outs_.size(); }
 
@@ -88,6 +89,7 @@ class Outbox {
     Epoch claimed;           // acknowledged, by Hello or Ack
     Epoch compared;          // replayed and compared, or sent whole, in this incarnation (E6)
     uint64_t credit = 0;
+    Deadline deadline = kUnknownDeadline;
   };
 
   Kept* find(Epoch epoch);

@@ -407,7 +407,7 @@ TEST_F(OutboxDeathTest, ADefectOfItsOwnerEndsTheProcess) {
   EXPECT_DEATH(outbox_->close(Epoch(5), false, 0), "epochs close in order");
   EXPECT_DEATH(outbox_->ended(Epoch(3)), "a later end is closed again");
   EXPECT_DEATH(hello(0, 3, 3), "nobody asks for what it holds durably");
-  EXPECT_DEATH(say(0, Welcome{Incarnation(1)}), "only Hello, Ack, Compared, Credit come up a channel");
+  EXPECT_DEATH(say(0, Welcome{Incarnation(1)}), "only Hello, Ack, Compared, Credit and Deadline come up a channel");
 }
 }  // namespace
 }  // namespace rs

@@ -30,15 +30,15 @@ Pacer::Pacer(size_t sources, const SourcePolicy& policy, uint32_t ahead)
 }
 
 void Pacer::restore(const SourceRecord& record) {
-  RS_CHECK(record.shares.size() == retired_.size(), "the pacer's record speaks of all sources");
   RS_CHECK(plans_.empty() || record.epoch == open_, "records come in order");
   Plan& plan = plans_[record.epoch];
   plan = {.shares = record.shares, .time_ns = record.time_ns, .closed = true, .durable = true, .final = true};
-  for (size_t s = 0; s < record.shares.size(); ++s) {
-    plan.final = plan.final && record.shares[s].final;
-    if (record.shares[s].final) retired_[s] = true;
-    for (const Split& split : record.shares[s].splits) next_number_ = std::max(next_number_, split.number + 1);
+  for (const SourceShare& share : record.shares) {
+    plan.final = plan.final && share.final;
+    for (const Split& split : share.splits) next_number_ = std::max(next_number_, split.number + 1);
   }
+  plan.shares.resize(retired_.size(), {.final = plan.final});  // An earlier layout may have had other sources.
+  for (size_t s = 0; s < retired_.size(); ++s) retired_[s] = retired_[s] || plan.shares[s].final;
   open_ = record.epoch.next();
   last_time_ns_ = record.time_ns;
   input_done_ = ended_ = plan.final;
@@ -81,11 +81,10 @@ std::optional<int64_t> Pacer::oldest_epoch_ns() const {
   return plans_.contains(open_) ? std::optional(opened_ns_) : std::nullopt;
 }
 
-int64_t Pacer::tick(int64_t now_ns) {
-  if (policy_.tick_ns == 0 || input_done_ || plans_.contains(open_)) return kNever;
-  if (!first_ && now_ns < opened_ns_ + policy_.tick_ns) return opened_ns_ + policy_.tick_ns;
-  opened(now_ns);
-  return kNever;
+void Pacer::pause(int64_t span_ns, int64_t now_ns) {
+  constexpr int64_t kWaivedPauses = 8;
+  RS_CHECK(span_ns >= 0, "a pause does not end before it begins");
+  paused_until_ns_ = std::clamp(paused_until_ns_, now_ns - kWaivedPauses * span_ns, now_ns) + span_ns;
 }
 
 // The open epoch lasts for a fixed share of the time that the unacknowledged ones span. Epochs therefore grow smoothly
@@ -101,7 +100,7 @@ bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
   if (input_done_) return true;
   if (!plans_.contains(open_)) return false;  // nothing in it: an idle job mints none
   if (full_) return true;
-  int64_t age = now_ns - opened_ns_;
+  const int64_t age = now_ns < paused_until_ns_ ? -1 : now_ns - opened_ns_;  // A paused epoch closes only by its size.
   uint64_t sources = retired_.size();
   if (now_ns < stretched_until()) {
     return bytes_ >= policy_.epoch_bytes * sources || made_ >= policy_.epoch_made_bytes ||
@@ -117,7 +116,7 @@ bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
 
 int64_t Pacer::due_at(bool live) const {
   if (!plans_.contains(open_)) return 0;
-  return std::max(stretched_until(), opened_ns_ + (live ? policy_.live_min_ns : policy_.epoch_ns));
+  return std::max({stretched_until(), paused_until_ns_, opened_ns_ + (live ? policy_.live_min_ns : policy_.epoch_ns)});
 }
 
 SourceRecord Pacer::close(int64_t wall_ns, size_t splits_left) {

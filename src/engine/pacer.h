@@ -31,6 +31,7 @@ class Pacer {
   Epoch open() const { return open_; }
   bool input_done() const { return input_done_; }
   bool ended() const { return ended_; }
+  bool is_retired(size_t source) const { return retired_[source]; }  // It gets no further split.
   uint64_t splits_dealt() const { return next_number_; }
   // When the oldest epoch that is not acknowledged was opened. Epochs of earlier starts do not count.
   std::optional<int64_t> oldest_epoch_ns() const;
@@ -43,8 +44,12 @@ class Pacer {
   void open_now(int64_t now_ns) { opened(now_ns); }  // The open epoch has to close even if it gets no split.
   void end_input() { input_done_ = true; }           // nothing will come any more
   void acknowledged(Epoch epoch);
-  // Opens an empty epoch if none has been opened for SourcePolicy::tick_ns. Returns when to call again, or kNever.
-  int64_t tick(int64_t now_ns);
+  // When the last epoch was opened. Nothing if this start has closed none, which needs an empty one if it has ticks.
+  std::optional<int64_t> last_opened_ns() const { return first_ ? std::nullopt : std::optional(opened_ns_); }
+  // Delays the next epoch by `span_ns`, unless it fills up. A few delays are waived after a quiet time, so that a burst
+  // of input has the lowest latency, and only a steady trickle waits.
+  void pause(int64_t span_ns, int64_t now_ns);
+  int64_t paused_until_ns() const { return paused_until_ns_; }
 
   // `live`: the job waits for its input or for the rate. `settled`: the previous commit is durable.
   bool due(int64_t now_ns, bool live, bool settled) const;
@@ -73,7 +78,7 @@ class Pacer {
   uint64_t bytes_ = 0;  // dealt in the open epoch
   uint64_t splits_ = 0;
   uint64_t made_ = 0;  // of it, by one source
-  int64_t opened_ns_ = 0, last_time_ns_ = 0;
+  int64_t opened_ns_ = 0, last_time_ns_ = 0, paused_until_ns_ = 0;
   uint64_t next_number_ = 0;
 };
 }  // namespace rs

@@ -252,18 +252,22 @@ TEST(PacerStretching, AFastProgramHasTheSameLatency) {
               longest_latency_ns(tasks, 15 * kMillisecond, 0, 0));
 }
 
-TEST(PacerTicks, AnIdleJobClosesAnEmptyEpochAtEachTick) {
-  Pacer pacer(2, {.tick_ns = kSecond});
-  pacer.add(0, {Offer::Kind::kSplit, 0, 0, 1}, 5 * kSecond);
-  pacer.close(1);
-  EXPECT_EQ(pacer.tick(5 * kSecond + 1), 6 * kSecond);
-  EXPECT_FALSE(pacer.due(6 * kSecond, true, true));
-  EXPECT_EQ(pacer.tick(6 * kSecond), kNever);
-  ASSERT_TRUE(pacer.due(pacer.due_at(true), true, true));
-  const SourceRecord record = pacer.close(2);
-  EXPECT_TRUE(record.shares[0].splits.empty() && !record.shares[1].final);
-  EXPECT_EQ(pacer.tick(6 * kSecond + 1), 7 * kSecond);
-  EXPECT_EQ(Pacer(1, {}).tick(kSecond), kNever);
+TEST(PacerPauses, ABurstIsNotDelayedButATrickleIs) {
+  Pacer pacer(1, {.live_min_ns = 0});
+  int64_t now_ns = 100 * kSecond;
+  std::vector<int64_t> waits_ms;
+  for (uint64_t epoch = 0; epoch < 11; ++epoch) {
+    pacer.add(0, {Offer::Kind::kSplit, 0, epoch, epoch + 1}, now_ns);
+    const int64_t due_ns = std::max(now_ns, pacer.due_at(true));
+    EXPECT_EQ(pacer.due(now_ns, true, true), due_ns == now_ns);
+    waits_ms.push_back((due_ns - now_ns) / kMillisecond);
+    now_ns = due_ns;
+    pacer.close(now_ns);
+    pacer.pause(50 * kMillisecond, now_ns);
+  }
+  EXPECT_EQ(waits_ms, (std::vector<int64_t>{0, 0, 0, 0, 0, 0, 0, 0, 0, 50, 50}));
+  pacer.add(0, {Offer::Kind::kSplit, 0, 11, 2u << 20}, now_ns);
+  EXPECT_TRUE(pacer.due(now_ns, true, true)) << "a full epoch does not wait";
 }
 }  // namespace
 }  // namespace rs

@@ -39,6 +39,7 @@ class RowQueue {
   // Removes the first row, if the watermark has passed its time. The row is valid until the next call.
   StatusOr<std::optional<TimedRow>> take(int64_t watermark);
   Status drop_before(int64_t watermark);
+  void share_with(RowQueue* empty) { buckets_.share_with(&empty->buckets_); }  // See AggregateState.
   size_t bytes() const { return buckets_.bytes() + bucket_.size(); }
 
  private:

@@ -35,9 +35,9 @@ class Sink {
   virtual void set_log(std::string_view /*log*/) {}  // Names the input that the next bytes came from, if it is known.
   // Called before each append of a job with watermarks. All later appends have only rows that are not behind it (T1).
   virtual void set_watermark(int64_t /*watermark*/) {}
-  // Called now and then while a job with results in event time has none to append. It describes the state after all
-  // appends so far (T7).
-  virtual void report_results(int64_t /*watermark*/, bool /*has_open_windows*/) {}
+  // Called after each epoch. The second argument is set if the job has results in event time, and both then describe
+  // the state after all appends so far (T7).
+  virtual void report_results(int64_t /*watermark*/, std::optional<bool> /*has_open_windows*/) {}
   virtual void write(Bytes bytes) = 0;
   // Like write(), for bytes that may be on disk. A sink that holds an epoch until its end should leave them there.
   virtual Status write_stored(const StoredPtr& bytes) {
@@ -48,6 +48,8 @@ class Sink {
   virtual bool is_congested() { return false; }  // If true, the task writes no more until it is woken.
   // If false, the output cannot return a token, so the task's log commits each epoch once its append is there.
   virtual bool keeps_tokens() const { return true; }
+  // An epoch with more bytes is divided into several appends (E12).
+  virtual uint64_t most_append_bytes() const { return UINT64_MAX; }
   virtual void drop() = 0;  // what was written since the last append
   virtual void append(std::string token, Bytes bytes) = 0;
   virtual uint64_t committed() = 0;  // so many appends of this object are there, for good

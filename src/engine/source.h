@@ -175,6 +175,12 @@ class Source : public SplitEnumerator, public SplitReading {
   virtual SourceTraits traits() const = 0;
 };
 
+// When the pacer next needs its input, by Clock::now_ns(). A source that asks a server may ask less often accordingly.
+struct Schedule {
+  int64_t next_epoch_ns = 0;   // Unless there is a backlog, no epoch closes before this time.
+  int64_t rests_until_ns = 0;  // Without new input, no epoch opens before this time. It may move to an earlier one.
+};
+
 // What a source is opened with. Everything outlives the source.
 struct SourceContext {
   const Graph& graph;
@@ -194,5 +200,6 @@ struct SourceContext {
   const Graph* job = nullptr;
   size_t input = 0;
   std::map<std::string, std::shared_ptr<void>>* shared = nullptr;
+  const Schedule* schedule = nullptr;  // Null unless the job rests (TaskWorld::rests).
 };
 }  // namespace rs

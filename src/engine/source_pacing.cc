@@ -40,7 +40,7 @@ Status SourceTask::pace(io::Wake* wake) {
   if (takes_input) {
     RS_RETURN_IF_ERROR(live_ ? take_lines(now, wake) : deal(now));
     if (source_->has_moved() && !pacer_->input_done()) pacer_->open_now(now);
-    if (outbox_.may_open(pacer_->open())) wake_by(wake, pacer_->tick(now));
+    tick(now, wake);
   }
   close_if_due(now, live_ ? live_->waits() : source_->is_caught_up(), wake);
   const IntakeLimit limit = live_ ? live_->limit() : source_->is_caught_up() ? IntakeLimit::kInput : IntakeLimit::kNone;
@@ -90,7 +90,8 @@ Status SourceTask::deal(int64_t now_ns) {
       RS_CHECK(offer.kind != Offer::Kind::kRetry, "a source whose splits are dealt wakes its task");
       if (offer.kind == Offer::Kind::kEnd) pacer_->end_input();
       if (offer.kind != Offer::Kind::kSplit) continue;
-      hand_out(s, {pacer_->open(), pacer_->add(s, offer, now_ns)});
+      const size_t reader = keeps_step ? s : choose_reader(s, offer.file);
+      hand_out(reader, {pacer_->open(), pacer_->add(reader, offer, now_ns)});
       dealt = true;
       // A join publishes its keys in the epoch in which its input ends, and the next input profits only from then on.
       if (world_.key_filters != nullptr && source_->is_input_done(input_of_file(offer.file))) pacer_->close_soon();
@@ -98,6 +99,23 @@ Status SourceTask::deal(int64_t now_ns) {
     }
   }
   return Ok();
+}
+
+// A split goes to the least busy source on a node that stores it, unless all of those have a long queue (H20).
+size_t SourceTask::choose_reader(size_t asking, uint32_t file) const {
+  RS_CHECK(asking < peers_.size(), "a source task of this job has room for the split");
+  const auto stores = [&](size_t source) { return world_.stores_file(peers_[source].task, file); };
+  if (!world_.stores_file || time_.has_clocks() || stores(asking)) return asking;
+  size_t reader = asking;
+  uint64_t shortest = 2 * kDealtAhead;
+  for (size_t s = 0; s < peers_.size(); ++s) {
+    const Peer& peer = peers_[s];
+    if (peer.outstanding >= shortest || (s > 0 && peer.connection == 0) || pacer_->is_retired(s) || !stores(s))
+      continue;
+    reader = s;
+    shortest = peer.outstanding;
+  }
+  return reader;
 }
 
 // Processes the next lines of a sequential source, unless the receivers or the open epoch are full.
@@ -173,6 +191,7 @@ void SourceTask::close_epoch() {
   RS_CHECK(!recording_ && !closing_, "one record at a time");
   // With clocks each file has its own reader, so the number of splits does not show which readers will get none.
   const size_t splits_left = time_.has_clocks() || traits_.partitioned ? SIZE_MAX : source_->splits_left(peers_.size());
+  schedule_.rests_until_ns = 0;
   closing_ = {pacer_->close(world_.clock->wall_ns(), splits_left), time_.done_inputs()};
   closing_->record.position = source_->position();
 }

@@ -86,7 +86,7 @@ void SourceTask::pace_partitions(io::Wake* wake) {
     if (reports_.has_input(pacer_->open())) pacer_->open_now(now_ns);
     if (reports_.is_full(pacer_->open())) pacer_->close_soon();
     if (reports_.has_ended()) pacer_->end_input();
-    if (outbox_.may_open(pacer_->open())) wake_by(wake, pacer_->tick(now_ns));
+    tick(now_ns, wake);
   }
   close_if_due(now_ns, reports_.is_caught_up(), wake);
   report_symptoms(reports_.is_caught_up() ? live_->limit() : IntakeLimit::kNone, now_ns);

@@ -12,6 +12,16 @@
 #include "format/text/scan.h"
 
 namespace rs {
+namespace {
+constexpr int64_t kCountDelayNs = kSecond;  // On a cluster each record costs a replicated append.
+
+SourcePolicy pacing_of(const Graph& graph, const TaskWorld& world) {
+  SourcePolicy policy = graph.policy;
+  if (world.autoscales) policy.epoch_ns = std::min(policy.epoch_ns, SourcePolicy().epoch_ns);
+  return policy;
+}
+}  // namespace
+
 SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
                        std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
@@ -28,6 +38,7 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
           .note = [this](const std::string& text) { world_.events->task_noted(id_, text); },
           .resent = [this](std::string_view lines) { count_resent(lines); },
           .waits = [this](const std::string& cause) { world_.events->task_waits_for_server(id_, cause); },
+          .schedule = world.rests ? &schedule_ : nullptr,
       })),
       traits_(source_->traits()),
       time_(graph, id, source_.get(), world.clock),
@@ -53,7 +64,7 @@ Status SourceTask::recover(LogContents&& contents) {
   StatusOr<TaskHistory> history = read_history(std::move(contents));
   if (!history.ok()) return history.status();
   if (is_pacer()) {
-    pacer_.emplace(graph_.sources.size(), graph_.policy, world_.autoscales ? 0 : epochs_ahead(graph_, id_));
+    pacer_.emplace(graph_.sources.size(), pacing_of(graph_, world_), world_.autoscales ? 0 : epochs_ahead(graph_, id_));
     for (TaskId source : graph_.sources) peers_.push_back({.task = source});
   }
   if (pacer_ || traits_.partitioned) {
@@ -62,6 +73,8 @@ Status SourceTask::recover(LogContents&& contents) {
     RS_RETURN_IF_ERROR(source_->restore(history->sources));
   }
   Epoch base;
+  // A source that a rescale has added begins where the other tasks of its layout do (L6).
+  if (history->sources.empty() && !pacer_) base = last_recorded_ = world_.former.last;
   for (LoggedSource& logged : history->sources) {
     Epoch epoch = logged.record.epoch;
     if (recorded_.empty()) base = Epoch(epoch.value - 1);
@@ -187,6 +200,8 @@ StatusOr<io::Wake> SourceTask::work() {
     report_intake();
     if (reading_epoch() != reading) wake.kind = io::Wake::Kind::kAgain;
   }
+  if (count_due_ns_ && (drain_ || world_.clock->now_ns() >= *count_due_ns_)) log_count();
+  wake_by(&wake, count_due_ns_.value_or(kNever));
   if (drain_ && pacer_ && nothing_open()) report_drained();
   return wake;
 }
@@ -332,6 +347,10 @@ void SourceTask::write_record(SourceRecord record, uint64_t done_inputs) {
   RS_CHECK(!recording_, "one record at a time");
   time_.complete(&record, done_inputs);
   report_time();
+  if (const int64_t pause_ns = pacer_ ? pause_after(record) : 0; pause_ns > 0) {
+    pacer_->pause(pause_ns, world_.clock->now_ns());
+    schedule_.next_epoch_ns = pacer_->paused_until_ns();
+  }
   SectionWriter writer(log_.get());
   writer.source(record);
   const Epoch epoch = record.epoch;
@@ -373,14 +392,22 @@ Status SourceTask::finish_epochs() {
     tuples_ended_ += drafts_[epoch].tuples;
     bytes_ended_ += drafts_[epoch].bytes;
     drafts_.erase(epoch);
-    SectionWriter counted(log_.get());
-    counted.counted({epoch, tuples_ended_, bytes_ended_});
-    const uint64_t position = counted.end();  // Nobody waits for it: it becomes durable with the next commit.
-    const auto next = recorded_.find(epoch.next());
-    counted_.push_back({position, next == recorded_.end() ? position : next->second.position});
     ended_ = epoch;
+    if (!count_due_ns_) count_due_ns_ = world_.clock->now_ns() + kCountDelayNs;
+    if (!world_.on_cluster || !has_endless_input(graph_) || record.shares[0].final) log_count();
     outbox_.pump();
   }
+}
+
+// Nobody waits for this record. A restart reads the epochs after it again, only to count their lines.
+void SourceTask::log_count() {
+  RS_CHECK(count_due_ns_.has_value(), "an epoch has ended since the last count");
+  count_due_ns_.reset();
+  SectionWriter counted(log_.get());
+  counted.counted({ended_, tuples_ended_, bytes_ended_});
+  const uint64_t position = counted.end();
+  const auto next = recorded_.find(ended_.next());
+  counted_.push_back({position, next == recorded_.end() ? position : next->second.position});
 }
 
 // A replay has its own pipeline and clocks, because those of the task are in the middle of a later epoch.

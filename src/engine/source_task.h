@@ -83,6 +83,10 @@ class SourceTask : public Task, ChunkSink {
   void tell_peers();
   void pacer_message(const Message& message);
   Peer* peer_of(TaskId task);
+  size_t choose_reader(size_t asking, uint32_t file) const;
+  void tick(int64_t now_ns, io::Wake* wake);
+  int64_t time_to_deadline(int64_t horizon_ns);
+  int64_t pause_after(const SourceRecord& record);
 
   // With a partitioned source (E20).
   Status read_partitions(io::Wake* wake);
@@ -116,6 +120,7 @@ class SourceTask : public Task, ChunkSink {
   Status make_again(Epoch epoch);
   void restore_counts(const TaskHistory& history);
   bool count_again();
+  void log_count();
   void count_earlier(uint64_t tuples, uint64_t bytes);
   bool is_pacer() const { return graph_.sources[0] == id_; }
   void acknowledge_source(Epoch epoch);
@@ -125,6 +130,12 @@ class SourceTask : public Task, ChunkSink {
 
   bool has_warned_of_binary_ = false;
   SourcePipeline pipeline_;
+  Schedule schedule_;
+  struct {
+    double bytes = 0, ns = 0;  // Moving sums over the last few epochs.
+    int64_t last_ns = 0;
+  } recent_input_;
+  int64_t looked_ahead_ns_ = 0;  // When the idle pacer last searched for its next deadline.
   const std::unique_ptr<Source> source_;
   const SourceTraits traits_;
   SourceTime time_;
@@ -153,6 +164,7 @@ class SourceTask : public Task, ChunkSink {
   uint64_t tuples_ended_ = 0, bytes_ended_ = 0;          // of all epochs up to ended_, for people
   uint64_t resent_tuples_ = 0, resent_bytes_ = 0;        // that skip_recorded() consumed in this life
   std::deque<LoggedCount> counted_ = {LoggedCount{}};    // the last durable one, then the newer ones
+  std::optional<int64_t> count_due_ns_;                  // Set while the count of an ended epoch is not logged.
   std::deque<Split> uncounted_;                          // recorded input whose count was lost in a crash
   ConnectionId pacer_connection_ = 0;
   uint64_t dials_ = 0;

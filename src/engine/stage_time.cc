@@ -140,20 +140,46 @@ std::vector<PartitionStatus> StageTime::output_partitions(const InputStatus& inp
   return {results};
 }
 
+std::vector<PartitionInfo> StageTime::partitions_of(const InputStatus& status) const {
+  std::vector<PartitionInfo> partitions;
+  if (!is_clock_task(spec_)) partitions.push_back({.state = PartitionState::kCaughtUp, .name = spec_.name});
+  for (const PartitionStatus& each : status.partitions) {
+    std::string_view name = each.id == kUnlistedPartitions ? "unread input" : "a partition without new rows";
+    if (const auto known = names_.find(each.id); known != names_.end()) name = known->second;
+    partitions.push_back({each.id, 0, each.state, name, progress_.epoch_micros * 1000 - each.age_ms * kMillisecond,
+                          each.ceiling, each.keeps_ceiling});
+  }
+  return partitions;
+}
+
+// The clocks of a task replace the pause of its input with their own, so a deadline in that time ends here.
+Deadline StageTime::deadline(const Deadline& later) {
+  constexpr int64_t kHorizonNs = 3600 * kSecond;
+  if (!clocks_) return later;
+  if (!last_status_) return kUnknownDeadline;
+  RS_CHECK(graph_.has_watermarks, "only a job with watermarks has clocks");
+  if (!own_deadline_ || own_deadline_->pause_micros != later.pause_micros) {
+    const int64_t epoch_ns = progress_.epoch_micros * 1000;
+    const int64_t span_ns = clocks_->time_to_change(graph_, partitions_of(*last_status_), {epoch_ns, epoch_ns},
+                                                    later.pause_micros, kHorizonNs);
+    own_deadline_ = Deadline{(epoch_ns + span_ns) / 1000, later.pause_micros};
+  }
+  const bool has_plain_output =
+      std::ranges::any_of(spec_.outputs, [](const OutputSpec& output) { return !output.clock && !output.refused; });
+  return {std::min(later.epoch_micros, own_deadline_->epoch_micros),
+          has_plain_output ? later.pause_micros : kEndOfTime};
+}
+
 // Idleness is measured in the time of epochs, which is recorded, and never goes back.
 void StageTime::advance_clocks(const InputStatus& status) {
   RS_CHECK(is_clock_task(spec_) || status.partitions.empty(), "only a clock task has clocks for partitions");
   const int64_t epoch_ns = progress_.epoch_micros * 1000;
-  std::vector<PartitionInfo> partitions;
-  if (!is_clock_task(spec_)) partitions.push_back({.state = PartitionState::kCaughtUp, .name = spec_.name});
   std::map<uint64_t, std::string> names;
-  for (const PartitionStatus& each : status.partitions) {
-    std::string_view name = each.id == kUnlistedPartitions ? "unread input" : "a partition without new rows";
-    if (names_.contains(each.id)) name = names.insert(names_.extract(each.id)).position->second;
-    partitions.push_back(
-        {each.id, 0, each.state, name, epoch_ns - each.age_ms * kMillisecond, each.ceiling, each.keeps_ceiling});
-  }
+  for (const PartitionStatus& each : status.partitions) names.insert(names_.extract(each.id));
   names_.swap(names);
+  const std::vector<PartitionInfo> partitions = partitions_of(status);
+  last_status_ = status;
+  own_deadline_.reset();
   // The files of a finite input are not listed one by one, and keep their clocks until it ends.
   const bool lists_all = std::ranges::count(status.partitions, kUnlistedPartitions, &PartitionStatus::id) == 0;
   for (size_t index = 0; clocks_ && index < clocks_->size(); ++index) {

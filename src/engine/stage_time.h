@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "engine/deadline.h"
 #include "engine/former_state.h"
 #include "engine/graph.h"
 #include "engine/task_log.h"
@@ -39,10 +40,13 @@ class StageTime {
                                       int64_t oldest_open_time = kEndOfTime);
   std::optional<TimeRecord> for_snapshot() const;
   TimeReport report() const;
+  // Adds the clocks of this task to the deadline of its receivers. The next epoch must have no rows.
+  Deadline deadline(const Deadline& later);
 
  private:
   Status inherit_set(std::span<const FormerTime> former, size_t set);
   uint64_t own_results() const;
+  std::vector<PartitionInfo> partitions_of(const InputStatus& status) const;
   void advance_clocks(const InputStatus& status);
   std::vector<PartitionStatus> output_partitions(const InputStatus& input, int64_t oldest) const;
 
@@ -54,6 +58,8 @@ class StageTime {
   std::optional<ClockSets> clocks_;
   std::map<uint64_t, std::string> names_;  // The names of the listed partitions that have had rows.
   FiredTimers timers_;
+  std::optional<InputStatus> last_status_;  // With clocks: that of the last epoch of this incarnation.
+  std::optional<Deadline> own_deadline_;    // When those clocks change, for this deadline of a pause.
   PartitionClock arrival_{.runs = false, .numbers_rows = false};
 };
 }  // namespace rs

@@ -19,6 +19,7 @@
 #include "base/status.h"
 #include "engine/aggregate.h"
 #include "engine/chunk.h"
+#include "engine/deadline.h"
 #include "engine/inbox.h"
 #include "io/runner.h"
 
@@ -55,6 +56,9 @@ class StatefulOperator {
   virtual uint64_t held_bytes() const { return 0; }  // Without a state: the size of the closing epoch's output.
   virtual int64_t oldest_open_time() const { return kEndOfTime; }  // No open session starts before it.
   virtual bool is_complete() const { return false; }               // No further input could make it emit anything.
+  // Asked between epochs, also after recovery. An operator that acts on the epoch's time or on the time of a pause must
+  // say when it next does so, because an idle job may close no epoch before (E22). Watermarks need no deadline.
+  virtual Deadline deadline(const TimeProgress& /*progress*/) { return {}; }
   virtual ProgramCounts counts() const { return {}; }
 };
 }  // namespace rs

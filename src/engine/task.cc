@@ -188,6 +188,8 @@ io::Wake Task::turn() {
   if (!wake.ok()) fail(wake.status());
   if (!spool_.status().ok()) fail(spool_.status());
   if (failure_.ok() && !stopped_) outbox_.pump();
+  if (failure_.ok() && !stopped_ && world_.rests && graph_.policy.tick_ns > 0 && inbox_.started())
+    if (const std::optional<Deadline> next = deadline(outbox_.deadline())) inbox_.announce(*next);
   note_settled();
   if (stopped_) return {io::Wake::Kind::kDone};
   if (!failure_.ok()) {

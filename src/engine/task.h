@@ -44,6 +44,9 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   virtual bool finished() const = 0;             // E18: final epoch durable and acknowledged
   virtual void control(const Message& message);  // Pacer* and Broken of the pacer link
 
+  // Returns the deadline of this task together with `later`, that of its receivers. Nothing: it is not known just now.
+  virtual std::optional<Deadline> deadline(const Deadline& later) { return later; }
+
   void inbox_send(size_t in, Incarnation sender, ConnectionId connection, Body body) override;
   void outbox_send(size_t out, Incarnation receiver, ConnectionId connection, Body body) override;
   void inbox_chunk(size_t in, Chunk chunk) override = 0;

@@ -150,6 +150,9 @@ std::string encode_token(const TokenRecord& record) {
   std::string token(1, kTokenFormat);
   put_varint(&token, record.tuples);
   put_inbox(record.inbox, &token);
+  if (record.part.chunks == 0) return token;
+  put_varint(&token, record.part.chunks);
+  put_fixed(&token, record.part.digest);
   return token;
 }
 
@@ -157,7 +160,9 @@ StatusOr<TokenRecord> decode_token(std::string_view token) {
   ByteReader in(token);
   const auto format = in.fixed<uint8_t>();
   TokenRecord record{in.varint(), get_inbox(&in)};
-  if (in.ok() && in.done() && format == kTokenFormat) return record;
+  const bool has_part = !in.done();
+  if (has_part) record.part = {in.varint(), in.fixed<uint64_t>()};
+  if (in.ok() && in.done() && format == kTokenFormat && has_part == (record.part.chunks > 0)) return record;
   return make_error(ErrorId::kStateDamaged, "the token of the last epoch in an output cannot be read");
 }
 

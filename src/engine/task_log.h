@@ -132,6 +132,10 @@ struct RejectedRecord {
 struct TokenRecord {
   uint64_t tuples = 0;  // written so far, this epoch included
   InboxState inbox;
+  // The first chunks of the next epoch that the output holds too, if that is too large for one append.
+  struct Part {
+    uint64_t chunks = 0, digest = 0;  // The sum of their digests.
+  } part = {};
 };
 std::string encode_token(const TokenRecord& record);
 StatusOr<TokenRecord> decode_token(std::string_view token);  // RS STATE_DAMAGED

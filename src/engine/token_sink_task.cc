@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,11 +10,13 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "engine/pacer.h"
 
 namespace rs {
 namespace {
 constexpr size_t kAppendsAtOnce = 8;
-constexpr int64_t kResultsReportNs = 900 * kMillisecond;
+constexpr int64_t kRecordDelayNs = 250 * kMillisecond;
+constexpr uint64_t kPartBytes = 32u << 20;  // A replay must divide an epoch in the same way, so this never changes.
 }  // namespace
 
 TokenSinkTask::TokenSinkTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
@@ -22,6 +25,8 @@ TokenSinkTask::TokenSinkTask(const Graph& graph, TaskId id, Incarnation self, co
   RS_CHECK(world.sinks != nullptr && spec().sink->mode == SinkMode::kToken, "an output that keeps tokens");
   RS_CHECK(!has_quarantine() || rejects_rows(spec()), "a sink sends nothing but rejected rows");
   reached_.resize(spec().in.size());
+  // Late acknowledgements would make the pacer lengthen the epochs of a batch program.
+  delays_records_ = world.on_cluster && has_endless_input(graph) && epochs_ahead(graph, graph.sources[0]) == 0;
   for (const ChannelId in : spec().in)
     writes_ahead_ &= graph.tasks[graph.channels[in.value].from.value].kind != TaskKind::kTransparent;
 }
@@ -48,6 +53,8 @@ Status TokenSinkTask::recover(LogContents&& contents) {
                        {"next", "restore the output to its latest state, or start over with --fresh"}});
   // A quarantine may have gone back to an earlier epoch when it gained a channel (E21).
   const bool is_outdated = is_quarantine(spec()) && token.inbox.finals.size() < last_.inbox.finals.size();
+  if (token.inbox.last >= last_.inbox.last && !broken(Variant::kPartsRepeated)) part_ = token.part;
+  token.part = {};
   if (token.inbox.last > last_.inbox.last && !is_outdated) last_ = std::move(token);
   counters_.tuples_out.add(last_.tuples);
   counters_.written_before.add(last_.tuples);
@@ -67,7 +74,15 @@ bool TokenSinkTask::finished() const {
   return is_committed && (!has_quarantine() || outbox_.drained());
 }
 
+void TokenSinkTask::control(const Message& message) { delays_records_ &= !std::holds_alternative<Drain>(message.body); }
+
+// An earlier release would overlook the parts in the tokens of partitioned files, and append those lines again.
+bool TokenSinkTask::limits_appends() const {
+  return sink_->most_append_bytes() != UINT64_MAX && (world_.rests || spec().sink->partitioning.empty());
+}
+
 void TokenSinkTask::inbox_chunk(size_t in, Chunk chunk) {
+  if (limits_appends()) channels_.push_back(in);
   count_in(chunk);
   const uint64_t bytes = chunk.bytes();
   reached_[in] = chunk.origin.split;
@@ -79,6 +94,8 @@ void TokenSinkTask::inbox_discard() {
   counters_.discards.add(1);
   if (broken(Variant::kFoldHalfEpoch)) return;
   overlay_.clear();
+  channels_.clear();
+  unwritten_bytes_.reset();
   std::fill(reached_.begin(), reached_.end(), std::nullopt);
   if (sink_) sink_->drop();
   written_tuples_ = 0;
@@ -88,6 +105,7 @@ StatusOr<io::Wake> TokenSinkTask::work() {
   int64_t timer_ns = kNever;
   RS_RETURN_IF_ERROR(step_sink(&timer_ns));
   const uint64_t appends_before = appends_;
+  const Epoch last_before = last_.inbox.last;
   RS_RETURN_IF_ERROR(append_closed());
   RS_RETURN_IF_ERROR(write_ahead());
   while (inbox_.complete() && (overlay_.empty() || rejects_rows(spec())) && closed_.empty() &&
@@ -96,11 +114,11 @@ StatusOr<io::Wake> TokenSinkTask::work() {
     RS_RETURN_IF_ERROR(append_closed());
     RS_RETURN_IF_ERROR(write_ahead());
   }
-  if (appends_ != appends_before) {
+  if (appends_ != appends_before || last_.inbox.last != last_before) {
     timer_ns = sink_->step();
     RS_RETURN_IF_ERROR(sink_->status());
   }
-  log_empty_epochs();
+  timer_ns = std::min(timer_ns, log_empty_epochs());
   send_to_quarantine();
   const bool durable_at_once = logging_ && logging_->position <= log_->durable_end();  // A log that keeps nothing.
   if (durable_at_once) return io::Wake{io::Wake::Kind::kAgain};
@@ -143,18 +161,31 @@ void TokenSinkTask::trim(uint64_t before) {
 }
 
 // A record states that all epochs up to its own are committed, so it waits for the appends before it. One record covers
-// all the empty epochs that closed meanwhile.
-void TokenSinkTask::log_empty_epochs() {
-  if (!unlogged_ || logging_ || (!appended_.empty() && !broken(Variant::kEmptyLoggedEarly))) return;
+// all the empty epochs that closed meanwhile. Returns when a delayed record is due, or kNever.
+int64_t TokenSinkTask::log_empty_epochs() {
+  if (!unlogged_) record_due_ns_.reset();
+  if (!unlogged_ || logging_ || (!appended_.empty() && !broken(Variant::kEmptyLoggedEarly))) return kNever;
+  if (delays_records_ && !inbox_.all_final() &&
+      last_.inbox.last.value - inbox_.committed().value < graph_.window_epochs / 2) {
+    if (!record_due_ns_) record_due_ns_ = world_.clock->now_ns() + kRecordDelayNs;
+    if (world_.clock->now_ns() < *record_due_ns_) return *record_due_ns_;
+  }
+  record_due_ns_.reset();
   unlogged_ = false;
   SectionWriter writer(log_.get());
   writer.synced({.tuples = last_.tuples, .inbox = last_.inbox});
   logging_ = Logging{last_.inbox.last, broken(Variant::kEmptyNotLogged) ? log_->durable_end() : writer.end()};
+  return kNever;
 }
 
 // The output has the order of the input, so a chunk is written once no channel can bring an earlier one. A sink that
-// rejects rows gets an epoch only after it has closed.
+// rejects rows gets an epoch only after it has closed, and one with limited appends only when it is complete.
 Status TokenSinkTask::write_ahead() {
+  if (limits_appends()) {
+    if (!inbox_.complete()) return Ok();
+    RS_ASSIGN_OR_RETURN(is_at_last_part, append_leading_parts());
+    if (!is_at_last_part) return Ok();
+  }
   if (overlay_.empty() || rejects_rows(spec()) || (!writes_ahead_ && !inbox_.complete()) || sink_->is_congested())
     return Ok();
   RS_CHECK(reached_.size() == inbox_.size(), "a place for each channel");
@@ -167,6 +198,68 @@ Status TokenSinkTask::write_ahead() {
     RS_RETURN_IF_ERROR(write(*next));
   overlay_.erase(overlay_.begin(), next);
   return Ok();
+}
+
+// Decides whether the complete epoch has to be divided, and drops the chunks that the output already holds.
+Status TokenSinkTask::begin_parts() {
+  RS_CHECK(channels_.size() == overlay_.size() && closed_.empty(), "none of the epoch and all before it is written");
+  uint64_t bytes = 0;
+  for (const Chunk& chunk : overlay_) bytes += chunk.bytes();
+  unwritten_bytes_ = 0;
+  if (part_.chunks > 0 || bytes > sink_->most_append_bytes()) {
+    sort_repeatably();
+    const size_t present = std::min<uint64_t>(part_.chunks, overlay_.size());
+    uint64_t digest = 0;
+    for (const Chunk& chunk : std::span(overlay_).first(present)) {
+      digest += chunk.digest;
+      bytes -= chunk.bytes();
+      written_tuples_ += chunk.tuples;
+    }
+    if (digest != part_.digest || present == overlay_.size())
+      return make_error(ErrorId::kNondeterminism,
+                        absl::StrCat("epoch ", inbox_.open().value,
+                                     " was replayed with different content after a part of it had been written"));
+    overlay_.erase(overlay_.begin(), overlay_.begin() + static_cast<ptrdiff_t>(present));
+    unwritten_bytes_ = bytes;
+  }
+  channels_.clear();
+  return Ok();
+}
+
+// E12: of an epoch that is too large for one append, this appends all but the last part, and then returns true. Each
+// token says how far the output has come. The last part remains in overlay_, and commits the epoch as usual.
+StatusOr<bool> TokenSinkTask::append_leading_parts() {
+  if (!unwritten_bytes_) RS_RETURN_IF_ERROR(begin_parts());
+  const uint64_t part_bytes = std::min(kPartBytes, sink_->most_append_bytes());
+  RS_CHECK(part_bytes > 0 && inbox_.complete(), "only a complete epoch is divided");
+  for (uint64_t& left = *unwritten_bytes_; left > part_bytes && overlay_.size() > 1;) {
+    if (sink_->is_congested()) return false;
+    auto next = overlay_.begin();
+    for (const uint64_t until = left - part_bytes; left > until && next + 1 != overlay_.end(); ++next) {
+      RS_RETURN_IF_ERROR(write(*next));
+      part_ = {part_.chunks + 1, part_.digest + next->digest};
+      RS_CHECK(left >= next->bytes(), "each unwritten chunk has been counted");
+      left -= next->bytes();
+    }
+    overlay_.erase(overlay_.begin(), next);
+    sink_->append(encode_token({last_.tuples, last_.inbox, part_}), {});
+    ++appends_;
+  }
+  return true;
+}
+
+// Puts the chunks in an order that does not depend on how the channels took turns.
+void TokenSinkTask::sort_repeatably() {
+  RS_CHECK(written_tuples_ == 0, "the order is fixed before any chunk is written");
+  std::vector<size_t> order(overlay_.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::stable_sort(order, {}, [this](size_t i) {
+    return std::tuple(overlay_[i].origin.split, overlay_[i].origin.task, channels_[i]);
+  });
+  std::vector<Chunk> sorted;
+  sorted.reserve(order.size());
+  for (const size_t i : order) sorted.push_back(std::move(overlay_[i]));
+  overlay_ = std::move(sorted);
 }
 
 Status TokenSinkTask::write(const Chunk& chunk) {
@@ -183,16 +276,15 @@ void TokenSinkTask::close_epoch() {
   std::fill(reached_.begin(), reached_.end(), std::nullopt);
   sort_by_split(&overlay_);
   std::vector<WrittenChunk> chunks = number_copies(std::exchange(overlay_, {}));  // close() brings the next epoch's.
+  part_ = {};
+  unwritten_bytes_.reset();
   const ClosedEpoch closed = inbox_.close();
   commit_timer_.begin(closed.epoch, closed.time_ns);
   rejected_.keep_only(closed.epoch, chunks);
   const int64_t watermark = closed.status.lowest_ceiling().value_or(closed.progress.left);
-  if (closed.status.lowest_ceiling() && written_tuples_ == 0 && closed.time_ns >= next_report_ns_) {
-    RS_CHECK(closed_.empty() && chunks.empty(), "the sink has been given all earlier results");
-    next_report_ns_ = closed.time_ns + kResultsReportNs;
-    sink_->report_results(watermark, std::ranges::any_of(closed.status.partitions, &PartitionStatus::keeps_ceiling));
-  }
   closed_.push_back({inbox_.state(), closed.final ? kNoWatermark : watermark, std::move(chunks)});
+  if (closed.status.lowest_ceiling())
+    closed_.back().has_open_windows = std::ranges::any_of(closed.status.partitions, &PartitionStatus::keeps_ceiling);
 }
 
 // E21: an epoch is appended without its rejected rows only when a replay would omit them too.
@@ -212,9 +304,10 @@ Status TokenSinkTask::append_closed() {
     epoch.tuples_before = last_.tuples;
     last_ = {last_.tuples + std::exchange(written_tuples_, 0), epoch.inbox};
     counters_.tuples_out.set(last_.tuples);
+    if (!is_empty && epoch.watermark != kNoWatermark) sink_->set_watermark(epoch.watermark);
+    if (!is_empty) sink_->append(broken(Variant::kAppendWithoutToken) ? "" : encode_token(last_), {});
+    sink_->report_results(epoch.watermark, epoch.has_open_windows);
     if (is_empty) continue;
-    if (epoch.watermark != kNoWatermark) sink_->set_watermark(epoch.watermark);
-    sink_->append(broken(Variant::kAppendWithoutToken) ? "" : encode_token(last_), {});
     epoch.appends = ++appends_;
     appended_.push_back(std::move(epoch));
   }

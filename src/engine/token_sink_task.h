@@ -23,10 +23,11 @@ class TokenSinkTask : public Task {
   struct Pending {
     InboxState inbox;
     int64_t watermark = kNoWatermark;
-    std::vector<WrittenChunk> chunks = {};  // Only a sink that rejects rows keeps them.
-    std::vector<size_t> pieces = {};        // The indexes of those that still had rows when they were written.
-    uint64_t tuples_before = 0;             // The rows of all earlier epochs.
-    uint64_t appends = 0;                   // It is committed once the sink has committed so many appends.
+    std::vector<WrittenChunk> chunks = {};      // Only a sink that rejects rows keeps them.
+    std::vector<size_t> pieces = {};            // The indexes of those that still had rows when they were written.
+    uint64_t tuples_before = 0;                 // The rows of all earlier epochs.
+    std::optional<bool> has_open_windows = {};  // Set if the results are in event time (T7).
+    uint64_t appends = 0;                       // It is committed once the sink has committed so many appends.
   };
   struct Logging {
     Epoch epoch;
@@ -35,6 +36,7 @@ class TokenSinkTask : public Task {
   Status recover(LogContents&& contents) override;
   StatusOr<io::Wake> work() override;
   bool finished() const override;
+  void control(const Message& message) override;
   void inbox_chunk(size_t in, Chunk chunk) override;
   void inbox_discard() override;
   void outbox_base(Epoch base) override;
@@ -43,12 +45,16 @@ class TokenSinkTask : public Task {
   Status step_sink(int64_t* timer_ns);
   Status write_ahead();
   Status write(const Chunk& chunk);
+  bool limits_appends() const;
+  Status begin_parts();
+  StatusOr<bool> append_leading_parts();
+  void sort_repeatably();
   void close_epoch();
   Status append_closed();
   Status take_rejected();
   void commit(Epoch epoch);
   void acknowledge_committed();
-  void log_empty_epochs();
+  int64_t log_empty_epochs();
   void send_to_quarantine();
   void trim(uint64_t before);
   bool has_quarantine() const { return outbox_.size() > 0; }
@@ -59,6 +65,9 @@ class TokenSinkTask : public Task {
   // Of the open epoch: chunks that are not written, how many tuples the written ones have, and the split from which
   // each channel brought its last chunk.
   std::vector<Chunk> overlay_;
+  std::vector<size_t> channels_;  // If appends are limited: the channel of each chunk, until the epoch is complete.
+  TokenRecord::Part part_;        // What the output holds of it already.
+  std::optional<uint64_t> unwritten_bytes_;  // Set once it is complete. It is zero unless the epoch is divided.
   uint64_t written_tuples_ = 0;
   std::vector<std::optional<uint64_t>> reached_;
   bool writes_ahead_ = true;      // Chunks are written before their epoch is complete.
@@ -69,6 +78,8 @@ class TokenSinkTask : public Task {
   std::optional<Logging> logging_;  // The one such record that is not yet durable.
   uint64_t replaced_before_ = 0;    // The records of empty epochs before this position are obsolete.
   RejectedRows rejected_;
-  int64_t next_report_ns_ = 0;  // In the time of epochs.
+  // A live job on a cluster logs several empty epochs with one record, unless it drains.
+  bool delays_records_ = false;
+  std::optional<int64_t> record_due_ns_;
 };
 }  // namespace rs

@@ -1,6 +1,7 @@
 // E12: what a sink whose output keeps tokens has written, and when.
 #include <gtest/gtest.h>
 
+#include "base/broken.h"
 #include "engine/task_log.h"
 #include "engine/task_rig.h"
 
@@ -16,6 +17,7 @@ class Output : public SinkStore {
   }
   std::string content, token, open_;  // open_: written, and of no append yet
   uint64_t appends = 0;
+  uint64_t most_bytes = UINT64_MAX, most_appends = UINT64_MAX;  // After the latter it is congested.
   uint64_t uncommitted = 0;  // So many of the last appends are not reported as committed.
 
  private:
@@ -34,6 +36,8 @@ class Output : public SinkStore {
     }
     uint64_t committed() override { return done - std::min(done, to.uncommitted); }
     Status status() override { return Ok(); }
+    uint64_t most_append_bytes() const override { return to.most_bytes; }
+    bool is_congested() override { return to.appends >= to.most_appends; }
     Output& to;
     uint64_t done = 0;
   };
@@ -173,6 +177,41 @@ TEST_F(SendersWithoutOrder, TheWholeEpochIsSorted) {
   end(0, 1);
   end(1, 1);
   EXPECT_EQ(output_.content, "one\ntwo\nthree\n");
+}
+
+class DividedEpochTest : public TokenSinkTaskTest {
+ protected:
+  // The sink restarts after two parts, and the channels then take turns in another order.
+  void write_with_restart() {
+    output_.most_bytes = 4;
+    output_.most_appends = 2;
+    for (const uint32_t first : {0U, 1U}) {
+      live();
+      for (const uint32_t channel : {first, 1 - first}) {
+        for (uint64_t split = channel; split < 8; split += 2)
+          bring(channel, lines(1, split, std::to_string(split) + "\n"));
+        end(channel, 1);
+      }
+      if (first == 1) return;
+      EXPECT_EQ(output_.content, "0\n1\n2\n3\n");
+      EXPECT_EQ(acknowledged(0), 0u);
+      output_.most_appends = UINT64_MAX;
+    }
+  }
+};
+
+TEST_F(DividedEpochTest, AReplaySkipsThePartsThatTheOutputHas) {
+  write_with_restart();
+  EXPECT_EQ(output_.content, "0\n1\n2\n3\n4\n5\n6\n7\n");
+  EXPECT_EQ(output_.appends, 4u);
+  EXPECT_EQ(decode_token(output_.token).value().tuples, 8u);
+  EXPECT_EQ(acknowledged(0), 1u);
+}
+
+TEST_F(DividedEpochTest, WithoutThatRuleLinesAreRepeated) {
+  const ScopedVariant variant(Variant::kPartsRepeated);
+  write_with_restart();
+  EXPECT_EQ(output_.content, "0\n1\n2\n3\n0\n1\n2\n3\n4\n5\n6\n7\n");
 }
 }  // namespace
 }  // namespace rs

@@ -82,6 +82,10 @@ struct TaskWorld {
   RetryTime retry = {};
   bool autoscales = false;     // The job's rates are measured every second, so its epochs must stay short.
   Scratch* scratch = nullptr;  // This task's memory budget and temporary files. Null: everything stays in memory.
+  // Tells whether a source task runs on a node with a replica of Split::file. It is a hint, and may be null.
+  std::function<bool(TaskId source, uint32_t file)> stores_file = nullptr;
+  // The tasks exchange deadlines, so that an idle job closes no epochs (E22). Earlier releases do not know them.
+  bool rests = true;
   const KeyFilters* key_filters = nullptr;  // Null unless the job runs in one process and is never replayed.
 };
 }  // namespace rs

@@ -406,9 +406,7 @@ void Host::hear_store() {
     } else if (auto* read = std::get_if<ReadDone>(&event)) {
       const auto found = reads_.find(read->id);
       RS_CHECK(found != reads_.end(), "a read is answered once");
-      const Loaded loaded = std::move(found->second);
-      reads_.erase(found);
-      loaded(read->payload);
+      reads_.extract(found).mapped()(*read);
     } else if (const auto* bad = std::get_if<FoundBad>(&event)) {
       log_event(LogLevel::kError, "corrupt record", {{"group", bad->group.value}, {"index", bad->index.value}});
       ++bad_records_;
@@ -427,7 +425,8 @@ void Host::load(GroupId group, LogIndex index, Loaded loaded) {
   if (index > log.end()) return loaded(absl::AbortedError("the entry no longer exists"));
   const Position at = log.position(index);
   if (Payload cached = cache_.find(group, at)) return loaded(cached);
-  reads_[deps_.store.read(group, index)] = [this, group, index, at, loaded](const StatusOr<Payload>& read) {
+  reads_[deps_.store.read(group, index)] = [this, group, index, at, loaded](const ReadDone& done) {
+    const StatusOr<Payload>& read = done.payload;
     Cell& here = cells_.at(group);
     const bool same = index <= here.replica.log().end() && here.replica.log().position(index) == at;
     if (!read.ok() && same && absl::IsDataLoss(read.status())) {
@@ -437,6 +436,12 @@ void Host::load(GroupId group, LogIndex index, Loaded loaded) {
       here.due.tick_ns = 0;
     }
     loaded(same ? read : absl::AbortedError("the entry no longer exists"));
+  };
+}
+
+void Host::locate(GroupId group, LogIndex index, Located located) {
+  reads_[deps_.store.locate(group, index)] = [located = std::move(located)](ReadDone& done) {
+    located(std::move(done.place));
   };
 }
 

@@ -68,6 +68,8 @@ class Host {
   Replica* replica(GroupId group);
   void touch(GroupId group);  // something was asked of its replica: step() looks at it
   void load(GroupId group, LogIndex index, Loaded loaded);
+  using Located = std::function<void(std::optional<DiskPlace>)>;
+  void locate(GroupId group, LogIndex index, Located located);  // It is answered in a later step (H20).
   // The process is told to end, and so perhaps are all: it answers, and decides nothing any more. Else the views of
   // nodes that stop one by one would leave files on whoever stops last.
   void end() { ending_ = true; }
@@ -170,7 +172,7 @@ class Host {
   std::map<io::ConnectionId, Uuid> accepted_;  // who dialled
   std::deque<Written> written_;
   int64_t disk_moved_ns_ = 0;  // when the first of these was asked for, or some became durable
-  std::map<ReadId, Loaded> reads_;
+  std::map<ReadId, std::function<void(ReadDone&)>> reads_;
   PayloadCache cache_;
   Proposals proposals_;
   std::vector<std::function<void(bool)>> unconfirmed_;  // who asks whether groups have no record

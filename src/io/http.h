@@ -54,7 +54,8 @@ struct HttpAnswer {
 };
 
 struct HttpLimits {
-  size_t connections = 64;  // of each listener
+  size_t connections = 64;  // Of each listener.
+  size_t strangers = 1024;  // About so many of them may be TLS or remote connections without credentials.
   size_t header_bytes = 8 << 10;
   size_t stranger_body_bytes = 4 << 10;  // A longer body from a stranger is dropped without being stored.
   size_t stream_bytes = 256 << 10;       // of a streamed answer: written, not taken by the reader

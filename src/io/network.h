@@ -94,6 +94,9 @@ struct NetworkLimits {
   int64_t connect_ns = 2'000'000'000;
   int64_t handshake_ns = 5'000'000'000;
   int64_t silence_ns = 10'000'000'000;  // nothing heard, not even the transport's own sign of life
+  // If it is not zero, this end may announce such a long silence while it has little to send. Its peer must be of a
+  // release that knows the announcement.
+  int64_t rest_ns = 0;
   int64_t reader_ns = 30'000'000'000;   // the peer takes nothing of what waits for it
   size_t send_bytes = size_t{4} << 20;  // of a connection; one frame always fits
   size_t receive_bytes = size_t{1} << 20;

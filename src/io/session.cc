@@ -10,12 +10,14 @@ namespace {
 constexpr int64_t kLingerNs = 1'000'000'000;  // how long a peer may take to close its end too
 constexpr int64_t kSignsInSilence = 3;        // so that one may be late
 
+constexpr std::string_view kRestMark = "R";  // The body of a sign of life that announces a rest.
+
 FrameLimits with_transport(FrameLimits limits) {
   for (const auto& [type, bytes] : limits) {
     RS_CHECK(type >= kFirstFrameType && bytes <= kMaxFrameBytes, "an owner's type, within the bound of frames");
   }
   limits[transport::kEnd] = transport::kEndBytes;
-  limits[transport::kAlive] = 0;
+  limits[transport::kAlive] = kRestMark.size();
   return limits;
 }
 }  // namespace
@@ -35,7 +37,8 @@ Session::Session(Side side, const SessionRules* rules, Random* random, int64_t n
       decoder_(&rules->stranger_frames),
       opened_ns_(now_ns),
       heard_ns_(now_ns),
-      said_ns_(now_ns) {
+      said_ns_(now_ns),
+      owner_sent_ns_(now_ns) {
   for (Frame& frame : handshake_.start()) send(now_ns, std::move(frame));
 }
 
@@ -56,7 +59,10 @@ Status Session::handle(int64_t now_ns, Frame frame, std::vector<Frame>* frames) 
     return decode_end(frame.body);
   }
   if (logged_in()) {
-    if (frame.type != transport::kAlive) frames->push_back(std::move(frame));
+    if (frame.type == transport::kAlive)
+      peer_rests_ = frame.body == kRestMark;
+    else
+      frames->push_back(std::move(frame));
     return Ok();
   }
   StatusOr<std::vector<Frame>> answers = handshake_.receive(frame);
@@ -70,6 +76,11 @@ void Session::send(int64_t now_ns, Frame frame) {
   const bool of_owner = frame.type >= kFirstFrameType;
   RS_CHECK(!of_owner || logged_in(), "an owner's frames go to peers only");
   RS_CHECK(!finishing_, "nothing is sent behind the end");
+  if (of_owner) {
+    // A single frame does not end a rest, so an occasional report costs no signs of life.
+    const bool is_busy = now_ns - std::exchange(owner_sent_ns_, now_ns) < rules_.limits.silence_ns / kSignsInSilence;
+    if (is_busy && std::exchange(rests_, false)) send(now_ns, {transport::kAlive, {}});
+  }
   if (out_.empty()) said_ns_ = now_ns;
   const FrameHeader header = frame_header(frame.type, frame.body, frame.tail);
   out_.push_back({header, std::move(frame.body), std::move(frame.tail), of_owner});
@@ -133,11 +144,21 @@ Status Session::tick(int64_t now_ns) {
     const bool over = idle() && now_ns - said_ns_ >= kLingerNs;
     return over ? absl::DeadlineExceededError("the peer did not close the connection") : Ok();
   }
-  if (reading_ && now_ns - heard_ns_ >= limits.silence_ns) {
+  if (reading_ && now_ns - heard_ns_ >= peer_silence_ns()) {
     return absl::DeadlineExceededError("the peer stopped responding");
   }
-  if (idle() && now_ns - said_ns_ >= limits.silence_ns / kSignsInSilence) send(now_ns, {transport::kAlive, {}});
+  if (!idle() || now_ns - said_ns_ < sign_interval_ns()) return Ok();
+  rests_ = limits.rest_ns > 0 && now_ns - owner_sent_ns_ >= limits.silence_ns;
+  send(now_ns, {transport::kAlive, std::string(rests_ ? kRestMark : "")});
   return Ok();
+}
+
+int64_t Session::sign_interval_ns() const {
+  return (rests_ ? rules_.limits.rest_ns : rules_.limits.silence_ns) / kSignsInSilence;
+}
+
+int64_t Session::peer_silence_ns() const {
+  return std::max(rules_.limits.silence_ns, peer_rests_ ? rules_.limits.rest_ns : 0);
 }
 
 int64_t Session::deadline_ns() const {
@@ -145,7 +166,7 @@ int64_t Session::deadline_ns() const {
   if (!logged_in()) return opened_ns_ + limits.handshake_ns;
   if (!idle() && finishing_) return said_ns_ + limits.reader_ns;
   if (finishing_) return said_ns_ + kLingerNs;
-  const int64_t out_ns = said_ns_ + (idle() ? limits.silence_ns / kSignsInSilence : limits.reader_ns);
-  return reading_ ? std::min(out_ns, heard_ns_ + limits.silence_ns) : out_ns;
+  const int64_t out_ns = said_ns_ + (idle() ? sign_interval_ns() : limits.reader_ns);
+  return reading_ ? std::min(out_ns, heard_ns_ + peer_silence_ns()) : out_ns;
 }
 }  // namespace rs::io

@@ -43,6 +43,7 @@ class Session {
   std::vector<std::string_view> waiting(size_t pieces) const;
   // So many of these bytes are on their way. Answers the bytes of the owner's frames that went with the last of them.
   size_t sent(int64_t now_ns, size_t bytes);
+  bool rests() const { return rests_; }  // See NetworkLimits::rest_ns. The end of a rest moves deadline_ns() forward.
   bool idle() const { return out_.empty(); }
 
   void reading(int64_t now_ns, bool on);  // while it is off nothing can be heard, and silence does not count
@@ -62,14 +63,19 @@ class Session {
   };
   Status handle(int64_t now_ns, Frame frame, std::vector<Frame>* frames);
 
+  int64_t sign_interval_ns() const;
+  int64_t peer_silence_ns() const;
+
   const SessionRules& rules_;
   Handshake handshake_;
   FrameDecoder decoder_;
   std::deque<Outgoing> out_;
   size_t front_sent_ = 0;  // of the first frame in out_
   const int64_t opened_ns_;
-  int64_t heard_ns_;  // the last byte came
-  int64_t said_ns_;   // the last byte went, or the first of a new queue was put
+  int64_t heard_ns_;       // the last byte came
+  int64_t said_ns_;        // the last byte went, or the first of a new queue was put
+  int64_t owner_sent_ns_;  // When the owner last sent a frame.
+  bool rests_ = false, peer_rests_ = false;
   bool reading_ = true;
   bool finishing_ = false;
   bool ended_by_peer_ = false;

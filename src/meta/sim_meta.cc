@@ -51,6 +51,7 @@ void SimMeta::send(uint64_t tap, const MetaAsk& ask) {
   Tap* from = reached(tap);
   if (from == nullptr) return;
   ++counts_.asks;
+  ++operations_[from->client];
   const bool cut = cut_.count(from->client) > 0, lost = lots_.chance(faults.lost_ask);
   const bool late = lots_.chance(faults.late) && std::holds_alternative<MetaTransact>(ask.question);
   int64_t way = way_ns();
@@ -110,6 +111,7 @@ void SimMeta::reply(uint64_t tap, MetaReply reply) {
     ++counts_.cut;
     return;
   }
+  if (std::holds_alternative<MetaSeen>(reply)) ++operations_[to->client];
   to->replies.push_back(std::move(reply));
   to->wake();
 }

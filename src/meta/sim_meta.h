@@ -17,6 +17,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/uuid.h"
@@ -61,6 +62,8 @@ class SimMeta {
   void end_lease(LeaseId lease);
   const MetaTable& table() const { return table_; }
   const SimMetaCounts& counts() const { return counts_; }
+  // For each client: its requests, and the changes that its watches were sent, since the last call.
+  std::map<Uuid, uint64_t> take_operations() { return std::exchange(operations_, {}); }
 
   // For the lines. A tap is known by its number, so that what is under way to a dead one finds nobody.
   uint64_t plug(ProcessId process, const Uuid& client, std::function<void()> wake);
@@ -102,6 +105,7 @@ class SimMeta {
   MetaTable table_;
   MetaExpiry expiry_;
   SimMetaCounts counts_;
+  std::map<Uuid, uint64_t> operations_;
   std::map<uint64_t, Tap> taps_;
   std::set<Uuid> cut_;
   bool down_ = false;

@@ -30,6 +30,8 @@ int64_t now_ms() {
   return clock->now_ns() / 1'000'000;
 }
 
+int64_t wall_time_ns() { return io::real_clock()->wall_ns(); }
+
 io::Directory* local_directory() {
   static const std::unique_ptr<io::Directory> directory = io::real_directory();
   return directory.get();

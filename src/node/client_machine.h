@@ -16,6 +16,7 @@ StatusOr<std::vector<std::string>> local_nodes(const ClusterFolder& cluster);  /
 StatusOr<io::Endpoint> resolve_api(const std::string& text);
 void nap_ms(int64_t ms);
 int64_t now_ms();
+int64_t wall_time_ns();
 io::Directory* local_directory();  // any thread
 std::unique_ptr<io::File> standard_input();
 void run_at_once(const std::vector<std::function<void()>>& jobs);  // each on a thread of its own; returns behind all

@@ -206,7 +206,7 @@ void DevCluster::end_all() {
   const auto runs = [](const auto& each) { return each.second.child != nullptr; };
   while (clock_->now_ns() < end_ns && std::any_of(nodes_.begin(), nodes_.end(), runs)) {
     reap();
-    io::nap_ns(kDevClusterNapNs);
+    io::nap_ns(3 * kDevClusterNapNs);
   }
   nodes_.clear();
   etcd_.reset();

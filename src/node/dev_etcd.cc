@@ -26,7 +26,7 @@ std::vector<std::string> etcd_words(const std::string& folder) {
           "etcd.log", "--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer,
           "--initial-advertise-peer-urls", peer, "--initial-cluster", "dev=" + peer,
           // One member elects itself: the sooner, the sooner it serves.
-          "--heartbeat-interval", "20", "--election-timeout", "200",
+          "--heartbeat-interval", "40", "--election-timeout", "200",
           // Else it keeps all changes for ever.
           "--auto-compaction-mode", "revision", "--auto-compaction-retention", "10000"};
 }

@@ -23,6 +23,8 @@ StatusOr<std::unique_ptr<NodeCore>> NodeCore::open(const NodeCoreOptions& option
   core->jobs_.emplace(
       options.jobs, JobHost::Deps{deps.clock, deps.random, deps.directory, deps.network, deps.jobs_meta, deps.children,
                                   *core->file_deps_, *core->storage_, deps.job_network, deps.external, deps.wake});
+  core->storage_->check_partitions_with(
+      [jobs = &*core->jobs_] { return jobs->check_releases("a partitioned stream", &ClusterNode::lacks_release_10); });
   return core;
 }
 

@@ -27,7 +27,8 @@ struct TimedStage {
 // How a sink stores its rows. The first three members are those of SinkSpecPhysical.
 struct SinkLayout {
   std::string partitioning, table_shape, parquet;
-  std::string header;                // The first line of a csv: sink, with its line end.
+  std::string stream_key;  // From encode_stream_key(). Empty unless the sink is a stream, and the rows have a key.
+  std::string header;      // The first line of a csv: sink, with its line end.
   std::vector<std::string> columns;  // The names in that header.
   char separator = ',';
   ResultShape result;

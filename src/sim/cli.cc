@@ -11,6 +11,7 @@
 #include "io/real/real.h"
 #include "sim/library.h"
 #include "sim/model/command.h"
+#include "sim/nodes/load_counts.h"
 
 namespace rs::sim {
 namespace {
@@ -168,6 +169,7 @@ int run(const Options& options) {
 
 int simulate(int argc, char** argv) {
   if (argc > 1 && std::string_view(argv[1]) == "model") return model::check_model(argc - 1, argv + 1);
+  if (argc > 1 && std::string_view(argv[1]) == "load") return count_load(argc - 1, argv + 1);
   constexpr const char* kDescription =
       "Runs jobs, file systems and whole clusters in virtual time under faults and checks what must hold after every "
       "event.";

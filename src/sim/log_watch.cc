@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "engine/task_log.h"
 
 namespace rs::sim {
@@ -36,6 +37,7 @@ StatusOr<std::unique_ptr<Log>> LogWatch::open(TaskId task, Incarnation writer, L
 void CommitWatch::opened(const LogContents& contents) {
   last_ = Epoch(0);
   channels_ = 0;
+  snapshot_ = {};
   const StatusOr<TaskHistory> history = read_history(contents);
   if (!history.ok()) return;
   for (const LoggedEpoch& epoch : history->epochs) last_ = std::max(last_, epoch.record.epoch);
@@ -47,7 +49,18 @@ void CommitWatch::opened(const LogContents& contents) {
 }
 
 void CommitWatch::appended(const std::string& record) {
-  const StatusOr<TaskHistory> history = read_history({.records = {{1, record}}});
+  constexpr char kSnapshotBegin = 9;  // See docs/formats/task-log.md.
+  RS_CHECK(!record.empty(), "a record has a section");
+  StatusOr<TaskHistory> history = read_history({.records = {{1, record}}});
+  if (record[0] == kSnapshotBegin) snapshot_ = {};
+  if (record[0] == kSnapshotBegin || !snapshot_.records.empty())
+    snapshot_.records.push_back({snapshot_.records.size() + 1, record});
+  // The end of a snapshot can be read only together with its other sections. The epochs between those were checked.
+  if (!history.ok() && !snapshot_.records.empty()) {
+    history = read_history(snapshot_);
+    if (history.ok()) history->epochs.clear();
+  }
+  if (history.ok() && history->snapshot) snapshot_ = {};
   if (!history.ok()) return verdict_.breach(Invariant::kOneByOne, std::string(history.status().message()));
   const auto commits = [&](Epoch epoch) {
     if (epoch.value == 0) return;

@@ -17,7 +17,8 @@ class CommitWatch {  // of one writer of one log
   const TaskId task_;
   Verdict& verdict_;
   Epoch last_;
-  size_t channels_ = 0;  // Of the sink records that the log had when it was opened.
+  LogContents snapshot_;  // The records from the start of an unfinished snapshot on.
+  size_t channels_ = 0;   // Of the sink records that the log had when it was opened.
 };
 
 class LogWatch : public LogStore {

@@ -43,6 +43,9 @@ struct Describe {
   std::string operator()(const SourceReport& m) const {
     return absl::StrCat("SourceReport ", m.epoch.value, m.has_input ? ", input" : "", m.ended ? ", ended" : "");
   }
+  std::string operator()(const Deadline& m) const {
+    return absl::StrCat("Deadline ", m.epoch_micros, " ", m.pause_micros);
+  }
   std::string operator()(const PacerIntake& m) const { return m.reads ? "PacerIntake" : "PacerIntake, draining"; }
 };
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/hash.h"
 
 namespace rs::storage {
 namespace {
@@ -58,7 +59,8 @@ bool is_within_limits(const Request& request) {
     return report->label.size() <= kMaxLabelBytes && bytes <= kMaxNewLogBytes;
   }
   if (const auto* create = std::get_if<Create>(&request))
-    return create->retention.age_ns >= 0 && create->target.id != Uuid();
+    return create->retention.age_ns >= 0 && create->target.id != Uuid() && create->partitions >= 1 &&
+           create->partitions <= kMaxPartitions;
   if (const auto* set = std::get_if<SetRetention>(&request)) return set->retention.age_ns >= 0;
   return true;
 }
@@ -71,7 +73,6 @@ bool is_within_limits(const Request& request) {
   }
 RS_STORAGE_FIELDS(Retention, m.age_ns, m.bytes)
 RS_STORAGE_FIELDS(Target, choice(m.kind, Target::Kind::kFile), m.name, m.id)
-RS_STORAGE_FIELDS(Create, m.target, m.retention, m.may_exist)
 RS_STORAGE_FIELDS(Stat, m.target, m.time_ns, m.with_writers)
 RS_STORAGE_FIELDS(SetRetention, m.target, m.retention)
 RS_STORAGE_FIELDS(Remove, m.target)
@@ -88,16 +89,30 @@ RS_STORAGE_FIELDS(Append, m.target, m.writer, m.sequence, m.upload, m.part, m.la
 RS_STORAGE_FIELDS(ResultsProgress, m.watermark_micros, m.has_open_windows)
 RS_STORAGE_FIELDS(Range, m.first, m.end, m.expiring)
 RS_STORAGE_FIELDS(WriterInfo, m.label, m.last_append_ns, m.watermark_ns)
-RS_STORAGE_FIELDS(Info, m.id, m.range, m.retention, m.first_line, m.end_line, m.oldest_ns, m.newest_ns,
-                  m.offset_at_time, m.writers)
 RS_STORAGE_FIELDS(Bytes, m.text)
 RS_STORAGE_FIELDS(FileChange, m.id, m.name, m.size)
 RS_STORAGE_FIELDS(FileChanges, m.files, m.cursor)
 RS_STORAGE_FIELDS(WriterState, m.sequence, m.token)
-RS_STORAGE_FIELDS(Appended, choice(m.outcome, Appended::Outcome::kRestart), m.offset, m.bytes, m.lines)
+RS_STORAGE_FIELDS(PartitionRange, m.first, m.end, m.first_line, m.end_line, m.offset_at_time)
 RS_STORAGE_FIELDS(IndexRun, m.bytes, m.time_ns, m.label, m.log)
 RS_STORAGE_FIELDS(ShipperInfo, m.label, choice(m.state, ShipperInfo::State::kEnded), m.age_ns)
 #undef RS_STORAGE_FIELDS
+
+template <class Fields>
+void fields_of(Create& m, Fields& f) {
+  f(m.target, m.retention, m.may_exist);
+  f.tail(m, &Create::partitions);
+}
+template <class Fields>
+void fields_of(Info& m, Fields& f) {
+  f(m.id, m.range, m.retention, m.first_line, m.end_line, m.oldest_ns, m.newest_ns, m.offset_at_time, m.writers);
+  f.tail(m, &Info::partitions);
+}
+template <class Fields>
+void fields_of(Appended& m, Fields& f) {
+  f(choice(m.outcome, Appended::Outcome::kRestart), m.offset, m.bytes, m.lines);
+  f.tail(m, &Appended::partition);
+}
 template <class Fields>
 void fields_of(ReadIndex& m, Fields& f) {
   f(m.target, m.offset);
@@ -128,6 +143,12 @@ bool is_transient(const Status& status) {
                                     ErrorId::kFsTimedOut,  ErrorId::kFsNoSpace,   ErrorId::kMetaAway,
                                     ErrorId::kStreamBusy,  ErrorId::kNodeDiskFull};
   return std::ranges::count(kTransient, error_id(status)) > 0;
+}
+
+uint64_t news_digest(Reply reply) {
+  if (auto* page = std::get_if<IndexPage>(&reply))
+    for (ShipperInfo& shipper : page->shippers) shipper.age_ns = shipper.age_ns > kShipperSilenceNs ? 1 : 0;
+  return hash64(encode(StatusOr<Reply>(std::move(reply))));
 }
 
 std::string encode(Request request) {

@@ -19,6 +19,7 @@ constexpr size_t kMaxLabelBytes = 1024;                // Of a writer's label, a
 constexpr size_t kMaxAppendBytes = size_t{256} << 20;  // Of all parts of one append to a stream.
 constexpr size_t kMaxListingBytes = size_t{2} << 20;   // Of the FileChanges that a task is sent.
 constexpr size_t kMaxNewLogBytes = size_t{64} << 10;   // Of ReportShipper::new_logs, with 16 bytes more for each.
+constexpr uint32_t kMaxPartitions = 64;                // Of a stream.
 constexpr int64_t kWatchNs = kSecond;                  // A watch without news is answered after this time.
 constexpr int64_t kShipperSilenceNs = 3 * kSecond;     // A shipper whose last report is older counts as disconnected.
 
@@ -43,6 +44,7 @@ struct Create {
   Target target;
   Retention retention = kDefaultRetention;  // Streams only.
   bool may_exist = false;                   // If true, an existing target is the answer and stays as it is.
+  uint32_t partitions = 1;  // Streams only; see partitions.h. Nodes below release level 10 refuse any other number.
 };
 
 // Answered with Info that includes every append acknowledged before the request.
@@ -186,6 +188,12 @@ struct WriterInfo {
   std::optional<int64_t> watermark_ns = {};
 };
 
+// The members mean what those of Info mean.
+struct PartitionRange {
+  uint64_t first = 0, end = 0, first_line = 0, end_line = 0, offset_at_time = 0;
+  bool operator==(const PartitionRange&) const = default;
+};
+
 struct Info {
   Uuid id;
   Range range;  // A file has only an end. The other fields are for streams.
@@ -194,6 +202,8 @@ struct Info {
   int64_t oldest_ns = 0, newest_ns = 0;   // Append times of the retained lines; zero if there are none.
   uint64_t offset_at_time = 0;            // Of the first retained line appended at or after Stat::time_ns, or the end.
   std::vector<WriterInfo> writers = {};   // The most recent ones, at most 256.
+  // Empty unless the stream has several partitions. The offsets and numbers above are then the sums of theirs.
+  std::vector<PartitionRange> partitions = {};
 };
 
 struct Bytes {
@@ -223,6 +233,7 @@ struct Appended {
   };
   Outcome outcome = Outcome::kCommitted;
   uint64_t offset = 0, bytes = 0, lines = 0;  // kCommitted, streams only.
+  std::optional<uint32_t> partition = {};     // The one that the node has chosen for an append without a writer.
 };
 
 // Lines that were appended together and came from one log. They begin where the run before them ends.
@@ -256,6 +267,8 @@ using Reply = std::variant<Info, Bytes, Range, FileChanges, WriterState, Appende
 const Target* target_of(const Request& request);  // Null for WatchFiles and ListFiles.
 bool is_within_limits(const Request& request);
 
+// Returns a hash of the reply to a watch that does not change merely because time passes.
+uint64_t news_digest(Reply reply);
 // True if the request may or may not have been carried out, and repeating it later can succeed.
 bool is_transient(const Status& status);
 

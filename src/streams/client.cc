@@ -47,7 +47,7 @@ class StreamCall final : public storage::Call {
   }
 
   void create_definition(const storage::Create& create) {
-    const std::string bytes = encode_definition({target_.name, target_.id, create.retention});
+    const std::string bytes = encode_definition({target_.name, target_.id, create.retention, create.partitions});
     const hydfs::EntryHead head{.kind = hydfs::EntryKind::kCreate,
                                 .file = target_.id,
                                 .length = static_cast<uint32_t>(bytes.size()),
@@ -78,13 +78,14 @@ class StreamCall final : public storage::Call {
     ask(hydfs::SubmitAsk{hydfs::deletion_of(target_.id), nullptr}, [this, info](const hydfs::Reply&) { finish(info); });
   }
 
-  // An append that succeeds has been confirmed by its own commit, and committed lines never change.
+  // An append that succeeds has been confirmed by its own commit, and committed lines never change. A report is
+  // repeated every second, so a deposed owner may take one, unless it announces a log whose lines are to follow.
   void send(storage::Request request) {
-    const bool needs_round = std::holds_alternative<storage::Stat>(request) ||
-                             std::holds_alternative<storage::OpenWriter>(request) ||
-                             std::holds_alternative<storage::CloseWriter>(request) ||
-                             std::holds_alternative<storage::SetRetention>(request) ||
-                             std::holds_alternative<storage::ReportShipper>(request);
+    const auto* report = std::get_if<storage::ReportShipper>(&request);
+    const bool needs_round =
+        std::holds_alternative<storage::Stat>(request) || std::holds_alternative<storage::OpenWriter>(request) ||
+        std::holds_alternative<storage::CloseWriter>(request) ||
+        std::holds_alternative<storage::SetRetention>(request) || (report != nullptr && !report->new_logs.empty());
     request_ = storage::encode(std::move(request));
     ask_owner(needs_round ? Needs::kConfirmedPrimary : Needs::kPrimary);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/partitions.h"
 #include "storage/start.h"
 
 namespace rs::streams {
@@ -32,7 +33,8 @@ Stream& Owner::load(hydfs::GroupId group, const hydfs::FileRow& definition) {
 }
 
 int64_t Owner::step() {
-  if (deps_.clock.now_ns() >= next_sweep_ns_) {
+  const bool sweeps = deps_.clock.now_ns() >= next_sweep_ns_;
+  if (sweeps) {
     next_sweep_ns_ = deps_.clock.now_ns() + kSecond;
     parts_.drop_idle(deps_.clock.now_ns());
     std::erase_if(cleaning_, [](const auto& entry) { return entry.second->calls() == 0; });
@@ -43,7 +45,9 @@ int64_t Owner::step() {
   int64_t next_ns = streams_.empty() ? kNever : next_sweep_ns_;
   for (auto entry = streams_.begin(); entry != streams_.end();) {
     Stream& stream = *entry->second;
-    if (stream.is_obsolete()) {
+    if (stream.rests() && !sweeps) {
+      ++entry;
+    } else if (stream.is_obsolete()) {
       stream.stop();
       entry = streams_.erase(entry);
     } else {
@@ -60,7 +64,7 @@ void Owner::sweep(hydfs::GroupId group) {
   auto files = std::make_unique<GroupFiles>(&deps_.fs, group);
   const hydfs::Table& table = files->table();
   for (const hydfs::FileRow* row : table.files_below(kDefinitionFolder, files->commit()))
-    if (storage::check_stream_name(std::string_view(row->name).substr(kDefinitionFolder.size())).ok())
+    if (storage::check_stream_or_partition_name(std::string_view(row->name).substr(kDefinitionFolder.size())).ok())
       load(group, *row);
   if (cleaning_.contains(group)) return;
   std::string living_prefix;

@@ -34,7 +34,6 @@ std::optional<Value> decode_with_version(std::string_view bytes) {
   void fields_of([[maybe_unused]] Type& m, Fields& f) { \
     f(__VA_ARGS__);                                     \
   }
-RS_STREAM_FIELDS(Definition, m.name, m.id, m.retention.age_ns, m.retention.bytes)
 RS_STREAM_FIELDS(Receipt, m.digest, m.offset, m.bytes, m.lines)
 RS_STREAM_FIELDS(WriterRow, m.writer.id, m.writer.epoch, m.temporary, m.closed, m.active_ns, m.sequence, m.receipt,
                  m.label, m.token)
@@ -52,6 +51,12 @@ RS_STREAM_FIELDS(Seal)
 RS_STREAM_FIELDS(IndexRow, m.offset, m.time_ns, m.label, m.log, m.watermark_ns)
 RS_STREAM_FIELDS(Index, m.names, m.rows)
 #undef RS_STREAM_FIELDS
+
+template <class Fields>
+void fields_of(Definition& m, Fields& f) {
+  f(m.name, m.id, m.retention.age_ns, m.retention.bytes);
+  f.tail(m, &Definition::partitions);
+}
 
 std::optional<uint64_t> Index::offset_at(int64_t time_ns) const {
   const auto row = std::ranges::lower_bound(rows, time_ns, {}, &IndexRow::time_ns);

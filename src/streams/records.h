@@ -15,6 +15,7 @@ struct Definition {
   std::string name;
   Uuid id;
   storage::Retention retention;
+  uint32_t partitions = 1;
 };
 
 // The first answer to an append, and what identifies its repeats.

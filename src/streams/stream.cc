@@ -4,9 +4,18 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "storage/partitions.h"
 #include "streams/client.h"
 
 namespace rs::streams {
+namespace {
+// Watches without news end a little early and at common moments, so that one step of the node answers many.
+int64_t watch_end_ns(int64_t now_ns) {
+  constexpr int64_t kGrainNs = storage::kWatchNs / 2;
+  return (now_ns + storage::kWatchNs) / kGrainNs * kGrainNs;
+}
+}  // namespace
+
 void Responder::answer(StatusOr<storage::Reply> reply) const {
   if (!reply.ok() && !confirmed && !storage::is_transient(reply.status())) return ask_for_confirmation();
   done(service_reply(std::move(reply)));
@@ -14,18 +23,26 @@ void Responder::answer(StatusOr<storage::Reply> reply) const {
 
 void Stream::serve(storage::Request request, const Responder& to) {
   if (error_id(failure_) == ErrorId::kStreamDamaged) return to.answer(failure_);
+  rests_ &= std::holds_alternative<storage::ReportShipper>(request);
   // A deposed owner may have appended to a successor that this one has not opened yet.
   if (phase_ != Phase::kServing || (unfenced_ && successor_exists())) return to.moved();
+  if (partitions_ > 1 && !std::holds_alternative<storage::Stat>(request) &&
+      !std::holds_alternative<storage::SetRetention>(request))
+    return to.answer(storage::needs_one_partition(identity_.name, "offsets of its own", "name a partition"));
   if (auto* lines = std::get_if<storage::Append>(&request)) return append(std::move(*lines), to);
   if (const auto* bytes = std::get_if<storage::Read>(&request)) return read(*bytes, to);
   if (const auto* watch = std::get_if<storage::WatchStream>(&request))
-    return watches_.push_back({to, watch->end, deps_.clock.now_ns() + storage::kWatchNs});
+    return watches_.push_back({to, watch->end, watch_end_ns(deps_.clock.now_ns())});
   if (const auto* index = std::get_if<storage::ReadIndex>(&request))
-    return watches_.push_back({to, index->offset, deps_.clock.now_ns() + storage::kWatchNs, true, index->with_details});
-  if (!to.confirmed) return to.ask_for_confirmation();
+    return watches_.push_back({to, index->offset, watch_end_ns(deps_.clock.now_ns()), true, index->with_details});
+  const auto* report = std::get_if<storage::ReportShipper>(&request);
+  if (!to.confirmed && (report == nullptr || !report->new_logs.empty())) return to.ask_for_confirmation();
   if (const auto* facts = std::get_if<storage::Stat>(&request)) return stat(*facts, to);
-  if (const auto* report = std::get_if<storage::ReportShipper>(&request)) {
+  if (report != nullptr) {
     shippers_.take(*report, deps_.clock.now_ns());
+    // A reader of this partition must hear of a new log before the log's lines in another one advance its time.
+    if (!report->caught_up && !report->new_logs.empty() && storage::stream_of(identity_.name) != identity_.name)
+      for (Watch& watch : watches_) watch.until_ns = 0;
     return to.answer(range());
   }
   if (const auto* open = std::get_if<storage::OpenWriter>(&request))
@@ -51,6 +68,8 @@ int64_t Stream::step() {
     next_cleanup_ns_ = deps_.clock.now_ns() + kCleanupNs;
     archive_.remove_strays(journals_.front());
   }
+  rests_ = phase_ == Phase::kServing && batches_.empty() && watches_.empty() && journals_.size() == 1 &&
+           files_.calls() == 0 && !unfenced_;
   return phase_ == Phase::kServing ? answer_watches() : deps_.clock.now_ns();
 }
 

@@ -47,6 +47,7 @@ class Stream {
   void stop();     // Answers every waiting request with "moved".
   // True if the object is of no more use: the view has ended, the stream was removed, or it is time to load again.
   bool is_obsolete() const;
+  bool rests() const { return rests_; }  // Until the next request, it is enough to step it once a second.
 
  private:
   struct Committed {
@@ -122,6 +123,8 @@ class Stream {
   const hydfs::WriterEpoch epoch_;
   enum class Phase : uint8_t { kLoading, kServing, kFailed } phase_ = Phase::kLoading;
   Status failure_;
+  bool rests_ = false;
+  uint32_t partitions_ = 1;  // If there are several, this stream holds no lines (S9).
   int64_t reload_ns_ = kNever, next_cleanup_ns_ = INT64_MIN;
 
   // With all records, committed or not.

@@ -21,7 +21,9 @@ Stream::Stream(const Deps& deps, Identity identity, uint32_t load)
   files_.read(identity_.id, 0, kMaxDefinitionBytes, [this](const StatusOr<std::string>& bytes) {
     if (!bytes.ok() || !files_.still_serves()) return fail(bytes.status());
     const std::optional<Definition> definition = decode_definition(*bytes);
-    if (!definition || definition->id != identity_.id) return fail_as_damaged("its definition is malformed");
+    if (!definition || definition->id != identity_.id || definition->partitions > storage::kMaxPartitions)
+      return fail_as_damaged("its definition is malformed");
+    partitions_ = definition->partitions;
     list_journals(*definition);
   });
 }

@@ -42,6 +42,7 @@ storage::Info Stream::info() const {
     info.oldest_ns = oldest_bounds().oldest_ns;
     info.newest_ns = committed_.newest_ns;
   }
+  if (partitions_ > 1) info.partitions.resize(partitions_);
   return info;
 }
 

@@ -41,6 +41,7 @@ constexpr Speaker kSpeakers[] = {
     Speaker::kControl,   // Drain
     Speaker::kSource,    // SourceReport
     Speaker::kPacer,     // PacerIntake
+    Speaker::kReceiver,  // Deadline
 };
 static_assert(std::size(kSpeakers) == std::variant_size_v<Body>);
 constexpr size_t kDataKind = 5, kEndKind = 6, kFirstTimesKind = 17;
@@ -143,6 +144,10 @@ template <class Fields>
 void fields_of(PacerIntake& m, Fields& f) {
   f(m.reads, m.idle_watermarks);
   f.tail(m, &PacerIntake::pauses);
+}
+template <class Fields>
+void fields_of(Deadline& m, Fields& f) {
+  f(m.epoch_micros, m.pause_micros);
 }
 
 namespace {

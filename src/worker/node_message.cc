@@ -53,6 +53,7 @@ inline std::string* payload_of(AppendSink& m) { return &m.bytes; }
 template <class Fields>
 void fields_of(StorageRequest& m, Fields& f) {
   f(m.call, m.request);
+  f.tail(m, &StorageRequest::takes_places, &StorageRequest::repeat_ns, &StorageRequest::known);
 }
 inline std::string* payload_of(StorageRequest& m) { return &m.text; }
 template <class Fields>
@@ -80,8 +81,17 @@ void fields_of(StoreFailed& m, Fields& f) {
   f(m.task, choice(m.code, absl::StatusCode::kUnauthenticated), m.why);
 }
 template <class Fields>
+void fields_of(CancelRequest& m, Fields& f) {
+  f(m.call);
+}
+template <class Fields>
+void fields_of(ReplicaPlace& m, Fields& f) {
+  f(m.offset, m.bytes, m.path, m.path_offset, m.payload_bytes, m.digest);
+}
+template <class Fields>
 void fields_of(StorageReply& m, Fields& f) {
   f(m.call, m.reply);
+  f.tail(m, &StorageReply::places);
 }
 inline std::string* payload_of(StorageReply& m) { return &m.text; }
 template <class Fields>
@@ -191,7 +201,8 @@ const std::map<uint16_t, uint32_t>& node_message_bounds() {
                                 kMaxStorageReplyBytes,          // StorageReply
                                 kSmallBytes,                    // StopTask
                                 kSmallBytes,                    // DropSink
-                                kSmallBytes};                   // SinkTaken
+                                kSmallBytes,                    // SinkTaken
+                                kSmallBytes};                   // CancelRequest
     static_assert(std::size(longest) == std::variant_size_v<NodeMessage>);
     std::map<uint16_t, uint32_t> all;
     for (uint16_t kind = 0; kind < std::size(longest); ++kind) all[frame_type_of(kind)] = longest[kind];

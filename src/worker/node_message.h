@@ -47,6 +47,10 @@ struct StorageRequest {  // Answered by a StorageReply with the same number, in 
   uint64_t call = 0;
   std::string request;  // storage::encode() of the request without `text`.
   std::string text;     // Of an Append. It travels apart so that it is not copied.
+  // The others need a node of kRestLevel.
+  bool takes_places = false;  // A Read may be answered with the places of its bytes on this machine (H20).
+  int64_t repeat_ns = 0;      // These two are those of StorageClient::Repetition.
+  std::optional<uint64_t> known = {};
 };
 
 // From the node.
@@ -78,10 +82,20 @@ struct StoreFailed {  // of the task's log or output: final. A fenced writer end
   absl::StatusCode code = absl::StatusCode::kInternal;
   std::string why;  // the error as people read it
 };
+// The payload of one committed entry in a file of the node. It begins with `bytes` bytes of the file or stream.
+struct ReplicaPlace {
+  uint64_t offset = 0, bytes = 0;  // Within the file or stream.
+  std::string path;
+  uint64_t path_offset = 0;
+  uint32_t payload_bytes = 0;
+  uint64_t digest = 0;  // hash64() of the payload.
+  bool operator==(const ReplicaPlace&) const = default;
+};
 struct StorageReply {
   uint64_t call = 0;
   std::string reply;
-  std::string text;  // Of Bytes.
+  std::string text;                       // Of Bytes.
+  std::vector<ReplicaPlace> places = {};  // Instead of those two: adjacent ones that cover the Read, and often more.
 };
 struct StopTask {};  // the record does not name it any more
 
@@ -94,9 +108,13 @@ struct SinkTaken {  // From the node: it has passed on this many pieces that wer
   uint64_t pieces = 0;
 };
 
-using NodeMessage =
-    std::variant<TaskReport, OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, StorageRequest, Peers, LogRecords,
-                 LogDurable, SinkOpened, SinkCommitted, StoreFailed, StorageReply, StopTask, DropSink, SinkTaken>;
+struct CancelRequest {  // From the process: the node stops repeating this StorageRequest.
+  uint64_t call = 0;
+};
+
+using NodeMessage = std::variant<TaskReport, OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, StorageRequest, Peers,
+                                 LogRecords, LogDurable, SinkOpened, SinkCommitted, StoreFailed, StorageReply, StopTask,
+                                 DropSink, SinkTaken, CancelRequest>;
 
 StorageRequest storage_request(uint64_t call, storage::Request request);
 StorageReply storage_reply(uint64_t call, StatusOr<storage::Reply> reply);

@@ -26,7 +26,8 @@ std::vector<NodeMessage> node_messages() {
           StorageReply{9, "a reply", "some bytes of a file"},
           StopTask{},
           DropSink{TaskId(2)},
-          SinkTaken{TaskId(2), 9}};
+          SinkTaken{TaskId(2), 9},
+          CancelRequest{9}};
 }
 
 TEST(NodeMessage, EachComesBackAsItWasWritten) {

@@ -34,7 +34,7 @@ std::string error_words(const Status& why) {
 }
 
 namespace {
-constexpr int64_t kReportNs = kSecond;
+constexpr int64_t kReportNs = kSecond, kQuietReportNs = 4 * kSecond;
 constexpr int64_t kUnreachableNs = 10 * kSecond;
 constexpr int64_t kSilentFilesNs = 3 * kSecond;       // from then on the job says that it waits for HyDFS
 constexpr int64_t kLastWordsNs = 200 * kMillisecond;  // for the report of a failure to leave
@@ -98,6 +98,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
 
   Member& member(TaskId task);
   Chain* find_chain(TaskId task, size_t input) const;  // Null unless a task of this process has it.
+  bool stores_file(TaskId source, uint32_t file) const;
   void deliver(TaskId to, Message message);
   void tell(Body body);  // all tasks of this process, as control does
   void take(NodeMessage message);
@@ -107,6 +108,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   io::Wake step_tasks();
   void note_start(Member* member);
   void report(int64_t now_ns);
+  int64_t next_report_ns() const;
   Epoch committed() const;
   ProcessReport facts(ProcessReport::State state, int64_t now_ns) const;
   void end(const Status& why, int64_t now_ns);
@@ -116,8 +118,10 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   const SubmittedJob job_;
   const TaskProcessDeps deps_;
   const uint32_t layout_;
-  const ProcessReport self_;               // what stays the same
-  std::vector<Incarnation> incarnations_;  // by task
+  const ProcessReport self_;                           // what stays the same
+  std::vector<Incarnation> incarnations_;              // by task
+  std::vector<Uuid> nodes_;                            // By task.
+  std::map<uint32_t, const InputReplicas*> replicas_;  // By Split::file.
   ProcessLog log_;
   NodeLink node_;
   Channels channels_;
@@ -137,6 +141,9 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   Epoch told_epoch_;
   ProcessReport::State told_ = ProcessReport::State::kExited;  // none yet
   int64_t told_ns_ = 0;
+  uint64_t told_tuples_ = 0;
+  bool stirred_ = false;     // Something has arrived since the last report.
+  bool is_quiet_ = false;    // The last report had no news, and nothing was pending.
   int64_t answered_ns_ = 0;  // when its node last answered, or it had asked nothing: about logs and outputs
   bool ended_ = false;
   int64_t leave_ns_ = 0;  // when it has ended: then it goes
@@ -150,13 +157,16 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
       layout_(record.layout),
       self_(introduce(job_, start_, deps.pid)),
       incarnations_(job_.graph.tasks.size()),
+      nodes_(job_.graph.tasks.size()),
       log_(job_.graph),
       node_(deps.network, start_.node, deps.random),
       channels_({job_, layout_, start_.process.value, start_.incarnation}, deps.clock, deps.network,
                 [this](TaskId to, Message message) { deliver(to, std::move(message)); }),
       taps_(deps.network, layout_, [this](TaskId task, size_t input) { return find_chain(task, input); }),
       stores_([this](NodeMessage message) { node_.send(std::move(message)); }),
-      storage_(deps.clock, [this](NodeMessage message) { node_.send(std::move(message)); }),
+      storage_(
+          deps.clock, [this](NodeMessage message) { node_.send(std::move(message)); }, start_.node_level,
+          deps.directory),
       connectors_(&job_.graph,
                   {.storage = &storage_,
                    .writer_of = [this](TaskId task) { return sink_writer_id(job_.id, layout_, task.value); },
@@ -177,7 +187,11 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
                   .connectors = &connectors_,
                   .on_cluster = true,
                   .retry = {record.retry_for_ms, record.endless},
-                  .autoscales = scales_};
+                  .autoscales = scales_,
+                  .rests = job_.rests};
+  for (const InputReplicas& replicas : job_.replicas)
+    for (const uint32_t file : replicas.files) replicas_[file] = &replicas;
+  if (!replicas_.empty()) world.stores_file = std::bind_front(&Parts::stores_file, this);
   std::function<void()> woken = [this] { woken_ = true; };
   if (has_external_ends(job_.graph)) woken = deps.wake;  // Their calls return on other threads.
   RS_CHECK(woken != nullptr, "a task can be woken");
@@ -206,6 +220,11 @@ Chain* TaskProcess::Parts::find_chain(TaskId task, size_t input) const {
   for (const Member& member : members_)
     if (member.task->id() == task) return member.task->chain(input);
   return nullptr;
+}
+
+bool TaskProcess::Parts::stores_file(TaskId source, uint32_t file) const {
+  const auto replicas = replicas_.find(file);
+  return replicas != replicas_.end() && std::ranges::count(replicas->second->nodes, nodes_[source.value]) > 0;
 }
 
 void TaskProcess::Parts::deliver(TaskId to, Message message) {
@@ -278,6 +297,7 @@ io::Wake TaskProcess::Parts::step() {
   const int64_t now_ns = deps_.clock->now_ns();
   std::vector<NodeMessage> said;
   for (io::NetEvent& event : deps_.network->take()) {
+    stirred_ = true;
     if (!node_.handle(&event, now_ns, &said) && !taps_.handle(event)) channels_.handle(std::move(event));
   }
   for (NodeMessage& message : said) take(std::move(message));
@@ -291,7 +311,7 @@ io::Wake TaskProcess::Parts::step() {
   if (ended_) return leave(now_ns);
   report(now_ns);
   if (std::exchange(woken_, false) || wake.kind == io::Wake::Kind::kAgain) return {io::Wake::Kind::kAgain};
-  return sooner(wake, std::min(next_ns, told_ns_ + kReportNs));
+  return sooner(wake, std::min(next_ns, next_report_ns()));
 }
 
 // Each once: what comes from others is taken between.
@@ -340,6 +360,7 @@ void TaskProcess::Parts::see(const JobRecord& record) {
     for (const TaskId task : job_.processes[process]) {
       if (incarnation <= incarnations_[task.value]) continue;
       incarnations_[task.value] = incarnation;
+      nodes_[task.value] = record.processes[process].node;
       tell(PeerIs{task, incarnation});
     }
   }
@@ -352,7 +373,7 @@ void TaskProcess::Parts::see(const JobRecord& record) {
 void TaskProcess::Parts::drain(bool for_good) {
   const TaskId pacer = job_.graph.sources[0];
   for (const Member& member : members_)
-    if (const TaskId id = member.task->id(); id == pacer || delivers_later(job_.graph.tasks[id.value]))
+    if (const TaskId id = member.task->id(); id == pacer || job_.graph.tasks[id.value].sink)
       deliver(id, {kPacerLink, 0, id, Incarnation(0), Drain{for_good}});
 }
 
@@ -363,7 +384,7 @@ void TaskProcess::Parts::report(int64_t now_ns) {
   };
   using State = ProcessReport::State;
   const State state = all(&Member::finished) ? State::kFinished : !stores_.open() ? State::kStarting : State::kRunning;
-  const bool due = now_ns >= told_ns_ + kReportNs;
+  const bool due = now_ns >= next_report_ns();
   const bool advanced = is_changing_ && committed() > told_epoch_;
   if (state == told_ && !due && !advanced) return;
   if (due) log_.tick();
@@ -371,7 +392,18 @@ void TaskProcess::Parts::report(int64_t now_ns) {
   told_ = state;
   told_ns_ = now_ns;
   told_epoch_ = committed();
-  node_.send(TaskReport{facts(state, now_ns)});
+  ProcessReport report = facts(state, now_ns);
+  is_quiet_ = !std::exchange(stirred_, false) && job_.rests && !scales_ && !is_changing_ && !stores_.waits() &&
+              storage_.waiting_since_ns() == kNever && state == State::kRunning && report.failure.empty() &&
+              report.metrics && report.metrics->pending_ns == 0 && report.metrics->work.tuples_in == told_tuples_;
+  told_tuples_ = report.metrics ? report.metrics->work.tuples_in : 0;
+  node_.send(TaskReport{std::move(report)});
+}
+
+// A process without news reports only as a sign of life. All do so at the same moments, which wakes the node once.
+int64_t TaskProcess::Parts::next_report_ns() const {
+  if (!is_quiet_ || stirred_ || told_ns_ == 0) return told_ns_ + kReportNs;
+  return ((told_ns_ + kReportNs) / kQuietReportNs + 1) * kQuietReportNs;
 }
 
 // The newest epoch that all tasks of this process have committed.

@@ -14,7 +14,7 @@
 namespace rs {
 namespace {
 constexpr size_t kMostConnections = 4096, kMostStrangers = 1024;  // each task may dial every other one
-constexpr int64_t kSilenceNs = 3'000'000'000;
+constexpr int64_t kSilenceNs = 3'000'000'000, kRestNs = 10 * kSilenceNs;
 constexpr uint64_t kFrameRoomBytes = 8u << 20;  // for the headers of small chunks, which credit does not count
 
 struct StartBytes {
@@ -61,6 +61,7 @@ io::NetworkOptions job_network(const SubmittedJob& job, const Uuid& self, const 
   RS_CHECK(self != Uuid(), "each process and each node of a job has an id of its own");
   io::NetworkOptions options{.self = {job.id, self, name, role}, .cluster_key = job.key};
   options.limits.silence_ns = kSilenceNs;
+  if (job.rests) options.limits.rest_ns = kRestNs;
   // A channel's credit always fits, and so does a chunk with the longest line as key and as value.
   options.limits.send_bytes =
       std::max<uint64_t>(job.graph.credit_bytes, 2 * job.graph.read_line_bytes) + kFrameRoomBytes;

@@ -35,5 +35,6 @@ struct ClientBackend {
   std::function<StatusOr<std::unique_ptr<io::Terminal>>()> terminal;  // io::open_terminal
   std::function<io::ReadLine(io::LineEditorOptions)> line_editor;     // io::open_line_editor; may be null
   std::function<StatusOr<io::Endpoint>(const std::string&)> resolve = io::parse_endpoint;  // resolve_api
+  std::function<int64_t()> wall_ns = nullptr;                                              // May be null.
 };
 }  // namespace rs

@@ -75,7 +75,7 @@ constexpr Form kClientForms[] = {
     {{"token", "ls"}, Kind::kListTokens, 0, 0, "token ls"},
     {{"token", "revoke"}, Kind::kRevokeToken, 1, 1, "token revoke NAME"},
     {{"key", "replace"}, Kind::kReplaceKey, 0, 0, "key replace [--force]"},
-    {{"stream", "create"}, Kind::kStreamCreate, 1, 1, "stream create NAME [--keep 7d] [--keep 10GB]"},
+    {{"stream", "create"}, Kind::kStreamCreate, 1, 1, "stream create NAME [--keep 7d] [--keep 10GB] [--partitions N]"},
     {{"stream", "set"}, Kind::kStreamSet, 1, 1, "stream set NAME --keep 7d [--keep 10GB]"},
     {{"stream", "ls"}, Kind::kStreamList, 0, 0, "stream ls"},
     {{"stream", "stat"}, Kind::kStreamStat, 1, kAny, "stream stat NAME ..."},

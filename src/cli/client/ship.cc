@@ -16,6 +16,7 @@
 #include "cli/notes.h"
 #include "connectors/file/inputs.h"
 #include "control/shipment.h"
+#include "control/submitted_job.h"
 #include "format/binary_input.h"
 #include "format/packing.h"
 #include "operators/lookup/lookup.h"
@@ -216,8 +217,8 @@ class Shipping {
     return Ok();
   }
 
-  // A file is named by its content, so all jobs share it and it is uploaded only once.
-  static std::string content_name(uint64_t hash) { return ".jobs/programs/" + hex_text(hash); }
+  // The jobs of one day share a file with the same content. Older files are never used again, so they can be deleted.
+  std::string content_name(uint64_t hash) const { return std::string(kProgramFolder) + hex_text(hash) + day_; }
 
   StatusOr<uint64_t> send_content(const BundleFile& file) {
     StatusOr<std::string> content = io::read_whole(file.local, kMostBundleBytes, backend_.directory);
@@ -294,6 +295,7 @@ class Shipping {
   std::map<uint64_t, std::string> small_files_;  // The contents that wait for their upload, by their hash.
   uint64_t sent_ = 0, total_ = 0;                // bytes; total: 0 if it is not known
   size_t table_bytes_ = 0;                       // Of the lookups.
+  const std::string day_ = backend_.wall_ns ? "." + std::to_string(upload_day(backend_.wall_ns())) : "";
   ShippedJob shipped_;
 };
 }  // namespace

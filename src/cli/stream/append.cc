@@ -8,6 +8,7 @@
 #include "cli/json.h"
 #include "cli/stream/session.h"
 #include "codecs/packed_file.h"
+#include "storage/partitions.h"
 #include "streams/journal.h"
 #include "streams/parts.h"
 
@@ -24,7 +25,10 @@ class StreamAppender {
   Status run(const std::function<bool()>& interrupted) {
     RS_RETURN_IF_ERROR(open_input());
     RS_ASSIGN_OR_RETURN(info, session_.call<storage::Info>(storage::Stat{target_}));
-    target_.id = info.id;
+    const std::vector<storage::Partition> partitions = storage::partitions_of(target_, info);
+    const auto producer = command_.given.find("--producer");
+    const std::string key = producer == command_.given.end() ? absl::StrCat(backend_.random()) : producer->second;
+    target_ = partitions[storage::partition_for(key, partitions.size())].target;
     session_.be_patient();
     Status status;
     while (status.ok() && input_ != nullptr) status = pass_on(interrupted);
@@ -48,7 +52,7 @@ class StreamAppender {
     if (error_id(why) == ErrorId::kInputKind)  // Its advice is meant for `run`.
       return make_error(
           ErrorId::kInputKind, report_of(why).message,
-          {{"next", "convert it to plain text, and pipe that into rainstorm stream append " + target_.name}});
+          {{"next", "convert it to plain text, and pipe that into rainstorm stream append " + command_.words[0]}});
     if (error_id(why)) return why;
     const ErrorId id = absl::IsNotFound(why)           ? ErrorId::kNoInput
                        : absl::IsPermissionDenied(why) ? ErrorId::kInputDenied
@@ -83,11 +87,23 @@ class StreamAppender {
     if (newline != std::string_view::npos) {
       RS_RETURN_IF_ERROR(commit(std::string_view(buffer_).substr(0, searched + newline + 1)));
       buffer_.erase(0, searched + newline + 1);
+      if (input_ != nullptr && !stops) pause_after(searched + newline + 1);
     }
     if (stops) return absl::CancelledError("interrupted");
     if (buffer_.size() > storage::kMaxAppendBytes) return streams::append_too_large();
     if (input_ != nullptr && newline == std::string_view::npos) input_->await_data(kWaitMs);
     return Ok();
+  }
+
+  // Each append costs three syncs, so a steady trickle is collected for a moment. The first few lines after a quiet
+  // time are not delayed.
+  void pause_after(size_t bytes) {
+    constexpr int64_t kPauseMs = 100, kWaivedPauses = 8, kWorthwhileBytes = 16384;
+    const int64_t now_ms = backend_.now_ms(), missing = kWorthwhileBytes - static_cast<int64_t>(bytes);
+    if (missing <= 0) return;
+    paused_until_ms_ =
+        std::max(paused_until_ms_, now_ms - kWaivedPauses * kPauseMs) + kPauseMs * missing / kWorthwhileBytes;
+    if (paused_until_ms_ > now_ms) backend_.nap(paused_until_ms_ - now_ms);
   }
 
   // Reads about one request's worth, or until the input pauses. A producer that has just filled its pipe gets a
@@ -159,10 +175,10 @@ class StreamAppender {
   void report() const {
     const Console& console = session_.console();
     if (command_.json)
-      return console.out(JsonObject().text("name", target_.name).number("lines", lines_).number("bytes", bytes_).str() +
-                         "\n");
+      return console.out(
+          JsonObject().text("name", command_.words[0]).number("lines", lines_).number("bytes", bytes_).str() + "\n");
     if (!command_.quiet)
-      console.out(absl::StrCat("appended ", count_of(lines_, "line", "lines"), " to ", target_.name, ": ",
+      console.out(absl::StrCat("appended ", count_of(lines_, "line", "lines"), " to ", command_.words[0], ": ",
                                count_of(bytes_, "byte", "bytes"), "\n"));
   }
 
@@ -178,6 +194,7 @@ class StreamAppender {
   storage::WriterId writer_;
   uint64_t sequence_ = 0;
   int64_t active_ms_ = 0;
+  int64_t paused_until_ms_ = 0;
   uint64_t lines_ = 0, bytes_ = 0, doubtful_lines_ = 0;
 };
 }  // namespace

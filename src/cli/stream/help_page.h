@@ -4,7 +4,7 @@
 
 namespace rs {
 inline constexpr HelpPage kStreamPage = {"stream", "create, write and read the streams of a cluster",
-                                         R"(rainstorm stream create NAME [--keep AGE] [--keep SIZE]
+                                         R"(rainstorm stream create NAME [--keep AGE] [--keep SIZE] [--partitions N]
 rainstorm stream set NAME --keep ...    replace the retention
 rainstorm stream ls                     list the streams
 rainstorm stream stat NAME ...          show size, times, retention and writers
@@ -21,10 +21,13 @@ according to its retention.
   --keep LIMIT     an age (90s, 12h, 7d), a size (500MB, 10GiB), or forever
                    (default: 7d). With both an age and a size, lines are deleted
                    as soon as either limit is reached
+  --partitions N   spread the stream over the cluster in N parts (1 to 64). The
+                   lines of one writer, or of one key of a job, stay in order
   --from WHEN      oldest (the default), latest, a time (2026-01-31T12:00Z), or
                    an age (10m). Times refer to when lines were appended
   --no-follow      tail: stop at the end
-  --producer NAME  append: the writer's name in `stream stat`
+  --producer NAME  append: the writer's name in `stream stat`. It also chooses
+                   the partition
   --cluster DIR, --node NODE, --json, -q
                    as for `rainstorm fs`
 

@@ -6,55 +6,52 @@
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/stream/session.h"
+#include "storage/partitions.h"
 #include "storage/start.h"
 
 namespace rs {
 namespace {
-class StreamPrinter {
+// Prints the lines of one partition.
+class PartitionPrinter {
  public:
-  explicit StreamPrinter(StreamSession* session)
-      : session_(*session),
-        command_(session->command()),
-        console_(session->console()),
-        target_{.name = command_.words[0]} {}
+  PartitionPrinter(StreamSession* session, storage::Target target)
+      : session_(*session), command_(session->command()), console_(session->console()), target_(std::move(target)) {}
 
-  Status cat() {
-    const auto from = command_.given.find("--from");
-    RS_ASSIGN_OR_RETURN(start, storage::parse_start(from == command_.given.end() ? "oldest" : from->second));
+  Status cat(const storage::Start& start, storage::Info info) {
     for (;;) {
-      RS_ASSIGN_OR_RETURN(info, stat(start.owner_time_ns()));
       const uint64_t first = start.offset_in(info);
       offset_ = first;
       Status printed = print_until(info.range.end);
       // If retention takes the first line before it is read, the stream simply begins later.
       if (error_id(printed) != ErrorId::kStreamExpired || offset_ != first) return printed;
+      RS_ASSIGN_OR_RETURN(later, stat(start.owner_time_ns()));
+      info = std::move(later);
     }
   }
 
-  Status tail() {
+  Status tail(const storage::Info& info) {
     RS_ASSIGN_OR_RETURN(lines, wanted_lines());
-    RS_ASSIGN_OR_RETURN(info, stat());
     RS_ASSIGN_OR_RETURN(start, start_of_last(lines, info));
     offset_ = start;
-    for (uint64_t end = info.range.end;;) {
-      const Status printed = print_until(end);
-      if (error_id(printed) == ErrorId::kStreamExpired) {
-        RS_RETURN_IF_ERROR(skip_deleted());
-        continue;
-      }
-      if (!printed.ok() || command_.given.contains("--no-follow") || console_.reader_left() || console_.out_fault())
-        return printed;
-      RS_ASSIGN_OR_RETURN(range, session_.call<storage::Range>(storage::WatchStream{target_, offset_}));
-      end = range.end;
+    return print_retained(info.range.end);
+  }
+
+  Status print_retained(uint64_t end) {
+    for (;;) {
+      Status printed = print_until(end);
+      if (error_id(printed) != ErrorId::kStreamExpired) return printed;
+      RS_RETURN_IF_ERROR(skip_deleted());
     }
+  }
+
+  Status await_lines() {
+    RS_ASSIGN_OR_RETURN(range, session_.call<storage::Range>(storage::WatchStream{target_, offset_}));
+    return print_retained(range.end);
   }
 
  private:
   StatusOr<storage::Info> stat(std::optional<int64_t> time_ns = {}) {
-    RS_ASSIGN_OR_RETURN(info, session_.call<storage::Info>(storage::Stat{target_, time_ns}));
-    target_.id = info.id;
-    session_.be_patient();
-    return std::move(info);
+    return session_.call<storage::Info>(storage::Stat{target_, time_ns});
   }
 
   StatusOr<std::string> read(uint64_t offset, uint64_t end) {
@@ -115,23 +112,50 @@ class StreamPrinter {
     if (info.range.first <= offset_) return Ok();
     const uint64_t from = offset_ - std::exchange(unfinished_, "").size();
     offset_ = info.range.first;
-    session_.warn(absl::StrCat("retention deleted ", count_of(offset_ - from, "byte", "bytes"), " of ", target_.name,
-                               " before they were read (offsets ", from, " to ", offset_, "); continuing at line ",
-                               grouped(info.first_line + 1)));
+    session_.warn(absl::StrCat("retention deleted ", count_of(offset_ - from, "byte", "bytes"), " of ",
+                               std::string(storage::shown_name(target_.name)), " before they were read (offsets ", from,
+                               " to ", offset_, "); continuing at line ", grouped(info.first_line + 1)));
     return Ok();
   }
 
   StreamSession& session_;
   const ClientCommand& command_;
   const Console& console_;
-  storage::Target target_;
+  const storage::Target target_;
   uint64_t offset_ = 0;     // Of the next read.
   std::string unfinished_;  // The bytes before offset_ that are not printed yet.
 };
+
+// A command waits for one request at a time, so it cannot watch several partitions.
+Status poll_partitions(StreamSession* session, const storage::Target& stream, std::vector<PartitionPrinter>* printers) {
+  constexpr int64_t kPollMs = 200;
+  const ApiClient& client = session->client();
+  if (client.cancelled() && client.cancelled()()) return absl::CancelledError("cancelled");
+  client.backend().nap(kPollMs);
+  RS_ASSIGN_OR_RETURN(info, session->call<storage::Info>(storage::Stat{stream}));
+  for (size_t i = 0; i < std::min(info.partitions.size(), printers->size()); ++i)
+    RS_RETURN_IF_ERROR((*printers)[i].print_retained(info.partitions[i].end));
+  return Ok();
+}
 }  // namespace
 
 Status print_stream(StreamSession* session) {
-  StreamPrinter printer(session);
-  return session->command().kind == ClientCommand::Kind::kStreamCat ? printer.cat() : printer.tail();
+  const ClientCommand& command = session->command();
+  const bool is_cat = command.kind == ClientCommand::Kind::kStreamCat;
+  const auto from = command.given.find("--from");
+  RS_ASSIGN_OR_RETURN(start, storage::parse_start(from == command.given.end() ? "oldest" : from->second));
+  storage::Target stream{.name = command.words[0]};
+  RS_ASSIGN_OR_RETURN(whole, session->call<storage::Info>(storage::Stat{stream, start.owner_time_ns()}));
+  stream.id = whole.id;
+  session->be_patient();
+  std::vector<PartitionPrinter> printers;
+  for (const auto& [target, info] : storage::partitions_of(stream, whole)) {
+    PartitionPrinter& printer = printers.emplace_back(session, target);
+    RS_RETURN_IF_ERROR(is_cat ? printer.cat(start, info) : printer.tail(info));
+  }
+  if (is_cat || command.given.contains("--no-follow")) return Ok();
+  while (!session->console().reader_left() && !session->console().out_fault())
+    RS_RETURN_IF_ERROR(printers.size() == 1 ? printers[0].await_lines() : poll_partitions(session, stream, &printers));
+  return Ok();
 }
 }  // namespace rs

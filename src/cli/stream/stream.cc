@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "api/problem.h"
 #include "api/stream_service.h"
@@ -35,12 +36,19 @@ std::string stat_text(const std::string& name, const storage::Info& info) {
                  {"appended", count_of(info.end_line, "line", "lines")}};
   if (info.range.first < info.range.end)
     facts.insert(facts.end(), {{"oldest", time_text(info.oldest_ns)}, {"newest", time_text(info.newest_ns)}});
-  if (info.writers.empty()) return aligned(facts);
+  Table partitions = {{"PARTITION", "LINES", "SIZE", "OFFSETS"}};
+  for (const storage::PartitionRange& each : info.partitions)
+    partitions.push_back({absl::StrCat(partitions.size() - 1), grouped(each.end_line - each.first_line),
+                          bytes_text(static_cast<double>(each.end - each.first)),
+                          absl::StrCat(each.first, " to ", each.end)});
+  if (!info.partitions.empty()) std::erase_if(facts, [](const auto& fact) { return fact[0] == "offsets"; });
+  const std::string text = aligned(facts) + (info.partitions.empty() ? "" : "\n" + aligned(partitions));
+  if (info.writers.empty()) return text;
   Table writers = {{"WRITER", "LAST APPEND", "WATERMARK"}};
   for (const storage::WriterInfo& writer : info.writers)  // A label may hold bytes that a terminal would act on.
     writers.push_back({absl::Utf8SafeCHexEscape(as_utf8(writer.label)), time_text(writer.last_append_ns),
                        writer.watermark_ns ? time_text(*writer.watermark_ns) : "-"});
-  return aligned(facts) + "\n" + aligned(writers);
+  return text + "\n" + aligned(writers);
 }
 
 StatusOr<int> list_streams(const ClientCommand& command, const Console& console, ApiClient* client) {
@@ -73,15 +81,29 @@ void report_change(const StreamSession& session, const std::string& name, const 
   if (!session.command().quiet) session.console().out(text + "\n");
 }
 
+StatusOr<uint32_t> wanted_partitions(const ClientCommand& command) {
+  const auto given = command.given.find("--partitions");
+  uint32_t partitions = 1;
+  if (given == command.given.end() ||
+      (absl::SimpleAtoi(given->second, &partitions) && partitions >= 1 && partitions <= storage::kMaxPartitions))
+    return partitions;
+  return make_error(
+      ErrorId::kBadValue,
+      absl::StrCat("--partitions ", given->second, ": expected a number from 1 to ", storage::kMaxPartitions),
+      {{"next", "--partitions 8"}});
+}
+
 Status create_or_set(StreamSession* session, const storage::Retention& retention) {
   const std::string& name = session->command().words[0];
   const bool creates = session->command().kind == Kind::kStreamCreate;
   storage::Request request = storage::SetRetention{{.name = name}, retention};
-  if (creates) request = storage::Create{{.name = name, .id = session->new_id()}, retention};
+  RS_ASSIGN_OR_RETURN(partitions, wanted_partitions(session->command()));
+  if (creates) request = storage::Create{{.name = name, .id = session->new_id()}, retention, false, partitions};
   RS_ASSIGN_OR_RETURN(info, session->call<storage::Info>(std::move(request)));
   report_change(*session, name, info,
                 (creates ? "created stream " : "changed stream ") + name +
-                    " (retention: " + storage::retention_text(info.retention) + ")");
+                    " (retention: " + storage::retention_text(info.retention) +
+                    (partitions > 1 ? absl::StrCat("; ", partitions, " partitions)") : ")"));
   return Ok();
 }
 

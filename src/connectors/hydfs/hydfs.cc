@@ -31,6 +31,19 @@ class HydfsSource final : public FileSource {
         most_windows_(clock_of_input(context.graph) == nullptr ? 2 : 16) {}
 
   SourceTraits traits() const override { return {.sequential = FileSource::traits().sequential, .remote = true}; }
+
+  // A split needs the byte before it, and the entries of an uploaded file are verified whole. So splits end one byte
+  // after an entry.
+  StatusOr<Offer> poll(const Demand& demand) override {
+    constexpr uint64_t kEntryBytes = storage::kMaxTextBytes;
+    Demand aligned = demand;
+    if (demand.bytes >= kEntryBytes)
+      aligned.bytes += (kEntryBytes - (next_begin_ + demand.bytes - 1) % kEntryBytes) % kEntryBytes;
+    RS_ASSIGN_OR_RETURN(offer, FileSource::poll(aligned));
+    if (offer.kind == Offer::Kind::kSplit) next_begin_ = offer.end < inputs_[offer.file].at_start.size ? offer.end : 0;
+    return offer;
+  }
+
   bool fetch(const Split& split) override { return files_->ready(split.file, split.begin, split.end); }
   void release(const Split& split) override { files_->release(split.file, split.begin, split.end); }
 
@@ -59,6 +72,7 @@ class HydfsSource final : public FileSource {
   const std::unique_ptr<StorageClient> own_client_;  // Null if the client belongs to the process.
   const std::unique_ptr<RemoteFiles> files_;
   const size_t most_windows_;  // With clocks several files take turns.
+  uint64_t next_begin_ = 0;    // Of the next split, unless the task has restarted or follows clocks.
   std::deque<Split> windows_;  // Those that are held, the most recent one last.
 };
 

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/append_position.h"
 #include "connectors/partitioned/partitioning.h"
 #include "connectors/storage_sink.h"
 #include "engine/task_log.h"
@@ -28,12 +29,12 @@ class PartitionFile {
     context_.last_token = &last_token_;
   }
 
-  void add(Epoch epoch, std::string lines) {
-    RS_CHECK(epochs_.empty() || epochs_.back().epoch < epoch, "epochs come in order");
-    epochs_.push_back({epoch, std::make_shared<const std::string>(std::move(lines))});
+  void add(AppendPosition position, std::string lines) {
+    RS_CHECK(epochs_.empty() || epochs_.back().position < position, "appends come in order");
+    epochs_.push_back({position, std::make_shared<const std::string>(std::move(lines))});
   }
-  std::optional<Epoch> oldest_uncommitted() const {
-    return epochs_.empty() ? std::nullopt : std::optional(epochs_.front().epoch);
+  std::optional<AppendPosition> oldest_uncommitted() const {
+    return epochs_.empty() ? std::nullopt : std::optional(epochs_.front().position);
   }
 
   Status step() {
@@ -41,13 +42,11 @@ class PartitionFile {
     if (reading_header_) RS_RETURN_IF_ERROR(check_header());
     if (!sink_ || reading_header_) return Ok();
     if (const Status status = sink_->status(); !status.ok()) return absl::IsUnavailable(status) ? Ok() : status;
-    const Epoch present(last_token_.empty() ? 0 : ByteReader(last_token_).varint());
-    while (!epochs_.empty() && epochs_.front().epoch <= present) epochs_.pop_front();
+    const AppendPosition present = AppendPosition::decode(last_token_);
+    while (!epochs_.empty() && epochs_.front().position <= present) epochs_.pop_front();
     for (Pending& pending : epochs_) {
       if (!pending.lines) continue;
-      std::string token;
-      put_varint(&token, pending.epoch.value);
-      sink_->append(std::move(token), {std::exchange(pending.lines, nullptr)});
+      sink_->append(pending.position.encode(), {std::exchange(pending.lines, nullptr)});
     }
     for (const uint64_t committed = sink_->committed(); committed_ < committed; ++committed_) epochs_.pop_front();
     return Ok();
@@ -55,7 +54,7 @@ class PartitionFile {
 
  private:
   struct Pending {
-    Epoch epoch;
+    AppendPosition position;
     std::shared_ptr<const std::string> lines;  // Null once they have been passed to sink_.
   };
 
@@ -104,6 +103,8 @@ class PartitionedSink final : public Sink {
       : context_(std::move(context)), lines_(partitioning.value_or(Partitioning())), status_(partitioning.status()) {}
 
   bool keeps_tokens() const override { return false; }
+  uint64_t most_append_bytes() const override { return kDistributedAppendBytes; }
+  bool is_congested() override { return appended_bytes_ > 2 * kDistributedAppendBytes; }
   void write(Bytes bytes) override {
     for (const auto& piece : bytes)
       if (status_.ok()) status_ = lines_.add(*piece);
@@ -115,10 +116,11 @@ class PartitionedSink final : public Sink {
     const StatusOr<TokenRecord> record = decode_token(token);
     status_.Update(record.status());
     if (!status_.ok()) return;
+    appended_.emplace_back(AppendPosition::of(*record), lines_.bytes());
+    appended_bytes_ += lines_.bytes();
     for (auto& [name, lines] : lines_.take())
       files_.try_emplace(name, context_, context_.spec.path + name, lines_.header())
-          .first->second.add(record->inbox.last, std::move(lines));
-    appended_.push_back(record->inbox.last);
+          .first->second.add(appended_.back().first, std::move(lines));
     advance();
   }
 
@@ -134,16 +136,19 @@ class PartitionedSink final : public Sink {
  private:
   void advance() {
     if (appended_.empty()) return;
-    Epoch oldest = appended_.back().next();
+    AppendPosition oldest{UINT64_MAX};
     size_t active = 0;
     for (auto& [name, file] : files_) {
       if (status_.ok() && active < kActivePartitions && file.oldest_uncommitted()) status_ = file.step();
-      if (const std::optional<Epoch> epoch = file.oldest_uncommitted()) {
-        oldest = std::min(oldest, *epoch);
+      if (const std::optional<AppendPosition> position = file.oldest_uncommitted()) {
+        oldest = std::min(oldest, *position);
         ++active;
       }
     }
-    for (; status_.ok() && !appended_.empty() && appended_.front() < oldest; ++committed_) appended_.pop_front();
+    for (; status_.ok() && !appended_.empty() && appended_.front().first < oldest; ++committed_) {
+      appended_bytes_ -= appended_.front().second;
+      appended_.pop_front();
+    }
     if (files_.size() - active > kIdlePartitions)
       std::erase_if(files_, [](const auto& file) { return !file.second.oldest_uncommitted(); });
   }
@@ -152,7 +157,8 @@ class PartitionedSink final : public Sink {
   PartitionedLines lines_;
   Status status_;
   std::map<std::string, PartitionFile> files_;
-  std::deque<Epoch> appended_;  // Not yet committed in all of their files.
+  std::deque<std::pair<AppendPosition, uint64_t>> appended_;  // Not yet committed in all files, with their sizes.
+  uint64_t appended_bytes_ = 0;
   uint64_t committed_ = 0;
 };
 }  // namespace

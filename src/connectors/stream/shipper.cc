@@ -19,11 +19,6 @@ constexpr int64_t kRefusedReportNs = 60 * kSecond;  // An owner of an earlier re
 constexpr int64_t kNewLogNs =
     60 * kSecond;  // A log stays announced for this long after the shipper has caught up with its input.
 
-bool has_endless_input(const Graph& graph) {
-  return graph.source.endless ||
-         std::ranges::any_of(graph.joined, [](const auto& input) { return input.source.endless; });
-}
-
 class ShipperSource final : public Source {
  public:
   ShipperSource(std::unique_ptr<Source> logs, storage::ReportShipper report, const SourceContext& context,
@@ -51,6 +46,7 @@ class ShipperSource final : public Source {
     const int64_t now_ns = context_.clock->now_ns();
     if (const auto reply = take_reply<storage::Range>(&reporting_)) take_outcome(reply->status(), now_ns);
     find_new_logs();
+    if (reporting_ && reporting_->is_repeated() && (rest_ns(now_ns) < 0 || !logs_are_complete())) reporting_.reset();
     if (reporting_) return next_ns;
     if (now_ns >= report_ns_ || reported_logs_ < found_logs_) send_report(now_ns);
     return std::min(next_ns, report_ns_);
@@ -61,6 +57,7 @@ class ShipperSource final : public Source {
     RS_ASSIGN_OR_RETURN(offer, logs_->poll(demand));
     if (offer.kind == Offer::Kind::kSplit) {
       ++offered_;
+      if (reporting_ && reporting_->is_repeated()) reporting_.reset();
     } else if (!goal_ && !caught_up_ && has_read_all()) {
       goal_ = offered_;
       check_goal();
@@ -139,8 +136,27 @@ class ShipperSource final : public Source {
       if (bytes <= storage::kMaxNewLogBytes) report_.new_logs.push_back(name);
     }
     if (report_.new_logs.size() < new_until_ns_.size()) report_.new_logs.emplace_back(kFurtherLogs);
-    reporting_ = client_.send(report_, context_.woken);
+    int64_t span_ns = report_.caught_up ? rest_ns(now_ns) : 0;
+    for (const auto& [name, until_ns] : new_until_ns_) span_ns = std::min(span_ns, until_ns - now_ns);
+    reporting_ = span_ns > kShipperReportNs && logs_are_complete()
+                     ? client_.send_repeatedly(report_, {span_ns}, context_.woken)
+                     : client_.send(report_, context_.woken);
     reported_logs_ = found_logs_;
+  }
+
+  // Returns how long the job will rest with nothing new to report (E22). It is negative if the job does not rest.
+  int64_t rest_ns(int64_t now_ns) const {
+    if (context_.schedule == nullptr || acknowledged_ < offered_ || reported_logs_ < found_logs_) return -1;
+    return context_.schedule->rests_until_ns - now_ns;
+  }
+
+  bool logs_are_complete() {
+    if (!logs_->is_caught_up()) return false;
+    bool waits = false;
+    logs_->partitions([&](const PartitionInfo& partition) {
+      waits |= partition.state == PartitionState::kBehind || partition.state == PartitionState::kDisconnected;
+    });
+    return !waits;
   }
 
   void take_outcome(const Status& outcome, int64_t now_ns) {
@@ -159,14 +175,10 @@ class ShipperSource final : public Source {
   // A job between two streams is behind as long as a shipper of its input is, and has caught up again only
   // when each of those has reported again.
   bool has_read_all() {
-    if (!logs_->is_caught_up()) return false;
-    bool waits = false;
+    if (!logs_are_complete()) return false;
     int64_t known_ns = kNever;
-    logs_->partitions([&](const PartitionInfo& partition) {
-      known_ns = std::min(known_ns, partition.caught_up_ns);
-      waits |= partition.state == PartitionState::kBehind || partition.state == PartitionState::kDisconnected;
-    });
-    if (waits || known_ns < next_known_ns_) return false;
+    logs_->partitions([&](const PartitionInfo& partition) { known_ns = std::min(known_ns, partition.caught_up_ns); });
+    if (known_ns < next_known_ns_) return false;
     if (known_ns != kNever) next_known_ns_ = known_ns + kShipperReportNs / 4;
     return true;
   }
@@ -213,10 +225,5 @@ std::unique_ptr<Source> shipper_source(std::unique_ptr<Source> logs, storage::Re
                                        const SourceContext& context, StorageClient* client, PartitionPaths paths) {
   RS_CHECK(client != nullptr, "the pacer can reach the stream");
   return std::make_unique<ShipperSource>(std::move(logs), std::move(report), context, client, std::move(paths));
-}
-
-storage::Target output_stream(const SinkSpecPhysical& sink) {
-  ByteReader config(sink.config);
-  return {.name = sink.path, .id = take_uuid(&config)};
 }
 }  // namespace rs

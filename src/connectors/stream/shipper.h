@@ -16,6 +16,4 @@ bool reports_to_streams(const Graph& graph, const SourceTraits& source);
 // the sink.
 std::unique_ptr<Source> shipper_source(std::unique_ptr<Source> logs, storage::ReportShipper report,
                                        const SourceContext& context, StorageClient* client, PartitionPaths paths = {});
-
-storage::Target output_stream(const SinkSpecPhysical& sink);  // REQUIRES: the sink is a resolved `stream:`.
 }  // namespace rs

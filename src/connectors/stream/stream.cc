@@ -3,8 +3,11 @@
 #include "base/error.h"
 #include "connectors/registry.h"
 #include "connectors/storage_sink.h"
+#include "connectors/stream/keyed_sink.h"
+#include "connectors/stream/partitioned_source.h"
 #include "connectors/stream/shipper.h"
 #include "connectors/stream/stream_source.h"
+#include "storage/partitions.h"
 #include "storage/start.h"
 
 namespace rs {
@@ -20,6 +23,10 @@ constexpr Setting kStreamSettings[] = {
      }},
 };
 
+constexpr Setting kStreamSinkSettings[] = {
+    {"key", "COLUMNS|none", "what chooses a row's partition (default: `by`)", [](std::string_view) { return Ok(); }},
+};
+
 bool follows_stream(const SourceAddress& source) { return !source.settings.contains("until"); }
 
 StatusOr<ResolvedSource> resolve_extent(const SourceAddress& source, Resolver* resolver) {
@@ -27,18 +34,21 @@ StatusOr<ResolvedSource> resolve_extent(const SourceAddress& source, Resolver* r
   RS_ASSIGN_OR_RETURN(start, storage::parse_start(from == source.settings.end() ? "oldest" : from->second));
   const storage::Target target{.name = source.paths.at(0).text};
   RS_ASSIGN_OR_RETURN(info, resolver->ask<storage::Info>(storage::Stat{target, start.owner_time_ns()}));
-  StreamExtent extent{.id = info.id, .begin = start.offset_in(info)};
-  if (!follows_stream(source)) extent.end = info.range.end;
-  return ResolvedSource{.config = encode_extent(extent), .bytes = extent.end ? *extent.end - extent.begin : 0};
+  std::vector<StreamExtent> extents;
+  uint64_t bytes = 0;
+  for (const storage::Partition& partition : storage::partitions_of(target, info)) {
+    StreamExtent& extent = extents.emplace_back(StreamExtent{.id = info.id, .begin = start.offset_in(partition.info)});
+    if (!follows_stream(source)) extent.end = partition.info.range.end;
+    bytes += extent.end.value_or(extent.begin) - extent.begin;
+  }
+  return ResolvedSource{.config = extents.size() == 1 ? encode_extent(extents[0]) : encode_extents(extents),
+                        .bytes = bytes};
 }
 
-// The config is the stream's id.
 StatusOr<std::string> create_stream(const SinkAddress& sink, Resolver* resolver) {
   const storage::Create create{.target = {.name = sink.path, .id = resolver->fresh_id()}, .may_exist = true};
   RS_ASSIGN_OR_RETURN(info, resolver->ask<storage::Info>(create));
-  std::string config;
-  put_uuid(&config, info.id);
-  return config;
+  return stream_sink_config(sink, info, resolver->fresh_id());
 }
 }  // namespace
 
@@ -59,7 +69,8 @@ const SourceConnector kStreamSource = {
         },
     .resolve = resolve_extent,
     .open = [](const SourceContext& context, StorageClient* storage) -> std::unique_ptr<Source> {
-      return std::make_unique<StreamSource>(context, storage);
+      if (decode_extents(context.graph.source.config).empty()) return std::make_unique<StreamSource>(context, storage);
+      return std::make_unique<PartitionedStreamSource>(context, storage);
     },
 };
 
@@ -70,11 +81,10 @@ const SinkConnector kStreamSink = {
     .location = Location::kCluster,
     .epoch_bytes = storage::kMaxAppendBytes / 4,
     .keeps_logs = true,
+    .settings = kStreamSinkSettings,
     .check_name = storage::check_stream_name,
     .resolve = create_stream,
-    .open = [](const SinkContext& context) -> std::unique_ptr<Sink> {
-      return std::make_unique<StorageSink>(context, output_stream(context.spec));
-    },
+    .open = open_stream_sink,
     .close = [](const SinkSpecPhysical& sink, const storage::WriterId& writer) -> storage::Request {
       return storage::CloseWriter{output_stream(sink), writer};
     },

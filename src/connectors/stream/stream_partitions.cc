@@ -95,6 +95,8 @@ bool StreamPartitions::take(const storage::IndexPage& page, uint64_t offset, int
     if (shipper >= page.shippers.size()) return false;
     partition_of(page.shippers[shipper].label, log);
   }
+  for (const auto& [label, progress] : page.results)
+    if (lists_reported_results_) partition_of(label, std::string(kResultsName));
   for (auto& [number, partition] : partitions_)  // An odd time marks a partition that was only announced.
     if (partition.stored.appended_ns == 0 && !page.runs.empty() && indexed_ >= page.range.end)
       partition.stored.appended_ns = page.runs.back().time_ns | 1;
@@ -169,7 +171,7 @@ void StreamPartitions::set_ceiling(const Partition& partition, PartitionInfo* in
   if (clock_.idle_micros == 0 && has_ended && knows_all() && partition.end <= offset_) info->ceiling = kEndOfTime;
 }
 
-PartitionInfo StreamPartitions::describe(const Partition& partition, int64_t now_ns) const {
+PartitionInfo StreamPartitions::describe(const Partition& partition, bool is_current) const {
   PartitionInfo info{.id = partition.id, .name = partition.name};
   if (names_results(partition.stored.log)) set_ceiling(partition, &info);
   if (partition.end > offset_ || !(knows_all() || is_ahead_by(1))) return info;
@@ -179,7 +181,7 @@ PartitionInfo StreamPartitions::describe(const Partition& partition, int64_t now
     info.state = PartitionState::kFinished;
   } else if (partition.stored.shipper && *heard_ns_ - *partition.reported_ns > storage::kShipperSilenceNs) {
     info.state = PartitionState::kDisconnected;
-  } else if (now_ns - *heard_ns_ <= storage::kShipperSilenceNs && (partition.caught_up || !partition.stored.shipper)) {
+  } else if (is_current && (partition.caught_up || !partition.stored.shipper)) {
     // Without `idle`, a log that was announced but will get no lines would hold time back forever.
     const bool stays_empty =
         !has_had_lines(partition.stored) && (!partition.stored.shipper || partition.stored.log.ends_with(kFurtherLogs));
@@ -188,8 +190,15 @@ PartitionInfo StreamPartitions::describe(const Partition& partition, int64_t now
   return info;
 }
 
-void StreamPartitions::list(int64_t now_ns, const std::function<void(const PartitionInfo&)>& each) const {
-  for (const auto& [id, number] : numbers_) each(describe(partitions_.at(number), now_ns));
+bool StreamPartitions::knows_logs(int64_t now_ns, bool is_current) const {
+  if (is_ahead_by(1) || (end_ && knows_all())) return true;
+  return knows_all() && (is_current || now_ns - *heard_ns_ <= storage::kShipperSilenceNs);
+}
+
+void StreamPartitions::list(int64_t now_ns, bool is_current,
+                            const std::function<void(const PartitionInfo&)>& each) const {
+  is_current |= heard_ns_ && now_ns - *heard_ns_ <= storage::kShipperSilenceNs;
+  for (const auto& [id, number] : numbers_) each(describe(partitions_.at(number), is_current));
 }
 
 std::string_view StreamPartitions::name_of(uint32_t number) const {

@@ -63,7 +63,12 @@ class StreamPartitions {
   };
   const Run* next() const;  // Null until enough of the index is known.
 
-  void list(int64_t now_ns, const std::function<void(const PartitionInfo&)>& each) const;
+  // `is_current` says that the last page still holds, however old it is.
+  void list(int64_t now_ns, bool is_current, const std::function<void(const PartitionInfo&)>& each) const;
+  // False if lines may have been appended, or wait to be read, of whose logs it has not heard.
+  bool knows_logs(int64_t now_ns, bool is_current) const;
+  // A job whose results are spread over a stream then holds time back here even before this part has got any.
+  void list_reported_results() { lists_reported_results_ = true; }
   bool has_results() const;  // Some partition holds results in event time.
   uint64_t id_of(uint32_t number) const;
   std::string_view name_of(uint32_t number) const;
@@ -83,7 +88,7 @@ class StreamPartitions {
   void take_reports(const std::vector<storage::ShipperInfo>& shippers, int64_t now_ns);
   bool is_ahead_by(uint64_t factor) const;
   bool knows_all() const { return heard_ns_ && indexed_ >= end_.value_or(stream_end_); }
-  PartitionInfo describe(const Partition& partition, int64_t now_ns) const;
+  PartitionInfo describe(const Partition& partition, bool is_current) const;
   void set_ceiling(const Partition& partition, PartitionInfo* info) const;
   bool is_outage_over(int64_t silent_ns) const;
 
@@ -96,6 +101,7 @@ class StreamPartitions {
   std::map<std::string, int64_t> watermarks_;  // By label: the last one before offset_. They are not stored.
   std::map<std::string, storage::ResultsProgress> results_;  // By label, as of the last page.
   PositionCycle cycle_;
+  bool lists_reported_results_ = false;
 
   std::deque<Run> runs_;  // From offset_ to indexed_.
   uint64_t offset_ = 0, indexed_ = 0, stream_end_ = 0;

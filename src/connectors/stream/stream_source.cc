@@ -6,13 +6,16 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/hash.h"
 #include "base/variants.h"
+#include "storage/partitions.h"
 
 namespace rs {
 namespace {
-constexpr std::string_view kExtentMark = "STX1", kOffsetMark = "STP1";  // They name the formats.
+constexpr std::string_view kExtentMark = "STX1", kExtentsMark = "STX2", kOffsetMark = "STP1";  // They name the formats.
 constexpr std::string_view kPartitionsMark = "STP2";  // With clocks. Complete or not is the byte after it.
-constexpr uint64_t kLineAheadBytes = 16u << 10;       // Requested after a split that ends inside a line.
+constexpr int64_t kRestMarginNs = 2 * storage::kWatchNs;
+constexpr uint64_t kLineAheadBytes = 16u << 10;  // Requested after a split that ends inside a line.
 
 template <class Value>
 std::optional<Value> decode_marked(std::string_view mark, std::string_view bytes) {
@@ -32,12 +35,14 @@ void fields_of(PartitionedPosition& position, Fields& f) {
 
 Status overtaken(const std::string& name, const std::string& missed) {
   return make_error(
-      ErrorId::kStreamExpired, absl::StrCat("retention deleted lines before the job read them from stream:", name),
+      ErrorId::kStreamExpired,
+      absl::StrCat("retention deleted lines before the job read them from stream:",
+                   std::string(storage::shown_name(name))),
       {{"where", missed},
        {"next",
         absl::StrCat("continue after the gap with rainstorm resume JOB --skip-missing; to prevent the next one, "
                      "increase the number of tasks or the retention (rainstorm stream set ",
-                     name, " --keep ...)")}});
+                     std::string(storage::stream_of(name)), " --keep ...)")}});
 }
 }  // namespace
 
@@ -58,6 +63,16 @@ std::string encode_extent(const StreamExtent& extent) { return std::string(kExte
 std::optional<StreamExtent> decode_extent(std::string_view bytes) {
   return decode_marked<StreamExtent>(kExtentMark, bytes);
 }
+std::string encode_extents(std::vector<StreamExtent> extents) {
+  return std::string(kExtentsMark) + write_fields(std::move(extents));
+}
+
+std::vector<StreamExtent> decode_extents(std::string_view bytes) {
+  auto extents = decode_marked<std::vector<StreamExtent>>(kExtentsMark, bytes).value_or(std::vector<StreamExtent>());
+  const bool is_valid = extents.size() > 1 && extents.size() <= storage::kMaxPartitions && extents[0].id != Uuid();
+  return is_valid ? extents : std::vector<StreamExtent>();
+}
+
 std::string encode_position(const StreamPosition& position) {
   return std::string(kOffsetMark) + write_fields(position);
 }
@@ -66,14 +81,27 @@ std::optional<StreamPosition> decode_stream_position(std::string_view bytes) {
 }
 
 StreamSource::StreamSource(const SourceContext& context, StorageClient* client)
+    : StreamSource(context, client,
+                   {.name = context.graph.source.names.at(0),
+                    .id = decode_extent(context.graph.source.config).value_or(StreamExtent()).id},
+                   decode_extent(context.graph.source.config).value_or(StreamExtent())) {}
+
+StreamSource::StreamSource(const SourceContext& context, StorageClient* client, const storage::Target& target,
+                           StreamExtent extent)
     : context_(context),
       client_(*client),
-      extent_(decode_extent(context.graph.source.config).value_or(StreamExtent{})),
-      target_{storage::Target::Kind::kStream, context.graph.source.names.at(0), extent_.id},
-      name_("stream:" + target_.name),
+      extent_(extent),
+      target_(target),
+      name_("stream:" + std::string(storage::shown_name(target.name))),
       cache_(client, target_, context.woken),
       next_{extent_.begin} {
   if (const ClockSpec* clock = clock_of_input(context.graph)) partitions_.emplace(*clock, extent_.end);
+  if (partitions_ && storage::stream_of(target.name) != target.name) partitions_->list_reported_results();
+}
+
+std::optional<uint64_t> StreamSource::next_log() const {
+  if (!partitions_ || partitions_->next() == nullptr) return std::nullopt;
+  return partitions_->id_of(partitions_->next()->number);
 }
 
 // An update may have given the job clocks or taken them away, so both formats are read.
@@ -92,6 +120,7 @@ std::optional<StreamPosition> StreamSource::restore_positions(std::span<const Lo
 std::string StreamSource::position() {
   if (!partitions_) return encode_position(next_);
   has_news_of_results_ = false;
+  if (partitions_->has_results()) recorded_ceilings_ = ceilings_digest();
   PartitionedPosition position{partitions_->stored(acknowledged_), next_};
   return std::string(kPartitionsMark) + write_fields(position);
 }
@@ -106,7 +135,7 @@ void StreamSource::require_complete_position() {
 
 void StreamSource::partitions(const std::function<void(const PartitionInfo&)>& each) {
   if (!partitions_) return;
-  partitions_->list(context_.clock->now_ns(), [&](PartitionInfo partition) {
+  partitions_->list(context_.clock->now_ns(), is_resting(), [&](PartitionInfo partition) {
     if (!asks_for_details_) partition.ceiling.reset();
     each(partition);
   });
@@ -128,23 +157,60 @@ Status StreamSource::restore(std::span<const LoggedSource> records) {
 
 // A finite job watches too, to learn of retention, but does not wait for news.
 StatusOr<int64_t> StreamSource::discover() {
+  if (repeated_until_ns_ != 0 && !is_resting() && context_.clock->now_ns() < repeated_until_ns_) {
+    watching_.reset();
+    repeated_until_ns_ = 0;
+  }
   if (partitions_) return discover_partitions();
   const int64_t now_ns = context_.clock->now_ns();
   if (const auto range = take_reply<storage::Range>(&watching_)) {
     RS_RETURN_IF_ERROR(range->status());
-    if ((*range)->end > range_.end) timer_.heard_news(now_ns);
+    const bool has_news = (*range)->end > range_.end;
+    if (has_news) timer_.heard_news(now_ns);
+    known_ = has_news ? std::nullopt : std::optional(storage::news_digest(**range));
+    repeated_until_ns_ = 0;
     RS_RETURN_IF_ERROR(take_range(**range));
   }
   if (watching_) return kNever;
-  if (now_ns < timer_.next_ns()) return timer_.next_ns();
-  watching_ = client_.send(storage::WatchStream{target_, extent_.end ? UINT64_MAX : range_.end}, context_.woken);
+  return watch(storage::WatchStream{target_, extent_.end ? UINT64_MAX : range_.end}, is_caught_up());
+}
+
+// Sends the request unless it is too early, and returns when to try again. While the job rests, the watch is repeated
+// without waking the task. That ends in time for the next epoch to have a recent reply.
+int64_t StreamSource::watch(storage::Request request, bool is_caught_up) {
+  RS_CHECK(!watching_ && repeated_until_ns_ == 0, "one watch at a time");
+  const int64_t now_ns = context_.clock->now_ns();
+  if (now_ns < timer_.next_ns(is_caught_up)) return timer_.next_ns(is_caught_up);
+  const int64_t span_ns = context_.schedule == nullptr ? 0 : context_.schedule->rests_until_ns - now_ns - kRestMarginNs;
+  if (!known_ || span_ns < storage::kWatchNs) {
+    watching_ = client_.send(std::move(request), context_.woken);
+    return kNever;
+  }
+  watching_ = client_.send_repeatedly(std::move(request), {span_ns, known_}, context_.woken);
+  if (watching_->is_repeated()) repeated_until_ns_ = now_ns + span_ns;
   return kNever;
+}
+
+// True while the absence of a reply means that nothing has changed.
+bool StreamSource::is_resting() const {
+  return repeated_until_ns_ != 0 && watching_->is_repeated() &&
+         context_.schedule->rests_until_ns >= repeated_until_ns_ &&
+         context_.clock->now_ns() < repeated_until_ns_ + kRestMarginNs;
+}
+
+uint64_t StreamSource::ceilings_digest() const {
+  std::string bytes;
+  partitions_->list(context_.clock->now_ns(), false, [&bytes](const PartitionInfo& each) {
+    if (each.ceiling) absl::StrAppend(&bytes, each.id, each.keeps_ceiling ? "+" : "-", *each.ceiling, " ");
+  });
+  return hash64(bytes);
 }
 
 // A request for the index also serves as the watch.
 StatusOr<int64_t> StreamSource::discover_partitions() {
   const int64_t now_ns = context_.clock->now_ns();
   if (const auto page = take_reply<storage::IndexPage>(&watching_)) {
+    repeated_until_ns_ = 0;
     if (error_id(page->status()) == ErrorId::kApiRequest && std::exchange(asks_for_details_, false))
       return discover_partitions();
     if (error_id(page->status()) == ErrorId::kApiRequest)
@@ -156,15 +222,16 @@ StatusOr<int64_t> StreamSource::discover_partitions() {
     partitions_->seek(next_.offset);
     if (!partitions_->take(**page, index_offset_, now_ns))
       return make_error(ErrorId::kStreamDamaged, "an index of " + name_ + " is malformed");
-    has_news_of_results_ |= !has_news && asks_for_details_ && partitions_->has_results();
+    known_ = (*page)->runs.empty() ? std::optional(storage::news_digest(**page)) : std::nullopt;
+    // The sink of an earlier release reports its results only when an epoch ends, so it needs one each second.
+    has_news_of_results_ |= !has_news && asks_for_details_ && partitions_->has_results() &&
+                            (context_.schedule == nullptr || ceilings_digest() != recorded_ceilings_);
     if (has_news && partitions_->wanted() == range_.end) timer_.heard_news(now_ns);
   }
   const std::optional<uint64_t> wanted = partitions_->wanted();
   if (watching_ || !wanted) return kNever;
-  if (now_ns < timer_.next_ns()) return timer_.next_ns();
   index_offset_ = *wanted;
-  watching_ = client_.send(storage::ReadIndex{target_, index_offset_, asks_for_details_}, context_.woken);
-  return kNever;
+  return watch(storage::ReadIndex{target_, index_offset_, asks_for_details_}, is_caught_up() && *wanted == range_.end);
 }
 
 // After a failover an answer may be older than the one before it.

@@ -20,6 +20,9 @@ struct StreamExtent {
 };
 std::string encode_extent(const StreamExtent& extent);
 std::optional<StreamExtent> decode_extent(std::string_view bytes);
+// Of a stream with several partitions. The id of each extent is that of the whole stream.
+std::string encode_extents(std::vector<StreamExtent> extents);
+std::vector<StreamExtent> decode_extents(std::string_view bytes);  // Empty for any other config.
 
 // The offset at which the next split begins (docs/formats/task-log.md).
 struct StreamPosition {
@@ -32,6 +35,8 @@ std::optional<StreamPosition> decode_stream_position(std::string_view bytes);
 class StreamSource final : public Source {
  public:
   StreamSource(const SourceContext& context, StorageClient* client);
+  // Reads one partition of a stream that has several.
+  StreamSource(const SourceContext& context, StorageClient* client, const storage::Target& target, StreamExtent extent);
 
   SourceTraits traits() const override {
     return {.sequential = context_.graph.policy.rate > 0 || context_.sequential || partitions_ || records_,
@@ -59,6 +64,10 @@ class StreamSource final : public Source {
   }
   const std::string& name(uint32_t) override { return name_; }
 
+  // With clocks: the log of the next lines, and whether there may be logs that partitions() does not list.
+  std::optional<uint64_t> next_log() const;
+  bool may_have_unknown_logs() const { return !partitions_.value().knows_logs(context_.clock->now_ns(), is_resting()); }
+
  private:
   // Split::file tells whether the byte before the split is needed to find its first line. Retention may have deleted
   // that byte while all of the split is still there. With clocks every split starts at a line, and Split::file is the
@@ -68,6 +77,9 @@ class StreamSource final : public Source {
   static uint64_t first_needed(const Split& split) { return split.begin - (split.file == kInsideLine ? 1 : 0); }
   std::optional<StreamPosition> restore_positions(std::span<const LoggedSource> records);
   StatusOr<int64_t> discover_partitions();
+  int64_t watch(storage::Request request, bool is_caught_up);
+  bool is_resting() const;
+  uint64_t ceilings_digest() const;
   Status take_range(const storage::Range& range);
   void report_lag();
   StatusOr<Offer> read_in_order(uint64_t lines);
@@ -110,7 +122,10 @@ class StreamSource final : public Source {
   storage::Range range_;  // As the last watch reported it.
   bool warned_ = false;
   std::unique_ptr<PendingReply> watching_;
-  WatchTimer timer_;
+  WatchTimer timer_{context_.schedule};
+  std::optional<uint64_t> known_;   // storage::news_digest() of the last reply to a watch, if that had no lines.
+  int64_t repeated_until_ns_ = 0;   // Zero unless the watch in flight is being repeated for a resting job.
+  uint64_t recorded_ceilings_ = 0;  // ceilings_digest() as of the last position.
 
   uint64_t retained_from_ = 0;  // Learned after a read has failed. A line begins there.
   std::unique_ptr<PendingReply> asking_retention_;

@@ -3,18 +3,17 @@
 // An entry (docs/formats/payload.md) holds all three and replaces what the key had, so unlike those of an aggregate,
 // the payloads of one key must be folded in the order in which they were written.
 #pragma once
-#include <cstdint>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "base/hash.h"
 #include "engine/aggregate.h"
+#include "engine/framed/time_index.h"
+#include "engine/spill/state_store.h"
 
 namespace rs::framed {
 struct KeyHash {
@@ -22,26 +21,31 @@ struct KeyHash {
   size_t operator()(std::string_view key) const { return hash64(key); }
 };
 
-struct Timer {
-  std::string key;
-  int64_t time_ms = 0;
-  bool operator==(const Timer&) const = default;
-};
-
+// Any method may move keys to disk. After a disk error a key may seem absent, so check status() before a commit.
 class KeyedState final : public AggregateState {
  public:
+  explicit KeyedState(Scratch* scratch = nullptr) : scratch_(scratch), items_(scratch), timers_(scratch) {}
+
   Status fold(std::string_view payload) override;
   void finals(const Lines&) override {}  // The operator writes its own results.
   void track_changes(bool) override {}
   void take_changed(const Lines&) override {}
-  void snapshot(const std::function<void(KeyGroup, std::string_view payload)>& sink) const override;
-  size_t keys() const override { return items_.size(); }
-  size_t bytes() const override { return bytes_; }
+  void snapshot(const Groups& sink) const override;  // It aborts if the disk fails, so only tests use it.
+  StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
+  bool share_with(AggregateState* empty) override;
+  size_t keys() const override { return items_.keys(); }
+  size_t bytes() const override { return items_.bytes() + timers_.bytes() + (uses_ ? uses_->bytes() : 0); }
   size_t entry_bytes(std::string_view payload) const override;
 
-  std::optional<std::string_view> value(std::string_view key) const;  // Valid until the key changes.
-  void for_each_value(const std::function<void(std::string_view key, std::string_view value)>& visit) const;
-  std::vector<Timer> timers_until(int64_t time_ms) const;  // Earliest first.
+  Status status() { return make_room(); }
+  bool has_spilled() const { return items_.has_spilled(); }
+  std::optional<std::string_view> value(std::string_view key);  // Valid until the next call of any method.
+  // Visits the next few MiB of values, and returns true after the last. Until then the state is used for nothing else.
+  bool visit_values_step(const std::function<void(std::string_view key, std::string_view value)>& visit);
+  std::vector<Timer> timers_until(int64_t time_ms) { return timers_.until(time_ms); }  // Earliest first.
+  std::optional<int64_t> first_timer_ms() const { return timers_.first_ms(); }
+  // The earliest last use of a key without a timer. Like unused_since(), it builds an index.
+  std::optional<int64_t> first_use_ms() { return uses().first_ms(); }
   // The keys that have no timer and were last used at or before `time_ms`. The first call builds an index.
   std::vector<std::string> unused_since(int64_t time_ms);
 
@@ -49,29 +53,29 @@ class KeyedState final : public AggregateState {
   void set_value(std::string_view key, std::optional<std::string_view> value, int64_t now_ms);
   void set_timer(std::string_view key, std::optional<int64_t> time_ms, int64_t now_ms);
   void touch(std::string_view key, int64_t now_ms);
+
   // The encoded ProgramHistory (engine/bisection.h), which is stored beside the keys.
   const std::string& history() const { return history_; }
   void set_history(std::string_view history);
+
   // The entries that repeat all changes since the last call.
   std::string take_changes() { return std::exchange(changes_, {}); }
 
+  struct Item;
+
  private:
-  struct Item {
-    std::optional<std::string> value;
-    std::optional<int64_t> timer_ms;
-    int64_t used_ms = 0;
-  };
-  using Items = std::unordered_map<std::string, Item, KeyHash, std::equal_to<>>;
-  using Index = std::set<std::pair<int64_t, std::string_view>>;  // The views point into the keys of items_.
+  Item find(const StateStore::Key& key);
+  void replace(const StateStore::Key& key, const Item& before, const Item& after);
+  void replace_and_log(const StateStore::Key& key, const Item& before, const Item& after);
+  TimeIndex& uses();
+  Status make_room();
+  StatusOr<bool> visit_step(const Groups& sink) const;
 
-  Items::iterator open(std::string_view key);
-  void close(Items::iterator item);
-  void close_and_log(Items::iterator item, int64_t now_ms);
-
-  Items items_;
-  Index timers_;
-  std::optional<Index> uses_;  // Of the keys without a timer.
-  size_t bytes_ = 0;
-  std::string history_, changes_;
+  Scratch* const scratch_;
+  mutable StateStore items_;  // A value is an entry without its key. A snapshot moves the store's cursor.
+  TimeIndex timers_;
+  std::optional<TimeIndex> uses_;  // Of the keys without a timer.
+  std::string history_, changes_, encoded_;
+  Status status_;
 };
 }  // namespace rs::framed

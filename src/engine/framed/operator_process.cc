@@ -52,9 +52,9 @@ void OperatorProcess::end_step() {
   send("flush", std::string());
 }
 
-bool OperatorProcess::takes_input() const {
-  return phase_ == Phase::kInStep && !step_ended_ && queued_bytes_ < kQueueBytes;
-}
+bool OperatorProcess::has_room() const { return queued_bytes_ < kQueueBytes; }
+
+bool OperatorProcess::takes_input() const { return phase_ == Phase::kInStep && !step_ended_ && has_room(); }
 
 StatusOr<bool> OperatorProcess::pump(int64_t now_ns, std::span<char> buffer) {
   if (phase_ == Phase::kGone) return false;
@@ -149,6 +149,7 @@ Status OperatorProcess::receive_ready(const Frame& frame) {
   if (hello_.event_time && find_setting(frame.body, "event_time") != "1")
     return absl::InvalidArgumentError("the stage has --event-time, but its `ready` does not say event_time=1");
   takes_rows_ = find_setting(frame.body, "rows") == "1";
+  takes_partial_state_ = find_setting(frame.body, "partial") == "1";
   answered_hello_ = true;
   return Ok();
 }

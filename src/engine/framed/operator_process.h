@@ -57,6 +57,9 @@ class OperatorProcess {
   bool disagrees() const { return answered_hello_ && takes_rows_ != hello_.rows; }
   int64_t expire_ms() const { return expire_ms_; }  // 0: keys never expire.
 
+  bool takes_partial_state() const { return takes_partial_state_; }  // It needs only the keys of each step.
+  bool has_room() const;                                             // Its queue is running low.
+
   void send(std::string_view name, std::string body);
   void send(std::string_view name, std::shared_ptr<const std::string> body);
   void begin_step(int64_t time_ms, int64_t now_ns, std::optional<int64_t> watermark_ms = {});
@@ -92,6 +95,7 @@ class OperatorProcess {
   size_t queued_bytes_ = 0;
   FrameReader reader_;
   bool answered_hello_ = false, was_ready_ = false, takes_rows_ = false, step_ended_ = false;
+  bool takes_partial_state_ = false;
   int64_t expire_ms_ = 0, step_began_ns_ = 0;
   std::optional<int64_t> kill_at_ns_;  // Set once it has reported an error or closed its output.
   StepResult result_;

@@ -37,7 +37,7 @@ std::string end_of(const std::string& text, size_t bytes) {
 
 std::unique_ptr<AggregateState> make_operator_state(const ProgramSpec& program, Scratch* scratch) {
   if (follows_event_time(program)) return std::make_unique<TimedState>(scratch);
-  return std::make_unique<KeyedState>();
+  return std::make_unique<KeyedState>(scratch);
 }
 
 // The times of the first and the last line of some records.
@@ -84,6 +84,7 @@ class OperatorWork : public StatefulOperator {
     } else if (part_ != Part::kDone) {
       RS_RETURN_IF_ERROR(advance(now_ns, wake));
     }
+    if (state_ != nullptr && !session_.in_step()) RS_RETURN_IF_ERROR(state_->status());
     if (part_ == Part::kDone) close_epoch();
     return part_ == Part::kDone;
   }
@@ -100,6 +101,15 @@ class OperatorWork : public StatefulOperator {
       *wake = {io::Wake::Kind::kAt, now_ns + kIdlePollNs};
     }
     return Ok();
+  }
+
+  Deadline deadline(const TimeProgress&) override {
+    if (state_ == nullptr) return {};
+    const auto micros = [](std::optional<int64_t> ms) {
+      return ms && *ms < kEndOfTime / 1000 ? *ms * 1000 : kEndOfTime;
+    };
+    const int64_t timer = micros(state_->first_timer_ms()), expiry = micros(session_.next_expiry_ms());
+    return timed_ != nullptr ? Deadline{expiry, timer} : Deadline{std::min(timer, expiry)};
   }
 
   void recall(std::string_view change) override { history_ = ProgramHistory::decode(change); }

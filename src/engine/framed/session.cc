@@ -72,11 +72,32 @@ Status Session::start() {
       .keyed = state_ != nullptr, .rows = sends_rows(program_), .event_time = follows_event_time(program_)};
   process_.emplace(*std::move(child), hello, BatchBounds{limits_.timeout_ms, output_bytes_});
   stale_.clear();
-  if (state_ == nullptr) return Ok();
-  ListSender values(&*process_, "state");
-  state_->for_each_value([&](std::string_view key, std::string_view value) { values.add(key, value); });
-  values.flush();
+  cache_ = state_ == nullptr ? Cache::kWhole : Cache::kEmpty;
+  if (state_ != nullptr && !state_->has_spilled()) fill_cache();
   return Ok();
+}
+
+// Returns true when a step can begin. A state on disk is sent as fast as the process takes it, unless it needs none.
+bool Session::fill_cache() {
+  if (cache_ != Cache::kFilling && state_ != nullptr && state_->has_spilled() && process_->takes_partial_state())
+    cache_ = Cache::kPartial;
+  ListSender values(&*process_, "state");
+  while ((cache_ == Cache::kEmpty || cache_ == Cache::kFilling) && (!state_->has_spilled() || process_->has_room())) {
+    const bool done =
+        state_->visit_values_step([&](std::string_view key, std::string_view value) { values.add(key, value); });
+    cache_ = done ? Cache::kWhole : Cache::kFilling;
+  }
+  values.flush();
+  return cache_ == Cache::kWhole || cache_ == Cache::kPartial;
+}
+
+void Session::replace_cache() {
+  RS_CHECK(process_->takes_partial_state(), "only an operator that has offered it does without the other keys");
+  process_->send("clear", std::string());
+  for (const Timer& timer : step_->timers) keys_.insert(timer.key);
+  for (const Chunk& chunk : step_->input)
+    for_each_tuple(chunk, [this](std::string_view key, std::string_view) { keys_.insert(key); });
+  stale_.assign(keys_.begin(), keys_.end());
 }
 
 Status Session::violation(std::string_view what) const {
@@ -113,6 +134,12 @@ void Session::expire(int64_t time_ms) {
   }
 }
 
+std::optional<int64_t> Session::next_expiry_ms() {
+  if (state_ == nullptr || !process_ || process_->expire_ms() == 0) return std::nullopt;
+  const std::optional<int64_t> used_ms = state_->first_use_ms();
+  return used_ms ? std::optional(*used_ms + process_->expire_ms()) : std::nullopt;
+}
+
 void Session::begin(Step step) {
   RS_CHECK(!step_ && keys_.empty(), "one step at a time");
   RS_CHECK(state_ != nullptr || step.timers.empty(), "only keys have timers");
@@ -124,6 +151,7 @@ void Session::begin(Step step) {
 
 void Session::open_step(int64_t now_ns) {
   expire(step_->time_ms);
+  if (cache_ == Cache::kPartial) replace_cache();
   ListSender values(&*process_, "state"), forgotten(&*process_, "forget"), timers(&*process_, "timers");
   const auto send_value = [&](std::string_view key, std::optional<std::string_view> value) {
     (value ? values : forgotten).add(key, value);
@@ -179,7 +207,7 @@ void Session::send_input() {
 StatusOr<std::optional<StepOutcome>> Session::run(int64_t now_ns, io::Wake* wake) {
   RS_CHECK(step_.has_value(), "a step has begun");
   RS_RETURN_IF_ERROR(start());
-  if (!step_sent_ && process_->phase() == Phase::kIdle) open_step(now_ns);
+  if (!step_sent_ && process_->phase() == Phase::kIdle && fill_cache()) open_step(now_ns);
   send_input();
   RS_ASSIGN_OR_RETURN(moved, pump(now_ns));
   if (process_->phase() == Phase::kGone || (step_sent_ && process_->phase() == Phase::kIdle)) return finish_step();
@@ -189,6 +217,9 @@ StatusOr<std::optional<StepOutcome>> Session::run(int64_t now_ns, io::Wake* wake
 }
 
 StatusOr<std::optional<StepOutcome>> Session::finish_step() {
+  // The process may have ended while its cache was being filled.
+  while (cache_ == Cache::kFilling)
+    if (state_->visit_values_step([](std::string_view, std::string_view) {})) cache_ = Cache::kEmpty;
   StepOutcome outcome{.failure = process_->failure()};
   StepResult result = process_->take_result();
   if (outcome.failure) {

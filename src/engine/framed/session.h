@@ -50,6 +50,7 @@ class Session {
   Status poll(int64_t now_ns);
   // Deletes the keys that have expired by then. The process learns of that with its next step.
   void expire(int64_t time_ms);
+  std::optional<int64_t> next_expiry_ms();  // Nothing if no key will expire, as far as the process has said.
 
   void begin(Step step);
   bool in_step() const { return step_.has_value(); }
@@ -65,6 +66,8 @@ class Session {
  private:
   StatusOr<bool> pump(int64_t now_ns);
   Status violation(std::string_view what) const;
+  bool fill_cache();
+  void replace_cache();
   void open_step(int64_t now_ns);
   void send_input();
   StatusOr<std::optional<StepOutcome>> finish_step();
@@ -79,6 +82,8 @@ class Session {
   std::optional<OperatorProcess> process_;
   bool lost_ = false;               // It has ended in the last step, and is kept only for last_words().
   std::vector<std::string> stale_;  // Keys for which the process's cache may differ from the state.
+  // What the process has of the state. A partial cache gets the keys of each step anew.
+  enum class Cache { kEmpty, kFilling, kWhole, kPartial } cache_ = Cache::kWhole;
   std::optional<Step> step_;
   bool step_sent_ = false;                              // The process has been told of it.
   size_t next_chunk_ = 0;                               // Of its input.

@@ -60,9 +60,14 @@ Status TimedState::fold(std::string_view payload) {
 }
 
 StatusOr<bool> TimedState::snapshot_step(const Groups& sink) {
-  RS_ASSIGN_OR_RETURN(done, waiting_.snapshot_step(sink));
-  if (done) keyed_.snapshot(sink);
-  return done;
+  RS_ASSIGN_OR_RETURN(done, has_visited_lines_ ? keyed_.snapshot_step(sink) : waiting_.snapshot_step(sink));
+  return done && std::exchange(has_visited_lines_, !has_visited_lines_);
+}
+
+bool TimedState::share_with(AggregateState* empty) {
+  auto& copy = dynamic_cast<TimedState&>(*empty);
+  waiting_.share_with(&copy.waiting_);
+  return keyed_.share_with(&copy.keyed_);
 }
 
 void TimedState::snapshot(const Groups& sink) const {

@@ -19,7 +19,7 @@ int64_t floor_to_ms(int64_t micros);
 
 class TimedState final : public AggregateState {
  public:
-  explicit TimedState(Scratch* scratch) : waiting_(scratch) {}
+  explicit TimedState(Scratch* scratch) : keyed_(scratch), waiting_(scratch) {}
   KeyedState* keyed() { return &keyed_; }
 
   Status fold(std::string_view payload) override;
@@ -29,6 +29,7 @@ class TimedState final : public AggregateState {
   void take_changed(const Lines&) override {}
   void snapshot(const Groups& sink) const override;
   StatusOr<bool> snapshot_step(const Groups& sink) override;
+  bool share_with(AggregateState* empty) override;
   size_t keys() const override { return keyed_.keys(); }
   size_t bytes() const override { return keyed_.bytes() + waiting_.bytes(); }
   size_t entry_bytes(std::string_view payload) const override;
@@ -48,6 +49,7 @@ class TimedState final : public AggregateState {
 
  private:
   KeyedState keyed_;
-  mutable RowQueue waiting_;  // Reading it for a snapshot moves a cursor.
+  mutable RowQueue waiting_;        // Reading it for a snapshot moves a cursor.
+  bool has_visited_lines_ = false;  // In the running snapshot.
 };
 }  // namespace rs::framed

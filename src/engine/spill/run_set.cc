@@ -8,9 +8,10 @@ namespace rs::spill {
 namespace {
 // How many runs of equal size are merged into one. Every lookup asks all filters, whereas a scan only needs buffers.
 constexpr uint64_t kLookupFanIn = 4, kScanFanIn = 32;
+constexpr uint64_t kMergedPerAddedByte = 6;
 }  // namespace
 
-Merger::Merger(std::span<const std::unique_ptr<SortedRun>> oldest_first, Combine combine)
+Merger::Merger(std::span<const std::shared_ptr<SortedRun>> oldest_first, Combine combine)
     : readers_(oldest_first.size()), combine_(std::move(combine)) {
   for (size_t i = 0; i < readers_.size(); ++i) {
     readers_[i].open(*oldest_first[i]);
@@ -108,62 +109,94 @@ const Record* Merger::merge_first_key() {
   return nullptr;
 }
 
-void Merger::save_position(std::span<const std::unique_ptr<SortedRun>> oldest_first) const {
+void Merger::save_position(std::span<const std::shared_ptr<SortedRun>> oldest_first) const {
   RS_CHECK(oldest_first.size() == readers_.size(), "these are the runs that it reads");
   for (size_t i = 0; i < readers_.size(); ++i) oldest_first[i]->skip_to(readers_[i].block_offset());
 }
 
 Status RunSet::add(uint64_t records, const std::function<void(SortedRun&)>& write) {
   if (records == 0) return Ok();
-  auto run = std::make_unique<SortedRun>(scratch_, use_ == Use::kLookups ? records : 0);
+  auto run = std::make_shared<SortedRun>(scratch_, use_ == Use::kLookups ? records : 0);
   write(*run);
   RS_RETURN_IF_ERROR(run->finish());
+  // A merge then ends before the newer runs have reached a sixth of its size.
+  const uint64_t step_bytes = kMergedPerAddedByte * run->disk_bytes();
   if (run->records() > 0) runs_.push_back(std::move(run));
-  const size_t first = first_to_merge();
-  const Status status = first < runs_.size() ? merge_from(first) : Ok();
-  if (!status.ok()) runs_.clear();  // Their filters are gone, and the task stops with this error.
-  count_indexes();
-  return status;
+  if (const size_t first = first_to_merge(); first < runs_.size()) begin_merge(first, step_bytes);
+  return advance_merges(step_bytes);
 }
 
 // A run is merged with all newer ones once they are several times its size. The rule is in bytes, so the space on disk
 // stays proportional to the live state even if keys are erased as fast as they are added.
 size_t RunSet::first_to_merge() const {
   const uint64_t fan_in = use_ == Use::kLookups ? kLookupFanIn : kScanFanIn;
-  size_t first = runs_.size() > 2 * fan_in + 8 ? runs_.size() - fan_in : runs_.size();
+  const size_t busy = merges_.empty() ? 0 : merges_.back().first + merges_.back().count;
+  size_t first = runs_.size() - busy > 2 * fan_in + 8 ? runs_.size() - fan_in : runs_.size();
   uint64_t newer = 0;
-  for (size_t i = runs_.size(); i-- > 0;) {
+  for (size_t i = runs_.size(); i-- > busy;) {
     if (newer > 0 && newer >= (fan_in - 1) * runs_[i]->disk_bytes()) first = std::min(first, i);
     newer += runs_[i]->disk_bytes();
   }
   return first;
 }
 
-Status RunSet::merge_from(size_t first) {
+// The filter of a merge that takes several steps exists beside those of its inputs, so it gets no more memory than
+// they.
+void RunSet::begin_merge(size_t first, uint64_t step_bytes) {
   const auto inputs = std::span(runs_).subspan(first);
   RS_CHECK(inputs.size() > 1, "a merge has several inputs");
-  uint64_t records = 0;
+  uint64_t records = 0, disk_bytes = 0, index_bytes = 0;
   for (const auto& input : inputs) {
     records += input->records();
-    input->drop_index();
+    disk_bytes += input->disk_bytes();
+    index_bytes += input->index_bytes();
   }
-  auto merged = std::make_unique<SortedRun>(scratch_, use_ == Use::kLookups ? records : 0);
-  Merger merger(inputs, combine_);
-  while (const Record* record = merger.next())
-    if (first > 0 || record->kind != Record::Kind::kErase) merged->add(*record);
-  RS_RETURN_IF_ERROR(merger.status());
-  RS_RETURN_IF_ERROR(merged->finish());
-  runs_.resize(first);
-  if (merged->records() > 0) runs_.push_back(std::move(merged));
+  const uint64_t filter_keys = disk_bytes <= step_bytes ? records : std::min(records, index_bytes / 2 + 1);
+  merges_.push_back({first, inputs.size(),
+                     std::make_shared<SortedRun>(scratch_, use_ == Use::kLookups ? filter_keys : 0),
+                     Merger(inputs, combine_)});
+}
+
+Status RunSet::advance_merges(uint64_t step_bytes) {
+  size_t removed = 0;
+  for (auto merge = merges_.begin(); merge != merges_.end();) {
+    RS_CHECK(merge->first >= removed, "the inputs of two merges do not overlap");
+    merge->first -= removed;
+    RS_CHECK(merge->first + merge->count <= runs_.size(), "the inputs of a merge stay until it is complete");
+    merge->records.pause_after(std::min<uint64_t>(step_bytes, INT64_MAX));
+    while (const Record* record = merge->records.next())
+      if (merge->first > 0 || record->kind != Record::Kind::kErase) merge->output->add(*record);
+    const bool is_done = merge->records.done();
+    if (const Status status =
+            is_done && merge->records.status().ok() ? merge->output->finish() : merge->records.status();
+        !status.ok()) {
+      clear();  // The task stops with this error.
+      return status;
+    }
+    if (!is_done) {
+      ++merge;
+      continue;
+    }
+    const size_t runs = runs_.size();
+    const auto first = runs_.begin() + static_cast<ptrdiff_t>(merge->first);
+    const auto place = runs_.erase(first, first + static_cast<ptrdiff_t>(merge->count));
+    if (merge->output->records() > 0) runs_.insert(place, std::move(merge->output));
+    removed += runs - runs_.size();
+    merge = merges_.erase(merge);
+  }
+  count_indexes();
+  if (!merges_.empty() && index_bytes_ > scratch_->state_bytes() / 2) halve_indexes();
   return Ok();
 }
 
 void RunSet::clear() {
+  merges_.clear();
   runs_.clear();
   count_indexes();
 }
 
 void RunSet::remove_consumed() {
+  RS_CHECK(merges_.empty(), "a merge refers to the places of its inputs");
   std::erase_if(runs_, [](const auto& run) { return run->disk_bytes() == 0; });
 }
 
@@ -207,6 +240,7 @@ void RunSet::halve_indexes() {
 void RunSet::count_indexes() {
   index_bytes_ = 0;
   for (const auto& run : runs_) index_bytes_ += run->index_bytes();
+  for (const Merge& merge : merges_) index_bytes_ += merge.output->index_bytes();
 }
 
 uint64_t RunSet::records() const {

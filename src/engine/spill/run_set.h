@@ -2,6 +2,7 @@
 // with the logarithm of the state's size.
 #pragma once
 #include <functional>
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
@@ -9,7 +10,7 @@
 #include "engine/spill/sorted_run.h"
 
 namespace rs::spill {
-using Runs = std::vector<std::unique_ptr<SortedRun>>;
+using Runs = std::vector<std::shared_ptr<SortedRun>>;
 // Replaces a concatenation of partial values of a key with an equivalent value, usually a shorter one.
 using Combine = std::function<Status(std::string_view key, std::string* value)>;
 
@@ -19,7 +20,7 @@ class RunSet;
 // the last kPut or kErase, and whose due time is the earliest of those. The runs must outlive it.
 class Merger {
  public:
-  explicit Merger(std::span<const std::unique_ptr<SortedRun>> oldest_first, Combine combine = nullptr);
+  explicit Merger(std::span<const std::shared_ptr<SortedRun>> oldest_first, Combine combine = nullptr);
 
   // The result is valid until the next call. It is null at the end, after an error, and during a pause.
   const Record* next();
@@ -31,7 +32,7 @@ class Merger {
   uint64_t returned_bytes() const { return returned_bytes_; }  // Of all records that next() has returned.
   uint64_t largest_bytes() const { return largest_bytes_; }    // Of one of them.
   // Lets later readers of the runs skip most of the records that next() has returned, and no others.
-  void save_position(std::span<const std::unique_ptr<SortedRun>> oldest_first) const;
+  void save_position(std::span<const std::shared_ptr<SortedRun>> oldest_first) const;
 
  private:
   struct Head {
@@ -63,6 +64,9 @@ class RunSet {
 
   // Adds the newest run, which `write` fills with about so many records. It may merge runs, so no Merger may be open.
   Status add(uint64_t records, const std::function<void(SortedRun&)>& write);
+  // A large merge advances with each add(), in proportion to the added bytes. This completes those under way.
+  Status finish_merges() { return advance_merges(UINT64_MAX); }
+  void share_with(RunSet* empty) const { empty->runs_ = runs_; }  // The other set may only be scanned.
   void clear();
   void remove_consumed();  // The runs that Merger::save_position() has left empty.
 
@@ -78,14 +82,22 @@ class RunSet {
   uint64_t index_bytes() const { return index_bytes_; }
 
  private:
+  struct Merge {
+    size_t first = 0, count = 0;  // The inputs, which serve readers until it is complete.
+    std::shared_ptr<SortedRun> output;
+    Merger records;
+  };
+
   size_t first_to_merge() const;
-  Status merge_from(size_t first);
+  void begin_merge(size_t first, uint64_t step_bytes);
+  Status advance_merges(uint64_t step_bytes);
   void count_indexes();
 
   Scratch* const scratch_;
   const Use use_;
   const Combine combine_;
   Runs runs_;
+  std::list<Merge> merges_;  // In the order of their inputs.
   uint64_t index_bytes_ = 0;
   RunReader reader_;  // Lookups reuse its buffer.
 };

@@ -49,6 +49,7 @@ Status Scratch::make_room() {
   const uint64_t least = options_.state_bytes / 8 / holders_.size();
   for (Holder* holder : largest_first) {
     if (held_ <= target || holder->held_ < least) break;
+    has_spilled_state_ = true;
     RS_RETURN_IF_ERROR(holder->spill());
   }
   RS_CHECK(largest_first.size() == holders_.size(), "spilling neither adds nor removes holders");

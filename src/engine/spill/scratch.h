@@ -55,6 +55,7 @@ class Scratch {
   uint64_t state_bytes() const { return options_.state_bytes; }
   uint64_t buffer_bytes() const { return options_.buffer_bytes; }
   uint64_t process_bytes() const { return options_.process_bytes; }
+  bool has_spilled_state() const { return has_spilled_state_; }  // Some holder has had to give memory back.
   bool has_default_limit() const { return options_.is_default; }
   uint64_t held_bytes() const { return held_; }
   uint64_t spilled_bytes() const { return spilled_; }  // The present size of all ScratchFiles.
@@ -72,6 +73,7 @@ class Scratch {
   uint64_t held_ = 0, spilled_ = 0, written_ = 0;
   std::unique_ptr<io::File> file_;  // It is open while any extent is in use.
   uint32_t extents_ = 0;
+  bool has_spilled_state_ = false;
   std::vector<uint32_t> free_extents_;
 };
 

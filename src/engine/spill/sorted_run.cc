@@ -107,11 +107,6 @@ void SortedRun::halve_index() {
   index_ = std::move(half);
 }
 
-void SortedRun::drop_index() {
-  filter_ = std::vector<uint64_t>();
-  index_ = std::vector<Block>();
-}
-
 void SortedRun::skip_to(uint64_t block_offset) {
   RS_CHECK(start_ <= block_offset && block_offset <= file_.size(), "a run is consumed from its front");
   RS_CHECK(filter_.empty(), "a run that serves lookups stays whole");

@@ -35,7 +35,6 @@ class SortedRun {
   bool may_contain(uint64_t rank) const { return (*filter_word(rank) & filter_bits(rank)) == filter_bits(rank); }
   void prefetch(uint64_t rank) const { __builtin_prefetch(filter_word(rank)); }
   void halve_index();  // Halves the filter and the index. Lookups then read more.
-  void drop_index();   // The run serves no more lookups.
 
   void skip_to(uint64_t block_offset);  // Readers start at this block from now on.
   uint64_t records() const { return records_; }

@@ -168,7 +168,18 @@ StatusOr<bool> SpillingState::print_step(const RunSet& runs, const Lines& sink) 
   return true;
 }
 
+bool SpillingState::share_with(AggregateState* empty) {
+  auto& copy = dynamic_cast<SpillingState&>(*empty);
+  RS_CHECK(copy.runs_.empty() && !visit_, "a state that is not being visited shares its runs with an empty one");
+  copy.shared_ = write_table();
+  runs_.share_with(&copy.runs_);
+  // Only the count of missing numbers is left in the table.
+  table_->snapshot([&copy](KeyGroup, std::string_view payload) { copy.shared_.Update(copy.table_->fold(payload)); });
+  return true;
+}
+
 StatusOr<bool> SpillingState::snapshot_step(const Groups& sink) {
+  RS_RETURN_IF_ERROR(shared_);
   if (fits_one_step() || broken(Variant::kSnapshotOmitsSpilled)) return table_->snapshot_step(sink);
   if (!visit_) {
     RS_RETURN_IF_ERROR(write_table());

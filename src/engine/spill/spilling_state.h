@@ -46,6 +46,7 @@ class SpillingState final : public AggregateState, private Scratch::Holder {
   StatusOr<bool> finals_step(const Lines& sink) override;
   StatusOr<bool> take_changed_step(const Lines& sink) override;
   StatusOr<bool> snapshot_step(const Groups& sink) override;
+  bool share_with(AggregateState* empty) override;
   // These three cannot report errors, so they abort if the disk fails. They are for tests.
   void finals(const Lines& sink) override;
   void take_changed(const Lines& sink) override;
@@ -73,6 +74,7 @@ class SpillingState final : public AggregateState, private Scratch::Holder {
   const std::unique_ptr<SpillableState> table_;
   spill::RunSet runs_;
   spill::RunSet changed_;  // The keys that changed before the table was last written, with their values.
+  Status shared_;          // The outcome of share_with(), in the state that was empty.
   bool tracking_ = false;
   // Whether each key in the table includes what the runs have of it. Otherwise the table has only what came later.
   bool is_table_whole_ = true;

@@ -33,8 +33,14 @@ class StateStore::Body final : private Scratch::Holder {
   void clear();
   std::optional<Entry> take_due(int64_t time);
   StatusOr<bool> scan_step(const std::function<void(const Entry&)>& visit);
+  int64_t next_due() const { return std::min(spilled_timer_.time, timers_.empty() ? kNeverDue : timers_.front().time); }
   bool has_spilled() const { return !runs_.empty(); }
   void visit_hashes(const std::function<void(uint64_t)>& visit) const;
+  void share_with(Body* empty) {
+    RS_CHECK(!scan_ && scratch() != nullptr && empty->keys() == 0, "an idle store shares its runs with an empty one");
+    empty->status_ = write_table();
+    runs_.share_with(&empty->runs_);
+  }
   Status make_room();
   size_t keys() const { return table_.size() + runs_.records(); }
   size_t bytes() const { return table_.bytes() + timers_.capacity() * sizeof(Timer) + runs_.index_bytes(); }
@@ -289,6 +295,7 @@ Status StateStore::Body::write_timers(std::vector<Slot> slots) {
     }
     if (waiting.time != kNeverDue) add(waiting, spilled_timer_key_, run);
   }));
+  RS_RETURN_IF_ERROR(timer_runs_.finish_merges());
   timer_reader_.emplace(timer_runs_.runs());
   read_spilled_timer();
   return Ok();
@@ -336,6 +343,8 @@ void StateStore::erase(const Key& key) { body_->erase(key); }
 void StateStore::clear() { body_->clear(); }
 std::optional<StateStore::Entry> StateStore::take_due(int64_t time) { return body_->take_due(time); }
 StatusOr<bool> StateStore::scan_step(const std::function<void(const Entry&)>& visit) { return body_->scan_step(visit); }
+int64_t StateStore::next_due() const { return body_->next_due(); }
+void StateStore::share_with(StateStore* empty) { body_->share_with(empty->body_.get()); }
 bool StateStore::has_spilled() const { return body_->has_spilled(); }
 void StateStore::visit_hashes(const std::function<void(uint64_t)>& visit) const { body_->visit_hashes(visit); }
 Status StateStore::make_room() { return body_->make_room(); }

@@ -56,12 +56,14 @@ class StateStore {
   // Returns the next key that is due at or before `time`, in the order of (due time, hash), whatever has spilled. The
   // key keeps its value but is no longer due, so the caller usually goes on to put() or erase() it.
   std::optional<Entry> take_due(int64_t time);
+  int64_t next_due() const;  // No key is due before this time.
 
   // Visits the next few MiB of entries in the order of their hashes, and therefore of their key groups. Returns true
   // after the last entry; the call after that starts again. Until then the store must not be used in any other way,
   // except for clear(). It reads the disk sequentially, so it is the fast way to empty a store at the end of the input.
   StatusOr<bool> scan_step(const std::function<void(const Entry&)>& visit);
 
+  void share_with(StateStore* empty);  // See AggregateState::share_with(). The other store may only be scanned.
   bool has_spilled() const;
   void visit_hashes(const std::function<void(uint64_t)>& visit) const;  // In no order. The store must not have spilled.
 

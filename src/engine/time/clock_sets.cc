@@ -49,6 +49,32 @@ Clocks::PauseRule ClockSets::pause_rule(const Graph& graph, size_t index, const 
   };
 }
 
+// Copies of the clocks are advanced to later and later moments, so that the rules of time exist only in one place.
+int64_t ClockSets::time_to_change(const Graph& graph, std::vector<PartitionInfo> partitions, Moment moment,
+                                  int64_t pause_micros, int64_t horizon_ns) const {
+  RS_CHECK(graph.policy.tick_ns > 0 && horizon_ns > 0, "the job closes empty epochs");
+  const auto changes_after = [&](int64_t span_ns) {
+    for (size_t index = 0; index < sets_.size(); ++index) {
+      if (!sets_[index].any_runs()) continue;
+      Clocks later = sets_[index];
+      later.advance(partitions, moment.now_ns + span_ns, moment.wall_ns + span_ns, {},
+                    pause_rule(graph, index, later.highest_times()));
+      if (!later.is_unchanged_from(sets_[index])) return true;
+      if (later.pause_time() != kNoWatermark && later.pause_time() >= pause_micros) return true;
+    }
+    return false;
+  };
+  if (changes_after(0)) return 0;
+  for (PartitionInfo& partition : partitions) partition.caught_up_ns = INT64_MAX;
+  if (!changes_after(horizon_ns)) return horizon_ns;
+  int64_t low = 1, high = horizon_ns;
+  while (high - low > graph.policy.tick_ns) {
+    const int64_t middle = low + (high - low) / 2;
+    (changes_after(middle) ? high : low) = middle;
+  }
+  return low;
+}
+
 bool ClockSets::runs(size_t input) const {
   return std::ranges::any_of(sets_, [input](const Clocks& set) { return set.runs(input); });
 }

@@ -29,6 +29,15 @@ class ClockSets {
   Clocks::PauseRule pause_rule(const Graph& graph, size_t index,
                                const HighestTimes& highest) const;  // For Clocks::advance().
 
+  // Returns how long after `now_ns` an epoch without rows would first change these clocks, or carry a pause to
+  // `pause_micros`, provided that the partitions stay as they are. It is at most `horizon_ns`, and may be a little
+  // early.
+  struct Moment {
+    int64_t now_ns = 0, wall_ns = 0;  // As for Clocks::advance().
+  };
+  int64_t time_to_change(const Graph& graph, std::vector<PartitionInfo> partitions, Moment moment, int64_t pause_micros,
+                         int64_t horizon_ns) const;
+
   // These combine the results of the methods of Clocks with the same names.
   bool runs(size_t input) const;
   bool any_runs() const;

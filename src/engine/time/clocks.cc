@@ -140,6 +140,20 @@ void Clocks::accept_jumps(std::span<const PartitionInfo> partitions, int64_t now
   }
 }
 
+bool Clocks::is_unchanged_from(const Clocks& before) const {
+  const auto same_entry = [](const auto& a, const auto& b) {
+    return a.first == b.first && a.second.clock.jump_pairs == b.second.clock.jump_pairs &&
+           a.second.quiet_since_ns == b.second.quiet_since_ns && a.second.listed == b.second.listed;
+  };
+  const auto same_input = [&](const Input& a, const Input& b) {
+    return a.floor == b.floor && a.reason == b.reason && a.holder == b.holder &&
+           std::ranges::equal(a.entries, b.entries, same_entry);
+  };
+  return started_ns_ == before.started_ns_ && has_paused_ == before.has_paused_ &&
+         (pause_time_ == kNoWatermark) == (before.pause_time_ == kNoWatermark) &&
+         std::ranges::equal(inputs_, before.inputs_, same_input);
+}
+
 HighestTimes Clocks::highest_times() const {
   HighestTimes highest = highest_times_;
   for (const Input& input : inputs_)

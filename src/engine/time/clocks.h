@@ -41,7 +41,9 @@ class Clocks {
                std::span<const int64_t> idle_watermarks = {}, const PauseRule& pause = nullptr);
   HighestTimes highest_times() const;
   int64_t pause_time() const { return pause_time_; }  // See InputStatus.
-  void forget_unlisted();                             // Drops the clocks that the last advance() was not given.
+  // True if advance() has made these clocks from `before` without any effect, apart from the time of a pause.
+  bool is_unchanged_from(const Clocks& before) const;
+  void forget_unlisted();  // Drops the clocks that the last advance() was not given.
   const InputTime& input_time(size_t input) const { return inputs_[input].time; }  // As of the last advance().
   int64_t watermark(size_t input) const { return inputs_[input].floor; }           // It never decreases.
   int64_t watermark_of(size_t input, uint64_t partition) const;                    // kEndOfTime if it is finished.

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/time.h"
+#include "engine/time/time_paths.h"
 
 namespace rs {
 namespace {
@@ -263,6 +264,55 @@ bool SourceTime::lags_behind(const std::vector<int64_t>& idle_watermarks) const 
   return false;
 }
 
+int64_t SourceTime::time_to_change(int64_t pause_micros, int64_t horizon_ns) {
+  if (!graph_.has_watermarks || broken(Variant::kIdleClocksIgnored)) return horizon_ns;
+  if (done_inputs() != recorded_done_inputs_ || has_other_statuses()) return 0;
+  if (!has_clocks()) return horizon_ns;
+  // The clocks of other tasks advance only with epochs, and so does a pause that they share.
+  if (!idle_watermarks_.empty()) return is_paused_everywhere() && pause_micros == kEndOfTime ? horizon_ns : 0;
+  if (!lists_partitions_) return 0;
+  std::vector<PartitionInfo> listed;
+  source_.partitions([&listed](const PartitionInfo& each) { listed.push_back(each); });
+  return clocks_.time_to_change(graph_, std::move(listed), {clock_.now_ns(), clock_.wall_ns()}, pause_micros,
+                                horizon_ns);
+}
+
+// True if the next END may say something new about the partitions that it carries.
+bool SourceTime::has_other_statuses() {
+  const auto is_same = [](PartitionStatus a, const PartitionStatus& b) {
+    a.age_ms = b.age_ms;
+    return a == b;
+  };
+  for (size_t i = 0; i < task_.outputs.size(); ++i) {
+    const OutputSpec& output = task_.outputs[i];
+    if (!output.carries_partitions || (done_inputs_ >> output.input & 1) != 0) continue;
+    if (i >= recorded_statuses_.size() || (!idle_watermarks_.empty() && output.later_clock)) return true;
+    if (!std::ranges::equal(carried_partitions(output), recorded_statuses_[i].partitions, is_same)) return true;
+  }
+  return false;
+}
+
+// True if the partitions of all source tasks are idle, and no window is open.
+bool SourceTime::is_paused_everywhere() const {
+  for (size_t set = 0; set < clocks_.size(); ++set) {
+    if (!clocks_[set].any_runs()) continue;
+    if (set >= pauses_.size() || !pauses_[set]) return false;
+    if (clocks_[set].pause_time() == kNoWatermark && pauses_[set]->any != kNoWatermark) return false;
+  }
+  return true;
+}
+
+bool SourceTime::are_window_ends_beyond(int64_t micros) const {
+  return std::ranges::all_of(task_.outputs, [&](const OutputSpec& output) {
+    if (output.refused) return true;
+    if (!output.clock) return false;
+    const int64_t watermark = clocks_[clock_set_index(task_, output)].watermark(output.input);
+    if (watermark == kNoWatermark || watermark == kEndOfTime) return false;
+    const ResultTiming timing = timing_of(graph_.tasks[graph_.channels[output.channels.at(0).value].to.value]);
+    return timing.waits_for_window_end && timing.last_end(watermark + micros) == timing.last_end(watermark);
+  });
+}
+
 uint64_t SourceTime::done_inputs() {
   for (size_t input = 0; input < graph_.inputs() && graph_.has_watermarks; ++input)
     if (source_.is_input_done(input)) done_inputs_ |= uint64_t{1} << input;
@@ -284,6 +334,8 @@ void SourceTime::complete(SourceRecord* record, uint64_t done_inputs) {
     if (output.carries_partitions && (done_inputs >> output.input & 1) == 0)
       status.partitions = carried_partitions(output);
   }
+  recorded_done_inputs_ = done_inputs;
+  recorded_statuses_ = time.statuses;
   while (!time.statuses.empty() && time.statuses.back() == InputStatus()) time.statuses.pop_back();
   record->clocks = encode_source_clocks(time);
 }

@@ -57,6 +57,11 @@ class SourceTime {
   void follow(const PacerIntake& intake);
   bool lags_behind(const std::vector<int64_t>& idle_watermarks) const;  // True if an epoch would raise a watermark.
 
+  // For an idle pacer that has recorded all closed epochs: how long an empty one would change nothing (E22).
+  int64_t time_to_change(int64_t pause_micros, int64_t horizon_ns);
+  // True if the results of all rows wait for the end of a window that is at least `micros` beyond the watermark.
+  bool are_window_ends_beyond(int64_t micros) const;
+
   uint64_t done_inputs();  // For a task that uses the enumerator, when it closes an epoch.
   // Fills in the clocks of a record, after all of this task's splits of its epoch. The first share is this task's.
   void complete(SourceRecord* record, uint64_t done_inputs);
@@ -75,6 +80,8 @@ class SourceTime {
   void end_epochs(Epoch last);
   void advance_clocks(std::span<const PartitionInfo> partitions, SourceClocks* record);
   std::vector<PartitionStatus> carried_partitions(const OutputSpec& output);
+  bool has_other_statuses();
+  bool is_paused_everywhere() const;
   size_t watermark_count() const { return clocks_.size() * graph_.inputs(); }
 
   const Graph& graph_;
@@ -91,6 +98,8 @@ class SourceTime {
   std::vector<std::optional<HighestTimes>> pauses_;  // See PacerIntake.
   bool advanced_ = false;                            // The clocks have been advanced since restore().
   uint64_t done_inputs_ = 0;
+  uint64_t recorded_done_inputs_ = 0;  // These two are those of the last record.
+  std::vector<InputStatus> recorded_statuses_;
   Epoch ended_;                           // The clocks of all epochs up to here have been taken.
   std::map<Epoch, SourceClocks> drafts_;  // Of the epochs that are not recorded yet.
 };

@@ -163,6 +163,12 @@ StatusOr<Payload> Journal::read(GroupId group, LogIndex index) {
   return std::move(stored->payload);
 }
 
+std::optional<DiskPlace> Journal::locate(GroupId group, LogIndex index) const {
+  const Slot* slot = table_.find(group, index);
+  if (slot == nullptr || slot->remnant || slot->bad || slot->segment == 0) return std::nullopt;
+  return DiskPlace{segment_path(folder_, slot->segment), slot->byte_offset() + kRecordHeaderBytes + slot->head_bytes};
+}
+
 bool Journal::is_readable(const Standing& standing) {
   const Slot* slot = table_.find(standing.group, standing.index);
   const bool stands = slot != nullptr && slot->segment == standing.slot.segment && slot->offset == standing.slot.offset;

@@ -36,6 +36,7 @@ class Journal {
 
   // kNotFound: there is no such payload. kDataLoss: it is bad.
   StatusOr<Payload> read(GroupId group, LogIndex index);
+  std::optional<DiskPlace> locate(GroupId group, LogIndex index) const;
   bool is_readable(const Standing& standing);   // head and payload; true if it stands no more
   bool set_bad(GroupId group, LogIndex index);  // whether that is news, for write_superblock() to make durable
 

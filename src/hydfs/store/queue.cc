@@ -23,10 +23,10 @@ StoreQueue::Asked StoreQueue::write(Work work, size_t bytes) {
   return {last_write_, signal()};
 }
 
-StoreQueue::Asked StoreQueue::read(GroupId group, LogIndex index) {
+StoreQueue::Asked StoreQueue::read(GroupId group, LogIndex index, bool only_locates) {
   const std::lock_guard lock(mutex_);
   RS_CHECK(!closed_, "nothing is asked for after the end");
-  waiting_.push_back({ReadPayload{ReadId(++last_read_), group, index}, WriteId(0), 0});
+  waiting_.push_back({ReadPayload{ReadId(++last_read_), group, index, only_locates}, WriteId(0), 0});
   return {last_read_, signal()};
 }
 

@@ -26,6 +26,7 @@ struct ReadPayload {
   ReadId id;
   GroupId group;
   LogIndex index;
+  bool only_locates = false;
 };
 using Work = std::variant<SetRow, CutLog, AppendEntry, ReadPayload>;
 
@@ -45,7 +46,7 @@ class StoreQueue {
   };
   // The owner's side.
   Asked write(Work work, size_t bytes);
-  Asked read(GroupId group, LogIndex index);
+  Asked read(GroupId group, LogIndex index, bool only_locates = false);
   std::vector<StoreEvent> take_events();
   size_t queued_bytes() const;
   StoreSpace space() const;

@@ -108,6 +108,13 @@ class Store::Impl {
   Status answer_reads() {
     RS_RETURN_IF_ERROR(journal_->flush());
     for (const store::ReadPayload& read : reads_) {
+      if (read.only_locates) {
+        auto& done = std::get<ReadDone>(events_.emplace_back(std::in_place_type<ReadDone>));
+        done.id = read.id;
+        done.payload = Payload();
+        done.place = journal_->locate(read.group, read.index);
+        continue;
+      }
       auto payload = journal_->read(read.group, read.index);
       if (absl::IsDataLoss(payload.status())) new_hole_ = journal_->set_bad(read.group, read.index) || new_hole_;
       events_.push_back(ReadDone{read.id, std::move(payload)});
@@ -189,6 +196,12 @@ WriteId Store::set_row(GroupId group, const ReplicaRow& row) {
 }
 ReadId Store::read(GroupId group, LogIndex index) {
   const auto asked = impl_->queue().read(group, index);
+  if (asked.wake) impl_->deps().runner->wake(this);
+  return ReadId(asked.id);
+}
+
+ReadId Store::locate(GroupId group, LogIndex index) {
+  const auto asked = impl_->queue().read(group, index, true);
   if (asked.wake) impl_->deps().runner->wake(this);
   return ReadId(asked.id);
 }

@@ -47,9 +47,15 @@ struct Recovered {
 struct Durable {
   WriteId upto;
 };
+// Where the bytes of a payload lie. They never change there, but the file may be deleted at any time.
+struct DiskPlace {
+  std::string path;
+  uint64_t offset = 0;
+};
 struct ReadDone {
   ReadId id;
   StatusOr<Payload> payload;  // kDataLoss: the record is bad, and a hole from now on. kNotFound: cut, or a remnant
+  std::optional<DiskPlace> place = {};  // It answers locate() instead, unless the payload is bad or gone.
 };
 struct Failed {  // H16
   Status why;
@@ -102,7 +108,8 @@ class Store final : public io::Loop {
   WriteId set_row(GroupId group,
                   const ReplicaRow& row);      // a row without UUID forgets the group, log and all
   ReadId read(GroupId group, LogIndex index);  // also of what is not durable yet
-  std::vector<StoreEvent> take();              // in the order they happened
+  ReadId locate(GroupId group, LogIndex index);
+  std::vector<StoreEvent> take();  // in the order they happened
 
   bool full() const;  // too much is under way: ask for no more appends until it is durable
   StoreSpace space() const;

@@ -90,4 +90,12 @@ std::vector<char*> exec_words(const std::vector<std::string>& words) {
   list.push_back(nullptr);
   return list;
 }
+
+void allow_more_files(int newest_fd) {
+  constexpr int kMany = 200;
+  rlimit limit{};
+  if (newest_fd < kMany || ::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == limit.rlim_max) return;
+  limit.rlim_cur = limit.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+}
 }  // namespace rs::io

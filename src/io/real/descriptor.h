@@ -59,4 +59,7 @@ enum class Closing { kNow, kAtExec };
 void close_descriptors_from(int first, Closing when);
 
 std::vector<char*> exec_words(const std::vector<std::string>& words);  // as exec wants them; valid as long as `words`
+
+// Raises the soft limit on open files, which is usually 1024, to the hard one once the process has many.
+void allow_more_files(int newest_fd);
 }  // namespace rs::io

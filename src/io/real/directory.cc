@@ -1,6 +1,5 @@
 #include <dirent.h>
 #include <fcntl.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -40,15 +39,6 @@ bool is_directory(const std::string& path) {
 Status make_like(int fd, const struct stat& model, const std::string& path) {
   if (::fchown(fd, model.st_uid, model.st_gid) != 0 && ::fchown(fd, -1, model.st_gid) != 0) errno = 0;
   return ::fchmod(fd, model.st_mode & 0777) == 0 ? Ok() : os_error(errno, "set the mode of", path);
-}
-
-// A job that follows many logs holds each of them open, and the usual soft limit is 1024.
-void allow_more_files(int newest_fd) {
-  constexpr int kMany = 200;
-  rlimit limit{};
-  if (newest_fd < kMany || ::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == limit.rlim_max) return;
-  limit.rlim_cur = limit.rlim_max;
-  ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
 class SystemDirectory final : public Directory {

@@ -84,6 +84,7 @@ class Door : public std::enable_shared_from_this<Door> {
   }
 
   void receive(Descriptor socket) {
+    allow_more_files(socket.get());
     house_.metrics.accepted.fetch_add(1, std::memory_order_relaxed);
     if (is_local() && !peer_is_same_user(socket.get()))
       return turn_away(socket, kForbidden, "the socket belongs to another user");
@@ -100,7 +101,14 @@ class Door : public std::enable_shared_from_this<Door> {
 
   // Strangers and idle connections must not keep people out: the oldest one gives up its place.
   void make_room() {
-    std::erase_if(sessions_, [](const auto& session) { return session.expired(); });
+    constexpr uint64_t kAcceptsPerSweep = 64;
+    if (++accepted_ % kAcceptsPerSweep == 0) {
+      std::erase_if(sessions_, [](const auto& session) { return session.expired(); });
+      size_t strangers = 0;
+      for (auto newest = sessions_.rbegin(); newest != sessions_.rend(); ++newest)
+        if (const auto session = newest->lock(); session && session->is_stranger())
+          if (++strangers > house_.options.limits.strangers) session->give_way();
+    }
     for (size_t i = 0; i < sessions_.size() && *connections_ >= house_.options.limits.connections; ++i)
       if (const auto session = sessions_[i].lock()) session->give_way();
   }
@@ -119,6 +127,7 @@ class Door : public std::enable_shared_from_this<Door> {
   asio::posix::stream_descriptor waiter_;  // borrows listener_
   asio::steady_timer pause_;
   std::deque<std::weak_ptr<HttpSession>> sessions_;  // oldest first
+  uint64_t accepted_ = 0;
   const std::shared_ptr<size_t> connections_ = std::make_shared<size_t>(0);
 };
 

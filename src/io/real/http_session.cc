@@ -45,8 +45,9 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   void write(std::string bytes) override;
   void finish() override;
   void cut() override;
+  bool is_stranger() const override { return (tls_ || remote_) && !known_ && state_ != State::kClosed; }
   void give_way() override {
-    if ((tls_ || remote_) && (!known_ || (state_ == State::kReading && !begun_))) close();
+    if (is_stranger() || (state_ == State::kReading && !begun_)) close();
   }
 
  private:

@@ -28,7 +28,8 @@ class HttpSession {
   virtual void write(std::string bytes) = 0;
   virtual void finish() = 0;
   virtual void cut() = 0;
-  virtual void give_way() = 0;  // Closes a TLS or remote connection, unless it is serving a known client.
+  virtual bool is_stranger() const = 0;  // It is an open TLS or remote connection that has shown no credentials.
+  virtual void give_way() = 0;           // Closes the connection if it is that of a stranger, or between two requests.
 };
 
 // The session lives until its connection ends, and holds `place` as long. `at` is the address that the client dialled.

@@ -30,10 +30,11 @@ Line::Sent Line::send(int64_t now_ns, Frame frame, bool more) {
   std::lock_guard lock(mutex);
   if (socket < 0) return {};  // it has ended, and the owner hears so
   RS_CHECK(session->logged_in() && !session->finishing(), "the owner has heard of it, and has not closed it");
-  const bool alone = session->idle();
+  const bool alone = session->idle(), rested = session->rests();
   session->send(now_ns, std::move(frame));
   if (!alone) return {};
-  if (!small || more || encrypted) return {.rest = true};
+  // After a rest, the thread of the network has to set its timer anew.
+  if (!small || more || encrypted || rested != session->rests()) return {.rest = true};
   Sent sent{.bytes = sent_at_once(socket, session->waiting(kPieces))};
   sent.freed = session->sent(now_ns, sent.bytes);
   sent.rest = !session->idle();

@@ -14,7 +14,7 @@
 
 namespace rs::io {
 namespace {
-constexpr int kBacklog = 512;
+constexpr int kBacklog = 4096;
 constexpr int kDatagramBuffer = 1 << 20;  // what comes while the machine is busy
 
 template <class Address>

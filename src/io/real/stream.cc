@@ -133,6 +133,7 @@ void Stream::heard(std::string_view bytes) {
   }
   if (!status.ok()) return end(std::move(status));
   write();
+  if (with_session([](Session* session) { return session->deadline_ns(); }) < armed_ns_) arm();  // A rest has ended.
 }
 
 void Stream::log_in() {

@@ -108,6 +108,7 @@ void SimWire::send_datagram(uint64_t from, const Endpoint& to, std::string_view 
   RS_CHECK(!sender->datagrams_from.host.empty(), "who sends datagrams has bound them");
   ++counts_.datagrams;
   const HostId host = alive(receiver->second)->host;
+  count_traffic(sender->host, host, bytes.size());
   const WireFaults& faults = between(sender->host, host);
   const bool lost = faults_.chance(faults.loss), repeated = faults_.chance(faults.repeat);
   const uint64_t tap = receiver->second;
@@ -179,6 +180,7 @@ size_t SimWire::write(CableEndId from, std::string_view bytes) {
   const size_t room = kWindow - std::min(kWindow, other.unread);
   const std::string piece(bytes.substr(0, room));
   if (piece.empty()) return 0;
+  count_traffic(found->second[from.end].host, other.host, piece.size());
   if (faults_.chance(between(found->second[from.end].host, other.host).breaks)) {
     ++counts_.breaks;
     world_.trace.add("break", from.cable.value);
@@ -188,6 +190,14 @@ size_t SimWire::write(CableEndId from, std::string_view bytes) {
     put(to, {piece, std::nullopt});
   }
   return piece.size();
+}
+
+void SimWire::count_traffic(HostId from, HostId to, size_t bytes) {
+  if (from == to) return;
+  for (const HostId host : {from, to}) {
+    traffic_[host].bytes += bytes;
+    ++traffic_[host].messages;
+  }
 }
 
 void SimWire::hang_up(CableEndId from) { put(from.other(), {{}, closed()}); }

@@ -53,6 +53,10 @@ struct WireCounts {  // that a fault did happen
   uint64_t dials = 0, unanswered = 0, refused = 0, breaks = 0, resent = 0;
 };
 
+struct HostTraffic {  // Sent to other hosts, and received from them. A message is a datagram or one write to a stream.
+  uint64_t bytes = 0, messages = 0;
+};
+
 // What a Network of a process is to the wire.
 class WireTap {
  public:
@@ -76,6 +80,7 @@ class SimWire {
   void split(const std::set<HostId>& one_side);  // from all other hosts that were ever attached, both ways
   void heal();                                   // nothing is blocked
   const WireCounts& counts() const { return counts_; }
+  std::map<HostId, HostTraffic> take_traffic() { return std::exchange(traffic_, {}); }  // Since the last call.
 
   // For the networks. A tap is known by its number, so that what is under way to a dead one finds nobody.
   uint64_t plug(HostId host, ProcessId process, WireTap* tap);
@@ -126,10 +131,12 @@ class SimWire {
   void put(CableEndId to, Piece piece);
   void deliver(CableEndId to);
   void tell(CableEndId end);
+  void count_traffic(HostId from, HostId to, size_t bytes);
 
   SimWorld& world_;
   SimRandom random_, faults_;
   WireCounts counts_;
+  std::map<HostId, HostTraffic> traffic_;
   std::map<std::pair<HostId, HostId>, WireFaults> special_;
   std::set<HostId> hosts_;
   std::map<uint64_t, Plugged> taps_;

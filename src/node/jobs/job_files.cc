@@ -1,6 +1,7 @@
 #include "node/jobs/job_files.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -102,8 +103,33 @@ int64_t JobFiles::step(const KnownJobs& jobs, const JobChildren& children) {
     if (directory != nullptr && directory->polls()) next_ns = now_ns + kBuilderPollNs;
     ++at;
   }
+  if (now_ns >= retire_ns_) retire_environments();
   if (now_ns >= remove_ns_) remove_ns_ = remove_unused(children);
   return std::min(next_ns, remove_ns_);
+}
+
+// Moves the virtual environments that no job on this node has used for a day into work/, from where they are removed. A
+// stopped job builds its own again when it is resumed.
+void JobFiles::retire_environments() {
+  constexpr int64_t kIntervalNs = 60 * kSecond, kUnusedNs = 24 * 3600 * kSecond;
+  const int64_t now_ns = deps_.files.clock.now_ns();
+  retire_ns_ = now_ns + kIntervalNs;
+  std::set<std::string> settings;
+  for (const auto& [id, entry] : jobs_) {
+    if (entry.directory && !entry.directory->ready()) return;  // Its builder may be about to choose any of them.
+    if (entry.directory) settings.insert(entry.directory->environment().begin(), entry.directory->environment().end());
+  }
+  const std::string cache = deps_.folder + "/venvs";
+  std::map<std::string, int64_t> before = std::exchange(unused_since_ns_, {});
+  for (const std::string& name : deps_.directory.list(cache).value_or(std::vector<std::string>())) {
+    const std::string path =
+        absl::StrCat(cache, "/", name.substr(0, name.find('.')));  // Each has a file NAME.lock too.
+    if (settings.contains("VIRTUAL_ENV=" + path)) continue;
+    const int64_t since_ns = unused_since_ns_[path] = before.try_emplace(path, now_ns).first->second;
+    if (now_ns - since_ns < kUnusedNs || !deps_.directory.make(deps_.folder + "/work").ok()) continue;
+    deps_.directory.rename(absl::StrCat(cache, "/", name), new_root("venv")).IgnoreError();
+    remove_ns_ = 0;
+  }
 }
 
 // Programs may have created any number of files, so one step removes only some. Returns when to continue.

@@ -84,10 +84,13 @@ class JobFiles {
   void read_plan(const JobRecord& record, Entry* entry);
   std::string new_root(const std::string& job);
   int64_t remove_unused(const JobChildren& children);
+  void retire_environments();
 
   Deps deps_;
   std::map<std::string, Entry> jobs_;
   uint64_t last_root_ = 0;
+  std::map<std::string, int64_t> unused_since_ns_;  // Of virtual environments, by their paths.
+  int64_t retire_ns_ = 0;                           // When those are looked at next.
   int64_t remove_ns_ = 0;  // When work/ is searched for unused directories, which an earlier life may have left too.
 };
 }  // namespace rs

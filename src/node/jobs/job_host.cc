@@ -84,21 +84,35 @@ bool JobHost::handle(const io::NetEvent& event) {
   return true;
 }
 
+// Most steps only pass on a request of a task. What takes time for each job or node is done only after news, and
+// otherwise in the first step after kReviewNs.
 int64_t JobHost::step() {
+  constexpr int64_t kReviewNs = 100 * kMillisecond;
   const int64_t now_ns = this->now_ns();
   next_ns_ = now_ns + kSecond;
   see_members();
   links_.take();  // what waits is tried at each step, whatever changed
   links_.writable();
   take_meta();
-  see_drains_and_disks(now_ns);
-  see_releases(now_ns);
-  for (const auto& [from, frame] : std::exchange(received_, {})) receive(from, frame);
-  claim_tasks(now_ns);
-  run_processes(now_ns);
+  if (now_ns >= review_ns_) {
+    see_drains_and_disks(now_ns);
+    see_releases(now_ns);
+  }
+  for (const auto& [from, frame] : std::exchange(received_, {})) {
+    if (frame.type != kReportFrame) processes_ns_ = 0;
+    receive(from, frame);
+  }
+  hear_processes(now_ns);
+  const bool reviews = now_ns >= std::min(review_ns_, processes_ns_) || !starting_.empty();
+  if (reviews) {
+    claim_tasks(now_ns);
+    run_processes(now_ns);
+  }
+  next_ns_ = std::min(next_ns_, processes_ns_);
   keep_lease(now_ns);
   lead(nodes_, now_ns);
-  tell_processes();
+  if (reviews || processes_ns_ == 0) tell_processes();
+  if (now_ns >= review_ns_) review_ns_ = now_ns + kReviewNs;
   bound_logs(now_ns);
   give_up_questions(now_ns);
   send_waiting(now_ns);
@@ -157,7 +171,7 @@ void JobHost::note_outcome(const Status& status) {
 bool JobHost::take_meta() {
   const std::vector<io::MetaEvent> events = deps_.meta.take();
   for (const io::MetaEvent& event : events) {
-    lead_ns_ = 0;
+    lead_ns_ = review_ns_ = 0;
     if (const auto key = leader_key(event)) leadership_.take(*key, now_ns());
     if (const auto* snapshot = std::get_if<io::MetaSnapshot>(&event)) known_.take(*snapshot);
     if (const auto* change = std::get_if<io::MetaChange>(&event)) known_.take(*change);
@@ -192,7 +206,7 @@ void JobHost::see_members() {
   if (view->number == seen_) return;
   links_.see(*view);
   seen_ = view->number;
-  lead_ns_ = 0;
+  lead_ns_ = review_ns_ = 0;
   nodes_.clear();
   for (const membership::ListedMember& listed : view->members) {
     const ClusterNode node{listed.member.id.node, listed.member.name, cluster_state_of(listed.member.standing.state),
@@ -247,6 +261,7 @@ void JobHost::see_releases(int64_t now_ns) {
     node.lacks_release_7 = !is_self && releases_.lacks_release_7(node, now_ns);
     node.lacks_release_8 = !is_self && releases_.lacks_release_8(node, now_ns);
     node.lacks_release_9 = !is_self && releases_.lacks_release_9(node, now_ns);
+    node.lacks_release_10 = !is_self && releases_.lacks_release_10(node, now_ns);
     node.has_metrics = is_self || releases_.has_metrics(node);
     if (!is_self || now_ns < announce_ns_) continue;
     std::optional<io::MetaTransaction> announcement = releases_.announcement(node);
@@ -275,6 +290,19 @@ Status JobHost::check_releases(std::string_view feature, bool ClusterNode::*lack
   return make_error(ErrorId::kPeerVersion, absl::StrCat(std::string(feature), " needs the same release on all nodes"),
                     {{"why", absl::StrCat("an older release runs on ", absl::StrJoin(older, ", "))},
                      {"next", "upgrade or stop those nodes, and repeat the command"}});
+}
+
+Status JobHost::enable_rest(SubmittedJob* job) const {
+  const Status same = check_releases("--latency", &ClusterNode::lacks_release_10);
+  if (job->graph.latency_ms > 0) {
+    RS_RETURN_IF_ERROR(same);
+    job->is_numbered = true;
+  }
+  const bool divides_epochs = std::ranges::any_of(
+      job->graph.tasks, [](const TaskSpec& task) { return task.sink && !task.sink->partitioning.empty(); });
+  job->is_numbered |= same.ok() && divides_epochs;
+  job->rests |= same.ok() && job->is_numbered && (has_endless_input(job->graph) || divides_epochs);
+  return Ok();
 }
 
 bool JobHost::quarantine_rejected_rows(SubmittedJob* job) const {
@@ -392,6 +420,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
   for (const auto& [node, update] : orders.updates) {
     if (node == options_.node) {
       known_.take(update);
+      processes_ns_ = 0;
     } else {
       send_update(node, update);
     }
@@ -440,13 +469,22 @@ io::Endpoint JobHost::socket(const std::string& name) const {
   return {io::Endpoint::Kind::kUnix, absl::StrCat(options_.folder, "/", name, ".sock"), 0};
 }
 
-void JobHost::run_processes(int64_t now_ns) {
+void JobHost::hear_processes(int64_t now_ns) {
   for (ProcessReport& said : task_links_.step()) {
     const ProcessOrder order{said.job, said.process, said.incarnation};
     said.log = children_.hear(order, said.pid);
     worker_.hear(now_ns, std::move(said));
+    processes_ns_ = 0;
   }
-  for (const JobChildren::Ended& ended : children_.step()) {
+  next_ns_ = std::min(next_ns_, task_links_.repeat_requests());
+  // A child that reads its start or exits has no connection. Looking at each of the others costs a system call.
+  if (children_.size() != task_links_.connected()) processes_ns_ = look_at_children_ns_ = 0;
+}
+
+void JobHost::run_processes(int64_t now_ns) {
+  const bool looks = now_ns >= look_at_children_ns_;
+  if (looks) look_at_children_ns_ = now_ns + kSecond;
+  for (const JobChildren::Ended& ended : looks ? children_.step() : std::vector<JobChildren::Ended>()) {
     deps_.directory.remove(socket(absl::StrCat(ended.order.job, ".", ended.order.incarnation.value)).host)
         .IgnoreError();
     worker_.exited(ended.order, ended.end);
@@ -458,12 +496,12 @@ void JobHost::run_processes(int64_t now_ns) {
     if (waits) worker_.exited(order, {"it was not started", false});
     children_.kill(order);
   }
-  next_ns_ = std::min(next_ns_, files_.step(known_, children_));
+  const int64_t files_ns = files_.step(known_, children_);
   std::erase_if(starting_, [this](const ProcessOrder& order) { return start(order); });
   if (orders.report) report(now_ns);
   // Nothing wakes the loop for a child that reads its start or exits, but it has no connection at these times.
   const bool polls = children_.size() != task_links_.connected();
-  next_ns_ = std::min({next_ns_, orders.next_ns, polls ? now_ns + kChildPollNs : kNever});
+  processes_ns_ = std::min({files_ns, orders.next_ns, polls ? now_ns + kChildPollNs : kNever});
 }
 
 // Returns false if the start must wait: what it needs is being fetched, the disk has no room for its log, socket and

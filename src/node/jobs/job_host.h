@@ -94,6 +94,8 @@ class JobHost {
   Status check_releases(std::string_view feature, bool ClusterNode::*lacks = &ClusterNode::older) const;
   // Connects the job's sinks to its quarantine (E21), unless a node could not run that plan. True if it has changed.
   bool quarantine_rejected_rows(SubmittedJob* job) const;
+  // Lets a live job rest (E22), unless a node could not run it then. Fails if such a node could not keep its latency.
+  Status enable_rest(SubmittedJob* job) const;
   bool has_older_leader() const;
   bool has_metrics(const Uuid& node) const;  // See ClusterNode::has_metrics. It is always true of this node.
   void measure(MetricSheet* sheet) const;    // Adds the metrics of jobs if this node leads.
@@ -135,6 +137,7 @@ class JobHost {
   const std::string& home() const;
   bool owns_tasks() const;
   void claim_tasks(int64_t now_ns);
+  void hear_processes(int64_t now_ns);
   void run_processes(int64_t now_ns);
   bool start(const ProcessOrder& order);
   Status spawn(const ProcessOrder& order, const JobFiles::Found& found, const KnownJob& known);
@@ -190,8 +193,10 @@ class JobHost {
   JobChildren children_;
   JobCleanup cleanup_;
   std::vector<ProcessOrder> starting_;
-  int64_t start_ns_ = 0;                    // a start failed for lack of room, and the next one waits until then
-  std::map<std::string, JobVersion> told_;  // what the processes of each job here know
+  int64_t look_at_children_ns_ = 0;
+  int64_t review_ns_ = 0, processes_ns_ = 0;  // When the nodes and the processes are looked at without any news.
+  int64_t start_ns_ = 0;                      // a start failed for lack of room, and the next one waits until then
+  std::map<std::string, JobVersion> told_;    // what the processes of each job here know
   int64_t rotate_logs_ns_ = 0, remove_logs_ns_ = 0;  // When these are due next.
 
   uint64_t last_question_ = 0;

@@ -131,6 +131,7 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
   planned.job.is_numbered = numbered.ok();
   attempt.plan = std::move(planned);
   host_.quarantine_rejected_rows(&attempt.plan.job);
+  RS_RETURN_IF_ERROR(host_.enable_rest(&attempt.plan.job));
   const bool failing = cannot_drain(attempt.seen);
   if (!failing) attempt.plan.fallback.reset();
   // The recorded epochs of a stopped job may need these options too.
@@ -163,6 +164,7 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
       amend_plan(options, fallback ? *shipment_ : Shipment(), &amended, &attempt.secret, &host_.deps().random)
           .status());
   host_.quarantine_rejected_rows(&amended);
+  RS_RETURN_IF_ERROR(host_.enable_rest(&amended));
   if (cannot_drain(attempt.seen))
     attempt.warnings.emplace_back(
         fallback ? "the new job takes over the input that the old one did not finish"

@@ -11,6 +11,7 @@ namespace rs {
 PlanSweep::PlanSweep(JobHost* host)
     : host_(*host),
       calls_(host->deps().files, kPlanSweepIntervalNs / kMillisecond),
+      programs_(host),
       due_ns_(host->deps().clock.now_ns() + kPlanSweepIntervalNs) {}
 
 PlanSweep::~PlanSweep() { forget_checks(); }
@@ -33,6 +34,7 @@ void PlanSweep::step() {
     if (found.kind == FileStep::Kind::kFile) remove_if_obsolete(found.file);
     if (found.kind != FileStep::Kind::kEnd) continue;
     listing_.reset();
+    programs_.consider(std::exchange(program_files_, {}));
     due_ns_ = now_ns + kPlanSweepIntervalNs;
   }
 }
@@ -42,6 +44,7 @@ void PlanSweep::remove_if_obsolete(const FileInfo& file) {
   RS_CHECK(file.name.starts_with(kJobFolder), "the listing has this prefix");
   const std::string job = file.name.substr(kJobFolder.size(), file.name.rfind('/') - kJobFolder.size());
   const std::optional<Uuid> plan = parse_uuid(file.id);
+  if (plan && file.name.starts_with(kProgramFolder)) program_files_[*plan] = file.name;
   if (!plan || file.name != spec_name(job, 0, *plan)) return;
   if (const KnownJob* known = host_.jobs().find(job); known != nullptr) {
     // A final job stays final, so even an outdated record is proof. The cleanup still needs the current plan.

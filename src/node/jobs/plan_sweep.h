@@ -10,6 +10,7 @@
 
 #include "base/time.h"
 #include "node/jobs/job_host.h"
+#include "node/jobs/program_sweep.h"
 
 namespace rs {
 constexpr int64_t kPlanSweepIntervalNs = 60 * kSecond;
@@ -29,6 +30,8 @@ class PlanSweep {
 
   JobHost& host_;
   files::Calls calls_;
+  ProgramSweep programs_;
+  std::map<Uuid, std::string> program_files_;  // Those that this search has found.
   int64_t due_ns_;
   std::unique_ptr<FileOperation> listing_;  // Null between two searches.
   std::vector<io::MetaCall> checks_;        // This search's transactions, which test whether a record is gone.

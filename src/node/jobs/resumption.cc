@@ -89,6 +89,8 @@ void Resumption::amend(const StatusOr<Shipment>& shipment) {
   const bool restarts = is_resumable(attempt.seen) || (is_retrying(attempt.seen) && command_ == Command::kResume);
   if (!restarts) return attach(changes.status());
   if (!changes.ok()) return finish(changes.status());
+  if (!attempt.changes.empty())
+    if (const Status rests = host_.enable_rest(&attempt.plan); !rests.ok()) return finish(rests);
   if (host_.quarantine_rejected_rows(&attempt.plan))
     attempt.changes.emplace_back("rows that the sink rejects go to the quarantine");
   attempt.checking.emplace(&client_, Uuid(), nullptr);

@@ -47,7 +47,9 @@ std::optional<Status> SinkResolution::step() {
     const uint32_t branch = branches_.front();
     if (!resolver_ && !call_) RS_RETURN_IF_ERROR(begin(branch));
     const SinkSpec& sink = job_.sink_of(branch);
-    const auto resolve = [&](Resolver* asked) { return sink.connector().resolve(sink, asked); };
+    const auto resolve = [&](Resolver* asked) {
+      return sink.connector().resolve(sink_to_resolve(job_, branch), asked);
+    };
     const std::optional<StatusOr<std::string>> config = call_ ? call_->take() : resolver_.value().run(resolve);
     if (!config) return std::nullopt;
     resolver_.reset();

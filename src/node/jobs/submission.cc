@@ -13,6 +13,7 @@
 #include "control/released/job_formats.h"
 #include "hydfs/name.h"
 #include "node/jobs/connection_check.h"
+#include "node/jobs/input_replicas.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
@@ -187,7 +188,7 @@ void Submission::look_up_shipment() {
 void Submission::choose_rules() {
   const int64_t now_ns = host_.deps().clock.now_ns();
   const bool undecided = std::ranges::any_of(host_.nodes(), [&](const ClusterNode& node) {
-    return node.lacks_release_9 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
+    return node.lacks_release_10 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
   });
   if (undecided && now_ns - choosing_since_ns_ < kNewNodeNs) return;  // step() comes back
   choosing_since_ns_ = kNever;
@@ -257,6 +258,7 @@ void Submission::plan() {
   give_own_directory(&job_);
   if (const auto added = add_shipment(shipment_, &job_, &record_.secret, &random); !added.ok())
     return finish(added.status());
+  job_.graph.latency_ms = request_.latency_ms;
   job_.graph.source.skip_missing = request_.skip_missing;
   for (JoinedInput& input : job_.graph.joined) input.source.skip_missing = request_.skip_missing;
   apply_options(request_, job_, &record_);
@@ -285,6 +287,9 @@ void Submission::check_releases() {
   planned_ = false;
   if (!same.ok()) return finish(same);
   host_.quarantine_rejected_rows(&job_);
+  if (const Status rests = host_.enable_rest(&job_); !rests.ok()) return finish(rests);
+  if (host_.check_releases("this job", &ClusterNode::lacks_release_10).ok())
+    job_.replicas = find_input_replicas(job_.graph, files().fs.host().authority(), usable_nodes(host_.nodes()));
   if (!request_.fresh || !parsed_.any_sink(is_replaced_by_fresh)) return open_output();
   output_resolver_.emplace(new_resolver());
   check_output();
@@ -384,7 +389,8 @@ void Submission::write_record() {
   record_.input_bytes = input_bytes_;
   const std::vector<Uuid> usable = usable_nodes(host_.nodes(), record_);
   if (usable.empty()) return finish(no_member());  // this node has left meanwhile
-  assign_processes(&record_, job_.processes.size(), usable, host_.process_counts(job_.id));
+  const ProcessCounts running = host_.process_counts(job_.id);
+  assign_processes(&record_, job_.processes.size(), usable, running, nodes_for_sources(job_, usable, running));
   committing_ = host_.commit_and_watch(claim_.start(record_), [this](const StatusOr<io::Revision>& at) {
     if (absl::IsUnavailable(at.status()))  // A client that took this for a refusal would remove the job's inputs.
       return finish(make_error(ErrorId::kTimedOut,

@@ -54,6 +54,14 @@ std::vector<ProcessReport> TaskLinks::step() {
   return reports;
 }
 
+int64_t TaskLinks::repeat_requests() {
+  int64_t next_ns = kNever;
+  for (auto& [id, job] : jobs_)
+    for (auto& [connection, line] : job.lines)
+      if (line.stores) next_ns = std::min(next_ns, line.stores->step());
+  return next_ns;
+}
+
 size_t TaskLinks::connected() const {
   size_t lines = 0;
   for (const auto& [id, job] : jobs_) lines += job.lines.size();

@@ -36,7 +36,8 @@ class TaskLinks {
   void tell(const std::string& job, const Peers& peers);
   void stop(const std::string& job, Incarnation incarnation);
   std::vector<ProcessReport> step();  // what the processes say of themselves
-  size_t connected() const;           // processes of all jobs
+  int64_t repeat_requests();  // Returns when it is due again, at the latest after the next step of the file system.
+  size_t connected() const;   // processes of all jobs
 
  private:
   struct Line {

@@ -8,8 +8,6 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "connectors/registry.h"
-#include "plan/bind/table_watch.h"
 
 namespace rs {
 namespace {
@@ -18,37 +16,14 @@ constexpr unsigned kDropBits = 24;                   // so often may an incarnat
 
 StoreFailed failed(TaskId task, const Status& why) { return {task, why.code(), report_of(why).message}; }
 
-// A task process runs beside the programs of users. It may use only the streams and files whose ids it was given, and
-// learn only of those below the names that its sources or lookups follow. It may create only the files of a partitioned
-// output.
-bool may_ask(const SubmittedJob& job, const storage::Request& request) {
-  const auto* watch = std::get_if<storage::WatchFiles>(&request);
-  const auto* list = std::get_if<storage::ListFiles>(&request);
-  for (size_t input = 0; input < job.graph.inputs(); ++input) {
-    if (job.graph.source_of(input).connector == kRangeSource.scheme) continue;  // Its name is a number.
-    const std::vector<std::string>& names = job.graph.source_of(input).names;
-    if ((watch && watch->names == names) || (list && std::ranges::count(names, list->name) > 0)) return true;
-  }
-  if (list != nullptr && watches_stored_table(job.graph, list->name)) return true;
-  if (const auto* create = std::get_if<storage::Create>(&request)) {
-    return create->target.kind == storage::Target::Kind::kFile &&
-           std::ranges::any_of(job.graph.tasks, [create](const TaskSpec& task) {
-             return task.sink && !task.sink->partitioning.empty() &&
-                    create->target.name.starts_with(task.sink->path + "/");
-           });
-  }
-  const bool reads_or_appends =
-      std::holds_alternative<storage::Read>(request) || std::holds_alternative<storage::WatchStream>(request) ||
-      std::holds_alternative<storage::OpenWriter>(request) || std::holds_alternative<storage::Append>(request) ||
-      std::holds_alternative<storage::ReadIndex>(request) || std::holds_alternative<storage::ReportShipper>(request);
-  return reads_or_appends && storage::target_of(request)->id != Uuid();
-}
-
 // LAYOUT.TASK
 std::string place_of(const SubmittedJob& job, uint32_t layout, TaskId task) {
   const auto tasks = static_cast<uint32_t>(job.graph.tasks.size());
-  if (is_former(job, task)) return absl::StrCat(layout - 1, ".", task.value - tasks);
-  return absl::StrCat(job.graph.tasks[task.value].kind == TaskKind::kSource ? 1 : layout, ".", task.value);
+  const bool former = is_former(job, task);
+  const uint32_t number = task.value - (former ? tasks : 0);
+  if (number >= (former ? job.former.at(0) : job.graph.sources.size()))
+    return absl::StrCat(layout - (former ? 1 : 0), ".", number);
+  return absl::StrCat(number < job.source_layouts.size() ? job.source_layouts[number] : 1, ".", number);
 }
 }  // namespace
 
@@ -190,7 +165,7 @@ class TaskStores::TaskSink {
 };
 
 TaskStores::TaskStores(const files::Deps& deps, const Options& options, std::function<void(NodeMessage)> say)
-    : deps_(deps), options_(options), say_(std::move(say)) {
+    : deps_(deps), options_(options), say_(std::move(say)), requests_(deps, options.job, options.storage, say_) {
   RS_CHECK(options_.incarnation.value > 0 && say_, "it writes as an incarnation, which fences the older ones");
   RS_CHECK(options_.job.inputs.size() == options_.job.graph.files.size(), "a file is read by its name and its id");
 }
@@ -224,8 +199,12 @@ bool TaskStores::handle(NodeMessage message) {
     sink->second->drop();
     return true;
   }
+  if (const auto* cancel = std::get_if<CancelRequest>(&message)) {
+    requests_.cancel(cancel->call);
+    return true;
+  }
   auto* request = std::get_if<StorageRequest>(&message);
-  return request != nullptr && forward(std::move(*request));
+  return request != nullptr && requests_.start(std::move(*request));
 }
 
 void TaskStores::decongested() {
@@ -243,20 +222,6 @@ bool TaskStores::open_log(TaskId task) {
 bool TaskStores::open_sink(TaskId task) {
   if (output_of(options_.job, task) == nullptr || sinks_.contains(task)) return false;
   sinks_.emplace(task, std::make_unique<TaskSink>(*this, task));
-  return true;
-}
-
-bool TaskStores::forward(StorageRequest message) {
-  const uint64_t call = message.call;
-  StatusOr<storage::Request> request = request_of(std::move(message));
-  if (!request.ok() || options_.storage == nullptr || !may_ask(options_.job, *request)) return false;
-  calls_[call] = options_.storage->call(*std::move(request), [this, call](StatusOr<storage::Reply> reply) {
-    StorageReply answer = storage_reply(call, std::move(reply));
-    if (answer.reply.size() > storage::kMaxListingBytes)
-      answer = storage_reply(call, make_error(ErrorId::kInputKind, "the job follows too many files"));
-    say_(std::move(answer));
-    calls_.erase(call);
-  });
   return true;
 }
 }  // namespace rs

@@ -10,6 +10,7 @@
 #include "control/submitted_job.h"
 #include "hydfs/writer.h"
 #include "node/files/log_chain.h"
+#include "node/jobs/task_requests.h"
 #include "storage/service.h"
 #include "worker/node_message.h"
 
@@ -40,9 +41,10 @@ class TaskStores {
   TaskStores(const files::Deps& deps, const Options& options, std::function<void(NodeMessage)> say);
   ~TaskStores();
 
-  // One of OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, DropSink, StorageRequest. False: it breaks the protocol,
-  // as a task that is not there does, or a record before the log was opened.
+  // One of OpenLog, AppendLog, TrimLog, OpenSink, AppendSink, DropSink, StorageRequest, CancelRequest. False: it breaks
+  // the protocol, as a task that is not there does, or a record before the log was opened.
   bool handle(NodeMessage message);
+  int64_t step() { return requests_.step(); }
   void decongested();  // No message to the process waits any more.
 
  private:
@@ -50,13 +52,12 @@ class TaskStores {
   class TaskSink;
   bool open_log(TaskId task);
   bool open_sink(TaskId task);
-  bool forward(StorageRequest message);
 
   const files::Deps& deps_;
   const Options options_;
   const std::function<void(NodeMessage)> say_;
   std::map<TaskId, std::unique_ptr<TaskLog>> logs_;
   std::map<TaskId, std::unique_ptr<TaskSink>> sinks_;
-  std::map<uint64_t, std::unique_ptr<storage::Call>> calls_;  // The storage requests in flight, by their numbers.
+  TaskRequests requests_;
 };
 }  // namespace rs

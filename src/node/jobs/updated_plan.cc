@@ -13,6 +13,7 @@
 #include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
+#include "plan/bind/stream_key.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
@@ -78,6 +79,7 @@ class UpdatePlanner {
     RS_RETURN_IF_ERROR(check_options());
     RS_RETURN_IF_ERROR(parse());
     RS_ASSIGN_OR_RETURN(draft, plan_graph(parsed_));
+    RS_RETURN_IF_ERROR(check_same_stream_keys(old_.graph, parsed_));
     RS_ASSIGN_OR_RETURN(matched, compare_jobs({old_identity_, old_.graph}, {identity_, draft.graph}));
     if (!same_header_) return update_refused("the columns of the output cannot change, because it has only one header");
     RS_ASSIGN_OR_RETURN(planned, plan_graph(with_kept_sizes(matched, draft.stages)));
@@ -199,6 +201,7 @@ class UpdatePlanner {
     StatusOr<ClusterPlan> plan = plan_cluster_job(job, old.files, options);
     if (!plan.ok()) return plan;
     plan->graph.job_id = old.job_id;
+    plan->graph.latency_ms = or_else(request_.latency_ms, old.latency_ms);
     plan->graph.source = old.source;
     plan->graph.source.skip_missing |= request_.skip_missing;
     plan->graph.joined = old.joined;

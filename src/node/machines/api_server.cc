@@ -41,7 +41,8 @@ bool includes_address(const io::Endpoint& wide, const io::Endpoint& at) {
 
 StatusOr<std::unique_ptr<ApiServer>> ApiServer::open(const NodeConfig& config, const std::string& token, Deps deps) {
   auto server = std::make_unique<ApiServer>();
-  io::HttpServerOptions options{.body_bound = Api::body_bound,
+  io::HttpServerOptions options{.limits = {.connections = kMostApiConnections},
+                                .body_bound = Api::body_bound,
                                 .wake = deps.wake,
                                 .tls_keys = deps.keys.of_api.source(),
                                 .certificate = server->in_use_.source()};

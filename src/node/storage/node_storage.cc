@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "storage/partitions.h"
 #include "storage/start.h"
 #include "streams/client.h"
 
@@ -43,9 +44,14 @@ std::unique_ptr<storage::Call> NodeStorage::call(storage::Request request, Done 
     if (Status fault = check_file_request(request); !fault.ok()) return refuse(std::move(fault), std::move(report));
     return files_.call(std::move(request), std::move(report));
   }
-  if (Status name = storage::check_stream_name(storage::target_of(request)->name); !name.ok())
-    return refuse(std::move(name), std::move(report));
-  return streams::call_stream(&deps_.fs, &deps_.random, std::move(request), std::move(report));
+  const auto* const create = std::get_if<storage::Create>(&request);
+  const bool needs_whole = create != nullptr || std::holds_alternative<storage::Remove>(request) ||
+                           std::holds_alternative<storage::SetRetention>(request);
+  const std::string& name = storage::target_of(request)->name;
+  Status allowed = needs_whole ? storage::check_stream_name(name) : storage::check_stream_or_partition_name(name);
+  if (create != nullptr && create->partitions > 1 && may_partition_) allowed.Update(may_partition_());
+  if (!allowed.ok()) return refuse(std::move(allowed), std::move(report));
+  return router_.call(std::move(request), std::move(report));
 }
 
 std::unique_ptr<storage::Call> NodeStorage::refuse(Status why, Done done) {

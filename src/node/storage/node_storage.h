@@ -11,6 +11,7 @@
 #include "node/storage/file_watches.h"
 #include "storage/service.h"
 #include "streams/owner.h"
+#include "streams/router.h"
 
 namespace rs {
 class NodeStorage final : public storage::Service {
@@ -21,6 +22,8 @@ class NodeStorage final : public storage::Service {
   NodeStorage& operator=(const NodeStorage&) = delete;
 
   std::unique_ptr<storage::Call> call(storage::Request request, Done done) override;
+  // A stream with several partitions is created only if this function agrees.
+  void check_partitions_with(std::function<Status()> check) { may_partition_ = std::move(check); }
   int64_t step();  // Returns when to call it next. It is also due after each step of the file system.
 
  private:
@@ -30,6 +33,8 @@ class NodeStorage final : public storage::Service {
 
   const files::Deps& deps_;
   streams::Owner streams_;
+  streams::Router router_{&deps_.fs, &deps_.random};
+  std::function<Status()> may_partition_;
   FileRequests files_{deps_};
   FileWatches watches_{deps_};
   std::vector<std::weak_ptr<std::function<void()>>> refusals_;  // Weak, because their calls may be cancelled.

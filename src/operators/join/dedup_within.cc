@@ -76,6 +76,12 @@ class DedupState final : public AggregateState {
     RS_CHECK(done.ok(), "only a state in memory is visited in one step");
   }
   StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
+  bool share_with(AggregateState* empty) override {
+    auto& copy = dynamic_cast<DedupState&>(*empty);
+    waiting_.share_with(&copy.waiting_);
+    kept_.share_with(&copy.kept_);
+    return true;
+  }
   size_t keys() const override { return kept_.keys(); }
   size_t bytes() const override { return waiting_.bytes() + kept_.bytes(); }
   size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
@@ -83,6 +89,7 @@ class DedupState final : public AggregateState {
   int64_t watermark_of(const TimeProgress& progress) const {
     return spec_.place || progress.lowest() == kEndOfTime ? progress.lowest() : progress.epoch_micros;
   }
+  int64_t next_expiry() const { return kept_.next_due(); }
   RowQueue& waiting() { return waiting_; }
 
   // Emits the row unless it repeats one. Rows must come in the order of time.
@@ -174,6 +181,7 @@ class DedupOperator final : public StatefulOperator {
   }
   const std::vector<Chunk>& changes() const override { return out_.changes(); }
   AggregateState* state() override { return &state_; }
+  Deadline deadline(const TimeProgress&) override { return {spec_.place ? kEndOfTime : state_.next_expiry()}; }
   bool finals_follow_from_state() const override { return false; }
 
  private:

@@ -54,6 +54,9 @@ class JoinOperator final : public StatefulOperator {
   }
   const std::vector<Chunk>& changes() const override { return out_.changes(); }
   AggregateState* state() override { return &state_; }
+  Deadline deadline(const TimeProgress&) override {
+    return {spec_.follows_epoch_time ? state_.next_due() : kEndOfTime};
+  }
   bool finals_follow_from_state() const override { return false; }
 
  private:

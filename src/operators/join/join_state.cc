@@ -52,6 +52,10 @@ size_t JoinState::bytes() const {
   return stores_[kLeftSide].bytes() + stores_[kRightSide].bytes() + stores_[kMarks].bytes();
 }
 
+int64_t JoinState::next_due() const {
+  return std::min({stores_[kLeftSide].next_due(), stores_[kRightSide].next_due(), stores_[kMarks].next_due()});
+}
+
 JoinState::Watermarks JoinState::watermarks_of(const TimeProgress& progress) const {
   Watermarks watermarks = {progress.left, progress.right};
   for (int64_t& watermark : watermarks)
@@ -131,6 +135,12 @@ StatusOr<bool> JoinState::visit_step(const Groups& sink) const {
   RS_ASSIGN_OR_RETURN(done, stores_[snapshot_part_].scan_step(put_bucket));
   if (done) snapshot_part_ = (snapshot_part_ + 1) % stores_.size();
   return done && snapshot_part_ == 0;
+}
+
+bool JoinState::share_with(AggregateState* empty) {
+  auto& copy = dynamic_cast<JoinState&>(*empty);
+  for (size_t part = 0; part < stores_.size(); ++part) stores_[part].share_with(&copy.stores_[part]);
+  return true;
 }
 
 void JoinState::snapshot(const Groups& sink) const {

@@ -58,8 +58,10 @@ class JoinState final : public AggregateState {
   void take_changed(const Lines&) override {}
   void snapshot(const Groups& sink) const override;
   StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
+  bool share_with(AggregateState* empty) override;
   size_t keys() const override { return stores_[kLeftSide].keys() + stores_[kRightSide].keys(); }
   size_t bytes() const override;
+  int64_t next_due() const;  // No bucket expires before this watermark.
   size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
   Watermarks watermarks_of(const TimeProgress& progress) const;

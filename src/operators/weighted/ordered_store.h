@@ -31,6 +31,10 @@ class OrderedStore {
   // Visits the next few MiB of rows, in no order. See StateStore::scan_step().
   StatusOr<bool> scan_step(const Visit& visit);
 
+  void share_with(OrderedStore* empty) {  // See AggregateState.
+    roots_.share_with(&empty->roots_);
+    pages_.share_with(&empty->pages_);
+  }
   void prefetch(std::span<const Group> groups) const { roots_.prefetch(groups); }
   Status make_room();
   size_t groups() const { return roots_.keys(); }

@@ -87,5 +87,12 @@ StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {
   return is_done && is_last;
 }
 
+bool WeightedState::share_with(AggregateState* empty) {
+  auto& copy = dynamic_cast<WeightedState&>(*empty);
+  rows_.share_with(&copy.rows_);
+  for (size_t part = 0; part < values_.size(); ++part) values_[part].share_with(&copy.values_[part]);
+  return true;
+}
+
 size_t WeightedState::keys() const { return std::max(rows_.groups(), values_[0].keys()) + values_[1].keys(); }
 }  // namespace rs::weighted

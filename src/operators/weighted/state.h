@@ -32,6 +32,7 @@ class WeightedState final : public AggregateState {
   void take_changed(const Lines&) override {}
   void snapshot(const Groups& sink) const override;
   StatusOr<bool> snapshot_step(const Groups& sink) override { return visit_step(sink); }
+  bool share_with(AggregateState* empty) override;
   size_t keys() const override;
   size_t bytes() const override { return rows_.bytes() + values_[0].bytes() + values_[1].bytes(); }
   size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }

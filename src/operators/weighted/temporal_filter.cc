@@ -48,6 +48,8 @@ class TemporalOperator final : public WeightedOperator {
   explicit TemporalOperator(const StatefulContext& context)
       : WeightedOperator(EpochInput::Order::kAny, context), kept_(state_.values(Values::kCurrent)) {}
 
+  Deadline deadline(const TimeProgress&) override { return {kept_.next_due()}; }
+
  private:
   struct Row {
     explicit Row(std::string_view key)

@@ -68,10 +68,15 @@ class ExpiringState final : public TimedState {
     return done;
   }
 
+  int64_t next_expiry() const { return store_->next_due(); }
   size_t keys() const override { return store_->keys(); }
   size_t bytes() const override { return store_->bytes(); }
 
  private:
+  void share_entries(TimedState* empty) override {
+    store_->share_with(dynamic_cast<ExpiringState&>(*empty).store_.get());
+  }
+
   StatusOr<bool> scan_step(const Visit& visit) const override {
     return store_->scan_step([&](const StateStore::Entry& key) {
       for (const TimedEntry& entry : entries_of(key)) visit(entry);
@@ -150,6 +155,7 @@ class ExpiringOperator final : public stats::EpochOperator {
 
   const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
+  Deadline deadline(const TimeProgress&) override { return {state_.next_expiry()}; }
   bool finals_follow_from_state() const override { return false; }
 
  private:

@@ -29,6 +29,7 @@ class FilledKeys {
   Status restore(const TimedEntry& marked);
   StatusOr<bool> scan_step(const std::function<void(const TimedEntry&)>& visit);
 
+  void share_with(FilledKeys* empty) { queue_.share_with(&empty->queue_); }  // See AggregateState.
   Status make_room() { return queue_.make_room(); }
   bool is_full() const { return queue_.is_full(); }
   size_t keys() const { return queue_.entries(); }

@@ -29,6 +29,12 @@ class OpenSessions {
   int64_t oldest_start() const;                   // No session that close_step() has left open starts before it.
 
   StatusOr<bool> scan_step(const std::function<void(const TimedEntry&)>& visit);
+  void share_with(OpenSessions* empty) {  // See AggregateState.
+    waiting_.share_with(&empty->waiting_);
+    store_.share_with(&empty->store_);
+  }
+  // Returns a watermark before which no session closes.
+  int64_t next_end() const { return waiting_.entries() > 0 ? kNoWatermark : store_.next_due(); }
   size_t keys() const { return waiting_.entries() + store_.keys(); }
   size_t bytes() const { return waiting_.bytes() + store_.bytes(); }
 

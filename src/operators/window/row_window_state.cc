@@ -195,6 +195,13 @@ class RowWindowState final : public TimedState {
     return open_.make_room();
   }
 
+  void share_entries(TimedState* empty) override {
+    auto& copy = dynamic_cast<RowWindowState&>(*empty);
+    waiting_.share_with(&copy.waiting_);
+    counts_.share_with(&copy.counts_);
+    open_.share_with(&copy.open_);
+  }
+
   StatusOr<bool> scan_step(const Visit& visit) const override {
     const auto visit_row = [&](const TimedEntry& row) { visit({key_of(row), row.interval, row.parts}); };
     const auto visit_count = [&](const StateStore::Entry& key) {

@@ -11,6 +11,9 @@
 namespace rs::window {
 namespace {
 constexpr size_t kMergedRuns = 8;
+// A merge stops its task, so runs that have more bytes on disk than this are left alone until they are numerous.
+constexpr uint64_t kQuickMergeBytes = 32u << 20;
+constexpr size_t kMergedLargeRuns = 128;
 constexpr uint64_t kLargestBuffer = uint64_t{2} << 20, kSmallestBuffer = 256;
 constexpr size_t kScanStepBytes = size_t{2} << 20;
 constexpr uint64_t kRankOfZero = uint64_t{1} << 63;
@@ -193,14 +196,15 @@ void TimeQueue::add_run(std::unique_ptr<Run> run) {
   runs_.push_back(std::move(run));
   std::push_heap(runs_.begin(), runs_.end(), comes_later);
   size_t peers = 0, peer_bytes = 0;
-  bool on_disk = false;
+  uint64_t disk_bytes = 0;
   for (const std::unique_ptr<Run>& other : runs_) {
     if (!is_peer(*other)) continue;
     ++peers;
     peer_bytes += other->cursor.rest.size();
-    on_disk |= other->disk != nullptr;
+    disk_bytes += other->disk ? other->disk->disk_bytes() : 0;
   }
-  if (peers >= kMergedRuns) merge_if(is_peer, on_disk || (scratch() != nullptr && !scratch()->has_room(peer_bytes)));
+  if (peers >= (disk_bytes > kQuickMergeBytes ? kMergedLargeRuns : kMergedRuns))
+    merge_if(is_peer, disk_bytes > 0 || (scratch() != nullptr && !scratch()->has_room(peer_bytes)));
 }
 
 void TimeQueue::merge_if(const std::function<bool(const Run&)>& is_merged, bool to_disk) {
@@ -218,7 +222,7 @@ void TimeQueue::merge_if(const std::function<bool(const Run&)>& is_merged, bool 
     input_bytes += stored_bytes(input->cursor.entry) + input->cursor.rest.size();
   }
   if (to_disk)
-    merged->disk = std::make_unique<spill::SortedRun>(scratch(), 0);
+    merged->disk = std::make_shared<spill::SortedRun>(scratch(), 0);
   else
     merged->memory.reserve(input_bytes);
   Writer writer(&merger_, merged.get());
@@ -265,6 +269,22 @@ StatusOr<bool> TimeQueue::scan_step(Scan* scan, const std::function<void(const T
     scan->cursor = run.cursor;
   }
   return false;
+}
+
+// The entry at a cursor refers to the buffer of its reader, so the copy keeps that entry separately.
+void TimeQueue::share_with(TimeQueue* empty) {
+  empty->status_ = spill();
+  for (const std::unique_ptr<Run>& run : runs_) {
+    if (!empty->status_.ok()) return;
+    RS_CHECK(run->disk != nullptr, "all entries have been moved to disk");
+    empty->push(run->cursor.entry);
+    auto copy = std::make_unique<Run>(*run);
+    if (copy->cursor.advance())
+      empty->runs_.push_back(std::move(copy));
+    else
+      empty->status_ = copy->cursor.reader->status();
+  }
+  empty->is_scanned_ = true;  // This keeps it from being asked to spill.
 }
 
 size_t TimeQueue::entries() const {

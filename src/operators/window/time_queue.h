@@ -46,13 +46,14 @@ class TimeQueue final : private Scratch::Holder {
   // Visits the next few MiB of entries, in no particular order. Returns true after the last one. Until then the queue
   // must not change.
   StatusOr<bool> scan_step(Scan* scan, const std::function<void(const TimedEntry&)>& visit) const;
+  void share_with(TimeQueue* empty);  // See AggregateState. The other queue may only be scanned.
   size_t entries() const;
   size_t bytes() const;
 
  private:
   struct Run {
     std::string memory;
-    std::unique_ptr<spill::SortedRun> disk;
+    std::shared_ptr<spill::SortedRun> disk;
     Cursor cursor;
     size_t entries = 0;  // That are left.
     uint32_t level = 0;  // How often its entries have been merged.

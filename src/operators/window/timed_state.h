@@ -23,6 +23,12 @@ class TimedState : public AggregateState {
 
   void snapshot(const Groups& sink) const final;  // It aborts if the disk fails, so only tests use it.
   StatusOr<bool> snapshot_step(const Groups& sink) final { return write_step(sink); }
+  bool share_with(AggregateState* empty) final {
+    auto& copy = dynamic_cast<TimedState&>(*empty);
+    copy.missing_ = missing_;
+    share_entries(&copy);
+    return true;
+  }
   uint64_t missing_numbers() const final { return missing_; }
   size_t entry_bytes(std::string_view payload) const final;
 
@@ -32,6 +38,7 @@ class TimedState : public AggregateState {
   Status read_payload(std::string_view payload, std::vector<TimedEntry>* entries);
   // Visits the next few MiB of entries. Returns true after the last one; the call after that starts again.
   virtual StatusOr<bool> scan_step(const Visit& visit) const = 0;
+  virtual void share_entries(TimedState* empty) = 0;  // Of the same class. See share_with().
 
  private:
   StatusOr<bool> write_step(const Groups& sink) const;

@@ -75,6 +75,7 @@ class TimedVerb final : public VerbOf<TimedSpec> {
     ResultTiming fixed = window_timing(own.windows);
     if (own.fill.is_on()) fixed.completed_at = [](int64_t) { return kEndOfTime; };
     fixed.keeps_old_times = own.fill.kind == WindowFill::Kind::kPrevious;
+    fixed.waits_for_window_end = !options().emits_early;
     return fixed;
   }
 

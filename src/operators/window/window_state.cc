@@ -100,6 +100,13 @@ class WindowState final : public TimedState {
     return done && early_ ? emit_early_step(limit, sink) : done;
   }
 
+  // For windows in the time of epochs: returns a time before which none closes.
+  int64_t next_end(const TimeProgress& progress) const {
+    if (keys() == 0) return kEndOfTime;
+    if (sessions_) return sessions_->next_end();
+    return kind_ == Timing::Kind::kFixed ? assigner_.window_end(limit_of(progress)) : kNoWatermark;
+  }
+
   OpenSessions* sessions() const { return sessions_.get(); }  // Null for other windows.
 
   Interval interval_at(int64_t time) {
@@ -117,6 +124,13 @@ class WindowState final : public TimedState {
   }
 
  private:
+  void share_entries(TimedState* empty) override {
+    auto& copy = dynamic_cast<WindowState&>(*empty);
+    queue_.share_with(&copy.queue_);
+    if (sessions_) sessions_->share_with(copy.sessions_.get());
+    if (filled_) filled_->share_with(copy.filled_.get());
+  }
+
   StatusOr<bool> scan_step(const Visit& visit) const override {
     RS_CHECK(kind_ == Timing::Kind::kFixed || queue_.entries() == 0, "what was queued has left with its epoch");
     if (filled_ && !has_scanned_filled_) {
@@ -271,6 +285,9 @@ class WindowOperator final : public stats::EpochOperator {
   const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
   bool finals_follow_from_state() const override { return false; }
+  Deadline deadline(const TimeProgress& progress) override {
+    return {spec_.time || progress.lowest() == kEndOfTime ? kEndOfTime : state_.next_end(progress)};
+  }
   int64_t oldest_open_time() const override {
     return state_.sessions() == nullptr || broken(Variant::kOpenSessionsIgnored) ? kEndOfTime
                                                                                  : state_.sessions()->oldest_start();

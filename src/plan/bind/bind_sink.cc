@@ -13,6 +13,7 @@
 #include "plan/bind/flat_records.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/bind/sink_table.h"
+#include "plan/bind/stream_key.h"
 #include "plan/table/columns.h"
 #include "plan/table/ends.h"
 #include "plan/table/parquet_ends.h"
@@ -36,6 +37,15 @@ class SinkBinder {
       partition_ = std::move(partition);
       layout_.partitioning = partitioning_of(job_, "");
     }
+    if (job_.sink.scheme == "stream" && !job_.sink.csv && !rows_.unknown) {
+      SinkSpec sink = job_.sink;
+      // The totals of plain lines have no columns, but begin with their key.
+      if (last_.stage.type() == VerbType::kAggregate && builder().is_plain() && !sink.json &&
+          last_.output.event_times.empty())
+        sink.settings.try_emplace("key", "1");
+      RS_ASSIGN_OR_RETURN(key, plan_stream_key(last_.output, sink, builder()));
+      layout_.stream_key = std::move(key);
+    }
     if (job_.sink.json) return finish_json();
     if (job_.sink.csv && !rows_.unknown) return finish_csv();
     if (const auto options = parse_table_options(job_.sink.options, true); job_.sink.csv && options.ok())
@@ -56,9 +66,10 @@ class SinkBinder {
   RowBuilder& builder() { return *rows_.builder; }
   bool has_weight_column() const { return change_format_of(job_.sink.settings) == ChangeFormat::kWeights; }
   bool sink_takes_rows() const { return job_.sink.connector().takes_rows; }
-  // A sink with the setting key= is told the key of its JSON rows, as the default.
+  // An external sink with the setting key= is told the key of its JSON rows, as the default.
   bool sink_has_key() const {
-    return job_.sink.json && std::ranges::count(job_.sink.connector().settings, "key", &Setting::name) > 0;
+    return job_.sink.json && job_.sink.is_external() &&
+           std::ranges::count(job_.sink.connector().settings, "key", &Setting::name) > 0;
   }
 
   // Ends the last program. The line of a partitioned sink begins with its partition.

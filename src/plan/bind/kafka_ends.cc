@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "connectors/kafka/stored.h"
+#include "connectors/stream/keyed_sink.h"
 #include "operators/program_traits.h"
 #include "plan/bind/bind.h"
 
@@ -50,6 +51,9 @@ SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
 
 SinkAddress sink_to_resolve(const JobSpec& job, uint32_t branch) {
   SinkAddress sink = job.sink_of(branch);
+  if (sink.scheme == "stream")
+    if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok() && !layout->stream_key.empty())
+      sink.settings[kStreamKeySetting] = layout->stream_key;
   if (job.former_ends || sink.scheme != "kafka" || !job.sink_of(branch).csv) return sink;
   if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok())
     sink.settings[kKafkaSeparator] = std::string(1, layout->separator);

@@ -7,7 +7,8 @@
 #include "plan/job.h"
 
 namespace rs {
-// These return an end as it is resolved when the job first starts. Ends outside Kafka are returned unchanged.
+// These return an end as it is resolved when the job first starts. Apart from the key of a stream, ends outside Kafka
+// are returned unchanged.
 SourceSpec source_to_resolve(const JobSpec& job, size_t input);
 SinkAddress sink_to_resolve(const JobSpec& job,
                             uint32_t branch = 0);  // REQUIRES: the job's tables have been recognized.

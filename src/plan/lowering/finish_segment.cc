@@ -28,13 +28,16 @@ constexpr uint64_t kTimedJoinSplitBytes = 256u << 10;
 constexpr uint64_t kClusterCreditBytes = 4u << 20;
 constexpr uint64_t kClusterEpochBytes = 8u << 20;          // of each source, while the job is behind
 constexpr uint64_t kClusterCountedEpochBytes = 32u << 20;  // the same where keys are counted: fewer state changes
+// Nobody waits for an epoch of a finite count, and a longer one combines more rows before they are sent and logged.
+constexpr uint64_t kClusterBatchEpochBytes = 128u << 20;
+constexpr int64_t kClusterBatchEpochNs = 2'000'000'000;
 // For each split a replica also reads the entries of the file around it, so long splits cost less; but it takes several
 // for each source to share the work out evenly.
 constexpr uint64_t kClusterSplitBytes = 4u << 20;  // at most
 constexpr uint64_t kClusterSplits = 8;             // for each source, if they are no shorter than kSplitBytes then
 constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
-// Every task of an operator commits every epoch. With an epoch for each 10 ms watch, those commits queue up and add
-// more latency than this minimum age, which puts two watches into one epoch.
+// Every task of an operator commits every epoch. With an epoch for each watch, those commits queue up and add more
+// latency than this minimum age, which puts several watches into one epoch.
 constexpr int64_t kClusterOperatorLiveNs = 15'000'000;
 // Messages arrive one by one. With shorter epochs, the window (E7) would be used up during one commit of a sink.
 constexpr int64_t kPartitionedLiveNs = 8'000'000;
@@ -187,7 +190,12 @@ class SegmentFinisher {
     const bool counted = traits_.aggregates ? !emits_changes() : graph_.has_watermarks && !job_.unbounded();
     const uint64_t bytes = counted ? kClusterCountedEpochBytes : kClusterEpochBytes;
     if (graph_.has_watermarks) policy.epoch_made_bytes = kClusterEpochBytes;
-    policy.epoch_bytes = std::min(policy.epoch_bytes, bytes);
+    const bool is_batch = job_.revision >= kChangesRevision && !job_.unbounded() && !graph_.has_watermarks &&
+                          policy.rate == 0 && !traits_.batch_programs && !traits_.operators &&
+                          policy.epoch_bytes == SourcePolicy().epoch_bytes;
+    if (is_batch) policy.epoch_made_bytes = std::min(policy.epoch_made_bytes, bytes);  // Input that is dropped is free.
+    policy.epoch_bytes = is_batch ? kClusterBatchEpochBytes : std::min(policy.epoch_bytes, bytes);
+    if (is_batch && counted) policy.epoch_ns = kClusterBatchEpochNs;
     uint64_t input = 0;
     for (size_t i = 0; i < graph_.inputs(); ++i)
       for (const InputFile& file : graph_.files_of(i)) input += file.at_start.size;

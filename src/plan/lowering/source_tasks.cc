@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "connectors/external/external.h"
+#include "connectors/stream/stream_source.h"
 #include "plan/bind/table_records.h"
 #include "plan/lowering/carried_partitions.h"
 #include "plan/lowering/time_flow.h"
@@ -22,13 +23,16 @@ bool keeps_clock(const LogicalPlan& plan, const LogicalNode& node) {
 uint32_t count_source_tasks(const JobSpec& job, const LogicalPlan& plan, const std::vector<ResolvedInput>& inputs,
                             const PlanOptions& options, const ClusterOptions* cluster) {
   if (options.sources > 0) return options.sources;
-  size_t most = 1, partitioned = 0;
+  size_t most = 1, partitioned = 0, partitioned_streams = 0;
   for (size_t input = 0; input < job.inputs(); ++input) {
     const SourceSpec& source = job.source_of(input);
     const ResolvedInput& found = inputs.at(input);
+    const size_t stream_partitions = keeps_clock(plan, plan.nodes[input]) ? decode_extents(found.config).size() : 0;
     partitioned += source.connector().partitioned ? 1 : 0;
+    partitioned_streams += stream_partitions > 0 ? 1 : 0;
     const bool file_on_stdin = source.is_stdin() && !found.files.empty();
-    const bool pinned = keeps_clock(plan, plan.nodes[input]) && !source.connector().partitioned;
+    const bool pinned =
+        keeps_clock(plan, plan.nodes[input]) && !source.connector().partitioned && stream_partitions == 0;
     const TableAccess access = table_access(job, input, found.files);
     if (access == TableAccess::kColumnar ? pinned : found.packed || access == TableAccess::kInOrder) return 1;
     if (!(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
@@ -36,15 +40,18 @@ uint32_t count_source_tasks(const JobSpec& job, const LogicalPlan& plan, const s
     if (job.revision >= kTimeRevision && options.plans_partitions &&
         lists_partitions({.connector = source.scheme, .endless = source.unbounded()}) &&
         (partitions_reach_stream(plan, plan.nodes[input]) ||
-         (!source.connector().partitioned && partitions_reach_clock(plan, plan.nodes[input]))))
+         (!source.connector().partitioned && stream_partitions == 0 &&
+          partitions_reach_clock(plan, plan.nodes[input]))))
       return 1;
-    const uint32_t partitions = source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : 0;
+    const size_t partitions =
+        source.is_external() ? decode_end(found.config).value_or(ExternalEnd()).partitions : stream_partitions;
     most = std::max<size_t>(most, pinned ? found.files.size() : partitions > 0 ? partitions : kMaxParallel);
   }
-  if (partitioned > 0 && (partitioned < job.inputs() || (options.rate > 0 && !options.state))) return 1;
+  for (const size_t own : {partitioned, partitioned_streams})
+    if (own > 0 && (own < job.inputs() || (options.rate > 0 && !options.state))) return 1;
   if (cluster && (cluster->classic || cluster->rate > 0)) return 1;
   const bool written = !job.stages.empty() && job.stages[0].parallel != 0 && !job.stages[0].by_default &&
-                       job.stages[0].parallel_most == 0;  // Source tasks are never rescaled.
+                       job.stages[0].parallel_most == 0;  // A stage with a range gets its own tasks.
   const uint32_t wanted = written && plan.stage(0).is_stateless() ? job.stages[0].parallel : options.cores;
   return static_cast<uint32_t>(std::min<size_t>(wanted, most));
 }

@@ -196,6 +196,7 @@ void copy_fields(Copier& copier, StoredPlan& plan, stored::Plan& message) {
   RS_COPY_VALUE(graph.has_watermarks, has_watermarks);
   RS_COPY_VALUE(graph.quarantines_only_late_rows, quarantines_only_late_rows);
   RS_COPY_VALUE(graph.memory_bytes, memory_bytes);
+  RS_COPY_VALUE(graph.latency_ms, latency_ms);
   RS_COPY_VALUES(graph.source_stages, source_stages);
   RS_COPY_VALUES(graph.stage_groups, stage_groups);
   RS_COPY_MESSAGES(plan.stages, stages);

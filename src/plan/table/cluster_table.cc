@@ -11,6 +11,7 @@
 #include "format/text/field.h"
 #include "format/text/scan.h"
 #include "plan/table/ends.h"
+#include "storage/partitions.h"
 
 namespace rs {
 namespace {
@@ -47,11 +48,19 @@ StatusOr<TableSample> sample_stream(const JobSpec& job, const StorageCall& call)
   RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(call(storage::Stat{{.name = name}})));
   const TableWords& options = job.source.options;
   const bool needs_header = options.contains("header") ? options.at("header") != "none" : !options.contains("columns");
+  if (!info.partitions.empty() && job.source.format == TableFormat::kCsv && needs_header)
+    return storage::needs_one_partition(name, "header", "name its columns: csv:stream:" + name + " columns=a,b,c");
   if (info.range.first > 0 && job.source.format == TableFormat::kCsv && needs_header)
     return make_error(ErrorId::kTableUnclear, "retention has deleted the header of stream:" + name,
                       {{"next", "name its columns: csv:stream:" + name + " columns=a,b,c"}});
-  const uint64_t end = std::min(info.range.end, info.range.first + kSampleBytes);
-  RS_ASSIGN_OR_RETURN(text, read_stored({TargetKind::kStream, name, info.id}, info.range.first, end, call));
+  std::string text;
+  for (const auto& [target, part] : storage::partitions_of({.name = name}, info)) {
+    text.resize(text.rfind('\n') + 1);
+    const uint64_t end = std::min(part.range.end, part.range.first + kSampleBytes - text.size());
+    RS_ASSIGN_OR_RETURN(more, read_stored(target, part.range.first, end, call));
+    text += more;
+    if (end < part.range.end) break;
+  }
   return live_sample({"stream:" + name, std::move(text)});
 }
 
@@ -192,6 +201,8 @@ Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uui
   storage::Target target{is_stream ? TargetKind::kStream : TargetKind::kFile, sink.path, fresh_id};
   RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(call(storage::Create{.target = target, .may_exist = true})));
   target.id = info.id;
+  if (!info.partitions.empty())
+    return storage::needs_one_partition(sink.path, "header", "write json:stream:" + sink.path);
   if (header.empty()) return info.range.end == 0 ? Ok() : table_exists(sink.path);
   if (info.range.end == 0) return append_once(target, header, fresh_id, call);
   if (info.range.first > 0) return Ok();  // Retention has deleted the header, so it cannot be compared.

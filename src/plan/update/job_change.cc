@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "connectors/stream/partitioned_source.h"
 #include "engine/added_quarantine.h"
 #include "engine/framed/operator_work.h"
 #include "operators/aggregate/aggregate.h"
@@ -485,6 +486,7 @@ void list_limits(const Graph& before, const Graph& after, std::vector<std::strin
   list("--rate", before.policy.rate, after.policy.rate, "/s", "unlimited");
   list("--max-line", before.max_line_bytes, after.max_line_bytes, " bytes", "the default");
   list("--memory", before.memory_bytes, after.memory_bytes, " bytes", "the default");
+  list("--latency", before.latency_ms, after.latency_ms, " ms", "the default");
   list("--batch-timeout", from.timeout_ms, to.timeout_ms, " ms", "the default");
   list("--program-memory", from.memory_bytes, to.memory_bytes, " bytes", "the default");
   list("--program-processes", from.processes, to.processes, "", "the default");
@@ -515,6 +517,8 @@ Status check_same_ends(const JobIdentity& before, const JobIdentity& after) {
 StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& after) {
   RS_RETURN_IF_ERROR(check_same_ends(before.identity, after.identity));
   RS_CHECK(before.graph.sources == after.graph.sources, "the source tasks keep their logs");
+  if (reads_own_stream_partitions(before.graph) != reads_own_stream_partitions(after.graph))
+    return update_refused("event time cannot be added or removed while several tasks read a partitioned stream");
   const Stages old_stages = stages_of(before), new_stages = stages_of(after);
   const auto reads_weights = [](const std::string& source) { return source.find(" changes=weights") != source.npos; };
   const bool has_weights = weighted::has_weighted_verb(before.graph) || weighted::has_weighted_verb(after.graph) ||

@@ -1,0 +1,77 @@
+#include "node/jobs/program_sweep.h"
+
+#include <algorithm>
+
+#include "absl/strings/numbers.h"
+#include "base/check.h"
+#include "base/time.h"
+#include "control/job_life.h"
+#include "hydfs/entry.h"
+#include "hydfs/placement.h"
+#include "node/jobs/job_host.h"
+
+namespace rs {
+namespace {
+constexpr int64_t kUnusedProgramNs = 3600 * kSecond;
+// A client of an earlier release may use such a file again at any time, which becomes unlikely after this time.
+constexpr int64_t kUnusedUndatedProgramNs = 7 * 24 * kUnusedProgramNs;
+
+std::optional<int64_t> day_of_program(const std::string& name) {
+  RS_CHECK(name.starts_with(kProgramFolder), "only uploaded programs are swept");
+  const size_t dot = name.find('.', kProgramFolder.size());
+  int64_t day = 0;
+  return dot != name.npos && absl::SimpleAtoi(name.substr(dot + 1), &day) ? std::optional(day) : std::nullopt;
+}
+}  // namespace
+
+ProgramSweep::ProgramSweep(JobHost* host) : host_(*host), calls_(host->deps().files, files::kJobPatienceMs) {}
+
+void ProgramSweep::consider(const std::map<Uuid, std::string>& files) {
+  const int64_t now_ns = host_.deps().clock.now_ns(), yesterday = upload_day(host_.deps().clock.wall_ns()) - 1;
+  const auto is_old = [yesterday](const auto& file) { return day_of_program(file.second).value_or(0) < yesterday; };
+  const std::optional<std::set<Uuid>> used = std::ranges::any_of(files, is_old) ? used_files() : std::nullopt;
+  if (!used) return;
+  std::erase_if(unused_since_ns_,
+                [&](const auto& file) { return !files.contains(file.first) || used->contains(file.first); });
+  for (const auto& file : files) {
+    const auto& [id, name] = file;
+    if (!is_old(file) || used->contains(id)) continue;
+    const int64_t unused_ns = now_ns - unused_since_ns_.try_emplace(id, now_ns).first->second;
+    if (unused_ns >= (day_of_program(name) ? kUnusedProgramNs : kUnusedUndatedProgramNs))
+      calls_.call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(id), nullptr}}, [](const auto&) {});
+  }
+}
+
+// Returns nothing while any plan is unknown.
+std::optional<std::set<Uuid>> ProgramSweep::used_files() {
+  std::map<Uuid, std::string> names;
+  for (const auto& [id, job] : host_.jobs().all()) {
+    const JobRecord& record = job.record;
+    if (has_ended(record.state) && !is_resumable(record)) continue;
+    names[record.spec] = spec_name(record);
+    if (record.next) names[record.next->spec] = spec_name(record.id, record.layout + 1, record.next->spec);
+  }
+  std::erase_if(plans_, [&names](const auto& plan) { return plan.second.has_failed || !names.contains(plan.first); });
+  std::set<Uuid> used;
+  bool knows_all = true;
+  for (const auto& [id, name] : names) {
+    if (!plans_.contains(id)) read_plan(name, id);
+    const std::optional<std::set<Uuid>>& files = plans_.at(id).files;
+    knows_all &= files.has_value();
+    if (files) used.insert(files->begin(), files->end());
+  }
+  return knows_all ? std::optional(std::move(used)) : std::nullopt;
+}
+
+void ProgramSweep::read_plan(const std::string& name, const Uuid& id) {
+  Plan& plan = plans_[id];
+  plan.reading = std::make_unique<WholeFile>(host_.deps().files, name, id, [&plan](const StatusOr<std::string>& bytes) {
+    const StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
+    plan.has_failed = !job.ok();
+    if (!job.ok()) return;
+    std::set<Uuid>& files = plan.files.emplace();
+    for (const ShippedProgram& program : job->programs) files.insert(program.id);
+    for (const ShippedFile& file : job->environment.files) files.insert(file.id);
+  });
+}
+}  // namespace rs
