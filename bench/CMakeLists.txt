@@ -69,6 +69,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_failures_short TIMEOUT 300 LABEL bench LONG CLUSTER
           COMMAND ${CMAKE_SOURCE_DIR}/bench/failures.py --short -k own_gaps --rows node --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
+  rs_test(bench_scale_short TIMEOUT 300 LABEL bench LONG ALONE
+          COMMAND ${CMAKE_SOURCE_DIR}/bench/scale.py --short --binary $<TARGET_FILE:rainstorm>
+          --simulator $<TARGET_FILE:rainstorm_sim> --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_jobs_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/jobs.py --short --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)

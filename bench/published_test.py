@@ -14,6 +14,7 @@ from nexmark import CONTEST_EVENTS, PLOT  # noqa: E402
 from nexmark_report import Ratio, mean_of, means, plot, ratios_of  # noqa: E402
 from parts import block_pattern  # noqa: E402
 from place import ROOT  # noqa: E402
+from scale_simulated import charts  # noqa: E402
 
 
 def read(name):
@@ -47,6 +48,10 @@ class Pages(unittest.TestCase):
 
     def test_the_plot_shows_the_samples(self):
         self.assertEqual(read(PLOT), plot(published("nexmark.process"), CONTEST_EVENTS))
+
+    def test_the_plots_of_simulated_clusters_show_the_samples(self):
+        for name, svg in charts(published("scale.simulated")).items():
+            self.assertEqual(read(f"docs/operating/{name}"), svg)
 
     def test_the_headline_is_the_published_mean(self):
         ratios, readme = ratios_of(published("nexmark.process")), " ".join(read("README.md").split())

@@ -1,0 +1,23 @@
+#!/usr/bin/env python3
+"""Measures what a cluster costs beside one process, when idle, under a trickle and with a large state (about 15 minutes).
+
+The part `simulated` counts the work of each node in clusters of up to 100 nodes, and draws the plots of
+docs/operating/sizing.md into results/.
+"""
+from __future__ import annotations
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+from parts import absolute, command_line, measure_parts  # noqa: E402
+from place import ROOT  # noqa: E402
+from scale_simulated import simulated  # noqa: E402
+from scale_state import state  # noqa: E402
+from scale_usage import idle, text, trickle  # noqa: E402
+
+if __name__ == "__main__":
+    parser = command_line("scale", __doc__, (text, idle, trickle, state, simulated))
+    parser.add_argument("--simulator", type=absolute, default=os.path.join(ROOT, "build", "release", "rainstorm_sim"))
+    parser.set_defaults(mb=0)
+    sys.exit(measure_parts("scale", parser.parse_args()))
