@@ -26,6 +26,7 @@
 #include "node/machines/api_server.h"
 #include "node/machines/node_keys.h"
 #include "node/member_api.h"
+#include "node/network_limits.h"
 #include "node/node_core.h"
 #include "node/node_meta.h"
 #include "node/node_metrics.h"
@@ -173,7 +174,7 @@ class Daemon final : public io::Loop, public StatusService {
     io::NetworkOptions options{.self = {config_.cluster_name, identity_->uuid(), config_.name, "node"},
                                .cluster_key = secrets_.key};
     const io::Peer self = options.self;
-    options.limits.frame_bytes = node_frame_bounds();
+    options.limits = node_network_limits();
     options.wake = [this] { runner_->wake(this); };
     keys_.of_nodes.set(secrets_.ring.keys);
     network_ = io::real_network(std::move(options), random_.get(), {keys_.of_nodes.source(), keys_.of_nodes.source()});

@@ -82,8 +82,9 @@ void NodeStorageClient::say(const Pending& pending) {
 bool NodeStorageClient::read_directly(Pending* pending) {
   std::optional<std::string> text = replicas_.value().read(std::get<storage::Read>(pending->request));
   pending->takes_places = false;
-  if (text) answer(pending, storage::Bytes{*std::move(text)});
-  return text.has_value();
+  if (!text) return false;
+  answer(pending, storage::Bytes{*std::move(text)});
+  return true;
 }
 
 void NodeStorageClient::answer(Pending* pending, StatusOr<storage::Reply> reply) {

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "node/frame_types.h"
+#include "node/network_limits.h"
 
 namespace rs::sim {
 NodeLife::NodeLife(const NodeHome& home, io::SimWire* wire, io::SimMeta* meta, TaskChildren* tasks)
@@ -16,7 +17,7 @@ NodeLife::NodeLife(const NodeHome& home, io::SimWire* wire, io::SimMeta* meta, T
   identity_.emplace(*std::move(identity));
   const auto wake = [this] { process_.runner->wake(this); };
   io::NetworkOptions options{.self = {"simulated", identity_->uuid(), home.name, "node"}, .cluster_key = "a key"};
-  options.limits.frame_bytes = node_frame_bounds();
+  options.limits = node_network_limits();
   options.wake = wake;
   direct_ = wire->attach(home.host, process_.id, options, &process_.random);
   network_.emplace(direct_.get(), options.self, &world_.clock);
