@@ -74,7 +74,7 @@ Status check_sources_rescalable(const Graph& graph, const TaskSpec& task) {
   if (std::ranges::any_of(task.outputs, [](const OutputSpec& output) { return output.clock.has_value(); }))
     return refused("they follow event time");
   if (std::ranges::any_of(task.outputs, &OutputSpec::carries_partitions))
-    return refused("they keep the logs of their input apart for a window or a stream");
+    return refused("their rows reach a window or another stream without an aggregate");
   return Ok();
 }
 

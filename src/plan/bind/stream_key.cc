@@ -37,7 +37,8 @@ StatusOr<std::string> plan_stream_key(const Edge& edge, const SinkSpec& sink, co
   for (const std::string& column : columns) {
     const auto place = static_cast<uint32_t>(std::ranges::find(names, column) - names.begin());
     uint32_t number = 0;
-    if (sink.json && (place < names.size() || copy.is_open())) {
+    // Records can have any member, but one that their sample lacks is more likely misspelled.
+    if (sink.json && (place < names.size() || (copy.is_open() && (names.empty() || !is_given)))) {
       key.members.push_back(column);
     } else if (!sink.json && has_tabs && place < names.size()) {
       key.fields.push_back(place + 1);
