@@ -99,7 +99,8 @@ def state(options: argparse.Namespace) -> Result:
     found = {f"{keys * KEY_BYTES / 1e6:,.0f} MB": gaps(options.binary, keys) for keys in sizes}
     head = ["keys in the state", *(f"{name}, s" for name in next(iter(found.values())))]
     rows = [[size, *(number(runs[0]) for runs in each.values())] for size, each in found.items()]
-    return Result(f"One live `count` task with `--memory {MEMORY_MIB}MiB` on four nodes gets its keys, and a tenth again, at up to "
-                  f"{MB_PER_SECOND} MB/s, so it merges its files and takes snapshots meanwhile. Then it gets a trickle during "
-                  "two faults. Each figure is the longest gap in committed output, from one run.\n\n" + table(head, rows),
+    return Result(f"One live `count` task with `--memory {MEMORY_MIB}MiB` on four nodes gets its keys, and a tenth again, "
+                  f"at up to {MB_PER_SECOND} MB/s, so it merges its files and takes snapshots meanwhile. Then it gets a "
+                  "trickle during two faults. Each figure is the longest gap in committed output, from one run.\n\n"
+                  + table(head, rows),
                   flattened("s", found), min_runs=1)

@@ -224,7 +224,8 @@ TEST(StreamPartitions, TheReportedCeilingOfResultsCountsOnlyAfterTheirLines) {
   std::vector<std::pair<std::optional<int64_t>, bool>> ceilings;
   for (const uint64_t offset : {0, 2, 4}) {
     partitions.seek(offset);
-    partitions.list(0, false, [&](const PartitionInfo& each) { ceilings.emplace_back(each.ceiling, each.keeps_ceiling); });
+    partitions.list(0, false,
+                    [&](const PartitionInfo& each) { ceilings.emplace_back(each.ceiling, each.keeps_ceiling); });
   }
   EXPECT_EQ(ceilings, (decltype(ceilings){{kNoWatermark, true}, {10, true}, {30, false}}));
 }
