@@ -69,8 +69,8 @@ class Session:
                 expire = [f"expire={self.operator.expire_ms}"] if self.operator.expire_ms else []
                 rows = ["rows=1"] if self.operator.rows else []
                 event_time = ["event_time=1"] if settings(body).get("event_time") == "1" else []
-                partial = ["partial=1"] if self.operator.end_function is None else []
-                self.send_lines(b"ready", ["version=1", *expire, *rows, *event_time, *partial])
+                partial = "partial=1" if self.operator.end_function is None else "partial=until-end"
+                self.send_lines(b"ready", ["version=1", *expire, *rows, *event_time, partial])
                 self.sink.flush()
             elif name == b"state":
                 pairs = decode_lines(body)

@@ -76,9 +76,10 @@ bool TokenSinkTask::finished() const {
 
 void TokenSinkTask::control(const Message& message) { delays_records_ &= !std::holds_alternative<Drain>(message.body); }
 
-// An earlier release would overlook the parts in the tokens of partitioned files, and append those lines again.
+// An earlier release would overlook the parts in the tokens of files or of Kafka, and append those lines again.
 bool TokenSinkTask::limits_appends() const {
-  return sink_->most_append_bytes() != UINT64_MAX && (world_.rests || spec().sink->partitioning.empty());
+  const bool is_stream = spec().sink->partitioning.empty() && !rejects_rows(spec());
+  return sink_->most_append_bytes() != UINT64_MAX && (world_.rests || is_stream);
 }
 
 void TokenSinkTask::inbox_chunk(size_t in, Chunk chunk) {
@@ -110,7 +111,7 @@ StatusOr<io::Wake> TokenSinkTask::work() {
   RS_RETURN_IF_ERROR(write_ahead());
   while (inbox_.complete() && (overlay_.empty() || rejects_rows(spec())) && closed_.empty() &&
          appended_.size() < kAppendsAtOnce) {
-    close_epoch();
+    RS_RETURN_IF_ERROR(close_epoch());
     RS_RETURN_IF_ERROR(append_closed());
     RS_RETURN_IF_ERROR(write_ahead());
   }
@@ -181,7 +182,7 @@ int64_t TokenSinkTask::log_empty_epochs() {
 // The output has the order of the input, so a chunk is written once no channel can bring an earlier one. A sink that
 // rejects rows gets an epoch only after it has closed, and one with limited appends only when it is complete.
 Status TokenSinkTask::write_ahead() {
-  if (limits_appends()) {
+  if (limits_appends() && !rejects_rows(spec())) {
     if (!inbox_.complete()) return Ok();
     RS_ASSIGN_OR_RETURN(is_at_last_part, append_leading_parts());
     if (!is_at_last_part) return Ok();
@@ -200,29 +201,55 @@ Status TokenSinkTask::write_ahead() {
   return Ok();
 }
 
-// Decides whether the complete epoch has to be divided, and drops the chunks that the output already holds.
-Status TokenSinkTask::begin_parts() {
+// Decides whether the complete epoch has to be divided. If so, it sets unwritten_bytes_, fixes the order of the chunks,
+// and returns how many of them the output already holds.
+StatusOr<size_t> TokenSinkTask::count_present_chunks() {
   RS_CHECK(channels_.size() == overlay_.size() && closed_.empty(), "none of the epoch and all before it is written");
-  uint64_t bytes = 0;
+  uint64_t bytes = 0, digest = 0;
   for (const Chunk& chunk : overlay_) bytes += chunk.bytes();
-  unwritten_bytes_ = 0;
-  if (part_.chunks > 0 || bytes > sink_->most_append_bytes()) {
-    sort_repeatably();
-    const size_t present = std::min<uint64_t>(part_.chunks, overlay_.size());
-    uint64_t digest = 0;
-    for (const Chunk& chunk : std::span(overlay_).first(present)) {
-      digest += chunk.digest;
-      bytes -= chunk.bytes();
-      written_tuples_ += chunk.tuples;
-    }
-    if (digest != part_.digest || present == overlay_.size())
-      return make_error(ErrorId::kNondeterminism,
-                        absl::StrCat("epoch ", inbox_.open().value,
-                                     " was replayed with different content after a part of it had been written"));
-    overlay_.erase(overlay_.begin(), overlay_.begin() + static_cast<ptrdiff_t>(present));
-    unwritten_bytes_ = bytes;
-  }
+  const bool is_divided = part_.chunks > 0 || bytes > sink_->most_append_bytes();
+  if (is_divided) sort_repeatably();
   channels_.clear();
+  const size_t present = std::min<uint64_t>(part_.chunks, overlay_.size());
+  for (const Chunk& chunk : std::span(overlay_).first(present)) {
+    digest += chunk.digest;
+    bytes -= chunk.bytes();
+  }
+  if (is_divided && (digest != part_.digest || present == overlay_.size()))
+    return make_error(ErrorId::kNondeterminism,
+                      absl::StrCat("epoch ", inbox_.open().value,
+                                   " was replayed with different content after a part of it had been written"));
+  unwritten_bytes_ = is_divided ? bytes : 0;
+  return present;
+}
+
+Status TokenSinkTask::begin_parts() {
+  RS_ASSIGN_OR_RETURN(present, count_present_chunks());
+  for (const Chunk& chunk : std::span(overlay_).first(present)) written_tuples_ += chunk.tuples;
+  overlay_.erase(overlay_.begin(), overlay_.begin() + static_cast<ptrdiff_t>(present));
+  return Ok();
+}
+
+// The counterpart of append_leading_parts() for a sink that rejects rows, which may have to append a part again. It
+// leaves the last part in `chunks`.
+Status TokenSinkTask::queue_leading_parts(const InboxState& before, std::vector<WrittenChunk>* chunks) {
+  RS_CHECK(part_.chunks < chunks->size(), "the last part is never present");
+  auto next = chunks->begin();
+  for (; next != chunks->begin() + static_cast<ptrdiff_t>(part_.chunks); ++next) {
+    RS_ASSIGN_OR_RETURN(rest, rejected_.remaining(*next));
+    part_tuples_ += rest.tuples;
+  }
+  const uint64_t part_bytes = std::min(kPartBytes, sink_->most_append_bytes());
+  for (uint64_t left = unwritten_bytes_.value_or(0); left > part_bytes && next + 1 != chunks->end();) {
+    Pending& pending = closed_.emplace_back(Pending{before});
+    for (const uint64_t until = left - part_bytes; left > until && next + 1 != chunks->end(); ++next) {
+      part_ = {part_.chunks + 1, part_.digest + next->whole.digest};
+      left -= next->whole.bytes();
+      pending.chunks.push_back(std::move(*next));
+    }
+    pending.part = part_;
+  }
+  chunks->erase(chunks->begin(), next);
   return Ok();
 }
 
@@ -271,20 +298,24 @@ Status TokenSinkTask::write(const Chunk& chunk) {
   return Ok();
 }
 
-void TokenSinkTask::close_epoch() {
+Status TokenSinkTask::close_epoch() {
   RS_CHECK(overlay_.empty() || rejects_rows(spec()), "the epoch has been written");
   std::fill(reached_.begin(), reached_.end(), std::nullopt);
+  if (limits_appends() && rejects_rows(spec())) RS_RETURN_IF_ERROR(count_present_chunks().status());
   sort_by_split(&overlay_);
   std::vector<WrittenChunk> chunks = number_copies(std::exchange(overlay_, {}));  // close() brings the next epoch's.
+  rejected_.keep_only(inbox_.open(), chunks);
+  if (rejects_rows(spec()) && (part_.chunks > 0 || unwritten_bytes_.value_or(0) > 0))
+    RS_RETURN_IF_ERROR(queue_leading_parts(inbox_.state(), &chunks));
   part_ = {};
   unwritten_bytes_.reset();
   const ClosedEpoch closed = inbox_.close();
   commit_timer_.begin(closed.epoch, closed.time_ns);
-  rejected_.keep_only(closed.epoch, chunks);
   const int64_t watermark = closed.status.lowest_ceiling().value_or(closed.progress.left);
   closed_.push_back({inbox_.state(), closed.final ? kNoWatermark : watermark, std::move(chunks)});
   if (closed.status.lowest_ceiling())
     closed_.back().has_open_windows = std::ranges::any_of(closed.status.partitions, &PartitionStatus::keeps_ceiling);
+  return Ok();
 }
 
 // E21: an epoch is appended without its rejected rows only when a replay would omit them too.
@@ -299,14 +330,20 @@ Status TokenSinkTask::append_closed() {
       epoch.pieces.push_back(i);
       RS_RETURN_IF_ERROR(write(rest));
     }
-    const bool is_empty = written_tuples_ == 0;
+    // The last part is always appended, or the output's token would describe a part of an epoch that is complete.
+    const bool is_empty = written_tuples_ == 0 && (epoch.part.chunks > 0 || part_tuples_ == 0);
     unlogged_ = is_empty || !sink_->keeps_tokens();  // Otherwise this append also commits the empty epochs before it.
     epoch.tuples_before = last_.tuples;
-    last_ = {last_.tuples + std::exchange(written_tuples_, 0), epoch.inbox};
+    epoch.part_tuples = part_tuples_;
+    part_tuples_ += std::exchange(written_tuples_, 0);
+    const bool is_last_part = epoch.part.chunks == 0;
+    last_ = {last_.tuples + (is_last_part ? std::exchange(part_tuples_, 0) : 0), epoch.inbox};
     counters_.tuples_out.set(last_.tuples);
     if (!is_empty && epoch.watermark != kNoWatermark) sink_->set_watermark(epoch.watermark);
-    if (!is_empty) sink_->append(broken(Variant::kAppendWithoutToken) ? "" : encode_token(last_), {});
-    sink_->report_results(epoch.watermark, epoch.has_open_windows);
+    if (!is_empty)
+      sink_->append(broken(Variant::kAppendWithoutToken) ? "" : encode_token({last_.tuples, last_.inbox, epoch.part}),
+                    {});
+    if (is_last_part) sink_->report_results(epoch.watermark, epoch.has_open_windows);
     if (is_empty) continue;
     epoch.appends = ++appends_;
     appended_.push_back(std::move(epoch));
@@ -324,12 +361,13 @@ Status TokenSinkTask::take_rejected() {
     RS_ASSIGN_OR_RETURN(found, rejected_.locate(graph_, epoch.chunks[epoch.pieces.at(row.piece)], row));
     if (!has_quarantine()) return rejection_error(graph_, found, row.why);
     found.row.text = quarantine_text(found, row.why, sink_->key());
-    by_epoch[epoch.inbox.last].push_back(std::move(found.row));
+    by_epoch[epoch.chunks.front().whole.epoch].push_back(std::move(found.row));
   }
   for (auto& [epoch, found] : by_epoch) rejected_.add(epoch, std::move(found));
   counters_.quarantined_rows.add(rows.size());
   if (std::exchange(unlogged_, false)) closed_.push_front({last_.inbox});
   last_.tuples = appended_.front().tuples_before;
+  part_tuples_ = appended_.front().part_tuples;
   counters_.tuples_out.set(last_.tuples);
   appends_ = sink_->committed();
   for (; !appended_.empty(); appended_.pop_back()) closed_.push_front(std::move(appended_.back()));

@@ -19,15 +19,17 @@ class TokenSinkTask : public Task {
   TokenSinkTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
 
  private:
-  // A closed epoch that is not known to be committed.
+  // A closed epoch that is not known to be committed, or one part of it.
   struct Pending {
-    InboxState inbox;
+    InboxState inbox;  // For any part but the last, it is that of the epoch before.
     int64_t watermark = kNoWatermark;
     std::vector<WrittenChunk> chunks = {};      // Only a sink that rejects rows keeps them.
     std::vector<size_t> pieces = {};            // The indexes of those that still had rows when they were written.
     uint64_t tuples_before = 0;                 // The rows of all earlier epochs.
     std::optional<bool> has_open_windows = {};  // Set if the results are in event time (T7).
     uint64_t appends = 0;                       // It is committed once the sink has committed so many appends.
+    TokenRecord::Part part = {};                // For any part but the last: how far the output has come with it.
+    uint64_t part_tuples = 0;                   // The rows of the earlier parts of its epoch.
   };
   struct Logging {
     Epoch epoch;
@@ -49,7 +51,9 @@ class TokenSinkTask : public Task {
   Status begin_parts();
   StatusOr<bool> append_leading_parts();
   void sort_repeatably();
-  void close_epoch();
+  Status close_epoch();
+  Status queue_leading_parts(const InboxState& before, std::vector<WrittenChunk>* chunks);
+  StatusOr<size_t> count_present_chunks();
   Status append_closed();
   Status take_rejected();
   void commit(Epoch epoch);
@@ -69,6 +73,7 @@ class TokenSinkTask : public Task {
   TokenRecord::Part part_;        // What the output holds of it already.
   std::optional<uint64_t> unwritten_bytes_;  // Set once it is complete. It is zero unless the epoch is divided.
   uint64_t written_tuples_ = 0;
+  uint64_t part_tuples_ = 0;  // In the parts of a closed epoch that have been appended.
   std::vector<std::optional<uint64_t>> reached_;
   bool writes_ahead_ = true;      // Chunks are written before their epoch is complete.
   std::deque<Pending> appended_;  // These come first.

@@ -29,6 +29,7 @@ class Output : public SinkStore {
     void drop() override { to.open_.clear(); }
     void append(std::string token, Bytes bytes) override {
       write(std::move(bytes));
+      if (is_congested()) return drop();
       to.content += std::exchange(to.open_, {});
       to.token = std::move(token);
       ++to.appends;
@@ -201,6 +202,15 @@ class DividedEpochTest : public TokenSinkTaskTest {
 };
 
 TEST_F(DividedEpochTest, AReplaySkipsThePartsThatTheOutputHas) {
+  write_with_restart();
+  EXPECT_EQ(output_.content, "0\n1\n2\n3\n4\n5\n6\n7\n");
+  EXPECT_EQ(output_.appends, 4u);
+  EXPECT_EQ(decode_token(output_.token).value().tuples, 8u);
+  EXPECT_EQ(acknowledged(0), 1u);
+}
+
+TEST_F(DividedEpochTest, ASinkThatRejectsRowsDividesItToo) {
+  graph_.tasks.back().sink.value().rejects_rows = true;
   write_with_restart();
   EXPECT_EQ(output_.content, "0\n1\n2\n3\n4\n5\n6\n7\n");
   EXPECT_EQ(output_.appends, 4u);

@@ -134,7 +134,8 @@ class NodeStores::NodeSink final : public Store, public Sink {
     for (const auto& part : bytes) {
       for (std::string_view rest = *part; !rest.empty();) {
         if (piece_.size() == kMaxPieceBytes) send_piece();
-        if (piece_.empty()) piece_.reserve(std::min<size_t>(kMaxPieceBytes, rest.size()));
+        // Growing by doubling would copy a large piece several times.
+        if (piece_.size() + rest.size() >= kMaxPieceBytes / 16) piece_.reserve(kMaxPieceBytes);
         const size_t size = std::min(rest.size(), kMaxPieceBytes - piece_.size());
         piece_ += rest.substr(0, size);
         rest.remove_prefix(size);

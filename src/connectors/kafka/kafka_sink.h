@@ -27,6 +27,8 @@ class KafkaSink final : public Sink {
   void append(std::string token, Bytes bytes) override;
   uint64_t committed() override { return committed_; }
   Status status() override { return status_; }
+  // A transaction must end within its timeout, which a much larger one would not.
+  uint64_t most_append_bytes() const override { return 128u << 20; }
   void find_all_rejected() override { most_rejected_ = SIZE_MAX; }
   std::vector<RejectedRow> take_rejected() override { return std::exchange(rejected_, {}); }
   std::vector<std::string> key() const override { return key_; }

@@ -45,9 +45,8 @@ void expect_equal(KeyedState* state, const Model& model, int64_t time_ms) {
     if (!item.timer_ms && item.used_ms <= time_ms) unused.push_back(key);
   }
   std::ranges::stable_sort(timers, {}, &Timer::time_ms);
-  if (!state->has_spilled()) {
-    EXPECT_EQ(state->keys(), model.size());
-  }
+  EXPECT_GE(state->keys(), model.size());  // A key on disk is counted once for each run that has it.
+  EXPECT_TRUE(state->has_spilled() || state->keys() == model.size());
   EXPECT_EQ(state->timers_until(time_ms), timers);
   EXPECT_TRUE(std::ranges::is_permutation(state->unused_since(time_ms), unused));
 }

@@ -149,7 +149,8 @@ Status OperatorProcess::receive_ready(const Frame& frame) {
   if (hello_.event_time && find_setting(frame.body, "event_time") != "1")
     return absl::InvalidArgumentError("the stage has --event-time, but its `ready` does not say event_time=1");
   takes_rows_ = find_setting(frame.body, "rows") == "1";
-  takes_partial_state_ = find_setting(frame.body, "partial") == "1";
+  needs_all_keys_at_end_ = find_setting(frame.body, "partial") == "until-end";
+  takes_partial_state_ = needs_all_keys_at_end_ || find_setting(frame.body, "partial") == "1";
   answered_hello_ = true;
   return Ok();
 }

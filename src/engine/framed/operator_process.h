@@ -57,8 +57,9 @@ class OperatorProcess {
   bool disagrees() const { return answered_hello_ && takes_rows_ != hello_.rows; }
   int64_t expire_ms() const { return expire_ms_; }  // 0: keys never expire.
 
-  bool takes_partial_state() const { return takes_partial_state_; }  // It needs only the keys of each step.
-  bool has_room() const;                                             // Its queue is running low.
+  // True if it needs only the keys of a step, which is the last one if `is_end`.
+  bool takes_partial_state(bool is_end) const { return takes_partial_state_ && !(is_end && needs_all_keys_at_end_); }
+  bool has_room() const;  // Its queue is running low.
 
   void send(std::string_view name, std::string body);
   void send(std::string_view name, std::shared_ptr<const std::string> body);
@@ -95,7 +96,7 @@ class OperatorProcess {
   size_t queued_bytes_ = 0;
   FrameReader reader_;
   bool answered_hello_ = false, was_ready_ = false, takes_rows_ = false, step_ended_ = false;
-  bool takes_partial_state_ = false;
+  bool takes_partial_state_ = false, needs_all_keys_at_end_ = false;
   int64_t expire_ms_ = 0, step_began_ns_ = 0;
   std::optional<int64_t> kill_at_ns_;  // Set once it has reported an error or closed its output.
   StepResult result_;

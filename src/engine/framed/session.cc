@@ -79,8 +79,12 @@ Status Session::start() {
 
 // Returns true when a step can begin. A state on disk is sent as fast as the process takes it, unless it needs none.
 bool Session::fill_cache() {
-  if (cache_ != Cache::kFilling && state_ != nullptr && state_->has_spilled() && process_->takes_partial_state())
-    cache_ = Cache::kPartial;
+  const bool takes_part = process_->takes_partial_state(step_ && step_->is_end);
+  if (cache_ != Cache::kFilling && state_ != nullptr && state_->has_spilled() && takes_part) cache_ = Cache::kPartial;
+  if (cache_ == Cache::kPartial && !takes_part) {
+    process_->send("clear", std::string());
+    cache_ = Cache::kEmpty;
+  }
   ListSender values(&*process_, "state");
   while ((cache_ == Cache::kEmpty || cache_ == Cache::kFilling) && (!state_->has_spilled() || process_->has_room())) {
     const bool done =
@@ -92,7 +96,8 @@ bool Session::fill_cache() {
 }
 
 void Session::replace_cache() {
-  RS_CHECK(process_->takes_partial_state(), "only an operator that has offered it does without the other keys");
+  RS_CHECK(process_->takes_partial_state(step_->is_end),
+           "only an operator that has offered it does without the other keys");
   process_->send("clear", std::string());
   for (const Timer& timer : step_->timers) keys_.insert(timer.key);
   for (const Chunk& chunk : step_->input)

@@ -94,17 +94,18 @@ Status SortedRun::finish() {
   return status_;
 }
 
+// Only the larger of the two shrinks. With long keys that is the index, and a weaker filter would save nothing but make
+// each absent key cost a read.
 void SortedRun::halve_index() {
-  if (filter_.size() > 1) {
+  if (index_.size() * sizeof(Block) > filter_.size() * sizeof(uint64_t)) {
+    std::vector<Block> half((index_.size() + 1) / 2);
+    for (size_t i = 0; i < half.size(); ++i) half[i] = index_[2 * i];
+    index_ = std::move(half);
+  } else if (filter_.size() > 1) {
     std::vector<uint64_t> half(filter_.size() / 2);
     for (size_t i = 0; i < half.size(); ++i) half[i] = filter_[2 * i] | filter_[2 * i + 1];
     filter_ = std::move(half);
   }
-  // The index is far smaller than the filter at first, and worth more.
-  if (index_.size() * sizeof(Block) <= filter_.size() * sizeof(uint64_t)) return;
-  std::vector<Block> half((index_.size() + 1) / 2);
-  for (size_t i = 0; i < half.size(); ++i) half[i] = index_[2 * i];
-  index_ = std::move(half);
 }
 
 void SortedRun::skip_to(uint64_t block_offset) {

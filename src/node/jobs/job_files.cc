@@ -112,8 +112,8 @@ int64_t JobFiles::step(const KnownJobs& jobs, const JobChildren& children) {
 // stopped job builds its own again when it is resumed.
 void JobFiles::retire_environments() {
   constexpr int64_t kIntervalNs = 60 * kSecond, kUnusedNs = 24 * 3600 * kSecond;
-  const int64_t now_ns = deps_.files.clock.now_ns();
-  retire_ns_ = now_ns + kIntervalNs;
+  const int64_t now_ns = deps_.files.clock.wall_ns();
+  retire_ns_ = deps_.files.clock.now_ns() + kIntervalNs;
   std::set<std::string> settings;
   for (const auto& [id, entry] : jobs_) {
     if (entry.directory && !entry.directory->ready()) return;  // Its builder may be about to choose any of them.

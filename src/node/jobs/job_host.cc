@@ -298,8 +298,9 @@ Status JobHost::enable_rest(SubmittedJob* job) const {
     RS_RETURN_IF_ERROR(same);
     job->is_numbered = true;
   }
-  const bool divides_epochs = std::ranges::any_of(
-      job->graph.tasks, [](const TaskSpec& task) { return task.sink && !task.sink->partitioning.empty(); });
+  const bool divides_epochs = std::ranges::any_of(job->graph.tasks, [](const TaskSpec& task) {
+    return rejects_rows(task) || (task.sink && !task.sink->partitioning.empty());
+  });
   job->is_numbered |= same.ok() && divides_epochs;
   job->rests |= same.ok() && job->is_numbered && (has_endless_input(job->graph) || divides_epochs);
   return Ok();

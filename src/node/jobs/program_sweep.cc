@@ -27,7 +27,7 @@ std::optional<int64_t> day_of_program(const std::string& name) {
 ProgramSweep::ProgramSweep(JobHost* host) : host_(*host), calls_(host->deps().files, files::kJobPatienceMs) {}
 
 void ProgramSweep::consider(const std::map<Uuid, std::string>& files) {
-  const int64_t now_ns = host_.deps().clock.now_ns(), yesterday = upload_day(host_.deps().clock.wall_ns()) - 1;
+  const int64_t now_ns = host_.deps().clock.wall_ns(), yesterday = upload_day(now_ns) - 1;
   const auto is_old = [yesterday](const auto& file) { return day_of_program(file.second).value_or(0) < yesterday; };
   const std::optional<std::set<Uuid>> used = std::ranges::any_of(files, is_old) ? used_files() : std::nullopt;
   if (!used) return;

@@ -143,6 +143,62 @@ TEST_F(JobLifeCycleTest, ANamedSubmissionAttachesResumesAndReports) {
   EXPECT_EQ(refusal(submit()), ErrorId::kNameTaken);
 }
 
+constexpr int64_t kHourNs = 3600 * kSecond;
+
+TEST_F(JobLifeCycleTest, OnlyOldProgramsThatNoJobUsesAreDeleted) {
+  const int64_t today = upload_day(world.clock.wall_ns());
+  const auto upload = [this](const std::string& name) {
+    EXPECT_TRUE(write(0, std::string(kProgramFolder) + name, "data"));
+    return std::string(kProgramFolder) + name;
+  };
+  const std::string used = upload(absl::StrCat("a.", today - 5)), unused = upload(absl::StrCat("b.", today - 5));
+  const std::string recent = upload(absl::StrCat("c.", today)), undated = upload("d");
+  const auto left_after = [this](int64_t hours) {
+    pass_a_sweep();
+    world.clock.jump_wall(hours * kHourNs);
+    pass_a_sweep();
+    std::vector<std::string> names = files_at(std::string(kProgramFolder));
+    std::ranges::sort(names);
+    return names;
+  };
+  request.files = {{"data.txt", used, hash64("data")}};
+  request.keep_state_ms = 1000 * kHourNs / kMillisecond;
+  start_and_stop();
+  pass_a_sweep();
+  EXPECT_EQ(left_after(0), std::vector({used, unused, recent, undated}));
+  EXPECT_EQ(left_after(2), std::vector({used, recent, undated}));
+  EXPECT_EQ(left_after(7 * 24), std::vector({used, recent}));
+  done({.kind = Kind::kRemove, .job = "j1"});
+  EXPECT_EQ(left_after(2), std::vector<std::string>());
+}
+
+TEST_F(JobLifeCycleTest, AnEnvironmentIsDeletedADayAfterItsLastUse) {
+  const std::unique_ptr<io::Directory> disk = world.boot().directory;
+  std::string cache;
+  world.children.add("python3", [&](const std::vector<std::string>& argv) -> io::Program {
+    cache = argv.at(argv.size() - 2);
+    for (const char* name : {"/used", "/unused/bin"}) EXPECT_TRUE(disk->make(cache + name).ok());
+    return [&](const io::ProgramIo& io) -> io::ProgramStep {
+      *io.out += "VIRTUAL_ENV=" + cache + "/used\n";
+      return {io::ProgramState::kEnded, 0};
+    };
+  });
+  const auto left_after = [&](int64_t hours) {
+    pass_a_sweep();
+    world.clock.jump_wall(hours * kHourNs);
+    pass_a_sweep();
+    return disk->list(cache).value().size();
+  };
+  request.requirements = "numpy\n";
+  request.rate = 1;
+  start();
+  EXPECT_EQ(left_after(23), 2U);
+  EXPECT_EQ(left_after(2), 1U);
+  EXPECT_TRUE(disk->stat(cache + "/used").ok());
+  done({.kind = Kind::kStop, .job = "j1"});
+  EXPECT_EQ(left_after(25), 0U);
+}
+
 TEST_F(JobLifeCycleTest, ALatePlanIsDeletedOnceItsJobIsFinal) {
   start_and_stop();
   const std::string plan = store_stray_plan("j1");
