@@ -21,6 +21,12 @@ name: n1
 # default the API is served only on the socket DIR/NAME/api.sock.
 #api: 127.0.0.1:7080
 
+# A read-only file with the cluster's key, which is copied to DIR/key (example).
+#key-file: /run/secrets/rainstorm/key
+
+# Whether the node gets a new address at each start, as a pod does.
+#address-changes: false
+
 # The certificate for HTTPS (examples; see `rainstorm help https`). By default
 # the node issues its own, which clients verify with DIR/ca.pem.
 #tls:
@@ -55,7 +61,7 @@ name: n1
   #etcd-user: rainstorm
   #etcd-password-file: /etc/rainstorm/etcd-password
 
-# The absolute path of the file with connections to Kafka, PostgreSQL and S3.
+# The absolute path of the file with connections to other systems.
 # Only the node's user may have access to it (rainstorm help connections).
 #connections: /etc/rainstorm/connections.yaml
 

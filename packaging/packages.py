@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Packs the static binary as a .deb, a .tar.gz and a wheel: ./dev package. It is also pip's build backend (PEP 517)."""
+"""Packs the static binary as a .deb, a .tar.gz, a wheel and an OCI image: ./dev package.
+
+It is also pip's build backend (PEP 517).
+"""
 from __future__ import annotations
 
 import base64
@@ -17,6 +20,8 @@ import tempfile
 import zipfile
 from collections.abc import Iterator
 from pathlib import Path
+
+from image import write_image
 
 ROOT = Path(__file__).resolve().parent.parent
 VERSION = re.findall(r"project\(rainstorm VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
@@ -141,10 +146,16 @@ def pack_wheel(tree: Path, folder: Path) -> Path:
     return package
 
 
-def pack_all(folder: Path) -> list[Path]:
+def pack_image(tree: Path, folder: Path) -> Path:
+    package = folder / f"{NAME}-linux-x86_64.oci.tar"
+    write_image(package, tree, VERSION)
+    return package
+
+
+def pack_all(folder: Path, with_image: bool = False) -> list[Path]:
     folder.mkdir(parents=True, exist_ok=True)
     with installed_tree() as tree:
-        return [pack(tree, folder) for pack in (pack_deb, pack_tar, pack_wheel)]
+        return [pack(tree, folder) for pack in (pack_deb, pack_tar, pack_wheel, *[pack_image] * with_image)]
 
 
 def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
@@ -160,5 +171,5 @@ def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
 
 if __name__ == "__main__":
     shutil.rmtree(ROOT / "build/packages", ignore_errors=True)
-    for made in pack_all(ROOT / "build/packages"):
+    for made in pack_all(ROOT / "build/packages", with_image=True):
         print(made.relative_to(ROOT))

@@ -86,8 +86,8 @@ def test_only_changes_are_sent_and_the_end_sees_them():
         op.on_end(lambda ctx: [str(ctx.state)])
         """), HELLO, ("state", b"same", b"1", b"gone", b"2", b"idle", b"3"), STEP, ("lines", b"same", b"gone"), FLUSH,
         STEP, ("timers", b"same", b"7000"), ("end",), FLUSH)
-    assert answers == [(*READY[:2], b"expire=1500"), ("delete", b"gone"), ("timer", b"same", b"7000", b"gone", b""), DONE,
-                       ("out", b"{'idle': 3, 'same': 11}"), DONE]
+    assert answers == [(*READY[:2], b"expire=1500", b"partial=until-end"), ("delete", b"gone"),
+                       ("timer", b"same", b"7000", b"gone", b""), DONE, ("out", b"{'idle': 3, 'same': 11}"), DONE]
 
 
 def test_a_key_of_a_later_batch_cannot_be_changed_early():

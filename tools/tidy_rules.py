@@ -25,7 +25,8 @@ SYSTEM_WORDS = re.compile(
     r"clock_gettime|fork|execve|mmap|sigaction|raise)\s*\(|(?<![\w.>:])(?:std::|::)?time\s*\(\s*(?:nullptr|NULL|0|&)")
 SHARED_HEADERS = re.compile(r"<(?:mutex|shared_mutex|atomic|condition_variable|stdatomic\.h)$")
 SHARED_WORDS = re.compile(r"\bstd::(?:atomic\w*|mutex|shared_mutex|condition_variable\w*)\b|\babsl::Mutex\b")
-SHARED_FILES = re.compile(LIBRARY + r"|^src/io/real/|^src/base/log|(?:^|[/_])(?:queue|metrics|buffer|progress)")
+SHARED_FILES = re.compile(LIBRARY + r"|^src/io/real/|^src/base/log|(?:^|[/_])(?:queue|metrics|buffer|progress)"
+                          r"|^src/connectors/external/aws_roles[.]")
 ENDINGS = re.compile(r"(?<![\w.>:])(?:std::|::)?(?:_?exit|_Exit|quick_exit|abort|terminate)\s*\((?!\s*\)\s*(?:=|const|override|\{))")
 ENDING_FILES = ("src/main/", REAL, "src/base/check.cc")
 VAGUE = "Util|Utils|Utility|Helper|Helpers|Common|Manager|Misc"

@@ -4,7 +4,7 @@ info:
   version: 1.0.0
   description: >-
     The HTTP API of a running node, used by the rainstorm commands and by other clients. On the Unix socket `api.sock`
-    in the node's directory, processes of the same user need no token. Over TCP, every request except /healthz, the web
+    in the node's directory, processes of the same user need no token. Over TCP, every request except /healthz, /readyz, the web
     page and /api/v1/login needs a user's token or the token in the cluster directory. A read-only token allows GET,
     HEAD, the POST routes that change nothing, and the read requests of /api/v1/storage. A token with `append_to` allows
     only appending to that stream, /api/v1/whoami and /api/v1/machines. Every TCP address accepts HTTPS
@@ -26,6 +26,13 @@ paths:
       security: []
       responses:
         "200": { description: "ok", content: { text/plain: { schema: { type: string } } } }
+  /readyz:
+    get:
+      summary: Check that the node is a member, has reached the meta store, and has caught up with its replicas. Needs no token.
+      security: []
+      responses:
+        "200": { description: "ok", content: { text/plain: { schema: { type: string } } } }
+        "503": { description: why it is not ready, content: { text/plain: { schema: { type: string } } } }
   /metrics:
     get:
       summary: Get the current metrics as OpenMetrics text.
@@ -220,6 +227,8 @@ paths:
                         read_only: { type: boolean }
                         created: { type: string, format: date-time }
                         revoked: { type: boolean }
+                        expires: { type: string, format: date-time }
+                        expired: { type: boolean }
                         append_to: { type: string, description: The only stream that the token can append to. }
         default: { $ref: "#/components/responses/Problem" }
     post:
@@ -235,6 +244,7 @@ paths:
                 name: { type: string }
                 read_only: { type: boolean }
                 append_to: { type: string, description: Limits the token to appending to this stream. }
+                lifetime_s: { type: integer, minimum: 1, description: The token expires after so many seconds. }
       responses:
         "200": { description: done, content: { application/json: { schema: { $ref: "#/components/schemas/Spread" } } } }
         default: { $ref: "#/components/responses/Problem" }
@@ -782,11 +792,32 @@ paths:
           application/json:
             schema:
               type: object
-              properties: { drain: { type: boolean, description: "stop reading, and finish processing what was read" } }
+              properties:
+                drain: { type: boolean, description: "stop reading, and finish processing what was read" }
+                for_snapshot: { type: boolean, description: "stop between two epochs; the job then resumes only with force" }
       responses:
         "200": { description: "the job, which may still be draining", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         "409": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/task-logs:
+    get:
+      summary: List the HyDFS files of a job's plan and task logs, from which a client makes a snapshot.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+      responses:
+        "200":
+          description: the files
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  plan: { type: string }
+                  begins_behind: { type: integer, description: "the epoch that an empty log stands for" }
+                  loading: { type: boolean, description: "the tasks still load a former state, so nothing is listed" }
+                  committed: { type: integer, description: "the last epoch that all tasks and outputs have" }
+                  logs: { type: array, items: { type: object }, description: "task, needed (the first position), and files with name, id and first" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/jobs/{job}/rescale:
     post:
@@ -1056,11 +1087,17 @@ components:
             overwrite: { type: boolean, default: false, description: "with fresh: replace an output that is not empty" }
             keep_state_ms: { type: integer, minimum: 0, description: "how long the job can be resumed after it fails or is stopped; 0 means 7 days" }
             marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "low and high autoscaling thresholds, in tuples per second per task; they apply to stages with a range of tasks, and to all stages of a classic job" }
+            from_snapshot: { type: string, description: "the HyDFS file with which `submit --from-snapshot` describes its upload" }
+            snapshot_every_ms: { type: integer, minimum: 1000 }
+            snapshot_to: { type: string, description: "an absolute path on the nodes, or a URL of S3" }
+            snapshot_keep: { type: integer, minimum: 1 }
+            submitted_by: { type: string, description: "ignored unless the caller is the node's own user" }
             dry_run: { type: boolean, default: false, description: "write scaling decisions to the leader's log without applying them" }
     JobRecovery:
       type: object
       properties:
         skip_missing: { type: boolean, default: false, description: "continue after input that retention has removed" }
+        force: { type: boolean, default: false, description: "only for resume: continue a job that was stopped for a snapshot" }
     JobPlan:
       type: object
       required: [text]
@@ -1212,6 +1249,7 @@ components:
         changes: { type: array, items: { type: string }, description: "only in the response to an update: what it changes" }
         changing: { type: boolean, description: "present while an update or a rescale has not taken effect yet" }
         partial: { type: boolean, description: "whether a finite job was drained before the end of its input" }
+        submitted_by: { type: string, description: "the token that submitted the job, if one did" }
         resumable_until: { type: string, format: date-time, description: "present if the job has failed or was stopped, and its state is still kept" }
         state: { type: string, enum: [RUNNING, WAITING, DRAINING, FINISHED, FAILED, CANCELED] }
         reason: { type: string, description: "what a WAITING job is waiting for, or the error of a FAILED job" }
@@ -1383,6 +1421,7 @@ components:
         blocked: { type: number, description: "the mean fraction of time under backpressure" }
         max_busy: { type: number, description: "of its busiest task" }
         max_blocked: { type: number }
+        commits: { type: integer, description: "epochs that its tasks have committed" }
         commit_seconds: { type: [number, "null"], description: "from the end of an epoch's input to its commit, in its slowest task" }
         lag_seconds: { type: [number, "null"], description: "how far its slowest task is behind the sources; null while no epoch passes" }
         restarts: { type: integer }

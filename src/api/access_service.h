@@ -24,7 +24,9 @@ struct TokenInfo {
   bool read_only = false;
   int64_t created_wall_ns = 0;
   bool revoked = false;
-  std::string append_to = {};  // If it is not empty, the token can only append to the stream of this name.
+  std::string append_to = {};   // If it is not empty, the token can only append to the stream of this name.
+  int64_t expires_wall_ns = 0;  // From then on, each node refuses it by its own clock. Zero: never.
+  bool expired = false;         // Only tokens() sets it.
   bool operator==(const TokenInfo&) const = default;
 };
 
@@ -43,10 +45,11 @@ struct MachineInfo {
 class AccessService {
  public:
   virtual ~AccessService() = default;
-  virtual std::optional<TokenInfo> authenticate(std::string_view token) = 0;  // nullopt: unknown or revoked
+  virtual std::optional<TokenInfo> authenticate(std::string_view token) = 0;  // nullopt: unknown, revoked or expired
   virtual std::vector<TokenInfo> tokens() = 0;                                // oldest first
-  virtual StatusOr<std::string> create_token(const TokenInfo& wanted) = 0;    // kTokenExists
-  virtual Status revoke_token(const std::string& name) = 0;                   // kNoSuchToken
+  // With a lifetime of zero, the token never expires. Errors: kTokenExists.
+  virtual StatusOr<std::string> create_token(const TokenInfo& wanted, int64_t lifetime_ns) = 0;
+  virtual Status revoke_token(const std::string& name) = 0;  // kNoSuchToken
   // Begins a replacement, or takes over an unfinished one. kKeyNotReplaced: nodes are down, and `force` is false.
   virtual Status replace_key(bool force) = 0;
   virtual KeyInfo key() = 0;

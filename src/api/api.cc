@@ -169,7 +169,7 @@ StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Cal
     return make_error(ErrorId::kApiPath, "this route needs a cluster, but the job runs in one process");
   if (found.access != Access::kAnybody && !caller)
     return make_error(
-        ErrorId::kApiToken, "the token is missing, wrong or revoked",
+        ErrorId::kApiToken, "the token is missing, wrong, expired or revoked",
         {{"next", "send Authorization: Bearer TOKEN; get a token from rainstorm token create or the file `token`"}});
   RS_RETURN_IF_ERROR(check_parameters(found, *target));
   ApiRequest asked{*request, *target, uploads_, {}, caller && caller->read_only};

@@ -15,6 +15,9 @@ struct Caller {
   bool read_only = false;
   std::string append_to = {};  // If it is not empty, the caller can only append to the stream of this name.
   bool gets_redacted = false;  // The response to this request must not show the values of a job's variables.
+
+  // Empty unless the caller has presented a token with a name.
+  std::string token_name() const { return name.starts_with("token ") ? name.substr(name.find(' ') + 1) : ""; }
 };
 
 // Returns the credentials of the Authorization header if its scheme is "Bearer" in any case, or else an empty string.

@@ -5,6 +5,7 @@
 #include "api/json.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "storage/start.h"
 
 namespace rs {
@@ -62,12 +63,14 @@ StatusOr<ApiReply> get_tokens(const ApiRequest&, const NodeService& node) {
                       {"created", time_text(token.created_wall_ns)},
                       {"revoked", token.revoked}});
     if (!token.append_to.empty()) tokens.back()["append_to"] = token.append_to;
+    if (token.expires_wall_ns != 0)
+      tokens.back().update({{"expires", time_text(token.expires_wall_ns)}, {"expired", token.expired}});
   }
   return json_reply({{"tokens", tokens}});
 }
 
 StatusOr<ApiReply> post_token(const ApiRequest& request, const NodeService& node) {
-  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"name", "read_only", "append_to"}));
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"name", "read_only", "append_to", "lifetime_s"}));
   body.emplace("read_only", false);
   if (!body["name"].is_string()) return bad_field("name", "a string");
   if (!body["read_only"].is_boolean()) return bad_field("read_only", "true or false");
@@ -78,7 +81,12 @@ StatusOr<ApiReply> post_token(const ApiRequest& request, const NodeService& node
     wanted.append_to = body["append_to"].get<std::string>();
     RS_RETURN_IF_ERROR(storage::check_stream_name(wanted.append_to));
   }
-  RS_ASSIGN_OR_RETURN(token, access_of(node).create_token(wanted));
+  constexpr int64_t kLongestLifetimeS = int64_t{100} * 365 * 86'400;
+  const Json lifetime = body.value("lifetime_s", Json());
+  if (!lifetime.is_null() && (!lifetime.is_number_integer() || lifetime < 1 || lifetime > kLongestLifetimeS))
+    return bad_field("lifetime_s", "a number of seconds, from 1 to 100 years");
+  RS_ASSIGN_OR_RETURN(token,
+                      access_of(node).create_token(wanted, lifetime.is_null() ? 0 : lifetime.get<int64_t>() * kSecond));
   body["token"] = token;
   return when_spread(node, body);
 }

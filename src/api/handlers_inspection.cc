@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "api/caller.h"
 #include "api/inspection_service.h"
 #include "api/json.h"
 #include "base/check.h"
@@ -149,6 +150,7 @@ StatusOr<ApiReply> post_draft_submit(const ApiRequest& request, const NodeServic
   order.name = std::move(name);
   order.quarantine = quarantine;
   order.rate = rate.get<double>();
+  if (request.caller != nullptr && request.caller->name != "user") order.submitted_by = request.caller->token_name();
   return inspect(std::move(order), request, node);
 }
 }  // namespace

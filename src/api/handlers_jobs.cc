@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "api/caller.h"
 #include "api/handlers.h"
 #include "api/job_diagnosis_json.h"
 #include "api/job_metrics_json.h"
@@ -46,6 +47,7 @@ Json json_of(const JobInfo& job) {
   if (job.resumable_until_wall_ns != 0) json["resumable_until"] = time_text(job.resumable_until_wall_ns);
   if (job.changing) json["changing"] = true;
   if (job.event_time) add_event_time(*job.event_time, &json);
+  if (!job.submitted_by.empty()) json["submitted_by"] = job.submitted_by;
   if (job.why) json["why"] = diagnosis_json(*job.why);
   return json;
 }
@@ -144,6 +146,8 @@ StatusOr<ApiReply> get_jobs(const ApiRequest&, const NodeService& node) {
 
 StatusOr<ApiReply> post_job(const ApiRequest& request, const NodeService& node) {
   RS_ASSIGN_OR_RETURN(job, read_job_request(request.http, JobOrder::Kind::kSubmit));
+  // Only the node's own user may name another submitter, which its inspectors do for the page.
+  if (request.caller != nullptr && request.caller->name != "user") job.submitted_by = request.caller->token_name();
   return begin(node, {.kind = JobOrder::Kind::kSubmit, .request = std::move(job)},
                [meta = node.status.status().meta](const JobAnswer& answer) { return submitted_job(answer, meta); });
 }
@@ -197,11 +201,33 @@ StatusOr<ApiReply> get_job_metrics(const ApiRequest& request, const NodeService&
   });
 }
 
+StatusOr<ApiReply> get_task_logs(const ApiRequest& request, const NodeService& node) {
+  const auto shape = [](const JobAnswer& answer) -> StatusOr<ApiReply> {
+    const JobTaskLogs& found = answer.logs.value();
+    Json logs = Json::array();
+    for (const JobTaskLogs::Log& log : found.logs) {
+      Json files = Json::array();
+      for (const JobTaskLogs::File& file : log.files)
+        files.push_back({{"name", file.name}, {"id", file.id}, {"first", file.first}});
+      logs.push_back({{"task", log.task}, {"needed", log.needed}, {"files", files}});
+    }
+    return json_reply({{"plan", found.plan},
+                       {"begins_behind", found.begins_behind},
+                       {"loading", found.is_loading},
+                       {"committed", answer.committed.value_or(0)},
+                       {"logs", logs}});
+  };
+  return begin(node, {.kind = JobOrder::Kind::kTaskLogs, .job = request.words.at(0)}, shape);
+}
+
 StatusOr<ApiReply> post_stop(const ApiRequest& request, const NodeService& node) {
-  const auto body = read_object(request.http, {"drain"});
+  const auto body = read_object(request.http, {"drain", "for_snapshot"});
   if (!body.ok()) return body.status();
   const auto drain = read_boolean(*body, "drain", false);
   if (!drain.ok()) return drain.status();
+  RS_ASSIGN_OR_RETURN(for_snapshot, read_boolean(*body, "for_snapshot", false));
+  if (for_snapshot && *drain) return make_error(ErrorId::kApiRequest, "drain excludes for_snapshot");
+  if (for_snapshot) return begin(node, {.kind = JobOrder::Kind::kStopForSnapshot, .job = request.words.at(0)}, one_job);
   return begin(node, {.kind = JobOrder::Kind::kStop, .job = request.words.at(0), .drain = *drain}, one_job);
 }
 

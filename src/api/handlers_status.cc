@@ -84,6 +84,11 @@ StatusOr<ApiReply> get_health(const ApiRequest&, const NodeService&) {
   return ApiReply{200, "text/plain; charset=utf-8", "ok\n", nullptr};  // the loop that answers is the node's own
 }
 
+StatusOr<ApiReply> get_readiness(const ApiRequest&, const NodeService& node) {
+  const std::string why = node.status.why_not_ready();
+  return ApiReply{why.empty() ? 200 : 503, "text/plain; charset=utf-8", why.empty() ? "ok\n" : why + "\n", nullptr};
+}
+
 StatusOr<ApiReply> get_metrics(const ApiRequest&, const NodeService& node) {
   MetricSheet sheet;
   node.status.measure(&sheet);

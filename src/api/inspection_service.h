@@ -24,6 +24,7 @@ struct InspectionOrder {
   std::string name = {};                   // These three are options of kSubmit.
   bool quarantine = false;
   double rate = 0;
+  std::string submitted_by = {};  // The name of the caller's token, if it has one.
 };
 
 // Its output is an HTTP status on a line of its own, followed by the JSON of the response. Destroying it ends the work.

@@ -43,6 +43,7 @@ Json stage_json(const JobInfo& job, const StageMetrics& stage) {
                {"state_keys", stage.state_keys},
                {"state_bytes", stage.state_bytes},
                {"spilled_bytes", stage.spilled_bytes},
+               {"commits", stage.commits},
                {"late_rows", stage.late_rows},
                {"quarantined_rows", stage.quarantined_rows}});
   return json;

@@ -32,9 +32,11 @@ std::vector<std::string_view> fields_of(Kind kind) {
   if (kind != Kind::kResume)
     fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate"});
   if (kind == Kind::kSubmit)
-    fields.insert(fields.end(), {"marks", "dry_run", "name", "request_id", "fresh", "overwrite", "keep_state_ms"});
+    fields.insert(fields.end(), {"marks", "dry_run", "name", "request_id", "fresh", "overwrite", "keep_state_ms",
+                                 "from_snapshot", "snapshot_every_ms", "snapshot_to", "snapshot_keep", "submitted_by"});
   else
     fields.emplace_back("skip_missing");
+  if (kind == Kind::kResume) fields.emplace_back("force");
   return fields;
 }
 
@@ -94,17 +96,19 @@ Status read_variables(const Json& body, JobRequest* job) {
 }
 
 Status read_scalars(const Json& body, JobRequest* job) {
-  for (const auto& [name, value] : {std::pair("typed", &job->typed), std::pair("requirements", &job->requirements),
-                                    std::pair("name", &job->name), std::pair("request_id", &job->request_id)}) {
+  for (const auto& [name, value] :
+       {std::pair("typed", &job->typed), std::pair("requirements", &job->requirements), std::pair("name", &job->name),
+        std::pair("request_id", &job->request_id), std::pair("from_snapshot", &job->from_snapshot),
+        std::pair("snapshot_to", &job->snapshots.to), std::pair("submitted_by", &job->submitted_by)}) {
     if (!body.contains(name)) continue;
     RS_ASSIGN_OR_RETURN(given, read_text(body, name));
     *value = given;
   }
-  for (const auto& [name, value] :
-       {std::pair("classic", &job->classic), std::pair("exactly_once", &job->exactly_once),
-        std::pair("emit_changes", &job->emit_changes), std::pair("dry_run", &job->dry_run),
-        std::pair("quarantine", &job->quarantine), std::pair("fresh", &job->fresh),
-        std::pair("overwrite", &job->overwrite), std::pair("skip_missing", &job->skip_missing)}) {
+  for (const auto& [name, value] : {std::pair("classic", &job->classic), std::pair("exactly_once", &job->exactly_once),
+                                    std::pair("emit_changes", &job->emit_changes), std::pair("dry_run", &job->dry_run),
+                                    std::pair("quarantine", &job->quarantine), std::pair("fresh", &job->fresh),
+                                    std::pair("overwrite", &job->overwrite),
+                                    std::pair("skip_missing", &job->skip_missing), std::pair("force", &job->force)}) {
     RS_ASSIGN_OR_RETURN(given, read_boolean(body, name, *value));
     *value = given;
   }
@@ -112,7 +116,8 @@ Status read_scalars(const Json& body, JobRequest* job) {
        {std::pair("max_line_bytes", &job->max_line_bytes), std::pair("batch_timeout_ms", &job->batch_timeout_ms),
         std::pair("program_memory_bytes", &job->program_memory_bytes),
         std::pair("program_processes", &job->program_processes), std::pair("keep_state_ms", &job->keep_state_ms),
-        std::pair("memory_bytes", &job->memory_bytes), std::pair("latency_ms", &job->latency_ms)}) {
+        std::pair("memory_bytes", &job->memory_bytes), std::pair("latency_ms", &job->latency_ms),
+        std::pair("snapshot_every_ms", &job->snapshots.every_ms), std::pair("snapshot_keep", &job->snapshots.keep)}) {
     if (body.contains(name) && !body[name].is_number_unsigned())
       return bad_field(name, "a non-negative integer (0 for the default)");
     *value = body.value(name, uint64_t{0});
@@ -154,6 +159,14 @@ Status check_submission(const JobRequest& job) {
   const auto is_id_character = [](char c) { return absl::ascii_isalnum(c) || c == '-'; };
   if (job.request_id.size() > kMaxRequestIdBytes || !std::ranges::all_of(job.request_id, is_id_character))
     return bad_field("request_id", "up to 64 letters, digits and dashes");
+  if (const SnapshotSchedule& schedule = job.snapshots; schedule.every_ms > 0 || !schedule.to.empty()) {
+    if (schedule.every_ms < 1000 || schedule.every_ms > kMaxPeriodMs)
+      return bad_field("snapshot_every_ms", "from a second to ten years");
+    if (!schedule.to.starts_with('/') && !schedule.to.starts_with("s3://"))
+      return bad_field("snapshot_to", "an absolute path or a URL of S3");
+    if (schedule.keep == 0) return bad_field("snapshot_keep", "at least 1");
+  }
+  if (job.fresh && !job.from_snapshot.empty()) return make_error(ErrorId::kApiRequest, "fresh excludes from_snapshot");
   if (job.fresh && job.name.empty()) return make_error(ErrorId::kApiRequest, "fresh requires a name");
   if (job.overwrite && !job.fresh) return make_error(ErrorId::kApiRequest, "overwrite requires fresh");
   return job.name.empty() ? Ok() : check_job_name(job.name);

@@ -12,6 +12,7 @@
 
 #include "api/job_diagnosis.h"
 #include "api/job_metrics.h"
+#include "base/snapshot_schedule.h"
 #include "base/status.h"
 
 namespace rs {
@@ -61,6 +62,10 @@ struct JobRequest {
   bool skip_missing = false;   // Continue after input that retention has removed.
   bool only_connects = false;  // Try the external ends, and start nothing. The answer's one change is the new text.
   std::string sink_content;    // With `only_connects`: empty, or the result of encode_sink_content().
+  std::string from_snapshot;   // The HyDFS file with the job that this one continues (plan/update/restored_job.h).
+  SnapshotSchedule snapshots;
+  bool force = false;        // Resume a job although it was stopped for a snapshot.
+  std::string submitted_by;  // The name of the caller's token, or empty.
 };
 
 // The state of a job that works in event time.
@@ -95,6 +100,7 @@ struct JobInfo {
   bool changing = false;                   // A rescale or an update was accepted and has not taken effect yet.
   std::optional<JobTime> event_time = {};  // Of a job that has ended, only if it has counted such rows.
   std::optional<JobDiagnosis> why = {};
+  std::string submitted_by = {};
 };
 
 struct JobTask {  // a process, as people see it
@@ -128,7 +134,9 @@ struct JobOrder {
     kResume,  // Continues the failed or stopped `job` with the files and options of `request`. kNoJob, kNotResumable
     kUpdate,  // Replaces the plan of `job` with `request` between two epochs. kNoJob, kJobEnded, kUpdateRefused
     kRemove,  // Deletes the ended `job` and its state, but not its output. kNoJob, kJobRunning
-    kMetrics,  // As kList for `job`, with its metrics and the history after `after_second`. kNoJob
+    kMetrics,          // As kList for `job`, with its metrics and the history after `after_second`. kNoJob
+    kTaskLogs,         // Where the logs of the tasks of `job` are, for a snapshot. kNoJob, kSnapshotRefused
+    kStopForSnapshot,  // Asks `job` to stop once all its tasks have committed the same epoch. kNoJob, kJobEnded
   };
   Kind kind = Kind::kList;
   JobRequest request;
@@ -140,6 +148,23 @@ struct JobOrder {
   int64_t after_second = 0;  // Unix time.
 };
 
+// The files in which the tasks of a job keep their logs at this moment (docs/formats/hydfs-log.md).
+struct JobTaskLogs {
+  struct File {
+    std::string name, id;
+    uint64_t first = 0;  // The position of its first record.
+  };
+  struct Log {
+    uint32_t task = 0;
+    uint64_t needed = 0;  // The records before this position are trimmed.
+    std::vector<File> files;
+  };
+  std::string plan;            // The name of the file with the plan.
+  uint64_t begins_behind = 0;  // The last epoch of the previous layout.
+  bool is_loading = false;     // Its tasks still take over the previous layout, so `logs` is empty.
+  std::vector<Log> logs;
+};
+
 struct JobAnswer {
   std::vector<JobInfo> jobs;
   std::vector<JobTask> tasks;
@@ -148,6 +173,8 @@ struct JobAnswer {
   std::vector<std::string> changes;        // What an update changes, one line each.
   std::vector<std::string> warnings;       // For example, that an identical job is already running.
   std::optional<JobMetrics> metrics = {};  // Of kMetrics, if the leader has any.
+  std::optional<JobTaskLogs> logs = {};    // Of kTaskLogs.
+  std::optional<uint64_t> committed = {};  // Of kTaskLogs: the last epoch that all tasks and outputs have.
 };
 
 class JobOperation {

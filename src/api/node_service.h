@@ -156,6 +156,8 @@ class StatusService {
   virtual ~StatusService() = default;
   virtual NodeStatus status() = 0;
   virtual std::vector<ConfigValue> config() = 0;
+  // The result is empty if the node can stand in for another one that is restarted. Anybody may read it.
+  virtual std::string why_not_ready() { return ""; }
   virtual void measure(MetricSheet* sheet) = 0;  // writes all values of now
   // Begins to refill the meta store from the nodes' copies, without waiting for the named nodes.
   virtual Status recover_meta(const std::vector<std::string>&) { return absl::UnimplementedError("no meta store"); }

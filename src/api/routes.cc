@@ -66,6 +66,7 @@ std::vector<Route> with_page_routes(std::vector<Route> all) {
 std::span<const Route> api_routes() {
   static const std::vector<Route> kRoutes = with_inspection_routes(with_page_routes(with_stream_routes({
       {"GET", "/healthz", Access::kAnybody, 0, {}, get_health},
+      {"GET", "/readyz", Access::kAnybody, 0, {}, get_readiness},
       {"GET", "/metrics", Access::kUser, 0, {}, get_metrics},
       {"GET", "/api/v1/node", Access::kUser, 0, {}, get_self},
       {"GET", "/api/v1/nodes", Access::kUser, 0, {}, get_nodes},
@@ -112,6 +113,7 @@ std::span<const Route> api_routes() {
       {"POST", "/api/v1/connections/check", Access::kUser, kJobRequestBytes, {}, post_connection_check},
       {"GET", "/api/v1/jobs/{job}", Access::kUser, 0, {}, get_job},
       {"GET", "/api/v1/jobs/{job}/metrics", Access::kUser, 0, {"after"}, get_job_metrics},
+      {"GET", "/api/v1/jobs/{job}/task-logs", Access::kWriter, 0, {}, get_task_logs},
       {"DELETE", "/api/v1/jobs/{job}", Access::kUser, 0, {}, delete_job},
       {"POST", "/api/v1/jobs/{job}/resume", Access::kUser, kJobRequestBytes, {}, post_resume},
       {"POST", "/api/v1/jobs/{job}/update", Access::kUser, kJobRequestBytes, {}, post_update},

@@ -10,7 +10,7 @@ struct FakeAccess final : AccessService {
     return token == reader.name && !reader.revoked ? std::optional(reader) : std::nullopt;
   }
   std::vector<TokenInfo> tokens() override { return {reader}; }
-  StatusOr<std::string> create_token(const TokenInfo& wanted) override { return wanted.name; }
+  StatusOr<std::string> create_token(const TokenInfo& wanted, int64_t) override { return wanted.name; }
   Status revoke_token(const std::string& name) override {
     reader.revoked |= name == reader.name;
     return Ok();

@@ -20,6 +20,7 @@
 #include "cli/render_profile.h"
 #include "cli/result/display.h"
 #include "cli/run_ui/run_page.h"
+#include "cli/testing/command.h"
 #include "cli/values.h"
 #include "node/variables.h"
 #include "plan/bind/external_plan.h"
@@ -51,6 +52,7 @@ class Commands {
   int save();
   int export_spark();
   int check();
+  int test();
   Status try_connections();
   int completion();
   int list_states();
@@ -96,6 +98,8 @@ int Commands::perform() {
       return export_spark();
     case Command::kCheck:
       return check();
+    case Command::kTest:
+      return test();
     case Command::kCompletion:
       return completion();
     case Command::kExplain:
@@ -217,6 +221,15 @@ Status Commands::try_connections() {
     return check_on_cluster(cluster, node, invocation_.run, console_, backend_.client);
   invocation_.run.connect = cluster_connector(cluster, node, console_, backend_.client);
   return backend_.plan(invocation_.run).status();
+}
+
+int Commands::test() {
+  const std::vector<CaseOutcome> outcomes = run_job_tests(invocation_, console_, backend_.client);
+  if (!invocation_.junit.empty())
+    if (const Status written = write_file(invocation_.junit, "junit.xml", junit_xml(outcomes)); !written.ok())
+      return fail(written);
+  return static_cast<int>(
+      std::ranges::all_of(outcomes, &std::string::empty, &CaseOutcome::failure) ? Exit::kOk : Exit::kCheckFailed);
 }
 
 int Commands::check() {

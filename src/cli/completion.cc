@@ -133,8 +133,9 @@ std::vector<CommandNode> command_tree() {
   const auto add = [&](const std::string& words, List next, const std::string& command) {
     tree.push_back({words, std::move(next), option_names(CommandGroup::kLocal, command)});
   };
-  CommandNode top{
-      "", {"run", "sql", "check", "export", "state", "dev", "help", "completion", "explain", "version"}, {"--help"}};
+  CommandNode top{"",
+                  {"run", "sql", "check", "test", "export", "state", "dev", "help", "completion", "explain", "version"},
+                  {"--help"}};
   std::vector<CommandNode> commands;  // with the actions of each
   for (const ClientForm& form : client_forms()) {
     const std::string command(form.command), action(form.action);
@@ -161,7 +162,7 @@ std::vector<CommandNode> command_tree() {
   add("help", {topics.begin(), topics.end()}, "help");
   add("export", {"spark"}, "export");
   add("completion", {"bash", "zsh", "fish"}, "completion");
-  for (const char* command : {"run", "sql", "check", "explain", "version"}) add(command, {}, command);
+  for (const char* command : {"run", "sql", "check", "test", "explain", "version"}) add(command, {}, command);
   tree.push_back(std::move(top));
   return tree;
 }

@@ -22,6 +22,7 @@
 #include "cli/help_machine_pages.h"
 #include "cli/help_node_pages.h"
 #include "cli/help_pages.h"
+#include "cli/help_production_pages.h"
 #include "cli/help_row_pages.h"
 #include "cli/help_sql_page.h"
 #include "cli/help_tap_page.h"
@@ -41,13 +42,13 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,    kSqlPage,      kSubmitPage,   kJobsPage,        kTapPage,        kResumePage,    kUpdatePage,
-    kWaitPage,   kDlqPage,      kPipelinePage, kConnectorsPage,  kVerbsPage,      kRowsPage,      kExpressionsPage,
-    kTimePage,   kBranchesPage, kChangesPage,  kConnectionsPage, kTablesPage,     kOperatorsPage, kJobFilePage,
-    kStatePage,  kSparkPage,    kNodePage,     kNodeRunPage,     kNodeConfigPage, kMachinesPage,  kHttpsPage,
-    kUiPage,     kStatusPage,   kConfigPage,   kLogsPage,        kGrepPage,       kFsPage,        kStreamPage,
-    kShellPage,  kDevPage,      kExplainPage,  kCompletionPage,  kVersionPage,    kExitPage,      kErrorsPage,
-    kSchemaPage, kManPage};
+    kRunPage,       kSqlPage,         kSubmitPage, kJobsPage,     kTapPage,      kResumePage,      kUpdatePage,
+    kSnapshotPage,  kTestPage,        kWaitPage,   kDlqPage,      kPipelinePage, kConnectorsPage,  kVerbsPage,
+    kRowsPage,      kExpressionsPage, kTimePage,   kBranchesPage, kChangesPage,  kConnectionsPage, kTablesPage,
+    kOperatorsPage, kJobFilePage,     kStatePage,  kSparkPage,    kNodePage,     kNodeRunPage,     kNodeConfigPage,
+    kMachinesPage,  kHttpsPage,       kUiPage,     kStatusPage,   kConfigPage,   kLogsPage,        kGrepPage,
+    kFsPage,        kStreamPage,      kShellPage,  kDevPage,      kExplainPage,  kCompletionPage,  kVersionPage,
+    kExitPage,      kErrorsPage,      kSchemaPage, kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");

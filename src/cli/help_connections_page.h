@@ -4,11 +4,11 @@
 
 namespace rs {
 inline constexpr HelpPage kConnectionsPage = {
-    "connections", "addresses and credentials of Kafka, PostgreSQL and S3",
+    "connections", "addresses and credentials of other systems",
     R"page(rainstorm check --connect JOB    try the job's servers, and change nothing
   --cluster DIR, --node NODE     try them from every node, or from that one
 
-In kafka://HOST/TOPIC and postgres://HOST/TABLE, a HOST with a dot or a port is
+After kafka://, postgres:// and https://, a HOST with a dot or a port is
 an address, and so is localhost. Any other HOST names a connection. In
 s3://NAME/KEY, NAME is a connection if there is one, and otherwise a bucket.
 A job never contains a password.
@@ -33,12 +33,22 @@ On a cluster, each node reads its own file (the setting `connections`).
     access_key_id: KEY               # addressing (path or virtual) and
     secret_access_key: SECRET        # session_token
     encryption: aws:kms              # or AES256; also kms_key_id
+  alerts:
+    type: https
+    url: https://hooks.example.com/T0/SECRET     # also ca_file
+    headers: { Authorization: Bearer TOKEN }
 
 What a connection leaves out, and all that an address needs, comes from the
 usual places: the PG* variables and ~/.pgpass; the AWS_* variables and ~/.aws;
 and for a Kafka address, the file that RAINSTORM_KAFKA_PROPERTIES names. A node
 uses its own credentials for an address only if PGHOST and PGPORT, or
 bootstrap.servers, name that address.
+
+Without an access key, S3 and Amazon MSK use a role: a web identity
+(AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE), a container's credentials, or,
+only with AWS_EC2_METADATA_DISABLED=false, the role of the instance. For Kafka,
+sasl.mechanism may be AWS_MSK_IAM, or OAUTHBEARER with the properties
+sasl.oauthbearer.token.endpoint.url, .client.id, .client.secret and .scope.
 
 A job that has started waits for a server that is away, and then continues.
 )page"};

@@ -28,7 +28,7 @@ rainstorm node stop            stop this machine's node
 Connections between machines use TLS 1.3 with the key. `rainstorm status`
 reports blocked ports, mismatched keys, different versions and clock skew.
 
-rainstorm token create NAME [--read-only | --append-to STREAM]
+rainstorm token create NAME [--read-only | --append-to STREAM] [--expires 90d]
                                create a token; it is shown only once. With
                                --append-to, it can only append to that stream
 rainstorm token ls             list the tokens

@@ -48,6 +48,10 @@ Every address may have a host name instead of an IP address.
                    none. Seed nodes; without any, the node waits to be joined
   api              --api, RAINSTORM_API
                    none. TCP addresses of the API; '*:PORT' means all
+  key-file         --key-file, RAINSTORM_KEY_FILE
+                   none. Read-only file with the key, such as a mounted secret
+  address-changes  --address-changes, RAINSTORM_ADDRESS_CHANGES
+                   false. Whether each start has a new address, as in a pod
   tls.cert         --tls-cert, RAINSTORM_TLS_CERT
                    the node's own. PEM file with the certificate for HTTPS
   tls.key          --tls-key, RAINSTORM_TLS_KEY

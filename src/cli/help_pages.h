@@ -21,7 +21,7 @@ Kill the second job and run it again: it resumes where it stopped.
 Commands: run, sql, check, state, submit, jobs, wait, stop, resume, update,
           rescale, events, tasks, top, why, tap, node, dev, fs, status, config,
           logs, grep, shell, stream, dlq, token, key, ui, export, explain, help,
-          completion, version.
+          snapshot, test, completion, version.
 More: rainstorm help
 )";
 
@@ -171,6 +171,7 @@ at-least-once, retry-for, batch-timeout, program-memory and program-processes.
 `submit` ignores state, stdin, grace, temp-dir and no-chain, and takes --file,
 --env and --requirements only on its command line.
 
+`tests:` holds inputs and expected rows (rainstorm help test).
 `rainstorm help schema` prints a JSON Schema for editors.
 )"};
 

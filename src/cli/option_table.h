@@ -26,6 +26,10 @@ struct CommandOptions : FailureOptions {
   bool plan = false, fresh = false, update = false, skip_missing = false, overwrite = false, no_chain = false;
   bool at_least_once = false, connect = false, classic = false, detach = false, dry_run = false, drain = false;
 
+  // Snapshots.
+  std::string from_snapshot, snapshot_every, snapshot_to, snapshot_keep;
+  bool stop = false, repeat_rows = false, restart_input = false;
+
   // Nodes, logs, files and streams.
   std::string config_file, folder, meta, lines, files, replica;
   std::vector<std::string> keep;

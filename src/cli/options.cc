@@ -9,9 +9,11 @@
 #include "base/error.h"
 #include "base/suggest.h"
 #include "cli/client/classic.h"
+#include "cli/client/submit_table.h"
 #include "cli/local_programs.h"
 #include "cli/option_table.h"
 #include "cli/query/local_query.h"
+#include "cli/snapshot/restore.h"
 #include "cli/values.h"
 #include "embedded/check.h"
 #include "engine/place.h"
@@ -30,10 +32,10 @@ constexpr std::array<std::string_view, 17> kCommands = {"run", "sql",    "export
                                                         "dev", "status", "config",     "logs",    "grep",   "shell",
                                                         "fs",  "help",   "completion", "explain", "version"};
 // Behind these a state or a folder of the same name is found first: run --state jobs.
-constexpr std::array<std::string_view, 17> kJobCommands = {"dlq",    "submit", "jobs",  "stop", "rescale", "events",
-                                                           "tasks",  "top",    "token", "key",  "stream",  "resume",
-                                                           "update", "wait",   "why",   "tap",  "ui"};
-constexpr std::array<std::string_view, 4> kLaterCommands = {"test", "init", "demo", "op"};
+constexpr std::array<std::string_view, 19> kJobCommands = {
+    "dlq",    "submit", "jobs",   "stop", "rescale", "events", "tasks", "top",      "token", "key",
+    "stream", "resume", "update", "wait", "why",     "tap",    "ui",    "snapshot", "test"};
+constexpr std::array<std::string_view, 3> kLaterCommands = {"init", "demo", "op"};
 
 // These options of `run` belong to a job rather than to one start of it, so a job file may hold them.
 constexpr std::array<std::string_view, 16> kJobOptions = {
@@ -307,9 +309,24 @@ Status check_resumption(const CommandOptions& raw, const RunOptions& run) {
                     {{"next", "omit --fresh to continue the job, or " + option + " to start over"}});
 }
 
+Status check_restored_run(const Snapshot& snapshot, const CommandOptions& raw, const Console& console,
+                          const ClientBackend& backend, const RunOptions& run) {
+  ClientCommand command;
+  command.cluster = raw.cluster;
+  command.node = raw.node;
+  ApiClient client(command, console, backend);
+  const auto cluster = [&client](storage::Request request) -> StatusOr<storage::Reply> {
+    if (client.node().empty()) RS_RETURN_IF_ERROR(client.choose(ApiClient::Whose::kAny));
+    return storage_calls(&client)(std::move(request));
+  };
+  return check_restore(snapshot, {run.job, backend.directory, cluster, !raw.overwrite}, raw, console);
+}
+
 Status read_run(CommandOptions raw, const Console& console, const ClientBackend& backend, Invocation* to,
                 std::optional<Query> script = std::nullopt) {
   RunOptions& run = to->run;
+  RS_ASSIGN_OR_RETURN(snapshot, prepare_restore(false, console, backend.directory, &raw));
+  if (script && snapshot) raw.words.clear();
   const bool lacks_job = raw.words.empty() && !script;
   if (lacks_job && raw.state.find_first_of("|>:") != std::string::npos)
     return usage("--state requires a name before the job", "rainstorm run --state NAME 'JOB'");
@@ -339,6 +356,10 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
   if (!raw.profile.empty()) to->profile = run.picture = raw.profile == "-" ? "" : raw.profile;
   to->run_cluster = raw.cluster;
   to->run_node = raw.node;
+  run.force = raw.given.contains("--force");
+  run.snapshot = snapshot;
+  if (snapshot && !holds_job(run.state.value(), backend.directory))
+    RS_RETURN_IF_ERROR(check_restored_run(*snapshot, raw, console, backend, run));
   return raw.save.empty() ? Ok() : read_save(raw, to);
 }
 
@@ -422,6 +443,14 @@ Status read_check(CommandOptions raw, const Console& console, const ClientBacken
   const Status wrong = check_whole(run);
   if (!wrong.ok()) to->faults.push_back(names_job_file(to->argument) ? placed(wrong, to->argument) : wrong);
   return Ok();
+}
+
+Status read_test(const CommandOptions& raw, Invocation* to) {
+  if (raw.words.empty()) return usage("test requires a job file or a script", "rainstorm test job.yaml");
+  to->command = Command::kTest;
+  to->words = raw.words;
+  if (raw.given.contains("--junit")) to->junit = raw.given.at("--junit");
+  return io::check_local_path("--junit", to->junit);
 }
 
 Status read_state(const CommandOptions& raw, const Console& console, io::Directory* files, Invocation* to) {
@@ -509,6 +538,7 @@ Status read_command(const std::string& name, const CommandOptions& raw, const Co
   if (name == kSqlCommand) return read_sql(raw, console, backend, to);
   if (name == "export") return read_export(raw, console, backend, to);
   if (name == "check") return read_check(raw, console, backend, to);
+  if (name == "test") return read_test(raw, to);
   if (name == "state") return read_state(raw, console, backend.directory, to);
   if (name == "node") return read_node(raw, to);
   if (name == "dev") return read_dev(raw, to);
@@ -533,7 +563,8 @@ std::string take_command(std::vector<std::string>* arguments) {
     first = std::find_first_of(first + 1, arguments->end(), kCommands.begin(), kCommands.end());
   const bool names_job =
       first != arguments->end() && *first == kSqlCommand && std::ranges::count(kJobCommands, arguments->front()) > 0;
-  if (names_job) first = arguments->begin();  // As in: stop sql --help.
+  if (names_job || (!arguments->empty() && arguments->front() == "test"))
+    first = arguments->begin();  // As in: stop sql --help.
   if (first == arguments->end()) first = std::ranges::find_first_of(*arguments, kJobCommands);
   if (first == arguments->end()) first = std::find_if_not(arguments->begin(), arguments->end(), is_option);
   if (first == arguments->end()) return {};
@@ -573,6 +604,15 @@ bool names_job_file(std::string_view word) { return word.ends_with(".yaml") || w
 StatusOr<JobFile> load_job_file(const std::string& path, const Console& console, io::Directory* files) {
   CommandOptions unused;
   return read_job_file(path, console, files, &unused);
+}
+
+Status load_job_with_options(const std::string& path, const Console& console, io::Directory* files, RunOptions* run) {
+  CommandOptions raw;
+  raw.words = {path};
+  RS_RETURN_IF_ERROR(read_verbs(console, files, &raw, run));
+  run->emit_changes = !raw.emit.empty();
+  raw.state.clear();
+  return read_values(raw, console, run);
 }
 
 Status parse_command_line(const std::vector<std::string>& arguments, const Console& console,

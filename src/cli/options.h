@@ -24,6 +24,7 @@ struct Invocation {
     kSave,
     kExport,
     kCheck,
+    kTest,
     kCompletion,
     kExplain,
     kVersion,
@@ -46,13 +47,15 @@ struct Invocation {
   std::string save, saved;             // kSave: the file, and what it is to hold
   std::vector<Status> faults;          // kCheck: all that is wrong with the job; empty: nothing
 
+  std::string junit;  // kTest: the file for the report, if any
+
   sql::CompiledQuery compiled;    // If the job is written in SQL.
   bool is_script = false;         // All of it is, so any rows that it prints are shown as a table.
   CommandOptions prompt_options;  // kPrompt: they apply to each statement.
 
   std::map<std::string, std::string> settings;  // kNodeRun: by their names in the configuration
   std::string config_file;                      // kNodeRun
-  std::vector<std::string> words;               // kDev: its action, and what that needs
+  std::vector<std::string> words;               // kDev: its action, and what that needs; kTest: the files
   std::string folder;                           // kDev: of the cluster
   bool detach = false;                          // kDev
   std::string meta;                             // kDev: "embedded", "etcd"; empty: the usual one
@@ -69,4 +72,6 @@ Status parse_statement(const Query& statement, const CommandOptions& options, co
 bool names_job_file(std::string_view word);
 // Reads a job file and validates its options. Errors in the file's content are in `faults`.
 StatusOr<JobFile> load_job_file(const std::string& path, const Console& console, io::Directory* files);
+// Sets the job of such a file and what its options say, or fails with its first fault.
+Status load_job_with_options(const std::string& path, const Console& console, io::Directory* files, RunOptions* run);
 }  // namespace rs

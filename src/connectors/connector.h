@@ -134,6 +134,7 @@ struct SinkConnector {
   bool has_messages = false;          // See SourceConnector.
   bool takes_deletions = false;       // It takes lines with signs (TableShape::has_signs).
   bool rejects_rows = false;          // Its server may refuse single rows, which Sink::take_rejected() reports.
+  bool sends_requests = false;        // It gets only JSON lines, and may deliver them again after a failure.
   std::span<const Setting> settings = {};
   Status (*check_name)(std::string_view name) = nullptr;
 

@@ -346,7 +346,8 @@ TEST_P(SinkContract, EveryEpochIsWrittenOnceAcrossRestarts) {
 
 std::vector<const SinkConnector*> sink_cases() {
   std::vector<const SinkConnector*> cases(sink_connectors().begin(), sink_connectors().end());
-  std::erase(cases, find_sink("hdfs"));  // Only Spark writes it.
+  std::erase(cases, find_sink("hdfs"));                                                  // Only Spark writes it.
+  std::erase_if(cases, [](const SinkConnector* sink) { return sink->sends_requests; });  // See http/http_sink_test.cc.
   return cases;
 }
 

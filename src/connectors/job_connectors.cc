@@ -51,6 +51,7 @@ std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context)
 }
 
 std::unique_ptr<Source> JobConnectors::open_input(const SourceContext& context) const {
+  if (cluster_.open_endless && context.graph.source.endless) return cluster_.open_endless(context);
   const SourceConnector* connector = find_source(context.graph.source.connector);
   RS_CHECK(connector != nullptr, "a graph names registered connectors");
   if (connector->external != nullptr) {

@@ -22,6 +22,8 @@ struct ClusterAccess {
   JobEvents* events = nullptr;
   uint32_t layout = 0;
   bool one_writer = false;  // In one process, the sink keeps its writer and its token in all layouts.
+  // For `rainstorm test`: opens each endless input in place of its connector.
+  std::function<std::unique_ptr<Source>(const SourceContext&)> open_endless = nullptr;
 };
 
 class JobConnectors final : public Connectors, public SinkStore {

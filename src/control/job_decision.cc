@@ -121,6 +121,15 @@ JobRecord failed(const JobFacts& facts, JobRecord next, const ProcessReport& rep
   return next;
 }
 
+JobRecord stopped(const JobFacts& facts) {
+  JobRecord next = facts.record;
+  next.totals = totals_of(facts.record, facts.reports);
+  next.next.reset();
+  end_job(&next, JobState::kCanceled, kStoppedForSnapshot, facts.wall_ns);
+  keep_state(facts.record, false, &next);
+  return next;
+}
+
 // Sources count each byte of their input once, across restarts, so the total tells whether a drain cut the input short.
 JobRecord finished(const JobFacts& facts) {
   JobRecord next = facts.record;
@@ -233,7 +242,7 @@ std::optional<JobDecision> decide(const JobFacts& facts) {
   RS_CHECK(!has_ended(record.state) && facts.reports.size() == record.processes.size(), "a job that runs");
   if (all_finished(facts)) return JobDecision{finished(facts), {}};
   if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.usable.empty())
-    return JobDecision{next_layout(facts, *last), {}};
+    return JobDecision{stops_for_snapshot(record) ? stopped(facts) : next_layout(facts, *last), {}};
   JobDecision decision{record, {}};
   note_recoveries(facts, &decision.next);
   for (size_t i = 0; i < record.processes.size(); ++i) {

@@ -34,6 +34,7 @@ void resume_job(JobRecord* record, const std::optional<AmendedPlan>& amended, co
     ++record->former_processes;  // The fence is not a restart.
   }
   record->reason.clear();
+  if (stops_for_snapshot(*record)) record->next.reset();
   const size_t before = std::exchange(record->processes, {}).size();
   record->former_processes += before;
   if (amended) {

@@ -9,10 +9,12 @@
 namespace rs {
 namespace {
 // Each format has more fields than the one before.
-constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4, kLateRowsFormat = 5;
+constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4, kLateRowsFormat = 5,
+               kSubmitterFormat = 6;
 
 // A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char record_format(const JobRecord& record) {
+  if (!record.submitted_by.empty()) return kSubmitterFormat;
   if (record.totals.late_rows > 0 || record.totals.ahead_rows > 0) return kLateRowsFormat;
   if (needs_current_release(record)) return kResumeFormat;
   if (record.endless || record.sink != JobRecord().sink) return kLiveFormat;
@@ -90,13 +92,14 @@ void record_fields(char format, JobRecord& record, Fields& f) {
   if (record.next) f(record.next->update);
   for (Assignment& process : record.processes) f(process.failing_since_wall_ns);
   if (format >= kLateRowsFormat) f(record.totals.late_rows, record.totals.ahead_rows);
+  if (format >= kSubmitterFormat) f(record.submitted_by);
 }
 
 bool needs_current_release(const JobRecord& record) {
   const auto is_timed = [](const Assignment& process) { return process.failing_since_wall_ns != 0; };
   return record.retry_for_ms || record.keep_state_ms != 0 || record.kept || record.first_spec_amended ||
-         record.recent_plan || record.secret != Uuid() || (record.next && record.next->update) ||
-         std::ranges::any_of(record.processes, is_timed);
+         record.recent_plan || !record.submitted_by.empty() || record.secret != Uuid() ||
+         (record.next && record.next->update) || std::ranges::any_of(record.processes, is_timed);
 }
 
 void end_job(JobRecord* record, JobState state, std::string_view reason, int64_t wall_ns) {

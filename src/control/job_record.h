@@ -88,7 +88,8 @@ struct JobRecord {
   std::optional<KeptState> kept = {};
   bool first_spec_amended = false;  // A resume replaced the plan of layout 1, so its file is named by its id.
   bool recent_plan = false;         // A plan of the job has a format that older nodes cannot read.
-  Uuid secret = {};  // The key of the job's variables (shipment.h), or zero. It is never shown or logged.
+  Uuid secret = {};               // The key of the job's variables (shipment.h), or zero. It is never shown or logged.
+  std::string submitted_by = {};  // The name of the token that submitted it, if one did. It needs release level 10.
   bool operator==(const JobRecord&) const = default;
 };
 constexpr size_t kMostRecordText = 4096;
@@ -106,6 +107,14 @@ bool change_layout(JobRecord* record, const NextLayout& next);
 bool pauses(const JobRecord& record);
 // Is a change asked for or not over yet? Then its next step waits for reports of what each process has committed.
 bool is_changing(const JobRecord& record);
+
+// A job is asked to stop between two epochs by naming its present plan as its next layout. It pauses as for a change,
+// and is then canceled with this reason.
+inline bool stops_for_snapshot(const JobRecord& record) { return record.next && record.next->spec == record.spec; }
+constexpr std::string_view kStoppedForSnapshot = "it was stopped for a snapshot";
+inline bool has_stopped_for_snapshot(const JobRecord& record) {
+  return record.state == JobState::kCanceled && record.reason == kStoppedForSnapshot;
+}
 
 // True if nodes of older releases cannot read the record, and therefore cannot run, list or clean up the job.
 bool needs_current_release(const JobRecord& record);

@@ -126,7 +126,8 @@ bool older(const JobVersion& a, const JobVersion& b) {
 }
 
 io::MetaTransaction swap_record(const JobRecord& next, io::Revision seen) {
-  RS_CHECK(seen.value > 0 || next.minted == next.processes.size(), "a new job begins with its first incarnations");
+  RS_CHECK(seen.value > 0 || next.minted == next.former_processes + next.processes.size(),
+           "a new job begins with its first incarnations");
   return {{{job_key(next.id), seen}}, {{job_key(next.id), encode_record(next), {}}}};
 }
 }  // namespace rs

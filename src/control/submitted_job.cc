@@ -85,6 +85,9 @@ void copy_fields(Copier& copier, SubmittedJob& job, stored::Job& message) {
   RS_COPY_VALUE(job.rests, rests);
   RS_COPY_MESSAGES(job.replicas, replicas);
   RS_COPY_VALUES(job.source_layouts, source_layouts);
+  RS_COPY_VALUE(job.snapshots.every_ms, snapshot_every_ms);
+  RS_COPY_VALUE(job.snapshots.to, snapshot_to);
+  RS_COPY_VALUE(job.snapshots.keep, snapshot_keep);
 }
 
 namespace {

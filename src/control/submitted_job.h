@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/snapshot_schedule.h"
 #include "base/status.h"
 #include "base/uuid.h"
 #include "engine/graph.h"
@@ -91,6 +92,7 @@ struct SubmittedJob {
   std::vector<InputReplicas> replicas = {};  // Empty if every node has a replica of every input.
   // For each source task of this layout or the one before, the layout that added it. Empty: all are from the first.
   std::vector<uint32_t> source_layouts = {};
+  SnapshotSchedule snapshots = {};         // It needs kRestLevel too.
   std::vector<TappableStage> stages = {};  // Empty if they would repeat large tables.
 };
 constexpr uint32_t kNewGroup = UINT32_MAX;
@@ -99,6 +101,8 @@ constexpr std::string_view kUploadFolder = ".jobs/uploads/";    // inputs that w
 constexpr std::string_view kProgramFolder = ".jobs/programs/";  // Its files are named HASH.DAY, or only HASH.
 constexpr int64_t upload_day(int64_t wall_ns) { return wall_ns / (int64_t{86'400} * 1'000'000'000); }
 inline std::string quarantine_name(const std::string& job) { return std::string(kJobFolder) + job + "/quarantine"; }
+// A line of JSON for each snapshot that was taken of the job or has failed.
+inline std::string snapshot_list_name(const std::string& job) { return std::string(kJobFolder) + job + "/snapshots"; }
 
 // True for a sink that appends to a HyDFS file. Only these have a JobOutput; other connectors keep a config.
 inline bool writes_file(const TaskSpec& task) {

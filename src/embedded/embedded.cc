@@ -65,6 +65,10 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
     for (uint32_t t = 0; t < tasks_.size(); ++t) {
       auto woken = [this, t] { runner_->wake(tasks_[t].get()); };
       TaskWorld own = world;
+      if (io::Clock* const clock = job_->world_.source_clock) {
+        own.rests = false;
+        if (graph_->tasks[t].kind == TaskKind::kSource) own.clock = clock;
+      }
       const std::optional<SinkSpecPhysical>& sink = graph_->tasks[t].sink;
       if (sink && sink->refused && sink->mode == SinkMode::kStream)
         own.stream_out = &late_rows_.emplace(sink->path, world.directory);
@@ -202,6 +206,7 @@ io::Wake EmbeddedJob::step() {
   if (!stopping_ && drained_ && has_settled()) {
     end_ = RunEnd::kStopped;
     settled_ = signals_seen_ == 0;
+    has_rested_ = true;
     stop_all();
   }
   int64_t now = world_.clock->now_ns();
@@ -239,8 +244,10 @@ void EmbeddedJob::take(const JobEvent& event) {
       return note_outage(event);
     case JobEvent::Kind::kDrained:  // of a job with a state, which has one segment
       drained_ = true;
-      if (std::ranges::any_of(segment.graph().tasks, delivers_later)) return;  // step() waits until it has settled.
-      return world_.drains && signals_seen_ == 0 ? void() : stop_all();
+      // Otherwise step() waits until the job has settled, so that a snapshot can be taken of its state.
+      if (!outages_.empty() && signals_seen_ > 0 && std::ranges::none_of(segment.graph().tasks, delivers_later))
+        stop_all();
+      return;
     case JobEvent::Kind::kFailed:
       break;
   }
@@ -367,6 +374,17 @@ void EmbeddedJob::show_tasks() const {
 void EmbeddedJob::fail(const Status& why) {
   failure_ = why;
   stop_all();
+}
+
+std::pair<uint64_t, uint64_t> EmbeddedJob::acknowledged_epochs() const {
+  RS_CHECK(segments_.size() == 1, "each segment has epochs of its own");
+  std::pair<uint64_t, uint64_t> range = {UINT64_MAX, 0};
+  for (const auto& task : segments_[0]->tasks()) {
+    if (segments_[0]->graph().tasks[task->id().value].outputs.empty()) continue;
+    const uint64_t epoch = task->counters().settled.get();
+    range = {std::min(range.first, epoch), std::max(range.second, epoch)};
+  }
+  return range;
 }
 
 bool EmbeddedJob::has_settled() const {

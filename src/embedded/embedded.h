@@ -22,6 +22,7 @@
 namespace rs {
 struct EmbeddedWorld {
   io::Clock* clock = nullptr;
+  io::Clock* source_clock = nullptr;  // If it is set, source tasks use it instead, and close epochs without resting.
   io::Directory* directory = nullptr;
   io::Children* children = nullptr;  // null if the job has no program
   io::Runner* runner = nullptr;
@@ -56,7 +57,11 @@ class EmbeddedJob : public io::Loop, Incarnations {
   io::Wake step() override;                  // the controller's own loop
   StatusOr<RunReport> report() const;        // after the join
   bool settled() const { return settled_; }  // after the join: it drained, and all that it had begun is in the output
-  bool published() const { return published_; }  // All its files have their names.
+  bool has_rested() const { return has_rested_; }  // The same, also if a signal was the reason.
+  bool published() const { return published_; }    // All its files have their names.
+  // Returns the last epoch that every sink has written, and the last one that the receivers of any task have got. Any
+  // thread may call it after start().
+  std::pair<uint64_t, uint64_t> acknowledged_epochs() const;
 
  private:
   class Segment;  // transport and events of one graph
@@ -97,7 +102,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   std::vector<std::string> warnings_;
   std::map<std::pair<size_t, TaskId>, std::string> outages_;  // By segment and task: why it waits for a server.
   RunEnd end_ = RunEnd::kFinished;
-  bool stopping_ = false, drained_ = false, settled_ = false;
+  bool stopping_ = false, drained_ = false, settled_ = false, has_rested_ = false;
   int64_t tell_stopping_ns_ = INT64_MAX;
   int signals_seen_ = 0;
   int64_t started_ns_ = 0, ended_ns_ = 0, grace_until_ns_ = 0, next_progress_ns_ = 0;

@@ -53,7 +53,9 @@ class LayoutWriter {
   // A sink that an update has added has no predecessor, and begins after the last epoch.
   Status sink(std::optional<TaskId> before, TaskId now) {
     const SinkSpecPhysical& sink = move_.now.tasks[now.value].sink.value();
-    if (!before) return write_synced(now, {.inbox = {.last = last_}});
+    const auto offset = move_.sink_offsets.find(sink.branch_id);
+    const bool has_offset = !sink.refused && offset != move_.sink_offsets.end();
+    if (!before) return write_synced(now, {.offset = has_offset ? offset->second : 0, .inbox = {.last = last_}});
     if (sink.mode == SinkMode::kToken)  // Its last token is of this epoch or older.
       return write_synced(now, {.tuples = move_.sink_tuples.at(sink.branch_id), .inbox = {.last = last_}});
     StatusOr<TaskHistory> history = history_of(old_logs_.in_journal(*before), reader(), &journal_);

@@ -40,8 +40,9 @@ struct LayoutMove {
   const std::vector<std::optional<uint32_t>>& origins;  // JobChange::groups
   uint32_t layout;                                      // the present one
   Incarnation writer;
-  std::map<uint64_t, uint64_t> sink_tuples = {};  // See RunReport.
-  Scratch* scratch = nullptr;                     // For the state of one task at a time. Null: it stays in memory.
+  std::map<uint64_t, uint64_t> sink_tuples = {};   // See RunReport.
+  Scratch* scratch = nullptr;                      // For the state of one task at a time. Null: it stays in memory.
+  std::map<uint64_t, uint64_t> sink_offsets = {};  // Where a local sink without a predecessor begins, if not at 0.
 };
 // Writes the logs of the next layout, and returns its number. All of the job must have settled (TaskCounters::settled).
 // Nothing of the present layout changes: the caller records the new one once the journal is durable.

@@ -21,37 +21,13 @@ namespace {
 constexpr uint64_t kPreviewMemoryBytes = uint64_t{256} << 20;
 constexpr char kPreviewOutput[] = "output";
 
-// Makes one input of the job read its sample.
-StatusOr<InputFile> read_sample_instead(size_t input, const std::string& text, JobSpec* job,
-                                        io::MemoryDirectory* files) {
-  const std::string path = input == 0 ? "sample" : absl::StrCat("sample-", input + 1);
-  files->put(path, text);
-  SourceSpec& source = job->source_of(input);
-  // A sample has only the values of messages, so they are plain rows unless they have Debezium's envelope.
-  const bool has_changes = !has_change_messages(source) || change_format_of(source.settings) == ChangeFormat::kDebezium;
-  source.scheme = "file";
-  source.paths = {{path}};
-  source.dates = {.first_start = io::real_clock()->wall_ns() / kSecond};
-  std::erase_if(source.settings, [&](const auto& setting) {
-    const bool is_about_changes = setting.first == "changes" || setting.first == "key";
-    return setting.first != "multiline" && !(is_about_changes && has_changes);
-  });
-  if (source.format != TableFormat::kNone) {
-    // The rest of the input may have further keys.
-    const auto sample = [&](size_t) { return TableSample{path, text, true}; };
-    RS_ASSIGN_OR_RETURN(table, recognize_table(input_job(*job, input), 1, sample));
-    table.has_all_names &= table.format != TableFormat::kJson;
-    source.table = std::move(table);
-  }
-  RS_ASSIGN_OR_RETURN(stat, files->stat(path));
-  return InputFile{.path = path, .at_start = stat};
-}
-
 StatusOr<JobPlan> plan_preview(JobSpec job, const std::vector<std::string>& samples, io::MemoryDirectory* files) {
   PlanOptions options{.cores = 1, .memory_bytes = kPreviewMemoryBytes, .quarantine = "refused"};
   std::vector<InputFile> first;
   for (size_t input = 0; input < samples.size(); ++input) {
-    RS_ASSIGN_OR_RETURN(file, read_sample_instead(input, samples[input], &job, files));
+    const Sample sample{input == 0 ? "sample" : absl::StrCat("sample-", input + 1), samples[input], false,
+                        io::real_clock()->wall_ns() / kSecond};
+    RS_ASSIGN_OR_RETURN(file, read_sample_instead(input, sample, &job, files));
     (input == 0 ? first : options.joined.emplace_back().files).push_back(std::move(file));
   }
   for (StageSpec& stage : job.stages) stage.parallel = stage.parallel_most = 0;
@@ -104,6 +80,29 @@ StatusOr<RunReport> run_preview(const JobPlan& plan, io::Children* children, io:
   return job.report();
 }
 }  // namespace
+
+StatusOr<InputFile> read_sample_instead(size_t input, const Sample& given, JobSpec* job, io::MemoryDirectory* files) {
+  const auto& [path, text, is_whole, now_seconds] = given;
+  files->put(path, text);
+  SourceSpec& source = job->source_of(input);
+  // A sample has only the values of messages, so they are plain rows unless they have Debezium's envelope.
+  const bool has_changes = !has_change_messages(source) || change_format_of(source.settings) == ChangeFormat::kDebezium;
+  source.scheme = "file";
+  source.paths = {{path}};
+  source.dates = {.first_start = now_seconds};
+  std::erase_if(source.settings, [&](const auto& setting) {
+    const bool is_about_changes = setting.first == "changes" || setting.first == "key";
+    return setting.first != "multiline" && !(is_about_changes && has_changes);
+  });
+  if (source.format != TableFormat::kNone) {
+    const auto sample = [&](size_t) { return TableSample{given.path, given.text, true}; };
+    RS_ASSIGN_OR_RETURN(table, recognize_table(input_job(*job, input), 1, sample));
+    table.has_all_names &= is_whole || table.format != TableFormat::kJson;
+    source.table = std::move(table);
+  }
+  RS_ASSIGN_OR_RETURN(stat, files->stat(path));
+  return InputFile{.path = path, .at_start = stat};
+}
 
 StatusOr<Preview> preview_job(JobSpec job, const std::vector<std::string>& samples, bool runs_programs) {
   RS_CHECK(samples.size() == job.inputs(), "each input has a sample");

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "io/memory_directory.h"
 #include "plan/bind/stage_output.h"
 #include "plan/job.h"
 
@@ -17,6 +18,15 @@ struct Preview {
   uint64_t input_lines = 0;
   std::vector<std::string> warnings;
 };
+
+// Makes one input of the job read `text`, which it puts into `files` under `path`. Unless the text `is_whole`, the rest
+// of the input may have further keys. A time without a year gets that of `now_seconds`.
+struct Sample {
+  std::string path, text;
+  bool is_whole = false;
+  int64_t now_seconds = 0;
+};
+StatusOr<InputFile> read_sample_instead(size_t input, const Sample& sample, JobSpec* job, io::MemoryDirectory* files);
 
 // `samples` has the text of each input. The job's sources and its sink are not opened. Unless `runs_programs`, a job
 // that needs one fails with kReadOnlyToken. Fails with kInspectionLimit after kPreviewSeconds, or as the job would.

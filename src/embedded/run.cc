@@ -19,10 +19,12 @@
 #include "embedded/pinned_tables.h"
 #include "embedded/run_advice.h"
 #include "embedded/run_inputs.h"
+#include "embedded/run_options.h"
 #include "embedded/run_outputs.h"
 #include "embedded/run_programs.h"
 #include "embedded/run_sinks.h"
 #include "embedded/run_site.h"
+#include "embedded/run_snapshot.h"
 #include "embedded/state_folder.h"
 #include "embedded/state_update.h"
 #include "engine/added_quarantine.h"
@@ -94,7 +96,7 @@ class EmbeddedRun {
     if (next_job_) RS_RETURN_IF_ERROR(plan_change());
     if (watch_.warn) std::ranges::for_each(next_ ? next_->plan.notes : plan_.notes, watch_.warn);
     inputs_.warn_of_line_ends();
-    note_limits();
+    note_limits(options_, plan_, watch_);
     quarantines_ = plan_.quarantines();
     RS_RETURN_IF_ERROR(outputs_.lock_further(quarantines_));
     RS_RETURN_IF_ERROR(keep_earlier_quarantines());
@@ -131,6 +133,7 @@ class EmbeddedRun {
     plan.delivery = options_.state              ? absl::StrCat("exactly once, state in ", *options_.state)
                     : site_.last_file().empty() ? "as in a pipe: output already written remains if the job fails"
                                                 : "all or nothing";
+    if (options_.state && site_.job.sends_requests()) plan.delivery = "at least once, state in " + *options_.state;
     const auto table_text = [](const SourceSpec& source) { return source.table ? source.table->description : ""; };
     plan.table = table_text(site_.job.source);
     for (size_t input = 1; input < site_.job.inputs(); ++input)
@@ -155,7 +158,7 @@ class EmbeddedRun {
     if (!cluster_.exist()) return sinks_.resolve_branches(site_.job);
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
-    RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
+    if (!options_.snapshot) RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
     for (size_t input = 0; input < site_.job.inputs(); ++input) {
       SourceSpec& source = site_.job.source_of(input);
       if (source.scheme == "hydfs") source.table.reset();  // A directory may have other files by now.
@@ -236,6 +239,8 @@ class EmbeddedRun {
     }
     if (recorded && !options_.update)
       RS_RETURN_IF_ERROR(use_pinned_tables(*recorded, state_->path(), directory_.get(), watch_.warn, &site_.job));
+    if (recorded) RS_RETURN_IF_ERROR(check_continues_state(options_, state_.get(), directory_.get()));
+    if (!recorded && options_.snapshot) RS_RETURN_IF_ERROR(take_rules_of_snapshot());
     if (!recorded) RS_RETURN_IF_ERROR(site_.unread_table);
     fix_parallelism_for_plan(recorded ? &*recorded : nullptr);
     JobIdentity now = identity_of(fixed_, options_.working_directory);
@@ -243,6 +248,35 @@ class EmbeddedRun {
       record_ = **std::move(record);
       return resume(*recorded, now);
     }
+    return record_job(now);
+  }
+
+  // The command has compared the outputs with the snapshot, so those that rows are appended to are not foreign.
+  Status take_rules_of_snapshot() {
+    if (site_.quarantine_exists && !options_.overwrite)
+      return snapshot_refused("the quarantine " + site_.quarantine + " belongs to an earlier job", "give this job its own: --on-error quarantine:FILE");
+    site_.unread_table = options_.snapshot->restore_tables(site_.unread_table, watch_.warn, &site_.job);
+    for (RunSite::Output& output : site_.outputs) output.exists &= options_.overwrite;
+    return keep_rules(options_.snapshot->job, &site_.job);
+  }
+
+  Status continue_snapshot(const JobIdentity& identity) {
+    Graph& graph = plan_.segments[0];
+    RS_ASSIGN_OR_RETURN(origins, continue_stages(options_.snapshot->job, identity, &graph));
+    for (const TaskSpec& task : graph.tasks) {
+      const bool is_renamed =
+          task.sink && !task.sink->refused && task.sink->partitioning.empty() &&
+          (task.sink->mode == SinkMode::kFinal || (task.sink->mode != SinkMode::kToken && !task.sink->parquet.empty()));
+      if (is_renamed) RS_RETURN_IF_ERROR(outputs_.claim(task.sink->path, directory_->stat(task.sink->path).ok()));
+    }
+    RS_RETURN_IF_ERROR(outputs_.remove_foreign());
+    const SnapshotStart start{*options_.snapshot, graph, origins, scratch_options(plan_, options_, directory_.get())};
+    RS_ASSIGN_OR_RETURN(layout, write_restored_logs(start, state_->path(), directory_.get()));
+    record_.layout = layout;
+    return state_->set_mark(StateMark::kRestored, options_.snapshot->id);
+  }
+
+  Status record_job(const JobIdentity& now) {
     RS_RETURN_IF_ERROR(outputs_.check_foreign());
     RS_RETURN_IF_ERROR(site_.missing);
     record_ = {.job_id = random_->next(),
@@ -257,14 +291,19 @@ class EmbeddedRun {
                .query = options_.query};
     inputs_.take_listed_files();
     if (record_.quarantine.empty()) set_largest_line_limit();
+    if (options_.snapshot) {
+      RS_RETURN_IF_ERROR(cluster_.resolve_sources(&record_));
+      RS_RETURN_IF_ERROR(continue_inputs(*options_.snapshot, site_.job, now, directory_.get(), &record_));
+    }
     RS_RETURN_IF_ERROR(resolve_cluster_ends());
     RS_RETURN_IF_ERROR(plan());
     RS_RETURN_IF_ERROR(check_programs_exist(plan_));
     record_.keys_of_words = plan_.keys_of_words;
     record_.keeps_late_rows = plan_.segments[0].quarantines_only_late_rows;
+    if (options_.snapshot) RS_RETURN_IF_ERROR(continue_snapshot(now));
     sinks_.record_plan(plan_.segments.back());
     RS_RETURN_IF_ERROR(inputs_.complete_record(site_.job));
-    RS_RETURN_IF_ERROR(outputs_.remove_foreign());
+    if (!options_.snapshot) RS_RETURN_IF_ERROR(outputs_.remove_foreign());
     RS_RETURN_IF_ERROR(pin_tables(fixed_, state_->path(), directory_.get()));
     return state_->save_job(record_);
   }
@@ -275,7 +314,7 @@ class EmbeddedRun {
     finished_ = finished;
     const bool is_stream = inputs_.reads_pipe();
     const bool rescales = !is_stream && has_other_parallelism(recorded, now);
-    updates_ = options_.update && ((now != recorded && !rescales) || !check_same_bound().ok());
+    updates_ = options_.update && ((now != recorded && !rescales) || !check_same_bound(options_, record_).ok());
     if (updates_) {
       RS_ASSIGN_OR_RETURN(old, recorded_job(recorded, record_.line, site_.job, options_.working_directory));
       if (is_stream) return update_refused("a job that reads a pipe cannot be updated");
@@ -305,7 +344,7 @@ class EmbeddedRun {
       record_.max_line_bytes = options_.max_line_bytes;
       record_.quarantine_added = !record_.keeps_late_rows;
     }
-    RS_RETURN_IF_ERROR(check_same_options());
+    RS_RETURN_IF_ERROR(check_same_options(options_, record_, site_.quarantine, updates_));
     const Status same_types = check_same_parquet_types(site_.job, record_.line, updates_);
     if (!finished_ && !record_.former_ends && !record_.quarantine.empty()) RS_RETURN_IF_ERROR(same_types);
     has_new_types_ = !updates_ && !same_types.ok();
@@ -482,39 +521,6 @@ class EmbeddedRun {
     if (watch_.note) watch_.note(text);
   }
 
-  Status check_same_options() const {
-    const auto differs = [this](bool recorded, const std::string& option) {
-      return make_error(options_.update ? ErrorId::kUpdateRefused : ErrorId::kJobChanged,
-                        absl::StrCat("this state was started ", recorded ? "with " : "without ", option),
-                        {{"next", absl::StrCat(recorded ? "add " : "omit ", option,
-                                               ", or add --fresh to discard the state and its output")}});
-    };
-    if (record_.emit_changes != options_.emit_changes) return differs(record_.emit_changes, "--emit changes");
-    if (record_.no_chain != options_.no_chain) return differs(record_.no_chain, "--no-chain");
-    if (record_.quarantine == site_.quarantine) return updates_ ? Ok() : check_same_bound();
-    return differs(!record_.quarantine.empty(),
-                   "--on-error quarantine:" + (record_.quarantine.empty() ? site_.quarantine : record_.quarantine));
-  }
-
-  // Which lines were refused depends on it.
-  Status check_same_bound() const {
-    if (record_.quarantine.empty() || record_.max_line_bytes == options_.max_line_bytes) return Ok();
-    return make_error(
-        ErrorId::kJobChanged, absl::StrCat("this state rejects lines longer than ", record_.max_line_bytes, " bytes"),
-        {{"next", absl::StrCat("use --max-line ", record_.max_line_bytes, "B, or add --update to change the limit")}});
-  }
-
-  void note_limits() const {
-    const ProgramLimits& limits = options_.program_limits;
-    if (!watch_.note || all_programs(plan_).empty()) return;
-    for (const ProgramSpec& program : plan_.programs) {
-      if (limits.timeout_ms > 0 && !program.spills)
-        watch_.note("--batch-timeout does not apply to `" + program.stage + "`; put 1x before it to run it in batches");
-    }
-    const std::string caveat = limits.memory_bytes > 0 || limits.processes > 0 ? io::limits_without_cgroup() : "";
-    if (!caveat.empty()) watch_.note(caveat);
-  }
-
   // A quarantine is replaced like the output that it belongs to. But all jobs without an output file share one name,
   // and what they read from a stream exists nowhere else.
   Status keep_earlier_quarantines() {
@@ -551,7 +557,9 @@ class EmbeddedRun {
   Status plan() {
     JobSpec &recognized = updates_ ? fixed_ : site_.job, &other = updates_ ? site_.job : fixed_;
     RS_RETURN_IF_ERROR(inputs_.recognize_tables(start(), &recognized));
-    if (!resumed_ && record_.plan.empty()) RS_RETURN_IF_ERROR(inputs_.find_dates(clock_->wall_ns(), &recognized));
+    const bool keeps_dates = options_.snapshot && !options_.snapshot->job.restarts_input;
+    if (!resumed_ && record_.plan.empty() && !keeps_dates)
+      RS_RETURN_IF_ERROR(inputs_.find_dates(clock_->wall_ns(), &recognized));
     other.source = recognized.source;
     other.joined = recognized.joined;
     const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
@@ -621,22 +629,6 @@ class EmbeddedRun {
     return plan;
   }
 
-  // Opens the outputs that are devices or named pipes.
-  StatusOr<std::vector<std::unique_ptr<io::File>>> open_devices(EmbeddedWorld* world) {
-    std::vector<std::unique_ptr<io::File>> devices;
-    for (const TaskSpec& task : plan_.segments.back().tasks) {
-      if (!task.sink || task.sink->refused || task.sink->mode != SinkMode::kStream || task.sink->path.empty()) continue;
-      StatusOr<std::unique_ptr<io::File>> opened = directory_->open(task.sink->path, io::OpenMode::kReadWrite);
-      if (absl::IsPermissionDenied(opened.status()))
-        return make_error(ErrorId::kOutputDenied,
-                          absl::StrCat("could not write the output: ", opened.status().message()),
-                          {{"next", "choose a writable output"}});
-      RS_RETURN_IF_ERROR(opened.status());
-      world->devices[task.sink->branch_id] = devices.emplace_back(*std::move(opened)).get();
-    }
-    return devices;
-  }
-
   struct Clients {
     std::unique_ptr<ClusterQueue> cluster;     // Null if the job has no end in a cluster.
     std::unique_ptr<io::CallThreads> threads;  // Null if it has none in another system.
@@ -656,17 +648,16 @@ class EmbeddedRun {
     return clients;
   }
 
-  void tune_allocator() const {
-    constexpr size_t kKeptFreeBytes = size_t{256} << 20;
-    // Returning freed memory to the system causes page faults later, so a large budget keeps more of it.
-    const size_t share = options_.memory_bytes / (options_.memory_bytes > size_t{1} << 30 ? 16 : 256);
-    io::tune_allocator(options_.is_memory_default ? kKeptFreeBytes : std::min(share, kKeptFreeBytes));
-  }
-
   // On quiet input, no failed write would tell the job that the reader of its only output has left.
   bool watches_reader() const {
     const bool may_be_quiet = site_.job.unbounded() || (site_.job.reads_stdin() && !io::stdin_file());
     return may_be_quiet && site_.job.sink.is_stdout() && site_.job.sinks().size() == 1;
+  }
+
+  void find_token_sinks() {
+    token_sinks_.clear();
+    for (const TaskSpec& task : plan_.segments.back().tasks)
+      if (task.sink && !task.sink->refused && task.sink->mode == SinkMode::kToken) token_sinks_.push_back(*task.sink);
   }
 
   StatusOr<RunReport> execute() {
@@ -674,11 +665,10 @@ class EmbeddedRun {
     if (!all_programs(plan_).empty()) {
       const bool sorts = std::ranges::any_of(all_programs(plan_), &ProgramSpec::spills);
       if (sorts) RS_RETURN_IF_ERROR(directory_->make(sort_folder_));
-      StatusOr<std::unique_ptr<io::Children>> guardian = io::start_guardian(sorts ? sort_folder_ : "");
-      if (!guardian.ok()) return guardian.status();
-      children = *std::move(guardian);
+      RS_ASSIGN_OR_RETURN(guardian, io::start_guardian(sorts ? sort_folder_ : ""));
+      children = std::move(guardian);
     }
-    tune_allocator();
+    tune_allocator(options_);
     std::unique_ptr<io::Runner> runner = io::thread_runner(*clock_);
     NullLogStore nothing;
     std::unique_ptr<Journal> journal;
@@ -704,14 +694,13 @@ class EmbeddedRun {
         for (const std::string& path : quarantines_) directory_->remove(ledger_path(path)).IgnoreError();
       };
     }
-    const auto devices = open_devices(&world);
+    const auto devices = open_devices(plan_.segments.back(), &world);
     RS_RETURN_IF_ERROR(devices.status());
-    token_sinks_.clear();
-    for (const TaskSpec& task : plan_.segments.back().tasks)
-      if (task.sink && !task.sink->refused && task.sink->mode == SinkMode::kToken) token_sinks_.push_back(*task.sink);
+    find_token_sinks();
     const StatusOr<Clients> cluster = connect_cluster(&world);
     RS_RETURN_IF_ERROR(cluster.status());
     if (state_) {
+      RS_RETURN_IF_ERROR(state_->clear_mark(StateMark::kSettled));
       JournalDeps deps{directory_.get(), random_.get(), runner.get(), state_->path()};
       StatusOr<std::unique_ptr<Journal>> opened = Journal::recover(deps);
       if (!opened.ok()) return opened.status();
@@ -737,6 +726,8 @@ class EmbeddedRun {
     }
     runner->join();
     settled_ = job.settled();
+    const bool has_rested = state_ && job.has_rested() && !draining_ && journal->status().ok();
+    if (has_rested) state_->set_mark(StateMark::kSettled).IgnoreError();
     return end(job);
   }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +24,7 @@ using ClusterCall =
 using ConnectCluster = std::function<StatusOr<ClusterCall>()>;
 
 struct RunView;
+struct RunSnapshot;
 
 struct RunOptions {
   JobSpec job;
@@ -54,6 +56,8 @@ struct RunOptions {
   bool only_connects = false;                   // describe_plan() also tries the connections of external ends.
   std::vector<std::string> shipped_files = {};  // The values of --file, which are sent to Spark's executors.
   std::string query = {};                       // The SQL from which the job was compiled, if any.
+  std::shared_ptr<const RunSnapshot> snapshot = nullptr;  // A new state begins from it. Commands copy the options.
+  bool force = false;                                     // Continue a state although it was stopped for a snapshot.
 };
 
 struct Progress {

@@ -104,7 +104,7 @@ Status RunOutputs::give_up(StateFolder* state) {
                 std::string(decode_end(remote->config).ok() ? "" : " on the cluster") + ", and this job appends to it");
   RS_RETURN_IF_ERROR(state->give_up());
   for (const StateSink& sink : sinks) end_external_sink(sink.config, watch_.warn);
-  if (job) end_external_sources(*job, watch_.warn);
+  if (job && !read_mark(state->path(), StateMark::kHandedOver, directory_)) end_external_sources(*job, watch_.warn);
   return Ok();
 }
 

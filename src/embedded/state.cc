@@ -69,7 +69,9 @@ Status remove_state(const std::string& folder) {
   if (!state.ok()) return state.status();
   const StatusOr<std::optional<StateJob>> record = (*state)->job();
   if (record.ok() && *record) remove_kept_result(**record, directory.get());
-  const bool has_writer = record.ok() && *record && !(*state)->finished().value_or(std::nullopt);
+  // The job that continues a snapshot of this state needs what the other systems keep for it.
+  const bool is_handed_over = read_mark(folder, StateMark::kHandedOver, directory.get()).has_value();
+  const bool has_writer = record.ok() && *record && !is_handed_over && !(*state)->finished().value_or(std::nullopt);
   RS_RETURN_IF_ERROR((*state)->clear());
   for (const StateSink& sink : has_writer ? (*record)->sinks() : std::vector<StateSink>())
     end_external_sink(sink.config, nullptr);

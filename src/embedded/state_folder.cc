@@ -14,6 +14,8 @@ namespace rs {
 namespace {
 constexpr char kLock[] = "/lock", kJob[] = "/job", kFinished[] = "/finished", kDiscarded[] = "/discarded",
                kOutput[] = "/output", kQuarantine[] = "/quarantine", kLateRows[] = "/late-rows";
+constexpr std::string_view kMarkNames[] = {"/mark-settled", "/mark-handed-over", "/mark-restored"};
+std::string mark_name(StateMark mark) { return std::string(kMarkNames[static_cast<size_t>(mark)]); }
 std::string name_of(OutputFile which) {
   if (which.is_quarantine) return kQuarantine;
   return which.sink == 0 ? kOutput : absl::StrCat(kOutput, "-", absl::Hex(which.sink, absl::kZeroPad16));
@@ -26,6 +28,7 @@ bool is_left_over(const std::string& name) {
   const bool unborn = stem.ends_with(".new");
   if (unborn) stem.remove_suffix(4);
   if (stem == kFinished || stem == kOutput || stem == kQuarantine || (unborn && stem == kJob)) return true;
+  if (std::ranges::count(kMarkNames, stem) > 0) return true;
   if (stem == kLateRows || ledger_path(kLateRows) == stem) return true;
   constexpr std::string_view kTable = "/table";  // See pinned_tables.h.
   if (stem.starts_with(kTable) && is_table_pin(stem.substr(kTable.size()))) return true;
@@ -162,6 +165,20 @@ Status StateFolder::save_output(OutputFile which, const OutputRecord& record) {
 }
 
 Status StateFolder::remove_lock() { return directory_->remove(path_ + kLock); }
+
+Status StateFolder::set_mark(StateMark mark, const std::string& text) {
+  return replace_durably(path_, mark_name(mark), text, directory_);
+}
+
+Status StateFolder::clear_mark(StateMark mark) {
+  const Status removed = directory_->remove(path_ + mark_name(mark));
+  return absl::IsNotFound(removed) ? Ok() : removed.ok() ? directory_->sync(path_) : removed;
+}
+
+std::optional<std::string> read_mark(const std::string& folder, StateMark mark, io::Directory* directory) {
+  StatusOr<std::string> text = io::read_whole(folder + mark_name(mark), 1024, directory);
+  return text.ok() ? std::optional(*std::move(text)) : std::nullopt;
+}
 
 Status StateFolder::give_up() {
   if (!directory_->stat(path_ + kJob).ok()) return Ok();

@@ -17,6 +17,13 @@ struct OutputFile {
   uint64_t sink = 0;  // Otherwise its StateSink::id.
 };
 
+// Small files that tell where a state stands with regard to snapshots.
+enum class StateMark {
+  kSettled,     // The last run has stopped between two epochs.
+  kHandedOver,  // It was stopped for a snapshot, from which another job may continue.
+  kRestored,    // It began from the snapshot with the id in the file.
+};
+
 class StateFolder {
  public:
   // Makes the folder and takes its lock; waits up to two seconds for a holder that may be dying (a new writer starts
@@ -30,6 +37,9 @@ class StateFolder {
   Status save_finished(const FinishedRecord& record);
   StatusOr<std::optional<OutputRecord>> output(OutputFile which);
   Status save_output(OutputFile which, const OutputRecord& record);
+
+  Status set_mark(StateMark mark, const std::string& text = "");  // Both are durable when they return.
+  Status clear_mark(StateMark mark);
 
   // --fresh, in three steps that may each be the last before a crash: the job is given up, durably; what it wrote is
   // removed, which is not this folder's part; the rest goes. A start that finds `discarded` goes on there.
@@ -54,6 +64,7 @@ Status state_refused(const std::string& folder, const Status& why);
 // For those that only look (`state ls`): no lock is taken.
 StatusOr<std::optional<StateJob>> read_job_record(const std::string& folder, io::Directory* directory);
 StatusOr<std::optional<FinishedRecord>> read_finished_record(const std::string& folder, io::Directory* directory);
+std::optional<std::string> read_mark(const std::string& folder, StateMark mark, io::Directory* directory);
 // False only if the folder surely has no job's record, not even one that --fresh has begun to discard.
 bool holds_job(const std::string& folder, io::Directory* directory);
 // True if a start ended before it recorded its job: the folder has a lock, and otherwise only files of a state.

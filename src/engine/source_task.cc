@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "engine/log_progress.h"
 #include "engine/place.h"
 #include "engine/spill/scratch.h"
 #include "format/binary_input.h"
@@ -70,7 +71,9 @@ Status SourceTask::recover(LogContents&& contents) {
   if (pacer_ || traits_.partitioned) {
     const size_t readers = traits_.partitioned ? graph_.sources.size() : 1;
     if (traits_.sequential) live_.emplace(source_.get(), graph_.policy.rate / static_cast<double>(readers));
-    RS_RETURN_IF_ERROR(source_->restore(history->sources));
+    const auto is_forgotten = [](const LoggedSource& logged) { return logged.record.position == kForgottenPosition; };
+    RS_RETURN_IF_ERROR(
+        source_->restore({std::ranges::find_if_not(history->sources, is_forgotten), history->sources.end()}));
   }
   Epoch base;
   // A source that a rescale has added begins where the other tasks of its layout do (L6).

@@ -156,6 +156,20 @@ std::string Host::reason(const Keeper& keeper) const {
   return text;
 }
 
+bool Host::has_caught_up() const {
+  if (!registered_) return false;
+  return std::ranges::all_of(authority_.groups(), [this](GroupId group) {
+    const auto found = cells_.find(group);
+    if (found != cells_.end() && found->second.replica.member()) return found->second.replica.sound();
+    const ViewRecord& record = authority_.record(group);
+    if (record.view.value == 0 || (record.members.size() >= copies() && record.member(options_.node) == nullptr))
+      return true;
+    Around now = around(group);
+    now.targets.resize(std::min(now.copies, now.targets.size()));
+    return now.disk_is_full || std::ranges::count(now.targets, options_.node) == 0;
+  });
+}
+
 NodeHealth Host::health() {
   const StoreSpace space = deps_.store.space();
   NodeHealth health{.disk_bytes = space.disk.size,

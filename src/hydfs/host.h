@@ -82,6 +82,8 @@ class Host {
   // False after a start, until this node has rejoined the group and heard what is committed: it would show too few
   // files.
   bool can_list(GroupId group) const;
+  // True if no replica here is in doubt, and no group that lacks a replica waits for this node.
+  bool has_caught_up() const;
 
   Links& links() { return links_; }
   const Authority& authority() const { return authority_; }

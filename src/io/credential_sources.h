@@ -8,7 +8,7 @@
 namespace rs::io {
 struct CredentialFile {
   std::string text;
-  bool is_private = true;  // Only its owner has access, and that is this user or root.
+  bool is_private = true;  // See is_private_file() in io/real/secret_file.h.
 };
 
 class CredentialSources {

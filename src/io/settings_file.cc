@@ -7,7 +7,7 @@
 
 namespace rs {
 namespace {
-constexpr int kDeepest = 2;  // maps in maps
+constexpr int kDeepest = 2;  // Maps may hold maps. Only the headers of a connection are one level further down.
 
 class Reader {
  public:
@@ -35,7 +35,7 @@ class Reader {
 
   Status read(const YAML::Node& key, const YAML::Node& value, const std::string& name, int depth) {
     if (value.IsMap()) {
-      if (depth == kDeepest) return fault(value.Mark(), "settings are nested too deeply");
+      if (depth >= kDeepest + (key.Scalar() == "headers")) return fault(value.Mark(), "settings are nested too deeply");
       return read_map(value, name, depth + 1);
     }
     FileSetting setting{name, {}, value.IsSequence(), place(value.Mark()), place(key.Mark())};

@@ -18,6 +18,9 @@ namespace rs {
 namespace {
 // The file of the token has the form of a key that was never replaced.
 StatusOr<io::KeyRing> checked_secret(const std::string& path, const StatusOr<std::string>& found) {
+  if (found.status().message().find("is a symbolic link") != std::string::npos)
+    return make_error(ErrorId::kOpenSecret, absl::StrCat("could not use a secret file: ", found.status().message()),
+                      {{"next", "remove the link; name a mounted key with the setting key-file"}});
   if (found.status().code() == absl::StatusCode::kPermissionDenied)
     return make_error(ErrorId::kOpenSecret, absl::StrCat("could not use a secret file: ", found.status().message()),
                       {{"next",

@@ -213,6 +213,16 @@ Status set_file_copies(const std::string& text, NodeConfig* to) {
   return Ok();
 }
 
+Status set_address_changes(const std::string& text, NodeConfig* to) {
+  to->address_changes = text == "true";
+  return text == "true" || text == "false" ? Ok() : bad("\"" + text + "\": expected true or false");
+}
+
+Status set_key_file(const std::string& text, NodeConfig* to) {
+  to->key_file = text;
+  return Ok();
+}
+
 Status set_connections(const std::string& text, NodeConfig* to) {
   to->connections = text;
   return text.empty() || text.starts_with('/') ? Ok() : bad("expected an absolute path");
@@ -338,6 +348,8 @@ constexpr Setter kSetters[] = {{"dir", set_nothing},
                                {"task-ports", set_task_ports},
                                {"cluster-name", set_cluster_name},
                                {"connections", set_connections},
+                               {"key-file", set_key_file},
+                               {"address-changes", set_address_changes},
                                {"protocol", set_protocol},
                                {"log.level", set_log_level},
                                {"log.size", set_log_size},
@@ -356,8 +368,15 @@ constexpr Setter kSetters[] = {{"dir", set_nothing},
                                {"files.moved", set_files_moved}};
 
 bool is_path_setting(std::string_view name) {
-  constexpr std::string_view kPaths[] = {"dir",          "tls.cert",       "tls.key",       "connections",
-                                         "meta.etcd-ca", "meta.etcd-cert", "meta.etcd-key", "meta.etcd-password-file"};
+  constexpr std::string_view kPaths[] = {"dir",
+                                         "tls.cert",
+                                         "tls.key",
+                                         "connections",
+                                         "key-file",
+                                         "meta.etcd-ca",
+                                         "meta.etcd-cert",
+                                         "meta.etcd-key",
+                                         "meta.etcd-password-file"};
   return std::ranges::count(kPaths, name) > 0;
 }
 
@@ -486,12 +505,15 @@ const std::vector<SettingRow>& setting_rows() {
       {"name", "RAINSTORM_NODE", "", false, "name of the node and of its directory; default: the listen address"},
       {"join", "RAINSTORM_JOIN", "", false, "addresses of seed nodes"},
       {"api", "RAINSTORM_API", "none", false, "TCP addresses of the API, in addition to the Unix socket"},
+      {"key-file", "RAINSTORM_KEY_FILE", "", false, "read-only file with the cluster's key, such as a mounted secret"},
+      {"address-changes", "RAINSTORM_ADDRESS_CHANGES", "false", false,
+       "the node gets a new address at each start, as a pod does"},
       {"tls.cert", "RAINSTORM_TLS_CERT", "", true, "PEM file with the certificate for HTTPS; default: the node's own"},
       {"tls.key", "RAINSTORM_TLS_KEY", "", true, "PEM file with the private key of that certificate"},
       {"tls.names", "RAINSTORM_TLS_NAMES", "", true, "further names for the node's own certificate"},
       {"task-ports", "RAINSTORM_TASK_PORTS", "7100-7499", false, "port range for tasks, unless listen is loopback"},
       {"cluster-name", "RAINSTORM_CLUSTER_NAME", "rainstorm", false, "nodes with a different cluster name are ignored"},
-      {"connections", "RAINSTORM_CONNECTIONS", "", false, "file with connections to Kafka, PostgreSQL and S3"},
+      {"connections", "RAINSTORM_CONNECTIONS", "", false, "file with connections to other systems"},
       {"meta.host", "RAINSTORM_META_HOST", "", false, "node that hosts the meta store; default: the nodes elect one"},
       {"meta.etcd-ca", "RAINSTORM_META_ETCD_CA", "", false, "file with the authorities of etcd; default: the system's"},
       {"meta.etcd-cert", "RAINSTORM_META_ETCD_CERT", "", false, "file with the client certificate for etcd"},

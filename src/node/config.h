@@ -50,6 +50,8 @@ struct NodeConfig {
   uint16_t first_task_port = 0, last_task_port = 0;  // used beyond loopback only
   std::string cluster_name;
   std::string connections;  // The path of the connections file. Empty: that of the user who runs the node.
+  std::string key_file;     // The path of a key that the node only reads, such as a mounted secret. It may be empty.
+  bool address_changes = false;  // A new address after an orderly stop is no sign of a copied directory (H19).
   size_t file_copies = 3;
   bool files_moved = false;  // The directory was moved rather than copied, so its replicas are trusted (H19).
   hydfs::RoomLimits file_room;

@@ -1,6 +1,7 @@
 #include "node/copied_node.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
@@ -28,6 +29,11 @@ std::vector<membership::Member> take_introductions(io::Network* network, const m
     }
   }
   return members;
+}
+
+std::pair<std::string, std::string> read_last_home(const NodePaths& paths, io::Directory* directory) {
+  constexpr size_t kMostHomeBytes = 512;
+  return absl::StrSplit(io::read_whole(paths.folder + "/last-home", kMostHomeBytes, directory).value_or(""), '\n');
 }
 }  // namespace
 
@@ -77,6 +83,23 @@ StatusOr<std::string> identify_home(const NodePaths& paths, const io::Endpoint& 
   const StatusOr<io::FileStat> file = directory->stat(path);
   if (!file.ok()) return folder_refused(paths.folder, file.status());
   return absl::StrCat(listens.host, " inode ", file->inode, " of ", file->ctime_ns);
+}
+
+// The file has the host of the running process, or nothing, on its first line, and the home on its second. A snapshot
+// of a running node's disk therefore names a host, and counts as a copy at any other.
+StatusOr<std::string> inherit_home(const NodePaths& paths, const std::string& home, io::Directory* directory) {
+  const size_t space = home.find(' ');
+  RS_CHECK(space != home.npos, "a home begins with its host");
+  const std::string host = home.substr(0, space);
+  const auto [holder, last] = read_last_home(paths, directory);
+  const bool is_same = last.ends_with(home.substr(space)) && (holder.empty() || holder == host);
+  const std::string chosen = is_same ? last : home;
+  RS_RETURN_IF_ERROR(replace_durably(paths.folder, "/last-home", host + "\n" + chosen, directory));
+  return chosen;
+}
+
+Status release_address(const NodePaths& paths, io::Directory* directory) {
+  return replace_durably(paths.folder, "/last-home", "\n" + read_last_home(paths, directory).second, directory);
 }
 
 Status report_replaced(const NodePaths& paths) {

@@ -72,6 +72,8 @@ class Daemon final : public io::Loop, public StatusService {
     tell_ready();
     runner_->start(this, "node");
     runner_->join();
+    // Without this record, the next start at a new address only takes longer.
+    if (config_.address_changes && failed_.ok()) release_address(paths_, directory_.get()).IgnoreError();
     log_event(LogLevel::kInfo, "node stopped");
     return failed_;
   }
@@ -110,6 +112,7 @@ class Daemon final : public io::Loop, public StatusService {
     for (std::string& warning : access_->warnings()) now.warnings.push_back(std::move(warning));
     for (std::string& warning : seeds_->warnings()) now.warnings.push_back(std::move(warning));
     for (std::string& warning : server_->warnings()) now.warnings.push_back(std::move(warning));
+    if (std::string warning = key_file_warning(config_); !warning.empty()) now.warnings.push_back(std::move(warning));
     MemberHost& members = core_->members();
     if (const double drop = members.view()->drop; drop > 0)
       now.warnings.push_back(absl::StrCat("dropping ", drop * 100, " % of received datagrams"));
@@ -122,6 +125,15 @@ class Daemon final : public io::Loop, public StatusService {
     for (std::string& warning : core_->files().warnings()) now.warnings.push_back(std::move(warning));
     for (std::string& warning : core_->jobs().warnings()) now.warnings.push_back(std::move(warning));
     return now;
+  }
+  std::string why_not_ready() override {
+    if (stopping_) return "the node is stopping";
+    if (core_->members().view()->presence != membership::Presence::kIn) return "the node has not joined the cluster";
+    // A node that has started serves files and streams without the meta store, whose outage would make all unready.
+    if (!was_ready_ && !files().host().meta_health().ok()) return "the meta store cannot be reached";
+    if (!files().host().has_caught_up()) return "the node's replicas have not caught up";
+    was_ready_ = true;
+    return "";
   }
   std::vector<ConfigValue> config() override { return config_.values; }
   Status recover_meta(const std::vector<std::string>& without) override { return meta_->recover(without); }
@@ -141,6 +153,7 @@ class Daemon final : public io::Loop, public StatusService {
     config_ = *std::move(config);
     RS_RETURN_IF_ERROR(resolve_listen(&config_));
     paths_ = config_.cluster.node(config_.name);
+    RS_RETURN_IF_ERROR(import_key(config_, directory_.get()));
     RS_RETURN_IF_ERROR(require_key(config_, directory_.get()));
     StatusOr<ClusterSecrets> secrets = open_secrets(config_.cluster, directory_.get(), random_.get());
     if (!secrets.ok()) return secrets.status();
@@ -230,7 +243,8 @@ class Daemon final : public io::Loop, public StatusService {
     const StatusOr<std::string> program = io::own_program();
     if (!program.ok()) return program.status();
     RS_CHECK(meta_ && listens_.port != 0, "others reach a member where it says that it listens");
-    RS_ASSIGN_OR_RETURN(home, identify_home(paths_, listens_, directory_.get()));
+    RS_ASSIGN_OR_RETURN(own_home, identify_home(paths_, listens_, directory_.get()));
+    RS_ASSIGN_OR_RETURN(home, config_.address_changes ? inherit_home(paths_, own_home, directory_.get()) : own_home);
     const NodeCoreOptions options{
         .member = {.cluster = config_.cluster_name,
                    .cluster_key = secrets_.key,
@@ -250,7 +264,8 @@ class Daemon final : public io::Loop, public StatusService {
                  config_.last_task_port,
                  config_.cluster.key(),
                  JobHostOptions().log_segment_bytes,
-                 config_.connections}};
+                 config_.connections,
+                 config_.cluster.path}};
     const NodeCoreDeps deps{
         *clock_,
         *random_,
@@ -416,7 +431,7 @@ class Daemon final : public io::Loop, public StatusService {
   int64_t started_wall_ns_ = 0;
   std::vector<std::string> restart_needed_;
   int hangups_ = 0, stops_ = 0;
-  bool stopping_ = false, stop_now_ = false;
+  bool stopping_ = false, stop_now_ = false, was_ready_ = false;
   Status failed_;
 
   MemberBook book_;

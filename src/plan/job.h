@@ -133,6 +133,7 @@ struct JobSpec {
   size_t other_pipeline(const StageSpec& stage) const { return pipeline(stage.other_input, stage.other_branch); }
   // Sinks go by the numbers of their branches. The job's last sink has the number 0, and comes last in this list.
   std::vector<uint32_t> sinks() const;
+  bool sends_requests() const;  // Some sink delivers its rows at least once, and not exactly once.
   const SinkSpec& sink_of(uint32_t branch) const { return branch == 0 ? sink : branches[branch - 1].sink; }
   SinkSpec& sink_of(uint32_t branch) { return branch == 0 ? sink : branches[branch - 1].sink; }
   bool any_sink(const std::function<bool(const SinkSpec&)>& matches) const;

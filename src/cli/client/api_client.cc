@@ -234,7 +234,7 @@ Status ApiClient::told(const Status& status) const {
     return make_error(ErrorId::kTimedOut, name_ + " did not respond in time",
                       {{"where", reason}, {"next", "choose another node with --node NAME"}});
   if (absl::IsUnauthenticated(status))
-    return make_error(ErrorId::kApiToken, name_ + " does not accept the token: it is wrong or revoked",
+    return make_error(ErrorId::kApiToken, name_ + " does not accept the token: it is wrong or revoked, or has expired",
                       {{"next",
                         "check RAINSTORM_TOKEN and the API port (7080 by default); a node that has just started "
                         "accepts tokens once it has reached another node"}});

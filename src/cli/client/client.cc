@@ -26,6 +26,7 @@
 #include "cli/json.h"
 #include "cli/notes.h"
 #include "cli/render.h"
+#include "cli/snapshot/take.h"
 #include "cli/stream/stream.h"
 #include "io/local_path.h"
 
@@ -86,6 +87,7 @@ class Client {
     if (is_stream_command(command_.kind)) return run_stream_command(command_, console_, &api_, cancelled);
     if (is_dlq(command_.kind)) return run_dlq(command_, console_, backend_, &api_, cancelled);
     if (command_.kind == Kind::kSubmit) return run_submit(command_, console_, backend_, &api_, cancelled);
+    if (command_.kind == Kind::kSnapshot) return run_snapshot(command_, console_, &api_);
     if (is_lifecycle_command(command_.kind)) return run_lifecycle_command(command_, console_, &api_, cancelled);
     RS_RETURN_IF_ERROR(api_.choose(whose()));
     if (command_.kind == Kind::kGrep) return run_grep(command_, console_, &api_);

@@ -242,6 +242,7 @@ std::string job_text(const Json& job) {
   if (flag_in(job, "partial")) rows.push_back({"result", "partial: the job was drained before the end of its input"});
   if (flag_in(job, "changing") && ended.empty()) rows.push_back({"pending", "an update or a rescale"});
   rows.insert(rows.end(), {{"delivery", text_in(job, "delivery")}, {"output", output_text(job)}});
+  if (!text_in(job, "submitted_by").empty()) rows.push_back({"submitter", text_in(job, "submitted_by")});
   const JobSpec typed = parse_job(text_in(job, "text")).value_or(JobSpec());
   for (const Branch& branch : typed.branches)
     if (branch.kind == Branch::Kind::kSink) rows.push_back({"output", branch.sink.scheme + ":" + branch.sink.path});

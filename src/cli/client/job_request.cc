@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "api/job_name.h"
 #include "base/check.h"
@@ -14,6 +15,7 @@
 #include "cli/json.h"
 #include "cli/local_programs.h"
 #include "cli/options.h"
+#include "cli/snapshot/snapshot.h"
 #include "cli/values.h"
 #include "embedded/external_ends.h"
 #include "plan/bind/lookup_tables.h"
@@ -109,6 +111,26 @@ Status add_lifetime(const ClientCommand& command, Json* body) {
   return Ok();
 }
 
+Status add_snapshot_schedule(const ClientCommand& command, Json* body) {
+  if (command.snapshot_every.empty() && command.snapshot_to.empty() && command.snapshot_keep.empty()) return Ok();
+  if (command.snapshot_every.empty() || command.snapshot_to.empty())
+    return make_error(ErrorId::kOptionClash, "regular snapshots require both --snapshot-every and --snapshot-to",
+                      {{"next", "use --snapshot-every 1h --snapshot-to s3://BUCKET/PREFIX"}});
+  RS_ASSIGN_OR_RETURN(every_ms, parse_period_ms(command.snapshot_every, "--snapshot-every"));
+  uint64_t keep = 3;
+  if (every_ms < 1000)
+    return make_error(ErrorId::kBadValue, "--snapshot-every " + command.snapshot_every + ": the minimum is 1s");
+  if (!command.snapshot_keep.empty() && (!absl::SimpleAtoi(command.snapshot_keep, &keep) || keep == 0))
+    return make_error(ErrorId::kBadValue,
+                      "--snapshot-keep " + command.snapshot_keep + ": expected a number, at least 1");
+  if (!command.snapshot_to.starts_with('/') && !command.snapshot_to.starts_with("s3://"))
+    return make_error(ErrorId::kBadValue,
+                      "--snapshot-to " + command.snapshot_to + ": the nodes write it, so it cannot be relative",
+                      {{"next", "use s3://BUCKET/PREFIX, or the absolute path of a directory that all nodes share"}});
+  body->update({{"snapshot_every_ms", every_ms}, {"snapshot_to", command.snapshot_to}, {"snapshot_keep", keep}});
+  return Ok();
+}
+
 std::string hash_text(uint64_t hash) { return absl::StrCat(absl::Hex(hash, absl::kZeroPad16)); }
 
 Status check_encoding(const std::string& text, const std::string& what) {
@@ -124,7 +146,8 @@ Status complete_definition(const ClientCommand& command, io::Directory* files, A
     if (client->node().empty()) RS_RETURN_IF_ERROR(client->choose(ApiClient::Whose::kAny));
     return storage_calls(client)(std::move(request));
   };
-  RS_RETURN_IF_ERROR(read_lookup_tables(files, &job, {read_database_rows, ask_cluster}));
+  const Status tables = read_lookup_tables(files, &job, {read_database_rows, ask_cluster});
+  RS_RETURN_IF_ERROR(command.snapshot ? command.snapshot->restore_tables(tables, nullptr, &job) : tables);
   if (command.classic) add_classic_keys(&job);
   // A node must not need this machine's scripts or PATH to read the job as this machine does.
   const bool resolved = !job.notes.empty() || std::ranges::any_of(job.stages, &StageSpec::framed);
@@ -179,15 +202,18 @@ StatusOr<Json> option_fields(const ClientCommand& command) {
     RS_ASSIGN_OR_RETURN(rate, parse_rate(command.rate));
     body["rate"] = rate;
   }
+  if (!command.submitted_by.empty()) body["submitted_by"] = command.submitted_by;
   if (command.at_least_once) body["exactly_once"] = false;
   for (const auto& [name, given] :
        {std::pair("classic", command.classic), std::pair("emit_changes", !command.emit.empty()),
         std::pair("dry_run", command.dry_run), std::pair("fresh", command.fresh),
-        std::pair("overwrite", command.overwrite), std::pair("skip_missing", command.skip_missing)})
+        std::pair("overwrite", command.overwrite), std::pair("skip_missing", command.skip_missing),
+        std::pair("force", command.given.contains("--force"))})
     if (given) body[name] = true;
   RS_RETURN_IF_ERROR(add_marks(command.autoscale, &body));
   RS_RETURN_IF_ERROR(add_policy(command, &body));
   RS_RETURN_IF_ERROR(add_lifetime(command, &body));
+  RS_RETURN_IF_ERROR(add_snapshot_schedule(command, &body));
   return body;
 }
 

@@ -5,6 +5,7 @@
 #include "api/target.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/time.h"
 #include "cli/client/fields.h"
 #include "cli/table.h"
 #include "io/address.h"
@@ -12,6 +13,7 @@
 #include "node/config.h"
 #include "node/machines/setup.h"
 #include "plan/update/identity.h"
+#include "storage/start.h"
 
 namespace rs {
 namespace {
@@ -167,6 +169,13 @@ class MachineCommand {
   StatusOr<int> create_token() {
     Json wanted = {{"name", command_.words[0]}, {"read_only", given("--read-only")}};
     if (given("--append-to")) wanted["append_to"] = command_.given.at("--append-to");
+    if (given("--expires")) {
+      const int64_t seconds = storage::parse_duration_ns(command_.given.at("--expires")).value_or(0) / kSecond;
+      if (seconds < 1)
+        return make_error(ErrorId::kBadValue, "--expires " + command_.given.at("--expires") + ": invalid duration",
+                          {{"next", "use at least a second, such as 12h or 90d"}});
+      wanted["lifetime_s"] = seconds;
+    }
     RS_ASSIGN_OR_RETURN(answer, change("POST", "/api/v1/tokens", dumped(wanted)));
     console_.out((command_.json ? dumped(answer) : text_in(answer, "token")) + "\n");
     if (!command_.json && !command_.quiet)
@@ -186,15 +195,16 @@ class MachineCommand {
   StatusOr<int> list_tokens() {
     RS_ASSIGN_OR_RETURN(text, client_.ask("GET", "/api/v1/tokens"));
     const Json answer = read_json(text);
-    Table rows = {{"NAME", "ACCESS", "CREATED"}};
+    Table rows = {{"NAME", "ACCESS", "CREATED", "EXPIRES"}};
     for (const Json& token : list_in(answer, "tokens")) {
       const auto is = [&](const char* flag) { return has(token, flag) && token[flag] == true; };
       rows.push_back({text_in(token, "name"),
                       is("revoked")             ? "revoked"
+                      : is("expired")           ? "expired"
                       : is("read_only")         ? "read-only"
                       : has(token, "append_to") ? "append:" + text_in(token, "append_to")
                                                 : "full",
-                      text_in(token, "created")});
+                      text_in(token, "created"), has(token, "expires") ? text_in(token, "expires") : "never"});
       if (command_.json) console_.out(dumped(token) + "\n");
     }
     if (!command_.json) console_.out(aligned(rows));

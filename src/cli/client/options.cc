@@ -51,6 +51,7 @@ constexpr Form kClientForms[] = {
     {{"dlq", "replay"}, Kind::kDlqReplay, 1, kAny, "dlq replay JOB|FILE [ID ...]"},
     {{"dlq", "drop"}, Kind::kDlqDrop, 1, kAny, "dlq drop JOB|FILE ID ...|--all"},
     {{"stop", ""}, Kind::kStop, 1, 1, "stop JOB [--drain]"},
+    {{"snapshot", ""}, Kind::kSnapshot, 1, 2, "snapshot JOB|--state NAME [DIR|s3://BUCKET/PREFIX] [--stop] [--keep N]"},
     {{"rescale", ""}, Kind::kRescale, 3, 65, "rescale JOB STAGE TASKS [STAGE TASKS ...]"},
     {{"events", ""}, Kind::kEvents, 1, 1, "events JOB [-f] [--lines N] | events JOB --plot FILE.svg"},
     {{"tasks", "kill"}, Kind::kKillTask, 2, 2, "tasks kill NODE PID"},
@@ -70,7 +71,11 @@ constexpr Form kClientForms[] = {
     {{"node", "join"}, Kind::kJoin, 0, kAny, "node join [HOST:PORT ...] [--key FILE]"},
     {{"node", "start"}, Kind::kStartNode, 0, 0, "node start"},
     {{"node", "stop"}, Kind::kStopNode, 0, 0, "node stop"},
-    {{"token", "create"}, Kind::kCreateToken, 1, 1, "token create NAME [--read-only | --append-to STREAM]"},
+    {{"token", "create"},
+     Kind::kCreateToken,
+     1,
+     1,
+     "token create NAME [--read-only | --append-to STREAM] [--expires TIME]"},
     {{"ui", ""}, Kind::kUi, 0, 0, "ui [--print]"},
     {{"token", "ls"}, Kind::kListTokens, 0, 0, "token ls"},
     {{"token", "revoke"}, Kind::kRevokeToken, 1, 1, "token revoke NAME"},
@@ -84,8 +89,8 @@ constexpr Form kClientForms[] = {
     {{"stream", "tail"}, Kind::kStreamTail, 1, 1, "stream tail NAME [-n LINES] [--no-follow]"},
     {{"stream", "rm"}, Kind::kStreamRemove, 1, kAny, "stream rm NAME ..."}};
 
-constexpr std::array<std::string_view, 9> kOtherCommands = {"run",     "check", "state",   "dev", "completion",
-                                                            "explain", "help",  "version", "demo"};
+constexpr std::array<std::string_view, 10> kOtherCommands = {"test",       "run",     "check", "state",   "dev",
+                                                             "completion", "explain", "help",  "version", "demo"};
 
 Status client_usage(std::string_view message, std::string_view next) {
   return make_error(ErrorId::kUsage, message, {{"next", std::string(next)}});
@@ -124,6 +129,7 @@ const char* missing_arguments(const Form& form) {
     case Kind::kWait:
     case Kind::kRemoveJobs:
     case Kind::kStop:
+    case Kind::kSnapshot:
     case Kind::kTap:
       return "a job";
     case Kind::kUpdate:
@@ -170,7 +176,7 @@ Status read_form(const Form& form, const Words& arguments, ClientCommand* to) {
     if (unknown != stop) return unknown_client_option(form, typed_name(*unknown, arguments));
     if (stop != to->words.end()) to->words.erase(stop);
   }
-  RS_RETURN_IF_ERROR(check_arguments(form, to->words));
+  if (!to->words.empty() || to->from_snapshot.empty()) RS_RETURN_IF_ERROR(check_arguments(form, to->words));
   if (!to->plot.empty() && (to->follow || !to->lines.empty()))
     return client_usage("--plot cannot be combined with --follow or --lines", synopsis(form));
   if (to->no_clobber && to->overwrite)

@@ -1,5 +1,6 @@
 // The commands that send requests to a node, as they are typed after `rainstorm` or in its shell.
 #pragma once
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -8,6 +9,8 @@
 #include "cli/option_table.h"
 
 namespace rs {
+struct Snapshot;
+
 struct ClientCommand : CommandOptions {
   enum class Kind {
     kNodes,
@@ -62,6 +65,7 @@ struct ClientCommand : CommandOptions {
     kWait,
     kJobs,
     kRemoveJobs,
+    kSnapshot,
     kStop,
     kRescale,
     kEvents,
@@ -73,8 +77,10 @@ struct ClientCommand : CommandOptions {
     kTop,
   };
   Kind kind = Kind::kNodes;
-  std::vector<std::string> via, nodes;  // The names in --via and in --nodes.
-  std::optional<std::string> script;    // The value of --command.
+  std::vector<std::string> via, nodes;       // The names in --via and in --nodes.
+  std::optional<std::string> script;         // The value of --command.
+  std::shared_ptr<const Snapshot> snapshot;  // That of --from-snapshot, once it is open.
+  std::string submitted_by;                  // The token of the page on whose behalf an inspector submits.
 };
 
 // Whether these arguments of the program are such a command. A word that names a command is it, before any other word;

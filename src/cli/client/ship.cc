@@ -109,9 +109,10 @@ class Shipping {
   // The job appends its rows after it. It is empty if the job writes the header itself.
   Status send_header(const SinkSpec& sink, const std::string& header) {
     RS_CHECK(!header.empty() || sink.scheme == "hydfs", "the columns of a stream are known");
-    if (sink.scheme == "stream") {
+    if (sink.scheme == "stream" || options_.continues_outputs) {
       const uint64_t high = backend_.random();
-      return write_cluster_header(sink, header, random_uuid(high, backend_.random()), storage_calls(client_));
+      return write_cluster_header(sink, header, random_uuid(high, backend_.random()), storage_calls(client_),
+                                  options_.continues_outputs);
     }
     LocalInput input = LocalInput::of(header);
     const Status made = send(sink.path, &input);

@@ -16,6 +16,7 @@ struct ShipOptions {
   std::string requirements;             // The path given with --requirements.
   bool inputs = true;                   // False: no input is uploaded, and no header of a csv: sink is written.
   bool progress = false;
+  bool continues_outputs = false;  // A csv: sink may have rows already.
 };
 
 struct ShippedJob {

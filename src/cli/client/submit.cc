@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <tuple>
 
 #include "base/check.h"
 #include "base/error.h"
@@ -22,6 +23,7 @@
 #include "cli/render.h"
 #include "cli/result/changing_result.h"
 #include "cli/result/display.h"
+#include "cli/snapshot/restore.h"
 #include "connectors/file/output.h"
 #include "connectors/kafka/schemas/settings.h"
 #include "control/job_record.h"
@@ -63,6 +65,8 @@ class Submission {
 
   StatusOr<int> run() {
     client_->set_cancelled(cancelled_);
+    RS_ASSIGN_OR_RETURN(snapshot, prepare_restore(true, console_, backend_.directory, &command_));
+    command_.snapshot = std::move(snapshot);
     RS_RETURN_IF_ERROR(read());
     if (compiled_.explains) {
       console_.out(explanation_text(compiled_, command_.json));
@@ -71,15 +75,17 @@ class Submission {
     if (!query_) RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     if (has_table(job_)) RS_RETURN_IF_ERROR(read_table());
     if (command_.plan) return show_plan();
+    if (command_.snapshot) RS_RETURN_IF_ERROR(check_snapshot());
     RS_ASSIGN_OR_RETURN(continues, continues_named_job());
     // The query is kept first, so that no crash can leave a job without it.
     if (query_ && !command_.name.empty())
       RS_RETURN_IF_ERROR(keep_named_query(command_.name, {query_->identity(), compiled_.job, typed_}, client_));
     ShipOptions options = ship_options(command_, console_);
     options.inputs = !continues;
+    options.continues_outputs = command_.snapshot != nullptr;
     RS_ASSIGN_OR_RETURN(shipped, ship_job(line_, job_, &table_, options, console_, backend_, client_, cancelled_));
     print_notes(shipped.notes, command_, console_);
-    const auto submitted = submit(shipped);
+    const auto submitted = command_.snapshot ? submit_with_snapshot(&shipped) : submit(shipped);
     if (!submitted.ok()) return submitted.status();
     print_warnings(*submitted, command_, console_);
     if (!is_new_job(*submitted) && has_local_input(job_) && !command_.json)
@@ -182,7 +188,7 @@ class Submission {
               .sink = describe_sink(job_, 0),
               .source_tasks = static_cast<uint32_t>(planned.graph.sources.size()),
               .stages = std::move(planned.stages),
-              .delivery = command_.at_least_once ? "at least once" : "exactly once",
+              .delivery = command_.at_least_once || job_.sends_requests() ? "at least once" : "exactly once",
               .table = describe(0).table,
               .source_outputs = std::move(planned.source_outputs),
               .branches = describe_branches(job_)};
@@ -263,6 +269,38 @@ class Submission {
     return local_output_->publish();
   }
 
+  Status check_snapshot() {
+    const Status named = command_.name.empty() ? make_error(ErrorId::kNoJob, "it has no name")
+                                               : ask_job(command_.name, client_).status();
+    if (named.ok())
+      return snapshot_refused("a job named " + command_.name + " exists, and a snapshot is continued by a new job",
+                              "choose another --name, or remove that job with rainstorm jobs rm " + command_.name);
+    if (error_id(named) != ErrorId::kNoJob) return named;
+    RS_ASSIGN_OR_RETURN(listed, ask_json({.target = "/api/v1/jobs"}, client_));
+    const auto ends_of = [](const JobSpec& job) { return std::tie(job.source.scheme, job.source.paths, job.sink.scheme, job.sink.path); };
+    for (const Json& job : list_in(listed, "jobs")) {
+      const StatusOr<JobSpec> other = parse_job(text_in(job, "text"));
+      if (!has_ended(job) && other.ok() && !job_.sink.is_stdout() && ends_of(*other) == ends_of(job_))
+        return snapshot_refused(text_in(job, "job") + " runs with the same source and the same output", "stop it first, or give this job a new output");
+    }
+    return check_restore(*command_.snapshot, {job_, backend_.directory, storage_calls(client_), false}, command_,
+                         console_);
+  }
+
+  // The job owns the uploaded logs once it has started, and needs the old plan no longer.
+  StatusOr<Json> submit_with_snapshot(ShippedJob* shipped) {
+    const StatusOr<std::string> name = upload_snapshot(*command_.snapshot, client_, shipped);
+    if (!name.ok()) {
+      remove_uploads(*shipped, client_);
+      return name.status();
+    }
+    body_["from_snapshot"] = *name;
+    StatusOr<Json> job = submit(*shipped);
+    if (job.ok()) remove_uploads({.uploads = {*name}}, client_);
+    client_->set_cancelled(cancelled_);
+    return job;
+  }
+
   StatusOr<Json> submit(const ShippedJob& shipped) {
     RS_CHECK(!shipped.text.empty() && body_.is_object(), "the job and its options were read");
     body_["text"] = shipped.text;
@@ -271,10 +309,11 @@ class Submission {
       remove_uploads(shipped, client_);
       return added;
     }
-    const bool needs_new_node = require_time_release(job_, &body_) || !command_.name.empty() ||
-                                !command_.keep_state.empty() || !command_.retry_for.empty() ||
-                                !command_.shipped_files.empty() || !command_.env.empty() ||
-                                !command_.requirements.empty() || std::ranges::any_of(job_.stages, &StageSpec::framed);
+    const bool needs_new_node = require_time_release(job_, &body_) || !command_.name.empty() || command_.snapshot ||
+                                !command_.snapshot_to.empty() || !command_.keep_state.empty() ||
+                                !command_.retry_for.empty() || !command_.shipped_files.empty() ||
+                                !command_.env.empty() || !command_.requirements.empty() ||
+                                std::ranges::any_of(job_.stages, &StageSpec::framed);
     client_->set_cancelled(nullptr);  // An interrupt would leave the outcome unknown.
     SentSubmission sent = send_submission(body_, needs_new_node, client_);
     if (!sent.may_use_uploads) remove_uploads(shipped, client_);
@@ -393,7 +432,7 @@ class Submission {
 
 StatusOr<int> run_submit(const ClientCommand& command, const Console& console, const ClientBackend& backend,
                          ApiClient* client, const std::function<bool()>& cancelled, uint64_t* tuples_in) {
-  RS_CHECK(command.words.size() == 1, "one job");
+  RS_CHECK(command.words.size() == 1 || !command.from_snapshot.empty(), "one job");
   Submission submission(command, console, backend, client, cancelled);
   StatusOr<int> code = submission.run();
   if (tuples_in != nullptr) *tuples_in = submission.tuples_in();

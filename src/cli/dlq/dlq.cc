@@ -267,7 +267,8 @@ class DlqCommand {
       const QuarantineRow& leading = (*begin)->row;
       std::string lines;
       for (; end != rejected.end() && can_share_replay((*end)->row, leading); ++end) {
-        if (end != begin && lines.size() + (*end)->row.line.size() >= kSinkReplayBytes) break;
+        // Requests cannot be taken back, so a row that is refused again must not share its decision with others.
+        if (end != begin && (job_.sink.connector().sends_requests || lines.size() + (*end)->row.line.size() >= kSinkReplayBytes)) break;
         absl::StrAppend(&lines, (*end)->row.line, "\n");
       }
       RS_RETURN_IF_ERROR(sink_replay_job(job_.sink, leading).status());

@@ -42,7 +42,7 @@ StatusOr<JobSpec> sink_replay_job(const SinkSpec& sink, const QuarantineRow& row
   const bool is_envelope = settings.contains("format") && settings.at("format") == "envelope";
   if (sink.connector().takes_rows && key.empty()) {
     settings["mode"] = "append";
-  } else if (!is_envelope) {
+  } else if (!is_envelope && !sink.connector().sends_requests) {
     settings.try_emplace("key", key.empty() ? "none" : absl::StrJoin(key, ","));
   }
   if (sink.connector().takes_rows && needs_exact_values(row)) settings["values"] = "exact";

@@ -77,6 +77,7 @@ class Draft {
     command_.kind = ClientCommand::Kind::kSubmit;
     command_.json = command_.detach = true;
     command_.name = order_.name;
+    command_.submitted_by = order_.submitted_by;
     if (order_.quarantine) command_.on_error = "quarantine";
     if (order_.rate > 0) command_.rate = absl::StrFormat("%f/s", order_.rate);
     parse();
@@ -87,9 +88,11 @@ class Draft {
     const size_t errors = errors_.size();
     for (size_t input = 0; input < job_->inputs(); ++input) check_source(job_->source_of(input));
     check_programs();
+    const JobSpec typed = *job_;
     if (errors == errors_.size() && !has_local_input(*job_))
       add(recognize_tables("", &*job_, context_), first_name(job_->source));
     const std::optional<ClusterPlan> planned = plan();
+    if (errors_.empty()) try_samples(typed);
     Json json = response();
     if (!planned || !errors_.empty()) return json;
     json.update({{"endless", job_->unbounded()}, {"columns", result_shape(*job_).columns}, {"stages", Json::array()}});
@@ -251,6 +254,19 @@ class Draft {
     add(source.scheme == "stream" ? call_(storage::Stat{{.name = first_name(source)}}).status()
                                   : list_cluster_files(source, call_).status(),
         first_name(source));
+  }
+
+  // The names in JSON or after `parse` are known only from the rows, so a check refuses what a preview would refuse. It
+  // runs no program and connects to no server.
+  void try_samples(const JobSpec& typed) {
+    std::vector<std::string> samples;
+    for (size_t input = 0; input < job_->inputs(); ++input) {
+      StatusOr<std::string> sample = job_->source_of(input).on_cluster() ? sample_of(input) : absl::NotFoundError("");
+      if (!sample.ok() || sample->empty()) return;
+      samples.push_back(*std::move(sample));
+    }
+    const Status run = preview_job(typed, samples, false).status();
+    if (error_id(run) != ErrorId::kReadOnlyToken && error_id(run) != ErrorId::kInspectionLimit) add(run);
   }
 
   // To the parser, a misspelled verb is a program. The other nodes are assumed to have the programs of this one.

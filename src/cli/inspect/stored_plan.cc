@@ -63,7 +63,13 @@ Status fetch_lookup_tables(JobSpec* job, const StorageCall& call) {
   for (const StageSpec& stage : job->stages) {
     const std::string& pin = stage.argv.back();
     if (!is_lookup(stage) || !is_table_pin(pin) || tables.contains(pin)) continue;
-    RS_ASSIGN_OR_RETURN(table, read_stored_file(std::string(kJobFolder) + "programs/" + pin.substr(1), call));
+    // The name of the file ends with the day of its upload.
+    RS_ASSIGN_OR_RETURN(uploads, reply_as<storage::FileChanges>(call(storage::ListFiles{std::string(kProgramFolder)})));
+    std::string name = std::string(kProgramFolder) + pin.substr(1);
+    const auto has_hash = [&name](const storage::FileChange& file) { return file.name.starts_with(name); };
+    if (const auto found = std::ranges::find_if(uploads.files, has_hash); found != uploads.files.end())
+      name = found->name;
+    RS_ASSIGN_OR_RETURN(table, read_stored_file(name, call));
     tables[pin] = std::move(table);
   }
   return give_shipped_tables(tables, job);

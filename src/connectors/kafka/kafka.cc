@@ -1,5 +1,6 @@
 // The descriptors of `kafka://` as a source and as a sink.
 #include "absl/strings/numbers.h"
+#include "connectors/kafka/cluster.h"
 #include "connectors/kafka/kafka_sink.h"
 #include "connectors/kafka/kafka_source.h"
 #include "connectors/kafka/resolve.h"
@@ -133,6 +134,19 @@ constexpr ExternalSource kExternalKafkaSource = {
         -> std::unique_ptr<Source> { return std::make_unique<KafkaSource>(context, end, access); },
 };
 
+StatusOr<uint64_t> sum_of_offsets(const ExternalEnd& end, const ExternalAccess& access) {
+  KafkaCluster cluster(end.url, access);
+  RS_ASSIGN_OR_RETURN(found, cluster.ask(&KafkaAdmin::describe, std::vector{cluster.topic()}, KafkaLookup()));
+  if (found.empty()) return 0;
+  std::vector<KafkaPartition> partitions;
+  for (uint32_t index = 0; index < found.begin()->second.partitions; ++index)
+    partitions.push_back({cluster.topic(), index});
+  RS_ASSIGN_OR_RETURN(offsets, cluster.ask(&KafkaAdmin::offsets, partitions, KafkaAdmin::kEnd));
+  uint64_t sum = 0;
+  for (const auto& [partition, offset] : offsets) sum += static_cast<uint64_t>(offset);
+  return sum;
+}
+
 constexpr ExternalSink kExternalKafkaSink = {
     .is_linked = links_kafka,
     .resolve = resolve_kafka_sink,
@@ -140,6 +154,7 @@ constexpr ExternalSink kExternalKafkaSink = {
       return std::make_unique<KafkaSink>(context);
     },
     .fence = fence_kafka_writer,
+    .measure = sum_of_offsets,
 };
 }  // namespace
 

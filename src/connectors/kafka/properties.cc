@@ -5,7 +5,9 @@
 #include <string_view>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "connectors/kafka/oauth.h"
 #include "re2/re2.h"
 
 namespace rs {
@@ -46,18 +48,28 @@ std::string jaas_value(std::string_view word) {
   return value;
 }
 
-// The form is: MODULE FLAG NAME=VALUE ...;
-Status translate_jaas(const std::string& jaas, KafkaProperties* properties) {
-  static const auto& module = *new RE2(R"(\s*[\w.]*\.(?:Plain|Scram)LoginModule\s+\w+)");
+// The form is: MODULE FLAG NAME=VALUE ...; The result is empty unless the module is one of `modules`.
+KafkaProperties jaas_options(const std::string& jaas, const char* modules) {
+  const RE2 module(absl::StrCat(R"(\s*[\w.]*\.(?:)", modules, R"()LoginModule\s+\w+)"));
   static const auto& option =
       *new RE2(R"re(\s*([\w.]+)\s*=\s*("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^\s;"']+))re", RE2::Latin1);
   re2::StringPiece rest(jaas);
   const bool is_known = RE2::Consume(&rest, module);
+  KafkaProperties options;
+  if (is_known) options["module"];
   for (std::string name, value; is_known && RE2::Consume(&rest, option, &name, &value);)
-    if (name == "username" || name == "password") properties->emplace("sasl." + name, jaas_value(value));
-  if (is_known && properties->contains("sasl.username") && properties->contains("sasl.password")) return Ok();
-  return make_error(ErrorId::kConnectionsFile, "sasl.jaas.config is not a PLAIN or SCRAM login",
-                    {{"next", "set sasl.username and sasl.password; Kerberos and OAuth are not supported"}});
+    options.emplace(name, jaas_value(value));
+  return options;
+}
+
+Status translate_jaas(const std::string& jaas, KafkaProperties* properties) {
+  const KafkaProperties options = jaas_options(jaas, "Plain|Scram");
+  for (const auto& [name, value] : options)
+    if (name == "username" || name == "password") properties->emplace("sasl." + name, value);
+  if (!options.empty() && properties->contains("sasl.username") && properties->contains("sasl.password")) return Ok();
+  return make_error(
+      ErrorId::kConnectionsFile, "sasl.jaas.config is not a PLAIN or SCRAM login",
+      {{"next", "set sasl.username and sasl.password, or set sasl.mechanism for OAuth; Kerberos is not supported"}});
 }
 
 Status translate_stores(KafkaProperties* properties) {
@@ -84,9 +96,33 @@ Status translate_stores(KafkaProperties* properties) {
 }
 }  // namespace
 
+KafkaProperties oauth_properties(KafkaProperties properties) {
+  std::string extensions;
+  for (const auto& [name, value] : jaas_options(Connection{properties}.get("sasl.jaas.config"), "OAuthBearer")) {
+    if (name == "clientId") properties.emplace("sasl.oauthbearer.client.id", value);
+    if (name == "clientSecret") properties.emplace("sasl.oauthbearer.client.secret", value);
+    if (name == "scope") properties.emplace("sasl.oauthbearer.scope", value);
+    if (name.starts_with("extension_")) absl::StrAppend(&extensions, name.substr(name.find('_') + 1), "=", value, ",");
+  }
+  properties.emplace("sasl.oauthbearer.extensions", extensions);
+  rename_property(&properties, "sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id");
+  rename_property(&properties, "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret");
+  return properties;
+}
+
 StatusOr<KafkaProperties> translate_kafka_properties(const KafkaProperties& given) {
   KafkaProperties properties = given;
   std::erase_if(properties, [](const auto& property) { return is_ignored_property(property.first); });
+  if (kafka_login_of({given}) != KafkaLogin::kOther) {  // Connection::token has read these.
+    if (jaas_options(Connection{given}.get("sasl.jaas.config"), "IAM|OAuthBearer").contains("awsRoleArn"))
+      return make_error(ErrorId::kConnectionsFile, "awsRoleArn in sasl.jaas.config is not supported",
+                        {{"next", "set aws.role_arn and aws.web_identity_token_file in the connection"}});
+    std::erase_if(properties, [](const auto& property) {
+      const std::string& name = property.first;
+      return name.starts_with("sasl.") || name.starts_with("aws.") || name.starts_with("https.");
+    });
+    properties["sasl.mechanism"] = "OAUTHBEARER";
+  }
   if (const std::optional<std::string> jaas = take_property(&properties, "sasl.jaas.config"))
     RS_RETURN_IF_ERROR(translate_jaas(*jaas, &properties));
   RS_RETURN_IF_ERROR(translate_stores(&properties));

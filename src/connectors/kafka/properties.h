@@ -11,4 +11,7 @@ using KafkaProperties = std::map<std::string, std::string>;
 // Leaves out what only concerns Java, and what exactly-once delivery does not allow to be changed. Other names pass
 // unchecked. Errors: kConnectionsFile, which never quotes a secret.
 StatusOr<KafkaProperties> translate_kafka_properties(const KafkaProperties& given);
+
+// Adds the settings of OAuth that the Java client keeps elsewhere, under the names that librdkafka has for them.
+KafkaProperties oauth_properties(KafkaProperties properties);
 }  // namespace rs

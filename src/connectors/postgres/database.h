@@ -83,5 +83,9 @@ class PostgresLibrary {
   virtual StatusOr<postgres::Placement> prepare(const postgres::Target& target, bool only_checks) = 0;
   virtual std::unique_ptr<postgres::Database> open(const postgres::Target& target) = 0;  // Does not connect yet.
   virtual postgres::SourceLibrary* sources() { return nullptr; }                         // Only a fake may lack it.
+  // Returns 0 for a table that does not exist.
+  virtual StatusOr<uint64_t> measure_rows(const postgres::Target&) {
+    return absl::UnimplementedError("only a server measures rows");
+  }
 };
 }  // namespace rs

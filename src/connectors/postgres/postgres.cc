@@ -77,11 +77,17 @@ Status fence_table_writer(const FenceRequest& request) {
   return database->fence().status();
 }
 
+StatusOr<uint64_t> measure_table(const ExternalEnd& end, const ExternalAccess& access) {
+  RS_ASSIGN_OR_RETURN(target, typed_target(end, access, ""));
+  return access.libraries.postgres->measure_rows(target);
+}
+
 constexpr ExternalSink kFunctions = {
     .is_linked = [](const Libraries& libraries) { return libraries.postgres != nullptr; },
     .resolve = resolve_table,
     .open = open_table,
     .fence = fence_table_writer,
+    .measure = measure_table,
 };
 }  // namespace
 }  // namespace rs::postgres

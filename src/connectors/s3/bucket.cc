@@ -129,6 +129,7 @@ Status Bucket::connect() {
   StatusOr<Connection> connection = connections_->find(url_);
   const bool lost_settings = !connection.ok() || (connection_.is_named && !connection->is_named) ||
                              (!connection_.get("access_key_id").empty() && connection->get("access_key_id").empty());
+  lookup_failure_ = connection.ok() ? "" : " (" + report_of(connection.status()).message + ")";
   if (lost_settings && !endpoint_.host.empty()) connection = connection_;
   RS_RETURN_IF_ERROR(connection.status());
   if (!region_.empty()) connection->settings["region"] = region_;
@@ -195,7 +196,7 @@ Status Bucket::refusal(const HttpResponse& response, std::string_view action, co
   if (is_temporary(response)) return make_error(ErrorId::kServerAway, message);
   const bool has_expired = code == "ExpiredToken" || code == "TokenRefreshRequired";
   if (has_expired && phase_ == Phase::kRunning && !connection_.settings.contains("fixed_keys"))
-    return make_error(ErrorId::kServerAway, "the credentials must be renewed: " + message);
+    return make_error(ErrorId::kServerAway, "the credentials must be renewed" + lookup_failure_ + ": " + message);
   if (code == "NoSuchBucket")
     return make_error(ErrorId::kServerLacks,
                       absl::StrCat("bucket ", connection_.get("bucket"), " does not exist at ", endpoint_.host),
@@ -213,7 +214,8 @@ Status Bucket::refusal(const HttpResponse& response, std::string_view action, co
   if (code == "RequestTimeTooSkewed") next = "correct the clock of this machine";
   if (has_expired) next = "renew the credentials; a running job picks them up from a profile, but not from variables";
   if (endpoint_.credentials.access_key_id.empty())
-    next = "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a named connection";
+    next =
+        "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or see rainstorm help connections";
   return make_error(ErrorId::kServerDenied, message, {{"next", next}});
 }
 
@@ -347,6 +349,24 @@ Status Bucket::try_create(const std::string& key, std::string_view content, cons
                     {{"next", "move that object away and resume the job, or start over with --fresh"}});
 }
 
+StatusOr<std::vector<Object>> Bucket::list_all(const std::string& prefix) {
+  std::vector<Object> objects;
+  for (std::string token;;) {
+    RS_ASSIGN_OR_RETURN(page, list({prefix}, token));
+    objects.insert(objects.end(), page.objects.begin(), page.objects.end());
+    if (page.next.empty()) return objects;
+    token = std::move(page.next);
+  }
+}
+
+Status Bucket::remove(const std::string& key) {
+  RS_CHECK(!key.empty(), "a bucket is never deleted");
+  return repeated([&]() -> Status {
+    RS_ASSIGN_OR_RETURN(deleted, send({.method = "DELETE", .key = key}));
+    return deleted.status / 100 == 2 || deleted.status == 404 ? Ok() : refusal(deleted, "delete", key);
+  });
+}
+
 // The object may stay behind, because a sink does not need the permission to delete.
 Status Bucket::probe(const std::string& key) {
   const auto unfit = [this](const char* what) {
@@ -364,10 +384,7 @@ Status Bucket::probe(const std::string& key) {
   const Status second = create(key, "", "second");
   if (is_outage(second)) return second;
   const Status again = create(key, "", "first");
-  repeated([&]() -> Status {
-    RS_ASSIGN_OR_RETURN(deleted, send({.method = "DELETE", .key = key}));
-    return is_temporary(deleted) ? refusal(deleted, "delete", key) : Ok();
-  }).IgnoreError();
+  remove(key).IgnoreError();
   if (second.ok()) return unfit(" ignores conditional writes (If-None-Match)");
   if (error_id(second) != ErrorId::kObjectConflict) return second;
   return error_id(again) == ErrorId::kObjectConflict ? unfit(" does not keep the metadata of objects") : again;

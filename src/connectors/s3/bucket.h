@@ -42,6 +42,8 @@ class Bucket {
   // Creates the object unless it exists. One with the same digest counts as success, so the call can be repeated.
   // Error: kObjectConflict.
   Status create(const std::string& key, std::string_view content, const std::string& digest);
+  StatusOr<std::vector<Object>> list_all(const std::string& prefix);
+  Status remove(const std::string& key);  // It succeeds if the object does not exist.
   // Creates and deletes a small object, to learn whether create() can be relied on. Error: kServerUnfit.
   Status probe(const std::string& key);
 
@@ -80,5 +82,6 @@ class Bucket {
   std::string region_;  // Empty unless the server has corrected the connection's.
   std::unique_ptr<Http> http_;
   int64_t looked_up_ns_ = 0;
+  std::string lookup_failure_;  // Says in parentheses why the last lookup failed, if it did.
 };
 }  // namespace rs::s3

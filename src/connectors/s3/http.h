@@ -46,6 +46,7 @@ struct HttpOptions {
   std::string ca_file = {};  // Empty: the certificates of the system.
   // For messages: what the server is, and where users name the certificate of its authority.
   std::string service = "S3", ca_setting = "AWS_CA_BUNDLE, or in the connection's ca_file";
+  bool uses_proxy = true;  // The proxy is the one that the environment names.
 };
 }  // namespace s3
 

@@ -64,6 +64,13 @@ StatusOr<std::string> prepare_output(const ExternalRequest& request) {
   return "";
 }
 
+StatusOr<uint64_t> sum_of_sizes(const ExternalEnd& end, const ExternalAccess& access) {
+  RS_ASSIGN_OR_RETURN(objects, Bucket(access, end.url, Bucket::Phase::kFirstStart).list_all(root_of(end.url)));
+  uint64_t bytes = 0;
+  for (const Object& object : objects) bytes += object.size;
+  return bytes;
+}
+
 constexpr ExternalSource kObjects = {.is_linked = is_linked, .resolve = find_objects, .open = open_source};
 constexpr ExternalSource kFollowedPrefix = {.is_linked = is_linked, .resolve = find_followed, .open = open_source};
 constexpr ExternalSink kRolledObjects = {
@@ -71,6 +78,7 @@ constexpr ExternalSink kRolledObjects = {
     .resolve = prepare_output,
     .make_task = [](const Graph& graph, TaskId id, const TaskWorld& world, const ExternalSinkContext& context)
         -> std::unique_ptr<Task> { return std::make_unique<ObjectSinkTask>(graph, id, world, context); },
+    .measure = sum_of_sizes,
 };
 }  // namespace
 }  // namespace rs::s3

@@ -27,6 +27,23 @@ std::string percent_encoded(std::string_view text, std::string_view kept) {
 }
 
 std::string hex_digest(std::string_view bytes) { return absl::BytesToHexString(io::sha256(bytes)); }
+
+std::string signing_time(const SigningScope& scope) {
+  return absl::StrReplaceAll(time_text(scope.wall_ns).substr(0, 19), {{"-", ""}, {":", ""}}) + "Z";
+}
+
+std::string scope_text(const SigningScope& scope) {
+  return absl::StrCat(signing_time(scope).substr(0, 8), "/", scope.region, "/", scope.service, "/aws4_request");
+}
+
+std::string signature_of(const Credentials& credentials, const SigningScope& scope, const std::string& canonical) {
+  const std::string time = signing_time(scope);
+  std::string key = "AWS4" + credentials.secret_access_key;
+  for (const std::string& part : {time.substr(0, 8), scope.region, scope.service, std::string("aws4_request")})
+    key = io::seal(key, part);
+  return absl::BytesToHexString(
+      io::seal(key, absl::StrCat("AWS4-HMAC-SHA256\n", time, "\n", scope_text(scope), "\n", hex_digest(canonical))));
+}
 }  // namespace
 
 std::string encode_path(std::string_view path) { return percent_encoded(path, "-_.~/"); }
@@ -58,13 +75,12 @@ std::optional<std::string> decode_key(std::string_view encoded) {
 void sign(const Credentials& credentials, const std::string& region, int64_t wall_ns, HttpRequest* request) {
   RS_CHECK(request->path.starts_with('/') && !request->host.empty(), "the request has its address");
   RS_CHECK(!request->headers.contains("authorization"), "a request is signed once");
-  const std::string time = absl::StrReplaceAll(time_text(wall_ns).substr(0, 19), {{"-", ""}, {":", ""}}) + "Z";
-  const std::string day = time.substr(0, 8), scope = absl::StrCat(day, "/", region, "/s3/aws4_request");
+  const SigningScope scope{region, "s3", wall_ns};
   const std::string payload = hex_digest(request->body);
   Headers& headers = request->headers;
   headers["host"] = request->host;
   headers["x-amz-content-sha256"] = payload;
-  headers["x-amz-date"] = time;
+  headers["x-amz-date"] = signing_time(scope);
   if (!credentials.session_token.empty()) headers["x-amz-security-token"] = credentials.session_token;
 
   std::string canonical = absl::StrCat(request->method, "\n", request->path, "\n", request->query, "\n"), names;
@@ -73,13 +89,21 @@ void sign(const Credentials& credentials, const std::string& region, int64_t wal
     absl::StrAppend(&names, names.empty() ? "" : ";", name);
   }
   absl::StrAppend(&canonical, "\n", names, "\n", payload);
+  headers["authorization"] =
+      absl::StrCat("AWS4-HMAC-SHA256 Credential=", credentials.access_key_id, "/", scope_text(scope),
+                   ", SignedHeaders=", names, ", Signature=", signature_of(credentials, scope, canonical));
+}
 
-  std::string key = "AWS4" + credentials.secret_access_key;
-  for (const std::string& part : {day, region, std::string("s3"), std::string("aws4_request")})
-    key = io::seal(key, part);
-  const std::string signature =
-      io::seal(key, absl::StrCat("AWS4-HMAC-SHA256\n", time, "\n", scope, "\n", hex_digest(canonical)));
-  headers["authorization"] = absl::StrCat("AWS4-HMAC-SHA256 Credential=", credentials.access_key_id, "/", scope,
-                                          ", SignedHeaders=", names, ", Signature=", absl::BytesToHexString(signature));
+std::string presign(const Credentials& credentials, const SigningScope& scope, const std::string& host,
+                    std::map<std::string, std::string> parameters) {
+  RS_CHECK(parameters.contains("X-Amz-Expires"), "a presigned URL has a lifetime");
+  parameters["X-Amz-Algorithm"] = "AWS4-HMAC-SHA256";
+  parameters["X-Amz-Credential"] = credentials.access_key_id + "/" + scope_text(scope);
+  parameters["X-Amz-Date"] = signing_time(scope);
+  parameters["X-Amz-SignedHeaders"] = "host";
+  if (!credentials.session_token.empty()) parameters["X-Amz-Security-Token"] = credentials.session_token;
+  const std::string query = encode_query(parameters);
+  const std::string canonical = absl::StrCat("GET\n/\n", query, "\nhost:", host, "\n\nhost\n", hex_digest(""));
+  return query + "&X-Amz-Signature=" + signature_of(credentials, scope, canonical);
 }
 }  // namespace rs::s3

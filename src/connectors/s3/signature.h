@@ -1,4 +1,4 @@
-// AWS Signature Version 4 for S3, and the percent-encoding on which it depends.
+// AWS Signature Version 4, and the percent-encoding on which it depends.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -20,4 +20,12 @@ std::optional<std::string> decode_key(std::string_view encoded);                
 
 // Adds the Authorization header and those that it requires. The signature covers the body and all headers.
 void sign(const Credentials& credentials, const std::string& region, int64_t wall_ns, HttpRequest* request);
+
+struct SigningScope {
+  std::string region, service;
+  int64_t wall_ns = 0;
+};
+// Returns the query of a presigned GET of the path "/", which consists of `parameters` and the signature.
+std::string presign(const Credentials& credentials, const SigningScope& scope, const std::string& host,
+                    std::map<std::string, std::string> parameters);
 }  // namespace rs::s3

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "io/real/descriptor.h"
 #include "io/real/os_error.h"
+#include "io/real/secret_file.h"
 #include "io/surroundings.h"
 
 namespace rs::io {
@@ -26,7 +27,7 @@ class RealCredentialSources final : public CredentialSources {
     if (!S_ISREG(info.st_mode) || info.st_size > kMaxBytes)
       return absl::InvalidArgumentError(path + " is not a regular file of at most 1 MiB");
     CredentialFile read{.text = std::string(static_cast<size_t>(info.st_size), '\0'),
-                        .is_private = (info.st_mode & 077) == 0 && (info.st_uid == ::geteuid() || info.st_uid == 0)};
+                        .is_private = is_private_file(info, path)};
     const ssize_t size = uninterrupted([&] { return ::read(file.get(), read.text.data(), read.text.size()); });
     if (size < 0) return os_error(errno, "read", path);
     read.text.resize(static_cast<size_t>(size));

@@ -2,11 +2,14 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <algorithm>
+#include <vector>
 
 #include "base/check.h"
 #include "io/path.h"
 #include "io/real/descriptor.h"
 #include "io/real/os_error.h"
+#include "io/surroundings.h"
 
 namespace rs::io {
 namespace {
@@ -36,14 +39,27 @@ Status make_secret(const std::string& path, const std::string& bytes, bool repla
 }
 }  // namespace
 
+bool is_private_file(const struct stat& info, const std::string& path) {
+  if ((info.st_uid != ::geteuid() && info.st_uid != 0) || (info.st_mode & S_IRWXO) != 0) return false;
+  if ((info.st_mode & S_IRWXG) == 0) return true;
+  if (!environment("KUBERNETES_SERVICE_HOST")) return false;
+  struct stat folder {};
+  if (::stat(folder_of(path).c_str(), &folder) != 0 || (folder.st_mode & S_ISGID) == 0 || folder.st_gid != info.st_gid)
+    return false;
+  std::vector<gid_t> groups(static_cast<size_t>(std::max(::getgroups(0, nullptr), 0)));
+  groups.resize(static_cast<size_t>(std::max(::getgroups(static_cast<int>(groups.size()), groups.data()), 0)));
+  return info.st_gid == ::getegid() || std::ranges::count(groups, info.st_gid) > 0;
+}
+
 StatusOr<std::string> read_secret(const std::string& path) {
   Descriptor file(uninterrupted([&] { return ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK); }));
+  if (!file.valid() && errno == ELOOP) return absl::PermissionDeniedError(path + " is a symbolic link");
   if (!file.valid()) return os_error(errno, "open", path);
   struct stat info {};
   if (::fstat(file.get(), &info) != 0) return os_error(errno, "stat", path);
   if (!S_ISREG(info.st_mode)) return absl::PermissionDeniedError(path + " is not a regular file");
   if (info.st_uid != ::geteuid()) return absl::PermissionDeniedError(path + " belongs to another user");
-  if ((info.st_mode & 077) != 0) return absl::PermissionDeniedError(path + " is accessible to other users");
+  if (!is_private_file(info, path)) return absl::PermissionDeniedError(path + " is accessible to other users");
   std::string bytes(kMaxSecret, '\0');
   const ssize_t n = uninterrupted([&] { return ::read(file.get(), bytes.data(), bytes.size()); });
   if (n < 0) return os_error(errno, "read", path);

@@ -48,6 +48,19 @@ TEST(SecretFile, ThatOthersCouldReadIsRefused) {
   EXPECT_EQ(read_secret(folder / "token").status().code(), absl::StatusCode::kPermissionDenied);
 }
 
+TEST(SecretFile, MayBelongToTheGroupOfAPod) {
+  ScratchFolder folder;
+  ASSERT_EQ(::chmod(folder.path().c_str(), 02770), 0);
+  ScratchFolder::write(folder / "key", "known\n");
+  for (const bool is_pod : {true, false}) {
+    ASSERT_EQ(is_pod ? ::setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1", 1) : ::unsetenv("KUBERNETES_SERVICE_HOST"), 0);
+    for (const mode_t mode : {0660U, 0664U}) {
+      ASSERT_EQ(::chmod((folder / "key").c_str(), mode), 0);
+      EXPECT_EQ(read_secret(folder / "key").ok(), is_pod && mode == 0660U);
+    }
+  }
+}
+
 TEST(SecretFile, IsNotFollowedElsewhere) {
   ScratchFolder folder;
   ASSERT_EQ(read_or_make_secret(folder / "theirs", "x").value(), "x");

@@ -23,7 +23,10 @@ Status damaged(const std::string& name, const std::string& what) {
 LogChain::LogChain(const Deps& deps, LogChainOptions options, LogEvents events)
     : deps_(deps), options_(std::move(options)), events_(std::move(events)), calls_(deps, kJobPatienceMs) {}
 
-std::string LogChain::name_of(const Uuid& file) const { return absl::StrCat(options_.name, "/", uuid_text(file)); }
+std::string LogChain::name_of(const Uuid& file) const {
+  const auto adopted = adopted_.find(file);
+  return adopted != adopted_.end() ? adopted->second : absl::StrCat(options_.name, "/", uuid_text(file));
+}
 
 std::unique_ptr<hydfs::Writer> LogChain::writer_of(const std::string& name, const Uuid& file) {
   hydfs::WriterOptions options{.name = name, .file = file, .writer = derived_uuid(options_.name)};
@@ -59,6 +62,11 @@ std::string LogChain::encode() const {
   put_varint(&note, doomed_.size());
   for (const Uuid& file : doomed_) put_uuid(&note, file);
   put_varint(&note, needed_);
+  for (const auto& [file, name] : adopted_) {
+    if (!doomed_.contains(file) && std::ranges::count(segments_, file, &Segment::file) == 0) continue;
+    put_uuid(&note, file);
+    put_string(&note, name);
+  }
   return note;
 }
 
@@ -85,6 +93,10 @@ bool LogChain::decode(std::string_view note) {
   }
   for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) doomed_.insert(take_uuid(&in));
   needed_ = in.done() ? 1 : in.varint();  // a root that was written before it had this field
+  while (in.ok() && !in.done()) {
+    const Uuid file = take_uuid(&in);
+    adopted_[file] = in.string();
+  }
   return ok && in.ok() && in.done() && !segments_.empty();
 }
 
@@ -95,12 +107,39 @@ void LogChain::save(std::function<void()> then) {
   });
 }
 
-void LogChain::begin() {
+void LogChain::open_root(std::function<void()> then) {
+  RS_CHECK(root_ == nullptr, "a chain is opened once");
   root_ = writer_of(options_.name, derived_uuid(options_.name));
-  root_->open([this](const StatusOr<hydfs::Opened>& opened) {
+  root_->open([this, then = std::move(then)](const StatusOr<hydfs::Opened>& opened) {
     if (!opened.ok()) return;
     if (!decode(opened->note)) return fail(damaged(options_.name, "its list of files is malformed"));
-    open_last();
+    then();
+  });
+}
+
+void LogChain::begin() {
+  open_root([this] { open_last(); });
+}
+
+void LogChain::list(std::function<void(std::vector<LogFile>, uint64_t)> done) {
+  open_root([this, done = std::move(done)] {
+    std::vector<LogFile> files;
+    files.reserve(segments_.size());
+    for (const Segment& segment : segments_) files.push_back({name_of(segment.file), segment.file, segment.first});
+    done(std::move(files), needed_);
+  });
+}
+
+void LogChain::adopt(std::vector<LogFile> files, uint64_t end, std::function<void()> done) {
+  RS_CHECK(!files.empty() && files.back().first < end, "each file has a record");
+  open_root([this, files = std::move(files), end, done = std::move(done)] {
+    segments_.clear();
+    for (const LogFile& file : files) {
+      segments_.push_back({file.id, file.first});
+      adopted_[file.id] = file.name;
+    }
+    segments_.push_back({first_file(), end});
+    save(done);
   });
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -31,12 +32,24 @@ struct LogEvents {                                        // what a log tells it
   std::function<bool(LogContents)> partly_read = nullptr;
 };
 
+struct LogFile {
+  std::string name;
+  Uuid id;
+  uint64_t first = 1;  // The position of its first record.
+};
+
 class LogChain {
  public:
   LogChain(const Deps& deps, LogChainOptions options, LogEvents events);
   void begin();                             // fences, reads
   void remove(std::function<void()> done);  // instead of begin(): fences, and deletes the log for good
-  void append(std::string record);          // at the position behind the last one; also before it is open
+  // Instead of begin(): tells the files and the first position that is needed. If the options name the task's present
+  // incarnation, this fences nobody.
+  void list(std::function<void(std::vector<LogFile>, uint64_t needed)> done);
+  // Instead of begin(), for a log that does not exist yet: makes it consist of these files, which hold the records
+  // before `end`. It then owns them, and deletes them like its other files.
+  void adopt(std::vector<LogFile> files, uint64_t end, std::function<void()> done);
+  void append(std::string record);  // at the position behind the last one; also before it is open
   void trim(uint64_t before);
   void read_on();  // Does nothing unless reading has paused.
 
@@ -47,6 +60,7 @@ class LogChain {
   };
   std::unique_ptr<hydfs::Writer> writer_of(const std::string& name, const Uuid& file);
   std::string name_of(const Uuid& file) const;
+  void open_root(std::function<void()> then);
   Uuid first_file() const;
   Uuid next_file() const;
   std::string encode() const;
@@ -69,9 +83,10 @@ class LogChain {
   const LogEvents events_;
   bool failed_ = false;
   Calls calls_;
-  std::vector<Segment> segments_;  // the last one is written to
-  std::set<Uuid> doomed_;          // trimmed: to be deleted
-  uint64_t needed_ = 1;            // position of the first record that is not trimmed
+  std::vector<Segment> segments_;        // the last one is written to
+  std::set<Uuid> doomed_;                // trimmed: to be deleted
+  std::map<Uuid, std::string> adopted_;  // The names of the files that were made elsewhere.
+  uint64_t needed_ = 1;                  // position of the first record that is not trimmed
   std::unique_ptr<hydfs::Writer> root_, last_;
   bool ready_ = false;         // the last one is open, and the log was read
   uint64_t last_records_ = 0;  // in the last one, when it was opened

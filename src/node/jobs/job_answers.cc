@@ -13,6 +13,7 @@
 #include "control/job_life.h"
 #include "node/jobs/job_condition.h"
 #include "node/jobs/job_host.h"
+#include "plan/job.h"
 
 namespace rs {
 namespace {
@@ -95,7 +96,9 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   info.partial = is_partial(record);
   info.resumable_until_wall_ns = record.kept ? record.kept->until_wall_ns : 0;
   info.changing = record.next.has_value();
-  info.delivery = record.exactly_once ? "exactly-once" : "at-least-once";
+  const bool repeats =
+      record.text.find("http") != std::string::npos && parse_job(record.text).value_or(JobSpec()).sends_requests();
+  info.delivery = record.exactly_once && !repeats ? "exactly-once" : "at-least-once";
   info.output = record.output;
   info.sink = record.sink;
   info.endless = record.endless;

@@ -16,13 +16,14 @@
 #include "node/jobs/job_update.h"
 #include "node/jobs/layout_change.h"
 #include "node/jobs/resumption.h"
+#include "node/jobs/snapshot_orders.h"
 
 namespace rs {
 namespace {
 using Answer =
     std::shared_ptr<std::optional<StatusOr<JobAnswer>>>;  // shared with who answers: an operation may end first
 
-// Adds the names of the jobs to an answer. Only the node that was asked needs to know them.
+// Adds the names and the submitters of the jobs to an answer. Only the node that was asked needs to know them.
 class Operation final : public JobOperation {
  public:
   // `step` owns whatever does the work.
@@ -32,8 +33,10 @@ class Operation final : public JobOperation {
     if (!*answer_) step_();
     if (!*answer_ || !(*answer_)->ok()) return *answer_;
     const std::map<std::string, std::string> names = host_.jobs().names();
-    for (JobInfo& job : (**answer_)->jobs)
+    for (JobInfo& job : (**answer_)->jobs) {
       if (const auto name = names.find(job.id); name != names.end()) job.name = name->second;
+      if (const KnownJob* known = host_.jobs().find(job.id)) job.submitted_by = known->record.submitted_by;
+    }
     return *answer_;
   }
 
@@ -186,6 +189,11 @@ std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& asked) {
       return after_catching_up<PlanUpdate>(&host_, answer, order.job, order.request);
     case JobOrder::Kind::kRemove:
       return after_catching_up<JobRemoval>(&host_, answer, order.job);
+    case JobOrder::Kind::kTaskLogs:
+      return after_catching_up<TaskLogListing>(&host_, answer, order.job);
+    case JobOrder::Kind::kStopForSnapshot:
+      stop_for_snapshot(&host_, order.job, done);
+      break;
     case JobOrder::Kind::kStop:
       if (order.drain) {  // whoever sees the end of it writes the totals
         stop(&host_, order, {}, answer);

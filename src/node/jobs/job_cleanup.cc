@@ -102,7 +102,8 @@ class JobCleanup::Removal {
         close_writer(*job, *job->graph.tasks[id].sink, TaskId(id));
     }
     for (size_t input = 0; input < job->graph.inputs() && deletes && has_ended(record_.state); ++input) {
-      fences_.end_source(job->graph.source_of(input));
+      // The job that continues a snapshot needs what this one keeps on the server.
+      if (!has_stopped_for_snapshot(record_)) fences_.end_source(job->graph.source_of(input));
       for (const InputFile& file : job->graph.files_of(input)) {
         if (!file.path.starts_with(kUploadFolder) || job->graph.source_of(input).connector != "hydfs") continue;
         ++left_;
@@ -211,7 +212,9 @@ class JobCleanup::Removal {
   }
   void remove_other_spec(const FileInfo& file) {
     const std::optional<Uuid> id = parse_uuid(file.id);
-    if (!file.name.starts_with(spec_name(record_.id)) || !id || *id == record_.spec) return;
+    const bool is_obsolete = file.name.starts_with(spec_name(record_.id)) ||
+                             (work_ == Work::kEverything && file.name == snapshot_list_name(record_.id));
+    if (!is_obsolete || !id || *id == record_.spec) return;
     ++left_;
     remove(file.name, *id, [this] { one_less(); });
   }

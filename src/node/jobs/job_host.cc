@@ -17,6 +17,7 @@
 #include "node/jobs/job_log_files.h"
 #include "node/jobs/job_scaling.h"
 #include "node/jobs/plan_sweep.h"
+#include "node/jobs/snapshot_orders.h"
 
 namespace rs {
 namespace {
@@ -62,9 +63,12 @@ JobHost::JobHost(JobHostOptions options, const Deps& deps)
       files_({deps.files, deps.directory, deps.children, options_.folder, options_.own_path}),
       task_links_({deps.files, deps.storage, deps.job_network, options_.log_segment_bytes}),
       children_(&deps.children, options_.own_path),
-      cleanup_({deps.files, deps.storage, deps.external, deps.wake}, [this](io::MetaTransaction next) {
-        commit(while_leading(leader_->term(), std::move(next)), [](const auto&) {});
-      }) {
+      cleanup_({deps.files, deps.storage, deps.external, deps.wake},
+               [this](io::MetaTransaction next) {
+                 commit(while_leading(leader_->term(), std::move(next)), [](const auto&) {});
+               }),
+      snapshots_({options_.node, options_.own_path, options_.cluster, options_.name, options_.connections},
+                 &deps.children) {
   RS_CHECK(options_.node != Uuid() && deps_.job_network, "records name nodes by their id, and jobs have networks");
   for (const std::string_view prefix : {kJobKeys, kLeaderKey, kLastJobKey, kDrainedKeys, kCutKeys, kReleaseKeys})
     deps_.meta.watch(std::string(prefix));
@@ -97,6 +101,7 @@ int64_t JobHost::step() {
   if (now_ns >= review_ns_) {
     see_drains_and_disks(now_ns);
     see_releases(now_ns);
+    snapshots_.step(known_, deps_.clock.wall_ns());
   }
   for (const auto& [from, frame] : std::exchange(received_, {})) {
     if (frame.type != kReportFrame) processes_ns_ = 0;
@@ -566,6 +571,7 @@ Status JobHost::spawn(const ProcessOrder& order, const JobFiles::Found& found, c
                         .environment = found.environment,
                         .node_level = kReleaseLevel,
                         .connections = options_.connections};
+  if (order.process.value == 0) snapshots_.add(*job, deps_.clock.wall_ns());
   log_event(LogLevel::kInfo, "task starts",
             {{"job", order.job}, {"task", task}, {"incarnation", order.incarnation.value}});
   return children_.start(order, start, absl::StrCat("jobs/", order.job, "/", task, ".log"));
@@ -705,6 +711,10 @@ NodeAnswer JobHost::answer(const NodeQuestion& question) {
         answer.answer.tasks.push_back(task_of(process, options_.name));
   } else if (!leader_) {
     answer.trouble = "another node leads the jobs now";
+  } else if (question.kind == NodeQuestion::Kind::kCommitted) {
+    const KnownJob* const known = known_.find(question.job);
+    answer.answer.committed =
+        known == nullptr || has_ended(known->record.state) ? 0 : committed_epoch(leader_->reports(known->record));
   } else {
     const AnswerFacts facts{known_, *leader_, nodes_, deps_.clock.wall_ns(), obstacles()};
     answer.answer = question.kind == NodeQuestion::Kind::kTasks ? tasks_answer(facts, question.job)

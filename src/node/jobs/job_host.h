@@ -26,6 +26,7 @@
 #include "node/jobs/job_files.h"
 #include "node/jobs/job_monitors.h"
 #include "node/jobs/node_question.h"
+#include "node/jobs/snapshot_timers.h"
 #include "node/jobs/task_links.h"
 #include "storage/service.h"
 
@@ -46,6 +47,7 @@ struct JobHostOptions {
   std::string key_file;
   uint64_t log_segment_bytes = files::LogChainOptions().segment_bytes;
   std::string connections = {};  // See TaskStart.
+  std::string cluster = {};      // The directory of the cluster.
 };
 
 class JobHost {
@@ -192,6 +194,7 @@ class JobHost {
   TaskLinks task_links_;
   JobChildren children_;
   JobCleanup cleanup_;
+  SnapshotTimers snapshots_;
   std::vector<ProcessOrder> starting_;
   int64_t look_at_children_ns_ = 0;
   int64_t review_ns_ = 0, processes_ns_ = 0;  // When the nodes and the processes are looked at without any news.

@@ -13,6 +13,7 @@
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
+#include "node/jobs/snapshot_orders.h"
 #include "plan/table/ends.h"
 
 namespace rs {
@@ -75,6 +76,7 @@ void PlanUpdate::step() {
   const KnownJob* known = host_.jobs().find(job_);
   if (known == nullptr) return finish(make_error(ErrorId::kNoJob, absl::StrCat("job ", job_, " was removed")));
   if (const Status possible = check_updatable(known->record); !possible.ok()) return finish(possible);
+  if (const Status own = check_not_handed_over(known->record); !own.ok()) return finish(own);
   const Status releases = host_.check_releases("update");
   if (releases.ok() && (!known->record.next || cannot_drain(known->record))) return begin(known->record);
   const int64_t waited_ns = host_.deps().clock.now_ns() - begun_ns_;

@@ -30,7 +30,7 @@ void LayoutChange::finish(StatusOr<JobAnswer> answer) {
 // A layout that was asked for and not reached is changed further, so that several stages change at once.
 void LayoutChange::begin() {
   const KnownJob* known = host_.jobs().find(job_);
-  if (known == nullptr || known->record.state != JobState::kRunning)
+  if (known == nullptr || known->record.state != JobState::kRunning || stops_for_snapshot(known->record))
     return finish(make_error(ErrorId::kJobEnded, absl::StrCat("job ", job_, " has already ended or is stopping")));
   seen_ = known->record;
   const bool goes_on = seen_.next.has_value();

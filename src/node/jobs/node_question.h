@@ -9,8 +9,14 @@
 
 namespace rs {
 struct NodeQuestion {
-  enum class Kind : uint8_t { kList, kTasks, kKill, kMetrics };  // Only a node with kMetricsLevel reads kMetrics.
-  uint64_t id = 0;                                               // of the asker
+  enum class Kind : uint8_t {
+    kList,
+    kTasks,
+    kKill,
+    kMetrics,
+    kCommitted
+  };                // The last two need kMetricsLevel and kRestLevel.
+  uint64_t id = 0;  // of the asker
   Kind kind = Kind::kList;
   std::string job;           // kList, kTasks, kMetrics: this one alone; empty: all
   int64_t pid = 0;           // kKill

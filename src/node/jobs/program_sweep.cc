@@ -22,6 +22,11 @@ std::optional<int64_t> day_of_program(const std::string& name) {
   int64_t day = 0;
   return dot != name.npos && absl::SimpleAtoi(name.substr(dot + 1), &day) ? std::optional(day) : std::nullopt;
 }
+
+std::string hash_of_program(const std::string& name) {
+  const std::string base = name.substr(name.rfind('/') + 1);
+  return base.substr(0, base.find('.'));
+}
 }  // namespace
 
 ProgramSweep::ProgramSweep(JobHost* host) : host_(*host), calls_(host->deps().files, files::kJobPatienceMs) {}
@@ -29,13 +34,13 @@ ProgramSweep::ProgramSweep(JobHost* host) : host_(*host), calls_(host->deps().fi
 void ProgramSweep::consider(const std::map<Uuid, std::string>& files) {
   const int64_t now_ns = host_.deps().clock.wall_ns(), yesterday = upload_day(now_ns) - 1;
   const auto is_old = [yesterday](const auto& file) { return day_of_program(file.second).value_or(0) < yesterday; };
-  const std::optional<std::set<Uuid>> used = std::ranges::any_of(files, is_old) ? used_files() : std::nullopt;
+  const auto used = std::ranges::any_of(files, is_old) ? used_hashes() : std::nullopt;
   if (!used) return;
-  std::erase_if(unused_since_ns_,
-                [&](const auto& file) { return !files.contains(file.first) || used->contains(file.first); });
+  const auto is_used = [&](const Uuid& id) { return used->contains(hash_of_program(files.at(id))); };
+  std::erase_if(unused_since_ns_, [&](const auto& file) { return !files.contains(file.first) || is_used(file.first); });
   for (const auto& file : files) {
     const auto& [id, name] = file;
-    if (!is_old(file) || used->contains(id)) continue;
+    if (!is_old(file) || is_used(id)) continue;
     const int64_t unused_ns = now_ns - unused_since_ns_.try_emplace(id, now_ns).first->second;
     if (unused_ns >= (day_of_program(name) ? kUnusedProgramNs : kUnusedUndatedProgramNs))
       calls_.call({0, hydfs::group_of(name), hydfs::SubmitAsk{hydfs::deletion_of(id), nullptr}}, [](const auto&) {});
@@ -43,20 +48,20 @@ void ProgramSweep::consider(const std::map<Uuid, std::string>& files) {
 }
 
 // Returns nothing while any plan is unknown.
-std::optional<std::set<Uuid>> ProgramSweep::used_files() {
+std::optional<std::set<std::string>> ProgramSweep::used_hashes() {
   std::map<Uuid, std::string> names;
   for (const auto& [id, job] : host_.jobs().all()) {
     const JobRecord& record = job.record;
     if (has_ended(record.state) && !is_resumable(record)) continue;
     names[record.spec] = spec_name(record);
-    if (record.next) names[record.next->spec] = spec_name(record.id, record.layout + 1, record.next->spec);
+    if (record.next) names.try_emplace(record.next->spec, spec_name(record.id, record.layout + 1, record.next->spec));
   }
   std::erase_if(plans_, [&names](const auto& plan) { return plan.second.has_failed || !names.contains(plan.first); });
-  std::set<Uuid> used;
+  std::set<std::string> used;
   bool knows_all = true;
   for (const auto& [id, name] : names) {
     if (!plans_.contains(id)) read_plan(name, id);
-    const std::optional<std::set<Uuid>>& files = plans_.at(id).files;
+    const auto& files = plans_.at(id).hashes;
     knows_all &= files.has_value();
     if (files) used.insert(files->begin(), files->end());
   }
@@ -69,9 +74,12 @@ void ProgramSweep::read_plan(const std::string& name, const Uuid& id) {
     const StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
     plan.has_failed = !job.ok();
     if (!job.ok()) return;
-    std::set<Uuid>& files = plan.files.emplace();
-    for (const ShippedProgram& program : job->programs) files.insert(program.id);
-    for (const ShippedFile& file : job->environment.files) files.insert(file.id);
+    std::set<std::string>& hashes = plan.hashes.emplace();
+    for (const ShippedProgram& program : job->programs) hashes.insert(hash_of_program(program.file));
+    for (const ShippedFile& file : job->environment.files) hashes.insert(hash_of_program(file.file));
+    // A stage that ends with @HASH has a table, which snapshots and the page read from its upload.
+    for (const TaskSpec& task : job->graph.tasks)
+      for (const std::string& stage : task.stages) hashes.insert(stage.substr(stage.rfind('@') + 1));
   });
 }
 }  // namespace rs

@@ -23,9 +23,9 @@ class ProgramSweep {
   struct Plan {
     std::unique_ptr<WholeFile> reading;
     bool has_failed = false;
-    std::optional<std::set<Uuid>> files;
+    std::optional<std::set<std::string>> hashes;
   };
-  std::optional<std::set<Uuid>> used_files();
+  std::optional<std::set<std::string>> used_hashes();
   void read_plan(const std::string& name, const Uuid& id);
 
   JobHost& host_;

@@ -11,6 +11,7 @@
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
+#include "node/jobs/snapshot_orders.h"
 
 namespace rs {
 namespace {
@@ -69,6 +70,7 @@ void Resumption::begin() {
   const JobRecord& record = known->record;
   if (record.state == JobState::kFinished && command_ == Command::kSubmit) return finish(answer(record, "finished"));
   if (has_ended(record.state) && !is_resumable(record)) return finish(ended_for_good(record));
+  if (const Status own = check_not_handed_over(record); !own.ok() && !request_.force) return finish(own);
   attempt_->seen = record;
   attempt_->secret = record.secret;
   attempt_->reading.emplace(files(), spec_name(record), record.spec, [this](const StatusOr<std::string>& bytes) {

@@ -154,7 +154,13 @@ void Submission::resolve_source() {
 void Submission::take_source(StatusOr<ResolvedSource> resolved) {
   if (!resolved.ok()) return finish(resolved.status());
   SourceSpec& source = parsed_.source_of(sources_.size());
-  if (parsed_.revision >= kTimeRevision)
+  if (snapshot_) {
+    ResolvedInput found{std::move(resolved->files), std::move(resolved->config)};
+    const Status same = continue_input(snapshot_->old(), sources_.size(), source, &found);
+    if (!same.ok()) return finish(same);
+    *resolved = {std::move(found.files), std::move(found.config), resolved->bytes};
+  }
+  if (parsed_.revision >= kTimeRevision && (!snapshot_ || snapshot_->old().restarts_input))
     source.dates =
         dates_at_first_start(source, resolved->files, std::exchange(object_dates_, {}), host_.deps().clock.wall_ns());
   input_bytes_ += resolved->bytes;
@@ -200,7 +206,19 @@ void Submission::choose_rules() {
     const bool has_revisions = host_.check_releases("this job", &ClusterNode::lacks_release_8).ok();
     parsed_.revision = has_revisions || needs_revision ? kTimeRevision : 0;
   }
-  begin_source();
+  if (!request_.from_snapshot.empty() || request_.snapshots.every_ms > 0) {
+    const Status releases = host_.check_releases("a snapshot", &ClusterNode::lacks_release_10);
+    if (!releases.ok()) return finish(releases);
+  }
+  request_.from_snapshot.empty() ? begin_source() : read_snapshot();
+}
+
+void Submission::read_snapshot() {
+  snapshot_.emplace(files(), request_.from_snapshot, [this](Status status) {
+    if (status.ok()) status = keep_rules(snapshot_->old(), &parsed_);
+    status.ok() ? begin_source() : finish(status);
+    files().news();
+  });
 }
 
 ClusterOptions Submission::cluster_options(uint32_t living) const {
@@ -220,6 +238,8 @@ ClusterOptions Submission::cluster_options(uint32_t living) const {
   options.memory_bytes = request_.memory_bytes;
   options.late_rows = quarantine_name(job_.id);
   options.early_windows = request_.emit_changes;
+  if (snapshot_) options.sources = static_cast<uint32_t>(snapshot_->old().graph.sources.size());
+  if (snapshot_) options.keeps_late_rows = snapshot_->old().graph.quarantines_only_late_rows;
   return options;
 }
 
@@ -253,6 +273,11 @@ void Submission::plan() {
   job_.graph = std::move(plan->graph);
   job_.processes = std::move(plan->processes);
   if (const Status scaled = scale(plan->stages); !scaled.ok()) return finish(scaled);
+  if (const Status same = snapshot_ ? snapshot_->continue_job(parsed_, &job_, &record_) : Ok(); !same.ok())
+    return finish(same);
+  job_.snapshots = request_.snapshots;
+  if (job_.snapshots.every_ms > 0 && has_replication_slot(job_.graph))
+    return finish(snapshot_refused("a replication slot keeps no past changes, so regular snapshots could not be continued", "omit --snapshot-every"));
   for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
     if (job_.graph.tasks[task].kind != TaskKind::kTransparent) prepare(log_name(job_, record_.layout, TaskId(task)));
   give_own_directory(&job_);
@@ -288,8 +313,10 @@ void Submission::check_releases() {
   if (!same.ok()) return finish(same);
   host_.quarantine_rejected_rows(&job_);
   if (const Status rests = host_.enable_rest(&job_); !rests.ok()) return finish(rests);
-  if (host_.check_releases("this job", &ClusterNode::lacks_release_10).ok())
+  if (host_.check_releases("this job", &ClusterNode::lacks_release_10).ok()) {
     job_.replicas = find_input_replicas(job_.graph, files().fs.host().authority(), usable_nodes(host_.nodes()));
+    record_.submitted_by = request_.submitted_by.substr(0, kMostRecordText);
+  }
   if (!request_.fresh || !parsed_.any_sink(is_replaced_by_fresh)) return open_output();
   output_resolver_.emplace(new_resolver());
   check_output();
@@ -374,15 +401,16 @@ void Submission::write_spec() {
   RS_CHECK(!job_.id.empty() && !spec_writer_, "what is submitted is written once, below the number of the job");
   io::Random& random = host_.deps().random;
   record_.spec = random_uuid(random.next(), random.next());
-  spec_writer_.emplace(files(), spec_name(job_.id), record_.spec, job_, [this](const Status& status) {
+  record_.id = job_.id;
+  spec_writer_.emplace(files(), spec_name(record_), record_.spec, job_, [this](const Status& status) {
     if (!status.ok()) return finish(status);
-    write_record();
+    if (!snapshot_) return write_record();
+    snapshot_->adopt_logs(job_, [this](const Status& adopted) { adopted.ok() ? write_record() : finish(adopted); });
   });
 }
 
 void Submission::write_record() {
   RS_CHECK(!job_.processes.empty() && record_.spec != Uuid(), "a record names what was written, and who runs it");
-  record_.id = job_.id;
   record_.text = job_.text.substr(0, kMostRecordText);
   record_.exactly_once = job_.exactly_once;
   record_.submitted_wall_ns = host_.deps().clock.wall_ns();
@@ -399,7 +427,7 @@ void Submission::write_record() {
     if (at.ok())
       return finish(JobAnswer{.jobs = {job_info(record_, host_.deps().clock.wall_ns())}, .outcome = "started"});
     // No record will ever name the plan.
-    calls_.call({0, hydfs::group_of(spec_name(job_.id)), hydfs::SubmitAsk{hydfs::deletion_of(record_.spec), nullptr}},
+    calls_.call({0, hydfs::group_of(spec_name(record_)), hydfs::SubmitAsk{hydfs::deletion_of(record_.spec), nullptr}},
                 [this, refusal = at.status()](const auto&) { finish(refusal); });
   });
 }

@@ -17,6 +17,7 @@
 #include "node/jobs/service_client.h"
 #include "node/jobs/shipment_lookup.h"
 #include "node/jobs/sink_resolution.h"
+#include "node/jobs/snapshot_import.h"
 #include "plan/job.h"
 #include "plan/lowering/planned_stage.h"
 #include "plan/plan.h"
@@ -35,6 +36,7 @@ class Submission {
  private:
   void begin();
   void reserve();
+  void read_snapshot();
   void resolve_source();
   void begin_source();
   void take_source(StatusOr<ResolvedSource> resolved);
@@ -74,6 +76,7 @@ class Submission {
   std::vector<int64_t> object_dates_;    // Of the external source that has just been resolved.
   std::vector<ResolvedSource> sources_;  // For each input that has been resolved.
   uint64_t input_bytes_ = 0;
+  std::optional<SnapshotImport> snapshot_;  // Set if the job continues one.
   std::optional<ShipmentLookup> lookup_;
   Shipment shipment_;
   bool planned_ = false;                // It waits for nodes to announce their releases.

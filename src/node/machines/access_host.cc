@@ -17,6 +17,9 @@ namespace {
 constexpr size_t kMostSeeds = 64;  // as in the configuration
 
 bool lives(const membership::Member& member) { return !membership::final(member.standing.state); }
+bool has_expired(const TokenInfo& token, int64_t wall_ns) {
+  return token.expires_wall_ns != 0 && wall_ns >= token.expires_wall_ns;
+}
 }  // namespace
 
 AccessHost::AccessHost(Options options, Deps deps)
@@ -152,7 +155,7 @@ void AccessHost::see_members() {
   for (const io::Endpoint& seed : seeds_)
     if (seed != self && !seed.is_name() && view_->presence == membership::Presence::kJoining) targets[seed] = {};
   for (const auto& [address, member] : members_) {
-    if (check_members && member.standing.state != membership::State::kLeft)
+    if ((check_members || wants_versions_) && member.standing.state != membership::State::kLeft)
       targets[address] = {member.name, lives(member) ? member.id.generation.value : 0};
     if (awaited_ && lives(member)) awaited_->insert(address);
     if (!check_members || !lives(member) || peers_[address] == member.name) continue;
@@ -241,34 +244,37 @@ std::optional<TokenInfo> AccessHost::authenticate(std::string_view token) {
   if (!io::is_secret(token)) return std::nullopt;
   const std::string given = token_verifier(token);
   for (const auto& [verifier, info] : valid_)
-    if (io::same_secret(verifier, given)) return info;
+    if (io::same_secret(verifier, given) && !has_expired(info, deps_.clock.wall_ns())) return info;
   return std::nullopt;
 }
 
 std::vector<TokenInfo> AccessHost::tokens() {
   std::vector<TokenInfo> list;
   for (const StoredToken& token : credentials_.tokens) list.push_back(token.info);
+  for (TokenInfo& token : list) token.expired = has_expired(token, deps_.clock.wall_ns());
   std::ranges::stable_sort(list, {}, &TokenInfo::created_wall_ns);
   return list;
 }
 
-StatusOr<std::string> AccessHost::create_token(const TokenInfo& wanted) {
+StatusOr<std::string> AccessHost::create_token(const TokenInfo& wanted, int64_t lifetime_ns) {
   RS_CHECK(!wanted.revoked && (!wanted.read_only || wanted.append_to.empty()), "a token has one kind of access");
   const std::string& name = wanted.name;
   if (!membership::valid_name(name))
     return make_error(ErrorId::kApiRequest, "invalid token name: use 1-64 of A-Z a-z 0-9 . _ : -");
   for (const StoredToken& token : credentials_.tokens)
-    if (token.info.name == name && !token.info.revoked)
+    if (token.info.name == name && !token.info.revoked && !has_expired(token.info, deps_.clock.wall_ns()))
       return make_error(ErrorId::kTokenExists, "token " + name + " already exists",
                         {{"next", "choose another name, or run `rainstorm token revoke " + name + "` first"}});
   if (credentials_.tokens.size() >= kMostTokens)
     return make_error(ErrorId::kTokenExists, absl::StrCat("a cluster can create at most ", kMostTokens, " tokens"));
   const std::string token = io::new_secret(&deps_.random);
   Credentials newer = credentials_;
-  newer.merge(
-      {.tokens = {{token_verifier(token), {name, wanted.read_only, deps_.clock.wall_ns(), false, wanted.append_to}}}});
+  const int64_t now_ns = deps_.clock.wall_ns();
+  const TokenInfo info{name,  wanted.read_only, now_ns,
+                       false, wanted.append_to, lifetime_ns == 0 ? 0 : now_ns + lifetime_ns};
+  newer.merge({.tokens = {{token_verifier(token), info}}});
   RS_RETURN_IF_ERROR(save(newer));
-  RS_CHECK(tokens_in_doubt_ || authenticate(token), "a new token works at once on this node");
+  RS_CHECK(tokens_in_doubt_ || valid_.contains(token_verifier(token)), "a new token works at once on this node");
   const std::string access = wanted.read_only ? "read-only" : wanted.append_to.empty() ? "full" : "append:";
   log_event(LogLevel::kInfo, "token created", {{"name", name}, {"access", access + wanted.append_to}});
   return token;
@@ -286,6 +292,7 @@ Status AccessHost::revoke_token(const std::string& name) {
 }
 
 std::vector<MachineInfo> AccessHost::machines() {
+  if (!std::exchange(wants_versions_, true)) view_ = nullptr;
   see_members();
   std::vector<MachineInfo> list = {{options_.self.name, options_.self.api, options_.self.version, true, true}};
   for (const auto& [address, member] : members_) {

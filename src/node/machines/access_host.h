@@ -38,7 +38,7 @@ class AccessHost final : public AccessService {
 
   std::optional<TokenInfo> authenticate(std::string_view token) override;
   std::vector<TokenInfo> tokens() override;
-  StatusOr<std::string> create_token(const TokenInfo& wanted) override;
+  StatusOr<std::string> create_token(const TokenInfo& wanted, int64_t lifetime_ns) override;
   Status revoke_token(const std::string& name) override;
   Status replace_key(bool force) override;
   KeyInfo key() override;
@@ -61,6 +61,7 @@ class AccessHost final : public AccessService {
   std::vector<io::Endpoint> seeds_;
   Credentials credentials_;  // as they are on disk
   std::string digest_;
+  bool wants_versions_ = false;             // Somebody has listed the machines, and only a check tells their versions.
   std::map<std::string, TokenInfo> valid_;  // by verifier
   std::set<std::string> revoked_;           // Verifiers. A revocation holds even if the disk refuses it.
   std::string key_file_trouble_, save_trouble_;

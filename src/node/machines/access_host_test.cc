@@ -159,7 +159,8 @@ TEST(AccessHost, DatagramsPassWhileNodesAreOneStepApart) {
 
 TEST(AccessHost, ARevocationReachesANodeThatWasDownAndOneWithAFullDisk) {
   AccessCluster c(2);
-  const std::string token = c[0].create_token({"ann", true}).value(), other = c[1].create_token({"bob", true}).value();
+  const std::string token = c[0].create_token({"ann", true}, 0).value(),
+                    other = c[1].create_token({"bob", true}, 0).value();
   ASSERT_TRUE(c.run([&] { return c.agreed(); }));
   c.nodes[2].reset();
   c.disks[0].full = true;

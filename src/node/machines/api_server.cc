@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "api/api.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "io/address.h"
+#include "io/durable_file.h"
 #include "io/real/host.h"
 #include "io/real/http_server.h"
 #include "io/seal.h"
@@ -58,9 +60,12 @@ StatusOr<std::unique_ptr<ApiServer>> ApiServer::open(const NodeConfig& config, c
   if (const auto parsed = io::parse_endpoint(socket.text()); !parsed.ok())
     return folder_refused(paths.folder, absl::FailedPreconditionError(parsed.status().message()));
   RS_RETURN_IF_ERROR(server->listen(socket));
-  if (config.api.empty()) return server;
+  server->folder_ = paths.folder;
+  server->directory_ = &deps.directory;
   RS_RETURN_IF_ERROR(server->listen_at_all(config));
-  server->choose_advertised(config.listen);
+  if (!config.api.empty()) server->choose_advertised(config.listen);
+  server->reopen_page_port();
+  if (config.api.empty()) return server;
   server->certificate_.emplace(
       config.cluster.authority(), certificate_hosts(config, server->ports_),
       ApiCertificate::Deps{deps.clock, deps.directory, deps.keys.of_nodes.source(), server->in_use_});
@@ -75,6 +80,7 @@ Status ApiServer::listen(const io::Endpoint& at) {
   if (may_lack_ip6) bound = http_->listen({io::Endpoint::Kind::kIp4, "0.0.0.0", at.port});
   if (!bound.ok()) return api_cannot_listen(at, bound.status());
   endpoints_.push_back(bound->text());
+  has_chosen_port_ |= bound->port != at.port;
   if (bound->port != 0) ports_.push_back(*bound);
   return Ok();
 }
@@ -92,6 +98,23 @@ Status ApiServer::listen_at_all(const NodeConfig& config) {
     if (std::ranges::none_of(wanted, includes)) RS_RETURN_IF_ERROR(listen(at));
   }
   return Ok();
+}
+
+// A browser that was left open keeps asking at the port that it was given, so that is opened again if it is free.
+void ApiServer::reopen_page_port() {
+  uint32_t port = 0;
+  if (!absl::SimpleAtoi(io::read_whole(folder_ + "/page-port", 8, directory_).value_or(""), &port) || port > UINT16_MAX)
+    return;
+  if (std::ranges::count(ports_, port, &io::Endpoint::port) > 0) return;
+  const StatusOr<io::Endpoint> bound =
+      http_->listen({io::Endpoint::Kind::kIp4, "127.0.0.1", static_cast<uint16_t>(port)});
+  if (bound.ok()) page_port_ = bound->port;
+}
+
+std::string ApiServer::loopback_page(uint16_t port) {
+  if (std::exchange(page_port_, port) != port)  // Without the file, the page only needs a new link after a restart.
+    replace_durably(folder_, "/page-port", std::to_string(port), directory_).IgnoreError();
+  return absl::StrCat("http://127.0.0.1:", port, "/");
 }
 
 // Other machines are known to reach the node's own address, so that one is preferred.
@@ -115,13 +138,15 @@ StatusOr<std::string> ApiServer::page_url(bool for_this_machine) {
     const std::string host = certificate_->preferred_host();
     return "https://" + (host.empty() ? advertised_->text() : absl::StrCat(host, ":", advertised_->port)) + "/";
   }
+  if (page_port_ != 0) return loopback_page(page_port_);
   for (const io::Endpoint& at : ports_) {
     if (at.host == "::1") return "http://" + at.text() + "/";
-    if (at.host == "127.0.0.1" || is_wildcard(at)) return absl::StrCat("http://127.0.0.1:", at.port, "/");
+    if (at.host != "127.0.0.1" && !is_wildcard(at)) continue;
+    return has_chosen_port_ ? loopback_page(at.port) : absl::StrCat("http://127.0.0.1:", at.port, "/");
   }
   RS_RETURN_IF_ERROR(listen({io::Endpoint::Kind::kIp4, "127.0.0.1", 0}));
   log_event(LogLevel::kInfo, "page listening", {{"address", endpoints_.back()}});
-  return "http://" + endpoints_.back() + "/";
+  return loopback_page(ports_.back().port);
 }
 
 void ApiServer::step() {

@@ -38,6 +38,8 @@ class ApiServer {
   Status listen(const io::Endpoint& at);
   Status listen_at_all(const NodeConfig& config);
   void choose_advertised(const io::Endpoint& node);
+  void reopen_page_port();
+  std::string loopback_page(uint16_t port);  // Returns its URL, and remembers the port for the next start.
 
   io::SharedCertificate in_use_;  // The server's thread reads it, so it must outlive http_.
   std::unique_ptr<io::HttpServer> http_;
@@ -45,5 +47,9 @@ class ApiServer {
   std::vector<std::string> endpoints_;
   std::vector<io::Endpoint> ports_;
   std::optional<io::Endpoint> advertised_;
+  std::string folder_;
+  io::Directory* directory_ = nullptr;
+  uint16_t page_port_ = 0;        // As in the file page-port, if the node listens there.
+  bool has_chosen_port_ = false;  // The system has chosen a port, so the next start gets another one.
 };
 }  // namespace rs

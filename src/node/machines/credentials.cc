@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/numbers.h"
 #include "base/check.h"
 #include "base/fields.h"
 #include "base/hash.h"
@@ -25,14 +26,27 @@ void invert_digits(std::string* verifier) {
     if (const size_t value = kDigits.find(digit); value != kDigits.npos) digit = kDigits[kDigits.size() - 1 - value];
 }
 
+// The same holds for a token that expires. Its verifier is reversed, which does not undo the inversion.
+constexpr std::string_view kExpiryMark = " until:";
+
 void to_stored_form(StoredToken* token) {
-  if (token->info.append_to.empty()) return;
-  token->info.name += std::string(kAppendMark) + token->info.append_to;
-  token->info.read_only = true;
-  invert_digits(&token->verifier);
+  if (!token->info.append_to.empty()) {
+    token->info.name += std::string(kAppendMark) + token->info.append_to;
+    token->info.read_only = true;
+    invert_digits(&token->verifier);
+  }
+  if (token->info.expires_wall_ns == 0) return;
+  token->info.name += std::string(kExpiryMark) + std::to_string(token->info.expires_wall_ns);
+  std::ranges::reverse(token->verifier);
 }
 
 void from_stored_form(StoredToken* token) {
+  std::string& name = token->info.name;
+  const size_t expiry = name.rfind(kExpiryMark);
+  if (expiry != name.npos && absl::SimpleAtoi(name.substr(expiry + kExpiryMark.size()), &token->info.expires_wall_ns)) {
+    name.resize(expiry);
+    std::ranges::reverse(token->verifier);
+  }
   const size_t mark = token->info.name.find(kAppendMark);
   if (mark == std::string::npos) return;
   token->info.append_to = token->info.name.substr(mark + kAppendMark.size());

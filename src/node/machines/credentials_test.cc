@@ -15,6 +15,7 @@ Credentials random_credentials(io::SimRandom* random) {
   for (const char c : {'7', '6'})
     if (random->below(2))
       made.merge({.tokens = {{std::string(64, c), {{c}, false, c, random->below(2) == 0, "logs"}}}});
+  if (random->below(2)) made.merge({.tokens = {{"0" + std::string(63, '3'), {"x", false, 1, false, "logs", 99}}}});
   return made;
 }
 

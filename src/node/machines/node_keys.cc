@@ -2,12 +2,50 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "io/address.h"
+#include "io/durable_file.h"
+#include "io/real/credential_sources.h"
 #include "io/real/host.h"
+#include "io/real/secret_file.h"
 
 namespace rs {
+namespace {
+StatusOr<io::KeyRing> read_mounted_key(const std::string& path) {
+  const StatusOr<io::CredentialFile> file = io::real_credential_sources()->read(path);
+  if (file.ok() && !file->is_private)
+    return make_error(ErrorId::kOpenSecret, "key-file " + path + " is accessible to other users",
+                      {{"next", "run chmod 600 on it; in a pod, set fsGroup, and give the volume defaultMode: 0440"}});
+  const auto ring = io::parse_key_ring(absl::StrCat(absl::StripAsciiWhitespace(file.ok() ? file->text : ""), "\n"));
+  if (ring) return *ring;
+  return make_error(
+      ErrorId::kNoClusterKey,
+      file.ok() ? "key-file " + path + " does not contain a key" : absl::StrCat("key-file: ", file.status().message()),
+      {{"next", "make a key with openssl rand -hex 32, and give every node the same one"}});
+}
+}  // namespace
+
+Status import_key(const NodeConfig& config, io::Directory* directory) {
+  if (config.key_file.empty()) return Ok();
+  RS_ASSIGN_OR_RETURN(given, read_mounted_key(config.key_file));
+  const StatusOr<io::KeyRing> own = read_key(config.cluster);
+  if (own.ok() && (*own == given || own->step > given.step)) return Ok();
+  Status saved = make_durably(config.cluster.path, directory);
+  if (saved.ok()) saved = io::replace_secret(config.cluster.key(), given.text());
+  return saved.ok() ? saved : folder_refused(config.cluster.path, saved);
+}
+
+std::string key_file_warning(const NodeConfig& config) {
+  if (config.key_file.empty()) return "";
+  const StatusOr<io::KeyRing> given = read_mounted_key(config.key_file), own = read_key(config.cluster);
+  if (!given.ok()) return report_of(given.status()).message;
+  if (!own.ok() || std::ranges::count(own->keys, given->keys[0]) > 0) return "";
+  return "key-file holds another key than the cluster uses, so new nodes cannot join; copy " + config.cluster.key() +
+         " into it";
+}
+
 StatusOr<std::unique_ptr<AccessHost>> open_access(const NodeConfig& config, MachineFacts self, const io::KeyRing& ring,
                                                   const AccessDeps& deps) {
   RS_ASSIGN_OR_RETURN(task_address, listen_at_task_port(config, &deps.network));

@@ -33,4 +33,10 @@ StatusOr<std::vector<io::Endpoint>> api_addresses(const io::Endpoint& given);
 
 // kNoClusterKey if the node would open more than loopback with a key that nobody has given it.
 Status require_key(const NodeConfig& config, io::Directory* directory);
+
+// Copies the key of the setting key-file into the cluster directory, unless a replacement has put a newer one there.
+// Commands and tasks then find it in the usual place. Errors: kNoClusterKey, kOpenSecret, kNodeFolder.
+Status import_key(const NodeConfig& config, io::Directory* directory);
+// Returns a warning if a node with an empty directory could not join with that file, and else the empty text.
+std::string key_file_warning(const NodeConfig& config);
 }  // namespace rs

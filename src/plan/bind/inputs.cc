@@ -119,4 +119,8 @@ bool JobSpec::reads_cluster() const {
   const auto is_remote = [](const SourceSpec& input) { return input.on_cluster() && !input.is_generated(); };
   return is_remote(source) || std::ranges::any_of(joined, is_remote);
 }
+
+bool JobSpec::sends_requests() const {
+  return std::ranges::any_of(sinks(), [this](uint32_t branch) { return sink_of(branch).connector().sends_requests; });
+}
 }  // namespace rs

@@ -17,8 +17,8 @@
 namespace rs {
 namespace {
 constexpr std::string_view kVersion = "rainstorm/v1";
-constexpr std::string_view kFields[] = {"apiVersion", "name", "source", "stages", "sink", "options"};
-constexpr std::string_view kLaterFields[] = {"env", "tests"};
+constexpr std::string_view kFields[] = {"apiVersion", "name", "source", "stages", "sink", "tests", "options"};
+constexpr std::string_view kLaterFields[] = {"env"};
 constexpr std::string_view kStageFields[] = {"name",      "run",      "exec",   "by",
                                              "aggregate", "parallel", "result", "protocol"};
 constexpr std::string_view kLaterStageFields[] = {"on_error", "limits", "files", "batch"};

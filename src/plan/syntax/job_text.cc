@@ -32,7 +32,9 @@ std::string sink_format(const SinkSpec& sink) {
   return sink.codec != nullptr ? std::string(sink.codec->name) : sink.csv ? "csv" : "json";
 }
 
-bool shows_format(const SinkSpec& sink) { return sink.is_table() && !sink.connector().takes_rows; }
+bool shows_format(const SinkSpec& sink) {
+  return sink.is_table() && !sink.connector().takes_rows && !sink.connector().sends_requests;
+}
 
 // In a job file, the value of an external source or sink is a whole URL.
 template <class Address>

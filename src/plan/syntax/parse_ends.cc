@@ -14,7 +14,7 @@
 
 namespace rs {
 namespace {
-constexpr std::array<std::string_view, 3> kLaterSchemes = {"http", "https", "tcp"};
+constexpr std::array<std::string_view, 1> kLaterSchemes = {"tcp"};
 constexpr std::array<std::string_view, 23> kDataEndings = {
     "txt", "text", "csv", "tsv",  "tab", "log",  "json", "jsonl", "ndjson", "gz",  "zst",    "bz2",
     "xz",  "zip",  "dat", "data", "xml", "html", "htm",  "md",    "yaml",   "yml", "parquet"};
@@ -151,6 +151,8 @@ Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, boo
                        : "use > csv:PATH separator=tab for a table with tabs, or > json:PATH for JSON Lines");
   std::string next =
       source ? list_schemes("sources are", source_connectors()) : list_schemes("sinks are", sink_connectors());
+  if (source && scheme.starts_with("http"))
+    return fail(ErrorId::kBadScheme, word, name + " is only a sink", "use curl URL | rainstorm run ...; " + next);
   if (holds(kLaterSchemes, scheme))
     return fail(ErrorId::kBadScheme, word, name + " is not supported in this version", next);
   const std::string_view near = nearest(scheme, known_schemes());
@@ -344,10 +346,16 @@ Status JobParser::sink(TokenSpan words, size_t into) {
                 "write the path directly after the colon, without a space");
   if (connector->takes_rows && own_sink().csv)
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": takes rows, not CSV", "remove csv: before it");
+  if (connector->sends_requests && (own_sink().csv || own_sink().codec != nullptr))
+    return fail(ErrorId::kBadSink, word, std::string(scheme) + ": sends only JSON", "remove the format before it");
+  if (connector->sends_requests)
+    job_.notes.push_back(
+        std::string(scheme) +
+        ": delivers at least once; a receiver that ignores a repeated Idempotency-Key gets each row exactly once");
   if (connector->has_messages)
     RS_RETURN_IF_ERROR(
         at_word(word, check_schema_settings(own_sink().settings, own_sink().codec, own_sink().json, true)));
-  own_sink().json |= connector->takes_rows;
+  own_sink().json |= connector->takes_rows || connector->sends_requests;
   own_sink().scheme = connector->scheme;
   own_sink().path = std::move(path);
   RS_RETURN_IF_ERROR(at_word(word, split_partitions(&own_sink())));

@@ -194,7 +194,8 @@ Status table_exists(const std::string& name) {
                     {{"next", "choose another name, or remove the file with rainstorm fs rm"}});
 }
 
-Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call) {
+Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call,
+                            bool continues) {
   const bool is_stream = sink.scheme == "stream";
   RS_CHECK(sink.csv && sink.on_cluster() && (header.ends_with('\n') || (header.empty() && !is_stream)),
            "the sink is a CSV table with known columns, or a file whose header the job writes");
@@ -207,7 +208,8 @@ Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uui
   if (info.range.end == 0) return append_once(target, header, fresh_id, call);
   if (info.range.first > 0) return Ok();  // Retention has deleted the header, so it cannot be compared.
   RS_ASSIGN_OR_RETURN(head, read_stored(target, 0, std::min<uint64_t>(info.range.end, header.size()), call));
-  if (!is_stream) return head == header && info.range.end == header.size() ? Ok() : table_exists(sink.path);
+  if (!is_stream)
+    return head == header && (continues || info.range.end == header.size()) ? Ok() : table_exists(sink.path);
   if (head == header) return Ok();
   return make_error(ErrorId::kBadSink, "stream:" + sink.path + " does not start with the header of this job",
                     {{"header", shown_line(std::string_view(header).substr(0, header.size() - 1))},

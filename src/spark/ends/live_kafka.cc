@@ -53,6 +53,8 @@ StatusOr<std::string> kafka_topic(const EndContext& context, const std::string& 
   add_once(kKafkaPackage, &code->packages);
   if (context.launch.monitored) {
     RS_ASSIGN_OR_RETURN(connection, own_access(nullptr).connections->find(url));
+    if (connection.token)
+      return not_in_spark("a Kafka login with tokens", "it has no translation", "use the embedded engine");
     std::string& brokers = connection.settings["bootstrap.servers"];
     brokers = is_named ? with_ports(brokers) : "";
     RS_ASSIGN_OR_RETURN(properties, java_kafka_properties(connection.settings, context.files));

@@ -84,11 +84,39 @@ Status RdHandle::open(const Options& options) {
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_error_cb(conf.get(), on_error);
   rd_kafka_conf_set_log_cb(conf.get(), [](const rd_kafka_t*, int, const char*, const char*) {});
+  if (connection_.token) {
+    RS_ASSIGN_OR_RETURN(token, connection_.token());
+    first_expiry_ = std::chrono::system_clock::time_point(std::chrono::nanoseconds(token.expires_ns));
+    first_token_ = std::move(token);
+    rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf.get(), renew_token);
+    rd_kafka_conf_enable_sasl_queue(conf.get(), 1);
+  }
   if (options.prepare) options.prepare(conf.get());
   client_.reset(rd_kafka_new(options.type, conf.get(), why.data(), why.size()));
   if (!client_) return invalid();
   std::ignore = conf.release();  // The client owns it now.
+  // An idle client is not polled, but its token must still be renewed.
+  if (connection_.token)
+    RS_CHECK(rd_kafka_sasl_background_callbacks_enable(get()) == nullptr, "the client has a SASL queue");
   return Ok();
+}
+
+// The library calls this after four fifths of a token's lifetime, and ten seconds after a failure.
+void RdHandle::renew_token(rd_kafka_t* client, const char*, void* handle) {
+  RdHandle& self = *static_cast<RdHandle*>(handle);
+  const std::optional<BearerToken> first = std::exchange(self.first_token_, std::nullopt);
+  const StatusOr<BearerToken> token = first ? *first : self.connection_.token();
+  if (!token.ok()) {  // The prefix keeps on_error() from taking it for a refusal by the broker.
+    rd_kafka_oauthbearer_set_token_failure(client, ("Local: " + report_of(token.status()).message).c_str());
+    return;
+  }
+  std::vector<const char*> extensions;
+  for (const std::string& text : token->extensions) extensions.push_back(text.c_str());
+  std::array<char, 512> why = {};
+  const rd_kafka_resp_err_t code =
+      rd_kafka_oauthbearer_set_token(client, token->value.c_str(), token->expires_ns / kMillisecond, "rainstorm",
+                                     extensions.data(), extensions.size(), why.data(), why.size());
+  if (code != RD_KAFKA_RESP_ERR_NO_ERROR) rd_kafka_oauthbearer_set_token_failure(client, why.data());
 }
 
 std::string RdHandle::property(const char* name) const {
@@ -103,9 +131,15 @@ std::string RdHandle::property(const char* name) const {
 void RdHandle::on_error(rd_kafka_t*, int code, const char* reason, void* handle) {
   RdHandle& self = *static_cast<RdHandle*>(handle);
   const std::string text = self.connection_.redact(without_timings(reason));
-  if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION && !absl::StrContains(text, "Local: ")) {
-    self.refusal_ = make_error(ErrorId::kServerDenied, "Kafka refused the login: " + text,
-                               {{"next", "check sasl.mechanism, sasl.username and sasl.password in the connection"}});
+  // A token may expire just before its successor arrives, and a broker also refuses a second login within a second.
+  const bool may_be_expiry =
+      std::chrono::system_clock::now() >= self.first_expiry_ || absl::StrContains(text, "current SASL state");
+  const bool may_pass = absl::StrContains(text, "Local: ") || (self.connection_.token && may_be_expiry);
+  if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION && !may_pass) {
+    self.refusal_ = make_error(
+        ErrorId::kServerDenied, "Kafka refused the login: " + text,
+        {{"next", self.connection_.token ? "check that the broker trusts the connection's tokens"
+                                         : "check sasl.mechanism, sasl.username and sasl.password in the connection"}});
   } else if (code == RD_KAFKA_RESP_ERR__SSL && absl::StrContains(text, "certificate verify failed")) {
     self.refusal_ =
         make_error(ErrorId::kServerCertificate, "the certificate of a Kafka broker was not accepted: " + text,

@@ -1,4 +1,5 @@
-// One client of librdkafka, and the translation of its errors. It belongs to one thread, on which its callbacks run.
+// One client of librdkafka, and the translation of its errors. It belongs to one thread, on which its callbacks run,
+// except the one that renews a token.
 #pragma once
 #include <librdkafka/rdkafka.h>
 
@@ -64,11 +65,14 @@ class RdHandle {
 
  private:
   static void on_error(rd_kafka_t* client, int code, const char* reason, void* handle);
+  static void renew_token(rd_kafka_t* client, const char* config, void* handle);
 
   const Connection connection_;
   Status refusal_;       // A final error of a connection.
   std::string trouble_;  // The last other one, which explains a timeout.
   std::optional<RdStopwatch> down_;
+  std::optional<BearerToken> first_token_;  // open() fetches it, so that a wrong setting fails at once.
+  std::chrono::system_clock::time_point first_expiry_;
   RdPtr<rd_kafka_t, rd_kafka_destroy> client_;
 };
 

@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "connectors/external/backoff.h"
 #include "connectors/external/settings_files.h"
+#include "connectors/http/exchange.h"
 #include "connectors/kafka/envelope.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/s3/signature.h"
@@ -24,16 +25,9 @@ constexpr size_t kMostSchemaReferences = 1000, kMostRegistryMessageBytes = 500;
 constexpr char kGuidsPath[] = "/schemas/guids/";
 constexpr uint32_t kSubjectNotFound = 40401, kSchemaNotFound = 40403;  // The code between them is for a version.
 
-// The result is empty unless the text is a JSON object with that member.
-std::string reply_member(std::string_view object, const char* name) {
-  JsonScanner scanner({JsonPath{{.name = name}}});
-  MessageStore store;
-  return std::string(scanner.scan(object) ? json_value_bytes(scanner.found(0), object, &store).value_or("") : "");
-}
-
 uint32_t reply_number(std::string_view object, const char* name) {
   uint32_t number = 0;
-  return absl::SimpleAtoi(reply_member(object, name), &number) ? number : 0;
+  return absl::SimpleAtoi(http::json_member(object, name), &number) ? number : 0;
 }
 
 std::string subject_path(const std::string& subject) {
@@ -61,20 +55,20 @@ Status oversized_schema() {
 
 struct SchemaRegistry::Reply {
   explicit Reply(std::string_view body)
-      : found{reply_member(body, "schemaType"),
-              {reply_member(body, "schema")},
+      : found{http::json_member(body, "schemaType"),
+              {http::json_member(body, "schema")},
               reply_number(body, "id"),
               reply_number(body, "version")} {
     if (found.type.empty()) found.type = "AVRO";
-    const std::string list = reply_member(body, "references");
+    const std::string list = http::json_member(body, "references");
     std::vector<JsonSpan> elements;
     if (!JsonScanner({}).scan_children(list, &elements)) return;
     elements.resize(std::min(elements.size(), kMostSchemaReferences + 1));
     for (const JsonSpan& element : elements) {
       const std::string_view reference = element.in(list);
       // Messages outlive the subjects of their schemas, so a deleted version counts too.
-      references.emplace_back(reply_member(reference, "name"),
-                              absl::StrCat(subject_path(reply_member(reference, "subject")), "/versions/",
+      references.emplace_back(http::json_member(reference, "name"),
+                              absl::StrCat(subject_path(http::json_member(reference, "subject")), "/versions/",
                                            reply_number(reference, "version"), "?deleted=true"));
     }
   }
@@ -149,12 +143,12 @@ StatusOr<std::optional<SchemaRegistry::Reply>> SchemaRegistry::ask_once(const st
   } else if (response.ok() && response->status == 404) {
     const uint32_t code = reply_number(response->body, "error_code");
     // An older registry has no GUIDs, and reports the path as unknown.
-    const bool lacks_guid = path.starts_with(kGuidsPath) && !reply_member(response->body, "error_code").empty();
+    const bool lacks_guid = path.starts_with(kGuidsPath) && !http::json_member(response->body, "error_code").empty();
     if (lacks_guid || (code >= kSubjectNotFound && code <= kSchemaNotFound)) return std::optional<Reply>();
   }
   http_.reset();
   RS_RETURN_IF_ERROR(response.status());
-  return failure(response->status, reply_member(response->body, "message"), !body.empty());
+  return failure(response->status, http::json_member(response->body, "message"), !body.empty());
 }
 
 Status SchemaRegistry::failure(int http_status, const std::string& message, bool has_schema) {

@@ -132,6 +132,7 @@ class CurlHttp final : public Http {
     detail_[0] = '\0';
     set(CURLOPT_ERRORBUFFER, detail_);
     set(CURLOPT_NOSIGNAL, 1L);
+    if (!options_.uses_proxy) set(CURLOPT_NOPROXY, "*");
     set(CURLOPT_PATH_AS_IS, 1L);  // A key may contain "/../".
     set(CURLOPT_USERAGENT, "rainstorm");
     set(CURLOPT_TCP_KEEPALIVE, 1L);

@@ -1,0 +1,194 @@
+#include "cli/snapshot/ends.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/hash.h"
+#include "connectors/external/resolve.h"
+#include "connectors/storage_client.h"
+#include "embedded/external_ends.h"
+#include "plan/table/cluster_table.h"
+
+namespace rs {
+namespace {
+using TargetKind = storage::Target::Kind;
+constexpr size_t kMostWitnesses = 16;  // Of one followed name, and of the files of one input.
+constexpr uint64_t kHeadBytes = 64 << 10;
+
+bool is_missing_target(const Status& status) { return absl::IsNotFound(status); }
+
+// Files whose names begin with a dot or an underscore are a writer's own.
+uint64_t local_bytes(const std::string& path, io::Directory* directory) {
+  const io::FileStat file = directory->stat(path).value_or(io::FileStat());
+  if (file.type != io::FileStat::Type::kDirectory) return file.type == io::FileStat::Type::kRegular ? file.size : 0;
+  uint64_t bytes = 0;
+  for (const std::string& name : directory->list(path).value_or(std::vector<std::string>()))
+    if (name[0] != '.' && !(name[0] == '_' && name.find("rainstorm") != name.npos))
+      bytes += local_bytes(absl::StrCat(path, "/", name), directory);
+  return bytes;
+}
+
+StatusOr<std::optional<uint64_t>> measure_output(const SinkSpec& sink, const JobEnds& ends) {
+  if (sink.is_external()) {
+    RS_CHECK(sink.connector().external != nullptr, "an external sink has its functions");
+    const ExternalSink& connector = *sink.connector().external;
+    const ExternalAccess access = own_access(nullptr);
+    if (!connector.is_linked(access.libraries)) return not_linked(sink.scheme);
+    if (connector.measure == nullptr) return std::nullopt;
+    RS_ASSIGN_OR_RETURN(url, parse_url(sink.scheme, sink.path));
+    return connector.measure({.url = url, .settings = sink.settings}, access);
+  }
+  if (!sink.on_cluster())
+    return sink.is_local_file() && ends.reads_local_outputs ? local_bytes(sink.path, ends.directory) : 0;
+  if (sink.scheme == "stream") {
+    const StatusOr<storage::Info> info = reply_as<storage::Info>(ends.cluster(storage::Stat{{.name = sink.path}}));
+    if (!info.ok() && !is_missing_target(info.status())) return info.status();
+    return info.ok() ? info->range.end : 0;
+  }
+  const auto listed = reply_as<storage::FileChanges>(
+      ends.cluster(storage::ListFiles{sink.path + (sink.partitions.empty() ? "" : "/")}));
+  if (!listed.ok()) return is_missing_target(listed.status()) ? StatusOr<std::optional<uint64_t>>(0) : listed.status();
+  uint64_t bytes = 0;
+  for (const storage::FileChange& file : listed->files) bytes += file.size;
+  return bytes;
+}
+
+bool has_fixed_files(std::string_view scheme) { return scheme == "file" || scheme == "dir" || scheme == "hydfs"; }
+
+StatusOr<std::string> read_head(const JobEnds& ends, const InputFile& file, bool is_local, uint64_t bytes) {
+  RS_CHECK(!is_local || ends.directory != nullptr, "a job on a cluster has no local input");
+  if (!is_local) return read_stored({TargetKind::kFile, file.path, file.id}, 0, bytes, ends.cluster);
+  RS_ASSIGN_OR_RETURN(opened, ends.directory->open(file.path, io::OpenMode::kRead));
+  std::string head(bytes, '\0');
+  RS_ASSIGN_OR_RETURN(read, opened->read(0, head));
+  head.resize(read.size);
+  return head;
+}
+
+std::string head_checksum(std::string_view head) { return absl::StrCat(absl::Hex(hash64(head), absl::kZeroPad16)); }
+
+Status check_same_heads(const Snapshot& snapshot, const JobEnds& ends, size_t input) {
+  std::multiset<InputHead> wanted;
+  std::ranges::copy_if(snapshot.heads, std::inserter(wanted, wanted.end()),
+                       [input](const InputHead& head) { return head.input == input; });
+  const SourceSpec& source = ends.job.source_of(input);
+  if (wanted.empty() || !has_fixed_files(source.scheme)) return Ok();
+  RS_CHECK(source.on_cluster() || source.connector().list != nullptr, "a local source lists its files");
+  std::vector<InputFile> files;
+  if (source.on_cluster()) {
+    RS_ASSIGN_OR_RETURN(listed, list_cluster_files(source, ends.cluster));
+    files = std::move(listed);
+  } else {
+    RS_ASSIGN_OR_RETURN(listed, source.connector().list(source, *ends.directory));
+    for (const InputPath& each : listed) files.push_back({.path = each.path, .at_start = each.stat});
+  }
+  for (auto file = files.begin(); file != files.end() && !wanted.empty(); ++file) {
+    RS_ASSIGN_OR_RETURN(head, read_head(ends, *file, !source.on_cluster(), std::min(file->at_start.size, kHeadBytes)));
+    std::erase_if(wanted, [&head](const InputHead& each) {
+      return head_checksum(std::string_view(head).substr(0, each.bytes)) == each.checksum;
+    });
+  }
+  return wanted.empty() ? Ok()
+                        : snapshot_refused("an input file has other content than the one that the snapshot's job read",
+                                           "give the job the same files");
+}
+
+std::string output_label(const SinkSpec& sink) {
+  return sink.is_stdout() ? "standard output" : sink.scheme + ":" + sink.path;
+}
+
+Status output_advanced(const Snapshot& snapshot, const SinkSpec& sink, const std::string& how) {
+  return make_error(ErrorId::kOutputAdvanced, output_label(sink) + " " + how,
+                    {{"snapshot", "of " + snapshot.label + ", taken at " + snapshot.taken},
+                     {"next",
+                      "use a newer snapshot; or repeat the job after the options with a new output; or add "
+                      "--repeat-rows to write those rows again"}});
+}
+}  // namespace
+
+StatusOr<std::vector<std::optional<uint64_t>>> measure_outputs(const JobEnds& ends) {
+  std::vector<std::optional<uint64_t>> sizes;
+  for (const uint32_t branch : ends.job.sinks()) {
+    RS_ASSIGN_OR_RETURN(size, measure_output(ends.job.sink_of(branch), ends));
+    sizes.push_back(size);
+  }
+  return sizes;
+}
+
+StatusOr<std::vector<InputWitness>> find_witnesses(const JobEnds& ends, const Graph& graph) {
+  std::vector<InputWitness> witnesses;
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    const SourceBinding& source = graph.source_of(input);
+    for (const std::string& name : source.names) {
+      if (source.connector == "stream") {
+        RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(ends.cluster(storage::Stat{{.name = name}})));
+        witnesses.push_back({{TargetKind::kStream, name, info.id}, input});
+      } else if (source.connector == "tail:hydfs") {
+        RS_ASSIGN_OR_RETURN(listed, reply_as<storage::FileChanges>(ends.cluster(storage::ListFiles{name})));
+        for (const storage::FileChange& file :
+             std::span(listed.files).last(std::min(listed.files.size(), kMostWitnesses)))
+          witnesses.push_back({{TargetKind::kFile, file.name, file.id}, input});
+      }
+    }
+  }
+  return witnesses;
+}
+
+StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends, const Graph& graph) {
+  std::vector<InputHead> heads;
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    const std::string& scheme = graph.source_of(input).connector;
+    const std::span<const InputFile> files = graph.files_of(input);
+    for (const InputFile& file : files.first(has_fixed_files(scheme) ? std::min(files.size(), kMostWitnesses) : 0)) {
+      const StatusOr<std::string> head =
+          read_head(ends, file, scheme != "hydfs", std::min(file.at_start.size, kHeadBytes));
+      if (head.ok()) heads.push_back({input, head->size(), head_checksum(*head)});
+      if (!head.ok() && !is_missing_target(head.status())) return head.status();
+    }
+  }
+  return heads;
+}
+
+Status check_same_inputs(const Snapshot& snapshot, const JobEnds& ends) {
+  for (size_t input = 0; input < ends.job.inputs(); ++input)
+    RS_RETURN_IF_ERROR(check_same_heads(snapshot, ends, input));
+  std::map<size_t, std::string> replaced;
+  for (const auto& [target, input] : snapshot.witnesses) replaced[input] = target.name;
+  for (const auto& [target, input] : snapshot.witnesses) {
+    const Status found = ends.cluster(storage::Stat{target}).status();
+    if (found.ok()) replaced.erase(input);
+    if (!found.ok() && !is_missing_target(found)) return found;
+  }
+  if (replaced.empty()) return Ok();
+  return snapshot_refused("this cluster does not have the " + replaced.begin()->second +
+                              " that the snapshot's job read, so its position there is lost",
+                          "add --restart-input to keep the state and read this cluster's input as a new job would");
+}
+
+StatusOr<std::vector<std::string>> check_outputs_unchanged(const Snapshot& snapshot, const JobEnds& ends,
+                                                           bool may_repeat) {
+  RS_ASSIGN_OR_RETURN(sizes, measure_outputs(ends));
+  if (sizes.size() != snapshot.outputs.size())
+    return snapshot_refused("this job has other branches than the snapshot's job", "continue the job as it was");
+  std::vector<std::string> warnings;
+  for (size_t i = 0; i < sizes.size(); ++i) {
+    const SinkSpec& sink = ends.job.sink_of(ends.job.sinks()[i]);
+    const std::optional<uint64_t> before = snapshot.outputs[i], now = sizes[i];
+    if (now == 0U && (before != 0U || sink.is_stdout()))
+      warnings.push_back(output_label(sink) + " is empty, and gets only the rows after the snapshot of " +
+                         snapshot.taken);
+    if (now == 0U || (snapshot.is_exact && now == before)) continue;
+    const std::string how = now && before && *now < *before
+                                ? "is smaller than the output was at the snapshot, so rows may be missing or repeated"
+                            : snapshot.is_exact
+                                ? "has changed since the snapshot, so rows would be repeated"
+                                : "may have rows from after the snapshot, which was taken without --stop";
+    if (!may_repeat) return output_advanced(snapshot, sink, how);
+    warnings.push_back(output_label(sink) + " " + how);
+  }
+  return warnings;
+}
+}  // namespace rs

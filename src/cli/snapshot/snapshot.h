@@ -1,0 +1,81 @@
+// The files of one snapshot (docs/formats/snapshot.md).
+#pragma once
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/client/fields.h"
+#include "cli/snapshot/place.h"
+#include "embedded/run_snapshot.h"
+
+namespace rs {
+constexpr const char* kManifestName = "snapshot.json";
+
+struct SnapshotFile {  // A program, or a file that programs need.
+  std::string path;    // As the job names it.
+  std::string name;    // In the snapshot.
+  bool executable = false;
+};
+
+// A stream or a followed file that the job had read. If it has another id later, the positions mean nothing there.
+struct InputWitness {
+  storage::Target target;
+  size_t input = 0;
+};
+
+// The start of an input file, by which it is recognized at another place.
+struct InputHead {
+  uint64_t input = 0, bytes = 0;
+  std::string checksum;
+  auto operator<=>(const InputHead&) const = default;
+};
+
+struct Snapshot : RunSnapshot {
+  std::string text;                            // The job.
+  std::string label;                           // Which job or state it was taken of, for people.
+  std::string taken;                           // The time.
+  std::map<std::string, std::string> options;  // Those of `run` and `submit`, by their long names.
+  std::vector<std::string> variables;          // The names that were given with --env.
+  std::string requirements;
+  std::vector<SnapshotFile> files;
+  std::vector<InputWitness> witnesses;
+  std::vector<InputHead> heads;
+  bool was_stopped = false;
+  bool is_exact = false;                         // The outputs ended with the snapshot's epoch when they were measured.
+  std::vector<std::optional<uint64_t>> outputs;  // The results of measure_outputs().
+};
+
+// Writes the files of a snapshot, and removes them again unless it is completed.
+class SnapshotWriter {
+ public:
+  explicit SnapshotWriter(SnapshotPlace* place) : place_(*place) {}
+  ~SnapshotWriter();
+  SnapshotWriter(const SnapshotWriter&) = delete;
+  SnapshotWriter& operator=(const SnapshotWriter&) = delete;
+
+  StatusOr<std::string> add(const std::string& stem, const std::string& bytes);  // Returns a name that is new.
+  Status remove(const std::string& name);
+  void clear();  // Removes all files so far.
+  Status complete(const Snapshot& snapshot);
+  uint64_t bytes() const;
+
+ private:
+  Status put(const std::string& name, const std::string& bytes);
+
+  SnapshotPlace& place_;
+  Json contents_ = Json::object();
+  uint64_t added_ = 0;
+  bool is_complete_ = false;
+};
+
+// Opens the snapshot at this place, or the newest of a series there. Every file must be present, and Snapshot::read
+// verifies those that are not read yet. Errors: kBadSnapshot, kNoInput.
+StatusOr<Snapshot> open_snapshot(const std::string& where, io::Directory* directory);
+
+// The name of a snapshot in a series. Names sort by time, and end with `series`.
+std::string series_member_name(int64_t wall_ns, const std::string& series);
+// Deletes all of the series that is older than its newest `keep` complete snapshots.
+Status prune_series(SnapshotPlace* place, const std::string& series, uint64_t keep);
+}  // namespace rs

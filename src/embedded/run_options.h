@@ -1,0 +1,22 @@
+// What the options of a `rainstorm run` mean for its state and for its process.
+#pragma once
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "embedded/embedded.h"
+#include "embedded/state_record.h"
+
+namespace rs {
+// Fails if the state was started with other options. `quarantine` is this run's, and `updates` allows another line
+// limit.
+Status check_same_options(const RunOptions& options, const StateJob& record, const std::string& quarantine,
+                          bool updates);
+// Fails if a state with a quarantine had another line limit, which decided the lines that it has refused.
+Status check_same_bound(const RunOptions& options, const StateJob& record);
+
+void note_limits(const RunOptions& options, const JobPlan& plan, const RunWatch& watch);  // Those that do not apply.
+void tune_allocator(const RunOptions& options);
+// Opens the outputs that are devices or named pipes, and enters them in *world.
+StatusOr<std::vector<std::unique_ptr<io::File>>> open_devices(const Graph& graph, EmbeddedWorld* world);
+}  // namespace rs
