@@ -4,6 +4,7 @@ import { useCallback, useEffect, useErrorBoundary, useRef, useState } from "prea
 import { isNodeResponding } from "./api/client";
 import { usePoll } from "./api/poll";
 import { ClusterView } from "./cluster/cluster_view";
+import { NodesDown } from "./cluster/nodes_down";
 import { Icon } from "./components/icon";
 import { Notice } from "./components/notice";
 import { EditorView } from "./editor/editor_view";
@@ -94,7 +95,12 @@ function View({ section, id, tab }: { section: string; id?: string; tab?: string
   if (single_job) return <JobView id={SINGLE_JOB} tab={tab} />;
   if (section === "cluster") return <ClusterView />;
   if (section === "new") return <EditorView />;
-  return id === undefined ? <JobList /> : <JobView id={id} tab={tab} />;
+  return (
+    <>
+      <NodesDown />
+      {id === undefined ? <JobList /> : <JobView id={id} tab={tab} />}
+    </>
+  );
 }
 
 export function App() {

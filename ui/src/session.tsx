@@ -10,11 +10,16 @@ const SessionContext = createContext<Identity>({ name: "", read_only: true });
 export const useSession = () => useContext(SessionContext);
 
 const LOGIN_PREFIX = "#login=";
-const REJECTED = new ApiError(401, { detail: "The node does not accept the token. It is wrong, or was revoked." });
+const REJECTED = new ApiError(401, { detail: "The node does not accept the token. It is wrong, was revoked or has expired." });
+// A node that has just started refuses named tokens until another node has confirmed them.
+const RETRY_MS = 2000;
+const MOST_REJECTIONS = 15;
 
 interface SignInState {
   identity?: Identity;
   error?: ApiError;
+  /** The node had accepted the token before it refused it. */
+  wasIn?: boolean;
 }
 
 export function signOut(): void {
@@ -90,11 +95,23 @@ export function Session({ children }: { children: ComponentChildren }) {
     addEventListener("hashchange", () => {
       if (location.hash.startsWith(LOGIN_PREFIX)) void signIn().then(setState);
     });
-    tokenEvents.addEventListener("rejected", () => {
-      token.clear();
-      setState({ error: REJECTED });
-    });
+    tokenEvents.addEventListener("rejected", () => setState((before) => ({ error: REJECTED, wasIn: !!before?.identity || before?.wasIn })));
   }, []);
+
+  // A token that has worked is tried again for a while, and any token for as long as the node does not respond.
+  const isAway = state?.error?.status === 0;
+  const isRejected = state?.error === REJECTED;
+  const wasIn = state?.wasIn;
+  useEffect(() => {
+    if (isRejected && !wasIn) token.clear();
+    if (!isAway && !(isRejected && wasIn)) return;
+    let rejections = 0;
+    const timer = setInterval(() => {
+      if (isRejected && ++rejections > MOST_REJECTIONS) token.clear();
+      if (token.get()) void signIn().then((next) => next.identity && setState(next));
+    }, RETRY_MS);
+    return () => clearInterval(timer);
+  }, [isAway, isRejected, wasIn]);
 
   if (!state) return null;
   if (state.identity) return <SessionContext.Provider value={state.identity}>{children}</SessionContext.Provider>;

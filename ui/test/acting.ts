@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 
 import type { Job } from "../src/api/jobs";
-import { button, NARROW, openPage, rows, see, visit, WIDE } from "./browser";
+import { button, chart, NARROW, openPage, rows, see, visit, WIDE } from "./browser";
 import { eventually } from "./cluster";
 import type { Context, Scene } from "./scene";
 
@@ -210,4 +210,48 @@ export async function worksWithTheKeyboardInDarkAndNarrow({ page, shoot }: Conte
   await page.setViewportSize(WIDE);
   await button(page, "Dark or light").click();
   assert.equal(await background(), light);
+}
+
+const DIVIDE = `#!/usr/bin/env python3
+import sys
+for line in sys.stdin:
+    print(1 / int(line))
+`;
+
+export async function checksColumnsAndExplainsACrash({ page, cluster, shoot }: Context) {
+  cluster.write("divide.py", DIVIDE);
+  cluster.write("rows", '{"status": 500, "n": 0}\n');
+  await cluster.run("stream", "create", "rows");
+  await cluster.run("stream", "append", "rows", "rows");
+  await visit(page, "new");
+  await page.getByLabel("Text of the job").fill("json:stream:rows | where staus >= 500");
+  await see(page.locator("main"), /Did you mean status/);
+
+  const text = "json:stream:rows | where status >= 500 | select n | 1x ./divide.py > stream:quotients";
+  const job = await cluster.run("submit", "--detach", "-q", "--name", "divide", text);
+  await visit(page, "jobs");
+  await see(rows(page, "Jobs").filter({ hasText: "divide" }), "ZeroDivisionError");
+  await visit(page, `jobs/${job}`);
+  await see(page.locator(".graph"), "Failing");
+  await see(page.locator(".graph"), "where status >= 500");
+  assert.equal(await page.getByText("Bottleneck").count(), 0);
+  await shoot("failing");
+  await page.getByRole("link", { name: "the Failures tab" }).click();
+  await see(page.locator(".failure").first(), /Traceback[^]*ZeroDivisionError/);
+  await shoot("failures");
+  await page.getByRole("link", { name: "Logs" }).click();
+  await see(rows(page, "Log lines").filter({ hasText: "task failed" }).first(), /Traceback[^]*ZeroDivisionError/);
+  assert.doesNotMatch(await page.getByLabel("Log lines").first().innerText(), /\\n/);
+
+  await cluster.run("stop", job);
+  await visit(page, `jobs/${job}`);
+  await page.getByLabel("Diagnosis").getByRole("button", { name: "Resume…" }).click();
+  await page.getByRole("button", { name: "Cancel" }).click();
+  assert.doesNotMatch(await chart(page, "Throughput").locator(".legend").innerText(), /\d/);
+
+  await cluster.run("snapshot", "traffic", "backup");
+  await visit(page, "jobs/traffic/commits");
+  await see(rows(page, "Snapshots"), /backup$/);
+  await see(rows(page, "Commits").first(), /^[1-9][\d,]*$/);
+  await shoot("commits");
 }

@@ -23,6 +23,7 @@ const STEPS = [
   acting.worksWithTheKeyboardInDarkAndNarrow,
   acting.writesPreviewsAndSubmitsSql,
   watching.showsTheCurrentRowsOfAChangingResult,
+  acting.checksColumnsAndExplainsACrash,
   watching.staysResponsiveWithAThousandTasks,
   watching.showsAKilledNode,
   watching.reportsTheLossOfItsOwnNode,

@@ -4,10 +4,11 @@ import { test } from "node:test";
 
 import type { History } from "../src/api/jobs";
 import type { RowTable } from "../src/api/rows";
-import { steps, tokenize } from "../src/components/job_text";
+import { asTyped, steps, tokenize } from "../src/components/job_text";
 import { errorRange, withSource, withStage } from "../src/editor/draft";
 import { bytes, compact, dateTime, duration, rate } from "../src/format";
 import { appendHistory } from "../src/job/history";
+import { failuresIn, logEntries } from "../src/job/log_entries";
 import { queryBehind } from "../src/job/query";
 import { averageFlow, movingAverage } from "../src/job/smoothing";
 import { measureColumns, newestFirst, windowSeries } from "../src/job/windows";
@@ -128,4 +129,24 @@ void test("the guide's sources and stages go where they belong", () => {
   assert.equal(withSource("hydfs:'x y' | count", "stream:a"), "stream:a | count");
   assert.equal(withSource("count", "stream:a"), "stream:a | count");
   assert.equal(withStage("stream:a > stream:b", "count"), "stream:a\n  | count > stream:b");
+});
+
+void test("an error appears once, in its order and with real line breaks", () => {
+  const quoted = 'reason="stage \\"x\\" failed\\nstderr: Traceback\\nKeyError: 1\\nnext: fix it"';
+  const error = 'stage "x" failed\nstderr: Traceback\nKeyError: 1\nnext: fix it';
+  const of = (task: string, text: string, level?: string) => ({ node: "n1", task, text, ...(level && { time: "T", level }) });
+  const entries = logEntries([
+    of("x.0", "one"),
+    of("x.0", "two"),
+    of("x.0", `task failed ${quoted}`, "error"),
+    ...error.split("\n").map((line) => of("x.0", line)),
+    of("leader", `task is replaced ${quoted}`, "info"),
+    of("leader", 'task is replaced reason="its node failed"', "info"),
+  ]);
+  assert.deepEqual(entries.map(({ text, reason }) => reason ?? text), ["one\ntwo", error, 'stage "x" failed', "its node failed"]);
+  assert.deepEqual(failuresIn(entries).map(({ reason }) => reason), [error, "its node failed"]);
+});
+
+void test("only the operator of a where loses its quotes", () => {
+  assert.equal(asTyped("read | where status '>=' 500 | grep '>' x"), "read | where status >= 500 | grep '>' x");
 });

@@ -151,6 +151,7 @@ export async function showsAKilledNode({ page, cluster, traffic, shoot }: Contex
   await cluster.run("fs", "put", "notes", "<b>bold</b>");
   await visit(page, "cluster");
   await see(page, "3 of 3 nodes alive");
+  for (const node of ["n1", "n2", "n3"]) await see(rows(page, "Nodes").filter({ hasText: node }), /^\d+\.\d+\.\d+(?![.\d])/);
   await see(rows(page, "Nodes").filter({ hasText: "n3" }), /^\d+%$/);
   await see(rows(page, "Streams").filter({ hasText: "web" }), /^2 ?h/);
   await see(replicasOf("Streams", "web"), "n3");
@@ -165,6 +166,7 @@ export async function showsAKilledNode({ page, cluster, traffic, shoot }: Contex
 
   traffic.extraLines += logLine("/after-the-kill");
   await visit(page, "jobs/traffic/results");
+  await see(page.getByLabel("Nodes that are down"), "Node n3 has been down");
   await page.getByLabel("Filter rows").fill("after");
   await see(rows(page, "Results"), "/after-the-kill");
   await page.getByRole("link", { name: "Tasks" }).click();
@@ -177,6 +179,10 @@ export async function reportsTheLossOfItsOwnNode({ page, cluster, shoot }: Conte
   await see(page, "Node n1 has not responded");
   await rows(page, "Tasks").first().waitFor();
   await shoot("disconnected");
+  await cluster.run("dev", "start", "n1");
+  await page.getByText("has not responded").waitFor({ state: "hidden" });
+  await visit(page, "cluster");
+  await see(page, "2 of 3 nodes alive");
 }
 
 export async function showsARunInOneProcess({ cluster, browser, faults, shoot }: Context) {

@@ -19,6 +19,7 @@ export interface Job {
   why?: Diagnosis;
   text: string;
   delivery: string;
+  submitted_by?: string;
   endless?: boolean;
   changing?: boolean;
   submitted: string;
@@ -77,6 +78,7 @@ export interface Stage {
   busy: number;
   blocked: number;
   max_busy: number;
+  commits: number;
   commit_seconds: number | null;
   restarts: number;
   state_keys: number;

@@ -5,17 +5,11 @@ import type { Task } from "../api/jobs";
 import { useJson } from "../api/poll";
 import { Card, Meter, StateBadge } from "../components/display";
 import { Loaded, Warnings } from "../components/notice";
-import { type Column, compare, numberColumn, Table } from "../components/table";
+import { type Column, numberColumn, Table } from "../components/table";
 import { bytes, count, duration, moment, plural, unixSeconds, UNKNOWN } from "../format";
 import { useTitle } from "../router";
+import { currentNodes } from "./nodes_down";
 import { Files, Streams } from "./storage";
-
-/** A name can belong to several identities over time. Returns the live one of each name, or else the latest. */
-function currentNodes(nodes: ClusterNode[]): ClusterNode[] {
-  const isUp = (node: ClusterNode) => Number(node.state === "alive" || node.state === "suspect");
-  const oldestFirst = [...nodes].sort((a, b) => isUp(a) - isUp(b) || compare(a.updated, b.updated));
-  return [...new Map(oldestFirst.map((node) => [node.name, node])).values()].sort((a, b) => compare(a.name, b.name));
-}
 
 const usedFraction = (disk?: Disk) => (disk?.bytes ? 1 - (disk.free_bytes ?? 0) / disk.bytes : undefined);
 
@@ -32,7 +26,7 @@ function DiskUse({ disk }: { disk?: Disk }) {
 }
 
 function NodeTable({ nodes, disks }: { nodes: ClusterNode[]; disks: Disk[] }) {
-  const machines = useJson<{ machines: Machine[] }>(route`/machines`, 10_000).data?.machines;
+  const machines = useJson<{ machines: Machine[] }>(route`/machines`, 3000).data?.machines;
   const tasks = useJson<{ tasks: Task[] }>(route`/tasks`, 3000).data?.tasks;
   const diskOf = (node: ClusterNode) => disks.find((disk) => disk.node === node.name);
   const columns: Column<ClusterNode>[] = [

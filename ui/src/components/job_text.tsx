@@ -37,10 +37,13 @@ export function steps(text: string): string[] {
   return parts.map((part) => part.trim()).filter(Boolean);
 }
 
+/** The node quotes the operator of a simple `where`, because earlier releases need that. People do not type it so. */
+export const asTyped = (text: string) => text.replace(/((?:^|\| )(?:[\d-]+x )?where [^\s'"]+ )'([<>]=?|[!=]=|!?~)' /g, "$1$2 ");
+
 export function JobText({ text }: { text: string }) {
   return (
     <>
-      {tokenize(text).map(({ text, kind }, i) =>
+      {tokenize(asTyped(text)).map(({ text, kind }, i) =>
         kind === "space" || kind === "word" ? text : <span key={i} class={`token-${kind}`}>{text}</span>,
       )}
     </>

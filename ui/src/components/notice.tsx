@@ -17,8 +17,8 @@ export function Notice({ tone, children }: { tone: Tone; children: ComponentChil
 }
 
 /** A message of the node, with a final command and the parts between backticks set as code. */
-export function Message({ text }: { text: string }) {
-  const parts = sentence(text).replace(/(^|: )(rainstorm [^`,;]+)$/, "$1`$2`").split(/`([^`\n]+)`/);
+export function Message({ text, continues }: { text: string; continues?: boolean }) {
+  const parts = (continues ? text : sentence(text)).replace(/(^|: )(rainstorm [^`,;]+)$/, "$1`$2`").split(/`([^`\n]+)`/);
   return <>{parts.map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>;
 }
 

@@ -91,9 +91,17 @@ function RescaleDialog({ job, stages, onClose }: ActionProps & { stages: Stage[]
   );
 }
 
-/** `text` is the job as its author wrote it. */
-export function Actions({ metrics: { job, stages }, text }: { metrics: JobMetrics; text: string }) {
-  const [open, setOpen] = useState<"stop" | "resume" | "rescale">();
+export type Action = "stop" | "resume" | "rescale";
+
+interface ActionsProps {
+  metrics: JobMetrics;
+  /** The job as its author wrote it. */
+  text: string;
+  open?: Action;
+  setOpen: (action?: Action) => void;
+}
+
+export function Actions({ metrics: { job, stages }, text, open, setOpen }: ActionsProps) {
   const { read_only } = useSession();
   const rescalable = stages.filter((stage) => stage.rescalable);
   const dialog = { job, onClose: () => setOpen(undefined) };

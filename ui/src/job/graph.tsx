@@ -1,8 +1,8 @@
 // The stages of a job in the order of the data. CSS lays them out from left to right, or downwards in a narrow window:
 // the box at position p is in track 2p + 1 of a grid, and the edge to its neighbour in track 2p + 2.
 import type { Edge, JobMetrics, Stage } from "../api/jobs";
-import { JobText, steps } from "../components/job_text";
-import { bytes, percent, plural, rate } from "../format";
+import { asTyped, JobText, steps } from "../components/job_text";
+import { bytes, count, percent, plural, rate } from "../format";
 
 const ROUTING_NAMES: Record<Edge["routing"], string> = { one: "", hash: "by key", rotate: "in turn", spread: "spread" };
 const SHOWN_STEPS = 5;
@@ -69,24 +69,24 @@ function StageLoad({ stage }: { stage: Stage }) {
 interface StageBoxProps {
   stage: Stage;
   position: number;
-  isBottleneck: boolean;
+  flag?: "Bottleneck" | "Failing";
   isSelected: boolean;
   isLive: boolean;
   onSelect: () => void;
 }
 
-function StageBox({ stage, position, isBottleneck, isSelected, isLive, onSelect }: StageBoxProps) {
+function StageBox({ stage, position, flag, isSelected, isLive, onSelect }: StageBoxProps) {
   const all = stepsOf(stage);
   const shown = all.length > SHOWN_STEPS ? all.slice(0, SHOWN_STEPS - 1) : all;
   return (
     <button
-      class={`stage ${isBottleneck ? "bottleneck" : ""}`}
+      class={`stage ${flag?.toLowerCase() ?? ""}`}
       style={{ "--along": String(2 * position + 1) }}
       aria-expanded={isSelected}
-      title={stage.operator}
+      title={asTyped(stage.operator)}
       onClick={onSelect}
     >
-      {isBottleneck && <span class="flag">Bottleneck</span>}
+      {flag && <span class="flag">{flag}</span>}
       <span class="stage-head">
         <b>{stageName(stage)}</b>
         <span class="muted">{plural(stage.tasks, "task")}</span>
@@ -133,7 +133,8 @@ export function QuarantineStage({ metrics }: { metrics: JobMetrics }) {
   if (!stage) return null;
   return (
     <p class="side-stage">
-      <b>{stageName(stage)}</b> stores quarantined and late rows · {plural(stage.tasks, "task")} · {plural(stage.tuples_in, "row")}
+      <b>{stageName(stage)}</b> stores quarantined and late rows · {plural(stage.tasks, "task")} · {count(metrics.quarantined_rows)}{" "}
+      quarantined · {count(metrics.late_rows)} late
     </p>
   );
 }
@@ -149,6 +150,7 @@ interface GraphProps {
 export function Graph({ metrics, isLive, selected, onSelect }: GraphProps) {
   const stages = metrics.stages.filter((stage) => stage.role !== "quarantine");
   const { why } = metrics.job;
+  const flag = why?.cause === "retries" || why?.cause === "failed" ? "Failing" : why?.bottleneck ? "Bottleneck" : undefined;
   const last = stages.at(-1);
   const output = last && !isSink(last) ? last.output : undefined;
   const arrows = arrowsOf(metrics, stages, isLive);
@@ -159,7 +161,7 @@ export function Graph({ metrics, isLive, selected, onSelect }: GraphProps) {
           key={stage.stage}
           stage={stage}
           position={position}
-          isBottleneck={why?.bottleneck === true && why.stage === stage.stage}
+          flag={why?.stage === stage.stage ? flag : undefined}
           isSelected={selected === stage.stage}
           isLive={isLive}
           onSelect={() => onSelect(selected === stage.stage ? undefined : stage.stage)}

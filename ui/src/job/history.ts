@@ -4,6 +4,16 @@ const KEPT_SECONDS = 600;
 // A longer pause between two points is drawn as a gap, not as a line.
 const LONGEST_STEP_SECONDS = 5;
 
+/** Adds a point without rates and loads, so that the charts of a job that has ended do not show the last ones as current. */
+export function endHistory(history: History): History {
+  const last = history.time.at(-1);
+  if (last === undefined) return history;
+  const stages = history.stages.map(({ stage }) => ({ stage, tasks: [0], rate: [null], busy: [null] }));
+  const kept = (samples: Samples) => [samples.at(-1) ?? null];
+  const sizes = { lag_bytes: kept(history.lag_bytes), watermark: kept(history.watermark), state_bytes: kept(history.state_bytes) };
+  return appendHistory(history, { time: [last + 0.001], rate: [null], rate_out: [null], latency_seconds: [null], ...sizes, stages });
+}
+
 /** Appends the points of `newer` that follow `older`. The page keeps its own copy, since a new leader has no history. */
 export function appendHistory(older: History, newer: History): History {
   const last = older.time.at(-1);

@@ -5,6 +5,7 @@ import { hasEnded, type Job, jobTitle } from "../api/jobs";
 import { useJson } from "../api/poll";
 import { Filter, matches, StateBadge, stateName } from "../components/display";
 import { Icon } from "../components/icon";
+import { asTyped } from "../components/job_text";
 import { Loaded } from "../components/notice";
 import { type Column, numberColumn, Table } from "../components/table";
 import { bytes, count, duration, moment, rate } from "../format";
@@ -20,11 +21,11 @@ function JobSummary({ job }: { job: Job }) {
       <a class="job-link" href={href("jobs", job.job)}>
         <b>{jobTitle(job)}</b> {job.name && <span class="muted">{job.job}</span>}
       </a>
-      <code class="muted" title={job.text}>
-        {job.text}
+      <code class="muted" title={asTyped(job.text)}>
+        {asTyped(job.text)}
       </code>
       {problem && (
-        <span class={`job-problem ${severity}`} title={problem}>
+        <span class={`job-problem ${severity}`}>
           <Icon name={severity} /> {problem}
         </span>
       )}

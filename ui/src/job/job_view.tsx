@@ -1,20 +1,22 @@
 // One job: its state and diagnosis, above a tab for each kind of detail.
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 
 import { get, route } from "../api/client";
 import { hasEnded, type Job, type JobMetrics, jobTitle } from "../api/jobs";
 import { usePoll } from "../api/poll";
 import { StateBadge } from "../components/display";
 import { JobText } from "../components/job_text";
-import { Loaded, Message, Notice, Warnings } from "../components/notice";
+import { Loaded, Notice, Warnings } from "../components/notice";
 import { takeSubmissionNotes } from "../editor/submit";
 import { compact, count, duration, moment, percent } from "../format";
 import { href, useTitle } from "../router";
 import { useSession } from "../session";
-import { Actions } from "./actions";
-import { appendHistory } from "./history";
-import { LogsTab } from "./logs";
+import { type Action, Actions } from "./actions";
+import { Advice } from "./advice";
+import { CommitsTab } from "./commits";
+import { appendHistory, endHistory } from "./history";
+import { FailuresTab, LogsTab } from "./logs";
 import { OverviewTab } from "./overview";
 import { useQuery } from "./query";
 import { RefusedTab, ResultsTab } from "./results";
@@ -54,6 +56,8 @@ function tabsOf(metrics: Snapshot): Tab[] {
     { path: "tasks", title: "Tasks", count: hasEnded(job) ? 0 : job.tasks, view: <TasksTab job={job} /> },
     { path: "scaling", title: "Scaling", needsCluster: true, view: <ScalingTab metrics={metrics} /> },
     { path: "logs", title: "Logs", needsCluster: true, view: <LogsTab job={job} /> },
+    { path: "failures", title: "Failures", needsCluster: true, view: <FailuresTab job={job} /> },
+    { path: "commits", title: "Commits", needsCluster: true, view: <CommitsTab metrics={metrics} /> },
     {
       path: "quarantine",
       title: "Quarantine",
@@ -65,7 +69,7 @@ function tabsOf(metrics: Snapshot): Tab[] {
   ];
 }
 
-function Diagnosis({ job }: { job: Job }) {
+function Diagnosis({ job, onAction }: { job: Job; onAction?: (action: Action) => void }) {
   const text = job.why?.text ?? job.reason;
   if (!text) return null;
   const severity = job.why?.severity ?? (job.state === "FAILED" ? "error" : "warning");
@@ -76,7 +80,7 @@ function Diagnosis({ job }: { job: Job }) {
           <p>{text}</p>
           {job.why?.next && (
             <p class="notice-detail">
-              <Message text={job.why.next} />
+              <Advice job={job} text={job.why.next} onAction={onAction} />
             </p>
           )}
         </div>
@@ -89,6 +93,7 @@ function summaryOf(job: Job): string[] {
   return [
     job.name && job.job,
     job.delivery,
+    job.submitted_by && `submitted by ${job.submitted_by}`,
     hasEnded(job) ? `ran for ${duration(job.seconds)}, until ${moment(job.ended)}` : `started ${duration(job.seconds)} ago`,
     !job.endless && job.bytes_total > 0 && `${percent(Math.min(job.bytes_in / job.bytes_total, 1))} read`,
     `${count(job.tuples_in)} rows in, ${count(job.tuples_out)} out`,
@@ -97,11 +102,13 @@ function summaryOf(job: Job): string[] {
 }
 
 function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?: string }) {
-  const { single_job } = useSession();
+  const { single_job, read_only } = useSession();
   const { job } = metrics;
+  const [action, setAction] = useState<Action>();
   const [notes] = useState(() => takeSubmissionNotes(job.job));
   const query = useQuery(job, !single_job);
-  const tabs = tabsOf(metrics).filter(({ needsCluster }) => !(needsCluster && single_job));
+  const history = useMemo(() => (hasEnded(job) ? endHistory(metrics.history) : metrics.history), [job, metrics.history]);
+  const tabs = tabsOf({ ...metrics, history }).filter(({ needsCluster }) => !(needsCluster && single_job));
   const current = tabs.find(({ path }) => path === tab) ?? tabs[0];
   return (
     <>
@@ -111,7 +118,7 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           <StateBadge state={job.state} />
           {job.changing && <span class="badge info">changing</span>}
           <span class="muted summary">{summaryOf(job).join(" · ")}</span>
-          {!single_job && <Actions metrics={metrics} text={query ?? job.text} />}
+          {!single_job && <Actions metrics={metrics} text={query ?? job.text} open={action} setOpen={setAction} />}
         </header>
         {query && (
           <pre class="job-text" aria-label="Query">
@@ -123,7 +130,7 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
         </pre>
       </div>
       <Warnings warnings={notes} />
-      <Diagnosis job={job} />
+      <Diagnosis job={job} onAction={read_only ? undefined : setAction} />
       <nav class="tabs" aria-label="Details of the job">
         {tabs.map((each) => (
           <a key={each.path} href={href("jobs", id, each.path)} aria-current={each === current ? "page" : undefined}>

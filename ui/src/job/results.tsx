@@ -56,9 +56,9 @@ export function RefusedTab({ job, kind, total }: { job: Job; kind: keyof typeof 
   const { title, empty } = REFUSED_KINDS[kind];
   const refused = useJson<Quarantine>(route`/jobs/${job.job}/quarantine?kind=${kind}&rows=200`, rowsIntervalMs(job));
   const shown = refused.data?.rows.length ?? 0;
-  const note = shown > 0 && (
+  const note = shown > 0 && total > shown && (
     <>
-      {total > shown && `${count(shown)} of ${count(total)}; `}see also <code>rainstorm dlq ls {job.job}</code>
+      {count(shown)} of {count(total)}; for more, run <code>rainstorm dlq ls {job.job}</code>
     </>
   );
   return (
