@@ -193,6 +193,9 @@ def play(test, options):
         test(cluster)
     except (Failed, OSError, ValueError, KeyError, subprocess.TimeoutExpired) as error:
         problem = f"{type(error).__name__}: {error}"
+    except BaseException:  # The nodes are detached, so they would outlive an interrupted test.
+        cluster.end(keep=True)
+        raise
     try:
         cluster.end(options.keep or problem is not None)
     except (Failed, OSError, subprocess.TimeoutExpired) as error:
@@ -216,6 +219,7 @@ def main(tests, doc):
     chosen = [test for test in tests if options.k in test.__name__]
     if not chosen:
         parser.error(f"no test has {options.k} in its name")
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
     good = [play(test, options) for test in chosen]
     print(f"{sum(good)} of {len(good)} tests passed")
     return 0 if all(good) else 1

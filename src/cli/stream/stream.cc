@@ -93,13 +93,23 @@ StatusOr<uint32_t> wanted_partitions(const ClientCommand& command) {
       {{"next", "--partitions 8"}});
 }
 
+// A node that has just started seems to run an older release until it has announced its own.
+StatusOr<storage::Info> call_when_announced(const storage::Request& request, StreamSession* session) {
+  constexpr int64_t kPauseMs = 100, kPatienceMs = 3000;
+  for (int64_t waited_ms = 0;; waited_ms += kPauseMs) {
+    StatusOr<storage::Info> info = session->call<storage::Info>(request);
+    if (error_id(info.status()) != ErrorId::kPeerVersion || waited_ms >= kPatienceMs) return info;
+    session->client().backend().nap(kPauseMs);
+  }
+}
+
 Status create_or_set(StreamSession* session, const storage::Retention& retention) {
   const std::string& name = session->command().words[0];
   const bool creates = session->command().kind == Kind::kStreamCreate;
   storage::Request request = storage::SetRetention{{.name = name}, retention};
   RS_ASSIGN_OR_RETURN(partitions, wanted_partitions(session->command()));
   if (creates) request = storage::Create{{.name = name, .id = session->new_id()}, retention, false, partitions};
-  RS_ASSIGN_OR_RETURN(info, session->call<storage::Info>(std::move(request)));
+  RS_ASSIGN_OR_RETURN(info, call_when_announced(request, session));
   report_change(*session, name, info,
                 (creates ? "created stream " : "changed stream ") + name +
                     " (retention: " + storage::retention_text(info.retention) +
