@@ -1252,7 +1252,7 @@ components:
         submitted_by: { type: string, description: "the token that submitted the job, if one did" }
         resumable_until: { type: string, format: date-time, description: "present if the job has failed or was stopped, and its state is still kept" }
         state: { type: string, enum: [RUNNING, WAITING, DRAINING, FINISHED, FAILED, CANCELED] }
-        reason: { type: string, description: "what a WAITING job is waiting for, or the error of a FAILED job" }
+        reason: { type: string, description: "what a WAITING job is waiting for, the error of a FAILED job, or that a snapshot stopped the job" }
         text: { type: string, description: "the job as submitted" }
         warning: { type: string, description: "only in the response to a submission: a failure that this cluster would not survive" }
         delivery: { type: string, enum: [exactly-once, at-least-once] }

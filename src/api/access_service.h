@@ -47,7 +47,8 @@ class AccessService {
   virtual ~AccessService() = default;
   virtual std::optional<TokenInfo> authenticate(std::string_view token) = 0;  // nullopt: unknown, revoked or expired
   virtual std::vector<TokenInfo> tokens() = 0;                                // oldest first
-  // With a lifetime of zero, the token never expires. Errors: kTokenExists.
+  // The token expires after its lifetime, or when `wanted` says if that is sooner; zero means never for both.
+  // Errors: kTokenExists.
   virtual StatusOr<std::string> create_token(const TokenInfo& wanted, int64_t lifetime_ns) = 0;
   virtual Status revoke_token(const std::string& name) = 0;  // kNoSuchToken
   // Begins a replacement, or takes over an unfinished one. kKeyNotReplaced: nodes are down, and `force` is false.

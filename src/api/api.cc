@@ -168,9 +168,10 @@ StatusOr<ApiReply> Api::decide(io::HttpRequest* request, const std::optional<Cal
   if (!serves(found))
     return make_error(ErrorId::kApiPath, "this route needs a cluster, but the job runs in one process");
   if (found.access != Access::kAnybody && !caller)
-    return make_error(
-        ErrorId::kApiToken, "the token is missing, wrong, expired or revoked",
-        {{"next", "send Authorization: Bearer TOKEN; get a token from rainstorm token create or the file `token`"}});
+    return make_error(ErrorId::kApiToken, "the token is missing, wrong, expired or revoked",
+                      {{"next",
+                        "get a token from rainstorm token create or the file `token`; put it in RAINSTORM_TOKEN, or "
+                        "send Authorization: Bearer TOKEN"}});
   RS_RETURN_IF_ERROR(check_parameters(found, *target));
   ApiRequest asked{*request, *target, uploads_, {}, caller && caller->read_only};
   asked.caller = caller ? &*caller : nullptr;
@@ -197,7 +198,7 @@ std::optional<Caller> Api::caller_of(const io::HttpRequest& request) const {
   const std::optional<TokenInfo> info = node_.access ? node_.access->authenticate(token) : std::nullopt;
   if (!info) return std::nullopt;
   RS_CHECK(!info->revoked, "a revoked token lets nobody in");
-  return Caller{"token " + info->name, token, true, info->read_only, info->append_to};
+  return Caller{"token " + info->name, token, true, info->read_only, info->append_to, info->expires_wall_ns};
 }
 
 bool Api::pump(io::ExchangeId id, Stream* stream, bool* end) {

@@ -13,8 +13,9 @@ struct Caller {
   std::string token;  // At the Unix socket, it is the content of the file `token`.
   bool revocable = false;
   bool read_only = false;
-  std::string append_to = {};  // If it is not empty, the caller can only append to the stream of this name.
-  bool gets_redacted = false;  // The response to this request must not show the values of a job's variables.
+  std::string append_to = {};   // If it is not empty, the caller can only append to the stream of this name.
+  int64_t expires_wall_ns = 0;  // Of its token. Zero: never.
+  bool gets_redacted = false;   // The response to this request must not show the values of a job's variables.
 
   // Empty unless the caller has presented a token with a name.
   std::string token_name() const { return name.starts_with("token ") ? name.substr(name.find(' ') + 1) : ""; }

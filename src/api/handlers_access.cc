@@ -81,6 +81,7 @@ StatusOr<ApiReply> post_token(const ApiRequest& request, const NodeService& node
     wanted.append_to = body["append_to"].get<std::string>();
     RS_RETURN_IF_ERROR(storage::check_stream_name(wanted.append_to));
   }
+  if (request.caller != nullptr) wanted.expires_wall_ns = request.caller->expires_wall_ns;
   constexpr int64_t kLongestLifetimeS = int64_t{100} * 365 * 86'400;
   const Json lifetime = body.value("lifetime_s", Json());
   if (!lifetime.is_null() && (!lifetime.is_number_integer() || lifetime < 1 || lifetime > kLongestLifetimeS))

@@ -80,7 +80,7 @@ struct JobInfo {
   std::string id;             // "j12"
   std::string text;           // as it was typed
   std::string state;          // "RUNNING", "WAITING", "DRAINING", "FINISHED", "FAILED", "CANCELED"
-  std::string reason;         // WAITING: for what; FAILED: the error
+  std::string reason;         // What the job waits for, why it failed, or that a snapshot stopped it.
   std::string delivery;       // "exactly-once", "at-least-once"
   std::string output;         // the HyDFS file, or the stream
   uint64_t output_begin = 0;  // its size at submission

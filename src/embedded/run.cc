@@ -254,7 +254,8 @@ class EmbeddedRun {
   // The command has compared the outputs with the snapshot, so those that rows are appended to are not foreign.
   Status take_rules_of_snapshot() {
     if (site_.quarantine_exists && !options_.overwrite)
-      return snapshot_refused("the quarantine " + site_.quarantine + " belongs to an earlier job", "give this job its own: --on-error quarantine:FILE");
+      return snapshot_refused("the quarantine " + site_.quarantine + " belongs to an earlier job",
+                              "give this job its own: --on-error quarantine:FILE");
     site_.unread_table = options_.snapshot->restore_tables(site_.unread_table, watch_.warn, &site_.job);
     for (RunSite::Output& output : site_.outputs) output.exists &= options_.overwrite;
     return keep_rules(options_.snapshot->job, &site_.job);

@@ -17,9 +17,9 @@ namespace {
 constexpr int kLockAttempts = 200;
 constexpr int64_t kLockPauseNs = 10'000'000;
 
-Status is_foreign(const std::string& path) {
+Status is_foreign(const std::string& path, const char* next = "choose another output, or add --overwrite") {
   return make_error(ErrorId::kOutputExists, path + " already exists and was not written by this state",
-                    {{"next", "choose another output, or add --overwrite"}});
+                    {{"next", next}});
 }
 }  // namespace
 
@@ -57,6 +57,8 @@ Status RunOutputs::check_foreign() const {
   std::vector<std::string> foreign;
   for (const RunSite::Output& output : site_.outputs)
     if (output.exists) foreign.push_back(site_.sink(output).path);
+  if (!options_.overwrite && foreign.empty() && site_.quarantine_exists)
+    return is_foreign(site_.quarantine, "choose another file with --on-error quarantine:FILE, or add --overwrite");
   if (site_.quarantine_exists) foreign.push_back(site_.quarantine);
   return options_.overwrite || foreign.empty() ? Ok() : is_foreign(absl::StrJoin(foreign, " and "));
 }

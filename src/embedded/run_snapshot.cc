@@ -9,10 +9,10 @@
 #include "connectors/file/input_digest.h"
 #include "embedded/new_layout.h"
 #include "embedded/pinned_tables.h"
-#include "io/real/real.h"
-#include "plan/bind/lookup_tables.h"
 #include "io/real/new_file.h"
 #include "io/real/processes.h"
+#include "io/real/real.h"
+#include "plan/bind/lookup_tables.h"
 
 namespace rs {
 namespace {
@@ -116,7 +116,8 @@ StatusOr<uint32_t> write_restored_logs(const SnapshotStart& start, const std::st
 
 Status stop_run(const std::string& folder) { return io::order_holder(folder + "/lock", io::ProcessOrder::kEnd); }
 
-Status with_state_logs(const std::string& folder, uint32_t layout, const Graph& graph, const std::function<Status(LogStore*, Incarnation)>& use) {
+Status with_state_logs(const std::string& folder, uint32_t layout, const Graph& graph,
+                       const std::function<Status(LogStore*, Incarnation)>& use) {
   RS_CHECK(!graph.tasks.empty(), "a state has a plan");
   const std::unique_ptr<io::Directory> directory = io::real_directory();
   const std::unique_ptr<io::Clock> clock = io::real_clock();

@@ -7,10 +7,10 @@
 
 #include "embedded/run_site.h"
 #include "embedded/state_folder.h"
+#include "engine/log.h"
 #include "engine/spill/scratch.h"
 #include "io/memory_directory.h"
 #include "plan/update/restored_job.h"
-#include "engine/log.h"
 
 namespace rs {
 struct RunSnapshot {
@@ -41,7 +41,8 @@ StatusOr<uint32_t> write_restored_logs(const SnapshotStart& start, const std::st
 // These three serve the commands. The first sends TERM to the run that has the state. The second opens the journal of a
 // state that the caller has locked, and passes `use` its logs and an incarnation above all that have written them.
 Status stop_run(const std::string& folder);
-Status with_state_logs(const std::string& folder, uint32_t layout, const Graph& graph, const std::function<Status(LogStore*, Incarnation)>& use);
+Status with_state_logs(const std::string& folder, uint32_t layout, const Graph& graph,
+                       const std::function<Status(LogStore*, Incarnation)>& use);
 Status create_restored_file(const std::string& path, std::string_view bytes, bool executable);
 
 // Fails unless this run may continue a state that exists.

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/table.h"
+#include "control/job_record.h"
 #include "plan/job.h"
 #include "plan/programs/command_files.h"
 #include "plan/syntax/words.h"
@@ -159,6 +160,9 @@ std::string partial_text(const Json& job) {
 
 std::string resume_hint(const Json& job) {
   if (!has(job, "resumable_until")) return "";
+  if (text_in(job, "reason") == kStoppedForSnapshot)
+    return "submit --from-snapshot continues it; if there is no snapshot, so does " + resume_command(job) +
+           " --force (possible until " + deadline_of(job) + ")";
   return resume_command(job) + " continues where it stopped (possible until " + deadline_of(job) + ")";
 }
 

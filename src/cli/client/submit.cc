@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <optional>
-#include <utility>
 #include <tuple>
+#include <utility>
 
 #include "base/check.h"
 #include "base/error.h"
@@ -277,11 +277,14 @@ class Submission {
                               "choose another --name, or remove that job with rainstorm jobs rm " + command_.name);
     if (error_id(named) != ErrorId::kNoJob) return named;
     RS_ASSIGN_OR_RETURN(listed, ask_json({.target = "/api/v1/jobs"}, client_));
-    const auto ends_of = [](const JobSpec& job) { return std::tie(job.source.scheme, job.source.paths, job.sink.scheme, job.sink.path); };
+    const auto ends_of = [](const JobSpec& job) {
+      return std::tie(job.source.scheme, job.source.paths, job.sink.scheme, job.sink.path);
+    };
     for (const Json& job : list_in(listed, "jobs")) {
       const StatusOr<JobSpec> other = parse_job(text_in(job, "text"));
       if (!has_ended(job) && other.ok() && !job_.sink.is_stdout() && ends_of(*other) == ends_of(job_))
-        return snapshot_refused(text_in(job, "job") + " runs with the same source and the same output", "stop it first, or give this job a new output");
+        return snapshot_refused(text_in(job, "job") + " runs with the same source and the same output",
+                                "stop it first, or give this job a new output");
     }
     return check_restore(*command_.snapshot, {job_, backend_.directory, storage_calls(client_), false}, command_,
                          console_);

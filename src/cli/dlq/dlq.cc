@@ -268,7 +268,9 @@ class DlqCommand {
       std::string lines;
       for (; end != rejected.end() && can_share_replay((*end)->row, leading); ++end) {
         // Requests cannot be taken back, so a row that is refused again must not share its decision with others.
-        if (end != begin && (job_.sink.connector().sends_requests || lines.size() + (*end)->row.line.size() >= kSinkReplayBytes)) break;
+        if (end != begin &&
+            (job_.sink.connector().sends_requests || lines.size() + (*end)->row.line.size() >= kSinkReplayBytes))
+          break;
         absl::StrAppend(&lines, (*end)->row.line, "\n");
       }
       RS_RETURN_IF_ERROR(sink_replay_job(job_.sink, leading).status());
@@ -316,10 +318,9 @@ class DlqCommand {
     });
     const std::string rows = count_of(decision.rows.size(), "row", "rows");
     report.details.emplace_back(
-        "next", is_withdrawn_
-                    ? absl::StrCat("nothing of the ", rows, " was written; fix the cause and try again, or find the ",
-                                   "row's ID with rainstorm dlq ls ", name_, " and discard it with dlq drop")
-                    : absl::StrCat("rainstorm dlq replay ", name_, " completes the replay of the ", rows));
+        "next", is_withdrawn_ ? absl::StrCat("no row was written; fix the cause and try again, or find the ",
+                                             "row's ID with rainstorm dlq ls ", name_, " and discard it with dlq drop")
+                              : absl::StrCat("rainstorm dlq replay ", name_, " completes the replay of the ", rows));
     return make_error(report.row->id, report.message, report.details);
   }
 

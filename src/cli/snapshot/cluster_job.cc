@@ -12,13 +12,13 @@
 #include "cli/inspect/stored_lines.h"
 #include "cli/inspect/stored_plan.h"
 #include "cli/snapshot/ends.h"
-#include "cli/snapshot/log_copy.h"
 #include "cli/snapshot/take.h"
 #include "connectors/storage_client.h"
 #include "control/job_record.h"
 #include "node/jobs/updated_plan.h"
 #include "operators/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/update/log_copy.h"
 
 namespace rs {
 namespace {
@@ -145,7 +145,8 @@ Status describe_job(const SubmittedJob& plan, const SnapshotOrder& order, Snapsh
   RS_RETURN_IF_ERROR(fetch_lookup_tables(&job, order.cluster));
   for (const StageSpec& stage : job.stages)
     if (stage.table) snapshot->tables[stage.argv.back()] = encode_lookup_table(*stage.table);
-  if (plan.snapshots.every_ms > 0) snapshot->options["--snapshot-every"] = std::to_string(plan.snapshots.every_ms) + "ms";
+  if (plan.snapshots.every_ms > 0)
+    snapshot->options["--snapshot-every"] = std::to_string(plan.snapshots.every_ms) + "ms";
   return describe_inputs({job, nullptr, order.cluster}, order, snapshot);
 }
 

@@ -7,9 +7,12 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "codecs/packed_file.h"
 #include "connectors/external/resolve.h"
 #include "connectors/storage_client.h"
 #include "embedded/external_ends.h"
+#include "embedded/source_facts.h"
+#include "format/table/record_view.h"
 #include "plan/table/cluster_table.h"
 
 namespace rs {
@@ -58,14 +61,37 @@ StatusOr<std::optional<uint64_t>> measure_output(const SinkSpec& sink, const Job
 
 bool has_fixed_files(std::string_view scheme) { return scheme == "file" || scheme == "dir" || scheme == "hydfs"; }
 
-StatusOr<std::string> read_head(const JobEnds& ends, const InputFile& file, bool is_local, uint64_t bytes) {
+StatusOr<std::string> read_start(io::File* file, uint64_t bytes) {
+  std::string head(bytes, '\0');
+  size_t filled = 0;
+  while (filled < bytes) {
+    RS_ASSIGN_OR_RETURN(read, file->read(filled, std::span(head).subspan(filled)));
+    if (read.kind != io::ReadResult::Kind::kData) break;
+    filled += read.size;
+  }
+  head.resize(filled);
+  return head;
+}
+
+StatusOr<std::string> read_head(const JobEnds& ends, const InputFile& file, bool is_local) {
   RS_CHECK(!is_local || ends.directory != nullptr, "a job on a cluster has no local input");
+  const uint64_t bytes = std::min(file.at_start.size, kHeadBytes);
   if (!is_local) return read_stored({TargetKind::kFile, file.path, file.id}, 0, bytes, ends.cluster);
   RS_ASSIGN_OR_RETURN(opened, ends.directory->open(file.path, io::OpenMode::kRead));
-  std::string head(bytes, '\0');
-  RS_ASSIGN_OR_RETURN(read, opened->read(0, head));
-  head.resize(read.size);
-  return head;
+  return read_start(opened.get(), bytes);
+}
+
+// `submit` uploads a local file as decoded text, with one record in each line. A job on a cluster has read only that.
+StatusOr<std::string> read_head_of_upload(const JobEnds& ends, size_t input, size_t index, const std::string& path) {
+  JobSpec job = ends.job;
+  const SourceSpec& source = job.source_of(input);
+  if (source.format != TableFormat::kNone && !source.table)
+    RS_RETURN_IF_ERROR(inspect_input(input, {.files = ends.directory}, &job).status());
+  RS_ASSIGN_OR_RETURN(opened, ends.directory->open(path, io::OpenMode::kRead));
+  std::unique_ptr<io::File> text = as_text(std::move(opened), path);
+  if (source.table && index < source.table->files.size())
+    text = record_view(std::move(text), source.table->files[index]);
+  return read_start(text.get(), kHeadBytes);
 }
 
 std::string head_checksum(std::string_view head) { return absl::StrCat(absl::Hex(hash64(head), absl::kZeroPad16)); }
@@ -85,15 +111,23 @@ Status check_same_heads(const Snapshot& snapshot, const JobEnds& ends, size_t in
     RS_ASSIGN_OR_RETURN(listed, source.connector().list(source, *ends.directory));
     for (const InputPath& each : listed) files.push_back({.path = each.path, .at_start = each.stat});
   }
-  for (auto file = files.begin(); file != files.end() && !wanted.empty(); ++file) {
-    RS_ASSIGN_OR_RETURN(head, read_head(ends, *file, !source.on_cluster(), std::min(file->at_start.size, kHeadBytes)));
-    std::erase_if(wanted, [&head](const InputHead& each) {
-      return head_checksum(std::string_view(head).substr(0, each.bytes)) == each.checksum;
-    });
+  const auto recognize = [&wanted](std::string_view head) {
+    return std::erase_if(wanted, [head](const InputHead& each) {
+             return head_checksum(head.substr(0, each.bytes)) == each.checksum;
+           }) > 0;
+  };
+  std::string unknown;
+  for (size_t i = 0; i < files.size() && !wanted.empty(); ++i) {
+    RS_ASSIGN_OR_RETURN(head, read_head(ends, files[i], !source.on_cluster()));
+    bool is_known = recognize(head);
+    if (!is_known && !source.on_cluster())
+      is_known = recognize(read_head_of_upload(ends, input, i, files[i].path).value_or(""));
+    if (!is_known && unknown.empty()) unknown = files[i].path;
   }
-  return wanted.empty() ? Ok()
-                        : snapshot_refused("an input file has other content than the one that the snapshot's job read",
-                                           "give the job the same files");
+  if (wanted.empty()) return Ok();
+  return snapshot_refused(unknown.empty() ? "an input file that the snapshot's job read is missing"
+                                          : unknown + " has other content than the file that the snapshot's job read",
+                          "give the job the same files");
 }
 
 std::string output_label(const SinkSpec& sink) {
@@ -143,8 +177,7 @@ StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends, const Graph
     const std::string& scheme = graph.source_of(input).connector;
     const std::span<const InputFile> files = graph.files_of(input);
     for (const InputFile& file : files.first(has_fixed_files(scheme) ? std::min(files.size(), kMostWitnesses) : 0)) {
-      const StatusOr<std::string> head =
-          read_head(ends, file, scheme != "hydfs", std::min(file.at_start.size, kHeadBytes));
+      const StatusOr<std::string> head = read_head(ends, file, scheme != "hydfs");
       if (head.ok()) heads.push_back({input, head->size(), head_checksum(*head)});
       if (!head.ok() && !is_missing_target(head.status())) return head.status();
     }

@@ -16,11 +16,12 @@ struct JobEnds {
   bool reads_local_outputs = true;  // If false, each local output counts as empty.
 };
 
-// For each of JobSpec::sinks(), a number that grows with the output: bytes, offsets or versions of rows. It is 0 for an output that
-// is empty or missing, and nothing for one that cannot be measured.
+// For each of JobSpec::sinks(), a number that grows with the output: bytes, offsets or versions of rows. It is 0 for an
+// output that is empty or missing, and nothing for one that cannot be measured.
 StatusOr<std::vector<std::optional<uint64_t>>> measure_outputs(const JobEnds& ends);
 StatusOr<std::vector<InputWitness>> find_witnesses(const JobEnds& ends, const Graph& graph);
-StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends, const Graph& graph);  // Of the first files of each input.
+StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends,
+                                                const Graph& graph);  // Of the first files of each input.
 
 // Fails if a file, or a live input in the cluster, is not the one that the snapshot's job read.
 Status check_same_inputs(const Snapshot& snapshot, const JobEnds& ends);

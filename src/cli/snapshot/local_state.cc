@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "cli/local_programs.h"
 #include "cli/snapshot/ends.h"
-#include "cli/snapshot/log_copy.h"
 #include "cli/snapshot/take.h"
 #include "embedded/new_layout.h"
 #include "engine/spill/scratch.h"
@@ -14,6 +13,7 @@
 #include "plan/bind/lookup_tables.h"
 #include "plan/programs/bundle.h"
 #include "plan/stored/stored_plan.h"
+#include "plan/update/log_copy.h"
 
 namespace rs {
 namespace {

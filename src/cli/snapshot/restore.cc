@@ -10,9 +10,9 @@
 #include "cli/client/local_file.h"
 #include "cli/client/upload.h"
 #include "cli/notes.h"
-#include "cli/snapshot/log_copy.h"
 #include "control/submitted_job.h"
 #include "io/path.h"
+#include "plan/update/log_copy.h"
 
 namespace rs {
 namespace {

@@ -32,7 +32,7 @@ Json manifest_of(const Snapshot& snapshot) {
                {"epoch", snapshot.job.epoch.value},
                {"former_ends", snapshot.job.former_ends},
                {"exact", snapshot.is_exact},
-{"stopped", snapshot.was_stopped},
+               {"stopped", snapshot.was_stopped},
                {"options", snapshot.options},
                {"variables", snapshot.variables}};
   for (const SnapshotFile& file : snapshot.files)
@@ -44,7 +44,8 @@ Json manifest_of(const Snapshot& snapshot) {
                               {"stream", target.kind == storage::Target::Kind::kStream},
                               {"name", target.name},
                               {"id", uuid_text(target.id)}});
-  for (const InputHead& head : snapshot.heads) json["heads"].push_back({{"input", head.input}, {"bytes", head.bytes}, {"xxh3", head.checksum}});
+  for (const InputHead& head : snapshot.heads)
+    json["heads"].push_back({{"input", head.input}, {"bytes", head.bytes}, {"xxh3", head.checksum}});
   for (const std::optional<uint64_t>& size : snapshot.outputs) json["outputs"].push_back(size ? Json(*size) : Json());
   return json;
 }
@@ -72,7 +73,8 @@ void take_manifest(const Json& json, Snapshot* snapshot) {
                                     parse_uuid(text_in(input, "id")).value_or(Uuid())},
                                    number_in(input, "input")});
   snapshot->was_stopped = flag_in(json, "stopped");
-  for (const Json& head : list_in(json, "heads")) snapshot->heads.push_back({number_in(head, "input"), number_in(head, "bytes"), text_in(head, "xxh3")});
+  for (const Json& head : list_in(json, "heads"))
+    snapshot->heads.push_back({number_in(head, "input"), number_in(head, "bytes"), text_in(head, "xxh3")});
   for (const Json& size : list_in(json, "outputs"))
     snapshot->outputs.push_back(size.is_number_unsigned() ? std::optional(size.get<uint64_t>()) : std::nullopt);
 }

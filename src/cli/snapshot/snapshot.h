@@ -9,6 +9,7 @@
 #include "cli/client/fields.h"
 #include "cli/snapshot/place.h"
 #include "embedded/run_snapshot.h"
+#include "plan/update/log_copy.h"
 
 namespace rs {
 constexpr const char* kManifestName = "snapshot.json";
@@ -48,15 +49,15 @@ struct Snapshot : RunSnapshot {
 };
 
 // Writes the files of a snapshot, and removes them again unless it is completed.
-class SnapshotWriter {
+class SnapshotWriter final : public PartWriter {
  public:
   explicit SnapshotWriter(SnapshotPlace* place) : place_(*place) {}
-  ~SnapshotWriter();
+  ~SnapshotWriter() override;
   SnapshotWriter(const SnapshotWriter&) = delete;
   SnapshotWriter& operator=(const SnapshotWriter&) = delete;
 
-  StatusOr<std::string> add(const std::string& stem, const std::string& bytes);  // Returns a name that is new.
-  Status remove(const std::string& name);
+  StatusOr<std::string> add(const std::string& stem, const std::string& bytes) override;
+  Status remove(const std::string& name) override;
   void clear();  // Removes all files so far.
   Status complete(const Snapshot& snapshot);
   uint64_t bytes() const;

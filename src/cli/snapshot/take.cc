@@ -17,11 +17,11 @@
 #include "cli/format.h"
 #include "cli/inspect/stored_lines.h"
 #include "cli/notes.h"
+#include "cli/snapshot/ends.h"
 #include "cli/table.h"
 #include "cli/values.h"
 #include "control/submitted_job.h"
 #include "plan/syntax/words.h"
-#include "cli/snapshot/ends.h"
 
 namespace rs {
 namespace {
@@ -111,7 +111,10 @@ class SnapshotCommand {
     console_.out(absl::StrCat(command_.stop ? "stopped " : "copied ", snapshot.label, " at epoch ",
                               snapshot.job.epoch.value, "; its snapshot is ", place, " (",
                               bytes_text(static_cast<double>(number_in(result_, "bytes"))), ")\n"));
-    if (command_.stop) console_.err("continue it with: rainstorm submit --from-snapshot " + quote_word(place) + "\n");
+    const bool needs_this_machine = parse_job(snapshot.text).value_or(JobSpec()).source.scheme == "tail";
+    if (command_.stop)
+      console_.err(absl::StrCat("continue it with: rainstorm ", needs_this_machine ? "run --state NAME" : "submit",
+                                " --from-snapshot ", quote_word(place), "\n"));
   }
 
   Status record(const Status& outcome) {
@@ -160,9 +163,11 @@ Status describe_inputs(const JobEnds& ends, const SnapshotOrder& order, Snapshot
   const Graph& graph = snapshot->job.graph;
   RS_CHECK(graph.inputs() == ends.job.inputs(), "the plan is that of the job");
   if (has_replication_slot(graph) && !order.command.stop)
-    return snapshot_refused("a replication slot keeps no past changes, so only a job that stops can be continued", "add --stop");
+    return snapshot_refused("a replication slot keeps no past changes, so only a job that stops can be continued",
+                            "add --stop");
   if (has_replication_slot(graph))
-    order.note("the job's replication slot now belongs to the snapshot, and fills the server's disk until a job continues it");
+    order.note(
+        "the job's replication slot now belongs to the snapshot, and fills the server's disk until a job continues it");
   RS_ASSIGN_OR_RETURN(witnesses, find_witnesses(ends, graph));
   snapshot->witnesses = std::move(witnesses);
   RS_ASSIGN_OR_RETURN(heads, checksum_heads(ends, graph));
@@ -171,8 +176,9 @@ Status describe_inputs(const JobEnds& ends, const SnapshotOrder& order, Snapshot
 }
 
 Status stopped_before(const std::string& command) {
-  return snapshot_refused("this job was already stopped for a snapshot",
-                          "use or copy that one; if there is none, continue the job with rainstorm " + command + ", and repeat this");
+  return snapshot_refused(
+      "this job was already stopped for a snapshot",
+      "use or copy that one; if there is none, continue the job with rainstorm " + command + ", and repeat this");
 }
 
 std::map<std::string, std::string> options_of_graph(const Graph& graph, bool emits_changes) {

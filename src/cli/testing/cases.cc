@@ -47,7 +47,8 @@ class CaseReader {
     }
     const bool expects = !test.expect.empty() ||
                          std::ranges::any_of(test.steps, [](const CaseStep& step) { return !step.expect.empty(); });
-    if ((expects || test.late || test.quarantined) && test.error) return fault(map.Mark(), "a test expects either rows or an error");
+    if ((expects || test.late || test.quarantined) && test.error)
+      return fault(map.Mark(), "a test expects either rows or an error");
     if (!expects && !test.error && !test.late && !test.quarantined)
       return fault(map.Mark(), "this test expects nothing; add expect:");
     if (!map["now"] && !test.steps.empty())
@@ -113,7 +114,8 @@ class CaseReader {
     if (!node) return Ok();
     if (!node.IsMap() || names_file(node)) return read_end("", node, node.Mark(), ends);
     if (node.size() == 0) return fault(node.Mark(), "this map names nothing; write [] for no lines");
-    for (const auto& entry : node) RS_RETURN_IF_ERROR(read_end(entry.first.Scalar(), entry.second, entry.first.Mark(), ends));
+    for (const auto& entry : node)
+      RS_RETURN_IF_ERROR(read_end(entry.first.Scalar(), entry.second, entry.first.Mark(), ends));
     return Ok();
   }
 
@@ -174,7 +176,8 @@ std::string tests_in_script(const std::string& script) {
   std::string yaml;
   for (re2::StringPiece rest(script), tests; RE2::FindAndConsume(&rest, comment, &tests);) {
     RS_CHECK(tests.data() > script.data(), "the match lies in the script");
-    yaml.append(static_cast<size_t>(std::count(script.data(), tests.data(), '\n') - std::ranges::count(yaml, '\n')), '\n');
+    yaml.append(static_cast<size_t>(std::count(script.data(), tests.data(), '\n') - std::ranges::count(yaml, '\n')),
+                '\n');
     yaml += std::string(tests);
   }
   return yaml;

@@ -10,7 +10,8 @@
 namespace rs {
 namespace {
 TEST(JobCases, AnyTextGivesTestsOrAnErrorWithItsPlace) {
-  const std::vector<std::string> keys = {"name", "now", "input", "expect", "steps", "wait", "from", "late", "error", "ordered", "[a]"};
+  const std::vector<std::string> keys = {"name", "now",  "input", "expect",  "steps", "wait",
+                                         "from", "late", "error", "ordered", "[a]"};
   const std::vector<std::string> values = {"a", "~", "1", "2s", "2026-03-01", "[]", "{}", "[[a, b], c]", "true"};
   io::MemoryDirectory files;
   size_t accepted = 0;

@@ -107,7 +107,7 @@ class HttpSink final : public Sink {
   }
 
   void take_delivery(const Delivery& delivery) {
-    if (is_outage(delivery.status)) return send(std::max(backoff_.failed(delivery.status), delivery.retry_after_ns));
+    if (is_outage(delivery.status)) return send(backoff_.failed(delivery.status, delivery.retry_after_ns));
     backoff_.succeeded();
     if (error_id(delivery.status) != ErrorId::kRowRejected) return status_.Update(delivery.status);
     RS_CHECK(!appends_.empty(), "the request belongs to the first append");

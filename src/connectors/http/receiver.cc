@@ -17,7 +17,8 @@ namespace rs::http {
 namespace {
 constexpr int64_t kAnswerNs = 30 * kSecond, kConnectionAgeNs = 60 * kSecond;
 constexpr int kMostConflicts = 10;  // Some receivers answer 409 to a key that they know, however often it comes.
-constexpr char kNewAddress[] = "correct the url of the connection and resume the job, or correct the job and start it over";
+constexpr char kNewAddress[] =
+    "correct the url of the connection and resume the job, or correct the job and start it over";
 constexpr std::string_view kOwnHeaders[] = {"idempotency-key", "content-length", "host", "transfer-encoding", "expect"};
 
 std::string response_header(const s3::HttpResponse& response, const char* name) {
@@ -73,7 +74,8 @@ Receiver::Receiver(const ExternalAccess& access, const ExternalEnd& end)
     : library_(*access.libraries.s3),
       connections_(access.connections),
       url_(end.url),
-      method_(absl::AsciiStrToUpper(Connection{end.settings}.get("method", "post"))), has_batches_(end.settings.contains("batch")) {
+      method_(absl::AsciiStrToUpper(Connection{end.settings}.get("method", "post"))),
+      has_batches_(end.settings.contains("batch")) {
   RS_CHECK(connections_ != nullptr, "the process has connections");
 }
 
@@ -115,18 +117,18 @@ Status Receiver::refusal(const s3::HttpResponse& response) const {
       server_of(request_) + " answered " + describe_response(status, redact(response.body, secrets_));
   const bool is_lasting_conflict = status == 409 && conflicts_ > kMostConflicts;
   if (status == 400 || status == 413 || status == 422 || is_lasting_conflict)
-    return make_error(ErrorId::kRowRejected, message + (has_batches_ ? " (for the whole batch of this row)" : ""));
+    return make_error(ErrorId::kRowRejected, message + (has_batches_ ? " (to the batch with this row)" : ""));
   if (is_worth_repeating(status)) return make_error(ErrorId::kServerAway, message);
   if (status == 401 || status == 403)
     return make_error(ErrorId::kServerDenied, message,
                       {{"next", "give a connection the headers that it requires; see rainstorm help connections"}});
   if (status / 100 != 3) return make_error(ErrorId::kServerRefused, message, {{"next", kNewAddress}});
   const std::optional<s3::HttpRequest> target = request_to("GET", response_header(response, "location"));
-  return make_error(ErrorId::kServerRefused,
-                    absl::StrCat(server_of(request_), " answered HTTP ", status, ", a redirect",
-                                 target ? " to " + server_of(*target) : "", ", which was not followed"),
-                    {{"why", "only 307 and 308 are followed, and only to the same scheme, host and port"},
-                     {"next", kNewAddress}});
+  return make_error(
+      ErrorId::kServerRefused,
+      absl::StrCat(server_of(request_), " answered HTTP ", status, ", a redirect",
+                   target ? " to " + server_of(*target) : "", ", which was not followed"),
+      {{"why", "only 307 and 308 are followed, and only to the same scheme, host and port"}, {"next", kNewAddress}});
 }
 
 // A connection that cannot be read for a moment keeps its earlier settings.

@@ -92,7 +92,7 @@ std::string AnswerFacts::name_of(const Uuid& node) const {
 
 JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   JobInfo info{.id = record.id, .text = record.text, .state = state_text(record.state)};
-  if (record.state == JobState::kFailed) info.reason = record.reason;
+  if (record.state == JobState::kFailed || has_stopped_for_snapshot(record)) info.reason = record.reason;
   info.partial = is_partial(record);
   info.resumable_until_wall_ns = record.kept ? record.kept->until_wall_ns : 0;
   info.changing = record.next.has_value();

@@ -277,7 +277,9 @@ void Submission::plan() {
     return finish(same);
   job_.snapshots = request_.snapshots;
   if (job_.snapshots.every_ms > 0 && has_replication_slot(job_.graph))
-    return finish(snapshot_refused("a replication slot keeps no past changes, so regular snapshots could not be continued", "omit --snapshot-every"));
+    return finish(
+        snapshot_refused("a replication slot keeps no past changes, so regular snapshots could not be continued",
+                         "omit --snapshot-every"));
   for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task)
     if (job_.graph.tasks[task].kind != TaskKind::kTransparent) prepare(log_name(job_, record_.layout, TaskId(task)));
   give_own_directory(&job_);

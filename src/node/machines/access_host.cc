@@ -270,8 +270,8 @@ StatusOr<std::string> AccessHost::create_token(const TokenInfo& wanted, int64_t 
   const std::string token = io::new_secret(&deps_.random);
   Credentials newer = credentials_;
   const int64_t now_ns = deps_.clock.wall_ns();
-  const TokenInfo info{name,  wanted.read_only, now_ns,
-                       false, wanted.append_to, lifetime_ns == 0 ? 0 : now_ns + lifetime_ns};
+  TokenInfo info{name, wanted.read_only, now_ns, false, wanted.append_to, wanted.expires_wall_ns};
+  if (lifetime_ns > 0 && !has_expired(info, now_ns + lifetime_ns)) info.expires_wall_ns = now_ns + lifetime_ns;
   newer.merge({.tokens = {{token_verifier(token), info}}});
   RS_RETURN_IF_ERROR(save(newer));
   RS_CHECK(tokens_in_doubt_ || valid_.contains(token_verifier(token)), "a new token works at once on this node");

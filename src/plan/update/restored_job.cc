@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/fields.h"
 #include "connectors/external/external.h"
+#include "connectors/external/source_ends.h"
 #include "engine/framed/operator_work.h"
 #include "engine/graph_check.h"
 #include "operators/rows/rows.h"
@@ -16,7 +17,6 @@
 #include "plan/bind/dates.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/update/continued_clocks.h"
-#include "connectors/external/source_ends.h"
 
 namespace rs {
 template <class Fields>
@@ -36,7 +36,8 @@ Status continue_files(const std::vector<InputFile>& before, std::vector<InputFil
   for (const InputFile& file : before) paths.insert(file.path);
   if (files->size() > before.size())
     std::erase_if(*files, [&](const InputFile& file) { return !paths.contains(file.path); });
-  const char* const next = "give the job the same files; it can move to another place only if they are plain text";
+  const char* const next =
+      "give the job the same files; it can move to another place only if they are plain, uncompressed UTF-8";
   if (files->size() != before.size())
     return snapshot_refused(
         absl::StrCat("the snapshot's job read ", before.size(), " input files, but this one has others"), next);
@@ -64,7 +65,8 @@ bool is_same_address(const SourceBinding& before, const SourceSpec& source) {
 
 // The positions in files mean the same only if these are decoded and divided in the same way.
 Status check_same_reading(const SourceBinding& before, const SourceBinding& now) {
-  const bool is_decoded = before.packed || !before.columnar.empty() || !before.config.empty() || !now.config.empty();
+  const bool is_decoded =
+      before.packed || now.packed || !before.columnar.empty() || !before.config.empty() || !now.config.empty();
   const bool has_moved =
       reads_fixed_files(now.connector) && (before.connector == "hydfs") != (now.connector == "hydfs");
   if (before.multiline == now.multiline && before.columnar == now.columnar && !(is_decoded && has_moved)) return Ok();
@@ -182,8 +184,9 @@ Status continue_input(const RestoredJob& old, size_t input, const SourceSpec& so
   if (reads_fixed_files(before.connector) && reads_fixed_files(source.scheme))
     return continue_files(old.graph.files_of(input), &found->files);
   if (!is_same_address(before, source))
-    return snapshot_refused("the snapshot has no positions for this job's " + source.scheme + ": source",
-                            "keep the source as the file `job` of the snapshot shows it; a connection can lead it to another address");
+    return snapshot_refused(
+        "the snapshot has no positions for this job's " + source.scheme + ": source",
+        "keep the source as the file `job` of the snapshot shows it; a connection can lead it to another address");
   *found = {old.graph.files_of(input), before.config, before.packed};
   return Ok();
 }

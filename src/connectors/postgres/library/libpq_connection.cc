@@ -238,11 +238,17 @@ class Libpq final : public PostgresLibrary {
     SqlSession session(&target, std::make_unique<LibpqConnection>());
     RS_RETURN_IF_ERROR(session.connect());
     RS_RETURN_IF_ERROR(session.begin("rainstorm-snapshot", false));
-    RS_ASSIGN_OR_RETURN(found, session.query("SELECT relkind FROM pg_class WHERE oid = to_regclass($1)", {quote_table(target.table)}, 1));
+    RS_ASSIGN_OR_RETURN(found, session.query("SELECT relkind FROM pg_class WHERE oid = to_regclass($1)",
+                                             {quote_table(target.table)}, 1));
     if (found.empty()) return 0;
     const bool has_versions = found[0][0] == "r" || found[0][0] == "p";  // An update of a row raises its xmin.
     session.begin_rows();
-    RS_ASSIGN_OR_RETURN(rows, session.query(std::string(has_versions ? "SELECT coalesce(sum(xmin::text::bigint) % 4611686018427387904, 0) FROM " : "SELECT count(*) FROM ") + quote_table(target.table), {}, 1));
+    RS_ASSIGN_OR_RETURN(
+        rows, session.query(
+                  std::string(has_versions ? "SELECT coalesce(sum(xmin::text::bigint) % 4611686018427387904, 0) FROM "
+                                           : "SELECT count(*) FROM ") +
+                      quote_table(target.table),
+                  {}, 1));
     uint64_t count = 0;
     if (rows.size() != 1 || !absl::SimpleAtoi(rows[0][0], &count)) return session.unexpected_response();
     return count;

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/snapshot/snapshot.h"
 #include "engine/log_progress.h"
+#include "plan/update/restored_job.h"
 
 namespace rs {
 class LogReader {
@@ -20,8 +20,16 @@ class LogReader {
   virtual Status wait() = 0;  // Called when some log lacks the epoch. It pauses, or fails if that will stay so.
 };
 
+// Stores the parts of the copies.
+class PartWriter {
+ public:
+  virtual ~PartWriter() = default;
+  virtual StatusOr<std::string> add(const std::string& stem, const std::string& bytes) = 0;  // Returns a new name.
+  virtual Status remove(const std::string& name) = 0;
+};
+
 // `first` is the epoch that an empty log stands for. Returns the epoch of the copy, and stores its parts in *parts.
-StatusOr<Epoch> copy_task_logs(const Graph& graph, Epoch first, LogReader* reader, SnapshotWriter* writer,
+StatusOr<Epoch> copy_task_logs(const Graph& graph, Epoch first, LogReader* reader, PartWriter* writer,
                                std::vector<LogPart>* parts);
 
 // Returns the records of a source's log without their splits and positions. Its clocks and counts stay.

@@ -1,4 +1,4 @@
-#include "cli/snapshot/log_copy.h"
+#include "plan/update/log_copy.h"
 
 #include <algorithm>
 #include <utility>
@@ -30,7 +30,7 @@ class RecordList final : public Log {
 // The copy of one log. It is always a run of consecutive records from a point at which a recovery could begin.
 class LogCopy {
  public:
-  LogCopy(uint32_t task, SnapshotWriter* writer) : task_(task), writer_(writer) {}
+  LogCopy(uint32_t task, PartWriter* writer) : task_(task), writer_(writer) {}
 
   // The first reading goes to the end of the log, because its earlier epochs may lack their snapshot or position.
   Status advance(Epoch epoch, LogReader* reader) {
@@ -67,7 +67,7 @@ class LogCopy {
 
  private:
   uint32_t task_;
-  SnapshotWriter* writer_;
+  PartWriter* writer_;
   uint64_t next_ = 0, records_ = 0;
   std::string bytes_;
   LogProgress progress_;
@@ -85,7 +85,7 @@ Status add_empty_epoch(Epoch epoch, LogCopy* copy) {
 }  // namespace
 
 // The sources come last, since their logs are short and soon trimmed.
-StatusOr<Epoch> copy_task_logs(const Graph& graph, Epoch first, LogReader* reader, SnapshotWriter* writer,
+StatusOr<Epoch> copy_task_logs(const Graph& graph, Epoch first, LogReader* reader, PartWriter* writer,
                                std::vector<LogPart>* parts) {
   std::map<uint32_t, LogCopy, std::greater<>> copies;
   for (uint32_t task = 0; task < graph.tasks.size(); ++task)

@@ -1,13 +1,12 @@
-#include "cli/snapshot/log_copy.h"
+#include "plan/update/log_copy.h"
 
 #include <gtest/gtest.h>
 
 #include "base/broken.h"
 #include "base/bytes.h"
 #include "engine/task_log.h"
-#include "io/real/real.h"
-#include "io/real/scratch_folder.h"
 #include "io/sim/random.h"
+#include "plan/update/test_parts.h"
 
 namespace rs {
 namespace {
@@ -50,10 +49,7 @@ class GrowingLogs final : public LogReader, Log {
 };
 
 bool copies_end_together(uint64_t seed) {
-  const io::ScratchFolder folder;
-  const std::unique_ptr<io::Directory> directory = io::real_directory();
-  const std::unique_ptr<SnapshotPlace> place = SnapshotPlace::open(folder / "copy", directory.get()).value();
-  SnapshotWriter writer(place.get());
+  MemoryParts writer;
   Graph graph;
   graph.tasks.resize(3);
   for (TaskSpec& task : graph.tasks) task.kind = TaskKind::kSource;
@@ -61,10 +57,9 @@ bool copies_end_together(uint64_t seed) {
   std::vector<LogPart> parts;
   const StatusOr<Epoch> epoch = copy_task_logs(graph, Epoch(), &logs, &writer, &parts);
   std::array<LogProgress, 3> copies;
-  for (const LogPart& part : parts) {
-    const std::string bytes = place->get(part.name).value();
-    for (ByteReader in(bytes); !in.done();) EXPECT_TRUE(copies.at(part.task).add(in.string()).ok());
-  }
+  for (const LogPart& part : parts)
+    for (ByteReader in(writer.parts.at(part.name)); !in.done();)
+      EXPECT_TRUE(copies.at(part.task).add(in.string()).ok());
   return epoch.ok() && std::ranges::all_of(copies, [&](const LogProgress& copy) { return copy.last() == *epoch; });
 }
 
