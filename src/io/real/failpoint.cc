@@ -1,7 +1,6 @@
 #include "io/real/failpoint.h"
 
 #include <signal.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <charconv>
@@ -17,7 +16,8 @@ std::atomic<int> passed = 0;
 
 void pass(std::string_view name) {
   if (name != armed.name || passed.fetch_add(1) + 1 != armed.count) return;
-  ::kill(::getpid(), armed.hold ? SIGSTOP : SIGKILL);
+  // The signal goes to this thread. One for the process could let this thread run on until another one is scheduled.
+  ::raise(armed.hold ? SIGSTOP : SIGKILL);
 }
 }  // namespace
 
