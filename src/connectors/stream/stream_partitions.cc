@@ -73,6 +73,15 @@ StreamPartitions::Partition& StreamPartitions::partition_of(const std::string& l
   return add({next_number_++, label, log});
 }
 
+// A shipper names the logs of its results itself. Those that it copies from another job are not called kResultsName,
+// so a partition of that name would never get a line, and would hold time back.
+bool StreamPartitions::announces_results(const std::string& label, const storage::IndexPage& page) const {
+  return std::ranges::count(page.shippers, label, &storage::ShipperInfo::label) > 0 ||
+         std::ranges::any_of(partitions_, [&label](const auto& entry) {
+           return entry.second.stored.label == label && names_results(entry.second.stored.log);
+         });
+}
+
 bool StreamPartitions::take(const storage::IndexPage& page, uint64_t offset, int64_t now_ns) {
   if (page.runs.empty() && page.range.first <= offset && offset < page.range.end) return false;
   const std::map<uint32_t, int64_t> watermarks_ns(page.watermarks_ns.begin(), page.watermarks_ns.end());
@@ -96,7 +105,7 @@ bool StreamPartitions::take(const storage::IndexPage& page, uint64_t offset, int
     partition_of(page.shippers[shipper].label, log);
   }
   for (const auto& [label, progress] : page.results)
-    if (lists_reported_results_) partition_of(label, std::string(kResultsName));
+    if (lists_reported_results_ && !announces_results(label, page)) partition_of(label, std::string(kResultsName));
   for (auto& [number, partition] : partitions_)  // An odd time marks a partition that was only announced.
     if (partition.stored.appended_ns == 0 && !page.runs.empty() && indexed_ >= page.range.end)
       partition.stored.appended_ns = page.runs.back().time_ns | 1;

@@ -85,6 +85,7 @@ class StreamPartitions {
   };
   Partition& add(StreamPartition stored);
   Partition& partition_of(const std::string& label, const std::string& log);
+  bool announces_results(const std::string& label, const storage::IndexPage& page) const;
   void take_reports(const std::vector<storage::ShipperInfo>& shippers, int64_t now_ns);
   bool is_ahead_by(uint64_t factor) const;
   bool knows_all() const { return heard_ns_ && indexed_ >= end_.value_or(stream_end_); }
