@@ -315,11 +315,7 @@ Status check_restored_run(const Snapshot& snapshot, const CommandOptions& raw, c
   command.cluster = raw.cluster;
   command.node = raw.node;
   ApiClient client(command, console, backend);
-  const auto cluster = [&client](storage::Request request) -> StatusOr<storage::Reply> {
-    if (client.node().empty()) RS_RETURN_IF_ERROR(client.choose(ApiClient::Whose::kAny));
-    return storage_calls(&client)(std::move(request));
-  };
-  return check_restore(snapshot, {run.job, backend.directory, cluster, !raw.overwrite}, raw, console);
+  return check_restore(snapshot, {run.job, backend.directory, storage_calls(&client), !raw.overwrite}, raw, console);
 }
 
 Status read_run(CommandOptions raw, const Console& console, const ClientBackend& backend, Invocation* to,

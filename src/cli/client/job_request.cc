@@ -142,11 +142,7 @@ Status check_encoding(const std::string& text, const std::string& what) {
 Status complete_definition(const ClientCommand& command, io::Directory* files, ApiClient* client,
                            JobDefinition* definition) {
   JobSpec& job = definition->job;
-  const auto ask_cluster = [client](storage::Request request) -> StatusOr<storage::Reply> {
-    if (client->node().empty()) RS_RETURN_IF_ERROR(client->choose(ApiClient::Whose::kAny));
-    return storage_calls(client)(std::move(request));
-  };
-  const Status tables = read_lookup_tables(files, &job, {read_database_rows, ask_cluster});
+  const Status tables = read_lookup_tables(files, &job, {read_database_rows, storage_calls(client)});
   RS_RETURN_IF_ERROR(command.snapshot ? command.snapshot->restore_tables(tables, nullptr, &job) : tables);
   if (command.classic) add_classic_keys(&job);
   // A node must not need this machine's scripts or PATH to read the job as this machine does.

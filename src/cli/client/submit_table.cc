@@ -151,7 +151,8 @@ bool has_local_input(const JobSpec& job) {
 }
 
 StorageCall storage_calls(ApiClient* client) {
-  return [client](storage::Request request) {
+  return [client](storage::Request request) -> StatusOr<storage::Reply> {
+    if (client->node().empty()) RS_RETURN_IF_ERROR(client->choose(ApiClient::Whose::kAny));
     constexpr int64_t kPatienceMs = 30'000;
     Failover failover(client);
     bool repeated = false;

@@ -33,6 +33,6 @@ inline bool needs_header(const SinkSpec& sink) {
 // before json: it has them only with a `by`, which this adds.
 void plan_parquet_as_json(JobSpec* job);
 
-StorageCall storage_calls(ApiClient* client);
-Status cannot_follow_local_file();  // kNotYet
+StorageCall storage_calls(ApiClient* client);  // The first call chooses a node if the client has none.
+Status cannot_follow_local_file();             // kNotYet
 }  // namespace rs

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/hash.h"
 #include "codecs/packed_file.h"
 #include "connectors/external/resolve.h"
 #include "connectors/storage_client.h"
@@ -20,8 +19,6 @@ namespace {
 using TargetKind = storage::Target::Kind;
 constexpr size_t kMostWitnesses = 16;  // Of one followed name, and of the files of one input.
 constexpr uint64_t kHeadBytes = 64 << 10;
-
-bool is_missing_target(const Status& status) { return absl::IsNotFound(status); }
 
 // Files whose names begin with a dot or an underscore are a writer's own.
 uint64_t local_bytes(const std::string& path, io::Directory* directory) {
@@ -48,18 +45,16 @@ StatusOr<std::optional<uint64_t>> measure_output(const SinkSpec& sink, const Job
     return sink.is_local_file() && ends.reads_local_outputs ? local_bytes(sink.path, ends.directory) : 0;
   if (sink.scheme == "stream") {
     const StatusOr<storage::Info> info = reply_as<storage::Info>(ends.cluster(storage::Stat{{.name = sink.path}}));
-    if (!info.ok() && !is_missing_target(info.status())) return info.status();
+    if (!info.ok() && !absl::IsNotFound(info.status())) return info.status();
     return info.ok() ? info->range.end : 0;
   }
   const auto listed = reply_as<storage::FileChanges>(
       ends.cluster(storage::ListFiles{sink.path + (sink.partitions.empty() ? "" : "/")}));
-  if (!listed.ok()) return is_missing_target(listed.status()) ? StatusOr<std::optional<uint64_t>>(0) : listed.status();
+  if (!listed.ok()) return absl::IsNotFound(listed.status()) ? StatusOr<std::optional<uint64_t>>(0) : listed.status();
   uint64_t bytes = 0;
   for (const storage::FileChange& file : listed->files) bytes += file.size;
   return bytes;
 }
-
-bool has_fixed_files(std::string_view scheme) { return scheme == "file" || scheme == "dir" || scheme == "hydfs"; }
 
 StatusOr<std::string> read_start(io::File* file, uint64_t bytes) {
   std::string head(bytes, '\0');
@@ -94,14 +89,12 @@ StatusOr<std::string> read_head_of_upload(const JobEnds& ends, size_t input, siz
   return read_start(text.get(), kHeadBytes);
 }
 
-std::string head_checksum(std::string_view head) { return absl::StrCat(absl::Hex(hash64(head), absl::kZeroPad16)); }
-
 Status check_same_heads(const Snapshot& snapshot, const JobEnds& ends, size_t input) {
   std::multiset<InputHead> wanted;
   std::ranges::copy_if(snapshot.heads, std::inserter(wanted, wanted.end()),
                        [input](const InputHead& head) { return head.input == input; });
   const SourceSpec& source = ends.job.source_of(input);
-  if (wanted.empty() || !has_fixed_files(source.scheme)) return Ok();
+  if (wanted.empty() || !reads_fixed_files(source.scheme)) return Ok();
   RS_CHECK(source.on_cluster() || source.connector().list != nullptr, "a local source lists its files");
   std::vector<InputFile> files;
   if (source.on_cluster()) {
@@ -113,7 +106,7 @@ Status check_same_heads(const Snapshot& snapshot, const JobEnds& ends, size_t in
   }
   const auto recognize = [&wanted](std::string_view head) {
     return std::erase_if(wanted, [head](const InputHead& each) {
-             return head_checksum(head.substr(0, each.bytes)) == each.checksum;
+             return checksum_text(head.substr(0, each.bytes)) == each.checksum;
            }) > 0;
   };
   std::string unknown;
@@ -176,10 +169,10 @@ StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends, const Graph
   for (size_t input = 0; input < graph.inputs(); ++input) {
     const std::string& scheme = graph.source_of(input).connector;
     const std::span<const InputFile> files = graph.files_of(input);
-    for (const InputFile& file : files.first(has_fixed_files(scheme) ? std::min(files.size(), kMostWitnesses) : 0)) {
+    for (const InputFile& file : files.first(reads_fixed_files(scheme) ? std::min(files.size(), kMostWitnesses) : 0)) {
       const StatusOr<std::string> head = read_head(ends, file, scheme != "hydfs");
-      if (head.ok()) heads.push_back({input, head->size(), head_checksum(*head)});
-      if (!head.ok() && !is_missing_target(head.status())) return head.status();
+      if (head.ok()) heads.push_back({input, head->size(), checksum_text(*head)});
+      if (!head.ok() && !absl::IsNotFound(head.status())) return head.status();
     }
   }
   return heads;
@@ -193,7 +186,7 @@ Status check_same_inputs(const Snapshot& snapshot, const JobEnds& ends) {
   for (const auto& [target, input] : snapshot.witnesses) {
     const Status found = ends.cluster(storage::Stat{target}).status();
     if (found.ok()) replaced.erase(input);
-    if (!found.ok() && !is_missing_target(found)) return found;
+    if (!found.ok() && !absl::IsNotFound(found)) return found;
   }
   if (replaced.empty()) return Ok();
   return snapshot_refused("this cluster does not have the " + replaced.begin()->second +

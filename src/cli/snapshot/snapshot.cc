@@ -17,8 +17,6 @@ namespace {
 constexpr uint64_t kSnapshotFormat = 1;
 constexpr size_t kStampBytes = std::string_view("20260101T000000Z-").size();
 
-std::string checksum_text(std::string_view bytes) { return absl::StrCat(absl::Hex(hash64(bytes), absl::kZeroPad16)); }
-
 Status bad_snapshot(const SnapshotPlace& place, const std::string& what) {
   return make_error(ErrorId::kBadSnapshot, "the snapshot " + place.text() + " " + what,
                     {{"next", "copy it again, or use an earlier snapshot"}});
@@ -115,6 +113,8 @@ Status read_job_files(const Json& contents, const SnapshotPlace& place, Snapshot
   return check_restored_job(snapshot->job);
 }
 }  // namespace
+
+std::string checksum_text(std::string_view bytes) { return absl::StrCat(absl::Hex(hash64(bytes), absl::kZeroPad16)); }
 
 SnapshotWriter::~SnapshotWriter() {
   if (!is_complete_) clear();

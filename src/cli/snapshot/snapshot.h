@@ -48,6 +48,8 @@ struct Snapshot : RunSnapshot {
   std::vector<std::optional<uint64_t>> outputs;  // The results of measure_outputs().
 };
 
+std::string checksum_text(std::string_view bytes);  // Returns their XXH3 as 16 hexadecimal digits.
+
 // Writes the files of a snapshot, and removes them again unless it is completed.
 class SnapshotWriter final : public PartWriter {
  public:

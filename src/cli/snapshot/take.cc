@@ -83,12 +83,8 @@ class SnapshotCommand {
     RS_ASSIGN_OR_RETURN(probe, writer.add("probe", ""));  // A job is not stopped for a snapshot that cannot be written.
     RS_RETURN_IF_ERROR(writer.remove(probe));
     Snapshot snapshot;
-    const auto cluster = [this](storage::Request request) -> StatusOr<storage::Reply> {
-      if (client_->node().empty()) RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
-      return storage_calls(client_)(std::move(request));
-    };
-    const SnapshotOrder order{command_, console_, client_,
-                              &writer,  cluster,  [this](const std::string& text) { note(text); }};
+    const SnapshotOrder order{
+        command_, console_, client_, &writer, storage_calls(client_), [this](const std::string& text) { note(text); }};
     RS_RETURN_IF_ERROR(job_.empty() ? copy_local_state(order, folder_, &snapshot)
                                     : copy_cluster_job(order, job_, &snapshot));
     snapshot.id = absl::StrCat(absl::Hex(backend_.random(), absl::kZeroPad16));

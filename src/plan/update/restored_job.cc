@@ -28,8 +28,6 @@ namespace {
 constexpr char kRestoredFormat = 1;
 constexpr const char* kKeepTheJob = "continue the job as it was, and change it afterwards with an update";
 
-bool reads_fixed_files(std::string_view scheme) { return scheme == "file" || scheme == "dir" || scheme == "hydfs"; }
-
 // A file at another place must have the same size. One at the same place may have grown, and is read as far as before.
 Status continue_files(const std::vector<InputFile>& before, std::vector<InputFile>* files) {
   std::set<std::string> paths;
@@ -170,6 +168,8 @@ Status keep_rules(const RestoredJob& old, JobSpec* job) {
   if (!old.restarts_input) keep_dates(old.graph, job);
   return Ok();
 }
+
+bool reads_fixed_files(std::string_view scheme) { return scheme == "file" || scheme == "dir" || scheme == "hydfs"; }
 
 bool has_replication_slot(const Graph& graph) {
   for (size_t input = 0; input < graph.inputs(); ++input)

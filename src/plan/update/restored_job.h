@@ -39,5 +39,6 @@ Status continue_input(const RestoredJob& old, size_t input, const SourceSpec& so
 StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob& old, const JobIdentity& identity,
                                                                Graph* graph);
 
-bool has_replication_slot(const Graph& graph);  // A source of the job keeps its position on the server.
+bool reads_fixed_files(std::string_view scheme);  // The source reads a finite list of local or HyDFS files.
+bool has_replication_slot(const Graph& graph);    // A source of the job keeps its position on the server.
 }  // namespace rs
