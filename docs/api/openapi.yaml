@@ -1089,7 +1089,7 @@ components:
             marks: { type: array, minItems: 2, maxItems: 2, items: { type: integer, minimum: 0 }, description: "low and high autoscaling thresholds, in tuples per second per task; they apply to stages with a range of tasks, and to all stages of a classic job" }
             from_snapshot: { type: string, description: "the HyDFS file with which `submit --from-snapshot` describes its upload" }
             snapshot_every_ms: { type: integer, minimum: 1000 }
-            snapshot_to: { type: string, description: "an absolute path on the nodes, or a URL of S3" }
+            snapshot_to: { type: string, description: "an absolute path on the nodes, or an S3 URL" }
             snapshot_keep: { type: integer, minimum: 1 }
             submitted_by: { type: string, description: "ignored unless the caller is the node's own user" }
             dry_run: { type: boolean, default: false, description: "write scaling decisions to the leader's log without applying them" }

@@ -163,7 +163,7 @@ Status check_submission(const JobRequest& job) {
     if (schedule.every_ms < 1000 || schedule.every_ms > kMaxPeriodMs)
       return bad_field("snapshot_every_ms", "from a second to ten years");
     if (!schedule.to.starts_with('/') && !schedule.to.starts_with("s3://"))
-      return bad_field("snapshot_to", "an absolute path or a URL of S3");
+      return bad_field("snapshot_to", "an absolute path or an S3 URL");
     if (schedule.keep == 0) return bad_field("snapshot_keep", "at least 1");
   }
   if (job.fresh && !job.from_snapshot.empty()) return make_error(ErrorId::kApiRequest, "fresh excludes from_snapshot");

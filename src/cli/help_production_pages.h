@@ -15,7 +15,7 @@ rainstorm snapshot JOB                  list the snapshots that were taken
 rainstorm submit --from-snapshot PLACE [JOB]
 rainstorm run --state NAME --from-snapshot PLACE [JOB]
   --repeat-rows     continue although the output has later rows
-  --restart-input   the source is another one, so read it from its start
+  --restart-input   keep the state, but read recreated streams from the start
 
 rainstorm submit --snapshot-every 1h --snapshot-to PLACE JOB
   --snapshot-keep N                     how many to keep (3)
@@ -30,7 +30,7 @@ then refuses to continue, unless it gets --force.
 )page"};
 
 inline constexpr HelpPage kTestPage = {"test", "test a job on given rows, without servers",
-                                       R"page(rainstorm test FILE...   run the tests in job files and in scripts of SQL
+                                       R"page(rainstorm test FILE...   run the tests in job files and in SQL scripts
   --junit FILE           also write a report as JUnit XML
 
   tests:

@@ -206,7 +206,7 @@ io::Wake EmbeddedJob::step() {
   if (!stopping_ && drained_ && has_settled()) {
     end_ = RunEnd::kStopped;
     settled_ = signals_seen_ == 0;
-    has_rested_ = true;
+    stopped_between_epochs_ = true;
     stop_all();
   }
   int64_t now = world_.clock->now_ns();

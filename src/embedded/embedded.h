@@ -57,8 +57,9 @@ class EmbeddedJob : public io::Loop, Incarnations {
   io::Wake step() override;                  // the controller's own loop
   StatusOr<RunReport> report() const;        // after the join
   bool settled() const { return settled_; }  // after the join: it drained, and all that it had begun is in the output
-  bool has_rested() const { return has_rested_; }  // The same, also if a signal was the reason.
-  bool published() const { return published_; }    // All its files have their names.
+  // Like settled(), but also true if a signal stopped the job.
+  bool stopped_between_epochs() const { return stopped_between_epochs_; }
+  bool published() const { return published_; }  // All its files have their names.
   // Returns the last epoch that every sink has written, and the last one that the receivers of any task have got. Any
   // thread may call it after start().
   std::pair<uint64_t, uint64_t> acknowledged_epochs() const;
@@ -102,7 +103,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   std::vector<std::string> warnings_;
   std::map<std::pair<size_t, TaskId>, std::string> outages_;  // By segment and task: why it waits for a server.
   RunEnd end_ = RunEnd::kFinished;
-  bool stopping_ = false, drained_ = false, settled_ = false, has_rested_ = false;
+  bool stopping_ = false, drained_ = false, settled_ = false, stopped_between_epochs_ = false;
   int64_t tell_stopping_ns_ = INT64_MAX;
   int signals_seen_ = 0;
   int64_t started_ns_ = 0, ended_ns_ = 0, grace_until_ns_ = 0, next_progress_ns_ = 0;

@@ -19,13 +19,12 @@ struct Preview {
   std::vector<std::string> warnings;
 };
 
-// Makes one input of the job read `text`, which it puts into `files` under `path`. Unless the text `is_whole`, the rest
-// of the input may have further keys. A time without a year gets that of `now_seconds`.
 struct Sample {
   std::string path, text;
-  bool is_whole = false;
-  int64_t now_seconds = 0;
+  bool is_whole = false;    // If false, the rest of the input may have further keys.
+  int64_t now_seconds = 0;  // A time without a year gets the year of this time.
 };
+// Makes one input of the job read the sample, which it stores in `files`.
 StatusOr<InputFile> read_sample_instead(size_t input, const Sample& sample, JobSpec* job, io::MemoryDirectory* files);
 
 // `samples` has the text of each input. The job's sources and its sink are not opened. Unless `runs_programs`, a job

@@ -727,8 +727,8 @@ class EmbeddedRun {
     }
     runner->join();
     settled_ = job.settled();
-    const bool has_rested = state_ && job.has_rested() && !draining_ && journal->status().ok();
-    if (has_rested) state_->set_mark(StateMark::kSettled).IgnoreError();
+    const bool stopped_between_epochs = state_ && job.stopped_between_epochs() && !draining_ && journal->status().ok();
+    if (stopped_between_epochs) state_->set_mark(StateMark::kSettled).IgnoreError();
     return end(job);
   }
 

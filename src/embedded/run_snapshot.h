@@ -38,11 +38,12 @@ struct SnapshotStart {
 // is continued at its end.
 StatusOr<uint32_t> write_restored_logs(const SnapshotStart& start, const std::string& folder, io::Directory* directory);
 
-// These three serve the commands. The first sends TERM to the run that has the state. The second opens the journal of a
-// state that the caller has locked, and passes `use` its logs and an incarnation above all that have written them.
-Status stop_run(const std::string& folder);
+Status stop_run(const std::string& folder);  // Sends SIGTERM to the run that has locked this state.
+// Opens the journal of a state that the caller has locked. `use` gets its logs, and an incarnation above all that have
+// written them.
 Status with_state_logs(const std::string& folder, uint32_t layout, const Graph& graph,
                        const std::function<Status(LogStore*, Incarnation)>& use);
+// Fails if the file exists.
 Status create_restored_file(const std::string& path, std::string_view bytes, bool executable);
 
 // Fails unless this run may continue a state that exists.

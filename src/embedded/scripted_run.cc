@@ -18,8 +18,8 @@ namespace rs {
 namespace {
 constexpr uint64_t kScriptedMemoryBytes = uint64_t{1} << 30;
 constexpr uint32_t kScriptedWindowEpochs = 4;
-constexpr uint64_t kEpochsUntilQuiet =
-    8;  // A change of a clock passes one stage with a clock of its own in each epoch.
+// A change of time takes one epoch for each stage that has a clock of its own.
+constexpr uint64_t kEpochsUntilQuiet = 8;
 
 // The time of the sources. Even its monotonic time stands still, so that a slow machine makes no input idle.
 class ScriptedClock final : public io::Clock {
@@ -109,8 +109,8 @@ class ScriptedRun {
       std::string& text = result.all[branch];
       text.resize(size_of(*file));
       if (!text.empty()) RS_RETURN_IF_ERROR(file->read(0, text).status());
-      for (size_t step = 0, begin = 0; step < script_.steps.size();
-           ++step) {  // A `limit` may have ended the job early.
+      // A `limit` may have ended the job before its last step.
+      for (size_t step = 0, begin = 0; step < script_.steps.size(); ++step) {
         const size_t end = step < sizes_.size() ? sizes_[step].at(branch) : text.size();
         RS_CHECK(begin <= end && end <= text.size(), "an output only grows");
         result.steps[step][branch] = text.substr(begin, end - begin);

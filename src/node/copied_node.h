@@ -26,11 +26,10 @@ struct CopyCheck {
 // Returns a text that changes when the directory is copied or restored, or is used on another host (HostOptions::home).
 StatusOr<std::string> identify_home(const NodePaths& paths, const io::Endpoint& listens, io::Directory* directory);
 
-// These two serve the setting address-changes. The first returns the home of the last run instead of `home`, if the
-// directory is the same and that run either had this address or ended in an orderly way. The second records such an
-// end.
+// For the setting address-changes. Returns the home of the last run instead of `home`, if the directory is the same
+// and that run either had this address or ended in an orderly way.
 StatusOr<std::string> inherit_home(const NodePaths& paths, const std::string& home, io::Directory* directory);
-Status release_address(const NodePaths& paths, io::Directory* directory);
+Status release_address(const NodePaths& paths, io::Directory* directory);  // Records an orderly end.
 
 Status report_replaced(const NodePaths& paths);  // Logs that a copy has taken over, and returns kNodeReplaced.
 // Refuses all requests until INT or TERM. If the process exited, a service manager would restart it, and the two

@@ -192,8 +192,8 @@ Status copy_layout(const SnapshotOrder& order, const std::string& job, Snapshot*
   RS_RETURN_IF_ERROR(describe_job(plan, order, snapshot));
   if (order.command.stop) {
     RS_ASSIGN_OR_RETURN(typed, parse_job(snapshot->text));
-    RS_RETURN_IF_ERROR(
-        measure_outputs({typed, nullptr, order.cluster, false}).status());  // It must not fail afterwards.
+    // An output that cannot be measured must be reported before the job is stopped.
+    RS_RETURN_IF_ERROR(measure_outputs({typed, nullptr, order.cluster, false}).status());
     RS_RETURN_IF_ERROR(stop_between_epochs(order, job));
   }
   RS_ASSIGN_OR_RETURN(

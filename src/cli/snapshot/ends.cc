@@ -17,7 +17,7 @@
 namespace rs {
 namespace {
 using TargetKind = storage::Target::Kind;
-constexpr size_t kMostWitnesses = 16;  // Of one followed name, and of the files of one input.
+constexpr size_t kMostCheckedFiles = 16;  // The limit applies to each followed name, and to each input.
 constexpr uint64_t kHeadBytes = 64 << 10;
 
 // Files whose names begin with a dot or an underscore are a writer's own.
@@ -145,23 +145,23 @@ StatusOr<std::vector<std::optional<uint64_t>>> measure_outputs(const JobEnds& en
   return sizes;
 }
 
-StatusOr<std::vector<InputWitness>> find_witnesses(const JobEnds& ends, const Graph& graph) {
-  std::vector<InputWitness> witnesses;
+StatusOr<std::vector<InputId>> find_input_ids(const JobEnds& ends, const Graph& graph) {
+  std::vector<InputId> input_ids;
   for (size_t input = 0; input < graph.inputs(); ++input) {
     const SourceBinding& source = graph.source_of(input);
     for (const std::string& name : source.names) {
       if (source.connector == "stream") {
         RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(ends.cluster(storage::Stat{{.name = name}})));
-        witnesses.push_back({{TargetKind::kStream, name, info.id}, input});
+        input_ids.push_back({{TargetKind::kStream, name, info.id}, input});
       } else if (source.connector == "tail:hydfs") {
         RS_ASSIGN_OR_RETURN(listed, reply_as<storage::FileChanges>(ends.cluster(storage::ListFiles{name})));
         for (const storage::FileChange& file :
-             std::span(listed.files).last(std::min(listed.files.size(), kMostWitnesses)))
-          witnesses.push_back({{TargetKind::kFile, file.name, file.id}, input});
+             std::span(listed.files).last(std::min(listed.files.size(), kMostCheckedFiles)))
+          input_ids.push_back({{TargetKind::kFile, file.name, file.id}, input});
       }
     }
   }
-  return witnesses;
+  return input_ids;
 }
 
 StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends, const Graph& graph) {
@@ -169,7 +169,8 @@ StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends, const Graph
   for (size_t input = 0; input < graph.inputs(); ++input) {
     const std::string& scheme = graph.source_of(input).connector;
     const std::span<const InputFile> files = graph.files_of(input);
-    for (const InputFile& file : files.first(reads_fixed_files(scheme) ? std::min(files.size(), kMostWitnesses) : 0)) {
+    for (const InputFile& file :
+         files.first(reads_fixed_files(scheme) ? std::min(files.size(), kMostCheckedFiles) : 0)) {
       const StatusOr<std::string> head = read_head(ends, file, scheme != "hydfs");
       if (head.ok()) heads.push_back({input, head->size(), checksum_text(*head)});
       if (!head.ok() && !absl::IsNotFound(head.status())) return head.status();
@@ -182,8 +183,8 @@ Status check_same_inputs(const Snapshot& snapshot, const JobEnds& ends) {
   for (size_t input = 0; input < ends.job.inputs(); ++input)
     RS_RETURN_IF_ERROR(check_same_heads(snapshot, ends, input));
   std::map<size_t, std::string> replaced;
-  for (const auto& [target, input] : snapshot.witnesses) replaced[input] = target.name;
-  for (const auto& [target, input] : snapshot.witnesses) {
+  for (const auto& [target, input] : snapshot.input_ids) replaced[input] = target.name;
+  for (const auto& [target, input] : snapshot.input_ids) {
     const Status found = ends.cluster(storage::Stat{target}).status();
     if (found.ok()) replaced.erase(input);
     if (!found.ok() && !absl::IsNotFound(found)) return found;

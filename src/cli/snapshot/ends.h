@@ -1,4 +1,4 @@
-// Notes how a job's inputs and outputs stand at a snapshot, and compares that with how they stand later.
+// Identifies a job's inputs and measures its outputs for a snapshot, and compares them when the job is restored.
 #pragma once
 #include <functional>
 #include <optional>
@@ -19,9 +19,9 @@ struct JobEnds {
 // For each of JobSpec::sinks(), a number that grows with the output: bytes, offsets or versions of rows. It is 0 for an
 // output that is empty or missing, and nothing for one that cannot be measured.
 StatusOr<std::vector<std::optional<uint64_t>>> measure_outputs(const JobEnds& ends);
-StatusOr<std::vector<InputWitness>> find_witnesses(const JobEnds& ends, const Graph& graph);
-StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends,
-                                                const Graph& graph);  // Of the first files of each input.
+StatusOr<std::vector<InputId>> find_input_ids(const JobEnds& ends, const Graph& graph);
+// Returns the checksums of the first files of each input.
+StatusOr<std::vector<InputHead>> checksum_heads(const JobEnds& ends, const Graph& graph);
 
 // Fails if a file, or a live input in the cluster, is not the one that the snapshot's job read.
 Status check_same_inputs(const Snapshot& snapshot, const JobEnds& ends);

@@ -121,7 +121,7 @@ Status copy_journal(const std::string& folder, const SnapshotOrder& order, Snaps
 }
 }  // namespace
 
-// What can be refused is looked at before the job is stopped.
+// The checks that a running job allows come first, so that a refusal does not leave it stopped.
 Status copy_local_state(const SnapshotOrder& order, const std::string& folder, Snapshot* snapshot) {
   io::Directory* const directory = order.client->backend().directory;
   RS_ASSIGN_OR_RETURN(record, read_job_record(folder, directory));

@@ -81,7 +81,7 @@ Status forget_positions(Snapshot* snapshot) {
     return replaced.contains(name) ? replaced.at(name) : read(name);
   };
   snapshot->job.restarts_input = true;
-  snapshot->witnesses.clear();
+  snapshot->input_ids.clear();
   return Ok();
 }
 

@@ -37,7 +37,7 @@ Json manifest_of(const Snapshot& snapshot) {
     json["files"].push_back({{"path", file.path}, {"name", file.name}, {"executable", file.executable}});
   for (const LogPart& part : snapshot.job.logs)
     json["logs"].push_back({{"task", part.task}, {"name", part.name}, {"records", part.records}});
-  for (const auto& [target, input] : snapshot.witnesses)
+  for (const auto& [target, input] : snapshot.input_ids)
     json["inputs"].push_back({{"input", input},
                               {"stream", target.kind == storage::Target::Kind::kStream},
                               {"name", target.name},
@@ -67,7 +67,7 @@ void take_manifest(const Json& json, Snapshot* snapshot) {
         {static_cast<uint32_t>(number_in(part, "task")), text_in(part, "name"), number_in(part, "records")});
   using Kind = storage::Target::Kind;
   for (const Json& input : list_in(json, "inputs"))
-    snapshot->witnesses.push_back({{flag_in(input, "stream") ? Kind::kStream : Kind::kFile, text_in(input, "name"),
+    snapshot->input_ids.push_back({{flag_in(input, "stream") ? Kind::kStream : Kind::kFile, text_in(input, "name"),
                                     parse_uuid(text_in(input, "id")).value_or(Uuid())},
                                    number_in(input, "input")});
   snapshot->was_stopped = flag_in(json, "stopped");

@@ -21,7 +21,7 @@ struct SnapshotFile {  // A program, or a file that programs need.
 };
 
 // A stream or a followed file that the job had read. If it has another id later, the positions mean nothing there.
-struct InputWitness {
+struct InputId {
   storage::Target target;
   size_t input = 0;
 };
@@ -41,7 +41,7 @@ struct Snapshot : RunSnapshot {
   std::vector<std::string> variables;          // The names that were given with --env.
   std::string requirements;
   std::vector<SnapshotFile> files;
-  std::vector<InputWitness> witnesses;
+  std::vector<InputId> input_ids;
   std::vector<InputHead> heads;
   bool was_stopped = false;
   bool is_exact = false;                         // The outputs ended with the snapshot's epoch when they were measured.

@@ -164,8 +164,8 @@ Status describe_inputs(const JobEnds& ends, const SnapshotOrder& order, Snapshot
   if (has_replication_slot(graph))
     order.note(
         "the job's replication slot now belongs to the snapshot, and fills the server's disk until a job continues it");
-  RS_ASSIGN_OR_RETURN(witnesses, find_witnesses(ends, graph));
-  snapshot->witnesses = std::move(witnesses);
+  RS_ASSIGN_OR_RETURN(input_ids, find_input_ids(ends, graph));
+  snapshot->input_ids = std::move(input_ids);
   RS_ASSIGN_OR_RETURN(heads, checksum_heads(ends, graph));
   snapshot->heads = std::move(heads);
   return Ok();

@@ -1,4 +1,4 @@
-// What `rainstorm test` says about its tests: differences for people, and JUnit XML for servers of CI.
+// What `rainstorm test` says about its tests: differences for people, and JUnit XML for CI servers.
 #pragma once
 #include <string>
 #include <vector>

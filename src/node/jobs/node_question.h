@@ -9,13 +9,8 @@
 
 namespace rs {
 struct NodeQuestion {
-  enum class Kind : uint8_t {
-    kList,
-    kTasks,
-    kKill,
-    kMetrics,
-    kCommitted
-  };                // The last two need kMetricsLevel and kRestLevel.
+  // Only a node with kMetricsLevel reads kMetrics, and only one with kRestLevel reads kCommitted.
+  enum class Kind : uint8_t { kList, kTasks, kKill, kMetrics, kCommitted };
   uint64_t id = 0;  // of the asker
   Kind kind = Kind::kList;
   std::string job;           // kList, kTasks, kMetrics: this one alone; empty: all

@@ -25,8 +25,8 @@ class TaskLogListing {
   const int64_t until_ns_;
   JobRecord record_;
   JobTaskLogs found_;
-  std::shared_ptr<std::optional<uint64_t>> committed_ =
-      std::make_shared<std::optional<uint64_t>>();  // The leader may answer late.
+  // It is shared with a callback, because the leader may answer after this object is gone.
+  std::shared_ptr<std::optional<uint64_t>> committed_ = std::make_shared<std::optional<uint64_t>>();
   std::unique_ptr<WholeFile> reading_;
   std::vector<std::unique_ptr<files::LogChain>> chains_;
 };
