@@ -11,5 +11,12 @@ constexpr uint32_t kTimeRevision = 1;
 constexpr uint32_t kFormatRevision = 1;
 // From this revision on, rows carry weights wherever later stages must see them change.
 constexpr uint32_t kChangesRevision = 2;
-constexpr uint32_t kCurrentRevision = kChangesRevision;
+// From this revision on, an operator holds its watermark back by as much as it can delay a row, and a declared
+// watermark is the only event time of its table.
+constexpr uint32_t kWatermarkRevision = 3;
+// From this revision on, the columns of Parquet and Avro keep the order that they have in the file.
+constexpr uint32_t kColumnOrderRevision = 3;
+// From this revision on, a sink compresses a file whose name ends in .gz or .zst.
+constexpr uint32_t kCompressionRevision = 3;
+constexpr uint32_t kCurrentRevision = 3;
 }  // namespace rs

@@ -10,7 +10,7 @@
 namespace rs {
 namespace {
 constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3, kConnectorsLevel = 5, kExactEndsLevel = 6, kNumberedLevel = 7;
-constexpr uint64_t kRevisionsLevel = 8, kChangesLevel = 9;
+constexpr uint64_t kRevisionsLevel = 8, kChangesLevel = 9, kWatermarksLevel = 11;
 
 std::string release_key(const Uuid& node) {
   RS_CHECK(node != Uuid(), "a node announces itself under its id");
@@ -81,6 +81,10 @@ bool NodeReleases::lacks_release_9(const ClusterNode& node, int64_t now_ns) cons
 
 bool NodeReleases::lacks_release_10(const ClusterNode& node, int64_t now_ns) const {
   return is_below(kRestLevel, node, now_ns);
+}
+
+bool NodeReleases::lacks_release_11(const ClusterNode& node, int64_t now_ns) const {
+  return is_below(kWatermarksLevel, node, now_ns);
 }
 
 bool NodeReleases::has_metrics(const ClusterNode& node) const {

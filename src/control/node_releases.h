@@ -13,7 +13,7 @@
 
 namespace rs {
 constexpr std::string_view kReleaseKeys = "releases/";
-constexpr uint32_t kReleaseLevel = 10;  // Increases with each release that adds a format of jobs or of their messages.
+constexpr uint32_t kReleaseLevel = 11;  // Increases with each release that adds a format of jobs or of their messages.
 constexpr uint32_t kMetricsLevel = 4;   // From this level on, nodes read the metrics in reports and answers.
 // From this level on, nodes run jobs that rest, repeat the requests of idle tasks, and let tasks read replicas
 // directly.
@@ -35,6 +35,7 @@ class NodeReleases {
   bool lacks_release_8(const ClusterNode& node, int64_t now_ns) const;   // The same.
   bool lacks_release_9(const ClusterNode& node, int64_t now_ns) const;   // The same.
   bool lacks_release_10(const ClusterNode& node, int64_t now_ns) const;  // The same.
+  bool lacks_release_11(const ClusterNode& node, int64_t now_ns) const;  // The same.
   bool has_metrics(const ClusterNode& node) const;  // False until its current generation has announced itself.
   // What this node has to write about itself. nullopt: the key is current, or the watch has not started yet.
   std::optional<io::MetaTransaction> announcement(const ClusterNode& self) const;

@@ -26,6 +26,7 @@ struct ClusterNode {                                       // as this node sees 
   bool lacks_release_8 = false;   // The same for plans of kTimeRevision.
   bool lacks_release_9 = false;   // The same for plans of kChangesRevision.
   bool lacks_release_10 = false;  // The same for jobs that rest, or have a latency or hints of replicas.
+  bool lacks_release_11 = false;  // The same for plans of revision 3.
   // Its current generation has announced kMetricsLevel. Unlike those above, this is never assumed.
   bool has_metrics = false;
   bool cut_off = false;  // It cannot connect to another node, and is the one of the two that gets no tasks (L11).

@@ -267,6 +267,7 @@ void JobHost::see_releases(int64_t now_ns) {
     node.lacks_release_8 = !is_self && releases_.lacks_release_8(node, now_ns);
     node.lacks_release_9 = !is_self && releases_.lacks_release_9(node, now_ns);
     node.lacks_release_10 = !is_self && releases_.lacks_release_10(node, now_ns);
+    node.lacks_release_11 = !is_self && releases_.lacks_release_11(node, now_ns);
     node.has_metrics = is_self || releases_.has_metrics(node);
     if (!is_self || now_ns < announce_ns_) continue;
     std::optional<io::MetaTransaction> announcement = releases_.announcement(node);

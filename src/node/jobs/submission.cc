@@ -194,7 +194,7 @@ void Submission::look_up_shipment() {
 void Submission::choose_rules() {
   const int64_t now_ns = host_.deps().clock.now_ns();
   const bool undecided = std::ranges::any_of(host_.nodes(), [&](const ClusterNode& node) {
-    return node.lacks_release_10 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
+    return node.lacks_release_11 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
   });
   if (undecided && now_ns - choosing_since_ns_ < kNewNodeNs) return;  // step() comes back
   choosing_since_ns_ = kNever;
@@ -202,6 +202,7 @@ void Submission::choose_rules() {
   const bool needs_revision =
       needs_format_revision(parsed_) || std::ranges::any_of(parsed_.stages, is_revised_verb) ||
       std::ranges::any_of(parsed_.stages, [](const StageSpec& stage) { return stage.type() == VerbType::kOver; });
+  if (!host_.check_releases("this job", &ClusterNode::lacks_release_11).ok()) parsed_.revision = kChangesRevision;
   if (!host_.check_releases("this job", &ClusterNode::lacks_release_9).ok() && !needs_changes_revision(parsed_)) {
     const bool has_revisions = host_.check_releases("this job", &ClusterNode::lacks_release_8).ok();
     parsed_.revision = has_revisions || needs_revision ? kTimeRevision : 0;
@@ -306,6 +307,8 @@ void Submission::check_releases() {
   if (job_.graph.revision > 0) same.Update(host_.check_releases("this job", &ClusterNode::lacks_release_8));
   if (job_.graph.revision >= kChangesRevision)
     same.Update(host_.check_releases("this job", &ClusterNode::lacks_release_9));
+  if (job_.graph.revision > kChangesRevision)
+    same.Update(host_.check_releases("this job", &ClusterNode::lacks_release_11));
   job_.is_numbered = numbered.ok();
   const bool awaits_release = request_.quarantine && std::ranges::any_of(job_.graph.tasks, rejects_rows) &&
                               !host_.check_releases("this job", &ClusterNode::lacks_release_6).ok();
