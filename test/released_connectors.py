@@ -36,7 +36,11 @@ NUMBERED = [f"{number} {color}" for number, color, _ in ROWS]
 
 
 class StoredBroker(KafkaServer):
-    """Starts on the data directory of the archive."""
+    """Starts on the data directory in the archive of a commit."""
+
+    def __init__(self, commit: str) -> None:
+        self.commit = commit
+        super().__init__()
 
     def prepare(self) -> None:
         super().prepare()
@@ -44,7 +48,7 @@ class StoredBroker(KafkaServer):
         shutil.rmtree(data)
         data.mkdir()
         with contextlib.chdir(data):
-            unpack(SIXTH, "broker")
+            unpack(self.commit, "broker")
 
 
 @contextlib.contextmanager
@@ -67,13 +71,14 @@ def has_connectors(binary: str) -> bool:
 
 
 @contextlib.contextmanager
-def restored_servers(kinds: set[str], binary: str) -> Iterator[dict[str, str]]:
+def restored_servers(kinds: set[str], commit: str, binary: str) -> Iterator[dict[str, str]]:
     """Runs these servers, and yields the reason for each one that cannot be used."""
     if kinds and not has_connectors(binary):
         yield dict.fromkeys(kinds, "this build has no connectors")
         return
-    makers = {"kafka": StoredBroker, "postgres": postgres_server.PostgresServer, "s3": s3_server.S3Server}
+    makers = {"kafka": lambda: StoredBroker(commit), "postgres": postgres_server.PostgresServer, "s3": s3_server.S3Server}
     unavailable = {}
+    SERVERS.clear()
     with contextlib.ExitStack() as stack:
         for kind in sorted(kinds):
             try:
