@@ -22,6 +22,7 @@
 #include "cli/run_ui/run_page.h"
 #include "cli/testing/command.h"
 #include "cli/values.h"
+#include "io/out_of_memory.h"
 #include "node/variables.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/lookup_tables.h"
@@ -77,8 +78,10 @@ class Commands {
 
 int Commands::dispatch(const std::vector<std::string>& arguments) {
   if (arguments.empty()) return say(short_help());
+  io::set_out_of_memory_report(error_text(io::out_of_memory_error(), console_.may_colour()));
   if (const Status status = parse_command_line(arguments, console_, backend_.client, &invocation_); !status.ok())
     return fail(status);
+  if (invocation_.json) io::set_out_of_memory_report(error_json(io::out_of_memory_error()));
   return perform();
 }
 

@@ -29,6 +29,7 @@
 #include "embedded/state_update.h"
 #include "engine/added_quarantine.h"
 #include "engine/spill/budget.h"
+#include "io/out_of_memory.h"
 #include "io/real/call_threads.h"
 #include "io/real/cgroup.h"
 #include "io/real/guardian.h"
@@ -48,7 +49,14 @@ namespace rs {
 namespace {
 RunOptions with_memory(RunOptions options) {
   options.is_memory_default = options.memory_bytes == 0;
-  if (options.memory_bytes == 0) options.memory_bytes = io::memory_size() / 4;
+  if (!options.is_memory_default) return options;
+  options.memory_bytes = io::memory_size() / 4;
+  // Address space also holds stacks, and blocks that are mapped but not used. Its limit is therefore as strict as
+  // --memory, which also reduces the number of threads.
+  if (const std::optional<uint64_t> left = io::address_space_left(); left && *left / 4 < options.memory_bytes) {
+    options.memory_bytes = std::max(*left / 4, uint64_t{1} << 20);
+    options.is_memory_default = false;
+  }
   return options;
 }
 

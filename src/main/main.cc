@@ -2,6 +2,7 @@
 
 #include "cli/cli.h"
 #include "codecs/container.h"
+#include "io/out_of_memory.h"
 #include "io/real/background.h"
 #include "io/real/cgroup.h"
 #include "io/real/failpoint.h"
@@ -11,6 +12,7 @@
 
 int main(int argc, char** argv) {
   rs::io::prepare_process();
+  rs::io::handle_out_of_memory();
   rs::io::adopt_delegated_cgroup();
   rs::io::arm_failpoints();
   rs::open_spool_file = rs::io::open_nameless_file;

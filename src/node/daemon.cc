@@ -383,7 +383,7 @@ class Daemon final : public io::Loop, public StatusService {
       server_->reload(config_.tls);
     }
     RS_CHECK(hangups == hangups_, "none is heard twice");
-    const int stops = io::caught_signals() - hangups;
+    const int stops = io::caught_stops();
     if (stops <= stops_) return;
     stops_ = stops;
     stop_now_ = stopping_;

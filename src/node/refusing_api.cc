@@ -21,7 +21,7 @@ RefusingApi::RefusingApi(const NodePaths& node, Status why)
 bool RefusingApi::serve(int64_t ns) {
   constexpr int64_t kStepNs = 50 * kMillisecond;
   for (; ns > 0; ns -= kStepNs) {
-    if (io::caught_signals() > io::caught_hangups()) return false;
+    if (io::caught_stops() > 0) return false;
     for (const io::HttpEvent& event : http_->take())
       if (const auto* asked = std::get_if<io::Asked>(&event)) http_->answer(asked->id, problem_answer(why_));
     io::nap_ns(kStepNs);

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/check.h"
+#include "io/out_of_memory.h"
 
 namespace rs::io {
 namespace {
@@ -20,7 +21,7 @@ void* allocate_pages(size_t bytes) {
   const bool huge = bytes >= kHugePage;
   const size_t room = huge ? bytes + kHugePage : bytes;  // to align within; what is left over goes back
   void* mapped = mmap(nullptr, room, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  RS_CHECK(mapped != MAP_FAILED, "out of memory");
+  if (mapped == MAP_FAILED) exit_out_of_memory();
   if (!huge) return mapped;
 
   char* begin = static_cast<char*>(mapped);

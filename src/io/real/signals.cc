@@ -16,13 +16,36 @@
 #include <climits>
 
 #include "base/check.h"
+#include "base/time.h"
 #include "io/path.h"
 #include "io/real/cgroup_limits.h"
 #include "io/real/os_error.h"
 
 namespace rs::io {
 namespace {
-std::atomic<int> signals_caught{0}, hangups{0}, newest{0}, interrupts{0};
+// timeout(1) signals a process and then its group, and a closing terminal sends HUP twice. Signals within this time
+// are therefore one request.
+constexpr int64_t kSameRequestNs = 500 * kMillisecond;
+
+// Counts requests. Signal handlers on any thread may call it.
+class RequestCount {
+ public:
+  // Returns false if the signal only repeats the last request.
+  bool add(int64_t now_ns) {
+    int64_t next_ns = next_ns_.load();
+    if (now_ns < next_ns || !next_ns_.compare_exchange_strong(next_ns, now_ns + kSameRequestNs)) return false;
+    count_.fetch_add(1);
+    return true;
+  }
+  int get() const { return count_.load(); }
+
+ private:
+  std::atomic<int64_t> next_ns_{0};  // From this time on, a signal is a new request.
+  std::atomic<int> count_{0};
+};
+
+RequestCount signals_caught, stops;
+std::atomic<int> hangups{0}, newest{0}, interrupts{0};
 
 // The limits are read once, so that all parts of a process plan with the same figures.
 const CgroupLimits& own_cgroup_limits() {
@@ -32,10 +55,15 @@ const CgroupLimits& own_cgroup_limits() {
 
 // A second INT or TERM means "at once", and a task may hang in a write to a stream that nobody reads: it gets a second.
 void note(int signal) {
-  if (signal == SIGHUP) hangups.fetch_add(1);
+  timespec now = {};
+  ::clock_gettime(CLOCK_MONOTONIC, &now);
+  const int64_t now_ns = now.tv_sec * kSecond + now.tv_nsec;
   newest.store(signal);
-  const int before = signals_caught.fetch_add(1);
-  if (signal != SIGHUP && before > hangups.load()) ::alarm(1);
+  signals_caught.add(now_ns);
+  if (signal == SIGHUP)
+    hangups.fetch_add(1);
+  else if (stops.add(now_ns) && stops.get() == 2)
+    ::alarm(1);
 }
 void leave(int) {
   ::signal(newest.load(), SIG_DFL);
@@ -57,7 +85,8 @@ void catch_signals() {
   ::sigaction(SIGALRM, &action, nullptr);
 }
 
-int caught_signals() { return signals_caught.load(); }
+int caught_signals() { return signals_caught.get(); }
+int caught_stops() { return stops.get(); }
 int caught_hangups() { return hangups.load(); }
 int last_signal() { return newest.load(); }
 

@@ -8,8 +8,10 @@
 
 namespace rs::io {
 void catch_signals();  // from now on INT and TERM end nobody; HUP too
-int caught_signals();  // how many came so far
-int caught_hangups();  // those of them that were HUP
+// The number of signals so far. One that comes within half a second of the last counted one is not counted.
+int caught_signals();
+int caught_stops();    // The same for INT and TERM alone.
+int caught_hangups();  // Every HUP is counted.
 int last_signal();     // the number of the newest; 0: none
 // How many INTs came since the first call, from which on they end nobody, however many: for a prompt, where one ends
 // what runs. TERM and HUP end the process as ever.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/syntax.h"
@@ -16,15 +17,17 @@ constexpr std::string_view kColumnOfCounts = "count";
 
 // A result that has passed keeps passing if the condition reads only its key, or is a lower limit of a count.
 bool keeps_passing(const StageSpec& filter, const Edge& input) {
+  if (filter.argv.size() == 1) return true;            // It has no condition.
+  if (!verb_of_stage(filter)->compares) return false;  // A pattern can match any part of a row.
   std::string condition = filter.arguments;
   if (condition.empty()) {  // In the short form, what follows the sign is a constant, which need not have quotes.
     const std::string words = absl::StrJoin(filter.argv.begin() + 1, filter.argv.end(), " ");
     const size_t sign = words.find_first_of("=!<>~");
-    if (sign == words.npos || !verb_of_stage(filter)->compares) return true;
+    if (sign == words.npos) return false;
     condition = words.substr(0, sign) + (words[sign] == '>' ? " > 0" : " = 0");
   }
   const StatusOr<rows::Syntax> tree = rows::parse_expression(condition);
-  if (!tree.ok()) return true;
+  if (!tree.ok()) return false;
   const auto is_key = [&](const rows::Syntax* column) {
     return input.unique_key && std::ranges::count(*input.unique_key, column->text) > 0;
   };
@@ -32,6 +35,10 @@ bool keeps_passing(const StageSpec& filter, const Edge& input) {
   if (!columns.empty() && std::ranges::all_of(columns, is_key)) return true;
   return (tree->text == ">" || tree->text == ">=") && tree->kind == rows::Syntax::Kind::kCall &&
          tree->arguments[0].text == kColumnOfCounts && tree->arguments[1].kind == rows::Syntax::Kind::kLiteral;
+}
+
+bool is_grep_program(const LogicalNode& node) {
+  return node.verb == nullptr && !node.stage.argv.empty() && program_traits(node.stage.argv[0]).is_grep;
 }
 }  // namespace
 
@@ -84,15 +91,18 @@ Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan) {
 
 void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* notes) {
   const auto keeps_rows = [](const LogicalNode& later, size_t, bool*) -> std::optional<bool> {
-    if (!later.is_sink()) return later.is_stateless() ? std::nullopt : std::optional(false);
+    if (!later.is_sink()) return later.is_stateless() || later.verb == nullptr ? std::nullopt : std::optional(false);
     return !later.sink.settings.contains("changes") && !later.sink.connector().takes_rows;
   };
   for (const LogicalNode& node : plan.nodes) {
-    if (!node.is_stateless() || node.stage.type() != VerbType::kFilter) continue;
+    if (node.kind != LogicalNode::Kind::kStage || plan.input_of(node).only_appends()) continue;
     const Edge& input = plan.input_of(node);
-    if (input.only_appends() || keeps_passing(node.stage, input) || !plan.on_any_path(node, keeps_rows)) continue;
+    const bool is_verb =
+        node.is_stateless() && node.stage.type() == VerbType::kFilter && !keeps_passing(node.stage, input);
+    if (!(is_verb || is_grep_program(node)) || !plan.on_any_path(node, keeps_rows)) continue;
     notes->push_back(absl::StrCat("a result of `", input.updated_at, "` stays in the output even if it later fails `",
-                                  node.stage.text, "`; to take it back, add changes=weights after the sink"));
+                                  node.stage.text, "`; to take it back, ", is_verb ? "" : "filter with `where`, and ",
+                                  "add changes=weights after the sink"));
   }
 }
 
