@@ -10,6 +10,10 @@ SERVER.settings.update({"wal_level": "logical", "synchronous_commit": "on", "wal
                         "max_replication_slots": 20, "max_wal_senders": 20})
 
 
+def create(table, rows=3):
+    sql(f"CREATE TABLE {table} (k int PRIMARY KEY, v int); INSERT INTO {table} SELECT n, n FROM generate_series(1, {rows}) n")
+
+
 def slots():
     return [name for name, in sql("SELECT slot_name FROM pg_replication_slots")]
 

@@ -1,19 +1,37 @@
 """A PostgreSQL server on loopback, with SCRAM passwords and TLS, in a database cluster that is initialized for the test,
 and a PgBouncer for it."""
+import functools
 import os
 import shutil
 import socket
 import subprocess
 from pathlib import Path
 
-from clients import require
-from servers import Server, Unavailable, free_ports
+from clients import installing, require
+from servers import INSTALLED, Server, Unavailable, free_ports
 
 USER, PASSWORD, DATABASE = "tester", "secret-of-the-test", "reports"
+VERSION_18 = "18.6"
 
 
+def install_18():
+    """Installs PostgreSQL 18 from conda-forge, where the server's account can run it, and returns its programs' directory."""
+    with installing("postgresql"):
+        is_open = os.geteuid() != 0 or all(folder.stat().st_mode & 1 for folder in INSTALLED.resolve().parents)
+        prefix = (INSTALLED if is_open else Path("/var/cache/rainstorm-tests")) / f"postgresql-{VERSION_18}"
+        if not (prefix / "bin/initdb").exists():
+            if not shutil.which("micromamba"):
+                raise Unavailable("PostgreSQL 18 is installed from conda-forge: put micromamba on PATH")
+            subprocess.run(["micromamba", "create", "-q", "-y", "-p", prefix, "-c", "conda-forge", f"postgresql={VERSION_18}"],
+                           check=True)
+    return prefix / "bin"
+
+
+@functools.cache
 def programs():
-    """Returns the directory of the newest installed server."""
+    """Returns the directory of the newest server of the system, or of version 18 if RS_POSTGRES is 18."""
+    if os.environ.get("RS_POSTGRES") == "18":
+        return install_18()
     found = sorted(Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]))
     if not found:
         raise Unavailable("PostgreSQL is not installed: apt-get install postgresql")
@@ -63,6 +81,27 @@ class PostgresServer(Server):
             if segment and segment[0].strip():
                 subprocess.run(["ipcrm", "--shmem-id", segment[0].split()[1]], capture_output=True)
             lock.unlink()
+
+    def copy_disk(self):
+        """Copies the data as a snapshot of the disk would, including the replication slots."""
+        self.freeze()
+        try:
+            subprocess.run(["cp", "-a", self.data, self.folder / "copy"], check=True)
+        finally:
+            self.thaw()
+
+    def restore_disk(self, promotes=False):
+        """Starts on the copy, and with `promotes` on a new timeline."""
+        self.kill()
+        shutil.rmtree(self.data)
+        (self.folder / "copy").rename(self.data)
+        (self.data / "postmaster.pid").unlink()
+        if promotes:
+            (self.data / "standby.signal").touch()
+        self.start()
+        if promotes:
+            with self.connect() as connection:
+                connection.execute("SELECT pg_promote()")
 
     def is_ready(self):
         probe = [programs() / "pg_isready", "-q", "-t", "1", "-d", self.conninfo()]

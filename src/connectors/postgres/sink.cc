@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "connectors/postgres/advice.h"
 
 namespace rs::postgres {
 namespace {
@@ -153,7 +154,7 @@ void PostgresSink::take_progress(Progress progress) {
     return stop(make_error(
         ErrorId::kDataLoss,
         absl::StrCat(url_, " has lost committed rows: it has ", progress.appends, " of ", appends_, " epochs"),
-        {{"next", "the database may have been restored, or have failed over; empty the table and use --fresh"}}));
+        {{"note", "the database may have been restored, or have failed over"}, {"next", kStartOver}}));
   if (last_token_ != nullptr) *std::exchange(last_token_, nullptr) = std::move(progress.token);
   status_ = Ok();
   phase_ = Phase::kIdle;

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/external/backoff.h"
+#include "connectors/postgres/advice.h"
 #include "connectors/postgres/catalog.h"
 #include "connectors/postgres/preflight.h"
 #include "connectors/postgres/statements.h"
@@ -65,8 +66,9 @@ StatusOr<Progress> SqlDatabase::fence() {
   RS_RETURN_IF_ERROR(sql_.begin(session_name(session_), session_.commits_durably));
   RS_ASSIGN_OR_RETURN(found, read_table(&sql_, table, true));
   if (!found)
-    return make_error(ErrorId::kDataLoss, "table " + table.text() + " is gone, which records what the job has written",
-                      {{"next", "check that the connection leads to the same database, or start over with --fresh"}});
+    return make_error(
+        ErrorId::kDataLoss, "table " + table.text() + " is gone, which records what the job has written",
+        {{"next", absl::StrCat("check that the connection leads to the same database; or ", kStartOver)}});
   RS_ASSIGN_OR_RETURN(rows, sql_.query(fence_writer(schema),
                                        {session_.writer, absl::StrCat(session_.incarnation), target_.table.name}, 3));
   Progress progress;

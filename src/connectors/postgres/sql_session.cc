@@ -29,7 +29,8 @@ constexpr const char* kSetUpTransaction = R"(SELECT set_config('application_name
     ELSE current_setting('synchronous_commit') END, true),
   set_config('lock_timeout', '2s', true), set_config('statement_timeout', '0', true),
   set_config('idle_in_transaction_session_timeout', '60s', true), set_config('extra_float_digits', '1', true),
-  set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true))";
+  set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true),
+  CASE WHEN current_setting('transaction_timeout', true) <> '' THEN set_config('transaction_timeout', '0', true) END)";
 
 bool mentions_any(std::string_view text, std::initializer_list<std::string_view> parts) {
   return std::ranges::any_of(parts, [&](std::string_view part) { return text.find(part) != std::string_view::npos; });
@@ -67,7 +68,8 @@ std::string last_cause(std::string_view message) {
 
 // These are lost connections, deadlocks, exhausted resources, shutdowns, I/O errors, locks, and standbys.
 bool may_pass(const SqlError& error) {
-  return error.state.empty() || is_in_any_class(error, {"08", "40", "53", "57", "58", "55P03", "25P03", "25006"});
+  return error.state.empty() ||
+         is_in_any_class(error, {"08", "40", "53", "57", "58", "55P03", "25P03", "25P04", "25006"});
 }
 
 // Triggers and the types of extensions may use any SQLSTATE, and a policy uses that of a missing privilege.
@@ -182,7 +184,11 @@ Status statement_error(const SqlError& error, const std::string& server, const T
     return make_error(ErrorId::kRowRejected, absl::StrCat("table ", table.text(), " rejected a row: ", cause), details);
   }
   const bool lacks_identity = error.routine == "CheckCmdReplicaIdentity";
-  if (lacks_identity)
+  if (lacks_identity && error.state == "42P10")
+    details.emplace_back("next",
+                         "let the publications of that table include all columns of its replica identity, also "
+                         "generated ones, or choose another identity");
+  else if (lacks_identity)
     details.emplace_back("next", "give that table a primary key, or set its REPLICA IDENTITY to FULL");
   const bool is_unfit = lacks_identity || is_in_any_class(error, {"42", "3F", "2200H"});
   return make_error(is_unfit ? ErrorId::kTableUnfit : ErrorId::kServerRefused,

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/postgres/advice.h"
 #include "connectors/postgres/batch_statements.h"
 #include "connectors/postgres/batch_writer.h"
 #include "connectors/postgres/catalog.h"
@@ -153,7 +154,7 @@ Status TableWriter::check_may_be_missing() {
   if (is_new && target_.creates_table) return Ok();
   return make_error(has_found_table_ ? ErrorId::kTableUnfit : ErrorId::kDataLoss,
                     "table " + target_.table.text() + " does not exist, because it has been dropped or renamed",
-                    {{"next", "restore the table, or start over with --fresh"}});
+                    {{"next", std::string("restore the table and resume the job; or ") + kStartOver}});
 }
 
 // Returns the table, after creating or extending it if it is the job's own.

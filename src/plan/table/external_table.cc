@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/external/table_inspector.h"
+#include "connectors/postgres/source/nested_tables.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/table/select_files.h"
@@ -94,6 +95,9 @@ StatusOr<ExternalTable> resolve_external_table(const JobSpec& job, size_t input,
                               .wants_sample = is_table && !source.table,
                               .inspector = is_table ? &recognizer : nullptr};
   RS_ASSIGN_OR_RETURN(found, resolve_external(source, content, shared));
+  std::vector<SourceAddress> sources;
+  for (size_t i = 0; i < job.inputs(); ++i) sources.push_back(job.source_of(i));
+  RS_RETURN_IF_ERROR(postgres::check_nested_tables(found.config, sources, shared.access));
   if (!is_table) return ExternalTable{std::move(found), std::nullopt};
   RS_ASSIGN_OR_RETURN(table, std::move(recognizer).finish(found));
   return ExternalTable{std::move(found), std::move(table)};

@@ -132,7 +132,10 @@ class LibpqConnection final : public ReadingConnection {
   }
 
   std::optional<SqlError> send(const std::string& statement) override {
-    return PQsendQuery(raw(), statement.c_str()) == 1 && flush() ? std::nullopt : std::optional(last_error());
+    const int sent = replicates_
+                         ? PQsendQuery(raw(), statement.c_str())
+                         : PQsendQueryParams(raw(), statement.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0);
+    return sent == 1 && flush() ? std::nullopt : std::optional(last_error());
   }
 
   std::optional<SqlResult> await(int64_t wait_ns) override {

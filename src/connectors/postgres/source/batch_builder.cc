@@ -6,13 +6,15 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/changes.h"
+#include "connectors/postgres/advice.h"
 #include "connectors/postgres/source/row_lines.h"
 
 namespace rs::postgres {
 namespace {
 Status table_truncated(const SourceTable& table) {
-  return make_error(ErrorId::kTableChanged, table.text() + " was truncated",
-                    {{"next", "start over with --fresh; with truncate=delete, a truncation deletes all rows"}});
+  return make_error(
+      ErrorId::kTableChanged, table.text() + " was truncated",
+      {{"note", "with truncate=delete after the URL, a truncation deletes all rows"}, {"next", kStartOver}});
 }
 
 bool has_whole_key(const SourceTable& table, const Cells& row) {
@@ -52,7 +54,7 @@ Status BatchBuilder::add_message(const StreamMessage& message) {
       RS_RETURN_IF_ERROR(map_columns(table, message));
     } else if (message.kind != StreamMessage::Kind::kTruncate) {
       RS_RETURN_IF_ERROR(add_change(table, message));
-    } else if (tables_[table].follows_truncate) {
+    } else if (tables_[table].follows_truncate || tables_[table].is_partitioned) {
       clear(table);
     } else {
       return table_truncated(tables_[table]);

@@ -1,6 +1,7 @@
 // Reads a table or a query once. Its snapshot ends with the connection, so an interrupted copy begins again.
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
@@ -10,6 +11,8 @@
 
 namespace rs::postgres {
 namespace {
+constexpr const char* kDeliberatePayload = "rainstorm/deliberate-outage";
+
 class CopyFetcher final : public Fetcher {
  public:
   CopyFetcher(SourceLibrary* library, Subscription subscription, size_t batch_bytes)
@@ -18,8 +21,7 @@ class CopyFetcher final : public Fetcher {
   }
 
   StatusOr<Fetched> fetch(const FetchRequest& request) override {
-    if (!request.reads) return Fetched();
-    StatusOr<Fetched> fetched = read();
+    StatusOr<Fetched> fetched = advance(request);
     if (!fetched.ok()) upstream_.reset();
     return fetched;
   }
@@ -33,7 +35,9 @@ class CopyFetcher final : public Fetcher {
     return upstream_->start_copy(0, {});
   }
 
-  StatusOr<Fetched> read() {
+  StatusOr<Fetched> advance(const FetchRequest& request) {
+    if (request.inspects && upstream_ != nullptr) RS_RETURN_IF_ERROR(upstream_->inspect({}).status());
+    if (!request.reads) return Fetched();
     if (upstream_ == nullptr) RS_RETURN_IF_ERROR(start());
     do {
       RS_ASSIGN_OR_RETURN(row, upstream_->receive(true));
@@ -65,6 +69,14 @@ class CopyFetcher final : public Fetcher {
 std::unique_ptr<Fetcher> make_copy_fetcher(SourceLibrary* library, Subscription subscription, size_t batch_bytes) {
   return std::make_unique<CopyFetcher>(library, std::move(subscription), batch_bytes);
 }
+
+Status deliberate_outage(const std::string& why) {
+  Status outage = make_error(ErrorId::kServerAway, why);
+  outage.SetPayload(kDeliberatePayload, absl::Cord());
+  return outage;
+}
+
+bool is_deliberate(const Status& outage) { return outage.GetPayload(kDeliberatePayload).has_value(); }
 
 Status take_copied_row(const SourceTable& table, std::string_view row, std::string* buffer, Cells* cells) {
   buffer->assign(row);

@@ -64,7 +64,8 @@ Status remove_subscription(const ExternalEnd& end, const ExternalAccess& access)
   return make_error(
       report.row->id,
       "could not drop the replication slot and the publication " + subscription.slot + ": " + report.message,
-      {{"next", "drop them on the server, or the slot will keep its WAL"}});
+      {{"next", "the slot keeps its WAL until you run SELECT pg_drop_replication_slot('" + subscription.slot +
+                    "'); DROP PUBLICATION IF EXISTS " + subscription.slot}});
 }
 
 bool follows_table(const SourceAddress& source) { return source.settings.contains("changes"); }

@@ -38,7 +38,8 @@ inline std::string encode_stream_message(const StreamMessage& message) {
   if (message.kind == Kind::kCommit || message.kind == Kind::kOther) out.append(9, '\0');
   if (message.kind <= Kind::kCommit) {
     put(message.lsn, 8);
-    out.append(message.kind == Kind::kKeepalive ? 9 : message.kind == Kind::kBegin ? 12 : 8, '\0');
+    put(message.time, 8);
+    out.append(message.kind == Kind::kKeepalive ? 1 : message.kind == Kind::kBegin ? 4 : 0, '\0');
   }
   if (message.kind == Kind::kTruncate) put(message.tables.size() << 8, 5);
   for (const uint32_t oid : message.tables) put(oid, 4);
@@ -67,18 +68,41 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
   void commit(uint64_t changes) {
     Tables tables = states.back();
     std::vector<std::string>& messages = log_.emplace_back();
-    messages.push_back(encode_stream_message({StreamMessage::Kind::kBegin, log_end() - 5}));
+    messages.push_back(
+        encode_stream_message({.kind = StreamMessage::Kind::kBegin, .lsn = log_end() - 5, .time = states.size()}));
     while (changes-- > 0) {
       const auto table = static_cast<uint32_t>(random_.below(2));
       messages.push_back(change(kFirstOid + table, &tables[table]));
     }
     messages.push_back(encode_stream_message({StreamMessage::Kind::kCommit, log_end()}));
     states.push_back(tables);
+    logged_states_.push_back(tables);
   }
+
+  // Goes back to a copy of the disk that lacks the last transactions.
+  void restore(size_t lost) {
+    log_.resize(log_.size() - std::min(lost, log_.size()));
+    logged_states_.resize(log_.size() + 1);
+    states.push_back(logged_states_.back());
+    confirmed = slot_created_ > log_end() ? 0 : std::min(confirmed, log_end());
+    ++starts_;
+  }
+
+  // Replaces the only partition of t0 by one with other rows, in a transaction that sends none.
+  void exchange_partition() {
+    commit(0);
+    Rows& rows = states.back()[0];
+    rows.clear();
+    for (uint64_t left = random_.below(20); left > 0; --left) rows[static_cast<int>(random_.below(30))] = ++last_value_;
+    logged_states_.back() = states.back();
+    ++partition_;
+  }
+
   Lsn log_end() const { return 10 * (log_.size() + 1); }
 
   std::vector<Tables> states = {{}};  // After each transaction.
   Lsn confirmed = 0;                  // Of the slot. Zero if there is none.
+  bool is_partitioned = false;        // Of t0.
   double break_chance = 0;            // That a call loses its connection.
 
   StatusOr<Placement> prepare(const Target&, bool) override { return Placement(); }
@@ -91,6 +115,7 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
     table.columns = {{"k", kIntegerOid, -1, kIntegerOid, 1}, {"v", kIntegerOid, -1, kIntegerOid, 2}};
     table.oid = kFirstOid + (table.name.name == "t1" ? 1 : 0);
     if (!wanted.slot.empty()) table.key = {0};
+    table.is_partitioned = is_partitioned && table.oid == kFirstOid;
     return Description{table};
   }
   std::unique_ptr<Upstream> open(const Subscription& subscription) override {
@@ -127,18 +152,23 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
 
     Status connect() override { return survive(); }
 
-    StatusOr<Inspection> inspect() override {
+    StatusOr<Inspection> inspect(std::span<const TableVersion>) override {
       RS_RETURN_IF_ERROR(survive());
       Inspection seen{{.exists = server_.confirmed != 0, .confirmed = server_.confirmed, .log_end = server_.log_end()}};
-      for (const SourceTable& table : subscription_.tables)
+      seen.publication = {.is_complete = true, .version = 1};
+      seen.server_start = server_.starts_;
+      for (const SourceTable& table : subscription_.tables) {
         seen.tables.push_back({table.oid, {{"k", kIntegerOid, 1, 1, 1}, {"v", kIntegerOid, 2, 1}}});
+        const uint32_t file = server_.partition_;
+        if (table.is_partitioned) seen.tables.back().files = {{.oid = file, .node = file, .link = file}};
+      }
       return seen;
     }
 
     StatusOr<std::optional<Lsn>> open_snapshot(Snapshot kind) override {
       if (kind != Snapshot::kPlain && server_.random_.chance(0.2)) return std::nullopt;
       RS_CHECK(kind != Snapshot::kOfNewSlot || server_.confirmed == 0, "a slot is not replaced");
-      if (kind == Snapshot::kOfNewSlot) server_.confirmed = server_.log_end();
+      if (kind == Snapshot::kOfNewSlot) server_.slot_created_ = server_.confirmed = server_.log_end();
       RS_RETURN_IF_ERROR(survive());
       snapshot_ = server_.states.back();
       return std::optional(server_.log_end());
@@ -198,6 +228,10 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
 
   io::SimRandom random_;
   std::vector<std::vector<std::string>> log_;
+  std::vector<Tables> logged_states_ = {{}};  // Those that have not been lost.
+  Lsn slot_created_ = 0;
+  int64_t starts_ = 1;
+  uint32_t partition_ = 1000;
   int last_value_ = 0;
 };
 }  // namespace rs::postgres

@@ -23,7 +23,7 @@ Feed::Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary
       batch_bytes_(std::clamp<uint64_t>(context.graph.policy.live_epoch_bytes, 1, kLargestBatchBytes)),
       backoff_(context.clock, context.waits) {}
 
-bool Feed::start(const ReadPosition& position) {
+bool Feed::start(ReadPosition position) {
   RS_CHECK(!queue_, "a feed starts once");
   const std::vector<SourceTable>& tables = subscription_.tables;
   if (position.copied_tables > tables.size() || (follows() && position.copied_tables > 0 && position.lsn == 0))
@@ -31,9 +31,14 @@ bool Feed::start(const ReadPosition& position) {
   if (!position.last_key.empty() && (position.copied_tables == tables.size() ||
                                      position.last_key.size() != tables[position.copied_tables].key.size()))
     return false;
+  if (position.versions.size() > tables.size()) {
+    if (!unpack_history(position.versions.back(), &position.history)) return false;
+    position.versions.pop_back();
+  }
   taken_ = position;
   recorded_ = position.lsn;
   recorded_ns_ = context_.clock->now_ns();
+  if (!follows()) inspect_ns_ = recorded_ns_ + kInspectNs;  // A short read needs no second connection.
   queue_.emplace(&threads_, "postgres-fetch",
                  follows() ? make_change_fetcher(&library_, subscription_, position, batch_bytes_)
                            : make_copy_fetcher(&library_, subscription_, batch_bytes_),
@@ -53,15 +58,16 @@ StatusOr<int64_t> Feed::advance() {
   if (fetching_ || is_done()) return kNever;
   const int64_t now_ns = context_.clock->now_ns();
   const FetchRequest request{.reads = !ready_,
-                             .inspects = follows() && now_ns >= inspect_ns_,
+                             .inspects = now_ns >= inspect_ns_,
                              .durable = broken(Variant::kPostgresConfirmsEarly) ? taken_.lsn : durable_};
-  if (!request.reads && !request.inspects) return follows() ? inspect_ns_ : kNever;
+  if (!request.reads && !request.inspects) return inspect_ns_;
   if (request.inspects) inspect_ns_ = now_ns + kInspectNs;
   fetching_ = queue_->call([request](Fetcher& fetcher) { return fetcher.fetch(request); }, pause_ns);
   return kNever;
 }
 
 StatusOr<int64_t> Feed::take_result(StatusOr<Fetched> fetched) {
+  if (is_deliberate(fetched.status()) && context_.note) context_.note(report_of(fetched.status()).message);
   if (is_outage(fetched.status())) return backoff_.failed(fetched.status());
   RS_RETURN_IF_ERROR(fetched.status());
   if (fetched->held_bytes) context_.counters->lag_bytes.set(*fetched->held_bytes);
@@ -105,11 +111,13 @@ bool Feed::has_moved() const {
   return taken_.lsn > durable_ && context_.clock->now_ns() >= recorded_ns_ + kIdleRecordNs;
 }
 
-const ReadPosition& Feed::close_epoch() {
+ReadPosition Feed::close_epoch() {
   durable_ = std::exchange(recorded_, taken_.lsn);
   recorded_ns_ = context_.clock->now_ns();
   epoch_bytes_ = 0;
   epoch_has_controls_ = false;
-  return taken_;
+  ReadPosition stored = taken_;
+  if (!stored.versions.empty()) stored.versions.push_back(pack_history(stored.history));
+  return stored;
 }
 }  // namespace rs::postgres

@@ -15,8 +15,8 @@ class Feed {
  public:
   Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary* library, Subscription subscription);
 
-  bool start(const ReadPosition& position);  // Returns false if the position does not fit the subscription.
-  StatusOr<int64_t> advance();               // See SplitEnumerator::discover().
+  bool start(ReadPosition position);  // Returns false if the position does not fit the subscription.
+  StatusOr<int64_t> advance();        // See SplitEnumerator::discover().
 
   bool has_lines(size_t table) const;  // True if the open epoch can take lines of this table now.
   bool is_within_batch() const { return is_within_batch_; }
@@ -24,7 +24,7 @@ class Feed {
   bool is_done() const { return !follows() && taken_.copied_tables > 0; }
   bool has_moved() const;
   // Returns the position for the record of the open epoch. REQUIRES: the record before it is durable.
-  const ReadPosition& close_epoch();
+  ReadPosition close_epoch();
 
  private:
   bool follows() const { return !subscription_.slot.empty(); }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/postgres/source/history.h"
 #include "connectors/postgres/source/upstream.h"
 
 namespace rs::postgres {
@@ -17,6 +18,7 @@ struct ReadPosition {
   Lsn lsn = 0;         // The transactions that commit before it have been read. Zero until the slot is known.
   Lsn held_until = 0;  // The lines so far are no consistent state of the tables until `lsn` reaches it.
   std::vector<TableVersion> versions = {};
+  History history = {};  // Feed stores it among the versions.
 };
 template <class Fields>
 void fields_of(ReadPosition& position, Fields& f) {
@@ -32,7 +34,7 @@ struct LineBatch {
 
 struct FetchRequest {
   bool reads = true;      // There is room for a batch.
-  bool inspects = false;  // It is time to look at the slot and the catalog, and to confirm `durable`.
+  bool inspects = false;  // It is time to look at the server, and to confirm `durable`.
   Lsn durable = 0;
 };
 
@@ -53,6 +55,10 @@ class Fetcher {
 std::unique_ptr<Fetcher> make_change_fetcher(SourceLibrary* library, Subscription subscription, ReadPosition position,
                                              size_t batch_bytes);
 std::unique_ptr<Fetcher> make_copy_fetcher(SourceLibrary* library, Subscription subscription, size_t batch_bytes);
+
+// An outage that the source has caused on purpose. The job reports it at once, since it costs work.
+Status deliberate_outage(const std::string& why);
+bool is_deliberate(const Status& outage);
 
 // Decodes a row that Upstream::receive() has returned. The cells refer to *buffer. Errors: kServerRefused.
 Status take_copied_row(const SourceTable& table, std::string_view row, std::string* buffer, Cells* cells);

@@ -87,7 +87,8 @@ bool read_logical_message(WireReader* in, StreamMessage* message) {
     case 'B':
       message->kind = StreamMessage::Kind::kBegin;
       message->lsn = in->number(8);
-      in->bytes(8 + 4);  // The time, and the transaction's id.
+      message->time = in->number(8);
+      in->bytes(4);  // The transaction's id.
       return true;
     case 'C':
       message->kind = StreamMessage::Kind::kCommit;
@@ -129,7 +130,7 @@ char unescaped_copy_byte(char letter) {
 
 bool decode_stream_message(std::string_view bytes, StreamMessage* message) {
   message->kind = StreamMessage::Kind::kOther;
-  message->lsn = 0;
+  message->lsn = message->time = 0;
   message->tables.clear();
   message->columns.clear();
   message->old_row.clear();

@@ -31,6 +31,7 @@ struct StreamMessage {
   std::vector<uint32_t> tables = {};  // Their OIDs. Only kTruncate may have several.
   std::vector<Column> columns = {};   // Of kRelation.
   Cells old_row = {}, new_row = {};   // An old row may be absent, or have nulls outside the key.
+  uint64_t time = 0;                  // Of kBegin: when the transaction was committed, in microseconds.
   bool operator==(const StreamMessage&) const = default;
 };
 

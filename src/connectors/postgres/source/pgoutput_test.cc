@@ -26,6 +26,7 @@ TEST(PgoutputTest, AMessageIsDecodedAndNoPartOfItIs) {
     StreamMessage message{static_cast<Kind>(random.below(9))}, decoded;
     const Kind kind = message.kind;
     if (kind <= Kind::kCommit) message.lsn = random.next();
+    if (kind == Kind::kBegin) message.time = random.next();
     if (kind > Kind::kCommit && kind != Kind::kOther)
       message.tables.resize(kind == Kind::kTruncate ? random.below(4) : 1, static_cast<uint32_t>(random.next()));
     if (kind == Kind::kRelation)

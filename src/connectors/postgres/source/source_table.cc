@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "connectors/postgres/advice.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {
@@ -27,19 +28,6 @@ bool is_usable(const SourceTable& table) {
          std::ranges::all_of(table.columns, is_valid_name, &SourceColumn::name) &&
          std::ranges::all_of(table.key, [&](uint32_t column) { return column < table.columns.size(); });
 }
-
-// The stream reports neither the rows that a partition brings, nor those that it takes with it or loses by TRUNCATE.
-Status check_partitions(const SourceTable& table, const TableVersion& before, const TableState& now) {
-  for (const auto& [oid, node] : before.files) {
-    const auto file = std::ranges::find(now.files, oid, &TableState::File::oid);
-    if (file == now.files.end()) return table_changed(table, "has lost a partition");
-    if (file->node != node) return table_changed(table, "has a partition that was truncated or rewritten");
-  }
-  for (const TableState::File& file : now.files)
-    if (file.was_attached && std::ranges::count(before.files, std::pair(file.oid, file.node)) == 0)
-      return table_changed(table, "has a new partition that was attached, and may have brought rows");
-  return Ok();
-}
 }  // namespace
 
 std::string encode_source_table(const SourceTable& table) {
@@ -56,8 +44,15 @@ StatusOr<SourceTable> decode_source_table(std::string_view bytes) {
 }
 
 Status table_changed(const SourceTable& table, const std::string& how) {
-  return make_error(ErrorId::kTableChanged, table.text() + " " + how,
-                    {{"next", "start over with --fresh, or submit the job again"}});
+  return make_error(ErrorId::kTableChanged, table.text() + " " + how, {{"next", kStartOver}});
+}
+
+std::string why_updates_fail(const TableState& state) {
+  if (!std::ranges::all_of(state.files, &TableState::File::has_identity)) return "has no replica identity";
+  const auto column = std::ranges::find_if(state.columns, &TableState::Column::is_virtual);
+  if (column == state.columns.end() || std::ranges::none_of(state.files, &TableState::File::has_full_identity))
+    return "";
+  return "has REPLICA IDENTITY FULL and the virtual generated column " + column->name;
 }
 
 StatusOr<TableVersion> check_unchanged(const SourceTable& table, const TableVersion& before, const TableState& now) {
@@ -77,9 +72,11 @@ StatusOr<TableVersion> check_unchanged(const SourceTable& table, const TableVers
   const auto others = static_cast<size_t>(std::ranges::count(now.columns, 0U, &TableState::Column::place_in_key));
   if (key_columns != table.key.size() || key_columns + others != now.columns.size())
     return table_changed(table, "has another primary key or replica identity");
+  if (now.has_heirs) return table_changed(table, "has a table that inherits from it");
+  if (!std::ranges::all_of(now.files, &TableState::File::is_logged))
+    return table_changed(table, "is unlogged, or has such a partition");
   for (const TableState::File& file : now.files) version.files.emplace_back(file.oid, file.node);
   if (before.columns.empty()) return version;
-  if (table.is_partitioned) RS_RETURN_IF_ERROR(check_partitions(table, before, now));
   // VACUUM FULL changes only the file, and SET DEFAULT only the column. ALTER TYPE ... USING changes both.
   if (!table.is_partitioned && version.files != before.files && version.columns != before.columns)
     return table_changed(table, "was rewritten with an altered column");

@@ -43,15 +43,22 @@ struct TableState {
     uint32_t type = 0, number = 0;
     uint32_t version = 0;       // The transaction that last altered it.
     uint32_t place_in_key = 0;  // It counts from 1, and is zero outside the key.
-    bool is_generated = false;
+    bool is_generated = false, is_virtual = false;
   };
   struct File {  // Of the table, or of one of its partitions.
     uint32_t oid = 0, node = 0;
-    bool was_attached = false;  // It was a table of its own first, so it may have brought rows.
+    // It is zero if the partition has belonged to the table since it was created. Otherwise it identifies the ATTACH
+    // commands by which it or its ancestors have joined the table.
+    int64_t link = 0;
+    bool is_empty = false;  // True only if it is known to have no rows, not even deleted ones.
+    bool is_logged = true;
+    bool has_identity = true, has_full_identity = false;  // Of its replica identity.
   };
   uint32_t oid = 0;  // Zero if no table has the name.
   std::vector<Column> columns = {};
-  std::vector<File> files = {};
+  std::vector<File> files = {};          // In the order of their OIDs.
+  std::vector<uint32_t> ancestors = {};  // The OIDs of the tables of which it is a partition, at any depth.
+  bool has_heirs = false;                // Tables other than partitions inherit from it.
 };
 
 // What is compared between one look at the catalog and the next. It is empty before the first.
@@ -64,7 +71,11 @@ void fields_of(TableVersion& version, Fields& f) {
   f(version.columns, version.files);
 }
 
-// Returns the next version. Errors: kTableChanged, if rows may have changed without a message.
+// Says why the server rejects the table's updates and deletes while it is published, or returns an empty text.
+std::string why_updates_fail(const TableState& state);
+
+// Returns the next version. Errors: kTableChanged, if rows may have changed without a message. Changes of partitions
+// are left to partitions.h.
 StatusOr<TableVersion> check_unchanged(const SourceTable& table, const TableVersion& before, const TableState& now);
 Status table_changed(const SourceTable& table, const std::string& how);  // kTableChanged
 }  // namespace rs::postgres

@@ -48,12 +48,13 @@ struct AppliedTable {
   size_t applied = 0;
 };
 
-enum class SourceStory { kFollowed, kWithoutState, kSlotRecreated, kFinite };
+enum class SourceStory { kFollowed, kWithoutState, kSlotRecreated, kFinite, kRestored, kPartitionsExchanged };
 
 class SourceRun : public ConnectorRig {
  public:
   SourceRun(SourceStory story, uint64_t seed) : story_(story), random_(seed, "story"), server_(seed) {
     connectors_ = &all_;
+    server_.is_partitioned = story == SourceStory::kPartitionsExchanged;
     graph_.policy.live_epoch_bytes = 200;
     graph_.policy.first_epoch_bytes = graph_.policy.epoch_bytes = 100;  // An epoch is often due within a batch.
     graph_.tasks = {{.name = "source", .kind = TaskKind::kSource}, {.name = "receiver"}};
@@ -83,10 +84,12 @@ class SourceRun : public ConnectorRig {
     }
     server_.break_chance = 0;
     for (int step = 0; step < 5000 && problem_.empty() && failure_.ok() && !has_settled(); ++step) advance();
-    if (has_recreated_ && error_id(failure_) == ErrorId::kSourceVanished) return problem_;
+    if (may_have_lost_ && reports_loss()) return problem_;
     if (!failure_.ok()) return report_of(failure_).message;
     return problem_.empty() && !has_settled() ? "the job has not caught up" : problem_;
   }
+
+  bool reports_loss() const { return error_id(failure_) == ErrorId::kSourceVanished; }
 
  private:
   static constexpr uint32_t kInputs = 3;  // The first table is named twice.
@@ -98,8 +101,14 @@ class SourceRun : public ConnectorRig {
     if (story_ == SourceStory::kSlotRecreated && epoch_ > 20) {
       server_.commit(5);
       server_.confirmed = server_.log_end();
-      has_recreated_ = true;
+      may_have_lost_ = true;
     }
+    if (story_ == SourceStory::kRestored && epoch_ > 0 && random_.coin()) {
+      server_.restore(random_.below(8));
+      for (int i = 0; i < 8; ++i) server_.commit(3);  // The log passes the job's position.
+      may_have_lost_ = true;
+    }
+    if (story_ == SourceStory::kPartitionsExchanged && random_.coin()) server_.exchange_partition();
     start(TaskId(0));
     for (uint32_t input = 0; input < kInputs; ++input) dial(input, epoch_);
   }
@@ -145,17 +154,28 @@ class SourceRun : public ConnectorRig {
   AppliedTable tables_[kInputs];
   uint64_t epoch_ = 0;
   size_t state_ = 0;
-  bool has_recreated_ = false;
+  bool may_have_lost_ = false;
   std::string problem_;
 };
 
 constexpr uint64_t kSourceSeeds = 60;
 
 TEST(PostgresSourceTest, EveryEpochShowsAStateOfTheDatabase) {
-  for (const SourceStory story :
-       {SourceStory::kFollowed, SourceStory::kWithoutState, SourceStory::kSlotRecreated, SourceStory::kFinite})
+  for (const SourceStory story : {SourceStory::kFollowed, SourceStory::kWithoutState, SourceStory::kSlotRecreated,
+                                  SourceStory::kFinite, SourceStory::kPartitionsExchanged})
     for (uint64_t seed = 1; seed <= kSourceSeeds; ++seed)
       ASSERT_EQ(SourceRun(story, seed).play(), "") << "story " << static_cast<int>(story) << ", seed " << seed;
+}
+
+TEST(PostgresSourceTest, ARestoredServerStopsTheJobUnlessTheResultIsRight) {
+  uint64_t stopped = 0;
+  for (uint64_t seed = 1; seed <= kSourceSeeds; ++seed) {
+    SourceRun run(SourceStory::kRestored, seed);
+    ASSERT_EQ(run.play(), "") << "seed " << seed;
+    stopped += run.reports_loss() ? 1 : 0;
+  }
+  EXPECT_GT(stopped, 0U);
+  EXPECT_LT(stopped, kSourceSeeds);
 }
 
 TEST(PostgresSourceTest, BrokenVariantsAreCaught) {

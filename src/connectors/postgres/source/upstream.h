@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,9 +32,16 @@ struct SlotState {
   uint64_t held_bytes = 0;
 };
 
+struct PublicationState {
+  bool is_complete = false;  // It exists, and has all changes of exactly the job's tables.
+  int64_t version = 0;       // It changes with every ALTER PUBLICATION, and is not zero if the publication exists.
+};
+
 struct Inspection {
   SlotState slot = {};
-  std::vector<TableState> tables = {};  // It is empty while a table is being copied.
+  PublicationState publication = {};
+  std::vector<TableState> tables = {};
+  int64_t server_start = 0;  // When the server was last started, in microseconds.
 };
 
 class Upstream {
@@ -45,7 +53,10 @@ class Upstream {
   };
   virtual ~Upstream() = default;
   virtual Status connect() = 0;  // Also ends a session that uses the slot, unless it is of a later incarnation.
-  virtual StatusOr<Inspection> inspect() = 0;
+  // Directly after a snapshot has been opened, the publication and the tables are those of the snapshot. It fails,
+  // after undoing the cause, if the job hinders the writers of the server. Without a slot, the result is empty.
+  // File::is_empty is set only for attached partitions that are new since `known`, which has an entry for each table.
+  virtual StatusOr<Inspection> inspect(std::span<const TableVersion> known) = 0;
   // Begins a read-only transaction. Unless it is kPlain, it sees exactly the commits before the returned place.
   // Returns nothing while the server waits for other transactions to end, and is then called again.
   virtual StatusOr<std::optional<Lsn>> open_snapshot(Snapshot kind) = 0;
@@ -64,6 +75,7 @@ class Upstream {
 struct Description {
   SourceTable table;
   std::string sample = {};  // See ExternalInput.
+  TableState state = {};    // Of a table that is to be followed.
 };
 
 class SourceLibrary {
