@@ -3,18 +3,22 @@
 #include "connectors/http/http_sink.h"
 #include "connectors/http/receiver.h"
 #include "connectors/registry.h"
+#include "re2/re2.h"
 
 namespace rs::http {
 namespace {
+Status secret_in_url() {
+  return make_error(
+      ErrorId::kBadUrl, "this URL holds a secret, and the text of a job is stored and shown",
+      {{"next", "make it the url of a connection, and write > https://NAME; see rainstorm help connections"}});
+}
+
 Status check_address(std::string_view name) {
   RS_ASSIGN_OR_RETURN(url, parse_url("https", name));
   if (url.host.empty() || !url.user.empty() || url.host.find(',') != std::string::npos)
     return make_error(ErrorId::kBadUrl, "this URL must name one host, and no user",
                       {{"next", "write https://HOST/PATH"}});
-  if (!is_secret_web_address("https:" + std::string(name))) return Ok();
-  return make_error(
-      ErrorId::kBadUrl, "this URL holds a secret, and the text of a job is stored and shown",
-      {{"next", "make it the url of a connection, and write > https://NAME; see rainstorm help connections"}});
+  return is_secret_web_address("https:" + std::string(name)) ? secret_in_url() : Ok();
 }
 
 Status check_batch(std::string_view value) {
@@ -29,14 +33,23 @@ Status check_method(std::string_view value) {
                     {{"next", "use post or put"}});
 }
 
+Status check_expected_body(std::string_view value) {
+  const RE2 pattern(std::string(value), RE2::Quiet);
+  if (pattern.ok()) return Ok();
+  return make_error(ErrorId::kBadValue, "expect=: " + pattern.error(),
+                    {{"next", R"(give a regular expression, as in expect='"errors": ?false')"}});
+}
+
 constexpr Setting kRequestSettings[] = {
     {"batch", "ROWS", "send arrays of at most so many rows, instead of one object for each row", check_batch},
+    {"expect", "REGEX", "rows count as delivered only if the body of the answer matches", check_expected_body},
     {"method", "post|put", "the method of the requests (post)", check_method}};
 
 // A request would have an effect, so nothing is sent before the first row.
 constexpr ExternalSink kRequests = {
     .is_linked = [](const Libraries& libraries) { return libraries.s3 != nullptr; },
     .resolve = [](const ExternalRequest& request) -> StatusOr<std::string> {
+      if (is_known_webhook(request.end.url.text())) return secret_in_url();
       RS_RETURN_IF_ERROR(Receiver(request.access, request.end).look_up());
       return "";
     },

@@ -17,14 +17,9 @@ namespace rs::http {
 namespace {
 constexpr int64_t kAnswerNs = 30 * kSecond, kConnectionAgeNs = 60 * kSecond;
 constexpr int kMostConflicts = 10;  // Some receivers answer 409 to a key that they know, however often it comes.
-constexpr char kNewAddress[] =
-    "correct the url of the connection and resume the job, or correct the job and start it over";
+// The sink of a job cannot change, so a job that names an address can get a connection only by starting over.
+constexpr char kStartOver[] = ", and start over with --fresh and > https://NAME; see rainstorm help connections";
 constexpr std::string_view kOwnHeaders[] = {"idempotency-key", "content-length", "host", "transfer-encoding", "expect"};
-
-std::string response_header(const s3::HttpResponse& response, const char* name) {
-  const auto found = response.headers.find(name);
-  return found == response.headers.end() ? "" : found->second;
-}
 
 // The headers of a connection belong to its URL, so a job can only go further down from there.
 StatusOr<std::string> url_below(const std::string& base, const Url& url) {
@@ -77,9 +72,11 @@ Receiver::Receiver(const ExternalAccess& access, const ExternalEnd& end)
       method_(absl::AsciiStrToUpper(Connection{end.settings}.get("method", "post"))),
       has_batches_(end.settings.contains("batch")) {
   RS_CHECK(connections_ != nullptr, "the process has connections");
+  if (end.settings.contains("expect")) expected_ = std::make_unique<const RE2>(end.settings.at("expect"), RE2::Quiet);
 }
 
 Status Receiver::look_up() {
+  RS_CHECK(!expected_ || expected_->ok(), "the parser has checked the pattern");
   RS_ASSIGN_OR_RETURN(connection, connections_->find(url_));
   RS_ASSIGN_OR_RETURN(url, connection.is_named ? url_below(connection.get("url"), url_) : url_.text());
   std::optional<s3::HttpRequest> request = request_to(method_, url);
@@ -88,7 +85,9 @@ Status Receiver::look_up() {
   request->headers = std::move(headers);
   request->silence_ns = kAnswerNs;
   if (!http_ || connection.get("ca_file") != connection_.get("ca_file"))
-    http_ = library_.open({connection.get("ca_file"), "the receiver", "the ca_file of a connection"});
+    http_ = library_.open({connection.get("ca_file"), "the receiver",
+                           connection.is_named ? "the connection's ca_file, and resume the job"
+                                               : absl::StrCat("the ca_file of a connection", kStartOver)});
   request_ = *std::move(request);
   secrets_ = secrets_in(connection);
   connection_ = std::move(connection);
@@ -110,25 +109,31 @@ StatusOr<s3::HttpResponse> Receiver::exchange(const std::string& body, const std
   }
 }
 
-Status Receiver::refusal(const s3::HttpResponse& response) const {
+Status Receiver::outcome(const s3::HttpResponse& response) const {
   const int status = response.status;
-  RS_CHECK(status / 100 != 2, "the request has failed");
-  const std::string message =
-      server_of(request_) + " answered " + describe_response(status, redact(response.body, secrets_));
-  const bool is_lasting_conflict = status == 409 && conflicts_ > kMostConflicts;
-  if (status == 400 || status == 413 || status == 422 || is_lasting_conflict)
+  const Answer answer = status == 409 && conflicts_ > kMostConflicts ? Answer::kRejected : read(response);
+  if (answer == Answer::kDelivered) return Ok();
+  std::string message = server_of(request_) + " answered " + describe_response(status, redact(response.body, secrets_));
+  if (answer == Answer::kBusy) return make_error(ErrorId::kServerAway, message);
+  if (answer == Answer::kRejected) {
+    if (expected_ && status < 400) message += ", which does not match expect=";
     return make_error(ErrorId::kRowRejected, message + (has_batches_ ? " (to the batch with this row)" : ""));
-  if (is_worth_repeating(status)) return make_error(ErrorId::kServerAway, message);
-  if (status == 401 || status == 403)
-    return make_error(ErrorId::kServerDenied, message,
-                      {{"next", "give a connection the headers that it requires; see rainstorm help connections"}});
-  if (status / 100 != 3) return make_error(ErrorId::kServerRefused, message, {{"next", kNewAddress}});
+  }
+  if (answer == Answer::kDenied)
+    return make_error(
+        ErrorId::kServerDenied, status == 303 ? server_of(request_) + " answered HTTP 303 with a login page" : message,
+        {{"next", connection_.is_named
+                      ? "correct the connection's headers, or the permissions of its token, and resume the job"
+                      : absl::StrCat("give a connection this url and the headers that it requires", kStartOver)}});
+  const char* const next = connection_.is_named ? "correct the url of the connection, and resume the job"
+                                                : "correct the URL, and start over with --fresh";
+  if (status / 100 != 3) return make_error(ErrorId::kServerRefused, message, {{"next", next}});
   const std::optional<s3::HttpRequest> target = request_to("GET", response_header(response, "location"));
   return make_error(
       ErrorId::kServerRefused,
       absl::StrCat(server_of(request_), " answered HTTP ", status, ", a redirect",
                    target ? " to " + server_of(*target) : "", ", which was not followed"),
-      {{"why", "only 307 and 308 are followed, and only to the same scheme, host and port"}, {"next", kNewAddress}});
+      {{"why", "only 307 and 308 are followed, and only to the same scheme, host and port"}, {"next", next}});
 }
 
 // A connection that cannot be read for a moment keeps its earlier settings.
@@ -136,12 +141,12 @@ Delivery Receiver::send(const std::string& body, const std::string& key) {
   if (!http_ || library_.wall_ns() - looked_up_ns_ >= kConnectionAgeNs)
     if (Status found = look_up(); !http_) return {found};
   StatusOr<s3::HttpResponse> response = exchange(body, key);
-  if (response.ok() && (response->status == 401 || response->status == 403)) {
+  if (response.ok() && read(*response) == Answer::kDenied) {
     const auto settings = connection_.settings;
     if (look_up().ok() && settings != connection_.settings) response = exchange(body, key);
   }
   conflicts_ = response.ok() && response->status == 409 ? conflicts_ % (kMostConflicts + 1) + 1 : 0;
-  if (!response.ok() || response->status / 100 == 2) return {response.status()};
-  return {refusal(*response), retry_after_ns(response_header(*response, "retry-after"), library_.wall_ns())};
+  if (!response.ok()) return {response.status()};
+  return {outcome(*response), asked_pause_ns(*response, library_.wall_ns())};
 }
 }  // namespace rs::http

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "connectors/external/external.h"
+#include "connectors/http/answer.h"
 #include "connectors/s3/http.h"
 
 namespace rs::http {
@@ -22,14 +23,16 @@ class Receiver {
 
  private:
   StatusOr<s3::HttpResponse> exchange(const std::string& body, const std::string& key);
-  Status refusal(const s3::HttpResponse& response) const;
+  Answer read(const s3::HttpResponse& response) const { return read_answer(request_, response, expected_.get()); }
+  Status outcome(const s3::HttpResponse& response) const;
 
   S3Library& library_;
   const std::shared_ptr<const Connections> connections_;
   const Url url_;
   const std::string method_;
   const bool has_batches_;
-  int conflicts_ = 0;  // The present request has got so many answers 409 in a row.
+  std::unique_ptr<const RE2> expected_;  // Null without expect=.
+  int conflicts_ = 0;                    // The present request has got so many answers 409 in a row.
   Connection connection_;
   s3::HttpRequest request_;  // It has the address and the connection's headers.
   std::vector<std::string> secrets_;
