@@ -12,8 +12,10 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-# The tools that pipelines commonly run, Python for operators, and an init process that reaps orphans.
-PACKAGES = """bash ca-certificates coreutils dash findutils grep gzip jq mawk python3 python3-venv sed tini tzdata zstd""".split()
+# The tools that pipelines commonly run, Python for operators, and an init process that reaps orphans. libc-bin has the
+# locale C.UTF-8, without which the tools take text for bytes.
+PACKAGES = """bash ca-certificates coreutils dash findutils grep gzip jq libc-bin mawk python3 python3-venv sed tini tzdata
+              zstd""".split()
 OMITTED = ("usr/share/man/", "usr/share/info/", "usr/share/locale/")
 USER = 65532
 MEDIA = "application/vnd.oci.image."
@@ -55,6 +57,8 @@ def add_debian(layer: tarfile.TarFile, packages: list[Path]) -> None:
                 add_entry(layer, name, content, type=entry.type, mode=entry.mode & 0o777, mtime=entry.mtime, linkname=link)
                 if name.startswith("usr/share/ca-certificates/"):
                     certificates += content
+    if "usr/lib/locale/C.utf8/LC_CTYPE" not in seen:
+        raise RuntimeError("no package of the image has the locale C.UTF-8")
     add_entry(layer, "etc/ssl/certs/ca-certificates.crt", certificates)
     add_entry(layer, "usr/lib/ssl/cert.pem", type=tarfile.SYMTYPE, linkname="/etc/ssl/certs/ca-certificates.crt")
     add_entry(layer, "usr/bin/awk", type=tarfile.SYMTYPE, linkname="mawk")

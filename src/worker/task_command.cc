@@ -9,6 +9,7 @@
 #include "base/variable_values.h"
 #include "connectors/external/configured_connections.h"
 #include "io/address.h"
+#include "io/path.h"
 #include "io/real/call_threads.h"
 #include "io/real/cgroup.h"
 #include "io/real/credential_sources.h"
@@ -17,7 +18,9 @@
 #include "io/real/key_sources.h"
 #include "io/real/network.h"
 #include "io/real/real.h"
+#include "io/real/shared_gauges.h"
 #include "io/real/signals.h"
+#include "worker/memory_share.h"
 #include "worker/shipped_programs.h"
 #include "worker/tap_reader.h"
 #include "worker/task_process.h"
@@ -25,6 +28,7 @@
 namespace rs {
 namespace {
 constexpr size_t kStartPieceBytes = 64u << 10;
+constexpr uint64_t kSharedUnitBytes = 1u << 20;  // Smaller changes of a state are not written to the shared file.
 
 // The node writes it and closes the pipe.
 StatusOr<TaskStart> read_start() {
@@ -70,6 +74,11 @@ class TaskCommand final : public io::Loop {
                          io::own_pid(), directory_.get(), io::memory_size() / 2};
     deps.external = linked_access(threads_.get(), io::real_credential_sources(), {start->connections, true});
     deps.wake = [this] { runner_->wake(this); };
+    states_.emplace(io::folder_of(start->programs) + "/memory");
+    deps.share_memory = [this, pool = deps.default_memory_bytes / 2](uint64_t held_bytes) {
+      states_->set(held_bytes - held_bytes % kSharedUnitBytes);
+      return share_of_pool(pool, states_->others());
+    };
     StatusOr<std::unique_ptr<TaskProcess>> process = TaskProcess::make(*std::move(start), deps);
     if (!process.ok()) return process.status();
     process_ = *std::move(process);
@@ -84,6 +93,7 @@ class TaskCommand final : public io::Loop {
 
  private:
   io::HeapTrimmer heap_;
+  std::optional<io::SharedGauges> states_;  // The memory that the states in each task process of the node take.
   std::unique_ptr<io::Children> children_;
   const std::unique_ptr<io::Directory> directory_ = io::real_directory();
   const std::unique_ptr<io::Clock> clock_ = io::real_clock();

@@ -1,6 +1,7 @@
 #include "worker/task_process.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,7 @@
 #include "io/path.h"
 #include "plan/bind/table_watch.h"
 #include "worker/channels.h"
+#include "worker/memory_share.h"
 #include "worker/node_link.h"
 #include "worker/node_storage.h"
 #include "worker/node_stores.h"
@@ -35,6 +37,7 @@ std::string error_words(const Status& why) {
 
 namespace {
 constexpr int64_t kReportNs = kSecond, kQuietReportNs = 4 * kSecond;
+constexpr int64_t kShareMemoryNs = 100 * kMillisecond;
 constexpr int64_t kUnreachableNs = 10 * kSecond;
 constexpr int64_t kSilentFilesNs = 3 * kSecond;       // from then on the job says that it waits for HyDFS
 constexpr int64_t kLastWordsNs = 200 * kMillisecond;  // for the report of a failure to leave
@@ -106,6 +109,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void see(const JobRecord& record);
   void drain(bool for_good);
   io::Wake step_tasks();
+  void share_memory(int64_t now_ns);
   void note_start(Member* member);
   void report(int64_t now_ns);
   int64_t next_report_ns() const;
@@ -131,6 +135,8 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   JobConnectors connectors_;
   ShippedPrograms programs_;
   std::vector<std::unique_ptr<Scratch>> scratches_;
+  std::deque<CededMemory> ceded_;  // One for each of them, unless the job has --memory.
+  int64_t next_share_ns_ = 0;
   std::vector<Member> members_;              // last: tasks use all the others
   bool woken_ = false;                       // a task has something to do
   bool draining_ = false, pausing_ = false;  // for good, or for the next layout
@@ -201,6 +207,8 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
     world.sinks = writes_file(job_.graph.tasks[task.value]) ? static_cast<SinkStore*>(&stores_) : &connectors_;
     if (deps.directory != nullptr)
       world.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, start_, deps))).get();
+    if (deps.share_memory && world.scratch != nullptr && world.scratch->has_default_limit())
+      ceded_.emplace_back(world.scratch);
     world.former = former_stage(job_, task, record.begins_behind);
     members_.push_back({make_task(job_.graph, task, start_.incarnation, world, woken)});
   }
@@ -301,6 +309,7 @@ io::Wake TaskProcess::Parts::step() {
     if (!node_.handle(&event, now_ns, &said) && !taps_.handle(event)) channels_.handle(std::move(event));
   }
   for (NodeMessage& message : said) take(std::move(message));
+  share_memory(now_ns);
   io::Wake wake = ended_ ? io::Wake{} : step_tasks();
   taps_.flush();
   const int64_t next_ns = std::min({storage_.step(), node_.step(now_ns), channels_.step()});
@@ -312,6 +321,20 @@ io::Wake TaskProcess::Parts::step() {
   report(now_ns);
   if (std::exchange(woken_, false) || wake.kind == io::Wake::Kind::kAgain) return {io::Wake::Kind::kAgain};
   return sooner(wake, std::min(next_ns, next_report_ns()));
+}
+
+// A job with --memory keeps its budget, but the others make room for what it holds.
+void TaskProcess::Parts::share_memory(int64_t now_ns) {
+  if (!deps_.share_memory || now_ns < next_share_ns_) return;
+  next_share_ns_ = now_ns + kShareMemoryNs;
+  uint64_t held = 0;
+  for (const std::unique_ptr<Scratch>& scratch : scratches_) held += scratch->held_bytes();
+  for (const CededMemory& ceded : ceded_) {
+    RS_CHECK(ceded.bytes() <= held, "what is ceded counts as held");
+    held -= ceded.bytes();
+  }
+  const double share = deps_.share_memory(held);
+  for (CededMemory& ceded : ceded_) ceded.keep_only(share);
 }
 
 // Each once: what comes from others is taken between.

@@ -53,6 +53,8 @@ struct TaskProcessDeps {  // borrowed
   // A job with external ends needs these two. Any thread may call `wake` to have this loop stepped.
   ExternalAccess external = {};
   std::function<void()> wake = nullptr;
+  // Takes the memory of this process's states, and returns the fraction of the default budget that they may use.
+  std::function<double(uint64_t held_bytes)> share_memory = nullptr;
 };
 
 class TaskProcess final : public io::Loop {

@@ -17,6 +17,7 @@ storage:
   size: 50Gi
   className: ""
 
+# A node sizes its tasks by its memory limit, and cannot see the request. The limit therefore defaults to the request.
 resources:
   requests: { cpu: "1", memory: 2Gi }
 

@@ -2,6 +2,9 @@
 {{- $name := .Release.Name }}
 {{- $domain := printf "%s-nodes.%s.svc.%s" $name .Release.Namespace .Values.clusterDomain }}
 {{- $labels := dict "app.kubernetes.io/name" "rainstorm" "app.kubernetes.io/instance" $name | toJson }}
+{{- $service := printf "%s.%s" $name .Release.Namespace }}
+{{- $resources := deepCopy (default dict .Values.resources) }}
+{{- with dig "requests" "memory" "" $resources }}{{ $resources = merge $resources (dict "limits" (dict "memory" .)) }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -49,7 +52,7 @@ spec:
             - { name: RAINSTORM_LISTEN, value: {{ ternary "[$(POD_IP)]:7001" "$(POD_IP):7001" .Values.ipv6 | quote }} }
             - { name: RAINSTORM_API, value: "*:7080" }
             - { name: RAINSTORM_JOIN, value: "{{ $name }}-0.{{ $domain }}:7001,{{ $name }}-1.{{ $domain }}:7001,{{ $name }}-2.{{ $domain }}:7001" }
-            - { name: RAINSTORM_TLS_NAMES, value: "{{ $name }},{{ $name }}.{{ .Release.Namespace }}.svc,$(RAINSTORM_NODE).{{ $domain }}" }
+            - { name: RAINSTORM_TLS_NAMES, value: "{{ $name }},{{ $service }},{{ $service }}.svc,{{ $service }}.svc.{{ .Values.clusterDomain }},$(RAINSTORM_NODE).{{ $domain }}" }
             - { name: RAINSTORM_KEY_FILE, value: /etc/rainstorm/key/key }
             - { name: RAINSTORM_ADDRESS_CHANGES, value: "true" }
             {{- if .Values.etcd }}
@@ -77,7 +80,7 @@ spec:
             httpGet: { path: /readyz, port: https, scheme: HTTPS }
             periodSeconds: 3
             timeoutSeconds: 3
-          resources: {{ toJson .Values.resources }}
+          resources: {{ toJson $resources }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
