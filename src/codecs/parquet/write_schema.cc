@@ -27,9 +27,9 @@ WrittenAnnotation written_annotation(const SchemaNode& node) {
     case Logical::kDate:
       return {6, 6};
     case Logical::kTime:
-      return {7, {}, time};
-    case Logical::kTimestamp:  // The converted type implies UTC and microseconds.
-      return {8, node.is_utc && node.scale == 6 ? std::optional(10) : std::nullopt, time};
+      return {7, node.scale == 6 ? std::optional(8) : std::nullopt, time};
+    case Logical::kTimestamp:  // The format asks for the converted type on local times too. Nanoseconds have none.
+      return {8, node.scale == 6 ? std::optional(10) : std::nullopt, time};
     case Logical::kInteger:
       return {10, (node.is_unsigned ? 11 : 15) + std::countr_zero(static_cast<unsigned>(node.precision / 8)),
               ThriftStruct().int8(1, node.precision).boolean(2, !node.is_unsigned)};

@@ -12,7 +12,7 @@ std::string json(const std::string& text) { return absl::StrReplaceAll(text, {{"
 std::string file_with(const std::string& fields, const std::string& syntax = "proto3") {
   std::string text = "syntax = '" + syntax + "'; package google; import 'confluent/types/decimal.proto';";
   for (const std::string name : {"protobuf/timestamp", "protobuf/duration", "protobuf/struct", "protobuf/wrappers",
-                                 "type/date", "type/timeofday"})
+                                 "type/date", "type/timeofday", "type/phone_number", "type/localized_text"})
     text += "import 'google/" + name + ".proto';";
   return text + "message M {" + fields + "} enum E { A = 0; B = -1; }";
 }
@@ -53,6 +53,11 @@ TEST(Protobuf, EachTypeHasAFixedText) {
       {"type.Date", "0a07 08ea0f 1003 1801", "'2026-03-01'", "date"},
       {"type.Date", "0a04 1003 1801", "{'year':0,'month':3,'day':1}", "date"},
       {"type.TimeOfDay", "0a04 080a 1801", "'10:00:01'", "time"},
+      {"type.PhoneNumber", "0a0b 1206 0a0155 120131 1a0137",
+       "{'e164_number':null,'short_code':{'region_code':'U','number':'1'},'extension':'7'}",
+       "struct(e164_number:text,short_code:struct(region_code:text,number:text),extension:text)"},
+      {"type.LocalizedText", "0a06 0a0161 120162", "{'text':'a','language_code':'b'}",
+       "struct(text:text,language_code:text)"},
       {"confluent.type.Decimal", "0a08 0a02fb1e 1004 1802", "-12.50", "json"}};
   for (const auto& [text, hex, value, type] : cases) {
     const auto schema = compiled(text + " a_b = 1;");
