@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "connectors/kafka/lost_transactions.h"
+#include "engine/lost_commits.h"
 
 namespace rs {
 namespace {
@@ -34,7 +34,7 @@ Retry retry_after(const JobRecord& record, const Assignment& process, const Proc
   counted.epoch = std::max(process.epoch, report.epoch);
   const std::optional<uint64_t> limit_ms = retry_limit_ms(record);
   if (!limit_ms || report.failure_kind != FailureKind::kTransient) {
-    retry.gives_up = counted.failures >= kMostFailures || report.failure.starts_with(kKafkaLostTransactions);
+    retry.gives_up = counted.failures >= kMostFailures || report.failure.starts_with(kLostCommits);
     return retry;
   }
   retry.waits = true;

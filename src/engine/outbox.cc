@@ -76,6 +76,7 @@ void Outbox::release(Epoch epoch) {
     RS_CHECK(kept->closed, "released before it is closed");
     kept->released = true;
   }
+  if (options_.kind == TaskKind::kSink) advance();  // After lost commits, the quarantine may have the epoch already.
 }
 
 void Outbox::ended(Epoch final) {
@@ -192,33 +193,43 @@ void Outbox::become_ready() {
   pump();
 }
 
+Status Outbox::check_position(size_t o) {
+  const Out& out = outs_[o];
+  const auto loss = [&out](const auto&... words) {
+    return make_error(ErrorId::kDataLoss, absl::StrCat("task ", out.spec.to.value, words...));
+  };
+  if (out.want <= trimmed_)
+    return owner_->outbox_lost(
+        o, loss(" requested epoch ", out.want.value, ", which was trimmed after every receiver had acknowledged it"));
+  // Another receiver keeps these epochs from being trimmed, but this channel has passed them and would skip them.
+  if (out.want <= std::max(base_, counted(out)))
+    return owner_->outbox_lost(o, loss(" requested epoch ", out.want.value, ", which it had acknowledged"));
+  const Epoch last = std::max(newest(), recorded_);
+  bool ended = final_.value != 0;  // its receivers go on without it (E18)
+  if (options_.kind == TaskKind::kTransparent || ended || out.claimed <= last) return Ok();
+  Status ahead = loss(" has epoch ", out.claimed.value, ", but the log of its sender ends at ", last.value);
+  return options_.kind == TaskKind::kSink ? owner_->outbox_lost(o, std::move(ahead)) : ahead;
+}
+
 void Outbox::welcome(size_t o) {
   Out& out = outs_[o];
   // E19: the epochs through base_ passed before the quarantine existed, so none of their lines was refused.
   if (out.asks) return owner_->outbox_send(o, out.receiver, out.connection, Welcome{options_.self, base_});
-  Epoch newest(base_.value + kept_.size());
-  if (out.want <= trimmed_) {
-    return owner_->outbox_stop(
-        make_error(ErrorId::kDataLoss, absl::StrCat("task ", out.spec.to.value, " requested epoch ", out.want.value,
-                                                    ", which was trimmed after every receiver had acknowledged it")));
-  }
-  // Another receiver keeps these epochs from being trimmed, but this channel has passed them and would skip them.
-  if (out.want <= std::max(base_, counted(out)))
-    return owner_->outbox_stop(make_error(
-        ErrorId::kDataLoss,
-        absl::StrCat("task ", out.spec.to.value, " requested epoch ", out.want.value, ", which it had acknowledged")));
-  bool ended = final_.value != 0;  // its receivers go on without it (E18)
-  if (options_.kind != TaskKind::kTransparent && !ended && out.claimed > std::max(newest, recorded_)) {
-    return owner_->outbox_stop(make_error(
-        ErrorId::kDataLoss, absl::StrCat("task ", out.spec.to.value, " has epoch ", out.claimed.value,
-                                         ", but the log of its sender ends at ", std::max(newest, recorded_).value)));
+  if (Status checked = check_position(o); !checked.ok()) return owner_->outbox_stop(std::move(checked));
+  const Epoch asked = out.want, passed = std::max(base_, counted(out));
+  RS_CHECK(trimmed_ <= base_, "all that is trimmed has passed");
+  if (asked <= passed) {
+    out.want = passed.next();
+    out.claimed = passed;
   }
   out.connected = true;
   out.sent_chunks = 0;
   out.credit = options_.credit_bytes;
-  out.cursor = logs() ? out.want : std::max(counted(out), base_).next();
+  out.cursor = logs() ? out.want : passed.next();
   Epoch final = broken(Variant::kFinalForgotten) ? Epoch(0) : final_;
   owner_->outbox_send(o, out.receiver, out.connection, Welcome{options_.self, final});
+  for (Epoch lost = asked; lost <= passed && (final_.value == 0 || lost <= final_); lost = lost.next())
+    owner_->outbox_send(o, out.receiver, out.connection, End{.epoch = lost, .final = lost == final_});
 }
 
 // E6: a sender that replays counts what came over its own connections: an epoch that the receiver had before counts

@@ -21,6 +21,8 @@ class OutboxOwner {
   virtual void outbox_base(Epoch base) = 0;           // All receivers have said what they have. Not in DURABLE tasks.
   virtual void outbox_acknowledged(Epoch epoch) = 0;  // by all channels: may be trimmed (E9)
   virtual void outbox_stop(Status why) = 0;
+  // One end of the channel lacks epochs that it had acknowledged. If this returns OK, they count as empty.
+  virtual Status outbox_lost(size_t /*out*/, Status loss) { return loss; }
 };
 
 struct OutboxOptions {
@@ -96,6 +98,7 @@ class Outbox {
   Kept& open(Epoch epoch);
   void hello(size_t out, const Message& message, const Hello& hello);
   void welcome(size_t out);
+  Status check_position(size_t out);
   void become_ready();
   void begin_at_receiver(Epoch last);
   bool step(size_t out);  // sends one message; false: nothing may go now

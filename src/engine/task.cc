@@ -9,6 +9,7 @@
 #include "engine/chunk_router.h"
 #include "engine/durable_task.h"
 #include "engine/lines_task.h"
+#include "engine/lost_commits.h"
 #include "engine/pacer.h"
 #include "engine/source_task.h"
 #include "engine/spill/scratch.h"
@@ -238,6 +239,13 @@ void Task::inbox_send(size_t in, Incarnation sender, ConnectionId connection, Bo
 void Task::outbox_send(size_t out, Incarnation receiver, ConnectionId connection, Body body) {
   ChannelId channel = out_channels_[out];
   send(graph_.channels[channel.value].to, receiver, channel, connection, std::move(body));
+}
+
+// A sink sends only to the quarantine, which is ahead of it if the sink's own output has gone back.
+Status Task::outbox_lost(size_t out, Status loss) {
+  RS_CHECK(out < out_channels_.size(), "the channel is one of this task");
+  const TaskId behind = spec().sink ? id_ : graph_.channels[out_channels_[out].value].to;
+  return accept_lost_commits(graph_, id_, behind, loss, world_.events);
 }
 
 void Task::fail(Status why) {

@@ -55,6 +55,7 @@ class Task : public io::Loop, protected InboxOwner, protected OutboxOwner {
   void outbox_base(Epoch) override {}
   void outbox_acknowledged(Epoch) override {}
   void outbox_stop(Status why) override { fail(std::move(why)); }
+  Status outbox_lost(size_t out, Status loss) override;
 
   void send(TaskId to, Incarnation incarnation, ChannelId channel, ConnectionId connection, Body body);
   // Starts the inbox of a sink. A quarantine first asks where the channels start that `state` lacks (E19), and logs the

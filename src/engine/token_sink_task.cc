@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/variants.h"
+#include "engine/lost_commits.h"
 #include "engine/pacer.h"
 
 namespace rs {
@@ -45,12 +46,17 @@ Status TokenSinkTask::recover(LogContents&& contents) {
   sink_->step();
   RS_RETURN_IF_ERROR(sink_->status());
   RS_ASSIGN_OR_RETURN(token, last_token_.empty() ? TokenRecord() : decode_token(last_token_));
-  if (token.tuples < last_.tuples && sink_->keeps_tokens() && world_.sinks->may_rewind(id_))
-    return make_error(ErrorId::kDataLoss,
-                      absl::StrCat("DATA_LOSS: the output has lost ", last_.tuples - token.tuples,
-                                   " results that it had committed, or its record of them"),
-                      {{"where", spec().sink->connector + ":" + spec().sink->path},
-                       {"next", "restore the output to its latest state, or start over with --fresh"}});
+  if (token.tuples < last_.tuples && sink_->keeps_tokens() && world_.sinks->may_rewind(id_)) {
+    const Status loss = make_error(ErrorId::kDataLoss,
+                                   absl::StrCat("DATA_LOSS: the output has lost ", last_.tuples - token.tuples,
+                                                " results that it had committed, or its record of them"),
+                                   {{"where", spec().sink->connector + ":" + spec().sink->path},
+                                    {"next", "restore the output to its latest state, or start over with --fresh"}});
+    RS_RETURN_IF_ERROR(accept_lost_commits(graph_, id_, id_, loss, world_.events));
+    last_.tuples = token.tuples;  // The log gets this count at once, so that the next start finds no loss.
+    unlogged_ = true;
+    record_due_ns_ = 0;
+  }
   // A quarantine may have gone back to an earlier epoch when it gained a channel (E21).
   const bool is_outdated = is_quarantine(spec()) && token.inbox.finals.size() < last_.inbox.finals.size();
   if (token.inbox.last >= last_.inbox.last && !broken(Variant::kPartsRepeated)) part_ = token.part;
@@ -205,6 +211,7 @@ Status TokenSinkTask::write_ahead() {
 // and returns how many of them the output already holds.
 StatusOr<size_t> TokenSinkTask::count_present_chunks() {
   RS_CHECK(channels_.size() == overlay_.size() && closed_.empty(), "none of the epoch and all before it is written");
+  if (overlay_.empty() && graph_.source.skip_missing) part_ = {};  // The rest of the epoch is gone.
   uint64_t bytes = 0, digest = 0;
   for (const Chunk& chunk : overlay_) bytes += chunk.bytes();
   const bool is_divided = part_.chunks > 0 || bytes > sink_->most_append_bytes();

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/external/row_search.h"
 #include "engine/added_quarantine.h"
+#include "engine/lost_commits.h"
 #include "engine/spill/scratch.h"
 #include "sim/changes/changing_ends.h"
 
@@ -439,6 +441,11 @@ void EngineHost::job_failed(const Status& why) {
   if (is_rejection(why) && std::exchange(job_.adds_sink_channel, false)) {
     start_again();
     RS_CHECK(quarantine_rejected_rows(&job_.graph), "the job has a quarantine and a sink that rejects rows");
+    return;
+  }
+  if (excuses_.output_restored && id == ErrorId::kDataLoss && report_of(why).message.starts_with(kLostCommits)) {
+    start_again();
+    job_.graph.source.skip_missing |= absl::StrContains(report_of(why).details.back().second, "--skip-missing");
     return;
   }
   const absl::StatusCode code = why.code();

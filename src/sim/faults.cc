@@ -269,6 +269,7 @@ void FaultInjector::server_break() {
 void FaultInjector::server_rewind() {
   host_.excuses().damaged = host_.excuses().output_restored = true;
   host_.network().watch().state_was_damaged();
+  host_.kafka().lose_commits();
   host_.postgres().rewind(static_cast<int64_t>(random_.below(10'000'000)));
 }
 

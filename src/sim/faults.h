@@ -28,7 +28,7 @@
 //   wall_jump       somebody sets the clock
 //   server_crash    a connector's server loses its sessions and what was not durable, and is down for a while
 //   server_break    a connection to it breaks, before or after a request has taken effect
-//   server_rewind   a recent backup of it is restored
+//   server_rewind   a recent backup of it is restored, or Kafka loses its last transactions
 #pragma once
 #include <map>
 #include <string>

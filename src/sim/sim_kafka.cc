@@ -40,6 +40,19 @@ std::string without_null_columns(std::string rows) {
   RE2::GlobalReplace(&rows, null_column, "");
   return rows;
 }
+
+// The invariants then hold if only the results of lost transactions are missing or repeated. All lines must differ.
+std::string with_lost_lines(const FakeKafka::Topic& topic) {
+  std::set<std::string> lost;
+  std::string lines;
+  for (const FakeKafka::Record& record : topic.partitions.at(0).records) {
+    const bool is_lost = *record.outcome == FakeKafka::Outcome::kLost;
+    if ((!is_lost && *record.outcome != FakeKafka::Outcome::kCommitted) || lost.contains(*record.value)) continue;
+    if (is_lost) lost.insert(*record.value);
+    absl::StrAppend(&lines, *record.value, "\n");
+  }
+  return lines;
+}
 }  // namespace
 
 struct SimKafka::OpenSink {
@@ -181,7 +194,8 @@ void SimKafka::run_in(io::ProcessId process) {
 void SimKafka::show_outputs() {
   for (const Output& output : job_.outputs) {
     if (!server_.topics.contains(output.path)) continue;
-    std::string lines = server_.committed_lines(output.path);
+    std::string lines =
+        has_lost_commits_ ? with_lost_lines(server_.topics.at(output.path)) : server_.committed_lines(output.path);
     if (job_.has_schemas) lines = without_null_columns(std::move(lines));
     if (lines != world_.disk.contents(output.path)) world_.disk.put(output.path, lines);
     compact_input(lines);
@@ -216,6 +230,12 @@ bool SimKafka::break_request() {
   if (fault == 6 || fault == 7) server_.time_out_transactions();
   if (fault == 8) ++server_.rejected_messages;
   return fault == 8;
+}
+
+void SimKafka::lose_commits() {
+  if (!is_used_) return;
+  has_lost_commits_ = true;
+  server_.lose_commits(random_.between(1, 6));
 }
 
 // The new topic is long enough to serve the job's old offsets.

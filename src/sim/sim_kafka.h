@@ -26,6 +26,7 @@ class SimKafka final : public SinkStore {
   void crash(int64_t down_ns);
   bool break_request();  // Returns true if the fault may fail the job until somebody runs it again.
   void lose_input();     // Retention overtakes a partition, or the topic is created again.
+  void lose_commits();   // The outputs go on showing their results, but only once, even if the job repeats them.
 
  private:
   struct OpenSink;
@@ -42,7 +43,7 @@ class SimKafka final : public SinkStore {
   Job& job_;
   io::SimRandom random_;
   uint32_t topic_partitions_ = 0;  // Zero if each input is one topic.
-  bool is_used_ = false, input_replaced_ = false;
+  bool is_used_ = false, input_replaced_ = false, has_lost_commits_ = false;
   FakeKafka server_;
   std::unique_ptr<io::CallThreads> threads_;
   std::optional<JobConnectors> connectors_;

@@ -18,6 +18,7 @@ class RegistryHandler(http.server.BaseHTTPRequestHandler):
         registry = self.server.registry
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         path = [urllib.parse.unquote(part) for part in self.path.split("?")[0].split("/")[1:]]
+        subject = dict(urllib.parse.parse_qsl(self.path.partition("?")[2])).get("subject", "")
         with registry.lock:
             registry.requests.append((self.command, self.path))
             if registry.outage:
@@ -25,7 +26,7 @@ class RegistryHandler(http.server.BaseHTTPRequestHandler):
             elif registry.login and self.headers.get("Authorization") != "Basic " + registry.login:
                 status, answer = 401, {"error_code": 401, "message": "Unauthorized"}
             else:
-                status, answer = registry.answer(path, json.loads(body) if body else None)
+                status, answer = registry.route(path, json.loads(body) if body else None, subject)
         text = json.dumps(answer).encode()
         self.send_response(status)
         self.send_header("Content-Length", str(len(text)))
@@ -42,11 +43,12 @@ class MockRegistry:
     """`with` serves it at `url` from a thread. `certificate` is the pair of a certificate's file and its key's file.
 
     While `outage` is an HTTP status, every request gets it. The subjects in `frozen` refuse new versions as incompatible.
+    All versions of a subject have its entry of `rules`. `contexts` maps a prefix such as ":.eu:" to another MockRegistry.
     """
 
     def __init__(self, certificate=None, user_info=None):
         self.schemas, self.subjects, self.frozen, self.requests = [], {}, set(), []
-        self.outage = None
+        self.outage, self.rules, self.contexts = None, {}, {}
         self.login = user_info and base64.b64encode(user_info.encode()).decode()
         self.lock = threading.RLock()
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), RegistryHandler)
@@ -77,6 +79,17 @@ class MockRegistry:
         schema_id = self.subjects[subject][number - 1]
         return {"subject": subject, "version": number, "id": schema_id, "guid": str(uuid.UUID(int=schema_id)),
                 **self.schemas[schema_id - 1]}
+
+    def route(self, path, body, subject):
+        """As in Confluent's registry, an id is sought in the context that the subject names, or else in one that has it there."""
+        subject = path[1] if path[0] == "subjects" and len(path) > 1 else subject
+        for prefix, context in self.contexts.items():
+            if subject.startswith(prefix):
+                return context.route([part.removeprefix(prefix) for part in path], body, subject.removeprefix(prefix))
+        context = next((each for each in (self, *self.contexts.values())
+                        if path[:2] == ["schemas", "ids"] and int(path[2]) in each.subjects.get(subject, [])), self)
+        status, answer = context.answer(path, body)
+        return status, {**answer, "ruleSet": self.rules[subject]} if subject in self.rules else answer
 
     def answer(self, path, body):
         if path[0] == "schemas" and len(path) == 3:

@@ -138,6 +138,6 @@ Status check_change_topic(KafkaCluster& cluster, const ExternalEnd& source, cons
 Status kafka_keys_moved(const std::string& topic) {
   return make_error(ErrorId::kServerUnfit, "partitions have been added to " + topic,
                     {{"why", "keys have moved to other partitions, so the order of their changes is no longer known"},
-                     {"next", "write the table to a new topic, and read that with a new job"}});
+                     {"next", "write the table to a new topic, and start over with --fresh on that topic"}});
 }
 }  // namespace rs

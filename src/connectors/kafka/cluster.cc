@@ -41,7 +41,7 @@ Status KafkaCluster::check_found(const KafkaTopics& found, const std::string& to
   if (exists && is_same_topic(id, found.at(topic).id)) return Ok();
   const std::string remedy = KafkaSelection(url_.path).is_several()
                                  ? "continue without its unread messages with --skip-missing"
-                                 : "start the job again from the beginning";
+                                 : "start over with --fresh";
   return make_error(loss, name_of(topic) + (exists ? " was deleted and created again" : " was deleted"),
                     {{"why", "its id was " + id + " when the job first used it" +
                                  (exists ? ", and is now " + found.at(topic).id : "")},

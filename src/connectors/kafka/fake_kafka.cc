@@ -264,6 +264,12 @@ void FakeKafka::time_out_transactions() {
   }
 }
 
+void FakeKafka::lose_commits(size_t count) {
+  for (; count > 0 && !commits_.empty(); --count, commits_.pop_back()) *commits_.back() = Outcome::kLost;
+  for (auto& [id, writer] : writers_) ++writer.epoch;
+  time_out_transactions();
+}
+
 Status FakeKafka::receive() {
   return is_down || meets_fault(&lost_requests) ? fake_outage("the fake broker does not answer") : Ok();
 }
@@ -284,6 +290,7 @@ const FakeKafka::Partition* FakeKafka::find(const KafkaPartition& address) const
 // Each partition of the transaction gets a control record.
 void FakeKafka::end_transaction(Writer* writer, Outcome outcome) {
   if (!writer->open) return;
+  if (outcome == Outcome::kCommitted) commits_.push_back(writer->open);
   *std::exchange(writer->open, nullptr) = outcome;
   for (const auto& [name, numbers] : std::exchange(writer->partitions, {})) {
     const auto topic = topics.find(name);

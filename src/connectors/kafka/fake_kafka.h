@@ -16,7 +16,7 @@
 namespace rs {
 class FakeKafka final : public KafkaLibrary {
  public:
-  enum class Outcome { kOpen, kCommitted, kAborted };
+  enum class Outcome { kOpen, kCommitted, kAborted, kLost };  // kLost: it was aborted after its commit.
   struct Record {
     int64_t offset = 0;
     std::optional<std::string> key = {}, value = {};
@@ -47,6 +47,7 @@ class FakeKafka final : public KafkaLibrary {
   void delete_before(const std::string& topic, uint32_t partition, int64_t offset);  // As retention does.
   std::string committed_lines(const std::string& topic) const;  // The values, one partition after the other.
   void time_out_transactions();                                 // Aborts them, and fences their producers.
+  void lose_commits(size_t count);  // Aborts the last committed transactions after all, and fences all producers.
 
   FakeRegistry registry;  // committed_lines() decodes the values that name one of its schemas.
   std::map<std::string, Topic> topics;
@@ -76,6 +77,7 @@ class FakeKafka final : public KafkaLibrary {
   void end_transaction(Writer* writer, Outcome outcome);
 
   std::map<std::string, Writer> writers_;
+  std::vector<std::shared_ptr<Outcome>> commits_;
   uint64_t created_ = 0;
 };
 }  // namespace rs

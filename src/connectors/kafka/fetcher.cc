@@ -31,6 +31,12 @@ Status kafka_range_deleted(const std::string& range_text) {
                       "retention or the number of tasks"}});
 }
 
+Status kafka_range_truncated(const std::string& range_text) {
+  return make_error(ErrorId::kSourceVanished, "the brokers have lost messages: " + range_text,
+                    {{"why", "the partition now ends before the job's position, as after an unclean leader election"},
+                     {"next", "start over with --fresh; from=TIME after the source leaves out older messages"}});
+}
+
 KafkaFetcher::KafkaFetcher(const ExternalEnd& end, const ExternalAccess& access, KafkaReading reading,
                            OffsetsByNumber offsets, const WriterSchemas& known)
     : cluster_(end.url, access),
@@ -62,6 +68,7 @@ StatusOr<KafkaFetched> KafkaFetcher::fetch(bool seeks_topics) {
     if (is_new || partition.next > known->second) known->second = fetched_.offsets[number] = partition.next;
   }
   warns_ &= fetched_.warning.empty();
+  if (maker_.decoder() != nullptr) fetched_.warning = maker_.decoder()->take_warning();
   return std::move(fetched_);
 }
 
@@ -179,11 +186,7 @@ Status KafkaFetcher::explain_out_of_range(uint32_t number, Partition* partition)
   const std::string name = reading_.catalog.name_of(number);
   RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(reading_.catalog.address_of(number), KafkaAdmin::kOldest));
   RS_ASSIGN_OR_RETURN(end, cluster_.offset(reading_.catalog.address_of(number), KafkaAdmin::kEnd));
-  if (end < partition->next)
-    return make_error(ErrorId::kSourceVanished,
-                      "the brokers have lost messages: " + kafka_range_text(name, end, partition->next),
-                      {{"why", "the partition now ends before the job's position, as after an unclean leader election"},
-                       {"next", "start the job again from the beginning, or with from=TIME"}});
+  if (end < partition->next) return kafka_range_truncated(kafka_range_text(name, end, partition->next));
   if (const int64_t retained = std::min(oldest, partition->end); retained > partition->next) {
     std::string range = kafka_range_text(name, partition->next, retained);
     if (!reading_.skips_missing && !broken(Variant::kKafkaSkipsExpired)) return kafka_range_deleted(range);

@@ -87,5 +87,6 @@ class KafkaFetcher final : KafkaConsumer::Events {
 
 // Names the messages of a partition from `first` to before `end` for the user.
 std::string kafka_range_text(const std::string& partition_name, int64_t first, int64_t end);
-Status kafka_range_deleted(const std::string& range_text);  // kSourceVanished
+Status kafka_range_deleted(const std::string& range_text);    // kSourceVanished
+Status kafka_range_truncated(const std::string& range_text);  // The same.
 }  // namespace rs

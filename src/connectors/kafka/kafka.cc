@@ -47,6 +47,9 @@ bool is_one_word(std::string_view value) { return !value.empty() && value.find('
 constexpr Setting kRegistrySetting = {"registry", "URL|connection", "the schema registry", [](std::string_view value) {
                                         return value == kConnectionRegistry ? Ok() : parse_registry_url(value).status();
                                       }};
+constexpr Setting kSubjectSetting = {
+    "subject", "NAME", "the schema's subject there (default: TOPIC-value)",
+    [](std::string_view value) { return check_kafka_setting(!value.empty(), "subject", value, "name a subject"); }};
 constexpr Setting kSchemaSetting = {
     "schema", "FILE", "the schema of avro: or protobuf: messages",
     [](std::string_view value) { return check_kafka_setting(!value.empty(), "schema", value, "name a file"); }};
@@ -79,6 +82,7 @@ constexpr Setting kKafkaSourceSettings[] = {
        return check_kafka_setting(is_topic_name(value), "group", value, "use letters, digits, dots and dashes");
      }},
     kRegistrySetting,
+    kSubjectSetting,
     kSchemaSetting,
     kMessageSetting,
     kPinnedSetting,
@@ -106,8 +110,7 @@ constexpr Setting kKafkaSinkSettings[] = {
        return check_kafka_setting(is_topic_name(value), "progress", value, "name a topic");
      }},
     kRegistrySetting,
-    {"subject", "NAME", "the schema's subject there (default: TOPIC-value)",
-     [](std::string_view value) { return check_kafka_setting(!value.empty(), "subject", value, "name a subject"); }},
+    kSubjectSetting,
     kSchemaSetting,
     kMessageSetting,
     kPinnedSetting,

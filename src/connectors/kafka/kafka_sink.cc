@@ -1,13 +1,15 @@
 #include "connectors/kafka/kafka_sink.h"
 
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
-#include "connectors/kafka/lost_transactions.h"
+#include "engine/lost_commits.h"
 #include "engine/row_framing.h"
+#include "engine/task_log.h"
 
 namespace rs {
 namespace {
@@ -15,6 +17,11 @@ constexpr uint64_t kKafkaCallBytes = 2u << 20;     // The lines that one call se
 constexpr uint64_t kTransactionBytes = 32u << 20;  // No further epoch joins a transaction of this size.
 constexpr uint32_t kMostTransactionTimeouts = 3;   // One or two may be due to a pause of this process.
 constexpr uint32_t kMostVainSearches = 2;          // After these, no single message can be the cause of a rejection.
+constexpr uint64_t kMostConfirmedBytes = 8u << 20, kMostConfirmedEpochs = 64;
+
+uint64_t results_through(const KafkaMarker& marker) {
+  return marker.token.empty() ? 0 : decode_token(marker.token).value_or(TokenRecord()).tuples;
+}
 }  // namespace
 
 KafkaSink::KafkaSink(const ExternalSinkContext& context) : context_(context), backoff_(context.clock, context.waits) {
@@ -76,12 +83,7 @@ Status KafkaSink::take(Outcome outcome) {
       search(0);
       return Ok();
     case Phase::kSearching:
-      if (last_.incarnation > outcome.marker.incarnation ||
-          (last_.incarnation == outcome.marker.incarnation && last_.appends > outcome.marker.appends))
-        return make_error(ErrorId::kDataLoss, kKafkaLostTransactions + context_.end.url.text(),
-                          {{"why", "the job's marker is older than one that they had confirmed"},
-                           {"next", "start over with a new topic; if you resume the job, it may repeat some results"}});
-      last_ = std::move(outcome.marker);
+      RS_RETURN_IF_ERROR(take_marker(std::move(outcome.marker)));
       if (!reads_first) return resume();
       fence(0);
       return Ok();
@@ -99,7 +101,7 @@ Status KafkaSink::take(Outcome outcome) {
       std::ranges::move(outcome.rejected, std::back_inserter(transaction_.rejected));
       return try_next();
     case Phase::kCommitting:
-      finish_transaction();
+      RS_RETURN_IF_ERROR(finish_transaction());
       // The first EndTxn request may be delayed, and would commit a part of this producer's next transaction.
       if (outcome.was_retried && !broken(Variant::kKafkaKeepsProducer)) reopen(0);
       return Ok();
@@ -112,6 +114,7 @@ Status KafkaSink::take(Outcome outcome) {
 
 // Being fenced is no reason to stop: a zombie that started late does that too, and so does a transaction timeout.
 Status KafkaSink::take_error(const Status& error) {
+  if (rewrite_ && !is_outage(error)) return lost_commits_error(context_.end.url.text(), rewrite_->why);
   if (is_rejection(error) && transaction_.epochs > 0 && vain_searches_ < kMostVainSearches) {
     searches_ = true;
     reopen(0);
@@ -147,6 +150,29 @@ void KafkaSink::search(int64_t pause_ns) {
       pause_ns);
 }
 
+// A marker that has gone back means that confirmed transactions are lost. The senders have trimmed their epochs, and
+// the sources' group has their offsets, so only this object can still write them. It does that before it stops.
+Status KafkaSink::take_marker(KafkaMarker marker) {
+  const KafkaMarker known = std::exchange(last_, std::move(marker));
+  if (std::tie(last_.incarnation, last_.appends) >= std::tie(known.incarnation, known.appends)) return Ok();
+  std::string why = absl::StrCat("they had confirmed ", results_through(known),
+                                 " results, but the job's marker counts ", results_through(last_));
+  const bool is_own = last_.incarnation == context_.incarnation && known.incarnation == context_.incarnation;
+  if (context_.temporary)
+    return make_error(ErrorId::kDataLoss, kLostCommits + context_.end.url.text(),
+                      {{"why", why}, {"next", "run the job again, which writes all results again"}});
+  if (!is_own || committed_ - last_.appends > confirmed_.size())
+    return lost_commits_error(context_.end.url.text(), why);
+  RS_CHECK(last_.appends < committed_ && rejected_.empty(), "the lost epochs had been counted as committed");
+  if (!rewrite_) rewrite_ = Rewrite{committed_, std::move(why)};
+  for (; committed_ > last_.appends; --committed_, confirmed_.pop_back()) {
+    confirmed_bytes_ -= confirmed_.back().bytes;
+    waiting_.push_front(std::move(confirmed_.back()));
+  }
+  searches_ = false;  // The task could not place the rows that a search finds.
+  return Ok();
+}
+
 // A predecessor's token counts only once it is committed again under this incarnation. Until then the predecessor could
 // fence this sink, find no successor in the marker, and commit more.
 Status KafkaSink::resume() {
@@ -157,7 +183,7 @@ Status KafkaSink::resume() {
   if (broken(Variant::kKafkaResendsAll)) last_.appends = committed_;
   if (last_.appends < committed_ || last_.appends - committed_ > waiting_.size())
     return make_error(ErrorId::kWriterFenced, "a copy of this job writes to " + context_.end.url.text());
-  commit_epochs(last_.appends - committed_);
+  RS_RETURN_IF_ERROR(commit_epochs(last_.appends - committed_));
   if (waiting_.empty()) backoff_.succeeded();
   return Ok();
 }
@@ -271,19 +297,27 @@ Status KafkaSink::send() {
   return Ok();
 }
 
-void KafkaSink::finish_transaction() {
+Status KafkaSink::finish_transaction() {
   last_ = transaction_.marker;
-  commit_epochs(transaction_.epochs);
   backoff_.succeeded();
+  return commit_epochs(transaction_.epochs);
 }
 
 // It is called when last_ is this incarnation's marker. The first one opens the sink.
-void KafkaSink::commit_epochs(size_t epochs) {
+Status KafkaSink::commit_epochs(size_t epochs) {
   RS_CHECK(last_.incarnation == context_.incarnation && last_.appends == committed_ + epochs, "the marker covers them");
   if (!status_.ok()) *context_.last_token = last_.token;
   status_ = Ok();
-  waiting_.erase(waiting_.begin(), waiting_.begin() + static_cast<std::ptrdiff_t>(epochs));
-  committed_ += epochs;
+  for (; committed_ < last_.appends; ++committed_, waiting_.pop_front())
+    confirmed_bytes_ += confirmed_.emplace_back(std::move(waiting_.front())).bytes;
+  for (; confirmed_bytes_ > kMostConfirmedBytes || confirmed_.size() > kMostConfirmedEpochs; confirmed_.pop_front())
+    confirmed_bytes_ -= confirmed_.front().bytes;
   if (epochs > 0) timeouts_ = vain_searches_ = 0;
+  if (!rewrite_ || committed_ < rewrite_->appends) return Ok();
+  return make_error(
+      ErrorId::kDataLoss, kLostCommits + context_.end.url.text(),
+      {{"why", rewrite_->why},
+       {"note", "the job has written those results again, so none is missing, but any that had survived are repeated"},
+       {"next", "resume the job"}});
 }
 }  // namespace rs

@@ -56,12 +56,18 @@ class KafkaSink final : public Sink {
     bool has_marker = false;                 // The marker has been sent, after all pieces.
     std::vector<RejectedRow> rejected = {};  // What it has found, if it is a search.
   };
+  // Lost epochs are being written again. The sink stops when it has committed `appends` in all.
+  struct Rewrite {
+    uint64_t appends = 0;
+    std::string why;
+  };
 
   Status take(Outcome outcome);
   Status take_error(const Status& error);
   void reopen(int64_t pause_ns);
   void fence(int64_t pause_ns);
   void search(int64_t pause_ns);
+  Status take_marker(KafkaMarker marker);
   Status resume();
   Status begin_transaction(size_t epochs);
   size_t next_epochs() const;
@@ -69,8 +75,8 @@ class KafkaSink final : public Sink {
   Status observe_next();
   Status send();
   Status try_next();
-  void finish_transaction();
-  void commit_epochs(size_t epochs);
+  Status finish_transaction();
+  Status commit_epochs(size_t epochs);
 
   const ExternalSinkContext context_;
   Backoff backoff_;
@@ -82,6 +88,9 @@ class KafkaSink final : public Sink {
   KafkaMarker last_;  // The last marker that is known to be committed.
   EpochLines open_;   // Written since the last append().
   std::deque<EpochLines> waiting_;
+  std::deque<EpochLines> confirmed_;  // The last committed epochs, in case the brokers lose them.
+  uint64_t confirmed_bytes_ = 0;
+  std::optional<Rewrite> rewrite_;
   Transaction transaction_;
   uint64_t committed_ = 0;
   int64_t next_check_ns_ = 0;     // When the ids of the topics are compared again.

@@ -388,14 +388,51 @@ TEST_F(KafkaSinkTest, FencingAbortsTheOpenTransactionAndKeepsTheToken) {
   EXPECT_EQ(error_id(resumed->status()), ErrorId::kDataLoss);
 }
 
-TEST_F(KafkaSinkTest, AMarkerThatWentBackwardsIsDataLoss) {
+std::string advice_of(const Status& error) { return report_of(error).details.back().second; }
+
+TEST_F(KafkaSinkTest, LostTransactionsAreWrittenAgainBeforeTheSinkStops) {
   const std::unique_ptr<Sink> sink = open(1);
-  append(sink.get(), "one");
-  server_.topics.at(decode_kafka<KafkaOutput>(end_.config)->progress_topic).partitions[0].records.pop_back();
-  server_.lost_requests = 1;
-  append(sink.get(), "two");
+  for (const char* text : {"one", "two", "three"}) append(sink.get(), text);
+  server_.lose_commits(2);
+  server_.lost_commit_responses = 1;
+  append(sink.get(), "four");
   EXPECT_EQ(error_id(sink->status()), ErrorId::kDataLoss);
-  EXPECT_EQ(server_.committed_lines("out"), "one\n");
+  EXPECT_EQ(advice_of(sink->status()), "resume the job");
+  EXPECT_EQ(server_.committed_lines("out"), "one\ntwo\nthree\nfour\n");
+  EXPECT_EQ(open(2)->status(), Ok());
+  EXPECT_EQ(token_, "four");
+}
+
+TEST_F(KafkaSinkTest, LostTransactionsThatItNoLongerHoldsNeedSkipping) {
+  const std::unique_ptr<Sink> sink = open(1);
+  for (int epoch = 0; epoch < 70; ++epoch) append(sink.get(), absl::StrCat(epoch));
+  server_.lose_commits(69);
+  append(sink.get(), "more");
+  EXPECT_EQ(error_id(sink->status()), ErrorId::kDataLoss);
+  EXPECT_TRUE(advice_of(sink->status()).starts_with("continue with --skip-missing"));
+  EXPECT_EQ(server_.committed_lines("out"), "0\n");
+}
+
+TEST_F(KafkaSourceTest, SkippingIsAdvisedOnlyWhereItGetsAReplayGoing) {
+  for (const char* value : {"a", "b"}) server_.append("in", 0, value);
+  open();
+  EXPECT_EQ(rest(), "a\nb\n");
+  const FakeKafka::Partition original = topic_.partitions[0];
+  const std::function<void(FakeKafka::Partition*)> faults[] = {
+      [](auto* compacted) { compacted->records.erase(compacted->records.begin()); },
+      [](auto* rewritten) { rewritten->records[0].value = "c"; }, [](auto* truncated) { *truncated = {}; }};
+  for (const auto& fault : faults) {
+    topic_.partitions[0] = original;
+    fault(topic_.partitions.data());
+    const auto replay = [this](bool skips) {
+      graph_.source.skip_missing = skips;
+      EXPECT_EQ(start(), Ok());
+      return read(split_of(records_[0])).status();
+    };
+    const Status lost = replay(false);
+    ASSERT_EQ(error_id(lost), ErrorId::kSourceVanished);
+    EXPECT_NE(advice_of(lost).find(replay(true).ok() ? "--skip-missing" : "--fresh"), std::string::npos) << lost;
+  }
 }
 }  // namespace
 }  // namespace rs

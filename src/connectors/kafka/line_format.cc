@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/revision.h"
@@ -19,6 +20,9 @@ namespace rs {
 namespace {
 using Copy = KafkaLineFormat::Copy;
 using Newline = KafkaLineFormat::Newline;
+constexpr uint32_t kSchemaContextRevision = 3;  // Earlier releases could not replay such records.
+// The source of a job cannot change, so only a quarantine lets it continue.
+constexpr char kQuarantineAdvice[] = "add --on-error quarantine to set such messages aside and continue";
 
 // Logs hold tabs, carriage returns and the escape sequences of colours. Other control characters mean binary data.
 bool is_text_value(std::string_view value) {
@@ -61,6 +65,8 @@ KafkaLineFormat kafka_line_format(const ExternalEnd& end, uint32_t revision) {
     format.codec = find_codec(end.codec);
     RS_CHECK(format.codec != nullptr, "a job runs only on releases that have its formats");
     format.settings = end.settings;
+    format.topic = end.url.path;
+    format.has_ids_by_topic = revision >= kSchemaContextRevision;
   } else if (revision >= kFormatRevision && end.is_json) {
     format.records = RecordLayout{.kind = RecordLayout::Kind::kJson};
     format.drops_prefix = end.settings.contains("registry") || (!format.envelope && format.copy == Copy::kNone);
@@ -86,11 +92,13 @@ KafkaRefusal refusal_of(const KafkaMessage& message, const KafkaLineFormat& form
 Status refusal_error(KafkaRefusal refusal, const KafkaLineFormat& format, std::string_view reason) {
   if (refusal == KafkaRefusal::kNone) return Ok();
   if (refusal == KafkaRefusal::kBadMessage)
-    return make_error(ErrorId::kBadMessage, reason, {{"next", "--on-error quarantine sets such messages aside"}});
+    return make_error(ErrorId::kBadMessage, reason, {{"next", kQuarantineAdvice}});
   if (refusal == KafkaRefusal::kNull)
     return make_error(
         ErrorId::kKafkaValue, "the value of a message is null",
-        {{"next", "add tombstones=skip or format=envelope after the source, or use --on-error quarantine"}});
+        {{"next",
+          absl::StrCat(kQuarantineAdvice,
+                       "; or start over with --fresh, and add tombstones=skip or format=envelope after the source")}});
   const bool checks_end = format.newline != Newline::kDrop;
   std::string message = "the value of a message has several lines";
   if (checks_end)
@@ -98,8 +106,9 @@ Status refusal_error(KafkaRefusal refusal, const KafkaLineFormat& format, std::s
         format.newline == Newline::kRefuse ? ", or ends with a line feed" : ", or is binary and ends with a line feed";
   if (format.copy >= Copy::kRecords) message += ", or would be changed by json:";
   std::string next = format.copy == Copy::kNone ? "add format=envelope after the source"
-                                                : "to copy every byte, add format=envelope after both topics";
-  next += checks_end ? "; or add newline=drop after the source to drop a final line feed" : "";
-  return make_error(ErrorId::kKafkaValue, message, {{"next", next + "; or use --on-error quarantine"}});
+                                                : "add format=envelope after both topics to copy every byte";
+  next += checks_end ? ", or newline=drop after the source to drop a final line feed" : "";
+  return make_error(ErrorId::kKafkaValue, message,
+                    {{"next", absl::StrCat(kQuarantineAdvice, "; or start over with --fresh, and ", next)}});
 }
 }  // namespace rs

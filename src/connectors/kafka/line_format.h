@@ -25,6 +25,9 @@ struct KafkaLineFormat {
   bool drops_prefix = false;                 // The id of a schema may stand before JSON.
   const Codec* codec = nullptr;
   Settings settings = {};  // With a codec, they say where its schemas are.
+  std::string topic = {};  // With a codec: the topic of the messages that name none.
+  // Topics may belong to different contexts of the registry, in which one id means different schemas.
+  bool has_ids_by_topic = false;
 
   bool skips(const KafkaMessage& message) const { return skips_tombstones && !message.value; }
   // See KafkaConsumerOptions::details. A refused message is set aside as an envelope.

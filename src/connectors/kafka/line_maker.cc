@@ -35,7 +35,7 @@ std::string_view without_json_prefix(std::string_view value) {
 KafkaLineMaker::KafkaLineMaker(const KafkaLineFormat& format, const WriterSchemas& known,
                                std::unique_ptr<SchemaRegistry> registry)
     : format_(format) {
-  if (format.codec != nullptr) decoder_.emplace(*format.codec, format.settings, known, std::move(registry));
+  if (format.codec != nullptr) decoder_.emplace(format, known, std::move(registry));
 }
 
 Status KafkaLineMaker::make(const KafkaMessage& message, MessageLines* lines) {

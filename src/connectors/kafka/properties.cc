@@ -105,6 +105,8 @@ KafkaProperties oauth_properties(KafkaProperties properties) {
     if (name.starts_with("extension_")) absl::StrAppend(&extensions, name.substr(name.find('_') + 1), "=", value, ",");
   }
   properties.emplace("sasl.oauthbearer.extensions", extensions);
+  const KafkaProperties aws = jaas_options(Connection{properties}.get("sasl.jaas.config"), "IAM|OAuthBearer");
+  if (aws.contains("awsProfileName")) properties.emplace("aws.profile", aws.at("awsProfileName"));
   rename_property(&properties, "sasl.oauthbearer.client.credentials.client.id", "sasl.oauthbearer.client.id");
   rename_property(&properties, "sasl.oauthbearer.client.credentials.client.secret", "sasl.oauthbearer.client.secret");
   return properties;

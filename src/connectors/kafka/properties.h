@@ -12,6 +12,6 @@ using KafkaProperties = std::map<std::string, std::string>;
 // unchecked. Errors: kConnectionsFile, which never quotes a secret.
 StatusOr<KafkaProperties> translate_kafka_properties(const KafkaProperties& given);
 
-// Adds the settings of OAuth that the Java client keeps elsewhere, under the names that librdkafka has for them.
+// Adds the settings of OAuth and MSK that the Java client keeps elsewhere, under the names that a connection has.
 KafkaProperties oauth_properties(KafkaProperties properties);
 }  // namespace rs

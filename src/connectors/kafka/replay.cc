@@ -84,7 +84,7 @@ class KafkaReplay final : KafkaConsumer::Events {
     if (range->next >= range->end) return Ok();
     RS_ASSIGN_OR_RETURN(oldest, cluster_.offset(address, KafkaAdmin::kOldest));
     RS_ASSIGN_OR_RETURN(end, cluster_.offset(address, KafkaAdmin::kEnd));
-    if (end < range->end) return kafka_range_deleted(kafka_range_text(name, end, range->end));
+    if (end < range->end) return kafka_range_truncated(kafka_range_text(name, end, range->end));
     if (oldest <= range->next) return make_error(ErrorId::kServerAway, "no messages arrive from " + name);
     if (!reading_.skips_missing)
       return kafka_range_deleted(kafka_range_text(name, range->next, std::min(oldest, range->end)));

@@ -87,20 +87,21 @@ StatusOr<DataType> expected_row_type(const ExternalRequest& request, const Codec
   SchemaRegistry registry(request.end, request.access);
   DataType row_type{DataType::Kind::kStruct};
   for (const auto& [topic, extent] : extents.topics) {
-    const SchemaRegistry::Found latest = registry.latest(topic + "-value");
+    const std::string subject = value_subject(request.end.settings, topic);
+    const SchemaRegistry::Found latest = registry.latest(subject);
     if (error_id(latest.status()) == ErrorId::kBadSchema) continue;
     RS_RETURN_IF_ERROR(latest.status());
     if (!*latest) continue;
     if ((*latest)->type != codec.messages->registry_type && request.wants_sample && sample.lines.empty())
       return make_error(ErrorId::kBadSchema,
-                        "the subject " + topic + "-value is " + describe_other_format((*latest)->type));
+                        "the subject " + subject + " is " + describe_other_format((*latest)->type));
     const StatusOr<std::unique_ptr<MessageSchema>> compiled = codec.messages->compile((*latest)->schema);
     const bool is_chosen = request.end.settings.contains("message");
     if (compiled.ok())
       widen_type(is_chosen ? (*compiled)->row_type() : (*compiled)->row_type_of(sample.first_payload), &row_type);
     else if (is_chosen)
       return make_error(ErrorId::kBadSchema,
-                        "the subject " + topic + "-value: " + std::string(compiled.status().message()));
+                        "the subject " + subject + ": " + std::string(compiled.status().message()));
   }
   widen_type(sample.row_type, &row_type);
   return row_type;

@@ -169,7 +169,9 @@ Status KafkaSplitStore::compare(const KafkaSplit& recorded, const KafkaRun& foun
       ErrorId::kSourceVanished, "messages have changed since the job first read them: " + range,
       {{"why", absl::StrCat("the job needs them again after a restart; there were ", run.count, ", and now there are ",
                             found.count, found.count == run.count ? " other ones" : "")},
-       {"next", "if the topic was made a compacted one after the job first started, continue with --skip-missing"}});
+       {"next", found.count < run.count
+                    ? "if the topic was made a compacted one after the job first started, continue with --skip-missing"
+                    : "start over with --fresh"}});
 }
 
 void KafkaSplitStore::release(const Split& split) {

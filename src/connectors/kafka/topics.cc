@@ -94,7 +94,7 @@ Status check_markers_remain(KafkaCluster& cluster, const std::string& topic) {
   if (rules.ok() && !rules->deletes) return Ok();
   return make_error(
       ErrorId::kDataLoss, "messages were deleted from the progress topic " + cluster.name_of(topic),
-      {{"next", "start the job from the beginning, with a progress topic that has cleanup.policy=compact"}});
+      {{"next", "start over with --fresh, and with a new progress topic that has cleanup.policy=compact"}});
 }
 
 // A refused login has the same error code, but no ACL would help.

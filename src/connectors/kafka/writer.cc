@@ -97,8 +97,9 @@ Status KafkaWriter::try_send(std::string_view lines) {
   RS_ASSIGN_OR_RETURN(messages, maker_->make(lines));
   // The broker would reject these too, but recovering from that takes half a second each time.
   if (needs_keys_ && std::ranges::any_of(messages, [](const KafkaMessage& message) { return !message.key; }))
-    return make_error(ErrorId::kKafkaRejected, "a result has no key, but topic " + cluster_.topic() + " is compacted",
-                      {{"next", "give every result a key that is not null"}});
+    return make_error(
+        ErrorId::kKafkaRejected, "a result has no key, but topic " + cluster_.topic() + " is compacted",
+        {{"next", "start over with --fresh, and with key=COLUMN after the sink for a column that is never null"}});
   return producer_->try_produce(cluster_.topic(), messages);
 }
 

@@ -33,7 +33,7 @@ StatusOr<storage::Reply> read_object_range(Bucket& bucket, const Object& object,
   RS_RETURN_IF_ERROR(bytes.status());
   if (is_text && read.offset == 0 && packing_of(*bytes) != Packing::kNone)
     return make_error(ErrorId::kInputKind, read.target.name + " is compressed or binary, unlike the other objects",
-                      {{"next", "add read=in-order after the source, and start over"}});
+                      {{"next", "add read=in-order after the source, and start over with --fresh"}});
   return storage::Reply(storage::Bytes{*std::move(bytes)});
 }
 

@@ -202,8 +202,14 @@ void Submission::choose_rules() {
   const bool needs_revision =
       needs_format_revision(parsed_) || std::ranges::any_of(parsed_.stages, is_revised_verb) ||
       std::ranges::any_of(parsed_.stages, [](const StageSpec& stage) { return stage.type() == VerbType::kOver; });
-  if (!host_.check_releases("this job", &ClusterNode::lacks_release_11).ok()) parsed_.revision = kChangesRevision;
-  if (!host_.check_releases("this job", &ClusterNode::lacks_release_9).ok() && !needs_changes_revision(parsed_)) {
+  const auto names_subject = [](const SourceSpec& source) { return source.settings.contains("subject"); };
+  // An older node would ignore these settings.
+  const bool needs_release_11 = names_subject(parsed_.source) || std::ranges::any_of(parsed_.joined, names_subject) ||
+                                parsed_.any_sink([](const SinkSpec& sink) { return sink.settings.contains("expect"); });
+  if (!needs_release_11 && !host_.check_releases("this job", &ClusterNode::lacks_release_11).ok())
+    parsed_.revision = kChangesRevision;
+  if (!host_.check_releases("this job", &ClusterNode::lacks_release_9).ok() && !needs_changes_revision(parsed_) &&
+      !needs_release_11) {
     const bool has_revisions = host_.check_releases("this job", &ClusterNode::lacks_release_8).ok();
     parsed_.revision = has_revisions || needs_revision ? kTimeRevision : 0;
   }

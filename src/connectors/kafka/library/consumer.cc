@@ -115,7 +115,7 @@ class RdConsumer final : public KafkaConsumer {
       failure_ =
           make_error(ErrorId::kSourceVanished,
                      absl::StrCat("the brokers have lost messages of topic ", topic_of(raw), " partition ", partition),
-                     {{"why", rd_kafka_message_errstr(&raw)}});
+                     {{"why", rd_kafka_message_errstr(&raw)}, {"next", "start over with --fresh"}});
     } else if (raw.err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET || raw.err == RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE) {
       if (is_started) events_->out_of_range(number->second);
     } else {

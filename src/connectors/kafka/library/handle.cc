@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/kafka/oauth.h"
 #include "io/real/call_threads.h"
 #include "re2/re2.h"
 
@@ -55,12 +56,16 @@ std::string without_timings(std::string reason) {
   return reason;
 }
 
-KafkaProperties shared_defaults(const KafkaProperties& given) {
+KafkaProperties shared_defaults(const KafkaProperties& given, KafkaLogin login) {
   KafkaProperties defaults = {{"client.id", "rainstorm"},           {"socket.nagle.disable", "true"},
                               {"socket.keepalive.enable", "true"},  {"reconnect.backoff.ms", "50"},
                               {"reconnect.backoff.max.ms", "1000"}, {"ssl.endpoint.identification.algorithm", "https"}};
   // The library is linked statically, so it has to look for this system's certificates.
   if (!given.contains("ssl.ca.pem")) defaults["ssl.ca.location"] = "probe";
+  if (login == KafkaLogin::kMskIam) {  // These brokers limit the rate of logins.
+    defaults["reconnect.backoff.ms"] = "1000";
+    defaults["reconnect.backoff.max.ms"] = "10000";
+  }
   return defaults;
 }
 }  // namespace
@@ -68,7 +73,7 @@ KafkaProperties shared_defaults(const KafkaProperties& given) {
 Status RdHandle::open(const Options& options) {
   RS_CHECK(client_ == nullptr, "a handle is opened once");
   RS_ASSIGN_OR_RETURN(given, translate_kafka_properties(connection_.settings));
-  const KafkaProperties shared = shared_defaults(given);
+  const KafkaProperties shared = shared_defaults(given, kafka_login_of(connection_));
   const KafkaProperties safe = {{"enable.metrics.push", "false"}, {"allow.auto.create.topics", "false"}};
   RdPtr<rd_kafka_conf_t, rd_kafka_conf_destroy> conf(rd_kafka_conf_new());
   std::array<char, 512> why = {};
@@ -134,7 +139,8 @@ void RdHandle::on_error(rd_kafka_t*, int code, const char* reason, void* handle)
   // A token may expire just before its successor arrives, and a broker also refuses a second login within a second.
   const bool may_be_expiry =
       std::chrono::system_clock::now() >= self.first_expiry_ || absl::StrContains(text, "current SASL state");
-  const bool may_pass = absl::StrContains(text, "Local: ") || (self.connection_.token && may_be_expiry);
+  const bool is_throttled = absl::StrContains(text, "Too many connects");  // Amazon MSK says so.
+  const bool may_pass = absl::StrContains(text, "Local: ") || is_throttled || (self.connection_.token && may_be_expiry);
   if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION && !may_pass) {
     self.refusal_ = make_error(
         ErrorId::kServerDenied, "Kafka refused the login: " + text,
@@ -146,7 +152,7 @@ void RdHandle::on_error(rd_kafka_t*, int code, const char* reason, void* handle)
                    {{"next", "set ssl.ca.location in the connection, and use a host name that it lists"}});
   } else if (code != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
     self.trouble_ = text;
-  } else if (!self.down_) {
+  } else if (!self.down_ && !absl::StrContains(self.trouble_, "Too many connects")) {
     self.down_.emplace();
   }
 }

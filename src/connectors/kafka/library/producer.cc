@@ -42,6 +42,7 @@ class RdProducer final : public KafkaProducer {
                               .forced = {{"transactional.id", transactional_id}}};
     if (max_message_bytes > 0) {
       const uint32_t limit = std::clamp(max_message_bytes, kSmallestLimitBytes, kLargestLimitBytes);
+      topic_limit_ = limit;
       options.defaults["message.max.bytes"] = absl::StrCat(limit);
       options.defaults["batch.size"] = absl::StrCat(std::min(limit, kLargestBatchBytes));
       options.defaults["queue.buffering.max.kbytes"] = absl::StrCat(std::max(kQueuedKiB, limit >> 9));
@@ -249,9 +250,10 @@ class RdProducer final : public KafkaProducer {
                        ? handle_.error(code, action, detail)
                        : handle_.error(delivery_error_, "write to topic " + failed_topic_);
     if (delivery_error_ == RD_KAFKA_RESP_ERR_INVALID_RECORD)
-      return make_error(
-          ErrorId::kKafkaRejected, report_of(error).message,
-          {{"next", "if the topic is compacted, every message needs a key: add key=COLUMN after the sink"}});
+      return make_error(ErrorId::kKafkaRejected, report_of(error).message,
+                        {{"next",
+                          "if the topic is compacted, every message needs a key: start over with --fresh, and with "
+                          "key=COLUMN after the sink"}});
     if (error_id(error) != ErrorId::kServerAway || is_silent_ || !began_ || began_->elapsed_ms() < timeout_ms)
       return error;
     return make_error(ErrorId::kKafkaTransactionTime,
@@ -260,11 +262,16 @@ class RdProducer final : public KafkaProducer {
   }
 
   Status too_large(const std::string& topic, const KafkaMessage& message) const {
+    const bool has_topics_limit =
+        topic_limit_ < kLargestLimitBytes && handle_.property("message.max.bytes") == absl::StrCat(topic_limit_);
     return make_error(
         ErrorId::kKafkaRejected,
         absl::StrCat("a result of ", size_of(message.value), " bytes is too large for topic ", topic),
         {{"why", "a message and its overhead may have " + handle_.property("message.max.bytes") + " bytes"},
-         {"next", "raise the topic's max.message.bytes"}});
+         {"next",
+          has_topics_limit
+              ? "raise the topic's max.message.bytes"
+              : "raise message.max.bytes in the connection, and the topic's max.message.bytes if it is lower"}});
   }
 
   // The callbacks use these until the handle is destroyed.
@@ -278,7 +285,8 @@ class RdProducer final : public KafkaProducer {
 
   RdHandle handle_;
   std::map<std::string, RdTopic> topics_;
-  bool is_silent_ = false;  // The brokers have stopped answering.
+  uint32_t topic_limit_ = 0;  // It is zero if the topic's settings could not be read.
+  bool is_silent_ = false;    // The brokers have stopped answering.
   uint64_t committed_deliveries_ = 0;
   double rest_ms_ = 3;
   std::vector<rd_kafka_message_t> batch_;

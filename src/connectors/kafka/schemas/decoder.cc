@@ -31,13 +31,15 @@ std::string describe_other_format(const std::string& registry_type) {
   return registry_type == "JSON" ? "JSON, which needs json: before the topic" : "in an unknown format";
 }
 
-ValueDecoder::ValueDecoder(const Codec& codec, Settings settings, const WriterSchemas& known,
+ValueDecoder::ValueDecoder(const KafkaLineFormat& format, const WriterSchemas& known,
                            std::unique_ptr<SchemaRegistry> registry)
-    : codec_(codec),
-      settings_(std::move(settings)),
+    : codec_(*format.codec),
+      settings_(format.settings),
+      topic_(format.topic),
       has_file_(settings_.contains("schema")),
+      has_ids_by_topic_(format.has_ids_by_topic),
       registry_(std::move(registry)) {
-  RS_CHECK(codec.messages != nullptr, "the parser has checked that the format has messages");
+  RS_CHECK(codec_.messages != nullptr, "the parser has checked that the format has messages");
   for (const WriterSchemaPtr& writer : known) entries_[writer->id].writer = writer;
 }
 
@@ -45,7 +47,9 @@ Status ValueDecoder::decode(const KafkaMessage& message, std::string* json) {
   if (has_file_) return decode_bare(*message.value, json);
   const std::optional<FramedValue> framed = unframe(message, &scratch_);
   if (!framed) return unframed_message(message);
-  if (last_ == nullptr || last_->writer->id != framed->id) RS_RETURN_IF_ERROR(select(framed->id));
+  const std::string_view last_id = last_ == nullptr ? std::string_view() : last_->writer->id;
+  if (!last_id.starts_with(framed->id) || (has_ids_by_topic_ && last_id.substr(framed->id.size()) != message.topic))
+    RS_RETURN_IF_ERROR(select(framed->id, message.topic));
   const Status decoded =
       last_->compiled->decode(framed->payload, MessageSchema::Framing::kRegistry, kLargestLineLimitBytes / 2, json);
   if (decoded.ok()) return Ok();
@@ -74,17 +78,18 @@ DataType ValueDecoder::row_type(const KafkaMessage& message) {
   return last_->compiled->row_type_of(unframe(message, &scratch_).value().payload);
 }
 
-Status ValueDecoder::select(std::string_view id) {
+Status ValueDecoder::select(std::string_view id, std::string_view topic) {
   last_ = nullptr;
-  auto found = entries_.find(id);
+  const std::string key = std::string(id).append(has_ids_by_topic_ ? topic : "");
+  auto found = entries_.find(key);
   if (found == entries_.end()) {
-    RS_ASSIGN_OR_RETURN(fetched, look_up(id));
+    RS_ASSIGN_OR_RETURN(fetched, look_up(id, topic));
     if (registry_ && (entries_.size() >= kMostCachedSchemas || fetched_bytes_ >= kMostCachedSchemaBytes)) {
       entries_.clear();
       fetched_bytes_ = 0;
     }
     if (fetched.writer) fetched_bytes_ += fetched.writer->bytes();
-    found = entries_.emplace(id, std::move(fetched)).first;
+    found = entries_.emplace(key, std::move(fetched)).first;
   }
   Entry& entry = found->second;
   if (!entry.compiled && entry.fault.empty()) {
@@ -102,27 +107,34 @@ Status ValueDecoder::select(std::string_view id) {
 }
 
 // Ids are positive numbers of 31 bits. Registries answer a request for a larger one as they do for a wrong path.
-StatusOr<ValueDecoder::Entry> ValueDecoder::look_up(std::string_view id) {
+StatusOr<ValueDecoder::Entry> ValueDecoder::look_up(std::string_view id, std::string_view topic) {
   const bool can_exist = id.size() != kSchemaIdBytes || static_cast<uint8_t>(id[1]) < 0x80;
   awaited_.clear();
-  SchemaRegistry::Found found = registry_ && can_exist ? registry_->by_id(id) : std::optional<RegisteredSchema>();
+  const std::string subject = value_subject(settings_, topic.empty() ? topic_ : topic);
+  SchemaRegistry::Found found =
+      registry_ && can_exist ? registry_->by_id(id, subject) : std::optional<RegisteredSchema>();
   if (error_id(found.status()) == ErrorId::kBadSchema || (!found.ok() && broken(Variant::kKafkaOutageIsUnknownId)))
     return Entry{.fault = "cannot be used: " + report_of(found.status()).message};
   if (!found.ok()) {
     awaited_ = id;
+    awaited_topic_ = topic;
     return found.status();
   }
   if (!*found) return Entry{.fault = "is not in the registry"};
   RegisteredSchema& registered = **found;
   if (registered.type != codec_.messages->registry_type)
     return Entry{.fault = "is " + describe_other_format(registered.type)};
-  return Entry{std::make_shared<const WriterSchema>(WriterSchema{std::string(id), std::move(registered.schema)})};
+  if (!registered.read_rule.empty())
+    warning_ = "schema " + schema_id_text(id) + " has the rule " + registered.read_rule +
+               ", which the job does not apply; values are read as they are stored";
+  std::string key = std::string(id).append(has_ids_by_topic_ ? topic : "");
+  return Entry{std::make_shared<const WriterSchema>(WriterSchema{std::move(key), std::move(registered.schema)})};
 }
 
 Status ValueDecoder::refresh() {
   std::erase_if(entries_, [](const auto& entry) { return !entry.second.writer && !entry.second.compiled; });
   if (awaited_.empty()) return Ok();
-  const Status selected = select(std::exchange(awaited_, ""));
+  const Status selected = select(std::exchange(awaited_, ""), std::exchange(awaited_topic_, ""));
   return error_id(selected) == ErrorId::kBadMessage ? Ok() : selected;
 }
 }  // namespace rs

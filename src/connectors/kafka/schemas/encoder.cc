@@ -29,7 +29,7 @@ StatusOr<std::unique_ptr<ValueEncoder>> ValueEncoder::for_sink(const ExternalEnd
   encoder->codec_ = find_codec(end.codec);
   RS_CHECK(end.codec.empty() || encoder->codec_ != nullptr, "a job runs only on releases that have its formats");
   encoder->settings_ = settings;
-  encoder->subject_ = settings.contains("subject") ? settings.at("subject") : end.url.path + "-value";
+  encoder->subject_ = value_subject(settings, end.url.path);
   if (settings.contains("registry") || !settings.contains("schema")) encoder->registry_.emplace(end, access);
   RS_RETURN_IF_ERROR(encoder->read_columns(content));
   if (!settings.contains("schema")) return encoder;
@@ -58,13 +58,16 @@ Status ValueEncoder::read_columns(const SinkContent& content) {
 Status ValueEncoder::check_columns(const DataType& row_type, const std::string& owner, ErrorId id) const {
   for (const TableShape::Column& column : shape_.columns)
     if (row_type.member(column.name) == nullptr)
-      return make_error(id, absl::StrCat(owner, " has no field for the column `", column.name, "`"),
-                        {{"fields", schema_text(row_type)},
-                         {"next", "rename or drop the column with `select`, or add the field to the schema"}});
+      return make_error(
+          id, absl::StrCat(owner, " has no field for the column `", column.name, "`"),
+          {{"fields", schema_text(row_type)},
+           {"next",
+            "add the field to the schema, or start over with --fresh and rename or drop the column with `select`"}});
   for (const DataType& column : hints_.fixed.children)
     if (const DataType* const field = row_type.member(column.name); field == nullptr || *field != column)
       return make_error(id, absl::StrCat(owner, " does not have `", column.name, "` as types= declares it"),
-                        {{"fields", schema_text(row_type)}, {"next", "omit types=, or name another subject="}});
+                        {{"fields", schema_text(row_type)},
+                         {"next", "start over with --fresh, and omit types= or name another subject="}});
   return Ok();
 }
 
@@ -75,7 +78,7 @@ Status ValueEncoder::check(bool may_register) {
   if (file_ && compiled_)
     RS_RETURN_IF_ERROR(check_columns(compiled_->row_type(), settings_.at("schema"), ErrorId::kBadSchema));
   if (!registry_) return Ok();
-  if (file_) return may_register ? register_file() : registry_->latest(subject_).status();
+  if (file_) return may_register ? register_file() : check_latest_rules();
   RS_ASSIGN_OR_RETURN(version, latest_version());
   if (version.id == 0 && settings_.contains("message"))
     return make_error(ErrorId::kBadSchema, "message= chooses a type, but the subject " + subject_ + " has no schema",
@@ -84,9 +87,16 @@ Status ValueEncoder::check(bool may_register) {
   return check_columns(version.compiled->row_type(), "the subject " + subject_, ErrorId::kSchemaRefused);
 }
 
+// A file may equal a version from before the subject had rules. Writing under that one would evade them.
+Status ValueEncoder::check_latest_rules() {
+  RS_ASSIGN_OR_RETURN(latest, registry_->latest(subject_));
+  return latest ? check_writable(subject_, *latest) : Ok();
+}
+
 StatusOr<ValueEncoder::Version> ValueEncoder::latest_version() {
   RS_ASSIGN_OR_RETURN(latest, registry_->latest(subject_));
   if (!latest) return Version();
+  RS_RETURN_IF_ERROR(check_writable(subject_, *latest));
   if (latest->type != registry_type())
     return make_error(ErrorId::kSchemaRefused,
                       "the subject " + subject_ + " is " + describe_other_format(latest->type));
@@ -150,6 +160,7 @@ StatusOr<ProposedSchema> ValueEncoder::propose_file(const std::string& subject, 
 
 Status ValueEncoder::register_file() {
   RS_CHECK(file_ && registry_, "the sink names both");
+  RS_RETURN_IF_ERROR(check_latest_rules());
   std::map<std::string, uint32_t> versions;
   RS_ASSIGN_OR_RETURN(proposed, propose_file(subject_, file_->text, &versions));
   RS_ASSIGN_OR_RETURN(id, registry_->add(proposed));
@@ -213,7 +224,7 @@ Status ValueEncoder::extend(const DataType& observed, Version* version) {
     return make_error(ErrorId::kBadSchema,
                       absl::StrCat("the columns of the result have no ", std::string(codec_->title),
                                    " schema: ", compiled.status().message()),
-                      {{"next", "rename or drop columns with `select`"}});
+                      {{"next", "start over with --fresh, and rename or drop columns with `select`"}});
   RS_ASSIGN_OR_RETURN(id, registry_->add({subject_, registry_type(), *text}));
   *version = {id, *std::move(compiled)};
   version->type = derived_row_type(version->compiled.get());
@@ -237,7 +248,7 @@ Status ValueEncoder::encode(std::string_view row, std::string* value) {
   return make_error(
       ErrorId::kKafkaRejected,
       absl::StrCat("a result does not fit ", schema, ": ", encoded.message(), refusal_.empty() ? "" : "; ", refusal_),
-      {{"next", absl::StrCat("convert the value in a stage, ", file_ ? "" : "declare its column with types=, ",
-                             "or use --on-error quarantine")}});
+      {{"next", absl::StrCat("start over with --fresh and convert the value in a stage",
+                             file_ ? "" : ", or declare its column with types= and another subject=")}});
 }
 }  // namespace rs

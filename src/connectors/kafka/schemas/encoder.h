@@ -37,6 +37,7 @@ class ValueEncoder {
   Status check_columns(const DataType& row_type, const std::string& owner, ErrorId id) const;
   StatusOr<ProposedSchema> propose_file(const std::string& subject, const std::string& text,
                                         std::map<std::string, uint32_t>* versions);
+  Status check_latest_rules();
   Status register_file();
   Status register_json();
   Status register_rows(DataType observed);

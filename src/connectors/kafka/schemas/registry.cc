@@ -48,33 +48,75 @@ std::string proposal_body(const ProposedSchema& proposed) {
   return body + "]}";
 }
 
+// Returns the prefix `:.NAME:` of a subject, which is empty in the default context.
+std::string context_of(const std::string& subject) {
+  return subject.starts_with(":.") ? subject.substr(0, subject.find(':', 1) + 1) : "";
+}
+
+std::vector<std::string> json_elements(const std::string& list, size_t most) {
+  std::vector<JsonSpan> spans;
+  std::vector<std::string> elements;
+  if (!JsonScanner({}).scan_children(list, &spans)) return elements;
+  for (const JsonSpan& span : spans)
+    if (elements.size() < most) elements.emplace_back(span.in(list));
+  return elements;
+}
+
+// Returns the name and the type of the first rule that is enabled in this mode. Migration rules have other modes.
+std::string first_rule(const std::string& rule_set, const std::string& mode) {
+  for (const char* list : {"domainRules", "encodingRules"}) {
+    for (const std::string& rule : json_elements(http::json_member(rule_set, list), SIZE_MAX)) {
+      const std::string its_mode = http::json_member(rule, "mode");
+      if ((its_mode != mode && its_mode != "WRITEREAD") || http::json_member(rule, "disabled") == "true") continue;
+      std::string name = absl::StrCat(http::json_member(rule, "name"), " (", http::json_member(rule, "type"), ")");
+      std::ranges::replace_if(
+          name, [](char c) { return static_cast<uint8_t>(c) < ' '; }, ' ');
+      return name.substr(0, kMostRegistryMessageBytes);
+    }
+  }
+  return "";
+}
+
 Status oversized_schema() {
   return make_error(ErrorId::kBadSchema, "a schema in the registry has more than 1 MiB or 1000 references");
 }
 }  // namespace
 
+std::string value_subject(const Settings& settings, std::string_view topic) {
+  const std::string named = setting_of(settings, "subject");
+  return named == context_of(named) ? named + std::string(topic) + "-value" : named;
+}
+
+Status check_writable(const std::string& subject, const RegisteredSchema& version) {
+  if (version.write_rule.empty()) return Ok();
+  return make_error(ErrorId::kSchemaRefused,
+                    "the subject " + subject + " has the rule " + version.write_rule + ", which the job cannot apply",
+                    {{"why", "its messages would claim a contract that they may break, or hold secrets in plain text"},
+                     {"next", "disable the rule and resume the job, or start over with --fresh and another subject="}});
+}
+
 struct SchemaRegistry::Reply {
+  struct Reference {
+    std::string name, subject;
+    uint32_t version = 0;
+  };
   explicit Reply(std::string_view body)
       : found{http::json_member(body, "schemaType"),
               {http::json_member(body, "schema")},
               reply_number(body, "id"),
-              reply_number(body, "version")} {
+              reply_number(body, "version"),
+              first_rule(http::json_member(body, "ruleSet"), "WRITE"),
+              first_rule(http::json_member(body, "ruleSet"), "READ")},
+        subject(http::json_member(body, "subject")) {
     if (found.type.empty()) found.type = "AVRO";
-    const std::string list = http::json_member(body, "references");
-    std::vector<JsonSpan> elements;
-    if (!JsonScanner({}).scan_children(list, &elements)) return;
-    elements.resize(std::min(elements.size(), kMostSchemaReferences + 1));
-    for (const JsonSpan& element : elements) {
-      const std::string_view reference = element.in(list);
-      // Messages outlive the subjects of their schemas, so a deleted version counts too.
-      references.emplace_back(http::json_member(reference, "name"),
-                              absl::StrCat(subject_path(http::json_member(reference, "subject")), "/versions/",
-                                           reply_number(reference, "version"), "?deleted=true"));
-    }
+    for (const std::string& each : json_elements(http::json_member(body, "references"), kMostSchemaReferences + 1))
+      references.push_back(
+          {http::json_member(each, "name"), http::json_member(each, "subject"), reply_number(each, "version")});
   }
 
   RegisteredSchema found;
-  std::vector<std::pair<std::string, std::string>> references;  // The name of each, and its path in the API.
+  std::string subject;  // Not every answer has it.
+  std::vector<Reference> references;
 };
 
 SchemaRegistry::SchemaRegistry(const ExternalEnd& end, ExternalAccess access)
@@ -158,53 +200,66 @@ Status SchemaRegistry::failure(int http_status, const std::string& message, bool
   std::ranges::replace_if(
       why, [](char c) { return static_cast<uint8_t>(c) < ' '; }, ' ');
   if (http_status == 401 || http_status == 403)
-    return make_error(ErrorId::kServerDenied, server + " denied access: " + why,
-                      {{"next", authorization_.empty()
-                                    ? "set schema.registry.url to this URL, and basic.auth.user.info, in a connection"
-                                    : "check the connection's basic.auth.user.info, and that user's permissions"}});
+    return make_error(
+        ErrorId::kServerDenied, server + " denied access: " + why,
+        {{"next",
+          authorization_.empty()
+              ? absl::StrCat("set schema.registry.url to this URL, and basic.auth.user.info, in ",
+                             connection_.is_named ? "the connection" : "the file that RAINSTORM_KAFKA_PROPERTIES names")
+              : "check the connection's basic.auth.user.info, and that user's permissions"}});
   if (has_schema && (http_status == 400 || http_status == 409 || http_status == 413 || http_status == 422))
     return make_error(ErrorId::kSchemaRefused, server + " refused the schema: " + why,
-                      {{"next", "change the columns, name another subject=, or relax its compatibility rule"}});
+                      {{"next",
+                        "relax the subject's compatibility rule and resume the job, or start over with --fresh and "
+                        "other columns or another subject="}});
   const bool is_busy = http_status >= 500 || http_status == 408 || http_status == 429;
   return make_error(ErrorId::kServerAway,
                     server + (is_busy ? " is unavailable: " : " does not respond as Confluent's API does: ") + why);
 }
 
-SchemaRegistry::Found SchemaRegistry::with_imports(const std::string& path) {
+// A reference without a context lies in that of the schema which has it.
+SchemaRegistry::Found SchemaRegistry::with_imports(const std::string& path, const std::string& subject) {
   RS_ASSIGN_OR_RETURN(reply, ask(path));
   if (!reply) return std::optional<RegisteredSchema>();
   SchemaText& schema = reply->found.schema;
   std::set<std::string> names;
-  std::vector<std::pair<std::string, std::string>> missing;
+  std::vector<Reply::Reference> missing;
   size_t bytes = 0;
-  const auto note = [&](const Reply& each) {
+  const auto note = [&](const Reply& each, const std::string& asked) {
     bytes += each.found.schema.text.size();
-    for (const auto& reference : each.references) {
-      if (!names.insert(reference.first).second) continue;
-      bytes += reference.first.size() + reference.second.size();
-      missing.push_back(reference);
+    for (Reply::Reference reference : each.references) {
+      if (!names.insert(reference.name).second) continue;
+      if (context_of(reference.subject).empty())
+        reference.subject.insert(0, context_of(context_of(each.subject).empty() ? asked : each.subject));
+      bytes += reference.name.size() + reference.subject.size();
+      missing.push_back(std::move(reference));
     }
     return bytes > kMostRegisteredBytes || names.size() > kMostSchemaReferences ? oversized_schema() : Ok();
   };
-  RS_RETURN_IF_ERROR(note(*reply));
+  RS_RETURN_IF_ERROR(note(*reply, subject));
   while (!missing.empty()) {
-    const auto [name, location] = std::move(missing.back());
+    const Reply::Reference next = std::move(missing.back());
     missing.pop_back();
-    RS_ASSIGN_OR_RETURN(imported, ask(location));
-    if (!imported) return make_error(ErrorId::kBadSchema, "the registry lacks " + name + ", to which a schema refers");
-    RS_RETURN_IF_ERROR(note(*imported));
-    schema.imports.push_back({name, std::move(imported->found.schema.text)});
+    // Messages outlive the subjects of their schemas, so a deleted version counts too.
+    RS_ASSIGN_OR_RETURN(imported,
+                        ask(absl::StrCat(subject_path(next.subject), "/versions/", next.version, "?deleted=true")));
+    if (!imported)
+      return make_error(ErrorId::kBadSchema, "the registry lacks " + next.name + ", to which a schema refers");
+    RS_RETURN_IF_ERROR(note(*imported, next.subject));
+    schema.imports.push_back({next.name, std::move(imported->found.schema.text)});
   }
   RS_CHECK(schema.imports.size() == names.size(), "each reference is fetched once");
   return std::optional(std::move(reply->found));
 }
 
-SchemaRegistry::Found SchemaRegistry::by_id(std::string_view id) {
-  return with_imports((id.size() == kSchemaIdBytes ? "/schemas/ids/" : kGuidsPath) + schema_id_text(id));
+SchemaRegistry::Found SchemaRegistry::by_id(std::string_view id, const std::string& subject) {
+  RS_CHECK(!subject.empty(), "without a subject, only the default context is searched");
+  if (id.size() != kSchemaIdBytes) return with_imports(kGuidsPath + schema_id_text(id), subject);
+  return with_imports("/schemas/ids/" + schema_id_text(id) + "?" + s3::encode_query({{"subject", subject}}), subject);
 }
 
 SchemaRegistry::Found SchemaRegistry::latest(const std::string& subject) {
-  Found found = with_imports(subject_path(subject) + "/versions/latest");
+  Found found = with_imports(subject_path(subject) + "/versions/latest", subject);
   if (found.ok() && *found) (*found)->schema.message = message_;
   return found;
 }
@@ -214,11 +269,20 @@ SchemaRegistry::Found SchemaRegistry::find(const ProposedSchema& proposed) {
   return reply ? std::optional(std::move(reply->found)) : std::nullopt;
 }
 
+// A new version may inherit rules from its predecessor or from the registry's configuration, so it is read back.
 StatusOr<uint32_t> SchemaRegistry::add(const ProposedSchema& proposed) {
   RS_ASSIGN_OR_RETURN(known, find(proposed));
-  if (known) return known->id;
-  RS_ASSIGN_OR_RETURN(reply, ask(subject_path(proposed.subject) + "/versions", proposal_body(proposed)));
-  if (reply) return reply->found.id;
-  return make_error(ErrorId::kSchemaRefused, "the registry lacks a reference of the schema for " + proposed.subject);
+  if (!known) {
+    RS_ASSIGN_OR_RETURN(reply, ask(subject_path(proposed.subject) + "/versions", proposal_body(proposed)));
+    if (!reply)
+      return make_error(ErrorId::kSchemaRefused,
+                        "the registry lacks a reference of the schema for " + proposed.subject);
+    RS_ASSIGN_OR_RETURN(added, by_id(schema_prefix(reply->found.id), proposed.subject));
+    if (!added) return make_error(ErrorId::kServerAway, "the schema registry does not list its new schema yet");
+    added->id = reply->found.id;
+    known = std::move(added);
+  }
+  RS_RETURN_IF_ERROR(check_writable(proposed.subject, *known));
+  return known->id;
 }
 }  // namespace rs

@@ -17,6 +17,8 @@ struct RegisteredSchema {
   std::string type = {};  // See MessageCodec::registry_type.
   SchemaText schema = {};
   uint32_t id = 0, version = 0;  // They are known only for a version of a subject.
+  // The names of a rule of its data contract that producers must apply, and of one for consumers. They may be empty.
+  std::string write_rule = {}, read_rule = {};
 };
 
 // A schema for a subject. Each of its direct imports is a version of the subject that has the import's name.
@@ -29,6 +31,12 @@ struct ProposedSchema {
   std::vector<Reference> references = {};
 };
 
+// Returns the subject of a topic's values. subject= may name it, or only its context, as `:.NAME:`.
+std::string value_subject(const Settings& settings, std::string_view topic);
+
+// No rule is ever applied, so this fails with kSchemaRefused if the version has one for producers.
+Status check_writable(const std::string& subject, const RegisteredSchema& version);
+
 // An empty result means that the registry has denied having the schema. Any doubt about that is kServerAway, after
 // which a call can be repeated. Other errors: kServerDenied, kServerCertificate, those of connections, and kBadSchema
 // for a schema that is too large or has a missing reference.
@@ -37,10 +45,12 @@ class SchemaRegistry {
   using Found = StatusOr<std::optional<RegisteredSchema>>;
   SchemaRegistry(const ExternalEnd& end, ExternalAccess access);
 
-  Found by_id(std::string_view id);            // See FramedValue::id.
+  // See FramedValue::id. Each context of a registry has its own ids, and the subject tells which one is meant.
+  Found by_id(std::string_view id, const std::string& subject);
   Found latest(const std::string& subject);    // The result has the type that message= chooses.
   Found find(const ProposedSchema& proposed);  // The result lacks the imports.
-  // Returns the id. A schema that the subject has needs no permission to write. Errors: also kSchemaRefused.
+  // Returns the id, once check_writable() has passed. A schema that the subject has needs no permission to write.
+  // Errors: also kSchemaRefused.
   StatusOr<uint32_t> add(const ProposedSchema& proposed);
 
  private:
@@ -49,7 +59,7 @@ class SchemaRegistry {
   StatusOr<std::optional<Reply>> ask(const std::string& path, const std::string& body = "");
   StatusOr<std::optional<Reply>> ask_once(const std::string& path, const std::string& body);
   Status failure(int http_status, const std::string& message, bool has_schema);
-  Found with_imports(const std::string& path);
+  Found with_imports(const std::string& path, const std::string& subject);
 
   const Url url_;
   const std::string named_, message_;  // The values of registry= and message=.

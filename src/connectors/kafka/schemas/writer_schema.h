@@ -8,7 +8,7 @@
 
 namespace rs {
 struct WriterSchema {
-  std::string id = {};  // See FramedValue::id.
+  std::string id = {};  // See FramedValue::id. The topic follows it if KafkaLineFormat::has_ids_by_topic is set.
   SchemaText schema = {};
 
   size_t bytes() const {
