@@ -12,6 +12,7 @@
 #include "engine/program_error.h"
 #include "engine/spill/budget.h"
 #include "engine/time/time_paths.h"
+#include "operators/over/over.h"
 #include "plan/bind/table_watch.h"
 
 namespace rs {
@@ -283,12 +284,16 @@ void EmbeddedJob::check_limits() {
 void EmbeddedJob::check_time() {
   TimeReport all;
   LateCause cause = LateCause::kDisorder;
+  std::string inferred_time;
   for (const auto& segment : segments_) {
     for (const auto& task : segment->tasks()) {
       const TimeReport own = task->counters().time.get();
       all.add(own);
       if (own.late_rows == 0 || cause == LateCause::kFastClock) continue;
       const Graph& graph = segment->graph();
+      for (const TaskSpec& each : graph.tasks)
+        for (const std::string& stage : each.stages)
+          if (inferred_time.empty()) inferred_time = inferred_event_time(stage);
       if (segment != segments_.front() || (graph.revision == 0 && !graph.tasks[task->id().value].in.empty()))
         cause = LateCause::kMixedInputs;
       if (own.watermark != kEndOfTime && own.watermark > world_.clock->wall_ns() / 1000) cause = LateCause::kFastClock;
@@ -297,7 +302,7 @@ void EmbeddedJob::check_time() {
   const bool is_idle = all.reason == HoldReason::kIdle && all.watermark != kNoWatermark && all.watermark != kEndOfTime;
   for (const std::string& warning :
        time_warnings_.update({all.late_rows, all.ahead_rows, cause, is_idle,
-                              all.reason == HoldReason::kDisconnected ? all.partition : ""},
+                              all.reason == HoldReason::kDisconnected ? all.partition : "", inferred_time},
                              world_.clock->now_ns()))
     watch_.warn(warning);
 }

@@ -25,6 +25,7 @@ struct ProgramPolicy {
   // These serve an operator in event time.
   FiredTimers* fired_timers = nullptr;
   Emitter* late_rows = nullptr;
+  bool timers_hold_time = false;  // The watermark of its results waits for the rows that have set timers (T7).
 };
 // `router` and `inbox` are those of the task.
 ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router,

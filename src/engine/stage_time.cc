@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/revision.h"
 #include "base/time.h"
 #include "base/variants.h"
 #include "engine/time/time_paths.h"
@@ -108,17 +109,21 @@ std::optional<TimeRecord> StageTime::end_epoch(const ClosedEpoch& closed, std::v
   if (!graph_.has_watermarks) return std::nullopt;
   RS_CHECK(watermarks.size() == spec_.outputs.size(), "each output has a watermark");
   if (clocks_) advance_clocks(closed.status);
-  int64_t oldest = progress_.lowest();
-  if (oldest != kNoWatermark && oldest != kEndOfTime && !broken(Variant::kWatermarkNotHeldBack))
-    oldest = std::min(timing_.oldest_after(oldest), oldest_open_time);
+  if (!timing_.has_windows && (graph_.revision < kWatermarkRevision || broken(Variant::kWaitingRowsIgnored)))
+    oldest_open_time = kEndOfTime;
+  const int64_t oldest = oldest_time(closed.status, oldest_open_time);
+  // A pause releases no row that waits for further rows or for a timer, so later stages must not follow it.
+  InputStatus input = closed.status;
+  if (!timing_.has_windows && oldest_open_time != kEndOfTime) input.pause_time = kNoWatermark;
   TimeRecord record = for_snapshot().value();
   for (size_t i = 0; i < watermarks.size(); ++i) {
     const OutputSpec& output = spec_.outputs[i];
     RS_CHECK(!output.clock || !output.carries_partitions, "partitions are carried only as far as their clock");
     InputStatus& status = record.statuses.emplace_back();
-    if (!output.refused) status.pause_time = closed.status.pause_time;
-    if (output.awaits_open_windows) watermarks[i] = std::min(watermarks[i], oldest);
-    if (output.carries_partitions) status.partitions = output_partitions(closed.status, oldest);
+    const int64_t of_all = held_back(oldest, output.hold_back_micros);  // Also for the other times in the rows.
+    if (!output.refused) status.pause_time = input.pause_time;
+    if (output.awaits_open_windows) watermarks[i] = std::min(watermarks[i], of_all);
+    if (output.carries_partitions) status.partitions = output_partitions(input, of_all);
     if (!clocks_ || !output.clock || watermarks[i] == kEndOfTime) continue;
     const Clocks& own = (*clocks_)[clock_set_index(spec_, output)];
     watermarks[i] = own.watermark(0);
@@ -127,6 +132,15 @@ std::optional<TimeRecord> StageTime::end_epoch(const ClosedEpoch& closed, std::v
   while (!record.statuses.empty() && record.statuses.back() == InputStatus()) record.statuses.pop_back();
   record.watermarks = std::move(watermarks);
   return record;
+}
+
+// Returns the oldest value that the followed time can have in later results. The timers of an operator follow a pause.
+int64_t StageTime::oldest_time(const InputStatus& input, int64_t oldest_open_time) const {
+  int64_t watermark = progress_.lowest();
+  if (watermark == kNoWatermark || watermark == kEndOfTime || broken(Variant::kWatermarkNotHeldBack)) return watermark;
+  if (spec_.program && timing_.kind == ResultTiming::Kind::kEventTime && graph_.revision >= kWatermarkRevision)
+    watermark = std::max(watermark, input.pause_time);
+  return std::min(timing_.oldest_after(watermark), oldest_open_time);
 }
 
 // Results may pause although the input does not, so their ceiling holds until a pause has closed all windows.

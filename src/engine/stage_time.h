@@ -46,6 +46,7 @@ class StageTime {
  private:
   Status inherit_set(std::span<const FormerTime> former, size_t set);
   uint64_t own_results() const;
+  int64_t oldest_time(const InputStatus& input, int64_t oldest_open_time) const;
   std::vector<PartitionInfo> partitions_of(const InputStatus& status) const;
   void advance_clocks(const InputStatus& status);
   std::vector<PartitionStatus> output_partitions(const InputStatus& input, int64_t oldest) const;

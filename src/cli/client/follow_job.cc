@@ -12,6 +12,7 @@
 #include "cli/notes.h"
 #include "cli/progress.h"
 #include "engine/time/time_warnings.h"
+#include "operators/over/over.h"
 
 namespace rs {
 namespace {
@@ -125,6 +126,7 @@ class JobFollower {
     TimeWarnings::Facts facts{number_in(job_, "late_rows"), number_in(job_, "ahead_rows")};
     if (const auto holder = job_.find("held_by"); holder != job_.end() && text_in(*holder, "state") == "disconnected")
       facts.disconnected = text_in(*holder, "partition");
+    if (facts.late_rows > 0) facts.inferred_time = inferred_event_time(text_in(job_, "text"));
     for (const std::string& warning : time_warnings_.update(facts, now_ms * kMillisecond)) {
       progress_.clear();
       if (what_.display != nullptr) what_.display->clear();

@@ -4,12 +4,14 @@
 #include "base/check.h"
 #include "base/variants.h"
 #include "engine/group_payloads.h"
+#include "engine/spill/earliest_due.h"
 
 namespace rs::framed {
 struct KeyedState::Item {
   std::optional<std::string_view> value = {};
   std::optional<int64_t> timer_ms = {};
   int64_t used_ms = 0;
+  std::optional<int64_t> hold_ms = {};  // Only a timer has one.
 
   bool exists() const { return value || timer_ms; }
   std::optional<int64_t> unused_since_ms() const { return value && !timer_ms ? std::optional(used_ms) : std::nullopt; }
@@ -17,14 +19,18 @@ struct KeyedState::Item {
 
 namespace {
 using Item = KeyedState::Item;
-constexpr uint8_t kHasValue = 1, kHasTimer = 2;
-constexpr std::string_view kHistoryKey = "\n";  // No line has this key.
+constexpr uint8_t kHasValue = 1, kHasTimer = 2, kHasHold = 4;
+constexpr int64_t kLatestHoldMs = INT64_MAX / 1000;  // It is converted to microseconds.
+constexpr std::string_view kHistoryKey = "\n";       // No line has this key.
 
 void put_item(const Item& item, std::string* out) {
   RS_CHECK(item.used_ms >= 0 && item.timer_ms.value_or(0) >= 0, "times are not negative");
-  out->push_back(static_cast<char>((item.value ? kHasValue : 0) | (item.timer_ms ? kHasTimer : 0)));
+  const bool has_hold = item.timer_ms && item.hold_ms;
+  out->push_back(
+      static_cast<char>((item.value ? kHasValue : 0) | (item.timer_ms ? kHasTimer : 0) | (has_hold ? kHasHold : 0)));
   if (item.exists()) put_varint(out, static_cast<uint64_t>(item.used_ms));
   if (item.timer_ms) put_varint(out, static_cast<uint64_t>(*item.timer_ms));
+  if (has_hold) put_varint(out, static_cast<uint64_t>(*item.hold_ms));
   if (item.value) put_string(out, *item.value);
 }
 
@@ -39,8 +45,11 @@ std::optional<Item> take_item(ByteReader* in) {
   const auto flags = in->fixed<uint8_t>();
   if (flags != 0) item.used_ms = static_cast<int64_t>(in->varint());
   if (flags & kHasTimer) item.timer_ms = static_cast<int64_t>(in->varint());
+  if (flags & kHasHold) item.hold_ms = static_cast<int64_t>(in->varint());
   if (flags & kHasValue) item.value = in->string();
-  const bool is_valid = flags <= (kHasValue | kHasTimer) && item.used_ms >= 0 && item.timer_ms.value_or(0) >= 0;
+  const bool has_valid_hold = !item.hold_ms || (item.timer_ms && *item.hold_ms >= 0 && *item.hold_ms <= kLatestHoldMs);
+  const bool is_valid = flags <= (kHasValue | kHasTimer | kHasHold) && has_valid_hold && item.used_ms >= 0 &&
+                        item.timer_ms.value_or(0) >= 0;
   return in->ok() && is_valid ? std::optional(item) : std::nullopt;
 }
 
@@ -56,6 +65,7 @@ Status KeyedState::make_room() {
   if (scratch_ == nullptr) return status_;
   status_.Update(items_.make_room());
   status_.Update(timers_.make_room());
+  status_.Update(holds_.make_room());
   if (uses_) status_.Update(uses_->make_room());
   return status_;
 }
@@ -68,6 +78,8 @@ Item KeyedState::find(const StateStore::Key& key) {
 
 void KeyedState::replace(const StateStore::Key& key, const Item& before, const Item& after) {
   timers_.move(key.bytes, before.timer_ms, after.timer_ms);
+  if (after.hold_ms && after.hold_ms != before.hold_ms) holds_.put(key, "", *after.hold_ms);
+  if (before.hold_ms && !after.hold_ms) holds_.erase(key);
   if (uses_) uses_->move(key.bytes, before.unused_since_ms(), after.unused_since_ms());
   if (!after.exists()) return items_.erase(key);
   encoded_.clear();
@@ -83,20 +95,24 @@ void KeyedState::replace_and_log(const StateStore::Key& key, const Item& before,
 void KeyedState::set_value(std::string_view key, std::optional<std::string_view> value, int64_t now_ms) {
   const StateStore::Key hashed(key);
   const Item before = find(hashed);
-  replace_and_log(hashed, before, {value, before.timer_ms, now_ms});
+  replace_and_log(hashed, before, {value, before.timer_ms, now_ms, before.hold_ms});
 }
 
-void KeyedState::set_timer(std::string_view key, std::optional<int64_t> time_ms, int64_t now_ms) {
+void KeyedState::set_timer(std::string_view key, std::optional<int64_t> time_ms, int64_t now_ms,
+                           std::optional<int64_t> hold_ms) {
+  RS_CHECK(time_ms || !hold_ms, "only a timer has a hold");
   const StateStore::Key hashed(key);
   const Item before = find(hashed);
-  replace_and_log(hashed, before, {before.value, time_ms, now_ms});
+  replace_and_log(hashed, before, {before.value, time_ms, now_ms, hold_ms});
 }
+
+StatusOr<int64_t> KeyedState::first_hold_ms() { return earliest_due(&holds_); }
 
 void KeyedState::touch(std::string_view key, int64_t now_ms) {
   const StateStore::Key hashed(key);
   const Item before = find(hashed);
   if (before.exists() && before.used_ms < now_ms)
-    replace_and_log(hashed, before, {before.value, before.timer_ms, now_ms});
+    replace_and_log(hashed, before, {before.value, before.timer_ms, now_ms, before.hold_ms});
 }
 
 void KeyedState::set_history(std::string_view history) {

@@ -55,6 +55,7 @@ class OperatorWork : public StatefulOperator {
       : program_(*spec.program),
         task_(spec.name),
         policy_(policy),
+        ends_with_input_(std::ranges::count(program_.env, std::string(kEndsWithInputVariable)) > 0),
         chain_(chain),
         clock_(clock),
         whole_state_(std::move(state)),
@@ -85,12 +86,17 @@ class OperatorWork : public StatefulOperator {
       RS_RETURN_IF_ERROR(advance(now_ns, wake));
     }
     if (state_ != nullptr && !session_.in_step()) RS_RETURN_IF_ERROR(state_->status());
-    if (part_ == Part::kDone) close_epoch();
-    return part_ == Part::kDone;
+    if (part_ != Part::kDone) return false;
+    close_epoch();
+    if (timed_ == nullptr) return true;
+    RS_ASSIGN_OR_RETURN(hold_ms, state_->first_hold_ms());
+    oldest_time_ = hold_ms == StateStore::kNeverDue ? kEndOfTime : hold_ms * 1000;
+    return true;
   }
 
   // The process starts before the first line arrives, so that a slow start overlaps with the wait for it.
   Status between_epochs(io::Wake* wake) override {
+    if (has_ended()) return Ok();
     const int64_t now_ns = clock_->now_ns();
     RS_RETURN_IF_ERROR(start_once());
     RS_RETURN_IF_ERROR(session_.poll(now_ns));
@@ -104,7 +110,7 @@ class OperatorWork : public StatefulOperator {
   }
 
   Deadline deadline(const TimeProgress&) override {
-    if (state_ == nullptr) return {};
+    if (state_ == nullptr || has_ended()) return {};
     const auto micros = [](std::optional<int64_t> ms) {
       return ms && *ms < kEndOfTime / 1000 ? *ms * 1000 : kEndOfTime;
     };
@@ -116,6 +122,7 @@ class OperatorWork : public StatefulOperator {
   const std::vector<Chunk>& changes() const override { return changes_; }
   AggregateState* state() override { return whole_state_.get(); }
   uint64_t held_bytes() const override { return session_.held_bytes(); }
+  int64_t oldest_open_time() const override { return oldest_time_; }
   ProgramCounts counts() const override { return {.retries = retries_}; }
 
  private:
@@ -130,6 +137,9 @@ class OperatorWork : public StatefulOperator {
     kExit,
     kDone,
   };
+
+  // An early end fires all timers, so the task's commits record it as such.
+  bool has_ended() const { return ends_with_input_ && policy_.fired_timers->until == kEndOfTime; }
 
   Status start_once() {
     if (std::exchange(started_, true)) return Ok();
@@ -149,6 +159,11 @@ class OperatorWork : public StatefulOperator {
   Status open_epoch(const ClosedEpoch& closed, int64_t now_ns) {
     RS_CHECK(closing_.empty() || closing_.front().epoch == closed.epoch, "the input is this epoch's");
     closed_ = closed;
+    if (has_ended()) {
+      RS_CHECK(closing_.empty(), "no line follows the end of the input");
+      enter(Part::kDone);
+      return Ok();
+    }
     RS_RETURN_IF_ERROR(start_once());
     RS_RETURN_IF_ERROR(session_.poll(now_ns));
     session_.expire(time_ms());
@@ -231,7 +246,10 @@ class OperatorWork : public StatefulOperator {
   }
 
   int64_t time_ms() const { return std::max<int64_t>(closed_.time_ns / kMillisecond, 0); }
-  Part after_lines() const { return has_more_slices_ ? Part::kSlice : closed_.final ? Part::kEnd : Part::kDone; }
+  Part after_lines() const {
+    const bool ends = closed_.final || (ends_with_input_ && closed_.progress.lowest() == kEndOfTime);
+    return has_more_slices_ ? Part::kSlice : ends ? Part::kEnd : Part::kDone;
+  }
   void enter(Part part) {
     part_ = part;
     tries_ = 0;
@@ -259,9 +277,19 @@ class OperatorWork : public StatefulOperator {
     if (part_ == Part::kWhole) step.input = closing_;
     if (part_ == Part::kEnd && state_) step.timers = state_->timers_until(INT64_MAX);
     if (part_ == Part::kSearch) add_piece(&step);
+    if (timed_ != nullptr && policy_.timers_hold_time) step.hold_ms = first_time_ms(step);
     witness_.clear();
     if (!step.input.empty()) witness_ = witness_of(step);
     return step;
+  }
+
+  // The event time of the step's first line or timer.
+  int64_t first_time_ms(const Step& step) const {
+    int64_t time_ms = watermark_ms_;
+    if (!step.timers.empty()) time_ms = std::min(time_ms, step.timers.front().time_ms);
+    if (!step.input.empty())
+      time_ms = std::min(time_ms, floor_to_ms(parse_timed_line(first_record(step.input.front()).line).time));
+    return std::max<int64_t>(time_ms, 0);
   }
 
   void add_piece(Step* step) const {
@@ -302,6 +330,7 @@ class OperatorWork : public StatefulOperator {
     } else if (part_ == Part::kTimers) {
       begin_search();
     } else {
+      if (part_ == Part::kEnd && ends_with_input_) policy_.fired_timers->until = kEndOfTime;
       enter(part_ == Part::kEnd ? Part::kExit : after_lines());
     }
     if (!witness_.empty()) history_.passed(witness_);
@@ -457,6 +486,7 @@ class OperatorWork : public StatefulOperator {
   const ProgramSpec& program_;
   const std::string task_;
   const ProgramPolicy policy_;
+  const bool ends_with_input_;
   Chain* const chain_;
   io::Clock* const clock_;
   const std::unique_ptr<AggregateState> whole_state_;  // Null without keys.
@@ -469,7 +499,8 @@ class OperatorWork : public StatefulOperator {
   bool started_ = false;
   bool explained_ = false;  // The user has seen the cause of the current outage.
   uint64_t retries_ = 0;
-  int64_t watermark_ms_ = -1;  // In event time: that of the latest step. No timer is earlier than zero.
+  int64_t watermark_ms_ = -1;         // In event time: that of the latest step. No timer is earlier than zero.
+  int64_t oldest_time_ = kEndOfTime;  // In event time: the earliest hold of a timer.
   int64_t again_ns_ = 0, poll_until_ns_ = 0, note_at_ns_ = 0;
 
   // The closing epoch.

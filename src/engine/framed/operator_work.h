@@ -7,6 +7,10 @@
 #include "engine/stateful_operator.h"
 
 namespace rs {
+// In ProgramSpec::env: the operator gets `end` when the watermark says that its input has ended, although the job goes
+// on.
+constexpr char kEndsWithInputVariable[] = "RAINSTORM_ENDS_WITH_INPUT=1";
+
 // True if the task runs an operator whose input is routed by key. Only such an operator has state.
 bool has_keyed_operator(const Graph& graph, TaskId task);
 

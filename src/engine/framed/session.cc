@@ -276,7 +276,7 @@ Status Session::apply_frame(const Frame& frame) {
     } else if (second.empty()) {
       state_->set_timer(key, std::nullopt, step_->time_ms);
     } else if (absl::SimpleAtoi(std::string(second), &time_ms)) {
-      state_->set_timer(key, std::max<int64_t>(time_ms, 0), step_->time_ms);
+      state_->set_timer(key, std::max<int64_t>(time_ms, 0), step_->time_ms, step_->hold_ms);
     } else {
       return violation("the time of a timer must be a whole number of milliseconds, not " + excerpt(second));
     }

@@ -27,6 +27,7 @@ struct Step {
   std::optional<std::optional<std::string>> probe_value = {};
   // Set if the operator follows event time. The step fires all timers up to it, among the lines.
   std::optional<int64_t> watermark_ms = {};
+  std::optional<int64_t> hold_ms = {};  // For the timers that it sets. See KeyedState::set_timer().
 };
 
 bool follows_event_time(const ProgramSpec& program);

@@ -7,9 +7,8 @@
 namespace rs {
 namespace {
 constexpr int64_t kWarningIntervalNs = 60 * kSecond;
-}
 
-TimeAdvice late_rows_advice(uint64_t rows, LateCause cause) {
+TimeAdvice advice_by_cause(uint64_t rows, LateCause cause) {
   RS_CHECK(rows > 0, "some row was late");
   const std::string what = absl::StrCat(rows, rows == 1 ? " row has" : " rows have", " been dropped as late");
   switch (cause) {
@@ -29,6 +28,17 @@ TimeAdvice late_rows_advice(uint64_t rows, LateCause cause) {
       break;
   }
   return {what + ", because the input was out of order or paused", "raise delay= or idle= on the window or join"};
+}
+
+}  // namespace
+
+TimeAdvice late_rows_advice(uint64_t rows, LateCause cause, const std::string& inferred_time) {
+  TimeAdvice advice = advice_by_cause(rows, cause);
+  if (inferred_time.empty()) return advice;
+  absl::StrAppend(&advice.next, "; `", inferred_time,
+                  "` is taken as event time, and if it is not, write ORDER BY CAST(", inferred_time,
+                  " AS text) in SQL, or add late=update to the stage");
+  return advice;
 }
 
 TimeAdvice ahead_rows_advice(uint64_t rows) {
@@ -52,7 +62,8 @@ std::vector<std::string> TimeWarnings::update(const Facts& facts, int64_t now_ns
   const auto add = [&warnings](const TimeAdvice& advice) { warnings.push_back(advice.what + "; " + advice.next); };
   if (late_.take(facts.late_rows, now_ns))
     add(late_rows_advice(facts.late_rows,
-                         has_paused && facts.cause != LateCause::kFastClock ? LateCause::kPause : facts.cause));
+                         has_paused && facts.cause != LateCause::kFastClock ? LateCause::kPause : facts.cause,
+                         facts.inferred_time));
   if (ahead_.take(facts.ahead_rows, now_ns)) add(ahead_rows_advice(facts.ahead_rows));
   if (!facts.disconnected.empty() && now_ns >= next_disconnected_ns_) {
     next_disconnected_ns_ = now_ns + kWarningIntervalNs;

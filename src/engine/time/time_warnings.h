@@ -18,7 +18,8 @@ enum class LateCause {
   kMixedInputs,  // The clock is not in the source tasks, so it sees the rows of all partitions together (T7).
   kDisorder,     // None of these.
 };
-TimeAdvice late_rows_advice(uint64_t rows, LateCause cause);
+// `inferred_time` is the order of a window function of the job, if nothing declares that to be event time.
+TimeAdvice late_rows_advice(uint64_t rows, LateCause cause, const std::string& inferred_time = "");
 TimeAdvice ahead_rows_advice(uint64_t rows);
 
 // Gives the first warning of each kind at once, and a further one at most once a minute, if there are more such rows.
@@ -28,7 +29,8 @@ class TimeWarnings {
     uint64_t late_rows = 0, ahead_rows = 0;  // The totals of the job.
     LateCause cause = LateCause::kUnknown;   // The likely one, unless there was a pause.
     bool is_idle = false;                    // Time advances without rows.
-    std::string disconnected = {};  // The partition that holds time back because its shipper is silent, if any.
+    std::string disconnected = {};   // The partition that holds time back because its shipper is silent, if any.
+    std::string inferred_time = {};  // See late_rows_advice().
   };
   std::vector<std::string> update(const Facts& facts, int64_t now_ns);  // Returns the warnings that are due.
 

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "engine/time/time_warnings.h"
 #include "format/text/utf8_bytes.h"
+#include "operators/over/over.h"
 
 namespace rs {
 namespace {
@@ -145,7 +146,8 @@ JobDiagnosis Diagnostician::with_lost_rows(JobDiagnosis why) const {
     absl::StrAppend(&why.text, " ", advice.what, ".");
     absl::StrAppend(&why.next, why.next.empty() ? "" : "; ", advice.next);
   };
-  if (time.late_rows > 0) add(late_rows_advice(time.late_rows, LateCause::kUnknown));
+  if (time.late_rows > 0)
+    add(late_rows_advice(time.late_rows, LateCause::kUnknown, shown_text(inferred_event_time(job_.text))));
   if (time.ahead_rows > 0) add(ahead_rows_advice(time.ahead_rows));
   return why;
 }

@@ -9,6 +9,8 @@ namespace {
 StatusOr<VerbPtr> refuse_join_without_input(const VerbCall&, RowBuilder*) {
   return wrong_use("join", "expected a second input", "join json:views.jsonl on ad within 10m of time");
 }
+
+VerbDecoder third_version_of(VerbDecoder first) { return {{first.form.name, 3}, first.read}; }
 }  // namespace
 
 OperatorDescriptor describe_join() {
@@ -24,7 +26,9 @@ OperatorDescriptor describe_join() {
           {{"join SOURCE on a=b",
             "pairs rows with those of a second input; `join left` also\nkeeps the unmatched ones. It takes `as NAME`, "
             "and\n`within 10m of TIME` for rows that are close in time"}},
-      .decoders = {decoder_of<JoinVerb>(), second_version_of(decoder_of<JoinVerb>()), join_input_decoder(),
-                   second_version_of(join_input_decoder()), weighted_join_decoder(), dedup_within_decoder()}};
+      .decoders = {decoder_of<JoinVerb>(), second_version_of(decoder_of<JoinVerb>()),
+                   third_version_of(decoder_of<JoinVerb>()), join_input_decoder(),
+                   second_version_of(join_input_decoder()), third_version_of(join_input_decoder()),
+                   weighted_join_decoder(), dedup_within_decoder()}};
 }
 }  // namespace rs

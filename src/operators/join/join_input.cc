@@ -8,7 +8,9 @@
 #include "engine/key_filter.h"
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
+#include "operators/table/event_time.h"
 #include "rows/program/lookup_table.h"
+#include "rows/value/times.h"
 #include "rows/value/typed.h"
 
 namespace rs {
@@ -16,7 +18,9 @@ namespace joins {
 namespace {
 class JoinSender final : public RowSender {
  public:
-  explicit JoinSender(const JoinInputSpec& spec) : RowSender(spec.program), spec_(spec) {}
+  explicit JoinSender(const JoinInputSpec& spec) : RowSender(spec.program), spec_(spec) {
+    if (spec.passes_null_times) pass_null_times();
+  }
   void use_filter(const KeyFilter* filter) override { filter_ = filter; }
 
  private:
@@ -28,8 +32,9 @@ class JoinSender final : public RowSender {
     ends_.clear();
     for (const uint32_t row : batch.rows) {
       if (filter_ != nullptr && !passes_filter(batch, row)) continue;
-      if (!put_key(batch, row) && !spec_.keeps_null_keys) continue;
-      const int64_t time = spec_.time ? batch.slots[*spec_.time][row].integer : 0;
+      const std::optional<int64_t> known_time = time_of(batch, row);
+      if (!(known_time && put_key(batch, row)) && !spec_.keeps_null_keys) continue;
+      const int64_t time = known_time.value_or(0);
       char* const body = bodies_.room(sizeof time + rows::most_typed_bytes(batch.slots, spec_.carried, row));
       std::memcpy(body, &time, sizeof time);
       const char* const end =
@@ -44,6 +49,14 @@ class JoinSender final : public RowSender {
       body = body_end;
     }
     RS_CHECK(key == keys_.size() && body == bodies_.size(), "a dropped row leaves no bytes");
+  }
+
+  // A time that the shift moves out of the calendar counts as null.
+  std::optional<int64_t> time_of(const rows::RowBatch& batch, uint32_t row) const {
+    if (!spec_.time) return 0;
+    const rows::Value& time = batch.slots[*spec_.time][row];
+    if (time.is_null() || !rows::is_valid_time(time.integer + spec_.shift_micros)) return std::nullopt;
+    return time.integer + spec_.shift_micros;
   }
 
   // The usual key is one integer, which is hashed without being written anywhere.
@@ -82,6 +95,7 @@ class JoinInputVerb final : public VerbOf<JoinInputSpec> {
  public:
   using VerbOf::VerbOf;
   StoredForm form() const override {
+    if (options().needs_third_version()) return {JoinInputSpec::kForm.name, 3};
     const auto has_offset = [](const rows::Step& step) {
       const auto* time = std::get_if<rows::EventTime>(&step);
       return time != nullptr && time->windows && time->windows->has_offset();
@@ -91,6 +105,8 @@ class JoinInputVerb final : public VerbOf<JoinInputSpec> {
   Status check() const override {
     const JoinInputSpec& spec = options();
     if (spec.keys.empty()) return make_error(ErrorId::kStateDamaged, "a join of the stored plan has no key");
+    if (spec.shift_micros < -kMaxSpanMicros || spec.shift_micros > kMaxSpanMicros)
+      return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
     return rows::check_program(spec.program, row_input().results);
   }
   RowInput row_input() const override {

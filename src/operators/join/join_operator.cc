@@ -2,6 +2,7 @@
 // stored rows of the other input, and is stored itself only if rows that could match it may still come.
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <utility>
 
 #include "base/bytes.h"
@@ -316,8 +317,10 @@ Status JoinVerb::check() const {
   const int64_t within = spec.within_micros.value_or(0);
   const bool has_valid_windows = !spec.windows || (spec.windows->is_valid() && !spec.within_micros);
   const bool needs_watermark = spec.windows || spec.follows_epoch_time;
-  if (has_valid_windows && !(spec.has_weights && needs_watermark) && within >= 0 && within <= kMaxSpanMicros &&
-      spec.right_values > 0 && spec.right_values <= rows::kMaxSlots && (spec.is_timed() || !spec.follows_epoch_time))
+  const bool has_valid_shift = spec.shift_micros >= -kMaxSpanMicros && spec.shift_micros <= kMaxSpanMicros;
+  if (has_valid_windows && has_valid_shift && !(spec.has_weights && needs_watermark) && within >= 0 &&
+      within <= kMaxSpanMicros && spec.right_values > 0 && spec.right_values <= rows::kMaxSlots &&
+      (spec.is_timed() || !spec.follows_epoch_time))
     return Ok();
   return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
 }
@@ -327,10 +330,11 @@ ResultTiming JoinVerb::timing() const {
   if (!spec.is_timed()) return {ResultTiming::Kind::kAtOnce};
   if (spec.follows_epoch_time) return {};
   if (spec.windows) return window_timing(*spec.windows);
-  const int64_t within = spec.within_micros.value_or(0);
+  const int64_t within = spec.within_micros.value_or(0), wait = within + spec.shift_micros;
+  const int64_t reach = within + std::abs(spec.shift_micros);
   return {.kind = ResultTiming::Kind::kEventTime,
-          .completed_at = [this, within](int64_t time) { return spec.is_left ? time + within + 1 : kNoWatermark; },
-          .oldest_after = [within](int64_t watermark) { return watermark - within; }};
+          .completed_at = [this, wait](int64_t time) { return spec.is_left ? time + wait + 1 : kNoWatermark; },
+          .oldest_after = [reach](int64_t watermark) { return watermark - reach; }};
 }
 
 std::unique_ptr<AggregateState> JoinVerb::make_state() const {

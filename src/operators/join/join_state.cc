@@ -57,7 +57,7 @@ int64_t JoinState::next_due() const {
 }
 
 JoinState::Watermarks JoinState::watermarks_of(const TimeProgress& progress) const {
-  Watermarks watermarks = {progress.left, progress.right};
+  Watermarks watermarks = {held_back(progress.left, -spec_.shift_micros), progress.right};
   for (int64_t& watermark : watermarks)
     if (spec_.follows_epoch_time && watermark != kEndOfTime) watermark = progress.epoch_micros;
   return watermarks;

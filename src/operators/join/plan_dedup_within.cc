@@ -6,6 +6,7 @@
 #include "operators/join/dedup_within.h"
 #include "operators/join/specs.h"
 #include "operators/table/event_time.h"
+#include "operators/table/passed_times.h"
 #include "operators/weighted/plan.h"
 #include "rows/expr/caret.h"
 
@@ -78,10 +79,12 @@ StatusOr<VerbPtr> plan_dedup_within(const VerbCall& call, RowBuilder* rows) {
 
   DedupWithinSpec spec{.within_micros = micros};
   RS_RETURN_IF_ERROR(add_dedup_keys(std::string_view(text).substr(0, within->begin), rows, &spec));
+  std::vector<PassedTime> passed;
   if (time.text.empty()) {
     use_epoch_time(rows);
   } else {
     RS_ASSIGN_OR_RETURN(column, compile_time(time, rows));
+    passed = passed_times(column.slot, *rows);
     const rows::EventTime step = use_event_time({.from = column.slot, .name = column.name}, options, rows);
     spec.place = {step.slot, *step.partition, *step.sequence};
   }
@@ -89,6 +92,7 @@ StatusOr<VerbPtr> plan_dedup_within(const VerbCall& call, RowBuilder* rows) {
   rows->forget_time_marks();
   spec.row = rows->pack();
   spec.program = rows->take_program(used_slots(spec));
+  mark_passed_times(passed, 0, "", rows);
   mark_dedup_time(time, rows);
   return dedup_within_verb(std::move(spec));
 }

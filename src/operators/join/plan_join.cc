@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <cstdlib>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -8,6 +10,7 @@
 #include "operators/join/join.h"
 #include "operators/join/join_words.h"
 #include "operators/join/specs.h"
+#include "operators/table/passed_times.h"
 #include "operators/table/row_join.h"
 #include "operators/weighted/plan.h"
 #include "rows/expr/caret.h"
@@ -31,6 +34,10 @@ class JoinPlanner {
     for (const WordPair& key : words_.keys) RS_RETURN_IF_ERROR(add_key(key));
     for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(add_time(side));
     inputs_[kLeftSide].keeps_null_keys = spec_.is_left;
+    spec_.shift_micros = inputs_[kLeftSide].shift_micros = moves_[kLeftSide] - moves_[kRightSide];
+    if (std::abs(spec_.shift_micros) > kMaxSpanMicros)
+      return rows::expression_error(words_.within_at, "the two times are moved apart by more than ten years",
+                                    "use at most 3660d");
 
     const auto verb = std::make_shared<JoinVerb>(spec_);
     verb->stores_right = words_.stores_right;
@@ -162,7 +169,7 @@ class JoinPlanner {
     const bool is_of_window = window_ && (side == kLeftSide || !words_.time);
     const std::string text = is_of_window ? time_of_window(*rows_[side]) : "";
     StatusOr<RowColumn> column = compile(side, is_of_window ? StageWord{text} : (*words_.time)[side]);
-    if (column.ok() && used_[side].size() > used) time_names_.push_back(names_[side] + "." + column->name);
+    if (column.ok() && used_[side].size() > used) time_names_[side] = column->name;
     if (column.ok() || !is_of_window) return column;
     return rows::expression_error(words_.within_at, "the second input has no `" + window_->time_text + "`",
                                   "name its time at the end of the stage: of COLUMN");
@@ -184,9 +191,26 @@ class JoinPlanner {
     TimeOptions options = words_.options;
     if (window_ && !options.delay_micros) options.delay_micros = window_->options.delay_micros;
     if (window_ && !options.idle_micros) options.idle_micros = window_->options.idle_micros;
+    if (!window_ && rows_[side]->revision >= kWatermarkRevision) column = unmoved_time(side, *column);
+    std::ranges::move(passed_times(column->slot, *rows_[side]), std::back_inserter(passed_[side]));
     const rows::EventTime step{.from = column->slot, .name = column->name, .windows = spec_.windows};
     inputs_[side].time = use_event_time(step, options, rows_[side]).slot;
     return Ok();
+  }
+
+  // The clocks follow the times as the input has them. On a moved time, an idle input would take the watermark of the
+  // other one, and find its next rows late (T5).
+  RowColumn unmoved_time(size_t side, const RowColumn& time) {
+    RowBuilder& rows = *rows_[side];
+    const auto [base, micros] = without_constant_move(time, &rows);
+    moves_[side] = micros;
+    if (micros != 0 && rows.is_open() &&
+        rows.expression_in(base.slot) == nullptr)  // The members of a record are known only by their names.
+      if (const StatusOr<RowColumn> member = rows.find(base.name); member.ok() && member->slot == base.slot)
+        passed_[side].push_back({base.name, true});
+    // A time that is absent from rows of unknown form is more likely a wrong name.
+    inputs_[side].passes_null_times = rows.joins() > 0 || base.type == rows::Type::kTime;
+    return base;
   }
 
   RowJoin::Input input_of(size_t side) const {
@@ -209,8 +233,16 @@ class JoinPlanner {
       if (has_lags) joined->set_lag(start, reach);
       if (has_lags) joined->set_lag(end, 0);
     }
-    for (const std::string& name : time_names_)
-      if (const StatusOr<RowColumn> time = joined->find(name); time.ok()) joined->set_lag(time->slot, reach);
+    for (const size_t side : {kLeftSide, kRightSide}) {
+      // A stored row waits for the latest row of the other input that it can match.
+      const int64_t shift = side == kLeftSide ? spec_.shift_micros : -spec_.shift_micros;
+      const int64_t among = joined->revision >= kWatermarkRevision ? kAmongTimes : reach;
+      const int64_t lag = window_ ? among : std::max<int64_t>(0, reach + shift);
+      mark_passed_times(passed_[side], lag, names_[side] + ".", joined);
+      // A pause would not advance far enough for a time that has been moved forward (T5).
+      if (time_names_[side] && moves_[side] <= 0)
+        mark_passed_times({{*time_names_[side], true}}, lag - moves_[side], names_[side] + ".", joined);
+    }
   }
 
   const JoinWords words_;
@@ -221,7 +253,9 @@ class JoinPlanner {
   std::array<JoinInputSpec, 2> inputs_;
   std::array<std::vector<std::string>, 2> used_;
   std::vector<std::string> shared_keys_;
-  std::vector<std::string> time_names_;  // Of the times that are columns, each after the name of its input.
+  std::array<std::optional<std::string>, 2> time_names_;  // Of the times that are columns.
+  std::array<int64_t, 2> moves_ = {};                     // What the user has added to each of the two times.
+  std::array<std::vector<PassedTime>, 2> passed_;
   std::string key_names_;
 };
 

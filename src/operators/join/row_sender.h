@@ -25,6 +25,7 @@ class RowSender : public Combiner, private rows::RowReceiver {
   virtual void encode(const rows::RowBatch& batch, std::string_view input) = 0;
   void send(std::string_view key, std::string_view body);
   Status refuse(std::string_view line, const Status& why) final { return to_->refuse(line, why); }
+  void pass_null_times() { runner_.pass_null_times(); }
   void fail(const Status& why) { status_.Update(why); }  // Ends the job after the batch.
 
  private:

@@ -27,6 +27,7 @@ struct JoinSpec {
   uint32_t right_values = 1;        // In the stored rows of the right input.
   std::string stored_form = {};     // See JoinFacts.
   bool has_weights = false;         // It is stored as the name of the form.
+  int64_t shift_micros = 0;  // With `within`: it is added to the time of each left row, and to the left watermark.
 
   bool is_timed() const { return within_micros || windows; }
 };
@@ -41,6 +42,10 @@ struct JoinInputSpec {
   bool is_timed = false;                // Each row begins with a time,
   std::optional<rows::Slot> time = {};  // which is zero without this slot.
   bool keeps_null_keys = false;         // It is the left input of a left join.
+  bool passes_null_times = false;       // A row without a time matches nothing, like one without a key.
+  int64_t shift_micros = 0;             // On the left input, that of JoinSpec.
+
+  bool needs_third_version() const { return passes_null_times || shift_micros != 0; }
 };
 
 // The slots that put a row in the order of time.
@@ -70,6 +75,7 @@ class JoinVerb final : public Verb {
   OperatorTraits traits() const override;
   StoredForm form() const override {
     if (spec.has_weights) return kWeightedForm;
+    if (spec.shift_micros != 0) return {JoinSpec::kForm.name, 3};
     return form_in_version(JoinSpec::kForm, spec.windows && spec.windows->has_offset());
   }
   void write_options(StructWriter& out) const override;
@@ -91,13 +97,26 @@ VerbDecoder join_input_decoder();
 VerbDecoder weighted_join_decoder();
 VerbDecoder dedup_within_decoder();
 
+// Stores a flag, with 2 added if the fields of version 3 follow at the end. Returns true if they do.
+template <class Fields>
+bool flag_and_version(bool& flag, bool is_third, Fields& f) {
+  enum Byte : uint8_t { kFlag = 1, kThird = 2, kBoth = 3 };
+  auto byte = static_cast<Byte>((flag ? kFlag : 0) | (is_third ? kThird : 0));
+  f(choice(byte, kBoth));
+  flag = (byte & kFlag) != 0;
+  return byte >= kThird;
+}
 template <class Fields>
 void fields_of(JoinSpec& spec, Fields& f) {
-  f(spec.is_left, spec.within_micros, spec.windows, spec.follows_epoch_time, spec.right_values, spec.stored_form);
+  const bool is_third = flag_and_version(spec.is_left, spec.shift_micros != 0, f);
+  f(spec.within_micros, spec.windows, spec.follows_epoch_time, spec.right_values, spec.stored_form);
+  if (is_third) f(spec.shift_micros);
 }
 template <class Fields>
 void fields_of(JoinInputSpec& spec, Fields& f) {
-  f(spec.program, spec.keys, spec.carried, spec.is_timed, spec.time, spec.keeps_null_keys);
+  f(spec.program, spec.keys, spec.carried, spec.is_timed, spec.time);
+  if (flag_and_version(spec.keeps_null_keys, spec.needs_third_version(), f))
+    f(spec.passes_null_times, spec.shift_micros);
 }
 template <class Fields>
 void fields_of(TimeOrderSlots& place, Fields& f) {

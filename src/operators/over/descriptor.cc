@@ -5,6 +5,8 @@
 #include "absl/strings/ascii.h"
 #include "operators/over/operators.h"
 #include "operators/over/over.h"
+#include "operators/second_version.h"
+#include "operators/table/event_time.h"
 #include "rows/expr/window_names.h"
 
 namespace rs {
@@ -52,5 +54,20 @@ bool has_window_order(std::string_view arguments) {
   });
 }
 
-OperatorDescriptor describe_over() { return {.decoders = {over::over_decoder()}}; }
+std::string inferred_event_time(std::string_view text) {
+  std::string time;
+  has_bare_word(text, [&time](const std::string& word, std::string_view rest) {
+    if (word != "order" || absl::AsciiStrToLower(std::string(rest.substr(0, 3))) != "by ") return false;
+    const std::string_view stage = rest.substr(0, rest.find(" | "));
+    if (stage.find(" delay=") != stage.npos || stage.find(" late=update") != stage.npos) return false;
+    const std::string_view key = next_stage_word(stage, 2).text;
+    time = key.substr(0, key.find('(') == key.npos ? key.find_first_of(",)") : key.find(')') + 1);
+    return true;
+  });
+  return time;
+}
+
+OperatorDescriptor describe_over() {
+  return {.decoders = {over::over_decoder(), second_version_of(over::over_decoder())}};
+}
 }  // namespace rs

@@ -5,11 +5,17 @@
 #include "base/check.h"
 #include "base/variants.h"
 #include "engine/group_payloads.h"
+#include "engine/spill/earliest_due.h"
 #include "operators/aggregate/faults.h"
 
 namespace rs::over {
 KeyedPartitions::KeyedPartitions(const OverSpec& spec, Scratch* scratch)
-    : Holder(scratch), spec_(spec), reach_micros_(reach_micros(spec)), stored_(scratch), timers_(scratch) {}
+    : Holder(scratch),
+      spec_(spec),
+      reach_micros_(reach_micros(spec)),
+      stored_(scratch),
+      timers_(scratch),
+      waiting_(scratch) {}
 
 StatusOr<KeyedPartitions::Open*> KeyedPartitions::open(std::string_view key) {
   key_.assign(key);
@@ -55,6 +61,7 @@ Status KeyedPartitions::settle(Open* open, int64_t horizon, joins::EpochOutput* 
     out->line().append(work_.text);
     out->end_line();
   }
+  if (tracks_waiting_) note_waiting(std::string_view(key_), &partition);
   const int64_t expiry = reach_micros_ ? partition.last_time() + *reach_micros_ + 1 : StateStore::kNeverDue;
   const int64_t due = partition.due().value_or(expiry);
   RS_CHECK(due > horizon || !partition.due(), "a row waits only for a later horizon");
@@ -73,7 +80,31 @@ Status KeyedPartitions::settle(Open* open, int64_t horizon, joins::EpochOutput* 
   }
   hold(open_bytes_);
   RS_RETURN_IF_ERROR(timers_.make_room());
+  RS_RETURN_IF_ERROR(waiting_.make_room());
   return stored_.make_room();
+}
+
+void KeyedPartitions::note_waiting(const StateStore::Key& key, Partition* partition) {
+  if (const std::optional<int64_t> time = partition->first_waiting_time(&work_))
+    waiting_.put(key, "", *time);
+  else
+    waiting_.erase(key);
+}
+
+StatusOr<int64_t> KeyedPartitions::oldest_waiting_time() {
+  if (!tracks_waiting_) RS_RETURN_IF_ERROR(close_all_but(nullptr));
+  bool is_whole = true;
+  const auto note = [&](const StateStore::Entry& entry) {
+    Partition partition(spec_, nullptr);
+    is_whole &= partition.read(entry.value.substr(sizeof(int64_t)));
+    if (is_whole) note_waiting(entry.key, &partition);
+  };
+  while (!tracks_waiting_) {
+    RS_ASSIGN_OR_RETURN(done, stored_.scan_step(note));
+    RS_RETURN_IF_ERROR(is_whole ? waiting_.make_room() : aggregate::malformed_payload());
+    tracks_waiting_ = done;
+  }
+  return earliest_due(&waiting_);
 }
 
 Status KeyedPartitions::close_all_but(const Open* kept) {

@@ -22,11 +22,13 @@ class KeyedPartitions final : private Scratch::Holder {
   Status push(std::string_view key, const Record& record, int64_t time, joins::EpochOutput* out);
   // Finishes the rows of one key that have waited for this horizon. Returns false if there is no such key.
   StatusOr<bool> wake_one(int64_t horizon, joins::EpochOutput* out);
+  // The time of the oldest row that waits in a partition, or kEndOfTime. The first call builds an index.
+  StatusOr<int64_t> oldest_waiting_time();
 
   StatusOr<bool> snapshot_step(const AggregateState::Groups& sink);
   Status restore(std::string_view key, std::string_view body);  // Takes an entry that ends with kKeyStateMark.
   size_t keys() const { return open_.size() + stored_.keys(); }
-  size_t bytes() const { return open_bytes_ + stored_.bytes() + timers_.bytes(); }
+  size_t bytes() const { return open_bytes_ + stored_.bytes() + timers_.bytes() + waiting_.bytes(); }
 
  private:
   struct Open {
@@ -40,14 +42,17 @@ class KeyedPartitions final : private Scratch::Holder {
   StatusOr<Open*> open(std::string_view key);
   Status settle(Open* open, int64_t horizon, joins::EpochOutput* out);
   Status close_all_but(const Open* kept);
+  void note_waiting(const StateStore::Key& key, Partition* partition);
 
   const OverSpec& spec_;
   const std::optional<int64_t> reach_micros_;
   std::unordered_map<std::string, Open> open_;
   size_t open_bytes_ = 0;
-  StateStore stored_;  // The other keys. A value is the due time, followed by the partition.
-  StateStore timers_;  // The keys that wait for a horizon, to finish a row or to be forgotten.
-  std::string key_;    // The one that was opened last.
+  StateStore stored_;   // The other keys. A value is the due time, followed by the partition.
+  StateStore timers_;   // The keys that wait for a horizon, to finish a row or to be forgotten.
+  StateStore waiting_;  // The keys with waiting rows. Each is due at the time of its first one.
+  bool tracks_waiting_ = false;
+  std::string key_;  // The one that was opened last.
   Workspace work_;
 };
 }  // namespace rs::over

@@ -1,5 +1,6 @@
 // What the planner knows of window functions. A `set` that has one is a stateful stage with a descriptor of its own.
 #pragma once
+#include <string>
 #include <string_view>
 
 #include "operators/descriptor.h"
@@ -8,6 +9,9 @@ namespace rs {
 // Returns null unless the words are those of such a `set`. It does not parse them, so it is cheap.
 const VerbDescriptor* over_verb_of(VerbWords argv);
 bool has_window_order(std::string_view arguments);  // One of its calls has `order by`.
+// Returns the first order of a window function that may have been taken for event time without the user's saying so,
+// or nothing. The text is that of a stage or of a whole job.
+std::string inferred_event_time(std::string_view text);
 
 // With `is_live`, it refuses whatever would need the end of the input.
 StatusOr<VerbPtr> plan_over(const VerbCall& call, bool is_live, RowBuilder* rows);

@@ -8,6 +8,7 @@
 #include "operators/join/row_sender.h"
 #include "operators/over/operators.h"
 #include "operators/over/record.h"
+#include "operators/second_version.h"
 #include "operators/stats/group_key.h"
 #include "rows/value/convert.h"
 
@@ -57,6 +58,7 @@ class OverSender final : public joins::RowSender {
 class OverVerb final : public VerbOf<OverSpec> {
  public:
   using VerbOf::VerbOf;
+  StoredForm form() const override { return form_in_version(OverSpec::kForm, options().held_time.has_value()); }
   OperatorTraits traits() const override {
     OperatorTraits traits = OverSpec::kTraits;
     traits.needs_end = options().mode == OverSpec::Mode::kSorted;

@@ -45,6 +45,12 @@ StatusOr<bool> Partition::next(int64_t horizon, Workspace* work) {
   return true;
 }
 
+std::optional<int64_t> Partition::first_waiting_time(Workspace* work) {
+  RS_CHECK(spec_.held_time.has_value(), "the rows have their times");
+  if (lines_.first() == rows_.size()) return std::nullopt;
+  return rows_.value(lines_.first(), spec_.held_time, &work->arena).integer;
+}
+
 Status Partition::write_row(Workspace* work) {
   const uint64_t row = lines_.first();
   if (const auto group = static_cast<uint64_t>(rows_.group(row)); group != group_) {

@@ -29,6 +29,7 @@ class Partition {
   StatusOr<bool> next(int64_t horizon, Workspace* work);
   // After next() has returned false: the horizon at which it returns true without further rows, if a row is waiting.
   std::optional<int64_t> due() const { return due_; }
+  std::optional<int64_t> first_waiting_time(Workspace* work);  // REQUIRES: the spec has `held_time`.
   int64_t last_time() const { return rows_.last_time(); }
 
   size_t bytes() const;

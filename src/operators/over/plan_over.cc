@@ -15,6 +15,7 @@
 #include "operators/stats/plan.h"
 #include "operators/table/event_time.h"
 #include "operators/table/parse_verb.h"
+#include "operators/table/passed_times.h"
 #include "operators/weighted/plan.h"
 #include "rows/expr/caret.h"
 
@@ -241,7 +242,7 @@ class OverPlanner {
     RS_ASSIGN_OR_RETURN(column, rows_.compile(*key.value, text_));
     const rows::Type type = column.type.value_or(rows::Type::kTime);
     if (type == rows::Type::kBoolean || type == rows::Type::kDuration || type == rows::Type::kNull ||
-        (stats::is_numeric(type) && !has_time_options() && !rows_.lag_of(column.slot)))
+        (stats::is_numeric(type) && !has_time_options() && !lag_of_time(column.slot, rows_)))
       return without_event_time(trees_[0], "`" + column.name + "` is not a time; if it is a Unix time, add delay=5s");
     time_ = std::move(column);
     return Ok();
@@ -274,7 +275,11 @@ class OverPlanner {
     const rows::EventTime step = use_event_time({.from = time.slot, .name = time.name}, options_, &rows_);
     spec_.time = {step.slot, step.partition.value(), step.sequence.value(),
                   is_confirmed ? std::nullopt : std::optional(time.slot)};
-    if (spec_.mode == Mode::kEventTime) spec_.order.at(0).slot = step.slot;
+    if (spec_.mode != Mode::kEventTime) return;
+    spec_.order.at(0).slot = step.slot;
+    passed_ = passed_times(time.slot, rows_);
+    if (rows_.revision >= kWatermarkRevision && !wait_micros(spec_))
+      spec_.held_time = call_planner_.input_of(step.slot);
   }
 
   // What is known about the times in the rows still holds if they leave in the epoch in which they came (T7).
@@ -309,10 +314,16 @@ class OverPlanner {
       RS_CHECK(last != row->columns.rend(), "the packed row has cells for the results");
       spec_.trailing_cells = static_cast<uint32_t>(last - row->columns.rbegin());
     }
-    if (spec_.mode != Mode::kEventTime || window_.order[0].value->kind != Syntax::Kind::kColumn) return;
+    if (spec_.mode == Mode::kEventTime) mark_times();
+  }
+
+  void mark_times() {
+    const std::optional<int64_t> lag = spec_.held_time ? kWithinWindow : wait_micros(spec_);
+    if (lag) mark_passed_times(passed_, *lag, "", &rows_);
+    if (window_.order[0].value->kind != Syntax::Kind::kColumn) return;
     // A member of a record is read anew after the shuffle, so its lag is set by its name.
     const StatusOr<RowColumn> time = rows_.compile(*window_.order[0].value, text_);
-    if (const std::optional<int64_t> wait = wait_micros(spec_); wait && time.ok()) rows_.set_lag(time->slot, *wait);
+    if (lag && time.ok()) rows_.set_lag(time->slot, *lag);
   }
 
   const RowColumn* result_of(const Syntax& tree) const {
@@ -356,6 +367,7 @@ class OverPlanner {
   std::optional<Bound::Unit> range_unit_;
   std::vector<RowColumn> keys_;
   std::optional<RowColumn> time_;  // The column that the watermark is about.
+  std::vector<PassedTime> passed_;
 };
 }  // namespace
 }  // namespace over

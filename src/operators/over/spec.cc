@@ -42,7 +42,7 @@ std::vector<rows::Slot> used_slots(const OverSpec& spec) {
 bool is_valid(const OverSpec& spec) {
   const bool fits_mode =
       spec.mode == OverSpec::Mode::kEachEpoch || spec.time.has_value() == (spec.mode == OverSpec::Mode::kEventTime);
-  return !spec.calls.empty() && fits_mode &&
+  return !spec.calls.empty() && fits_mode && (!spec.held_time || *spec.held_time < spec.inputs.size()) &&
          std::ranges::all_of(spec.calls, [&](const WindowCall& call) { return is_valid_call(call, spec); });
 }
 

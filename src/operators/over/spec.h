@@ -106,6 +106,7 @@ struct OverSpec {
   // A typed line with an empty cell for each call. Those are its last cells but for `trailing_cells`.
   rows::Slot row = 0;
   uint32_t trailing_cells = 0;
+  Input held_time = {};  // The event time, if rows wait for further rows and the watermark must wait for them (T7).
 
   bool sorts() const { return mode <= Mode::kEachEpoch; }
 };
@@ -139,7 +140,11 @@ void fields_of(TimeSlots& slots, Fields& f) {
 }
 template <class Fields>
 void fields_of(OverSpec& spec, Fields& f) {
-  f(choice(spec.mode, OverSpec::Mode::kEventTime), spec.program, spec.keys, spec.order, spec.ties_follow_input,
-    spec.time, spec.inputs, spec.range, spec.calls, spec.row, spec.trailing_cells);
+  enum Layout : uint8_t { kWithHeldTime = 4 };  // The lower numbers are the modes.
+  auto layout = spec.held_time ? kWithHeldTime : static_cast<Layout>(spec.mode);
+  f(choice(layout, kWithHeldTime), spec.program, spec.keys, spec.order, spec.ties_follow_input, spec.time, spec.inputs,
+    spec.range, spec.calls, spec.row, spec.trailing_cells);
+  spec.mode = layout == kWithHeldTime ? OverSpec::Mode::kEventTime : static_cast<OverSpec::Mode>(layout);
+  if (layout == kWithHeldTime) f(spec.held_time);
 }
 }  // namespace rs::over

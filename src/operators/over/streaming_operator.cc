@@ -38,6 +38,8 @@ class StreamingState final : public AggregateState {
   size_t bytes() const override { return waiting_.bytes() + partitions_.bytes(); }
   size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
+  StatusOr<int64_t> oldest_waiting_time() { return partitions_.oldest_waiting_time(); }
+
   Status add(std::string_view payload, joins::EpochOutput* out) {
     while (!payload.empty()) {
       const std::string_view entry = payload.substr(0, entry_bytes(payload));
@@ -101,7 +103,10 @@ class StreamingState final : public AggregateState {
 class StreamingOperator final : public stats::EpochOperator {
  public:
   StreamingOperator(const OverSpec& spec, const StatefulContext& context)
-      : EpochOperator(context.chain), state_(spec, context.scratch), out_(context.chain) {}
+      : EpochOperator(context.chain),
+        state_(spec, context.scratch),
+        out_(context.chain),
+        tracks_oldest_time_(context.tracks_oldest_time && spec.held_time) {}
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
     const StatusOr<bool> done = step(closed);
@@ -111,6 +116,7 @@ class StreamingOperator final : public stats::EpochOperator {
   const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
   bool finals_follow_from_state() const override { return false; }
+  int64_t oldest_open_time() const override { return oldest_time_; }
 
  private:
   // The chunks are logged in the order in which they are added, so recovery gives each key the same sequence of rows.
@@ -123,12 +129,18 @@ class StreamingOperator final : public stats::EpochOperator {
       RS_RETURN_IF_ERROR(state_.add(*closing_[added_].payload, &out_));
     }
     if (closed.partial) return true;
-    return state_.advance(closed.progress.lowest(), &out_);
+    RS_ASSIGN_OR_RETURN(done, state_.advance(closed.progress.lowest(), &out_));
+    if (!done || !tracks_oldest_time_) return done;
+    RS_ASSIGN_OR_RETURN(oldest, state_.oldest_waiting_time());
+    oldest_time_ = oldest;
+    return true;
   }
 
   StreamingState state_;
   joins::EpochOutput out_;
-  size_t added_ = 0;  // Of the closing chunks.
+  const bool tracks_oldest_time_;
+  int64_t oldest_time_ = kEndOfTime;  // Of the rows that wait for further rows.
+  size_t added_ = 0;                  // Of the closing chunks.
 };
 }  // namespace
 

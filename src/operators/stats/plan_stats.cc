@@ -12,6 +12,7 @@
 #include "operators/parse_words.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
+#include "operators/table/passed_times.h"
 #include "operators/window/plan_groups.h"
 #include "rows/expr/caret.h"
 #include "rows/value/convert.h"
@@ -259,7 +260,8 @@ class StatsPlanner {
     const auto first_aggregate = rows_.columns().end() - count;
     results_.assign(rows_.columns().begin(), first_aggregate);
     aggregates_.assign(first_aggregate, rows_.columns().end());
-    for (const size_t number : event_times_) rows_.set_lag(aggregates_[number].slot, kWithinWindow);
+    const int64_t lag = rows_.revision >= kWatermarkRevision ? kAmongTimes : kWithinWindow;
+    for (const size_t number : event_times_) rows_.set_lag(aggregates_[number].slot, lag);
     return std::move(verb);
   }
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "operators/table/passed_times.h"
 #include "operators/table/read_time.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/syntax.h"
@@ -91,7 +92,7 @@ rows::EventTime use_event_time(rows::EventTime step, const TimeOptions& options,
   rows::EventTime added = step;
   added.from = plan_read_time(step, rows);
   rows->add_step(std::move(added));
-  rows->time_use = TimeUse{.is_event_time = true, .options = options, .lag_micros = rows->lag_of(step.from)};
+  rows->time_use = TimeUse{.is_event_time = true, .options = options, .lag_micros = lag_of_time(step.from, *rows)};
   return step;
 }
 

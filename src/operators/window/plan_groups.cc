@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/table/event_time.h"
+#include "operators/table/passed_times.h"
 #include "operators/weighted/plan.h"
 #include "operators/window/timed_spec.h"
 
@@ -20,7 +21,7 @@ bool is_bound_name(const RowColumn& column) { return column.name == "window_star
 
 // No row is late if the watermark comes from an earlier stage, or if finite input has none.
 bool updates_windows(const PendingWindow& window, const RowBuilder& rows) {
-  return window.update_micros > 0 && !rows.lag_of(window.time.value()) &&
+  return window.update_micros > 0 && !lag_of_time(window.time.value(), rows) &&
          (rows.changes.are_emitted || window.options.delay_micros);
 }
 

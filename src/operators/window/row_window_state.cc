@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "engine/spill/earliest_due.h"
 #include "engine/spill/state_store.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/groups.h"
@@ -42,7 +43,7 @@ class RowWindowState final : public TimedState {
       else if (entry.interval.first > 0)
         set_count(entry.key, entry.interval.first);
       else
-        append_parts(entry.key, body->parts);
+        append_parts(entry.key, body->parts, entry.interval.last > 0 ? entry.interval.last : StateStore::kNeverDue);
       if (waiting_.is_full()) RS_RETURN_IF_ERROR(make_room());
     }
     return make_room();
@@ -64,6 +65,8 @@ class RowWindowState final : public TimedState {
     RS_RETURN_IF_ERROR(make_room());
     return done && progress.lowest() == kEndOfTime ? emit_incomplete_step(out) : done;
   }
+
+  StatusOr<int64_t> oldest_open_time() { return earliest_due(&open_); }
 
   size_t keys() const override { return counts_.keys() + waiting_.entries(); }
   size_t bytes() const override { return waiting_.bytes() + incomplete_.bytes() + counts_.bytes() + open_.bytes(); }
@@ -119,10 +122,10 @@ class RowWindowState final : public TimedState {
     counts_.put(key, text_);
   }
 
-  void append_parts(const StateStore::Key& key, std::string_view parts) {
+  void append_parts(const StateStore::Key& key, std::string_view parts, int64_t time) {
     text_.clear();
     put_string(&text_, parts);
-    open_.append(key, text_);
+    open_.append(key, text_, time);
   }
 
   Status count_row(const TimedEntry& queued, aggregate::LineWriter* out) {
@@ -130,14 +133,15 @@ class RowWindowState final : public TimedState {
     const StateStore::Key key = std::string_view(key_);
     const int64_t count = count_of(key) + 1;
     set_count(key, count);
-    append_parts(key, body_of(queued).parts);
+    append_parts(key, body_of(queued).parts, has_time_ ? queued.interval.first : StateStore::kNeverDue);
     waiting_.pop();
     if (count % size_ % merge_every_ != 0) return Ok();
 
     Status status;
     merger_.begin();
-    if (const std::optional<StateStore::Entry> stored = open_.get(key))
-      for_each_piece(stored->value, [&](std::string_view parts) { status.Update(merger_.merge(parts)); });
+    const std::optional<StateStore::Entry> stored = open_.get(key);
+    const int64_t first_time = stored ? stored->due : StateStore::kNeverDue;
+    if (stored) for_each_piece(stored->value, [&](std::string_view parts) { status.Update(merger_.merge(parts)); });
     RS_RETURN_IF_ERROR(status);
     if (count % size_ == 0) {
       open_.erase(key);
@@ -145,7 +149,7 @@ class RowWindowState final : public TimedState {
     }
     text_.clear();
     for (const std::string_view parts : merger_.parts()) put_string(&text_, parts);
-    open_.put(key, text_);
+    open_.put(key, text_, first_time);
     return Ok();
   }
 
@@ -209,8 +213,9 @@ class RowWindowState final : public TimedState {
       visit({key.key.bytes, {count, count}, std::string(1, '\0')});
     };
     const auto visit_window = [&](const StateStore::Entry& key) {
+      const int64_t first_time = key.due == StateStore::kNeverDue ? 0 : std::max<int64_t>(key.due, 1);
       for_each_piece(key.value, [&](std::string_view parts) {
-        visit({key.key.bytes, {}, std::string(1, '\0').append(parts)});
+        visit({key.key.bytes, {0, first_time}, std::string(1, '\0').append(parts)});
       });
     };
     RS_ASSIGN_OR_RETURN(done, scanned_ == 0   ? waiting_.scan_step(&scan_, visit_row)
@@ -225,7 +230,7 @@ class RowWindowState final : public TimedState {
   const int64_t merge_every_;  // The pieces of an open window are merged after so many rows.
   TimeQueue waiting_, incomplete_;
   mutable StateStore counts_;  // The number of rows that each key has had, as a varint.
-  mutable StateStore open_;    // The pieces of its open window, each with its length.
+  mutable StateStore open_;    // The pieces of its open window, each with its length. It is due at its first row.
   GroupMerger merger_;
   uint64_t serial_ = 0;
   bool has_queued_incomplete_ = false;
@@ -249,13 +254,19 @@ class RowWindowOperator final : public stats::EpochOperator {
     RS_ASSIGN_OR_RETURN(done, emit_step(closed.progress, emitter(&emitted)));
     RS_RETURN_IF_ERROR(emitted);
     is_emitting_ = !done;
-    if (!done) *wake = {io::Wake::Kind::kAgain};
-    return done;
+    if (!done) {
+      *wake = {io::Wake::Kind::kAgain};
+      return false;
+    }
+    RS_ASSIGN_OR_RETURN(oldest, state_.oldest_open_time());
+    oldest_time_ = oldest;
+    return true;
   }
 
   const std::vector<Chunk>& changes() const override { return closing_; }
   AggregateState* state() override { return &state_; }
   bool finals_follow_from_state() const override { return false; }
+  int64_t oldest_open_time() const override { return oldest_time_; }
 
  private:
   StatusOr<bool> emit_step(const TimeProgress& progress, const AggregateState::Lines& sink) {
@@ -264,7 +275,8 @@ class RowWindowOperator final : public stats::EpochOperator {
   }
 
   RowWindowState state_;
-  bool is_emitting_ = false;  // run() has folded the closing epoch.
+  int64_t oldest_time_ = kEndOfTime;  // Of the rows in incomplete windows.
+  bool is_emitting_ = false;          // run() has folded the closing epoch.
 };
 }  // namespace
 

@@ -50,13 +50,14 @@ Status check_also_revision(const JobSpec& job) {
                     {{"next", "use `tee`, or start a new job"}});
 }
 
-// An operator can emit rows until the job ends, so the stages after it do not learn when its input has ended.
+// Before kWatermarkRevision an operator can emit rows until the job ends, so the stages after it do not learn when its
+// input has ended.
 void mark_early_ends(const JobSpec& job, LogicalPlan* plan) {
   const auto reports_end = [&](size_t index) {
     const LogicalNode& input = plan->nodes[index];
     return index < plan->sources
                ? !job.source_of(index).unbounded() && !job.source_of(index).settings.contains("changes")
-               : input.ends_early && !input.stage.framed;
+               : input.ends_early && (!input.stage.framed || job.revision >= kWatermarkRevision);
   };
   for (size_t index = 0; index < job.stages.size(); ++index)
     plan->stage(index).ends_early = std::ranges::all_of(plan->stage(index).inputs, reports_end);

@@ -51,6 +51,16 @@ const char* bounded_input_advice(const JobSpec& job) {
                              : "read the current contents with file: instead of tail:";
 }
 
+std::string one_process_advice(const JobSpec& job, const std::string& program, bool on_cluster) {
+  const std::string how =
+      on_cluster
+          ? "pipe the result into the program: rainstorm submit '...' | " + program
+          : std::string("omit --state and any task count (such as 4x), so that one process reads the whole input");
+  if (!job.unbounded()) return "use count, distinct or top if one of them fits; otherwise, " + how;
+  return absl::StrCat("use count or distinct if one of them fits; otherwise, ", bounded_input_advice(job), " and ",
+                      how);
+}
+
 std::string needs_end(const JobSpec& job, const std::string& verb) {
   return verb + " produces its result only at the end of the input, " +
          (job.unbounded() ? "but this source never ends" : "so it cannot emit changes");
@@ -108,6 +118,12 @@ void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* no
 
 const char* final_result_advice(const JobSpec& job) {
   return job.unbounded() ? bounded_input_advice(job) : "omit --emit changes";
+}
+
+Status cannot_rescale(const JobSpec& job, const StageSpec& stage) {
+  return at_stage(job, stage,
+                  make_error(ErrorId::kBadParallel, "a stage on the way to a window or a join has no tasks of its own",
+                             {{"next", "give the range of tasks to the aggregate or the join instead"}}));
 }
 
 std::string meant_instead(const std::vector<std::string>& argv, bool follows_stdin) {

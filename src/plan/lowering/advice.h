@@ -10,6 +10,8 @@
 namespace rs {
 const char* bounded_input_advice(const JobSpec& job);  // How to turn its unbounded source into one that ends.
 const char* final_result_advice(const JobSpec& job);   // How to get final values instead of changes.
+// How to give a program all of its input, if only a state or a cluster is in the way.
+std::string one_process_advice(const JobSpec& job, const std::string& program, bool on_cluster);
 std::string needs_end(const JobSpec& job, const std::string& verb);
 // Refuses a job in which rows that replace earlier ones have lost their weights before they meet weighted ones.
 Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan);
@@ -17,6 +19,8 @@ Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan);
 void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* notes);
 // The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
 Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage);
+// The error for a range of tasks on a stage that must keep the order of its rows.
+Status cannot_rescale(const JobSpec& job, const StageSpec& stage);
 // What may have been meant if this program does not exist, or nothing. The parser cannot know which programs there are,
 // so a mistyped verb or a bare path is noticed only at the start.
 std::string meant_instead(const std::vector<std::string>& argv, bool follows_stdin);

@@ -21,7 +21,7 @@ bool holds_rows_back(const LogicalNode& node) {
 
 class PartitionPlanner {
  public:
-  explicit PartitionPlanner(Graph* graph) : graph_(*graph) {}
+  PartitionPlanner(Graph* graph, const OlderTimes& older) : graph_(*graph), older_(older) {}
 
   std::vector<std::string> plan() {
     RS_CHECK(graph_.revision >= kTimeRevision, "the graphs of earlier revisions never change");
@@ -99,6 +99,7 @@ class PartitionPlanner {
                               output.in(graph_).input == 0 && graph_.files.empty();
         change(output, [&](OutputSpec& each) {
           each.carries_partitions = true;
+          if (older_.contains(output.first)) each.hold_back_micros = older_.at(output.first);
           if ((lists || is_piped) && !each.later_clock) each.later_clock = clock.value_or(kDefaultClock);
         });
         if (senders.insert(output.first).second && is_prompt(sender)) open.push_back(&sender);
@@ -120,7 +121,8 @@ class PartitionPlanner {
   // Returns null if the stage keeps the order of each partition, or has a watermark for its results.
   const char* advice_after(const TaskSpec& task) const {
     const ResultTiming timing = timing_of(task);
-    if (timing.keeps_old_times) return "give the next window a delay= that covers the age of those times";
+    if (timing.keeps_old_times && (timing.has_windows || graph_.revision < kWatermarkRevision))
+      return "give the next window a delay= that covers the age of those times";
     if (timing.kind == ResultTiming::Kind::kOther)
       return "let it follow the same time with `on` or `of`, use dedup in place of distinct, or raise the next delay=";
     if (timing.kind == ResultTiming::Kind::kEventTime || task.right_from == 0) return nullptr;
@@ -143,6 +145,7 @@ class PartitionPlanner {
   }
 
   Graph& graph_;
+  const OlderTimes& older_;
   std::map<TaskId, std::set<GroupOutput>> clocks_;
   std::set<TaskId> live_;
   std::set<std::string> notes_;
@@ -175,5 +178,7 @@ std::string mixed_partitions_note(const StageSpec& program, bool is_before_clock
                                          : "use a verb such as dedup, or an operator, in its place");
 }
 
-std::vector<std::string> carry_partitions(Graph* graph) { return PartitionPlanner(graph).plan(); }
+std::vector<std::string> carry_partitions(Graph* graph, const OlderTimes& older) {
+  return PartitionPlanner(graph, older).plan();
+}
 }  // namespace rs

@@ -13,6 +13,8 @@
 #include "connectors/external/external.h"
 #include "engine/chunk.h"
 #include "engine/framed/operator_process.h"
+#include "engine/framed/operator_work.h"
+#include "engine/time/time_paths.h"
 #include "operators/by/by.h"
 #include "operators/over/spec.h"
 #include "operators/program_traits.h"
@@ -87,8 +89,8 @@ class Planner {
     } else {
       finish_in_process(segment(std::move(sinks)), &plan_);
     }
-    for (Graph& graph : plan_.segments)
-      if (carries_partitions()) std::ranges::move(carry_partitions(&graph), std::back_inserter(plan_.notes));
+    for (size_t i = 0; i < plan_.segments.size() && carries_partitions(); ++i)
+      std::ranges::move(carry_partitions(&plan_.segments[i], older_times_[i]), std::back_inserter(plan_.notes));
     RS_CHECK(plan_.segments.size() == plan_.programs.size() + 1, "a program stands between two segments");
     return std::move(plan_);
   }
@@ -161,11 +163,19 @@ class Planner {
       if (node().after) append(node().after);
       if (node().weight_restorer) append_row_verbs({node().weight_restorer});
     }
+    if (node().timed && job_.revision >= kWatermarkRevision) note_time_spread();
     // A program between two segments has no task.
     if (plan_.segments.size() == segments) list_stage(spec);
     add_converter(node(), static_cast<uint32_t>(group().size()));
     place_output(index_ + 1);
     return Ok();
+  }
+
+  void note_time_spread() {
+    if (timing_of(task(group()[0])).kind != ResultTiming::Kind::kEventTime) return;
+    TimeSpread& spread = pipeline().senders[0].time.spread();
+    spread.pass(node());
+    if (!broken(Variant::kOtherTimesIgnored)) older_times_[plan_.segments.size()][group()[0]] = spread.older_micros();
   }
 
   void list_stage(const StageSpec& spec) {
@@ -398,13 +408,11 @@ class Planner {
     const Edge& input = logical_.input_of(node(), side);
     if (timed && !input.only_appends() && !timed->takes_updates) return refuse_updates(job_, input.updated_at, stage);
     const std::optional<TimeUse> use = timed ? timed->uses.at(side) : std::nullopt;
-    if (use && use->lag_micros && !stage.is_join() && (use->options.delay_micros || use->options.idle_micros))
-      plan_.notes.push_back("delay= and idle= have no effect on `" + stage.text +
-                            "`, because its watermark comes from an earlier stage");
     std::vector<OutputSpec> outputs;
     for (Sender& from : pipelines_[side == 0 ? pipeline_ : job_.other_pipeline(stage)].senders) {
       OutputSpec& output = outputs.emplace_back(shape);
       if (timed) {
+        if (use && use->is_event_time) from.time.warn(stage, input, *use, &plan_.notes);
         std::string note = from.time.enter_timed_stage(input, use, &output);
         if (!note.empty() && stage.is_join()) note.insert(0, side == 0 ? "left: " : "right: ");
         if (!note.empty() && std::ranges::count(planned().time, note) == 0) planned().time.push_back(std::move(note));
@@ -447,13 +455,6 @@ class Planner {
     return !options_.no_chain && next && next->traits().stateful && next->key();
   }
 
-  Status cannot_rescale(const StageSpec& stage) const {
-    return at_stage(
-        job_, stage,
-        make_error(ErrorId::kBadParallel, "a stage on the way to a window or a join has no tasks of its own",
-                   {{"next", "give the range of tasks to the aggregate or the join instead"}}));
-  }
-
   Status stateless(const StageSpec& stage, const VerbPtr& verb) {
     const auto present = static_cast<uint32_t>(group().size());
     uint32_t wanted = stage.parallel != 0 && !stage.by_default ? stage.parallel : present;
@@ -462,7 +463,7 @@ class Planner {
         is_classic() && verb->key() && stage.parallel == 0 && logical_.consumer_of(node()).stage.framed;
     bool alone = (options_.no_chain && !keys_operator) || wanted != present || stage.parallel_most > 0;
     if (node().keeps_tasks) {
-      if (stage.parallel_most > 0 && !is_classic()) return cannot_rescale(stage);
+      if (stage.parallel_most > 0 && !is_classic()) return cannot_rescale(job_, stage);
       if (wanted != present && !is_classic())
         plan_.notes.push_back(absl::StrCat("`", stage.text, "` runs in the ", present,
                                            present == 1 ? " task" : " tasks",
@@ -601,7 +602,9 @@ class Planner {
     if (facts.keeps_all_rows) planned().time.emplace_back("keeps all rows of each input until the other one ends");
     if (facts.keeps_all_rows && !logical_.input_of(node()).ends && !right_rows.ends && !node().output.has_weights)
       plan_.notes.push_back("`" + stage.text + "` keeps all rows of two endless inputs; `within` would limit that");
-    for (const Sender& sender : right.senders) pipeline().senders[0].time.merge(sender.time);
+    TimeFlow of_right = right.senders[0].time;
+    for (const Sender& sender : right.senders) of_right.merge(sender.time);
+    pipeline().senders[0].time.join(of_right);
     pipeline().is_aggregated |= right.is_aggregated;
     pipeline().sorted = false;
     return Ok();
@@ -632,13 +635,7 @@ class Planner {
     if (follows_tee())
       return "run it on the output afterwards; in a job with `tee`, programs get their input in batches";
     if (precedes_join()) return "move it after the last join or union, or run it first and read its output";
-    const std::string how =
-        cluster_
-            ? "pipe the result into the program: rainstorm submit '...' | " + program
-            : std::string("omit --state and any task count (such as 4x), so that one process reads the whole input");
-    if (!job_.unbounded()) return "use count, distinct or top if one of them fits; otherwise, " + how;
-    return absl::StrCat("use count or distinct if one of them fits; otherwise, ", bounded_input_advice(job_), " and ",
-                        how);
+    return one_process_advice(job_, program, cluster_ != nullptr);
   }
 
   // Returns true if a program that could be one process runs in batches instead, so that its rows keep their
@@ -722,6 +719,9 @@ class Planner {
     return task(group()[0]);
   }
 
+  // True for an operator on finite input in a live job.
+  bool ends_with_input() const { return job_.revision >= kWatermarkRevision && node().ends_early; }
+
   // An operator has state exactly if its lines are routed by key (engine/framed/operator_work.h).
   Status framed_operator(const StageSpec& stage) {
     RS_CHECK(stage.kind == StageSpec::Kind::kProgram, "an operator is a program");
@@ -733,6 +733,8 @@ class Planner {
     ProgramSpec spec{.argv = stage.argv, .stage = stage.text, .framed = true};
     if (stage.rows) spec.env.emplace_back(framed::kRowsVariable);
     if (!stage.time.column.empty()) spec.env.emplace_back(framed::kEventTimeVariable);
+    if (ends_with_input()) spec.env.emplace_back(kEndsWithInputVariable);
+    if (ends_with_input()) report_ends_of_inputs();
     return add_program_tasks(stage, spec, path.substr(path.rfind('/') + 1));
   }
 
@@ -740,8 +742,9 @@ class Planner {
     const uint32_t count = pipeline().keyed ? keyed_task_count(stage) : task_count(stage);
     RS_CHECK(pipeline().key.kind == FieldSpec::Kind::kLine, "only an aggregate finds its key itself");
     // Timers and `on_end` emit rows after the input has ended, so a join must wait for the end of the job.
-    const bool awaits_end = job_.revision >= kFormatRevision && !job_.unbounded() && precedes_join();
-    const bool is_prompt = !spec.framed || !(pipeline().keyed || awaits_end);
+    const bool ends = job_.revision >= kWatermarkRevision ? logical_.input_of(node()).ends : !job_.unbounded();
+    const bool awaits_end = job_.revision >= kFormatRevision && ends && precedes_join();
+    const bool is_prompt = !spec.framed || ends_with_input() || !(pipeline().keyed || awaits_end);
     RS_ASSIGN_OR_RETURN(output,
                         feed({.routing = pipeline().keyed ? Routing::kHash : spread(stage, count)}, 0, is_prompt));
     connect(TaskKind::kDurable, count, output, name);
@@ -768,6 +771,7 @@ class Planner {
   size_t forks_ = 0;
   const std::vector<std::string> branch_ids_ = branch_ids(job_, "/");
   std::set<std::tuple<size_t, TaskId, uint32_t, uint64_t>> clock_sets_;  // Those in use, by segment, group and input.
+  std::map<size_t, OlderTimes> older_times_;                             // By segment.
   SegmentTraits segment_;
   size_t index_ = 0;
 };

@@ -75,6 +75,31 @@ TEST(TimePlan, ALaterStageAwaitsOpenWindowsOrGetsAClockTask) {
             "source carries, p carries, clock clock 5, count");
 }
 
+TEST(TimePlan, AStageHoldsTheWatermarkBackForEachTimeInItsRows) {
+  const std::string join =
+      "tail:a | parse csv k,t | join left (tail:b | parse csv k,u) on k within 5s of (t + 5s)=u | ";
+  const std::string sources = "source clock 5, source clock 5, ";
+  EXPECT_EQ(watermarks_of(join + "window 1m on t | count"), sources + "join less 10, count");
+  EXPECT_EQ(watermarks_of(join + "window 1m on u | count"), sources + "join, count");
+  EXPECT_EQ(watermarks_of(join + "dedup k within 1m of u | window 1m on t | count"),
+            sources + "join, dedup less 10 awaits, count");
+  EXPECT_EQ(watermarks_of(join + "dedup k within 1m of u | window 1m on coalesce(u, t) | count"),
+            sources + "join, dedup less 10 carries, clock clock 20, count");
+  EXPECT_EQ(watermarks_of(join + "window 1m on t | count", kChangesRevision),
+            sources + "join carries, clock clock 5, count");
+
+  const std::string lead = "tail:a | parse csv k,t | set n = lead(k) over (order by t) | window 1m on t | count";
+  EXPECT_EQ(watermarks_of(lead), "source clock 5, set awaits, count");
+  EXPECT_EQ(watermarks_of(lead, kChangesRevision), "source clock 5, set carries, clock clock 5, count");
+}
+
+TEST(TimePlan, AnOperatorOnFiniteInputEndsBeforeALiveJob) {
+  const std::string line =
+      "tail:a | parse json | join (file:b | parse json | operator ./x | parse json | count k) on k";
+  EXPECT_EQ(watermarks_of(line), "source, source, x, count, join");
+  EXPECT_EQ(error_id(plan_with_time(line, 4, kChangesRevision).status()), ErrorId::kNeedsRetractions);
+}
+
 TEST(TimePlan, AResultAtTheEndOfTheJobHoldsTimeBack) {
   EXPECT_EQ(watermarks_of("file:a | parse json | join (file:b | parse json | by k | count) on k"),
             "source, source, count to the end, join");
@@ -92,12 +117,10 @@ TEST(TimePlan, OneTaskReadsEachPartitionWithAClock) {
 }
 
 TEST(TimePlan, WhatCannotBeExactIsRefusedByName) {
-  for (const char* line :
-       {"tail:a | parse json | by t | count | window 1m on t | count",
-        "tail:a | parse json | by k | count | join (file:b | parse json) on k",
-        "tail:a | parse json | join (file:b | parse json | operator ./x | parse json | count k) on k",
-        "tail:a | parse json | by k, t | count | dedup k within 1m of t",
-        "file:a | parse json | join left (tail:b | parse json) on k"})
+  for (const char* line : {"tail:a | parse json | by t | count | window 1m on t | count",
+                           "tail:a | parse json | by k | count | join (file:b | parse json) on k",
+                           "tail:a | parse json | by k, t | count | dedup k within 1m of t",
+                           "file:a | parse json | join left (tail:b | parse json) on k"})
     EXPECT_EQ(error_id(plan_with_time(line).status()), ErrorId::kNeedsRetractions) << line;
   EXPECT_TRUE(plan_with_time("tail:a | parse json | join left (file:b | parse json) on k").ok());
   EXPECT_TRUE(plan_with_time("tail:a | parse json | join left (file:b | parse json | by k | count) on k").ok());

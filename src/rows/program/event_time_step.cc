@@ -57,6 +57,7 @@ void EventTimeStep::read_times(std::span<Column> slots, Selected rows, Refusals*
       continue;
     }
     times[row] = Value();
+    if (passes_nulls_ && time && time->is_null()) continue;
     refusals->push_back({row, no_event_time(step_, from[row], time, slots[kLineSlot][row].text())});
   }
   for (const std::optional<Slot>& slot : {step_.partition, step_.sequence}) {
@@ -79,6 +80,10 @@ void EventTimeStep::remove_late(PartitionClock* clock, std::span<Column> slots, 
   const Column& times = slots[step_.slot];
   size_t kept = 0;
   for (const uint32_t row : *rows) {
+    if (times[row].is_null()) {
+      (*rows)[kept++] = row;
+      continue;
+    }
     if (lines[row] != record_) end_record();
     record_ = lines[row];
     const int64_t time = times[row].integer;

@@ -14,7 +14,8 @@ class EventTimeStep {
  public:
   explicit EventTimeStep(const EventTime& step);  // `step` must outlive it.
 
-  // Writes the step's slots, and refuses the rows that have no time.
+  void pass_null_times() { passes_nulls_ = true; }  // Such rows are never late, and leave the clock alone.
+  // Writes the step's slots, and refuses the other rows that have no time.
   void read_times(std::span<Column> slots, Selected rows, Refusals* refusals) const;
   // Numbers the rows, and removes the late ones. lines[row] is the record from which a row was made. The rows of one
   // record are adjacent, but may be spread over several calls. They count as one record, with the highest of their
@@ -29,6 +30,7 @@ class EventTimeStep {
 
   const EventTime& step_;
   std::optional<WindowAssigner> windows_;
+  bool passes_nulls_ = false;
   PartitionClock* clock_ = nullptr;  // From remove_late() until end_batch().
   uint32_t record_ = 0;
   int64_t record_time_ = kNoWatermark;

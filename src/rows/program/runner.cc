@@ -124,6 +124,10 @@ class Runner::State {
     std::iota(frames_.front().lines.begin(), frames_.front().lines.end(), 0);
   }
 
+  void pass_null_times() {
+    if (time_ != nullptr) time_->pass_null_times();
+  }
+
   Status add(std::string_view lines, RowReceiver& to) {
     RS_CHECK(lines.empty() || lines.back() == '\n', "lines are complete");
     if (typed_ != nullptr) return add_typed(lines, to);
@@ -388,6 +392,7 @@ class Runner::State {
 Runner::Runner(const Program& program) : state_(std::make_unique<State>(program)) {}
 Runner::~Runner() = default;
 Status Runner::add(std::string_view lines, RowReceiver& to) { return state_->add(lines, to); }
+void Runner::pass_null_times() { state_->pass_null_times(); }
 void Runner::read_from(const TypedRows* typed) { state_->read_from(typed); }
 Status Runner::flush(RowReceiver& to) { return state_->flush(to); }
 }  // namespace rs::rows

@@ -42,6 +42,7 @@ class Runner {
   // From now on, the lines stand for these rows, unless they are null. REQUIRES: the runner is empty, and
   // typed_paths() accepts the program.
   void read_from(const TypedRows* typed);
+  void pass_null_times();  // The EventTime step, if there is one, no longer refuses a row whose time is null.
 
  private:
   class State;

@@ -166,6 +166,23 @@ ResultLines windows_of_join(const TimedRows& left, const TimedRows& right) {
   return window_lines(rows, kHop, kHop);
 }
 
+bool later_times(int64_t a, int64_t b) { return b >= a && b <= a + 2 * kReach; }
+
+template <bool outer>
+ResultLines windows_of_moved_join(const TimedRows& left, const TimedRows& right) {
+  TimedRows rows;
+  for (const auto& [row, other] : joined_rows(left, right, later_times, outer)) rows.push_back(row);
+  return window_lines(rows, kHop, kHop);
+}
+
+ResultLines lead_window_lines(const TimedRows& input) {
+  TimedRows rows = input;
+  std::ranges::sort(rows, {}, [](const TimedRow& row) { return std::tuple(row.key, row.time, row.id); });
+  for (size_t i = 0; i < rows.size(); ++i)
+    rows[i].id = i + 1 < rows.size() && rows[i + 1].key == rows[i].key ? rows[i + 1].id : 0;
+  return window_lines(rows, kHop, kHop);
+}
+
 template <ResultLines (*answer)(const TimedRows&)>
 ResultLines of_one_input(const TimedRows& rows, const TimedRows&) {
   return answer(rows);
@@ -219,6 +236,18 @@ const std::map<std::string, QueryForm>& query_forms() {
        {"window 12ms on t DELAY | TASKS join left RIGHT on k | PAIRS", kSize, join_lines<same_window, true>}},
       {"join_window",
        {"TASKS join left RIGHT on k within 5ms of t DELAY | window 4ms on t | SUMS | WINDOWS", 1, windows_of_join}},
+      {"moved_join_window",
+       {"TASKS join left RIGHT on k within 5ms of (cast(t as timestamp) + 5ms)=t DELAY | window 4ms on t | SUMS | "
+        "WINDOWS",
+        1, windows_of_moved_join<true>}},
+      {"other_time_window",
+       {"TASKS join RIGHT on k within 5ms of (cast(t as timestamp) + 5ms)=t DELAY | TASKS dedup id, other within 5ms "
+        "of right.t | "
+        "window 4ms on left.t | SUMS | WINDOWS",
+        1, windows_of_moved_join<false>}},
+      {"lead_window",
+       {"by k | TASKS set id = lead(id, 1, 0) ORDER DELAY | window 4ms on t | SUMS | WINDOWS", 1,
+        of_one_input<lead_window_lines>}},
   };
   return kForms;
 }

@@ -1,5 +1,6 @@
 #include "spark/stages/join.h"
 
+#include <cstdlib>
 #include <map>
 #include <utility>
 
@@ -100,10 +101,15 @@ class JoinTranslator {
       conditions_.push_back(codes[kLeftSide] + " == " + codes[kRightSide]);
       return;
     }
-    const std::string text = interval_text(spec_.within_micros.value_or(0));
-    const std::string span = absl::StrCat("F.expr(\"INTERVAL ", text.substr(1), ")");
-    conditions_.push_back(absl::StrCat(codes[kRightSide], " >= ", codes[kLeftSide], " - ", span));
-    conditions_.push_back(absl::StrCat(codes[kRightSide], " <= ", codes[kLeftSide], " + ", span));
+    const auto span = [](int64_t micros) {
+      return absl::StrCat("F.expr(\"INTERVAL ", interval_text(std::abs(micros)).substr(1), ")");
+    };
+    const int64_t least = spec_.shift_micros - spec_.within_micros.value_or(0);
+    const int64_t most = spec_.shift_micros + spec_.within_micros.value_or(0);
+    conditions_.push_back(
+        absl::StrCat(codes[kRightSide], " >= ", codes[kLeftSide], least <= 0 ? " - " : " + ", span(least)));
+    conditions_.push_back(
+        absl::StrCat(codes[kRightSide], " <= ", codes[kLeftSide], most < 0 ? " - " : " + ", span(most)));
   }
 
   void carry(size_t side, const std::map<std::string, std::string>& event_times, std::vector<Datum>* parts) {

@@ -18,6 +18,7 @@ struct ColumnFacts {
   std::optional<TimeWindow::Kind> bounds = {};  // It is the start or the end of such windows.
   bool has_mark = false;                        // See Source::names_with_marks.
   std::string warning = {};                     // For a query that uses it.
+  bool is_beside_watermark = false;             // Its table declares a watermark for another column.
 };
 
 // The distinct values of some columns of a relation. `columns` maps each of those to its copy in `relation`.

@@ -96,6 +96,8 @@ Table Binder::declared_table(const Statement& statement) {
   const auto& [name, formula] = *statement.watermark;
   const auto column = std::ranges::find_if(
       table.columns, [&name = name](const NamedColumn& each) { return same_name(each.name(), name.text); });
+  for (const NamedColumn& each : table.columns)
+    builder_.facts(each.value.column).is_beside_watermark = !same_name(each.name(), name.text);
   const bool subtracts = formula.kind == Syntax::Kind::kCall && formula.text == "-";
   const std::optional<int64_t> delay = subtracts ? constant_micros(constant(formula.arguments[1])) : 0;
   if (column == table.columns.end() || delay.value_or(-1) < 0 ||

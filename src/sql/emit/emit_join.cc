@@ -9,6 +9,7 @@
 #include "sql/algebra/keys.h"
 #include "sql/algebra/time_difference.h"
 #include "sql/emit/emitter.h"
+#include "sql/optimize/event_order.h"
 
 namespace rs::sql {
 namespace {
@@ -41,6 +42,8 @@ std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, cons
       return TimeBound{a, b, 0, delay_option(a)};
   for (const TimeDifference& each : time_differences(split->others, columns_of(*join.inputs[0]))) {
     if (!join.is_live && !(has_watermark(each.left, left) && has_watermark(each.right, right))) continue;
+    if (is_other_time(each.left, join.inputs[0], builder_) || is_other_time(each.right, join.inputs[1], builder_))
+      continue;
     const std::string delay = delay_option(delay_option(each.left).empty() ? each.right : each.left);
     if (join.join == JoinKind::kInner)
       return TimeBound{each.left, each.right, std::max(std::abs(*each.least), std::abs(*each.most)), delay};

@@ -1,11 +1,99 @@
 #include "sql/optimize/event_order.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "base/check.h"
 #include "sql/bind/binder.h"
+#include "sql/optimize/conditions.h"
 
 namespace rs::sql {
+namespace {
+// The conditions of a CASE only choose among values.
+bool derives_from(const Expr& value, const ColumnSet& columns) {
+  if (value.is_column()) return columns.contains(value.column);
+  for (size_t i = 0; i < value.arguments.size(); ++i) {
+    const bool is_condition = value.is_call("case") && i % 2 == 0 && i + 1 < value.arguments.size();
+    if (!is_condition && derives_from(value.arguments[i], columns)) return true;
+  }
+  return false;
+}
+
+bool declares_event_time(const TimeWindow& window) {
+  return window.options.contains("delay") || window.options.contains("idle") || window.options.contains("late");
+}
+
+void add_other_times(const Relation& relation, const PlanBuilder& builder, ColumnSet* others) {
+  for (const Output& output : relation.outputs)
+    if (builder.facts(output.id).is_beside_watermark || derives_from(output.value, *others)) others->insert(output.id);
+  for (const Call& call : relation.calls) {
+    if (call.arguments.empty()) continue;
+    const Expr& value = call.arguments[0];
+    const bool is_of_other_row =
+        relation.kind == Relation::Kind::kOver && value.is_column() && !builder.facts(value.column).delay.empty();
+    if (is_of_other_row || derives_from(value, *others)) others->insert(call.id);
+  }
+  if (relation.kind == Relation::Kind::kTimeWindow && !relation.order.empty() &&
+      !declares_event_time(relation.window) && derives_from(relation.order[0].value, *others))
+    others->insert({relation.window.start, relation.window.end});
+}
+
+// True if the value is null whenever all of these columns are. A CASE is assumed to deal with that.
+bool shares_nulls(const Expr& value, const ColumnSet& columns) {
+  if (value.is_column()) return columns.contains(value.column);
+  const auto is_null = [&columns](const Expr& argument) { return shares_nulls(argument, columns); };
+  if (value.is_call("coalesce") || value.is_call("greatest") || value.is_call("least"))
+    return std::ranges::all_of(value.arguments, is_null);
+  return !value.is_call("case") && std::ranges::any_of(value.arguments, is_null);
+}
+
+// Each set holds the columns that one left join makes null together, unless a condition has removed those rows.
+using NullColumns = std::set<ColumnSet>;
+
+NullColumns null_columns_after(const Relation& relation, NullColumns of_inputs) {
+  const bool is_left_join = relation.kind == Relation::Kind::kJoin && relation.join == JoinKind::kLeft;
+  const bool filters = relation.kind == Relation::Kind::kFilter || relation.join == JoinKind::kInner;
+  if (is_left_join) of_inputs.insert(columns_of(*relation.inputs[1]));
+  NullColumns sets;
+  for (ColumnSet columns : of_inputs) {
+    const auto rejects = [&columns](const Expr& condition) { return rejects_nulls(condition, columns); };
+    if (filters && std::ranges::any_of(conjuncts_of(all_of(relation.conditions)), rejects)) continue;
+    for (const Output& output : relation.outputs)
+      if (shares_nulls(output.value, columns)) columns.insert(output.id);
+    for (const Call& call : relation.calls)
+      if (!call.arguments.empty() && shares_nulls(call.arguments[0], columns)) columns.insert(call.id);
+    sets.insert(std::move(columns));
+  }
+  return sets;
+}
+
+// True if a left join leaves the value null in rows without a match.
+bool is_optional(const Expr& value, const RelationPtr& rows) {
+  std::map<const Relation*, NullColumns> known;
+  for (const RelationPtr& relation : in_dependency_order({rows})) {
+    NullColumns sets;
+    for (const RelationPtr& input : relation->inputs)
+      sets.insert(known.at(input.get()).begin(), known.at(input.get()).end());
+    known.emplace(relation.get(), null_columns_after(*relation, std::move(sets)));
+  }
+  return std::ranges::any_of(known.at(rows.get()), [&](const ColumnSet& each) { return shares_nulls(value, each); });
+}
+}  // namespace
+
+bool is_other_time(const Expr& time, const RelationPtr& rows, const PlanBuilder& builder) {
+  if (!rows->is_live || !builder.has_live_source) return false;
+  ColumnSet others;
+  for (const RelationPtr& relation : in_dependency_order({rows})) add_other_times(*relation, builder, &others);
+  return derives_from(time, others);
+}
+
+bool has_other_time(const Relation& windows, const PlanBuilder& builder) {
+  RS_CHECK(windows.kind == Relation::Kind::kTimeWindow, "the relation adds the bounds of windows");
+  return !windows.order.empty() && !declares_event_time(windows.window) &&
+         is_other_time(windows.order[0].value, windows.input(), builder);
+}
+
 bool follows_event_order(const Relation& over, const PlanBuilder& builder) {
   RS_CHECK(over.kind == Relation::Kind::kOver, "the relation has window functions");
   if (!over.order.empty()) {
@@ -15,6 +103,7 @@ bool follows_event_order(const Relation& over, const PlanBuilder& builder) {
     const bool may_be_time =
         (is_like_time && builder.has_live_source) || (first.is_column() && !builder.facts(first.column).delay.empty());
     if (over.order[0].descending || !may_be_time) return false;
+    if (is_other_time(first, over.input(), builder) || is_optional(first, over.input())) return false;
   }
   return std::ranges::none_of(over.calls, [&over](const Call& call) {
     const bool has_frame = !is_ranking_or_offset(call.function) || call.function.ends_with("_value");

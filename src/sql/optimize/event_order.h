@@ -1,8 +1,14 @@
-// Decides whether window functions can run on appended rows without ever correcting a result.
+// Decides which times of live rows are event time, so that a stage can follow their watermark and never correct a
+// result.
 #pragma once
 #include "sql/algebra/plan_builder.h"
 
 namespace rs::sql {
+// True if the rows are live, and this value derives from a table that declares its watermark for another column.
+bool is_other_time(const Expr& time, const RelationPtr& rows, const PlanBuilder& builder);
+// The same for the time of a kTimeWindow. An option such as `delay` declares that time to be event time after all.
+bool has_other_time(const Relation& windows, const PlanBuilder& builder);
+
 // True if the order of a kOver may be that of event time, and none of its functions depends on all later rows.
 bool follows_event_order(const Relation& over, const PlanBuilder& builder);
 }  // namespace rs::sql

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/time_difference.h"
+#include "sql/optimize/event_order.h"
 #include "sql/optimize/optimize.h"
 #include "sql/optimize/reduce_groups.h"
 
@@ -68,7 +69,7 @@ class Lowering {
     if (original.kind == Relation::Kind::kAggregate || original.kind == Relation::Kind::kTop) {
       Relation groups = original;
       groups.inputs = {with_window_last(original.input())};
-      if (takes_window(groups))
+      if (takes_window(groups) && !has_other_time(*groups.input(), builder_))
         return builder_.with_inputs(groups, {builder_.make(with_lowered_inputs(*groups.input()))});
     }
     Relation relation = with_lowered_inputs(
@@ -85,11 +86,13 @@ class Lowering {
   }
 
   // True if `within` can replace all conditions other than the equalities. It is symmetric around a whole microsecond.
-  static bool is_bounded_in_time(const Relation& join, const JoinConditions& split) {
+  bool is_bounded_in_time(const Relation& join, const JoinConditions& split) const {
     const std::vector<TimeDifference> differences = time_differences(split.others, columns_of(*join.inputs[0]));
     return join.inputs[0]->is_live && differences.size() == 1 &&
            differences[0].conditions.size() == split.others.size() &&
-           (differences[0].most.value() - differences[0].least.value()) % 2 == 0;
+           (differences[0].most.value() - differences[0].least.value()) % 2 == 0 &&
+           !is_other_time(differences[0].left, join.inputs[0], builder_) &&
+           !is_other_time(differences[0].right, join.inputs[1], builder_);
   }
 
   // The right input is reduced to its distinct keys, unless the join is a left one.
@@ -151,6 +154,9 @@ class Lowering {
         std::ranges::all_of(window.options, [](auto& each) { return each.first == "delay" || each.first == "idle"; });
     if (window.kind == TimeWindow::Kind::kSession || windows.order.empty() || !is_plain || window.step_micros == 0 ||
         window.size_micros == 0 || window.size_micros / window.step_micros > kMostHops) {
+      if (has_other_time(windows, builder_))
+        builder_.fail(windows.at, "this kind of window needs event time, and the table declares another column as that",
+                      "use the column of WATERMARK, or say how far this one is out of order: delay => '1h'");
       builder_.fail(windows.at, "this kind of window is only supported right before GROUP BY window_start, window_end",
                     "group by the bounds, and by the keys of PARTITION BY; use the bounds elsewhere only after that");
       return windows.input();
