@@ -103,7 +103,11 @@ struct Seen {
     return element[0];
   }
   size_t add_member(std::string_view name) {
-    members.push_back({preferred != nullptr ? preferred->member(name) : nullptr});
+    // The members of a wide row tend to come in the preferred order, and then need no search.
+    const size_t next = members.size();
+    const bool is_next =
+        prefers(Kind::kStruct) && next < preferred->children.size() && preferred->children[next].name == name;
+    members.push_back({is_next ? &preferred->children[next] : preferred != nullptr ? preferred->member(name) : nullptr});
     return index.add(name);
   }
 };

@@ -79,7 +79,7 @@ StatusOr<CompiledQuery> compile(std::string_view text, const InspectSource& insp
                                 const std::string& prefix, const CompileOptions& options) {
   RS_ASSIGN_OR_RETURN(script, parse_script(text));
   PlanBuilder builder;
-  BoundScript bound = Binder(text, script, inspect, pipe, &builder).bind();
+  BoundScript bound = Binder(text, script, {inspect, options.files}, pipe, &builder).bind();
   RS_RETURN_IF_ERROR(builder.error());
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};
   if (bound.sinks.empty()) return compiled;
@@ -122,7 +122,7 @@ StatusOr<CompiledQuery> compile_within_limit(std::string_view text, const Inspec
 bool is_query_stage(const StageSpec& stage) { return stage.type() == VerbType::kQuery; }
 
 // Returns the job with its first stage `sql` replaced.
-StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource& inspect, bool emits_changes) {
+StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource& inspect, const CompileOptions& options) {
   const auto stage = std::ranges::find_if(job.stages, is_query_stage);
   if (job.pipeline_of(*stage) != 0 || stage->parallel > 0)
     return at_stage(
@@ -135,7 +135,7 @@ StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource
   after.stages.assign(stage + 1, job.stages.end());
   const std::string prefix = absl::StrCat("sql", job.branches.size(), "_"), pipe = one_line(before);
   const StatusOr<CompiledQuery> compiled =
-      compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, {.emits_changes = emits_changes});
+      compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, options);
   if (!compiled.ok()) {  // An error of the stages before the query is shown in the job.
     RS_RETURN_IF_ERROR(inspect(&before).status());
     RS_RETURN_IF_ERROR(bind_job(before).status());
@@ -156,11 +156,11 @@ StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSou
 
 bool has_query_stage(const JobSpec& job) { return std::ranges::any_of(job.stages, is_query_stage); }
 
-StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect, bool emits_changes) {
+StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect, const CompileOptions& options) {
   JobSpec expanded = job;
   // A source of a query may have such a stage too, which stays, and is refused.
   for (auto left = std::ranges::count_if(job.stages, is_query_stage); left > 0; --left) {
-    RS_ASSIGN_OR_RETURN(line, expand_first_query(expanded, inspect, emits_changes));
+    RS_ASSIGN_OR_RETURN(line, expand_first_query(expanded, inspect, options));
     RS_ASSIGN_OR_RETURN(parsed, parse_job(line));
     expanded = std::move(parsed);
   }

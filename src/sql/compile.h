@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "io/file.h"
 #include "plan/job.h"
 
 namespace rs::sql {
@@ -16,6 +17,7 @@ constexpr size_t kMaxScriptBytes = size_t{256} << 10;
 
 struct SourceSize {
   uint64_t bytes = 0, rows = 0;  // Estimates for the order of joins. Zero means unknown.
+  bool was_sorted = false;  // Release 0.4.0 saw the columns in alphabetical order, although the format is not binary.
 };
 
 // Prepares a job that has one string of a FROM clause, so that bind_job() finds its columns: sets the tables of its
@@ -27,6 +29,8 @@ struct CompileOptions {
   std::string_view path = {};  // Of the file that holds the script, if any.
   bool emits_changes = false;  // The job runs with --emit changes, so the plan cannot wait for the end of any input.
   bool shows_table = false;    // Standard output is a terminal. If its rows change, it gets changes=weights.
+  // A string after FROM that is the name of one of these files stands for just that file. Null: there are none.
+  io::Directory* files = nullptr;
 };
 
 // A key of the last ORDER BY. Rows that change have no order, but a display of them can have one.
@@ -50,7 +54,8 @@ StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSou
 
 // Returns the one-liner in which each stage `sql` of `job` is replaced by the stages of its query.
 bool has_query_stage(const JobSpec& job);
-StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect, bool emits_changes = false);
+StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect,
+ const CompileOptions& options = {});
 
 // True if the text begins like a statement of SQL, and not like a one-liner or a job file.
 bool looks_like_sql(std::string_view text);

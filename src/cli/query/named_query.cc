@@ -70,7 +70,7 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
   RS_ASSIGN_OR_RETURN(known, queries_behind(job, client));
   const auto same = std::ranges::find(known.rbegin(), known.rend(), as_utf8(query.identity()), &NamedQuery::query);
   if (same != known.rend()) return sql::CompiledQuery{.job = same->line};
-  RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_submit(console, client)));
+  RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_submit(console, client), client->backend().directory));
   // While an update is pending, the node also accepts the job that it leads to.
   const bool must_match = !may_change && !known.empty() && !compiled.explains && !flag_in(job, "changing");
   if (must_match && std::ranges::count(known, as_utf8(compiled.job), &NamedQuery::line) == 0)

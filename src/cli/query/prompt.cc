@@ -143,7 +143,7 @@ class SqlPrompt {
       return size;
     };
     for (const std::string& source : std::exchange(unseen_sources_, {}))
-      sql::compile_script("SELECT * FROM " + source, note_names).IgnoreError();
+      sql::compile_script("SELECT * FROM " + source, note_names, {.files = backend_.directory}).IgnoreError();
   }
 
   const RunStatement& run_;

@@ -74,17 +74,19 @@ StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, c
   return std::optional(std::move(script));
 }
 
-StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect) {
+StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect, io::Directory* files) {
+  sql::CompileOptions options{.path = query.path, .emits_changes = query.emits_changes, .files = files};
   if (query.job) {
     RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
-    RS_ASSIGN_OR_RETURN(line, sql::expand_query_stages(*query.job, inspect, query.emits_changes));
+    RS_ASSIGN_OR_RETURN(line, sql::expand_query_stages(*query.job, inspect, {.emits_changes = query.emits_changes, .files = files}));
     return sql::CompiledQuery{.job = std::move(line)};
   }
   const std::string script = query.definitions + query.text;
-  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(script, inspect, {query.path, query.emits_changes});
+  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(script, inspect, options);
   // The second attempt tells the weights that a terminal needs from those that the script has asked for.
   if (query.shows_table && error_id(compiled.status()) == ErrorId::kNeedsRetractions) {
-    compiled = sql::compile_script(script, inspect, {query.path, query.emits_changes, true});
+    options.shows_table = true;
+    compiled = sql::compile_script(script, inspect, options);
     if (compiled.ok()) leave_weights_to_display(&*compiled);
   }
   if (query.definitions.empty() || !error_id(compiled.status())) return compiled;

@@ -59,7 +59,9 @@ sql::InspectSource sources_of_submit(const Console& console, ApiClient* client) 
       if (source.unbounded()) return cannot_follow_local_file();
       return inspect_input(input, {.files = files}, each);
     };
-    return inspect_each_input(inspect, job);
+    RS_ASSIGN_OR_RETURN(size, inspect_each_input(inspect, job));
+    size.was_sorted = job->source.on_cluster();
+    return size;
   };
 }
 
@@ -70,9 +72,12 @@ StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpe
   if (source.is_generated()) return inspect_input(input, {}, job);
   if (source.format != TableFormat::kNone) {
     JobSpec sampled{.source = source};
+    sampled.source.table.reset();
+    sampled.sink.csv = job->sink.csv;  // The names of JSON then have the order of the records.
     if (job->pipelines() == 1) sampled.stages = job->stages;
     RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &sampled));
-    RS_RETURN_IF_ERROR(prepare_table(&sampled, "", client->backend(), client, client->cancelled()).status());
+    const Status prepared = prepare_table(&sampled, "", client->backend(), client, client->cancelled()).status();
+    if (!sampled.source.table) return prepared;  // Any later error is about that sink's header.
     source.table = std::move(sampled.source.table);
   }
   return size_in_cluster(source, storage_calls(client));

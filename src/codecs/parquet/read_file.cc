@@ -1,6 +1,7 @@
 #include "codecs/parquet/read_file.h"
 
 #include <algorithm>
+#include <map>
 #include <cmath>
 #include <utility>
 
@@ -18,7 +19,11 @@ struct FoundField {
 };
 
 // Follows the path through structs. A key such as "a.b" can stand for two steps, which is left to the parser of JSON.
-FoundField find_field(const Field& row, const JsonPath& path) {
+FoundField find_field(const Field& row, const std::map<std::string_view, const Field*>& columns, const JsonPath& path) {
+  if (path.size() == 1 && path[0].index < 0) {
+    const auto column = columns.find(path[0].name);
+    return {column == columns.end() ? nullptr : column->second};
+  }
   const Field* field = &row;
   auto step = path.begin();
   for (; step != path.end() && field->type.kind == Kind::kStruct; ++step) {
@@ -62,6 +67,7 @@ class ParquetFile final : public ColumnarFile {
     metadata_ = std::move(metadata);
     RS_ASSIGN_OR_RETURN(row, fields_of(metadata_.schema));
     row_ = std::move(row);
+    for (const Field& column : row_.children) by_name_.emplace(column.type.name, &column);
     for (const GroupMetadata& group : metadata_.groups) {
       groups_.push_back({group.rows});
       for (const ChunkMetadata& chunk : group.chunks) groups_.back().plain_bytes += chunk.plain_bytes;
@@ -75,7 +81,7 @@ class ParquetFile final : public ColumnarFile {
 
   // Writers leave NaN out of their statistics, but it is greater than every number.
   rows::ValueRange range_of(size_t group, const JsonPath& path, rows::Arena* arena) const override {
-    const auto [field, within] = find_field(row_, path);
+    const auto [field, within] = find_field(row_, by_name_, path);
     if (field == nullptr) return {.may_have_values = false};
     if (field->leaf == nullptr || !within.empty() || field->leaf->logical == Logical::kJson) return {};
     const SchemaNode& leaf = *field->leaf;
@@ -92,7 +98,7 @@ class ParquetFile final : public ColumnarFile {
     RS_CHECK(is_open_ && group_ == SIZE_MAX, "columns are chosen after the schema is known, and before any is read");
     chosen_.clear();
     for (size_t i = 0; i < paths.size(); ++i) {
-      const auto [field, within] = find_field(row_, paths[i]);
+      const auto [field, within] = find_field(row_, by_name_, paths[i]);
       if (field == nullptr)
         absent_.push_back(i);
       else
@@ -196,6 +202,7 @@ class ParquetFile final : public ColumnarFile {
   bool is_open_ = false;
   FileMetadata metadata_;
   Field row_;
+  std::map<std::string_view, const Field*> by_name_;  // The children of row_.
   std::vector<Chosen> chosen_;
   std::vector<size_t> absent_;  // The places of the paths that the file does not have.
   size_t group_ = SIZE_MAX;

@@ -1,6 +1,7 @@
 #include "connectors/columnar/scan_plan.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/check.h"
 
@@ -11,8 +12,14 @@ void add_reader(const RowInput& input, ScanPlan* plan) {
   const auto paths = input.program != nullptr ? rows::typed_paths(*input.program, input.results) : std::nullopt;
   if (!paths) plan->paths.reset();
   if (!plan->paths) return;
-  for (const JsonPath& path : *paths)
-    if (std::ranges::find(*plan->paths, path) == plan->paths->end()) plan->paths->push_back(path);
+  std::multimap<std::string, size_t> places;  // By the first step.
+  for (const JsonPath& path : *plan->paths) places.emplace(path[0].name, places.size());
+  for (const JsonPath& path : *paths) {
+    const auto [first, end] = places.equal_range(path[0].name);
+    if (std::any_of(first, end, [&](const auto& place) { return (*plan->paths)[place.second] == path; })) continue;
+    places.emplace(path[0].name, places.size());
+    plan->paths->push_back(path);
+  }
 }
 
 void add_readers(const TaskSpec& task, uint32_t fork, ScanPlan* plan) {

@@ -1,9 +1,9 @@
 #include "operators/branch/union.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "base/error.h"
 
 namespace rs {
@@ -26,18 +26,20 @@ void read_weighted_record(RowBuilder* rows) {
 // If either input has records, the rows of both become JSON objects.
 void unite_records(UnionInputs inputs, const EndProgram& end_program) {
   SampledNames names{.complete = true};
+  std::set<std::string> seen;
   for (const RowBuilder* input : inputs) {
     for (std::string& name : input->known_names())
-      if (std::ranges::count(names.names, name) == 0) names.names.push_back(std::move(name));
+      if (seen.insert(name).second) names.names.push_back(std::move(name));
     names.complete &= input->knows_all_names();
   }
   if (std::ranges::any_of(inputs, &RowBuilder::accepts_any_name)) names = {};
-  const DeclaredType second = inputs[1]->declared_columns();
+  const SampledNames second{.types = inputs[1]->declared_columns()};
   if (const DeclaredType both = inputs[0]->declared_with(*inputs[1], [](const DataType&, DataType*) {})) {
     DataType types = *both;
     for (DataType& column : types.children) {
-      const DataType* const other = second != nullptr ? second->member(column.name) : nullptr;
-      if (other != nullptr ? *other != column : inputs[1]->has_column(column.name)) column = {.name = column.name};
+      const auto other = second.index().types.find(column.name);
+      if (other != second.index().types.end() ? *other->second != column : inputs[1]->has_column(column.name))
+        column = {.name = column.name};
     }
     names.types = std::make_shared<const DataType>(std::move(types));
   }
@@ -59,12 +61,11 @@ std::vector<const RowColumn*> match_columns(const std::vector<RowColumn>& left, 
   std::vector<const RowColumn*> rest;
   rest.reserve(right.size());
   for (const RowColumn& column : right) rest.push_back(&column);
+  const NamedColumns named(left);
   for (const bool exactly : {true, false}) {
     std::erase_if(rest, [&](const RowColumn* column) {
-      for (size_t i = 0; i < left.size(); ++i) {
-        const bool is_same =
-            exactly ? left[i].name == column->name : absl::EqualsIgnoreCase(left[i].name, column->name);
-        if (matches[i] != nullptr || !is_same) continue;
+      for (const size_t i : named.places_of(column->name, !exactly)) {
+        if (matches[i] != nullptr) continue;
         matches[i] = column;
         return true;
       }

@@ -54,13 +54,9 @@ std::string name_in(const rows::ListItem& item, std::string_view text) {
   return std::string(text.substr(value.begin, value.end - value.begin));
 }
 
-bool is_listed(std::span<const RowColumn> list, const RowColumn& column) {
-  return std::ranges::any_of(list, [&](const RowColumn& each) { return is_same_column(each, column); });
-}
-
 StatusOr<std::vector<RowColumn>> find_listed(const std::vector<rows::ListItem>& items, std::string_view text,
                                              RowBuilder* rows) {
-  std::vector<RowColumn> columns;
+  NamedColumns columns;
   for (const rows::ListItem& item : items) {
     const std::string name = name_in(item, text);
     const size_t at = item.value.begin;
@@ -72,16 +68,16 @@ StatusOr<std::vector<RowColumn>> find_listed(const std::vector<rows::ListItem>& 
     StatusOr<RowColumn> column = item.value.quoted ? rows->compile(item.value, text) : rows->find(name);
     if (!column.ok()) return rows::with_offset(column.status(), at);
     const bool is_element = !item.value.quoted && name.find('[') != name.npos && !rows->has_column(name);
-    if (rows->is_open() ? is_element : !is_listed(rows->columns(), *column))
+    if (rows->is_open() ? is_element : !rows->named_columns().contains(*column))
       return rows::with_offset(make_error(ErrorId::kVerbUse, "`" + name + "` is only a part of a column",
                                           {{"next", "name a whole column, or use `select`"}}),
                                at);
     const bool repeats =
-        rows->is_open() ? std::ranges::count(columns, column->name, &RowColumn::name) > 0 : is_listed(columns, *column);
+        rows->is_open() ? columns.find(column->name) != nullptr : columns.contains(*column);
     if (repeats) return rows::expression_error(at, "`" + name + "` is listed twice", "remove one of them");
     columns.push_back(*std::move(column));
   }
-  return columns;
+  return columns.list();
 }
 
 rows::Expression text_constant(std::string_view text) { return rows::constant_expression(rows::Value::of_text(text)); }

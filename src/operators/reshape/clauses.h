@@ -22,8 +22,6 @@ std::string name_in(const rows::ListItem& item, std::string_view text);
 // Returns the column that each item names. Each is a whole column or a member of the records, and none is listed twice.
 StatusOr<std::vector<RowColumn>> find_listed(const std::vector<rows::ListItem>& items, std::string_view text,
                                              RowBuilder* rows);
-inline bool is_same_column(const RowColumn& a, const RowColumn& b) { return a.name == b.name && a.slot == b.slot; }
-bool is_listed(std::span<const RowColumn> list, const RowColumn& column);
 
 rows::Expression text_constant(std::string_view text);
 }  // namespace rs::reshape

@@ -1,5 +1,6 @@
 // drop and rename. With fixed columns they only select. Records are rewritten, so that their other members stay.
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -33,9 +34,13 @@ std::vector<std::string> edited_names(const std::vector<std::string>& names, std
   const auto add = [&](const std::string& name) {
     if (seen.insert(name).second) edited.push_back(name);
   };
+  std::map<std::string_view, size_t> places;
+  for (const MemberEdit& edit : edits) places.emplace(edit.from.name, &edit - edits.data());
   for (const std::string& name : names) {
-    const auto edit =
-        std::ranges::find_if(edits, [&](const MemberEdit& each) { return lies_in(name, each.from.name); });
+    auto edit = edits.end();  // The first one that covers the name.
+    for (size_t size = 0; size <= name.size(); ++size)
+      if (const std::string_view start(name.data(), size); lies_in(name, start) && places.contains(start))
+        edit = std::min(edit, edits.begin() + static_cast<std::ptrdiff_t>(places.at(start)));
     if (edit == edits.end()) add(name);
     if (edit != edits.end() && !edit->to.empty()) add(edit->to + name.substr(edit->from.name.size()));
   }
@@ -47,11 +52,17 @@ std::vector<std::string> edited_names(const std::vector<std::string>& names, std
 // Does to the type of an object what edit_members() does to its text.
 void edit_types(DataType* object, const std::string& prefix, std::span<const MemberEdit> edits) {
   std::vector<DataType> members;
+  std::map<std::string_view, const MemberEdit*> by_name;
+  std::set<std::string_view> targets;
+  for (const MemberEdit& edit : edits) {
+    by_name.emplace(edit.from.name, &edit);
+    targets.insert(edit.to);
+  }
   for (DataType& member : object->children) {
     const std::string path = prefix + member.name;
-    const auto edit = std::ranges::find(edits, path, [](const MemberEdit& each) { return each.from.name; });
-    if (edit != edits.end() ? !stays_in_place(*edit) : std::ranges::count(edits, path, &MemberEdit::to) > 0) continue;
-    if (edit != edits.end()) {
+    const MemberEdit* const edit = by_name.contains(path) ? by_name.at(path) : nullptr;
+    if (edit != nullptr ? !stays_in_place(*edit) : targets.contains(path)) continue;
+    if (edit != nullptr) {
       member.name = edit->to.substr(prefix.size());
     } else if (member.kind == DataType::Kind::kStruct) {
       edit_types(&member, path + ".", edits);
@@ -104,12 +115,12 @@ void edit_records(std::span<const MemberEdit> edits, RowBuilder* rows) {
 
 Status rename_columns(std::span<const MemberEdit> edits, std::span<const rows::ListItem> items, RowBuilder* rows) {
   std::vector<RowColumn> columns = rows->columns();
-  for (RowColumn& column : columns) {
-    const auto edit = std::ranges::find_if(edits, [&](const auto& each) { return is_same_column(each.from, column); });
-    if (edit != edits.end()) column.name = edit->to;
-  }
+  for (const MemberEdit& edit : edits)
+    for (const size_t place : rows->named_columns().places_of(edit.from.name))
+      if (columns[place].slot == edit.from.slot) columns[place].name = edit.to;
+  const NamedColumns renamed(columns);
   for (size_t i = 0; i < edits.size(); ++i)
-    if (std::ranges::count(columns, edits[i].to, &RowColumn::name) > 1)
+    if (renamed.places_of(edits[i].to).size() > 1)
       return rows::expression_error(items[i].begin, "the rows already have a column `" + edits[i].to + "`",
                                     "choose another name, or `drop` that column first");
   rows->select(std::move(columns));
@@ -118,12 +129,14 @@ Status rename_columns(std::span<const MemberEdit> edits, std::span<const rows::L
 
 Status check_new_names(std::span<const MemberEdit> edits, std::span<const rows::ListItem> items, bool are_paths) {
   RS_CHECK(edits.size() == items.size(), "each item is one edit");
+  std::set<std::string_view> names;
   for (size_t i = 0; i < edits.size(); ++i) {
-    if (std::ranges::count(edits.first(i), edits[i].to, &MemberEdit::to) > 0)
+    if (!names.insert(edits[i].to).second)
       return rows::expression_error(items[i].begin, "two columns cannot both be named `" + edits[i].to + "`",
                                     "choose another name");
+    if (!are_paths || edits[i].from.name.find_first_of(".[") == std::string::npos) continue;
     for (const MemberEdit& other : edits)
-      if (are_paths && &other != &edits[i] && lies_in(edits[i].from.name, other.from.name))
+      if (&other != &edits[i] && lies_in(edits[i].from.name, other.from.name))
         return rows::with_offset(
             wrong_use("rename", "this is a part of `" + other.from.name + "`, which is renamed too",
                       "a further `rename` stage for it"),
@@ -140,13 +153,14 @@ void remove_columns(std::span<const RowColumn> columns, RowBuilder* rows) {
     return edit_records(edits, rows);
   }
   std::vector<RowColumn> kept = rows->columns();
-  std::erase_if(kept, [&](const RowColumn& column) { return is_listed(columns, column); });
+  const NamedColumns removed({columns.begin(), columns.end()});
+  std::erase_if(kept, [&](const RowColumn& column) { return removed.contains(column); });
   RS_CHECK(!kept.empty(), "the caller leaves a column");
   // `top N` ranks by the last column, which must still be a result.
   const std::span<const RowColumn> before = rows->columns();
   const auto keys = before.first(std::min(rows->facts.keys, before.size()));
-  rows->facts.ranked &= kept.size() > 1 && !is_listed(keys, kept.back());
-  rows->facts.keys = std::ranges::count_if(keys, [&](const RowColumn& key) { return is_listed(kept, key); });
+  rows->facts.ranked &= kept.size() > 1 && !NamedColumns({keys.begin(), keys.end()}).contains(kept.back());
+  rows->facts.keys = std::ranges::count_if(keys, [&](const RowColumn& key) { return !removed.contains(key); });
   rows->select(std::move(kept));
 }
 
@@ -154,9 +168,8 @@ StatusOr<VerbPtr> plan_drop(const VerbCall& call, RowBuilder* rows) {
   if (is_blank_clause(call.arguments)) return wrong_use("drop", "expected the columns to remove", "drop email, phone");
   RS_ASSIGN_OR_RETURN(items, parse_items(call.arguments, false));
   RS_ASSIGN_OR_RETURN(columns, find_listed(items, call.arguments, rows));
-  if (!rows->is_open() && std::ranges::all_of(rows->columns(), [&, list = std::span(columns)](const RowColumn& column) {
-        return is_listed(list, column);
-      }))
+  const auto is_dropped = [list = NamedColumns(columns)](const RowColumn& column) { return list.contains(column); };
+  if (!rows->is_open() && std::ranges::all_of(rows->columns(), is_dropped))
     return rows::expression_error(items.back().begin, "no column would remain", "keep at least one");
   remove_columns(columns, rows);
   return VerbPtr();

@@ -45,8 +45,9 @@ class UnpivotPlanner {
     if (rows_.is_open() && words_.lists_kept_columns) return unpivot_other_members(std::move(listed));
     if (rows_.is_open()) return unpivot_members(listed);
     std::vector<RowColumn> kept, others;
+    const NamedColumns named(listed);
     for (const RowColumn& column : rows_.columns())
-      (is_listed(listed, column) == words_.lists_kept_columns ? kept : others).push_back(column);
+      (named.contains(column) == words_.lists_kept_columns ? kept : others).push_back(column);
     if (others.empty()) return wrong_use("unpivot", "no column remains to be turned into rows", kUnpivotForms);
     unnest_columns(words_.lists_kept_columns ? others : listed);
     return select(std::move(kept));

@@ -1,6 +1,7 @@
 #include "operators/table/parse_verb.h"
 
 #include <algorithm>
+#include <set>
 #include <array>
 
 #include "absl/strings/numbers.h"
@@ -164,8 +165,9 @@ class ParsePlanner {
     if (words_.format == "tsv") format_.dialect = kUnquotedTabs;
     const std::string example = "parse " + std::string(words_.format) + " time,level,message";
     if (words_.details.empty()) return fail(words_.format, "expected the names of the columns", example);
+    std::set<std::string> seen;
     for (const std::string& name : split_cells(words_.details, {})) {
-      if (name.empty() || std::ranges::count(columns_, name, &RowColumn::name) > 0)
+      if (name.empty() || !seen.insert(name).second)
         return fail(words_.details, "each column needs a name of its own", example);
       if (name.find('=') != std::string::npos)
         return fail(words_.details, "options are not supported here", "read the input with csv:, which has options");

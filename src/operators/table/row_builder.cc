@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
 #include "base/check.h"
 #include "operators/table/read_time.h"
 #include "rows/time/pinned_zone.h"
@@ -12,11 +11,6 @@ using FormatKind = rows::InputFormat::Kind;
 
 RowBuilder::RowBuilder(bool multiline) : record_(Record{}), dialect_(kUnquotedTabs), multiline_(multiline) {
   read_record(rows::kLineSlot);
-}
-
-bool RowBuilder::is_within(std::string_view path, std::string_view parent) {
-  return path.size() > parent.size() && path.starts_with(parent) &&
-         (path[parent.size()] == '.' || path[parent.size()] == '[');
 }
 
 bool RowBuilder::is_plain() const { return record_ && !record_->format; }
@@ -62,16 +56,21 @@ rows::Slot RowBuilder::first_present(rows::Slot first, rows::Slot second, const 
 void RowBuilder::set(const RowColumn& column) {
   RS_CHECK(column.slot < program_.slots, "the column belongs to the current program");
   record_.reset();
-  if (is_open()) std::erase_if(columns_, [&](const RowColumn& old) { return is_within(old.name, column.name); });
-  auto found = std::ranges::find(columns_, column.name, &RowColumn::name);
-  if (found == columns_.end() && !is_open())
-    found = std::ranges::find_if(columns_,
-                                 [&](const RowColumn& old) { return absl::EqualsIgnoreCase(old.name, column.name); });
-  if (found == columns_.end()) {
+  if (is_open() && columns_.has_member_of(column.name)) {
+    std::vector<RowColumn> kept = columns();
+    std::erase_if(kept, [&](const RowColumn& old) { return is_within(old.name, column.name); });
+    columns_ = NamedColumns(std::move(kept));
+  }
+  const std::vector<size_t> places = columns_.places_of(column.name, !is_open() && !columns_.find(column.name));
+  if (places.empty()) {
     columns_.push_back(column);
   } else {
-    *found = column;
+    columns_.replace(places[0], column);
   }
+}
+
+void RowBuilder::make_names_distinct() {
+  columns_ = NamedColumns(with_distinct_names(columns()));
 }
 
 void RowBuilder::set_leading_bounds(const RowColumn& start, const RowColumn& end) {
@@ -87,7 +86,7 @@ void RowBuilder::select(std::vector<RowColumn> columns) {
   objects_.clear();
   qualified_ = {};
   ambiguous_.clear();
-  columns_ = std::move(columns);
+  columns_ = NamedColumns(std::move(columns));
 }
 
 void RowBuilder::replace_record(rows::Slot text, SampledNames sample, std::vector<RowColumn> columns) {
@@ -96,10 +95,11 @@ void RowBuilder::replace_record(rows::Slot text, SampledNames sample, std::vecto
   objects_ = {{.format = {}, .text = text, .sample = std::move(sample)}};
   qualified_ = {};
   ambiguous_.clear();
-  columns_ = std::move(columns);
+  columns_ = NamedColumns(std::move(columns));
 }
 
-void RowBuilder::parse_fixed(const rows::InputFormat& format, rows::Slot text, std::span<RowColumn> columns) {
+std::vector<RowColumn> RowBuilder::parse_fixed(const rows::InputFormat& format, rows::Slot text,
+                                               std::vector<RowColumn> columns) {
   RS_CHECK(!format.is_open(), "the columns have positions");
   rows::Parse parse{.format = format, .from = text};
   for (uint32_t position = 0; position < columns.size(); ++position) {
@@ -107,6 +107,7 @@ void RowBuilder::parse_fixed(const rows::InputFormat& format, rows::Slot text, s
     parse.columns.push_back({.position = position, .mark = columns[position].mark, .slot = columns[position].slot});
   }
   program_.steps.emplace_back(std::move(parse));
+  return columns;
 }
 
 // Makes all columns come from the record in `text`, which has been checked before.
@@ -115,10 +116,10 @@ void RowBuilder::read_record(rows::Slot text) {
   record_->text = text;
   qualified_.hidden.clear();
   if (!record_->format) {
-    columns_ = {{.name = "line", .slot = text, .type = rows::Type::kText}};
+    columns_ = {};
+    columns_.push_back({.name = "line", .slot = multiline_ ? new_slot() : text, .type = rows::Type::kText});
     if (!multiline_) return;
     const auto constant = [](std::string_view value) { return rows::constant_expression(rows::Value::of_text(value)); };
-    columns_[0].slot = new_slot();
     program_.steps.emplace_back(rows::Compute{
         rows::call_expression("replace", {rows::column_expression(text, "line"), constant("\v"), constant("\n")}),
         columns_[0].slot});
@@ -127,7 +128,7 @@ void RowBuilder::read_record(rows::Slot text) {
     objects_[0].text = text;
   } else {
     reads_checked_ |= program_.steps.empty();
-    parse_fixed(*record_->format, text, columns_);
+    columns_ = NamedColumns(parse_fixed(*record_->format, text, columns()));
   }
 }
 
@@ -143,7 +144,7 @@ void RowBuilder::read_source(const rows::InputFormat& format, std::vector<RowCol
   weight_.reset();
   time_marks_.clear();
   if (format.is_open()) objects_.push_back({.format = format, .sample = std::move(sample)});
-  columns_ = std::move(columns);
+  columns_ = NamedColumns(std::move(columns));
   record_ = Record{.format = format};
   source_format_ = format.kind;
   dialect_ = format.dialect;
@@ -158,13 +159,13 @@ void RowBuilder::parse_line(const rows::InputFormat& format, std::vector<RowColu
   objects_.clear();
   qualified_ = {};
   ambiguous_.clear();
-  columns_ = std::move(columns);
   if (format.is_open()) {
     objects_.push_back({.format = format, .text = text, .sample = std::move(sample)});
     parser_of(objects_.back());
   } else {
-    parse_fixed(format, text, columns_);
+    columns = parse_fixed(format, text, std::move(columns));
   }
+  columns_ = NamedColumns(std::move(columns));
   record_ = joins_lines ? std::nullopt : std::optional(Record{text, format});
   dialect_ = format.is_open() || format.kind == FormatKind::kCsv ? format.dialect : kResultDialect;
   facts = {};
@@ -176,15 +177,16 @@ void RowBuilder::parse_column(const RowColumn& from, const rows::InputFormat& fo
   record_.reset();
   has_work_ = true;
   if (!format.is_open()) {
-    parse_fixed(format, from.slot, columns);
-    for (const RowColumn& column : columns) set(column);
+    for (const RowColumn& column : parse_fixed(format, from.slot, std::move(columns))) set(column);
     return;
   }
   objects_.push_back({.format = format, .text = from.slot});
   parser_of(objects_.back());
-  for (RowColumn& column : columns_) {
+  for (size_t place = 0; place < columns_.size(); ++place) {
+    RowColumn column = columns_[place];
     column.slot = first_present(member_of(objects_.back(), {{column.name}}), column.slot, column.name);
     column.type.reset();
+    columns_.replace(place, std::move(column));
   }
 }
 
@@ -208,14 +210,15 @@ rows::Slot RowBuilder::json(bool keeps_nan) {
                                                        rows::column_expression(objects.front(), "row"), text(""),
                                                        text("window_start"), text("window_end")}));
   }
-  const rows::Slot slot = write(keeps_nan ? rows::Write::Kind::kJsonWithNan : rows::Write::Kind::kJson, columns_);
+  const rows::Slot slot = write(keeps_nan ? rows::Write::Kind::kJsonWithNan : rows::Write::Kind::kJson,
+ revision >= kColumnOrderRevision ? with_distinct_names(columns()) : columns());
   std::get<rows::Write>(program_.steps.back()).objects = std::move(objects);
   return slot;
 }
 
 rows::Slot RowBuilder::line() {
   if (record_) return record_->text;
-  return is_open() ? json() : write(rows::Write::Kind::kCsv, columns_, dialect_);
+  return is_open() ? json() : write(rows::Write::Kind::kCsv, columns(), dialect_);
 }
 
 // A record travels as its text and is parsed again, so that its values do not depend on where tasks begin.
@@ -287,8 +290,9 @@ rows::Slot RowBuilder::pack() {
 
 void RowBuilder::read_typed(std::span<rows::Slot* const> slots) {
   RS_CHECK(program_.steps.empty() && !slots.empty(), "typed lines are the input of a program");
-  std::vector<RowColumn> values(slots.size());
-  parse_fixed({.kind = FormatKind::kTyped, .width = static_cast<uint32_t>(slots.size())}, rows::kLineSlot, values);
+  const std::vector<RowColumn> values =
+      parse_fixed({.kind = FormatKind::kTyped, .width = static_cast<uint32_t>(slots.size())}, rows::kLineSlot,
+                  std::vector<RowColumn>(slots.size()));
   for (size_t i = 0; i < slots.size(); ++i) *slots[i] = values[i].slot;
   reads_checked_ = true;
 }
@@ -342,13 +346,15 @@ void RowBuilder::read_lines_from(rows::Slot text) {
     if (!accepts_any_name()) sample.names = known_names();
     sample.types = declared_columns();
     objects_ = {{.format = {}, .sample = std::move(sample)}};
-    columns_.clear();
+    columns_ = {};
     record_ = Record{.format = rows::InputFormat{}};
   } else if (!record_) {
     // Without quotes, a tab within a value would shift the later cells.
     const uint32_t width = dialect_.quote == '\0' && columns_.size() > 1 ? static_cast<uint32_t>(columns_.size()) : 0;
     record_ = Record{.format = rows::InputFormat{.kind = FormatKind::kCsv, .dialect = dialect_, .width = width}};
-    for (RowColumn& column : columns_) column.type.reset();
+    std::vector<RowColumn> cells = columns();
+    for (RowColumn& column : cells) column.type.reset();
+    columns_ = NamedColumns(std::move(cells));
   }
   read_record(text);
 }
@@ -374,7 +380,9 @@ void RowBuilder::read_keyed_lines(std::vector<RowColumn> keys) {
 
 void RowBuilder::forget_decimal_marks() {
   RS_CHECK(is_input() && !has_work_, "no stage has used the lines yet");
-  for (RowColumn& column : columns_) column.mark = DecimalMark::kAuto;
+  std::vector<RowColumn> cells = columns();
+  for (RowColumn& column : cells) column.mark = DecimalMark::kAuto;
+  columns_ = NamedColumns(std::move(cells));
   take_program({});
   read_record(rows::kLineSlot);
 }

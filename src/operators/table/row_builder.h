@@ -2,8 +2,10 @@
 #pragma once
 #include <array>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,6 +15,7 @@
 #include "base/revision.h"
 #include "base/status.h"
 #include "format/data_type.h"
+#include "operators/table/named_columns.h"
 #include "operators/table/time_use.h"
 #include "operators/table_columns.h"
 #include "operators/verb.h"
@@ -22,27 +25,23 @@
 namespace rs {
 constexpr CsvDialect kUnquotedTabs = {'\t', '\0'};  // How rows that come from plain lines are written.
 
-// The type that a binary source has given to values which no stage has changed since, or null. Sinks need it, because
-// the spelling of a value does not tell a blob from a text. The copies of a builder share these types.
-using DeclaredType = std::shared_ptr<const DataType>;
 DeclaredType declared_row(const std::string& schema, uint32_t revision);  // See SourceTable::schema.
 DeclaredType declared_element(const DeclaredType& list);
 DeclaredType common_declared(const DeclaredType& first, const DeclaredType& second);  // Null if they differ.
-
-// A column of the program that is being built. Its slot has no meaning after RowBuilder::take_program().
-struct RowColumn {
-  std::string name;
-  rows::Slot slot = 0;
-  std::optional<rows::Type> type = {};     // Set only if every value that is not null has this type.
-  DecimalMark mark = DecimalMark::kPlain;  // How its cells write numbers.
-  DeclaredType declared = nullptr;
-};
 
 // What is known about the keys of JSON or logfmt records before the job runs.
 struct SampledNames {
   std::vector<std::string> names = {};  // Paths, joined by dots. If there are none, every name is accepted.
   bool complete = false;                // No record has any other.
   DeclaredType types = nullptr;         // A kStruct.
+
+  // It is built by the first search, after which the members above must not change.
+  struct Index {
+    std::set<std::string, std::less<>> names;
+    std::map<std::string_view, const DataType*> types;
+  };
+  const Index& index() const;
+  mutable std::shared_ptr<const Index> built_index = nullptr;
 };
 
 // A sample lists the paths of members, so the name of an object may occur only as the beginning of such a path.
@@ -66,7 +65,8 @@ class RowBuilder {
   StatusOr<std::vector<RowColumn>> find_all(VerbWords argv);
   bool has_column(std::string_view name) const;  // True only for a column that is known to exist.
   // The columns that have a fixed place, in order. JSON and logfmt records have further ones if is_open().
-  const std::vector<RowColumn>& columns() const { return columns_; }
+  const std::vector<RowColumn>& columns() const { return columns_.list(); }
+  const NamedColumns& named_columns() const { return columns_; }
   bool is_open() const { return !objects_.empty(); }
   bool is_plain() const;  // The rows are still unchanged lines without named columns.
   // The rows come from plain lines, in which a quote is ordinary text.
@@ -94,6 +94,7 @@ class RowBuilder {
 
   void set(const RowColumn& column);            // Replaces the column with that name, or appends it.
   void select(std::vector<RowColumn> columns);  // From now on the rows have exactly these columns.
+  void make_names_distinct();  // For whoever needs that of a header with repeated names. See distinct_names().
   // Sets window_start and window_end in rows that are open, and makes them the first members of json().
   void set_leading_bounds(const RowColumn& start, const RowColumn& end);
   // From now on the rows are the JSON objects in this slot, with `columns` in place of the members of those names.
@@ -225,18 +226,19 @@ class RowBuilder {
     SampledNames sample = {};
     // The left and the right input, if the record is the result of a join. It then has no text of its own.
     std::vector<JoinedInput> inputs = {};
-    bool follows_bounds = false;  // See set_leading_bounds().
+    bool follows_bounds = false;                       // See set_leading_bounds().
+    std::map<std::string, rows::Slot> parsed = {};  // The members that `step` reads, by their encoded paths.
   };
   // Names of the form INPUT.column that do not appear in the row.
   struct QualifiedNames {
     std::vector<RowColumn> hidden = {};  // The keys of the right input that are named like those of the left.
-    std::vector<std::pair<std::string, std::string>> aliases = {};  // Each with the name of a column. Later ones win.
+    std::multimap<std::string, std::string, std::less<>> aliases = {};  // Each with the name of a column. Later ones win.
   };
   // What a builder knew about the rows of one input of a join, with slots of the current program.
   struct JoinedInput {
     std::string name;
     std::vector<Object> objects = {};
-    std::vector<RowColumn> columns = {};
+    NamedColumns columns = {};
     QualifiedNames qualified = {};
     std::vector<std::string> used = {};         // The join has used these columns, so they are known to exist.
     std::vector<std::string> shared_keys = {};  // Both inputs have a key with this name.
@@ -258,7 +260,7 @@ class RowBuilder {
 
   // These are defined in row_join.cc.
   static void for_each_object(std::vector<Object>* objects, const std::function<void(Object&)>& visit);
-  static void add_slots(std::vector<Object>* objects, std::vector<RowColumn>* columns, QualifiedNames* qualified,
+  static void add_slots(std::vector<Object>* objects, NamedColumns* columns, QualifiedNames* qualified,
                         std::vector<rows::Slot*>* slots);
   static bool input_has(const JoinedInput& input, std::string_view name);
   static bool has_qualified_name(const Object& object, std::string_view name);
@@ -287,6 +289,7 @@ class RowBuilder {
   Status check_member(const std::string& name, bool in_expression);
   Status no_column(const std::string& name, bool in_expression = false) const;
   const RowColumn* named(std::string_view name) const;
+  const RowColumn* numbered(const std::string& name) const;
   rows::Slot member(const JsonPath& path, const std::string& name);
   rows::Slot member_of(Object& object, const JsonPath& path);
   rows::Slot first_present(rows::Slot first, rows::Slot second, const std::string& name);
@@ -294,19 +297,20 @@ class RowBuilder {
   std::optional<rows::BoundColumn> named_prefix(const JsonPath& path) const;
   StatusOr<std::optional<RowColumn>> find_named(const std::string& name) const;
   void read_lines_from(rows::Slot text);
-  void parse_fixed(const rows::InputFormat& format, rows::Slot text, std::span<RowColumn> columns);
+  // Returns the columns with the slots of the step that it adds.
+  std::vector<RowColumn> parse_fixed(const rows::InputFormat& format, rows::Slot text, std::vector<RowColumn> columns);
   void read_record(rows::Slot text);
   void read_typed(std::span<rows::Slot* const> slots);
   std::vector<rows::Slot*> packed_slots();
   bool packs_as_record() const { return record_ && keys_.empty() && !inherited_window() && !weight_; }
   bool has_fields() const;
-  static bool is_within(std::string_view path, std::string_view parent);  // As user.id is within user.
 
   rows::Program program_;
   std::vector<Object> objects_;  // Later ones win.
-  std::vector<RowColumn> columns_, keys_;
+  NamedColumns columns_;
+  std::vector<RowColumn> keys_;
   QualifiedNames qualified_;
-  std::vector<std::pair<std::string, std::string>> ambiguous_;  // Columns of both inputs, with the right one's name.
+  std::multimap<std::string, std::string> ambiguous_;  // Columns of both inputs, with the right one's name.
   std::shared_ptr<const PendingJoin> join_;                     // Shared by the copies of the builder.
   size_t joins_ = 0;
   std::optional<rows::Slot> weight_;

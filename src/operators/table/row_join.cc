@@ -64,22 +64,25 @@ void RowBuilder::for_each_object(std::vector<Object>* objects, const std::functi
 }
 
 // Lists every slot from which a column or a member can be read.
-void RowBuilder::add_slots(std::vector<Object>* objects, std::vector<RowColumn>* columns, QualifiedNames* qualified,
+void RowBuilder::add_slots(std::vector<Object>* objects, NamedColumns* columns, QualifiedNames* qualified,
                            std::vector<rows::Slot*>* slots) {
   for (Object& object : *objects) {
     if (object.inputs.empty()) slots->push_back(&object.text);
     for (JoinedInput& input : object.inputs) add_slots(&input.objects, &input.columns, &input.qualified, slots);
   }
-  for (RowColumn& column : *columns) slots->push_back(&column.slot);
+  columns->add_slots(slots);
   for (RowColumn& column : qualified->hidden) slots->push_back(&column.slot);
 }
 
 bool RowBuilder::input_has(const JoinedInput& input, std::string_view name) {
   const auto begins_name = [&](const std::string& each) { return each == name || is_within(name, each); };
+  for (size_t size = 0; size <= name.size(); ++size) {
+    const std::string_view start = name.substr(0, size);
+    if (size < name.size() && !is_within(name, start)) continue;
+    if (input.columns.find(start) != nullptr || input.qualified.aliases.contains(start)) return true;
+  }
   return std::ranges::any_of(input.used, begins_name) ||
-         std::ranges::any_of(input.columns, begins_name, &RowColumn::name) ||
          std::ranges::any_of(input.qualified.hidden, begins_name, &RowColumn::name) ||
-         std::ranges::any_of(input.qualified.aliases, [&](const auto& alias) { return begins_name(alias.first); }) ||
          std::ranges::any_of(input.objects, [&](const Object& object) {
            return is_sampled(object.sample, name) || has_qualified_name(object, name);
          });
@@ -109,9 +112,10 @@ RowBuilder::JoinedInput RowBuilder::carry_input(size_t side, PendingJoin* pendin
   std::vector<rows::Slot*> slots;
   add_slots(&input.objects, &input.columns, &input.qualified, &slots);
   std::vector<PendingJoin::Carried>& carried = pending->carried[side];
+  std::map<rows::Slot, std::string> names;
+  for (const RowColumn& column : from.columns_) names.emplace(column.slot, column.name);
   for (rows::Slot* slot : slots) {
-    const auto column = std::ranges::find(from.columns_, *slot, &RowColumn::slot);
-    const std::string label = column != from.columns_.end() ? column->name : absl::StrCat("#", carried.size());
+    const std::string label = names.contains(*slot) ? names.at(*slot) : absl::StrCat("#", carried.size());
     carried.push_back({.before = *slot, .after = new_slot(), .label = label});
     *slot = carried.back().after;
   }
@@ -126,7 +130,7 @@ void RowBuilder::read_join(RowJoin row_join) {
   take_program(join.inputs[0].results);  // It resets the builder, and sets parsed_input().
   record_.reset();
   objects_.clear();
-  columns_.clear();
+  columns_ = {};
   qualified_ = {};
   facts = {};
   dialect_ = left.from_lines_ ? right.dialect_ : left.dialect_;
@@ -135,7 +139,7 @@ void RowBuilder::read_join(RowJoin row_join) {
 
   for (const char* name : std::span(kWindowColumns).first(join.windowed ? 2 : 0)) {
     columns_.push_back({.name = name, .slot = new_slot(), .type = rows::Type::kTime});
-    pending->window_bounds.push_back(columns_.back().slot);
+    pending->window_bounds.push_back(columns().back().slot);
   }
   std::vector<JoinedInput> inputs;
   for (const size_t side : {0, 1}) inputs.push_back(carry_input(side, pending.get()));
@@ -153,18 +157,18 @@ void RowBuilder::read_join(RowJoin row_join) {
 void RowBuilder::join_columns(JoinedInput left, JoinedInput right) {
   qualified_ = std::move(left.qualified);
   for (const JoinedInput* input : {&left, &right}) {
-    const std::vector<RowColumn> earlier = columns_;
+    const NamedColumns earlier = columns_;
     for (RowColumn column : input->columns) {
       const std::string name = column.name, qualified = input->name + "." + name;
-      if (std::ranges::count(earlier, name, &RowColumn::name) == 0) {
-        qualified_.aliases.emplace_back(qualified, name);
+      if (earlier.find(name) == nullptr) {
+        qualified_.aliases.emplace(qualified, name);
         columns_.push_back(std::move(column));
         continue;
       }
       column.name = qualified;
       const bool is_shared_key = input == &right && contains_name(right.shared_keys, name);
-      (is_shared_key ? qualified_.hidden : columns_).push_back(std::move(column));
-      if (input == &right && !is_shared_key && !right.is_named) ambiguous_.emplace_back(name, right.name);
+      is_shared_key ? qualified_.hidden.push_back(std::move(column)) : columns_.push_back(std::move(column));
+      if (input == &right && !is_shared_key && !right.is_named) ambiguous_.emplace(name, right.name);
     }
   }
 }
@@ -194,7 +198,7 @@ void RowBuilder::join_records(std::vector<JoinedInput> inputs, const RowJoin& jo
 // While the names are swapped, the builder resolves them as the input's own builder would have.
 void RowBuilder::swap_names(JoinedInput& input) {
   objects_.swap(input.objects);
-  columns_.swap(input.columns);
+  std::swap(columns_, input.columns);
   std::swap(qualified_, input.qualified);
 }
 
@@ -268,8 +272,7 @@ void RowBuilder::note_ambiguous(const std::string& name, const std::string& righ
 }
 
 void RowBuilder::note_if_ambiguous(const std::string& name) {
-  for (const auto& [column, right_name] : ambiguous_)
-    if (column == name) note_ambiguous(name, right_name);
+  for (auto [entry, end] = ambiguous_.equal_range(name); entry != end; ++entry) note_ambiguous(name, entry->second);
 }
 
 void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slot> results) {

@@ -34,21 +34,37 @@ bool has_operator(const std::string& name) { return name.find_first_of("+/%") !=
 
 }  // namespace
 
+const SampledNames::Index& SampledNames::index() const {
+  if (built_index != nullptr) return *built_index;
+  Index all{{names.begin(), names.end()}, {}};
+  if (types != nullptr)
+    for (const DataType& member : types->children) all.types.emplace(member.name, &member);
+  built_index = std::make_shared<const Index>(std::move(all));
+  return *built_index;
+}
+
 bool is_sampled(const SampledNames& sample, std::string_view name) {
-  return std::ranges::any_of(sample.names, [&](std::string_view each) {
-    return each.starts_with(name) && (each.size() == name.size() || each[name.size()] == '.');
-  });
+  const auto& names = sample.index().names;
+  const std::string prefix = std::string(name) + ".";
+  const auto member = names.lower_bound(prefix);
+  return names.contains(name) || (member != names.end() && member->starts_with(prefix));
 }
 
 const RowColumn* RowBuilder::named(std::string_view name) const {
-  for (const std::vector<RowColumn>* columns : {&columns_, &qualified_.hidden})
-    if (const auto found = std::ranges::find(*columns, name, &RowColumn::name); found != columns->end()) return &*found;
-  for (auto alias = qualified_.aliases.rbegin(); alias != qualified_.aliases.rend(); ++alias) {
-    if (alias->first != name) continue;
-    const auto found = std::ranges::find(columns_, alias->second, &RowColumn::name);
-    if (found != columns_.end()) return &*found;
-  }
+  if (const RowColumn* column = columns_.find(name)) return column;
+  const auto hidden = std::ranges::find(qualified_.hidden, name, &RowColumn::name);
+  if (hidden != qualified_.hidden.end()) return &*hidden;
+  for (auto [first, alias] = qualified_.aliases.equal_range(name); alias != first;)
+    if (const RowColumn* column = columns_.find((--alias)->second)) return column;
   return nullptr;
+}
+
+// Finds a fixed column by a name such as csv:3.
+const RowColumn* RowBuilder::numbered(const std::string& name) const {
+  uint32_t number = 0;
+  if (is_open() || has_fields() || !name.starts_with("csv:") || !absl::SimpleAtoi(name.substr(4), &number))
+    return nullptr;
+  return number > 0 && number <= columns_.size() ? &columns_[number - 1] : nullptr;
 }
 
 bool RowBuilder::has_fields() const {
@@ -63,9 +79,10 @@ std::vector<std::string> RowBuilder::known_names() const {
   std::vector<std::string> names;
   for (const Object& object : objects_)
     names.insert(names.end(), object.sample.names.begin(), object.sample.names.end());
-  const auto sampled = static_cast<std::ptrdiff_t>(names.size());
-  for (const RowColumn& column : columns_)
-    if (std::count(names.begin(), names.begin() + sampled, column.name) == 0) names.push_back(column.name);
+  for (const RowColumn& column : columns_) {
+    const auto has_name = [&](const Object& object) { return object.sample.index().names.contains(column.name); };
+    if (std::ranges::none_of(objects_, has_name)) names.push_back(column.name);
+  }
   return names;
 }
 
@@ -74,10 +91,7 @@ bool RowBuilder::knows_all_names() const {
 }
 
 bool RowBuilder::has_column(std::string_view name) const {
-  const auto has_name = [&](const RowColumn& column) {
-    return is_open() ? column.name == name : absl::EqualsIgnoreCase(column.name, std::string(name));
-  };
-  return std::ranges::any_of(columns_, has_name) || named(name) != nullptr ||
+  return !columns_.places_of(name, !is_open()).empty() || named(name) != nullptr ||
          std::ranges::any_of(objects_, [&](const Object& object) {
            return is_sampled(object.sample, name) || has_qualified_name(object, name);
          });
@@ -102,9 +116,7 @@ Status RowBuilder::no_column(const std::string& name, bool in_expression) const 
 // The keys of records are case-sensitive, so a name matches in any case only where all columns are known.
 StatusOr<std::optional<RowColumn>> RowBuilder::find_named(const std::string& name) const {
   const bool exact = is_open() || named(name) != nullptr;
-  std::vector<size_t> found;
-  for (size_t i = 0; i < columns_.size(); ++i)
-    if (exact ? columns_[i].name == name : absl::EqualsIgnoreCase(columns_[i].name, name)) found.push_back(i);
+  const std::vector<size_t> found = columns_.places_of(name, !exact);
   if (found.empty()) {
     std::optional<RowColumn> qualified;
     if (const RowColumn* column = named(name)) qualified = *column;
@@ -113,7 +125,9 @@ StatusOr<std::optional<RowColumn>> RowBuilder::find_named(const std::string& nam
   if (found.size() == 1) return std::optional(columns_[found[0]]);
   return make_error(ErrorId::kNoColumn,
                     absl::StrCat("columns ", found[0] + 1, " and ", found[1] + 1, " are both named `", name, "`"),
-                    {{kColumnDetail, name}, {"next", absl::StrCat("refer to one by its number: csv:", found[0] + 1)}});
+                    {{kColumnDetail, name},
+                     {"next", absl::StrCat("refer to one by its number: csv:", found[0] + 1, ", or `csv:", found[0] + 1,
+                                           "` in an expression")}});
 }
 
 // The column with the longest name that begins the path, as `item` begins item.price.
@@ -150,6 +164,7 @@ Status RowBuilder::check_member(const std::string& name, bool in_expression) {
 rows::Parse& RowBuilder::parser_of(Object& object) {
   if (!object.step) {
     object.step = program_.steps.size();
+    object.parsed.clear();
     program_.steps.emplace_back(rows::Parse{.format = object.format, .from = object.text});
   }
   return std::get<rows::Parse>(program_.steps[*object.step]);
@@ -158,16 +173,17 @@ rows::Parse& RowBuilder::parser_of(Object& object) {
 rows::Slot RowBuilder::member_of(Object& object, const JsonPath& path) {
   if (!object.inputs.empty()) return path.empty() ? joined_json(object) : joined_member(object, path);
   std::vector<rows::ParsedColumn>& parsed = parser_of(object).columns;
-  const auto found = std::ranges::find(parsed, path, &rows::ParsedColumn::path);
-  if (found != parsed.end()) return found->slot;
-  parsed.push_back({.path = path, .slot = new_slot()});
-  return parsed.back().slot;
+  std::string key;
+  for (const JsonStep& step : path) absl::StrAppend(&key, step.index, " ", step.name.size(), " ", step.name);
+  const auto [known, is_new] = object.parsed.try_emplace(std::move(key));
+  if (is_new) known->second = parsed.emplace_back(rows::ParsedColumn{.path = path, .slot = new_slot()}).slot;
+  return known->second;
 }
 
 rows::Slot RowBuilder::member(const JsonPath& path, const std::string& name) {
   RS_CHECK(is_open(), "only records have members");
   // A stage has changed a part of the member, so it is read from the row as that would be written.
-  if (std::ranges::any_of(columns_, [&](const RowColumn& column) { return is_within(column.name, name); })) {
+  if (columns_.has_member_of(name)) {
     Object written{.format = {}, .text = json()};
     return member_of(written, path);
   }
@@ -243,6 +259,7 @@ StatusOr<rows::BoundColumn> RowBuilder::bind(const rows::Syntax& column) {
   RS_ASSIGN_OR_RETURN(whole, find_named(column.text));
   if (whole) return rows::BoundColumn{.slot = whole->slot, .type = whole->type};
   if (std::optional<rows::BoundColumn> prefix = named_prefix(column.path)) return *std::move(prefix);
+  if (const RowColumn* cell = numbered(column.text)) return rows::BoundColumn{.slot = cell->slot, .type = cell->type};
   if (!is_open()) return no_column(column.text);
   // Backticks say that the name is meant, so it may be a key that the sample lacks.
   if (!column.quoted) RS_RETURN_IF_ERROR(check_member(column.text.substr(0, column.text.find('[')), true));
@@ -266,12 +283,19 @@ rows::Scope RowBuilder::scope() {
 StatusOr<RowColumn> RowBuilder::compile(const rows::Syntax& tree, std::string_view text) {
   RS_ASSIGN_OR_RETURN(bound, rows::bind_expression(tree, text, scope()));
   const bool is_column = tree.kind == rows::Syntax::Kind::kColumn;
+  const bool is_computed = !rows::plain_column(bound.expression);
   RowColumn column{.name = is_column ? tree.text : std::string(text.substr(tree.begin, tree.end - tree.begin)),
                    .slot = compute(std::move(bound.expression)),
                    .type = bound.type,
                    .declared = declared_of(tree)};
-  const auto same = std::ranges::find(columns_, column.slot, &RowColumn::slot);
-  if (same == columns_.end()) return column;
+  if (is_computed) return column;
+  const RowColumn* same = named(tree.text);
+  if (same == nullptr) same = numbered(tree.text);
+  if (same == nullptr || same->slot != column.slot) {
+    const auto found = std::ranges::find(columns_, column.slot, &RowColumn::slot);
+    if (found == columns_.end()) return column;
+    same = &*found;
+  }
   column.mark = same->mark;
   if (is_column && named(column.name) == nullptr) column.name = same->name;  // It was typed in another case.
   return column;

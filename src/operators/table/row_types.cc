@@ -45,12 +45,13 @@ DeclaredType RowBuilder::declared_columns() const {
     return nullptr;
   DataType all = record != nullptr ? *record : DataType{DataType::Kind::kStruct};
   RS_CHECK(all.kind == DataType::Kind::kStruct, "a record has members");
+  std::map<std::string, size_t> places;
+  for (size_t i = 0; i < all.children.size(); ++i) places.emplace(all.children[i].name, i);
   for (const RowColumn& column : columns_) {
-    const auto old = std::ranges::find(all.children, column.name, &DataType::name);
-    if (old != all.children.end())
-      *old = declared_as(column.declared.get(), column.name);
-    else if (!is_open() || column.name.find_first_of(".[") == std::string::npos)
-      all.children.push_back(declared_as(column.declared.get(), column.name));
+    if (is_open() && !places.contains(column.name) && column.name.find_first_of(".[") != std::string::npos) continue;
+    const auto [place, is_new] = places.try_emplace(column.name, all.children.size());
+    (is_new ? all.children.emplace_back() : all.children[place->second]) =
+        declared_as(column.declared.get(), column.name);
   }
   return std::make_shared<const DataType>(std::move(all));
 }
@@ -64,8 +65,13 @@ DeclaredType RowBuilder::declared_at(const JsonPath& path, const std::string& na
   }
   if (!is_open()) return nullptr;
   const Object& record = objects_.front();
-  for (const JsonPath& each : {path, JsonPath{{name}}})
-    if (DeclaredType type = declared_within(record.sample.types, each)) return type;
+  const auto& members = record.sample.index().types;
+  for (const JsonPath& each : {path, JsonPath{{name}}}) {
+    const auto first = each[0].index < 0 ? members.find(each[0].name) : members.end();
+    if (first == members.end()) continue;
+    if (DeclaredType type = declared_within({record.sample.types, first->second}, std::span(each).subspan(1)))
+      return type;
+  }
   for (const JoinedInput& input : record.inputs)
     if (path.size() > 1 && path[0].name == input.name) return declared_within(input.types, std::span(path).subspan(1));
   return nullptr;
@@ -89,8 +95,11 @@ DeclaredType RowBuilder::declared_with(const RowBuilder& right, const SharedColu
   const DeclaredType own = declared_columns(), other = right.declared_columns();
   if (other == nullptr) return own;
   DataType all = own != nullptr ? *own : DataType{DataType::Kind::kStruct};
+  std::set<std::string> names;
+  size_t listed = 0;  // `on_shared` may add members too.
   for (const DataType& column : other->children) {
-    if (all.member(column.name) != nullptr || has_column(column.name))
+    for (; listed < all.children.size(); ++listed) names.insert(all.children[listed].name);
+    if (names.contains(column.name) || has_column(column.name))
       on_shared(column, &all);
     else
       all.children.push_back(column);

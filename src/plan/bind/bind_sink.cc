@@ -1,10 +1,8 @@
 #include "plan/bind/bind_sink.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "connectors/changes.h"
 #include "operators/flatten/flatten.h"
@@ -76,13 +74,7 @@ class SinkBinder {
   void flush_result(rows::Slot line) { rows_.flush(partition_ ? with_partition(*partition_, line, &builder()) : line); }
 
   Status finish_json() {
-    std::set<std::string_view> names;
-    for (const RowColumn& column : builder().columns())
-      if (!names.insert(column.name).second)
-        return make_error(ErrorId::kBadSink,
-                          absl::StrCat(sink_takes_rows() ? "a table needs distinct names" : "json: needs distinct keys",
-                                       ", but two columns are named `", column.name, "`"),
-                          {{"next", "rename or drop one of them with `select`, which also takes their numbers"}});
+    builder().make_names_distinct();
     StatusOr<std::vector<std::string>> key = std::vector<std::string>();
     if (has_weight_column() && sink_takes_rows()) {
       if (job_.sink.settings.contains("key"))

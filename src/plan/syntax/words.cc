@@ -36,6 +36,23 @@ constexpr std::array<Refused, 7> kRefused = {{
 
 std::string shown(char c) { return c == '`' ? "the backtick" : std::string("`") + c + "`"; }
 
+// Turns each backslash before a line feed into a space, except within a name in backticks.
+void join_continued_lines(std::string* text) {
+  char quote = '\0';
+  for (size_t at = 0; at < text->size(); ++at) {
+    char& c = (*text)[at];
+    if (c == quote) {
+      quote = '\0';
+    } else if (quote == '\0' && (c == '`' || c == '\'' || c == '"')) {
+      quote = c;
+    } else if (c == '\\' && quote != '`' && (*text)[at + 1] == '\n') {
+      c = ' ';
+    } else if (c == '\\' && quote == '\0') {
+      ++at;  // It may escape a quote.
+    }
+  }
+}
+
 class Splitter {
  public:
   Splitter(std::string_view line, size_t from) : line_(line), at_(from) {}
@@ -172,8 +189,7 @@ void Splitter::typed_stage(const VerbDescriptor& verb) {
   while (is_blank(text.end - 1)) --text.end;
   RS_CHECK(text.begin < text.end, "blanks alone can be split");
   text.text = line_.substr(text.begin, text.end - text.begin);
-  for (size_t at = text.text.find("\\\n"); at != std::string::npos; at = text.text.find("\\\n", at + 1))
-    text.text[at] = ' ';  // A continued line.
+  join_continued_lines(&text.text);
   tokens_.push_back(std::move(text));
 }
 

@@ -1,6 +1,7 @@
 #include "plan/table/columns.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/check.h"
 #include "format/table/cells.h"
@@ -11,7 +12,7 @@
 namespace rs {
 namespace {
 // Adds the columns that an expression, or a list of them, reads. The names that it gives go to *given.
-void add_expression_names(const StageSpec& stage, std::vector<std::string>* names, std::vector<std::string>* given) {
+void add_expression_names(const StageSpec& stage, std::vector<std::string>* names, std::set<std::string>* given) {
   std::string_view text = stage.arguments;
   if (stage.type() == VerbType::kTop) text.remove_prefix(std::min(text.find(' '), text.size()));
   const std::string condition = "(" + stage.arguments + ")";
@@ -19,8 +20,8 @@ void add_expression_names(const StageSpec& stage, std::vector<std::string>* name
   const auto items = rows::parse_list(stage.type() == VerbType::kFilter ? condition : text, &end);
   for (const rows::ListItem& item : items.value_or(std::vector<rows::ListItem>())) {
     for (const rows::Syntax* column : rows::columns_in(item.value))
-      if (std::ranges::count(*given, column->text) == 0) names->push_back(column->text);
-    if (item.name) given->push_back(*item.name);
+      if (!given->contains(column->text)) names->push_back(column->text);
+    if (item.name) given->insert(*item.name);
   }
 }
 }  // namespace
@@ -37,10 +38,11 @@ std::string csv_header(const std::vector<std::string>& names, char separator, bo
 }
 
 std::vector<std::string> names_in_job(const JobSpec& job) {
-  std::vector<std::string> names, given;
+  std::vector<std::string> names;
+  std::set<std::string> given;
   const auto add = [&](std::string_view name) {
     name = without_spaces(name);
-    if (name.find_first_not_of("0123456789") != name.npos && std::ranges::count(given, name) == 0)
+    if (name.find_first_not_of("0123456789") != name.npos && !given.contains(std::string(name)))
       names.emplace_back(name);
   };
   for (const StageSpec& stage : job.stages) {

@@ -1,9 +1,11 @@
 #include "plan/table/csv_shape.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -207,11 +209,11 @@ class ShapeFinder {
   }
 
   size_t names_in(const SampleRow& row) const {
-    if (!options_.columns.empty()) return 0;
-    return std::ranges::count_if(wanted_, [&](const std::string& name) {
-      return std::ranges::any_of(row.cells,
-                                 [&](const std::string& cell) { return absl::EqualsIgnoreCase(as_name(cell), name); });
-    });
+    if (!options_.columns.empty() || wanted_.empty()) return 0;
+    std::set<std::string> names;
+    for (const std::string& cell : row.cells) names.insert(absl::AsciiStrToLower(as_name(cell)));
+    return std::ranges::count_if(wanted_,
+                                 [&](const std::string& name) { return names.contains(absl::AsciiStrToLower(name)); });
   }
 
   // The row with most of the job's names, or else the first one that is no title. A title is a comment, or is narrower

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -64,6 +65,12 @@ DataType::Kind parquet_kind_of(std::optional<rows::Type> type) {
   return type == rows::Type::kText ? DataType::Kind::kText : DataType::Kind::kAny;
 }
 
+std::map<std::string, size_t> places_of_members(const DataType& type) {
+  std::map<std::string, size_t> places;
+  for (size_t i = 0; i < type.children.size(); ++i) places.emplace(type.children[i].name, i);
+  return places;
+}
+
 // A column that has the name of one in the source probably still has its type, unless more is known. The sink checks
 // that.
 DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
@@ -71,16 +78,18 @@ DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
   DataType all{DataType::Kind::kStruct};
   for (const DataType& column : source.children)
     if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
+  std::map<std::string, size_t> in_source = places_of_members(source), places = places_of_members(all);
   for (const RowColumn& column : rows.columns()) {
     const bool is_path = rows.is_open() && column.name.find_first_of(".[") != std::string::npos;
-    if (is_path || all.member(column.name) != nullptr) continue;
-    const DataType* const known = column.type ? nullptr : source.member(column.name);
-    all.children.push_back(known != nullptr ? *known : DataType{parquet_kind_of(column.type), column.name});
+    if (is_path || !places.emplace(column.name, all.children.size()).second) continue;
+    const bool is_known = !column.type && in_source.contains(column.name);
+    all.children.push_back(is_known ? source.children[in_source.at(column.name)]
+                                    : DataType{parquet_kind_of(column.type), column.name});
   }
   if (job.revision < kFormatRevision) return all;
   DataType known = known_columns(rows);
   for (DataType& column : known.children)
-    if (column.kind == DataType::Kind::kAny && all.member(column.name) != nullptr) column = *all.member(column.name);
+    if (column.kind == DataType::Kind::kAny && places.contains(column.name)) column = all.children[places.at(column.name)];
   return known;
 }
 
@@ -161,8 +170,9 @@ Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
     RS_ASSIGN_OR_RETURN(found, rows->find(column.name));
     columns.push_back(std::move(found));
   }
+  const std::map<std::string, size_t> in_source = places_of_members(source);
   for (const RowColumn& added : rows->columns())
-    if (source.member(added.name) == nullptr) columns.push_back(added);
+    if (!in_source.contains(added.name)) columns.push_back(added);
   refuse_other_members(job, columns, rows);
   rows->select(std::move(columns));
   return Ok();
@@ -171,10 +181,11 @@ Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
 DataType known_columns(const RowBuilder& rows) {
   const DeclaredType declared = rows.declared_columns();
   DataType all = declared != nullptr ? *declared : DataType{DataType::Kind::kStruct};
+  std::map<std::string, size_t> places = places_of_members(all);
   for (const RowColumn& column : rows.columns()) {
     if (rows.is_open() && column.name.find_first_of(".[") != std::string::npos) continue;
-    const auto found = std::ranges::find(all.children, column.name, &DataType::name);
-    DataType& type = found != all.children.end() ? *found : all.children.emplace_back();
+    const auto [place, is_new] = places.try_emplace(column.name, all.children.size());
+    DataType& type = is_new ? all.children.emplace_back() : all.children[place->second];
     if (type.kind == DataType::Kind::kAny) type = {parquet_kind_of(column.type), column.name};
   }
   return all;
@@ -201,7 +212,7 @@ StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& ro
   RS_ASSIGN_OR_RETURN(fixed, parse_schema(options.types));
   const DataType preferred = preferred_columns(job, rows);
   for (const DataType& column : fixed.children) {
-    if (!rows.is_open() && preferred.member(column.name) == nullptr)
+    if (!rows.is_open() && rows.named_columns().find(column.name) == nullptr)
       return make_error(ErrorId::kNoColumn, "types= names `" + column.name + "`, but the result has no such column",
                         {{"columns", names_text(rows.known_names())}});
   }

@@ -69,9 +69,11 @@ StatusOr<TableOptions> typed_options(const JobSpec& job) {
 }
 
 // The members of an object stand for it.
-std::vector<std::string> leaf_names(const std::set<std::string>& paths) {
+template <class Names>
+std::vector<std::string> leaf_names(const Names& names) {
+  const std::set<std::string> paths(names.begin(), names.end());
   std::vector<std::string> leaves;
-  for (const std::string& path : paths) {
+  for (const std::string& path : names) {
     const auto member = paths.lower_bound(path + ".");
     if (member == paths.end() || !member->starts_with(path + ".")) leaves.push_back(path);
   }
@@ -144,6 +146,21 @@ Status other_format(const TableSample& sample, const std::string& wanted) {
                                                       : "narrow the pattern, or convert the file first"}});
 }
 
+// A member that only a sample shows, such as the key of a map, follows its parent.
+std::vector<std::string> in_schema_order(const std::set<std::string>& names, const DataType& columns) {
+  std::map<std::string, size_t> places;
+  for (const std::string& path : member_paths(columns)) places.emplace(path, places.size());
+  std::multimap<size_t, std::string> ordered;
+  for (const std::string& name : names) {
+    std::string parent = name;
+    while (!places.contains(parent) && parent.find('.') != parent.npos) parent.resize(parent.rfind('.'));
+    ordered.emplace(places.contains(parent) ? places.at(parent) : places.size(), name);
+  }
+  std::vector<std::string> list;
+  for (auto& [place, name] : ordered) list.push_back(std::move(name));
+  return list;
+}
+
 // In a job of revision 0, the first file that is not empty stands for all.
 StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const Samples& samples) {
   const std::string title(job.source.codec->title);
@@ -175,9 +192,10 @@ StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const S
   for (const std::string& path : member_paths(columns))
     if (unites || counts.contains(path)) names.insert(path);
   table.names.assign(names.begin(), names.end());
+  if (job.revision >= kColumnOrderRevision) table.names = in_schema_order(names, columns);
   const bool is_listed = unites && !counts.empty() && lists_all_names(columns) && job.source.is_container();
   table.has_all_names = (is_listed && !job.source.unbounded()) || (files == 1 && table.has_all_names);
-  table.description = title + "; columns: " + names_text(leaf_names(names));
+  table.description = title + "; columns: " + names_text(leaf_names(table.names));
   if (!conflicts.empty())
     table.notes.push_back("the files disagree on the type of " + names_text(conflicts) +
                           "; each value keeps the type that it has in its file");

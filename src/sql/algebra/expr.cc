@@ -1,6 +1,7 @@
 #include "sql/algebra/expr.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -53,10 +54,10 @@ std::string call_text(const Expr& call, std::vector<std::string> parts) {
 }
 }  // namespace
 
-bool Expr::operator==(const Expr& other) const {
-  if (kind != other.kind) return false;
-  if (is_column()) return column == other.column;
-  return text == other.text && type == other.type && arguments == other.arguments;
+std::strong_ordering Expr::operator<=>(const Expr& other) const {
+  if (kind != other.kind) return kind <=> other.kind;
+  if (is_column()) return column <=> other.column;
+  return std::tie(text, type, arguments) <=> std::tie(other.text, other.type, other.arguments);
 }
 
 Expr column_expr(ColumnId column, Type type) {

@@ -1,5 +1,6 @@
 // A scalar expression whose names have been resolved. Its calls are the operators and functions of rows/functions.
 #pragma once
+#include <compare>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -40,7 +41,8 @@ struct Expr {
   std::vector<Expr> arguments = {};
   uint32_t at = 0;  // The offset in the script, for errors. Equality ignores it.
 
-  bool operator==(const Expr& other) const;
+  bool operator==(const Expr& other) const { return (*this <=> other) == 0; }
+  std::strong_ordering operator<=>(const Expr& other) const;  // An arbitrary order, for maps.
   bool is_column() const { return kind == Kind::kColumn; }
   bool is_literal() const { return kind == Kind::kLiteral; }
   bool is_call(std::string_view function) const { return kind == Kind::kCall && text == function; }

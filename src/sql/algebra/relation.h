@@ -19,7 +19,9 @@ struct Source {
   std::string job;                 // A one-liner without a sink.
   std::vector<std::string> names;  // Of its columns, or of the members that its sampled records have.
   std::map<std::string, Type> types = {};
-  std::vector<std::string> repeated_names = {};  // Several columns have each of these.
+  // For each name that the header repeats or that was made for a repetition: the number of its column, from 1.
+  std::map<std::string, size_t> repeated_names = {};
+  size_t once_sorted_names = 0;  // Release 0.4.0 had so many of the first names in alphabetical order.
   std::set<std::string> names_with_marks = {};   // Their numbers have a known decimal mark, and may separate thousands.
   std::vector<std::string> sampled_paths = {};   // Of JSON, with dots. It is empty if the source has verbs.
   bool has_records = false;                      // Its rows are JSON or logfmt records.

@@ -143,12 +143,15 @@ Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block*
 }
 
 Expr Binder::add_call(Call call, Type type, std::vector<Call>* calls) {
-  for (const Call& other : *calls)
-    if (other.function == call.function && other.arguments == call.arguments && other.is_distinct == call.is_distinct &&
-        other.order == call.order && other.filter == call.filter && other.frame == call.frame &&
-        other.ignores_nulls == call.ignores_nulls)
-      return builder_.column(other.id);
+  for (auto [known, end] = call_ids_.equal_range(call.arguments); known != end; ++known) {
+    const auto other = std::ranges::lower_bound(*calls, known->second, {}, &Call::id);
+    if (other != calls->end() && other->id == known->second && other->function == call.function &&
+        other->is_distinct == call.is_distinct && other->order == call.order && other->filter == call.filter &&
+        other->frame == call.frame && other->ignores_nulls == call.ignores_nulls)
+      return builder_.column(other->id);
+  }
   call.id = builder_.new_column(call.function, type).column;
+  call_ids_.emplace(call.arguments, call.id);
   calls->push_back(std::move(call));
   return builder_.column(calls->back().id);
 }

@@ -94,35 +94,53 @@ Expr Binder::constant(const Syntax& tree) {
   return expression(tree, &block);
 }
 
+Table Binder::Block::columns_like(const Syntax& name) const {
+  std::set<size_t> places;
+  for (size_t step = 0; step < std::min<size_t>(name.path.size(), 2); ++step)  // The first may name a table.
+    for (const size_t place : columns_by_name.places_of(name.path[step].name, table.columns, &NamedColumn::name))
+      places.insert(place);
+  Table like;
+  for (const size_t place : places) like.columns.push_back(table.columns[place]);
+  return like;
+}
+
+std::vector<const Binder::Item*> Binder::Block::items_named(const std::string& name) const {
+  std::vector<const Item*> named;
+  for (const size_t place : items_by_name.places_of(name, items, &Item::name)) named.push_back(&items[place]);
+  return named;
+}
+
 // TABLE.column wins over a member of a column. For a bare name, a known column wins, then an alias of the select list,
 // and then a name that a later record may have.
 Expr Binder::column(const Syntax& name, Block* block) {
   const auto is_of_named_table = [&](const NamedColumn& each) { return same_name(each.table, name.path[0].name); };
   for (Block* each = block; each != nullptr && name.path.size() > 1; each = each->outer) {
-    Table named;
-    std::ranges::copy_if(each->table.columns, std::back_inserter(named.columns), is_of_named_table);
+    Table named = each->columns_like(name);
+    std::erase_if(named.columns, std::not_fn(is_of_named_table));
     if (std::optional<Expr> found = find_column(named, name, false, &builder_))
       return each == block ? *found : regrouped(*found, *each);
   }
-  const std::optional<Expr> own = find_column(block->table, name, false, &builder_);
-  const auto is_in_key = [&](const GroupKey& key) { return uses_any(key.value, columns_of(*own)); };
-  if (name.path.size() == 1 && (!own || (block->ungrouped && std::ranges::none_of(block->keys, is_in_key)))) {
-    for (const Item& item : block->items)
-      if (item.has_alias && same_name(item.name, name.text) && !block->open_items.contains(item.syntax))
-        return item_value(item, block);
+  const std::optional<Expr> own = find_column(block->columns_like(name), name, false, &builder_);
+  if (name.path.size() == 1 && (!own || block->ungrouped)) {
+    const auto is_in_key = [&](const GroupKey& key) { return uses_any(key.value, columns_of(*own)); };
+    for (const Item* item : block->items_named(name.text))
+      if (item->has_alias && !block->open_items.contains(item->syntax) &&
+          (!own || std::ranges::none_of(block->keys, is_in_key)))
+        return item_value(*item, block);
   }
   if (own) return *own;
   for (Block* outer = block->outer; outer != nullptr; outer = outer->outer)
-    if (std::optional<Expr> found = find_column(outer->table, name, false, &builder_)) return regrouped(*found, *outer);
+    if (std::optional<Expr> found = find_column(outer->columns_like(name), name, false, &builder_)) return regrouped(*found, *outer);
   return unknown_column(name, block);
 }
 
 Expr Binder::unknown_column(const Syntax& name, Block* block) {
   std::vector<std::string> names, tables;
+  std::set<std::string_view> listed;
   for (const Block* each = block; each != nullptr; each = each->outer) {
     for (const NamedColumn& column : each->table.columns) {
       if (std::ranges::count(tables, column.table) == 0) tables.push_back(column.table);
-      if (column.is_shown() && std::ranges::count(names, column.name()) == 0) names.push_back(column.name());
+      if (column.is_shown() && listed.insert(column.name()).second) names.push_back(column.name());
     }
   }
   const bool is_qualified = name.path.size() > 1 && std::ranges::any_of(tables, [&](auto& table) {
@@ -219,8 +237,8 @@ std::vector<Expr> Binder::row_of(const Syntax& tree, Block* block) {
 // Replaces the keys of the block's aggregate by their columns. No other column of its input may remain.
 Expr Binder::regrouped(Expr value, const Block& block) {
   if (!block.ungrouped || !uses_any(value, *block.ungrouped)) return value;
-  for (const GroupKey& key : block.keys)
-    if (key.value == value) return key.column;
+  if (const auto key = block.key_places.find(value); key != block.key_places.end())
+    return block.keys[key->second].column;
   if (value.is_column()) {
     const std::string name = builder_.facts(value.column).name;
     // In HAVING, the name may be the alias of a key that is computed from this column.

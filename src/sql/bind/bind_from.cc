@@ -1,9 +1,12 @@
 // Sources, named tables and joins.
 #include <algorithm>
+#include <numeric>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "operators/table/named_columns.h"
 #include "sql/algebra/decorrelate.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/rewrites.h"
@@ -47,6 +50,17 @@ std::vector<std::string> as_sampled(std::vector<std::string> path, const Source&
   return path;
 }
 
+// The only column without a name is named as one of several would be. It can still be written as "".
+void name_blank_column(std::vector<std::string> names, Table* table) {
+  const auto place = static_cast<size_t>(std::ranges::find(names, "") - names.begin());
+  if (place == names.size()) return;
+  names.emplace_back();
+  NamedColumn blank = table->columns.at(place);
+  blank.visibility = Visibility::kMember;
+  table->columns[place].path = {distinct_names(std::move(names))[place]};
+  table->columns.push_back(std::move(blank));
+}
+
 bool is_lateral(const Relation& left, const Relation& right) {
   const ColumnSet columns = columns_of(left);
   return std::ranges::any_of(right.outer, [&](ColumnId id) { return columns.contains(id); });
@@ -57,7 +71,7 @@ Table Binder::from(const TableReference& reference, Block* outer) {
   using enum TableReference::Kind;
   if (!builder_.spend(1, reference.name.at)) return {builder_.range(1)};
   Table table = reference.kind == kNamed      ? named_table(reference.name)
-                : reference.kind == kSource   ? source(reference.name)
+                : reference.kind == kSource   ? source({reference.name.text}, reference.name.at)
                 : reference.kind == kSubquery ? query(*reference.query, outer)
                 : reference.kind == kFunction ? table_function(reference, outer)
                                               : join(reference, outer);
@@ -70,16 +84,16 @@ Table Binder::from(const TableReference& reference, Block* outer) {
   return table;
 }
 
-Table Binder::source(const Name& text, bool is_pipe, const std::vector<std::string>& primary_key) {
-  std::shared_ptr<const Source>& described = sources_[text.text + '\n' + absl::StrJoin(primary_key, ",")];
+Table Binder::source(const SourceString& string, uint32_t at) {
+  std::shared_ptr<const Source>& described = sources_[string];
   if (described == nullptr) {
-    StatusOr<Source> found = describe_source(text.text, is_pipe, primary_key, inspect_);
-    if (!found.ok()) builder_.fail(text.at, found.status());
+    StatusOr<Source> found = describe_source(string, access_);
+    if (!found.ok()) builder_.fail(at, found.status());
     described = std::make_shared<const Source>(std::move(found).value_or(Source{.names = {"error"}}));
   }
   Table table;
   const auto scan = std::make_shared<Scan>(Scan{described});
-  const auto add = [&](const std::vector<std::string>& path, Visibility visibility) {
+  const auto column_of = [&](const std::vector<std::string>& path, Visibility visibility) {
     const auto declared = path.size() == 1 ? described->types.find(path[0]) : described->types.end();
     const Expr column =
         builder_.new_column(path.back(), declared != described->types.end() ? declared->second : Type::kAny);
@@ -87,19 +101,31 @@ Table Binder::source(const Name& text, bool is_pipe, const std::vector<std::stri
     facts.has_mark = described->names_with_marks.contains(path[0]);
     scan->paths[column.column] =
         visibility == Visibility::kMember ? as_sampled(path, *described, &facts.warning) : path;
-    table.columns.push_back({"", path, column, visibility});
+    if (const auto repeated = described->repeated_names.find(path[0] + "_1");
+        repeated != described->repeated_names.end() && described->repeated_names.contains(path[0]))
+      facts.warning = "several columns are named `" + path[0] + "`; that name is the first, and `" + repeated->first +
+                      "` the next";
+    return NamedColumn{"", path, column, visibility};
   };
-  for (const std::string& name : described->names) add({name}, Visibility::kShown);
+  // Ids decide the order in which a state holds columns. They are given as release 0.4.0 gave them, so that an
+  // update can continue its jobs.
+  std::vector<size_t> places(described->names.size());
+  std::iota(places.begin(), places.end(), 0);
+  std::ranges::sort(std::span(places).first(described->once_sorted_names), {},
+                    [&](size_t place) -> const std::string& { return described->names[place]; });
+  table.columns.resize(places.size());
+  for (const size_t place : places) table.columns[place] = column_of({described->names[place]}, Visibility::kShown);
+  name_blank_column(described->names, &table);
   if (described->has_records) {
     const std::set<std::string> names(described->names.begin(), described->names.end());
     for (const std::vector<std::string>& path : typed_paths_) {
       const bool is_known = names.contains(path[0]) || names.contains(absl::StrJoin(path, "."));
       if (is_known ? path.size() > 1 : !described->has_all_names)
-        add(path, is_known ? Visibility::kMember : Visibility::kUnseen);
+        table.columns.push_back(column_of(path, is_known ? Visibility::kMember : Visibility::kUnseen));
     }
   }
-  builder_.spend(table.columns.size(), text.at);
-  table.relation = builder_.make({.at = text.at, .scan = scan});
+  builder_.spend(table.columns.size(), at);
+  table.relation = builder_.make({.at = at, .scan = scan});
   return table;
 }
 
@@ -157,12 +183,12 @@ Table Binder::join(const TableReference& reference, Block* outer) {
 std::vector<Expr> Binder::match_using(const TableReference& reference, const Table& left, const Table& right,
                                       Table* joined) {
   std::vector<Name> names = reference.using_columns;
+  Block first{.table = left}, second{.table = right};
   for (const NamedColumn& column : reference.is_natural ? left.shown() : std::vector<NamedColumn>())
-    if (find_column(right, column_named({column.name()}), false, &builder_))
+    if (const Syntax name = column_named({column.name()}); find_column(second.columns_like(name), name, false, &builder_))
       names.push_back({column.name(), reference.name.at});
   std::vector<Expr> conditions;
   for (const Name& name : names) {
-    Block first{.table = left}, second{.table = right};
     const Expr a = column(column_named(name), &first), b = column(column_named(name), &second);
     const bool is_time = reference.is_asof && &name == &names.back();
     conditions.push_back(bind_function(is_time ? ">=" : "=", {a, b}, name.at, &builder_));

@@ -28,7 +28,11 @@ void collect_calls(const Syntax& tree, bool (*wanted)(const Syntax&), bool is_wi
 }
 
 template <class Set>
-std::vector<Set> cross_product(const std::vector<Set>& first, const std::vector<Set>& second) {
+std::vector<Set> cross_product(std::vector<Set> first, const std::vector<Set>& second) {
+  if (second.size() == 1) {  // A long list of plain keys must not copy its set for each of them.
+    for (Set& a : first) a.insert(second[0].begin(), second[0].end());
+    return first;
+  }
   std::vector<Set> product;
   for (const Set& a : first) {
     for (Set b : second) {
@@ -44,6 +48,11 @@ bool contains_call(const Syntax& tree, bool (*wanted)(const Syntax&)) {
   std::vector<const Syntax*> found;
   collect_calls(tree, wanted, false, &found);
   return !found.empty();
+}
+
+void Binder::Block::add_key(GroupKey key) {
+  key_places.emplace(key.value, keys.size());
+  keys.push_back(std::move(key));
 }
 
 // Searches the clauses that are evaluated after grouping.
@@ -67,7 +76,7 @@ void Binder::group(const Query& query, Block* block) {
   if (aggregates.empty() && select.group_by.empty() && !select.groups_by_all && !select.having) return;
   block->clause = "GROUP BY";
   std::vector<GroupingSet> sets = {{}};
-  for (const Syntax& element : select.group_by) sets = cross_product(sets, grouping_sets(element, block));
+  for (const Syntax& element : select.group_by) sets = cross_product(std::move(sets), grouping_sets(element, block));
   if (sets.size() > kMaxGroupingSets)
     builder_.fail(query.at, absl::StrCat("the query has more than ", kMaxGroupingSets, " grouping sets"), "");
   for (const Item& item : select.groups_by_all ? block->items : std::vector<Item>()) {
@@ -78,7 +87,7 @@ void Binder::group(const Query& query, Block* block) {
     const Expr key = item_value(item, block);
     if (uses_only(key, {})) continue;
     sets[0].insert(block->keys.size());
-    block->keys.push_back({.value = key, .syntax = tree});
+    block->add_key({.value = key, .syntax = tree});
   }
   if (select.groups_by_all && block->keys.empty() && aggregates.empty() && !select.having) return;
   block->clause = "an aggregate";
@@ -128,9 +137,8 @@ std::vector<Binder::GroupingSet> Binder::grouping_sets(const Syntax& element, Bl
 Binder::GroupingSet Binder::group_keys(const Syntax& element, Block* block) {
   GroupingSet set;
   const auto add = [&](const Expr& value, const Syntax* syntax) {
-    const auto same = std::ranges::find(block->keys, value, &GroupKey::value);
-    set.insert(static_cast<size_t>(same - block->keys.begin()));
-    if (same == block->keys.end()) block->keys.push_back({.value = value, .syntax = syntax});
+    if (!block->key_places.contains(value)) block->add_key({.value = value, .syntax = syntax});
+    set.insert(block->key_places.at(value));
   };
   if (has_name(element, "row")) {
     for (const Syntax& inner : element.arguments) set.merge(group_keys(inner, block));

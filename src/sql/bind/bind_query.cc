@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -16,9 +17,10 @@ constexpr size_t kMaxValuesRows = 1000;  // Each row is a branch of one expressi
 // Adds a null to each list for the names that only the other has, and orders the second like the first.
 void align_by_name(std::vector<NamedColumn>* first, std::vector<NamedColumn>* second) {
   std::vector<NamedColumn> aligned(first->size());
+  std::map<std::string, size_t> places;
+  for (size_t i = 0; i < first->size(); ++i) places.emplace(absl::AsciiStrToLower((*first)[i].name()), i);
   for (NamedColumn& column : *second) {
-    const auto same = std::ranges::find_if(*first, [&](auto& each) { return same_name(each.name(), column.name()); });
-    const auto index = static_cast<size_t>(same - first->begin());
+    const size_t index = places.try_emplace(absl::AsciiStrToLower(column.name()), first->size()).first->second;
     if (index == first->size()) first->push_back({.path = column.path});
     aligned.resize(first->size());
     aligned[index] = std::move(column);

@@ -128,16 +128,19 @@ void Binder::expand_star(const SelectItem& star, Block* block) {
     column.value.at = star.value.begin;
     items.push_back({column.name(), nullptr, column.value});
   }
+  NameIndex index;
+  std::set<size_t> excluded;
   const auto edit = [&](const Name& name, const Syntax* replacement) {
-    const auto has_name = [&](const Item& item) { return same_name(item.name, name.text); };
-    const auto found = std::ranges::find_if(items, has_name);
-    if (found == items.end()) return builder_.fail(name.at, "`*` has no column `" + name.text + "`", "");
-    found->syntax = replacement;
-    if (replacement == nullptr) std::erase_if(items, has_name);
+    const std::vector<size_t> places = index.places_of(name.text, items, &Item::name);
+    if (places.empty() || excluded.contains(places[0]))
+      return builder_.fail(name.at, "`*` has no column `" + name.text + "`", "");
+    items[places[0]].syntax = replacement;
+    if (replacement == nullptr) excluded.insert(places.begin(), places.end());
   };
   for (const Name& name : star.excluded) edit(name, nullptr);
   for (const NamedValue& replaced : star.replaced) edit(replaced.name, &replaced.value);
-  block->items.insert(block->items.end(), items.begin(), items.end());
+  for (size_t place = 0; place < items.size(); ++place)
+    if (!excluded.contains(place)) block->items.push_back(std::move(items[place]));
 }
 
 Expr Binder::item_value(const Item& item, Block* block) {
@@ -162,10 +165,9 @@ const Binder::Item* Binder::item_named_by(const Syntax& key, const Block& block,
     return nullptr;
   }
   if (key.kind != Syntax::Kind::kColumn || key.path.size() > 1) return nullptr;
-  if (prefers_columns && find_column(block.table, key, false, &builder_)) return nullptr;
-  const auto found =
-      std::ranges::find_if(block.items, [&](const Item& item) { return same_name(item.name, key.text); });
-  return found == block.items.end() ? nullptr : &*found;
+  if (prefers_columns && find_column(block.columns_like(key), key, false, &builder_)) return nullptr;
+  const std::vector<const Item*> named = block.items_named(key.text);
+  return named.empty() ? nullptr : named[0];
 }
 
 // The values of the items have been computed.
@@ -201,7 +203,7 @@ void Binder::keep_distinct(std::vector<SortKey>* order, Block* block) {
   Block distinct{.ungrouped = columns_of(*block->table.relation), .clause = "DISTINCT"};
   std::vector<Output> keys;
   for (Item& item : block->items) {
-    distinct.keys.push_back({item.value, builder_.define(group_key(item.value), &keys)});
+    distinct.add_key({item.value, builder_.define(group_key(item.value), &keys)});
     item.value = distinct.keys.back().column;
   }
   for (SortKey& key : *order) key.value = regrouped(key.value, distinct);

@@ -21,9 +21,9 @@ bool passes_whole_rows(const Relation& relation) {
 }
 }  // namespace
 
-Binder::Binder(std::string_view text, const Script& script, const InspectSource& inspect, std::string pipe,
+Binder::Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe,
                PlanBuilder* builder)
-    : text_(text), script_(script), inspect_(inspect), pipe_(std::move(pipe)), builder_(*builder) {
+    : text_(text), script_(script), access_(access), pipe_(std::move(pipe)), builder_(*builder) {
   for (rows::Lexeme token = next_lexeme(text, 0, rows::Dialect::kSql); token.kind != rows::Lexeme::Kind::kEnd;
        token = next_lexeme(text, token.end, rows::Dialect::kSql)) {
     std::vector<std::string> path;
@@ -34,7 +34,7 @@ Binder::Binder(std::string_view text, const Script& script, const InspectSource&
 }
 
 BoundScript Binder::bind() {
-  if (!pipe_.empty()) definitions_.push_back({"input", source({pipe_}, true)});
+  if (!pipe_.empty()) definitions_.push_back({"input", source({.text = pipe_, .is_job = true}, 0)});
   for (const Statement& each : script_.statements) {
     const bool is_last = &each == &script_.statements.back();
     if (!is_last && (each.explains || each.kind == Statement::Kind::kQuery))
@@ -85,7 +85,7 @@ void Binder::define(const Statement& statement, Table table) {
 }
 
 Table Binder::declared_table(const Statement& statement) {
-  Block block{.table = source(statement.text, false, statement.primary_key), .clause = "CREATE TABLE"};
+  Block block{.table = source({.text = statement.text.text, .primary_key = statement.primary_key}, statement.text.at), .clause = "CREATE TABLE"};
   if (statement.columns.empty() && !statement.watermark) return block.table;
   Table table;
   std::vector<Output> outputs;

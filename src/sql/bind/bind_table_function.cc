@@ -46,8 +46,8 @@ Table Binder::table_function(const TableReference& function, Block* outer) {
     builder_.fail(function.options[0].name.at, "`" + name + "` takes no named arguments",
                   name.starts_with("read_") ? "write the source with its options: FROM 'csv:a.txt separator=tab'" : "");
   if (function.arguments.size() == 1 && function.arguments[0].kind == Syntax::Kind::kLiteral)
-    if (const std::string text = source_of_reader(name, function.arguments[0].text); !text.empty())
-      return source({text, function.arguments[0].at});
+    if (const std::string format = format_of_reader(name); !format.empty())
+      return source({.text = function.arguments[0].text, .format = format}, function.arguments[0].at);
   if (name == "range" || name == "generate_series") return range(function);
   Block block{.outer = outer, .table = {builder_.range(1)}, .clause = "FROM"};
   if (name != "unnest") {

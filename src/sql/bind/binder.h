@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "rows/expr/over.h"
+#include "sql/bind/ends.h"
 #include "sql/bind/scope.h"
 #include "sql/compile.h"
 
@@ -29,7 +30,7 @@ struct BoundScript {
 class Binder {
  public:
   // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is empty otherwise.
-  Binder(std::string_view text, const Script& script, const InspectSource& inspect, std::string pipe,
+  Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe,
          PlanBuilder* builder);
   BoundScript bind();
 
@@ -61,10 +62,16 @@ class Binder {
     std::set<const Syntax*> open_items = {};      // An alias is not visible within its own expression.
     std::map<const Syntax*, Expr> computed = {};  // The results of aggregates and window functions.
     std::vector<GroupKey> keys = {};
+    std::map<Expr, size_t> key_places = {};  // The first key with each value.
     std::optional<ColumnSet> ungrouped = {};  // The columns before the aggregate, once there is one.
     std::vector<Expr> window_bounds = {};     // Of a time window in GROUP BY.
     const char* clause = "";                  // For errors.
     bool has_unnest = false;
+    mutable NameIndex columns_by_name = {}, items_by_name = {};
+
+    void add_key(GroupKey key);
+    Table columns_like(const Syntax& name) const;  // Those of `table` that the name could refer to.
+    std::vector<const Item*> items_named(const std::string& name) const;
   };
   using GroupingSet = std::set<size_t>;  // Indexes into Block::keys.
 
@@ -97,7 +104,7 @@ class Binder {
 
   // These are defined in bind_from.cc.
   Table from(const TableReference& reference, Block* outer);
-  Table source(const Name& text, bool is_pipe = false, const std::vector<std::string>& primary_key = {});
+  Table source(const SourceString& string, uint32_t at);
   Table named_table(const Name& name);
   Table join(const TableReference& reference, Block* outer);
   std::vector<Expr> match_using(const TableReference& reference, const Table& left, const Table& right, Table* joined);
@@ -155,12 +162,14 @@ class Binder {
 
   const std::string_view text_;
   const Script& script_;
-  const InspectSource& inspect_;
+  const SourceAccess access_;
   const std::string pipe_;
   PlanBuilder& builder_;
   std::set<std::vector<std::string>> typed_paths_;  // Every name and path in the script.
-  std::map<std::string, std::shared_ptr<const Source>> sources_;
+  std::map<SourceString, std::shared_ptr<const Source>> sources_;
   std::vector<Definition> definitions_;  // Later ones win.
+  // The ids of all calls so far, by their arguments. Within one list of calls, the ids ascend.
+  std::multimap<std::vector<Expr>, ColumnId> call_ids_;
   bool integer_division_ = false;
   size_t depth_ = 0;  // Of expression(), which aliases can make deeper than the syntax.
   BoundScript result_;

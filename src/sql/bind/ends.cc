@@ -1,6 +1,7 @@
 #include "sql/bind/ends.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -9,7 +10,9 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "format/data_type.h"
+#include "io/local_path.h"
 #include "operators/lookup/lookup.h"
+#include "operators/table/named_columns.h"
 #include "plan/bind/bind.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/parse_job.h"
@@ -59,6 +62,51 @@ std::string with_format(const std::string& text, std::string format) {
   return (format.empty() ? "file:" : format) + quoted_path(path) + text.substr(path.size());
 }
 
+// The words of a local file with this name, or of the files that match it. `format` may be empty.
+std::string file_words(const std::string& name, std::string format, bool is_pattern) {
+  if (format.empty()) format = format_of_path(name);
+  const std::string path = io::is_url(name) ? "./" + name : name;
+  return format + "file:" + (is_pattern ? quoted_path(path) : quote_word(path));
+}
+
+bool is_file(const std::string& name, io::Directory* files) {
+  const StatusOr<io::FileStat> stat = files != nullptr ? files->stat(name) : absl::NotFoundError("no files");
+  return stat.ok() && stat->type != io::FileStat::Type::kDirectory;
+}
+
+// Takes all of the text after its schemes for a name, in which only the characters of a pattern are special.
+std::string as_one_name(const std::string& text, const std::string& format) {
+  size_t name = 0;
+  while (has_known_scheme(std::string_view(text).substr(name))) name = text.find(':', name) + 1;
+  if (name == 0) return file_words(text, format, true);
+  return with_format(text.substr(0, name), format) + quoted_path(text.substr(name));
+}
+
+StatusOr<JobSpec> job_of_string(const SourceString& string, io::Directory* files) {
+  if (string.is_job) return parse_job(string.text);
+  if (is_file(string.text, files)) return parse_job(file_words(string.text, string.format, false));
+  const std::string text(absl::StripAsciiWhitespace(string.text));
+  if (text.empty()) return make_error(ErrorId::kQuery, "the source is empty", {{"next", "write FROM 'a.csv'"}});
+  StatusOr<JobSpec> job = parse_job(with_format(text, string.format));
+  const bool has_pipe = text.find('|') != text.npos;
+  const bool is_pattern = !has_pipe && text.find_first_of("*?[") != text.npos && !has_known_scheme(text) &&
+                          !io::is_url(text) && !format_of_path(text).empty();
+  const bool is_reader = !string.format.empty();
+  const bool is_name = job.ok() ? is_reader && !job->stages.empty() : is_pattern || (is_reader && has_pipe);
+  if (is_name) job = parse_job(as_one_name(text, string.format));
+  RS_CHECK(!is_reader || !job.ok() || job->stages.empty(), "the argument of a reader runs nothing");
+  return job;
+}
+
+// Whoever wrote stages into the argument of a reader learns where they belong.
+Status with_advice_on_stages(const Status& error, const SourceString& string) {
+  if (error_id(error) != ErrorId::kNoInput || string.format.empty() || string.text.find('|') == std::string::npos)
+    return error;
+  return make_error(ErrorId::kNoInput, report_of(error).message,
+                    {{"next", "check the name; stages can follow a source only in a string after FROM, as in FROM '" +
+                                  string.format + "PATH | STAGE'"}});
+}
+
 Type type_of_declared(const DataType& declared) {
   using enum DataType::Kind;
   if (declared.kind >= kInt8 && declared.kind <= kUint64) return Type::kInteger;
@@ -78,12 +126,13 @@ std::vector<std::string> top_level_names(std::vector<std::string> paths) {
   return paths;
 }
 
-void describe_columns(const JobSpec& job, const LogicalPlan& plan, Source* source) {
+void describe_columns(const JobSpec& job, const LogicalPlan& plan, bool was_sorted, Source* source) {
   const Edge& edge = plan.sink().output;
   source->has_records = edge.form == Edge::Form::kRecords;
   if (edge.form == Edge::Form::kLines) source->names = {"line"};
-  const auto add = [source](const std::string& name) {
-    if (std::ranges::count(source->names, name) == 0) source->names.push_back(name);
+  std::set<std::string> seen(source->names.begin(), source->names.end());
+  const auto add = [&](const std::string& name) {
+    if (seen.insert(name).second) source->names.push_back(name);
   };
   const auto keeps_members = [](const StageSpec& stage) {
     const std::optional<VerbType> type = stage.type();
@@ -94,16 +143,25 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, Source* sourc
   const bool has_sample = source->has_records && table && std::ranges::all_of(job.stages, keeps_members);
   if (has_sample) std::ranges::for_each(top_level_names(table->names), add);
   source->has_all_names = !source->has_records || (has_sample && table->has_all_names && !table->names.empty());
-  std::set<std::string> seen;
-  for (const Edge::Column& column : edge.columns) {
-    add(column.name);
-    if (!seen.insert(column.name).second) source->repeated_names.push_back(column.name);
+  if (has_sample && (job.source.codec != nullptr || was_sorted))
+    source->once_sorted_names =
+        source->names.size() -
+        std::min(source->names.size(), parse_schema(table->syntax.directories).value_or(DataType()).children.size());
+  std::vector<std::string> names;
+  for (const Edge::Column& column : edge.columns) names.push_back(column.name);
+  const std::vector<std::string> distinct = distinct_names(names);
+  std::set<std::string> repeated;
+  for (size_t i = 0; i < names.size(); ++i)
+    if (distinct[i] != names[i]) repeated.insert(names[i]);
+  for (size_t i = 0; i < names.size(); ++i) {
+    add(distinct[i]);
+    if (repeated.contains(names[i])) source->repeated_names[distinct[i]] = i + 1;
   }
   if (has_sample && job.stages.empty()) source->sampled_paths = table->names;
   if (!table || !job.stages.empty()) return;
   for (size_t i = 0; i < std::min(table->decimals.size(), table->names.size()); ++i)
     if (table->decimals[i] == DecimalMark::kPoint || table->decimals[i] == DecimalMark::kComma)
-      source->names_with_marks.insert(table->names[i]);
+      source->names_with_marks.insert(distinct.size() == table->names.size() ? distinct[i] : table->names[i]);
   for (const DataType& column : parse_schema(table->schema).value_or(DataType()).children)
     source->types[column.name] = type_of_declared(column);
 }
@@ -123,32 +181,31 @@ std::optional<size_t> lookup_bytes(const std::string& table, const std::vector<s
 }
 }  // namespace
 
-std::string source_of_reader(const std::string& function, const std::string& path) {
+std::string format_of_reader(const std::string& function) {
   const std::string format = function.substr(0, function.rfind("_auto"));
-  const std::string scheme =
-      format.starts_with("read_") ? format_of_path("." + format.substr(format.find('_') + 1)) : "";
-  return scheme.empty() ? "" : with_format(path, scheme);
+  return format.starts_with("read_") ? format_of_path("." + format.substr(format.find('_') + 1)) : "";
 }
 
-StatusOr<Source> describe_source(const std::string& text, bool is_job, const std::vector<std::string>& primary_key,
-                                 const InspectSource& inspect) {
-  const std::string trimmed(absl::StripAsciiWhitespace(text));
-  if (trimmed.empty()) return make_error(ErrorId::kQuery, "the source is empty", {{"next", "write FROM 'a.csv'"}});
-  RS_ASSIGN_OR_RETURN(job, parse_job(is_job ? text : with_format(trimmed, "")));
+StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access) {
+  const InspectSource& inspect = access.inspect;
+  const std::vector<std::string>& primary_key = string.primary_key;
+  RS_ASSIGN_OR_RETURN(job, job_of_string(string, access.files));
   if (!job.sink.is_stdout() || job.sink.is_table())
     return make_error(ErrorId::kQuery, "a source cannot have a sink", {{"next", "write COPY (SELECT ...) TO 'SINK'"}});
   if (!primary_key.empty() && job.source.settings.contains("changes") && !job.source.connector().gives_rows)
     job.source.settings.try_emplace("key", absl::StrJoin(primary_key, ","));
   Source source{.job = one_line(job), .is_live = job.unbounded()};
   job.sink.csv = true;  // For such a sink, the names of JSON are listed in the order of the records.
-  RS_ASSIGN_OR_RETURN(size, inspect(&job));
+  const StatusOr<SourceSize> inspected = inspect(&job);
+  if (!inspected.ok()) return with_advice_on_stages(inspected.status(), string);
+  const SourceSize size = *inspected;
   job.sink.csv = false;
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
   const auto has_changes = [](const SourceSpec& each) { return each.settings.contains("changes"); };
   if (!plan.sink().output.group_key.empty() || (!job.stages.empty() && job.stages.back().type() == VerbType::kKey))
     return make_error(ErrorId::kIgnoredStage, "the key of a `by` does not pass into a query",
                       {{"next", "write GROUP BY"}});
-  describe_columns(job, plan, &source);
+  describe_columns(job, plan, size.was_sorted, &source);
   source.has_windows = plan.sink().output.windowed;
   source.has_changes =
       !plan.sink().output.only_appends() || has_changes(job.source) || std::ranges::any_of(job.joined, has_changes);
@@ -189,7 +246,14 @@ StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::
                       {{"next", "write to 'csv:-' or 'json:-' and pipe that into gzip, or write Parquet"}});
   if (settings.empty() && trimmed.ends_with(".tsv") && !has_known_scheme(trimmed)) settings = " separator=tab";
   const std::string typed = with_format(trimmed, format) + settings;
-  RS_ASSIGN_OR_RETURN(job, parse_job("stdin: > " + typed));
-  return job.sink.is_stdout() && !job.sink.is_table() ? "" : typed;
+  constexpr std::string_view kBefore = "stdin: > ";
+  StatusOr<JobSpec> job = parse_job(std::string(kBefore) + typed);
+  // A mistyped option or a stage must not become a part of the file's name, so such a name needs its extension last.
+  const bool is_name = !format_of_path(trimmed).empty() || trimmed.find_first_of("|=") == trimmed.npos;
+  if (!job.ok() && is_name && !trimmed.empty() && !has_known_scheme(trimmed) && !io::is_url(trimmed))
+    job = parse_job(std::string(kBefore) + file_words(trimmed, format, false) + settings);
+  RS_RETURN_IF_ERROR(job.status());
+  if (job->sink.is_stdout() && !job->sink.is_table()) return "";
+  return one_line(*job).substr(kBefore.size());  // Only this spelling of quotes is safe within parentheses.
 }
 }  // namespace rs::sql

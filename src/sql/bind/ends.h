@@ -9,12 +9,23 @@
 #include "sql/compile.h"
 
 namespace rs::sql {
-// Unless `is_job` is set, a path gets the format of its extension. Errors are those of the job's parser, of `inspect`
-// and of its binder. `primary_key` becomes the key= of a source with changes=.
-StatusOr<Source> describe_source(const std::string& text, bool is_job, const std::vector<std::string>& primary_key,
-                                 const InspectSource& inspect);
-// Returns the source for DuckDB's read_csv(path) and its kin, or nothing for any other function.
-std::string source_of_reader(const std::string& function, const std::string& path);
+struct SourceAccess {
+  const InspectSource& inspect;
+  io::Directory* files = nullptr;  // See CompileOptions.
+};
+
+struct SourceString {
+  std::string text;
+  bool is_job = false;      // It is a one-liner that the user has not typed into the script.
+  std::string format = {};  // Of the read_csv() or the like whose argument it is. It then never has stages.
+  std::vector<std::string> primary_key = {};  // It becomes the key= of a source with changes=.
+  auto operator<=>(const SourceString&) const = default;
+};
+
+// Errors are those of the job's parser, of `inspect` and of its binder.
+StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access);
+// Returns the format of DuckDB's read_csv(path) and its kin, or nothing for any other function.
+std::string format_of_reader(const std::string& function);
 // Returns what follows `>` in a job. `options` are those of COPY.
 StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::pair<Name, std::string>>& options);
 }  // namespace rs::sql

@@ -43,6 +43,8 @@ std::vector<NamedColumn> Table::shown() const {
 
 bool Table::is_open() const { return std::ranges::count(columns, Visibility::kUnseen, &NamedColumn::visibility) > 0; }
 
+std::string NameIndex::folded(const std::string& name) { return absl::AsciiStrToLower(name); }
+
 bool same_name(std::string_view a, std::string_view b) {
   return absl::EqualsIgnoreCase({a.data(), a.size()}, {b.data(), b.size()});
 }

@@ -1,5 +1,7 @@
 // The names that the expressions of one SELECT can see.
 #pragma once
+#include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -30,6 +32,26 @@ struct Table {
 
   std::vector<NamedColumn> shown() const;
   bool is_open() const;  // Its rows may have columns that are not shown.
+};
+
+// Finds the entries of a list by name, in any case. It is built again when the size of the list has changed, and the
+// list must not change otherwise between two searches.
+class NameIndex {
+ public:
+  template <class List, class NameOf>
+  std::vector<size_t> places_of(const std::string& name, const List& list, NameOf name_of) {
+    if (places_.size() != list.size()) {
+      places_.clear();
+      for (const auto& entry : list) places_.emplace(folded(std::invoke(name_of, entry)), places_.size());
+    }
+    std::vector<size_t> places;
+    for (auto [entry, end] = places_.equal_range(folded(name)); entry != end; ++entry) places.push_back(entry->second);
+    return places;
+  }
+
+ private:
+  static std::string folded(const std::string& name);
+  std::multimap<std::string, size_t> places_;
 };
 
 bool same_name(std::string_view a, std::string_view b);  // Names match in any case.

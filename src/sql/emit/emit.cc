@@ -132,13 +132,12 @@ Pipeline Emitter::scan(const Relation& relation) {
   else if (source_uses_.at(source.job) > 1 && !source.is_reread)
     shared_sources_[source.job] = share(&rows, relation.at);
   for (const auto& [id, path] : relation.scan->paths) {
-    if (needed(relation).contains(id) && std::ranges::count(source.repeated_names, path.at(0)) > 0)
-      builder_.fail(relation.at, "this source has several columns named `" + path[0] + "`",
-                    "give all columns new names: FROM 'csv:a.csv header=1 columns=x,y,z'");
     const auto quote = [&source](std::string* out, const std::string& step) {
       *out += quoted_name(step, source.has_records);
     };
-    rows.read_as(id, absl::StrJoin(path, ".", quote));
+    const auto repeated = source.repeated_names.find(path.at(0));
+    rows.read_as(id, repeated != source.repeated_names.end() ? quoted_name(absl::StrCat("csv:", repeated->second))
+                                                             : absl::StrJoin(path, ".", quote));
   }
   return rows;
 }

@@ -26,8 +26,9 @@ std::string order_text(const std::vector<SortKey>& order, const Pipeline& rows) 
 
 void add_key(const std::vector<size_t>& keys, const std::vector<Selected>& columns, uint32_t at, Pipeline* rows) {
   std::vector<std::string> names;
+  std::set<size_t> seen;
   for (const size_t key : keys)
-    if (std::ranges::count(names, columns[key].name) == 0) names.push_back(columns[key].name);
+    if (seen.insert(key).second) names.push_back(columns[key].name);
   if (!names.empty()) rows->add("by " + absl::StrJoin(names, ","), at);
 }
 
@@ -49,6 +50,13 @@ struct PreparedCall {
 
 std::vector<PreparedCall> prepare_calls(const Relation& relation, const ColumnSet& wanted,
                                         std::vector<Selected>* columns) {
+  std::map<Expr, size_t> places;  // Pipeline::include() would search the columns for each of thousands of calls.
+  for (size_t i = 0; i < columns->size(); ++i) places.emplace((*columns)[i].value, i);
+  const auto include = [&](const Expr& value) {
+    const auto [place, is_new] = places.try_emplace(value, columns->size());
+    if (is_new) columns->push_back({value});
+    return place->second;
+  };
   std::vector<PreparedCall> calls;
   for (const Call& call : relation.calls) {
     if (!wanted.contains(call.id)) continue;
@@ -57,9 +65,9 @@ std::vector<PreparedCall> prepare_calls(const Relation& relation, const ColumnSe
       const bool is_value =
           (prepared.arguments.empty() && call.function != "ntile") || call.function.starts_with("arg_");
       const bool needs_column = is_value || !uses_only(argument, {});
-      prepared.arguments.push_back(needs_column ? std::optional(Pipeline::include(argument, columns)) : std::nullopt);
+      prepared.arguments.push_back(needs_column ? std::optional(include(argument)) : std::nullopt);
     }
-    if (!call.filter.empty()) prepared.filter = Pipeline::include(call.filter[0], columns);
+    if (!call.filter.empty()) prepared.filter = include(call.filter[0]);
   }
   return calls;
 }

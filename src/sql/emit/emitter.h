@@ -25,7 +25,7 @@ class Emitter {
  private:
   // These are defined in emit.cc.
   void find_needed_columns(const std::vector<RelationPtr>& roots);
-  ColumnSet needed(const Relation& relation) const { return needed_.at(&relation); }
+  const ColumnSet& needed(const Relation& relation) const { return needed_.at(&relation); }
   void narrow(const Relation& relation, Pipeline* rows);
   std::string result(const Sink& sink);
   Pipeline emit(const RelationPtr& relation);

@@ -52,9 +52,8 @@ class Describer {
   // Different columns of one name are numbered within a line.
   std::string name_of(ColumnId id) const {
     const std::string& name = builder_.facts(id).name;
-    std::vector<ColumnId>& ids = namesakes_[name];
-    const auto index = std::ranges::find(ids, id) - ids.begin();
-    if (index == std::ssize(ids)) ids.push_back(id);
+    std::map<ColumnId, size_t>& ids = namesakes_[name];
+    const size_t index = ids.try_emplace(id, ids.size()).first->second;
     return index == 0 ? name : absl::StrCat(name, "#", index + 1);
   }
   static std::string joined(const std::vector<std::string>& parts, const char* lead) {
@@ -89,7 +88,7 @@ class Describer {
 
   const PlanBuilder& builder_;
   const ColumnSet& needed_;
-  mutable std::map<std::string, std::vector<ColumnId>> namesakes_;
+  mutable std::map<std::string, std::map<ColumnId, size_t>> namesakes_;
 };
 }  // namespace
 

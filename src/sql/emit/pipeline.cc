@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -45,7 +44,9 @@ void Pipeline::add(const std::string& stage, uint32_t at) {
       stage.starts_with("join") || stage.starts_with("union") || stage.starts_with("builtin also");
   if (stage.size() > rows::kMaxExpressionBytes && !has_pipeline)
     builder_->fail(at, absl::StrCat("this clause compiles to more than ", rows::kMaxExpressionBytes, " bytes"),
-                   "put a long list of values into a file, and write IN (SELECT x FROM 'values.csv')");
+                   stage.starts_with("select")
+                       ? "select fewer columns, or put the verbs `drop`, `rename` and `set` after the source"
+                       : "put a long list of values into a file, and write IN (SELECT x FROM 'values.csv')");
   if (!builder_->spend(stage.size() / 16, at)) return;
   absl::StrAppend(&text_, " | ", stage);
   if (!has_pipeline) builder_->stage_places.emplace(stage, at);
@@ -83,7 +84,13 @@ size_t Pipeline::include(const Expr& value, std::vector<Selected>* columns) {
   return index;
 }
 
-std::string Pipeline::unused_name(const std::string& wanted, const std::vector<std::string>& taken) const {
+TakenNames::TakenNames(const std::vector<std::string>& names) {
+  for (const std::string& name : names) add(name);
+}
+
+void TakenNames::add(const std::string& name) { names_.insert(absl::AsciiStrToLower(name)); }
+
+std::string TakenNames::add_like(const std::string& wanted) {
   constexpr size_t kLongestName = 40;
   std::string stem = wanted.substr(0, kLongestName);
   std::ranges::replace_if(
@@ -91,21 +98,21 @@ std::string Pipeline::unused_name(const std::string& wanted, const std::vector<s
   if (stem.empty() || !absl::ascii_isalpha(static_cast<unsigned char>(stem[0]))) stem.insert(0, "c");
   if (is_word_of_verbs(stem)) stem += '_';
   std::string name = stem;
-  const auto is_same = [&name](const std::string& other) { return absl::EqualsIgnoreCase(other, name); };
-  for (int copy = 2; std::ranges::any_of(taken, is_same) && builder_->spend(taken.size() / 64, 0); ++copy)
-    name = absl::StrCat(stem, "_", copy);
+  int& copy = next_copies_.try_emplace(absl::AsciiStrToLower(stem), 2).first->second;
+  while (!names_.insert(absl::AsciiStrToLower(name)).second) name = absl::StrCat(stem, "_", copy++);
   return name;
 }
 
 void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::vector<std::string>& taken) {
   if (columns->empty()) columns->push_back({integer_expr(1)});
-  std::vector<std::string> used = taken, items;
+  TakenNames used(taken);
+  std::vector<std::string> items;
   bool renames = false;
   for (Selected& column : *columns) {
     const ColumnSet inputs = columns_of(column.value);
     const std::optional<ColumnId> like = column.id || inputs.size() != 1 ? column.id : *inputs.begin();
-    if (column.name.empty()) column.name = unused_name(like ? builder_->facts(*like).name : "value", used);
-    used.push_back(column.name);
+    if (column.name.empty()) column.name = used.add_like(like ? builder_->facts(*like).name : "value");
+    used.add(column.name);
     const std::string name = quoted_name(column.name), value = spell(column.value);
     items.push_back(name == value ? name : name + " = " + value);
     renames |= name != value;
@@ -126,6 +133,12 @@ void Pipeline::reset(const std::vector<Selected>& columns) {
     names_.push_back(column.name);
     if (column.id) spellings_[*column.id] = column.name;
   }
+  taken_ = TakenNames(names_);
+}
+
+void Pipeline::forget_names() {
+  names_.clear();
+  taken_ = TakenNames();
 }
 
 void Pipeline::alias(const std::vector<Output>& copies) {
@@ -141,7 +154,7 @@ void Pipeline::alias(const std::vector<Output>& copies) {
 }
 
 std::string Pipeline::add_column(ColumnId id) {
-  names_.push_back(unused_name(builder_->facts(id).name, names_));
+  names_.push_back(taken_.add_like(builder_->facts(id).name));
   spellings_[id] = names_.back();
   return names_.back();
 }
@@ -149,6 +162,7 @@ std::string Pipeline::add_column(ColumnId id) {
 void Pipeline::append_columns(const Pipeline& right) {
   RS_CHECK(!names_.empty() && !right.names_.empty(), "both inputs of a join have fixed columns");
   names_.insert(names_.end(), right.names_.begin(), right.names_.end());
+  taken_ = TakenNames(names_);
   spellings_.insert(right.spellings_.begin(), right.spellings_.end());
   times.clear();
   bounds.clear();

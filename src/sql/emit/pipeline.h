@@ -1,6 +1,7 @@
 // The text of a pipeline while stages are appended to it, and the names that its columns have there.
 #pragma once
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,18 @@ struct Selected {
   Expr value;
   std::optional<ColumnId> id = {};
   std::string name = {};  // Pipeline::select() chooses it if it is empty.
+};
+
+// The names of the columns of one stage. They differ in more than case.
+class TakenNames {
+ public:
+  explicit TakenNames(const std::vector<std::string>& names = {});
+  void add(const std::string& name);
+  std::string add_like(const std::string& wanted);  // Returns a new name that needs no quotes.
+
+ private:
+  std::set<std::string> names_;             // In lower case, as are the keys below.
+  std::map<std::string, int> next_copies_;  // No lower number after the stem is free.
 };
 
 class Pipeline {
@@ -35,7 +48,7 @@ class Pipeline {
   void alias(const std::vector<Output>& copies);     // Each value is a column. All others are forgotten.
   std::string add_column(ColumnId id);               // Returns the name of a column that the next stage adds.
   void reset(const std::vector<Selected>& columns);  // The last stage has left only these.
-  void forget_names() { names_.clear(); }            // The last stage has added columns in front.
+  void forget_names();                               // The last stage has added columns in front.
   void append_columns(const Pipeline& right);        // The last stage is a join.
 
   // The columns that a watermark follows since a window, and those of them that still identify a closed window.
@@ -43,12 +56,11 @@ class Pipeline {
   bool changes = false;  // A row can be deleted or replaced after it has been emitted.
 
  private:
-  std::string unused_name(const std::string& wanted, const std::vector<std::string>& taken) const;
-
   std::string text_;
   PlanBuilder* builder_;
   std::map<ColumnId, std::string> spellings_;
   std::vector<std::string> names_;
+  TakenNames taken_;  // The same names.
 };
 
 std::string quoted_name(const std::string& name, bool always = false);  // In backticks, if it needs them.
