@@ -27,6 +27,7 @@
 #include "plan/update/continued_clocks.h"
 #include "plan/update/held_rows.h"
 #include "plan/update/lineage.h"
+#include "plan/update/state_terms.h"
 #include "plan/update/time_change.h"
 #include "rows/time/pinned_zone.h"
 
@@ -45,6 +46,7 @@ struct Stage {
   uint32_t group = 0, tasks = 0;
   const TaskSpec* head = nullptr;  // The first task of its group. Null if it is chained to an earlier stage.
   bool stateful = false;
+  const StateTerms* terms = nullptr;  // Set by compare_jobs() if it has state and has_generated_names().
 
   bool is_program() const { return head != nullptr && head->program; }
   bool sorts() const { return form == SortSpec::kForm.name || (is_program() && head->program->whole_input); }
@@ -138,6 +140,19 @@ Stages stages_of(const ComparedJob& job) {
   return stages;
 }
 
+// The stages refer to the result.
+std::vector<StateTerms> give_terms(const JobIdentity& job, Terms* terms, Stages* stages) {
+  std::vector<StateTerms> states = trace_states(job, terms);
+  for (size_t i = 0; i < states.size(); ++i)
+    if (Stage& stage = (*stages)[i]; stage.stateful && has_generated_names(*stage.identity, stage.text))
+      stage.terms = &states[i];
+  return states;
+}
+
+bool have_measures(const Stage& a, const Stage& b) {
+  return a.terms != nullptr && b.terms != nullptr && !a.terms->measures.empty() && !b.terms->measures.empty();
+}
+
 bool is_operator(const Stage& stage) { return stage.is_program() && stage.head->program->framed; }
 
 bool same_command(const Stage& a, const Stage& b) {
@@ -151,7 +166,9 @@ std::optional<StatusOr<std::vector<std::string>>> added_results(const Stage& bef
   const std::vector<std::string>&old_words = before.identity->argv, &words = after.identity->argv;
   const VerbDescriptor* verb = before.identity->type() && after.identity->type() ? find_verb(words[0]) : nullptr;
   if (verb == nullptr || verb->added_results == nullptr || old_words[0] != words[0]) return std::nullopt;
-  return verb->added_results(old_words.back(), words.back());
+  if (!have_measures(before, after)) return verb->added_results(old_words.back(), words.back());
+  const std::optional<std::vector<std::string>> added = added_measures(*before.terms, *after.terms);
+  return added ? std::optional<StatusOr<std::vector<std::string>>>(*added) : std::nullopt;
 }
 
 bool extends(const Stage& before, const Stage& after) {
@@ -226,6 +243,7 @@ const Stage* first_added(const Stages& after, const Matches& matches, const std:
 Status check_removal(const Stage& lost, const Stage* added, bool keeps_pipeline) {
   if (added == nullptr && (lost.is_aggregate() || !keeps_pipeline)) return Ok();
   if (added == nullptr) return update_refused(lost.text + " has state, so it cannot be removed or lose its key");
+  if (have_measures(lost, *added)) RS_RETURN_IF_ERROR(check_same_terms(*lost.terms, *added->terms));
   if (const auto results = added_results(lost, *added); results && !results->ok())
     return update_refused(absl::StrCat(lost.text, " has state, so ", results->status().message()));
   if (!same_command(lost, *added) && !(is_operator(lost) && is_operator(*added)) && !extends(lost, *added))
@@ -265,6 +283,17 @@ Status check_state_is_kept(const Stages& before, const Stages& after, const Matc
                                          added->text, "; change one operator in each update"));
   }
   return Ok();
+}
+
+Status check_terms_are_kept(const Stages& before, const Stages& after, const Matches& matches) {
+  std::vector<ContinuedTerms> states;
+  for (size_t j = 0; j < after.size(); ++j) {
+    const std::optional<size_t> match = matches[j];
+    if (!match || before[*match].terms == nullptr || after[j].terms == nullptr) continue;
+    RS_RETURN_IF_ERROR(check_same_terms(*before[*match].terms, *after[j].terms));
+    states.emplace_back(before[*match].terms, after[j].terms);
+  }
+  return check_filters_stay(states);
 }
 
 // A new clock would start without a watermark, and let rows through to windows that have closed.
@@ -519,13 +548,17 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   RS_CHECK(before.graph.sources == after.graph.sources, "the source tasks keep their logs");
   if (reads_own_stream_partitions(before.graph) != reads_own_stream_partitions(after.graph))
     return update_refused("event time cannot be added or removed while several tasks read a partitioned stream");
-  const Stages old_stages = stages_of(before), new_stages = stages_of(after);
+  Stages old_stages = stages_of(before), new_stages = stages_of(after);
+  Terms terms;
+  const std::vector<StateTerms> old_terms = give_terms(before.identity, &terms, &old_stages),
+                                new_terms = give_terms(after.identity, &terms, &new_stages);
   const auto reads_weights = [](const std::string& source) { return source.find(" changes=weights") != source.npos; };
   const bool has_weights = weighted::has_weighted_verb(before.graph) || weighted::has_weighted_verb(after.graph) ||
                            std::ranges::any_of(before.identity.sources, reads_weights);
   if (has_weights) RS_RETURN_IF_ERROR(check_same_stages(before, old_stages, after, new_stages));
   JobChange change{.stages = match_stages(old_stages, new_stages)};
   RS_RETURN_IF_ERROR(check_state_is_kept(old_stages, new_stages, change.stages, after.identity));
+  RS_RETURN_IF_ERROR(check_terms_are_kept(old_stages, new_stages, change.stages));
   RS_RETURN_IF_ERROR(check_time_is_kept(before, old_stages, after, new_stages, change.stages));
   if (table_form(before.graph) != table_form(after.graph))
     return update_refused("the columns or the format of the source would be read differently");

@@ -41,6 +41,46 @@ std::string outcome(const std::string& before, const std::string& after) {
   return outcome(planned(before), planned(after));
 }
 
+// The compiler of SQL writes such stages.
+std::string with_measure(const std::string& argument, const std::string& key = "lower(k)") {
+  return "parse json | select k = " + key + ", value = " + argument + " | by k | builtin stats sum = sum(value)";
+}
+
+TEST(JobChange, AGeneratedNameKeepsItsExpression) {
+  EXPECT_EQ(outcome(with_measure("a * 2"), with_measure("a * 3")),
+            "refused: the job has state for sum((a * 2)), which would go to sum((a * 3))");
+  EXPECT_EQ(outcome(with_measure("a"), with_measure("a", "upper(k)")),
+            "refused: the job has state for the key lower(k), which would go to upper(k)");
+  for (const char* other : {"nullif(a, 5) / b", "a / nullif(b, 1)", "case when b > 0 then a / b end",
+                            "case when a != 0 then a / b end", "coalesce(a / b, 1)", "cast_integer(a) / b", "b / a"})
+    EXPECT_TRUE(outcome(with_measure("a / b"), with_measure(other)).starts_with("refused")) << other;
+}
+
+TEST(JobChange, ARepairKeepsTheState) {
+  const std::pair<const char*, const char*> repairs[] = {
+      {"a / b", "a / nullif(b, 0)"},
+      {"a / b", "coalesce(a / nullif(b, 0), 0)"},
+      {"a / b", "case when b != 0 then a / b end"},
+      {"a / b + 1", "case when b = 0 then 0 else a / b + 1 end"},
+      {"a", "try_cast_float(a)"},
+      {"a * 2", "2 * nullif(a, 'n/a')"},
+      {"cast_integer(a)", "try_cast_integer(a)"},
+      {"cast_decimal(a, 6, 2)", "cast_decimal(a, 12, 2)"}};
+  for (const auto& [failing, repaired] : repairs) {
+    EXPECT_TRUE(outcome(with_measure(failing), with_measure(repaired)).starts_with("replace")) << repaired;
+    EXPECT_TRUE(outcome(with_measure(repaired), with_measure(failing)).starts_with("replace")) << repaired;
+  }
+  // The repaired argument needs a column of its own, so the other measure reads another name.
+  EXPECT_TRUE(outcome("parse json | select a | builtin stats sum = sum(a), n = count(a)",
+                      "parse json | select a = try_cast_float(a), a_2 = a | builtin stats sum = sum(a), n = count(a_2)")
+                  .starts_with("replace"));
+}
+
+TEST(JobChange, ANameOfTheUserMayGetAnotherExpression) {
+  EXPECT_EQ(outcome("parse json | select usd = a * 2 | stats sum(usd)", "parse json | select usd = a * 3 | stats sum(usd)"),
+            "replace `select usd = a * 2` with `select usd = a * 3`");
+}
+
 TEST(JobChange, AWindowKeepsItsShapeButMayChangeItsDelay) {
   const auto job = [](const std::string& window) { return "parse json | " + window + " | by a | count"; };
   EXPECT_EQ(outcome(job("window 1m on t delay=1s"), job("window 1m on t delay=9s idle=off")),

@@ -203,7 +203,10 @@ StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob
   Graph old_graph = old.graph;
   adopt_ends({identity, *graph}, &old_identity, &old_graph);
   StatusOr<JobChange> change = compare_jobs({old_identity, old_graph}, {identity, *graph});
-  if (!change.ok()) return snapshot_refused(report_of(change.status()).message, kKeepTheJob);
+  if (!change.ok()) {  // An update would be refused too, so the advice is that of the comparison.
+    const ErrorReport report = report_of(change.status());
+    return make_error(ErrorId::kSnapshotRefused, report.message, report.details);
+  }
   RS_RETURN_IF_ERROR(check_states_continue(old.graph, *graph, change->groups));
   keep_table_files(old.graph, graph);
   continue_clocks(old.graph, change->groups, 0, graph);
