@@ -1,5 +1,6 @@
 #include "cli/cli.h"
 
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/client.h"
@@ -9,6 +10,7 @@
 #include "cli/commit.h"
 #include "cli/completion.h"
 #include "cli/dev.h"
+#include "cli/dlq/dlq.h"
 #include "cli/exit_codes.h"
 #include "cli/format.h"
 #include "cli/help.h"
@@ -342,10 +344,10 @@ void Commands::report_omissions(const RunReport& report) {
       : report.late_rows_file.empty()   ? "keep them with --state NAME, or with --on-error quarantine"
                                         : "list them with rainstorm dlq ls " + quote_word(report.late_rows_file);
   console_.err(late_rows_warning(report.time.late_rows, where) + ahead_rows_warning(report.time.ahead_rows));
-  if (report.quarantined == 0 || invocation_.run.quarantine.empty()) return;
-  const std::string command =
-      "rainstorm dlq ls " +
-      quote_word(report.late_rows_file.empty() ? invocation_.run.quarantine : report.late_rows_file);
+  if (report.quarantined == 0 || report.quarantine_files.empty()) return;
+  const std::string command = absl::StrJoin(report.quarantine_files, "; ", [this](std::string* out, const auto& path) {
+    *out += dlq_list_command(path, invocation_.run.quarantine, console_.working_directory);
+  });
   if (invocation_.quiet)
     console_.err(warning_line("quarantined " + count_of(report.quarantined, "line", "lines") + ": " + command, false));
   else

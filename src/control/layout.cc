@@ -11,6 +11,7 @@
 #include "base/variants.h"
 #include "engine/added_quarantine.h"
 #include "engine/graph_check.h"
+#include "engine/repair.h"
 
 namespace rs {
 namespace {
@@ -211,6 +212,7 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
   for (uint32_t source = 0; source < now.groups[0].size; ++source) next.graph.sources.emplace_back(source);
   if (tasks > 1 && *changed > 0) spread_over(now, *changed, &next);
   if (output.ends_with('/')) add_part_files(now.groups[last], sinks.size, output, &next);
+  remove_repairs(&next.graph);
   RS_CHECK(is_sound(next.graph), "a layout is a job that can run");
   return next;
 }

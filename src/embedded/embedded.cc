@@ -573,6 +573,7 @@ StatusOr<RunReport> EmbeddedJob::report() const {
         const uint64_t refused = task->counters().tuples_out.get();
         if (refused > 0 && report.time.late_rows > 0 && segment->has_kept_late_rows())
           report.late_rows_file = spec.sink->path;
+        if (refused > 0) report.quarantine_files.push_back(spec.sink->path);
         if (!segment->ended) report.quarantined += refused;
         if (segment->ended && refused > 0)
           warnings.push_back(

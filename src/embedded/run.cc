@@ -9,7 +9,6 @@
 #include "connectors/file/file_writer.h"
 #include "embedded/cluster_ends.h"
 #include "embedded/cluster_queue.h"
-#include "embedded/dlq_ledger.h"
 #include "embedded/embedded.h"
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
@@ -22,12 +21,14 @@
 #include "embedded/run_options.h"
 #include "embedded/run_outputs.h"
 #include "embedded/run_programs.h"
+#include "embedded/run_quarantines.h"
 #include "embedded/run_sinks.h"
 #include "embedded/run_site.h"
 #include "embedded/run_snapshot.h"
 #include "embedded/state_folder.h"
 #include "embedded/state_update.h"
 #include "engine/added_quarantine.h"
+#include "engine/repair.h"
 #include "engine/spill/budget.h"
 #include "io/out_of_memory.h"
 #include "io/real/call_threads.h"
@@ -94,6 +95,7 @@ class EmbeddedRun {
                        .tuples_out = finished_->tuples_out,
                        .bytes_in = finished_->bytes_in,
                        .quarantined = finished_->quarantined};
+      if (report.quarantined > 0) report.quarantine_files = {site_.quarantine};
       return report;
     }
     RS_RETURN_IF_ERROR(plan());
@@ -107,13 +109,15 @@ class EmbeddedRun {
     note_limits(options_, plan_, watch_);
     quarantines_ = plan_.quarantines();
     RS_RETURN_IF_ERROR(outputs_.lock_further(quarantines_));
-    RS_RETURN_IF_ERROR(keep_earlier_quarantines());
+    if (!state_ && !options_.overwrite && site_.quarantine.ends_with("/rainstorm.quarantine"))
+      RS_RETURN_IF_ERROR(keep_earlier_quarantines(quarantines_, watch_, directory_.get()));
     if (resumed_) RS_RETURN_IF_ERROR(adds_quarantine_ ? record_quarantine() : record_line_limit());
     if (resumed_ && !next_) RS_RETURN_IF_ERROR(record_reworded_query());
     if (state_) RS_RETURN_IF_ERROR(note_output(record_, state_.get(), directory_.get()));
     if (state_) RS_RETURN_IF_ERROR(begin_ledgers(false));
     if (next_) {
       const Graph before = plan_.segments[0];
+      is_repaired_ |= has_repairs(before);
       StatusOr<RunReport> report = drain();
       if (report.ok() && report->end == RunEnd::kFinished && updates_) RS_RETURN_IF_ERROR(finish_update_at_end());
       if (report.ok() && report->end == RunEnd::kFinished) close_writers(true);
@@ -153,7 +157,8 @@ class EmbeddedRun {
   }
 
   Status explain(const Status& failure) const {
-    return with_advice(failure, {options_, site_, resumed_, draining_ && updates_});
+    return with_advice(
+        failure, {options_, site_, resumed_, draining_ && updates_, is_repaired_, next_ ? next_->repair.obstacle : ""});
   }
 
  private:
@@ -341,7 +346,8 @@ class EmbeddedRun {
     const Graph stored = decode_plan(record_.plan).value_or(StoredPlan()).graph;
     fixed_.revision = site_.job.revision = stored.revision;
     for (JobSpec* job : {&fixed_, &site_.job}) keep_dates(stored, job);
-    if (updates_ || rescales) next_job_ = site_.job;
+    rescales_ = rescales;
+    if (updates_ || rescales || has_repairs(stored)) next_job_ = site_.job;  // Only a new layout ends a repair.
     // An update moves a job on plain lines to the current rules. The state of a table's aggregate has no such way.
     if (updates_ && site_.job.source.format == TableFormat::kNone && !record_.former_text_rules)
       next_job_->former_tables = false;
@@ -390,16 +396,16 @@ class EmbeddedRun {
     return state_->save_job(record_);
   }
 
-  // A lower limit would quarantine lines that a recorded epoch has passed on, so its replay would differ.
   Status record_quarantine() {
     RS_CHECK(record_.quarantine_added || record_.keeps_late_rows, "the plan has the quarantine");
-    if (options_.max_line_bytes < largest_line_limit())
-      return make_error(ErrorId::kJobChanged,
-                        absl::StrCat("this state has accepted lines of up to ", largest_line_limit(),
-                                     " bytes, so a quarantine cannot be added with a lower limit"),
-                        {{"next", absl::StrCat("use --max-line ", largest_line_limit(), "B")}});
+    RS_RETURN_IF_ERROR(check_limit_of_added_quarantine(options_.max_line_bytes, largest_line_limit()));
     RS_RETURN_IF_ERROR(outputs_.claim(site_.quarantine, site_.quarantine_exists));
     record_.largest_line_limit = 0;
+    if (next_ && next_->repair.graph) {  // Once a line has been quarantined, it is too late for a repair.
+      for (TaskSpec& task : next_->repair.graph->tasks)
+        if (task.program) task.input_repair.clear();  // It would take all lines, and the job may be healthy.
+      begin_repair();
+    }
     return state_->save_job(record_);
   }
 
@@ -424,9 +430,9 @@ class EmbeddedRun {
     JobIdentity before = identity_of(fixed_, options_.working_directory);
     RS_ASSIGN_OR_RETURN(recorded, parse_identity(record_.identity));
     before.branches = std::move(recorded.branches);  // Their paths may have been typed in another directory.
+    const PlanJob plan = [&](const JobSpec& fixed) { return plan_with(fixed, options); };
     const auto plan_next = [&] {
-      return plan_state_update({before, plan_.segments[0]}, job, record_.cores, options_.working_directory,
-                               [&](const JobSpec& fixed) { return plan_with(fixed, options); });
+      return plan_state_update({before, plan_.segments[0]}, job, record_.cores, options_.working_directory, plan);
     };
     RS_ASSIGN_OR_RETURN(next, plan_next());
     if (record_.former_text_rules && (next.plan.keys_of_words || job.has_tee_or_union()))
@@ -447,6 +453,8 @@ class EmbeddedRun {
         watch_.warn)
       watch_.warn("despite --emit changes, windows give no early results, because this state began without any");
     continue_clocks(plan_.segments[0], next.change.groups, record_.layout, &next.plan.segments[0]);
+    if (updates_)
+      plan_state_repair(plan_.segments[0], fixed_, !record_.quarantine.empty() && !adds_quarantine_, plan, &next);
     for (const std::string& line : next.change.lines)
       if (updates_) note("update: " + line);
     next_ = std::move(next);
@@ -463,9 +471,24 @@ class EmbeddedRun {
       plan_ = {.segments = {*next_->fallback}};
       next_->fallback.reset();
       report = execute();
+    } else if ((is_program_failure(report.status()) || is_row_failure(report.status())) && next_->repair.graph) {
+      note(report_of(report.status()).message + "; the rows on which the old job fails pass through the new stages");
+      failpoint("repair.planned");
+      begin_repair();
+      RS_RETURN_IF_ERROR(state_->save_job(record_));
+      failpoint("repair.recorded");
+      report = execute();
     }
     draining_ = !report.ok();
     return report;
+  }
+
+  // E24: the caller saves the record before the plan runs, because a replay must choose the same stages for each row.
+  void begin_repair() {
+    RS_CHECK(next_ && next_->repair.graph, "a repair was planned");
+    plan_ = {.segments = {*std::exchange(next_->repair.graph, std::nullopt)}};
+    record_.plan = plan_to_record(plan_.segments[0]).value_or(record_.plan);
+    is_repaired_ = true;
   }
 
   Status record_next_job() {
@@ -486,7 +509,8 @@ class EmbeddedRun {
   // A finished state is never planned again, so it needs no new logs. Naming the new job lets the command be repeated.
   Status finish_update_at_end() {
     if (watch_.warn)
-      watch_.warn("the old job had already recorded the end of the input, so the update affected no lines");
+      watch_.warn(absl::StrCat("the old job had already recorded the end of the input, so the update affected no lines",
+                               is_repaired_ ? " other than those on which the old job failed" : ""));
     return record_next_job();
   }
 
@@ -520,7 +544,9 @@ class EmbeddedRun {
       for (const SinkSpecPhysical& spec : token_sinks_)
         if (spec.branch_id == sink.id) cluster_.close_writer(spec, record_.job_id);
     }
-    note(updates_ ? "the update has taken effect" : "the state has been rescaled to the new numbers of tasks");
+    note(updates_    ? "the update has taken effect"
+         : rescales_ ? "the state has been rescaled to the new numbers of tasks"
+                     : "an unfinished update has been undone, but the failing rows have passed through its stages");
     plan_ = std::move(next_->plan);
     next_.reset();
     return Ok();
@@ -530,31 +556,10 @@ class EmbeddedRun {
     if (watch_.note) watch_.note(text);
   }
 
-  // A quarantine is replaced like the output that it belongs to. But all jobs without an output file share one name,
-  // and what they read from a stream exists nowhere else.
-  Status keep_earlier_quarantines() {
-    if (state_ || options_.overwrite || !site_.quarantine.ends_with("/rainstorm.quarantine")) return Ok();
-    for (const std::string& path : quarantines_) {
-      RS_ASSIGN_OR_RETURN(aside, set_waiting_lines_aside(path, directory_.get()));
-      if (!aside.empty() && watch_.note) watch_.note("lines quarantined by an earlier run were moved to " + aside);
-    }
-    return Ok();
-  }
-
-  // Leaves beside each quarantine what `rainstorm dlq` needs to know of the job.
   Status begin_ledgers(bool finished) {
-    if (quarantines_.empty()) return Ok();
-    DlqJob job{.id = record_.job_id,
-               .line = next_ ? record_.line : options_.line,
-               .folder = options_.working_directory,
-               .state = options_.state.value_or("")};
-    job.output = site_.last_file();
-    if (finished && !job.output.empty()) {
-      job.output_bytes = directory_->stat(job.output).value_or(io::FileStat{}).size;
-      job.output_identity = output_fingerprint(job, directory_.get());
-    }
-    for (const std::string& path : quarantines_) RS_RETURN_IF_ERROR(begin_ledger(path, job, directory_.get()));
-    return Ok();
+    const DlqJob job{record_.job_id, next_ ? record_.line : options_.line, options_.working_directory,
+                     options_.state.value_or(""), site_.last_file()};
+    return rs::begin_ledgers(quarantines_, job, finished, directory_.get());
   }
 
   RunInputs::Start start() const {
@@ -696,7 +701,8 @@ class EmbeddedRun {
     world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
     if (draining_ && updates_)
-      world.retry = {.for_ms = next_ && next_->fallback ? std::nullopt : options_.retry_for_ms};
+      world.retry = {.for_ms =
+                         next_ && (next_->fallback || next_->repair.graph) ? std::nullopt : options_.retry_for_ms};
     set_up_live_programs(options_, site_, plan_, &world);
     if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
       world.before_publishing = [this] {
@@ -767,6 +773,8 @@ class EmbeddedRun {
   std::optional<JobSpec> next_job_;  // The job as typed, if the state must change to it first.
   std::optional<StateUpdate> next_;  // That change, once it is planned.
   bool updates_ = false;             // It is an update, and not only a rescale.
+  bool rescales_ = false;            // It has other numbers of tasks.
+  bool is_repaired_ = false;         // The old plan has repairs (E24).
   bool draining_ = false;            // The old plan runs without new input.
   bool settled_ = false;             // The drain is complete.
   bool has_new_types_ = false;       // The stored plan checks other types= of a Parquet sink than the command has.

@@ -111,9 +111,10 @@ struct RunReport {
   uint64_t missing_numbers = 0;  // lines that aggregates left out
   uint64_t spilled_bytes = 0;    // Written to temporary files by tasks and by sorting.
   TimeReport time = {};
-  std::string late_rows_file = {};   // The quarantine that holds the late rows. Empty if they were only counted.
-  std::vector<TaskProfile> profile;  // in the order of the job
-  std::map<uint64_t, uint64_t> sink_tuples = {};  // The parts of tuples_out, by SinkSpecPhysical::branch_id.
+  std::string late_rows_file = {};  // The quarantine that holds the late rows. Empty if they were only counted.
+  std::vector<std::string> quarantine_files = {};  // Those that have lines or late rows.
+  std::vector<TaskProfile> profile;                // in the order of the job
+  std::map<uint64_t, uint64_t> sink_tuples = {};   // The parts of tuples_out, by SinkSpecPhysical::branch_id.
 };
 
 StatusOr<RunReport> run_job(const RunOptions& options, const RunWatch& watch);

@@ -1,12 +1,18 @@
 #include "embedded/run_advice.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/program_error.h"
+#include "plan/update/repair_plan.h"
 
 namespace rs {
 namespace {
+constexpr char kQuarantineAdvice[] =
+    "run the same command with --on-error quarantine to set such lines aside and continue";
+
 // How to run the job again after a failure without writing any line twice.
 const char* rerun_advice(const RunFacts& run) {
   if (run.options.state) return "run the same command again to resume";
@@ -37,19 +43,20 @@ Status with_append_warning(const Status& status, const RunFacts& run) {
 Status with_drain_note(const Status& status, const RunFacts& run) {
   if (!run.draining) return status;
   ErrorReport report = report_of(status);
-  report.details.emplace_back(
-      "note",
-      absl::StrCat(
-          "the update has not taken effect, because the old job must first finish the input that it "
-          "had recorded",
-          is_program_failure(status)
-              ? "; an update that only replaces or removes the failing program gets past it, and --fresh starts over"
-              : ""));
+  std::string note =
+      "the update has not taken effect, because the old job must first finish the input that it had recorded";
+  const bool is_of_rows = is_program_failure(status) || is_row_failure(status);
+  if (is_of_rows && !run.obstacle.empty())
+    note += "; this update cannot take the failing rows, because " + run.obstacle;
+  else if (is_of_rows)
+    note += run.is_repaired ? "; the new stages fail too" : "; this update does not change what fails";
+  report.details.emplace_back("note", note);
+  if (is_of_rows) report.details.emplace_back("next", kRepairAdvice);
   return make_error(report.row->id, report.message, report.details);
 }
 
-// Completes the advice of an error with what depends on this run. A recorded epoch replays under the job that recorded
-// it, so only a quarantine gets a state past a bad line, and a new filter does not.
+// Completes the advice of an error with what depends on this run. A state gets past a bad line with a
+// quarantine, or with an update that repairs it.
 Status with_way_out(const Status& status, const RunFacts& run) {
   const RunOptions& options = run.options;
   const ErrorReport report = report_of(status);
@@ -64,6 +71,13 @@ Status with_way_out(const Status& status, const RunFacts& run) {
     return make_error(report.row->id, report.message, details);
   }
   const bool of_tuple = is_tuple_error(report.row->id);
+  if (options.state && options.quarantine.empty() && !of_tuple && is_row_failure(status)) {
+    ErrorDetails details = report.details;
+    if (!run.draining && !run.site.job.reads_stdin())
+      details.emplace_back("next", "run the corrected job with --update to pass such rows through its stages");
+    details.emplace_back("next", kQuarantineAdvice);
+    return make_error(report.row->id, report.message, details);
+  }
   const bool of_stream =
       run.resumed && (report.row->id == ErrorId::kStreamMissing || report.row->id == ErrorId::kStreamExpired);
   if (!of_stream && (!options.state || !of_tuple || !options.quarantine.empty())) return status;
@@ -81,7 +95,7 @@ Status with_way_out(const Status& status, const RunFacts& run) {
   }
   if (report.row->id == ErrorId::kLineTooLong && options.max_line_bytes < kLargestLineLimitBytes)
     details.emplace_back("note", "the same state can resume with a higher limit, up to --max-line 16MiB");
-  details.emplace_back("next", "run the same command with --on-error quarantine to set such lines aside and continue");
+  details.emplace_back("next", kQuarantineAdvice);
   return make_error(report.row->id, report.message, details);
 }
 }  // namespace
@@ -89,6 +103,13 @@ Status with_way_out(const Status& status, const RunFacts& run) {
 bool is_program_failure(const Status& failure) {
   const std::optional<ErrorId> id = error_id(failure);
   return id == ErrorId::kProgramFailed || id == ErrorId::kProgramStart || id == ErrorId::kOperatorProtocol;
+}
+
+bool is_row_failure(const Status& failure) {
+  const std::optional<ErrorId> id = error_id(failure);
+  if (!id || is_program_failure(failure) || id == ErrorId::kTableUnclear) return false;
+  return is_tuple_error(*id) ||
+         std::ranges::count(report_of(failure).details, "tuple", &ErrorDetails::value_type::first) > 0;
 }
 
 Status without_update_advice(const Status& changed) {

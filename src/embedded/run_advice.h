@@ -7,14 +7,17 @@ namespace rs {
 struct RunFacts {
   const RunOptions& options;
   const RunSite& site;
-  bool resumed = false;   // An earlier run created the state.
-  bool draining = false;  // The failure came while the old job was finishing its recorded epochs for --update.
+  bool resumed = false;       // An earlier run created the state.
+  bool draining = false;      // The failure came while the old job was finishing its recorded epochs for --update.
+  bool is_repaired = false;   // Its failing rows passed through the new stages.
+  std::string obstacle = {};  // See RepairPlan.
 };
 
 Status with_advice(const Status& failure, const RunFacts& run);
 
 // True if the program of a stage is at fault, rather than a line or the machine.
 bool is_program_failure(const Status& failure);
+bool is_row_failure(const Status& failure);  // True if a verb or the sink has refused a row.
 
 // These two take the error of check_same_job().
 Status without_update_advice(const Status& changed);  // For a state that cannot be updated.

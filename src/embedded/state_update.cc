@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "engine/repair.h"
 #include "operators/registry.h"
 #include "plan/bind/stream_key.h"
+#include "plan/stored/stored_plan.h"
 #include "plan/syntax/spelling.h"
 
 namespace rs {
@@ -79,5 +81,23 @@ StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec
     if (old && next.stages[i].parallel == 0) draft.job.stages[i].parallel = before.identity.stages[*old].parallel;
   }
   return compare_with(before, std::move(draft.job), cores, working_directory, plan);
+}
+
+void plan_state_repair(const Graph& before, const JobSpec& old_job, bool has_quarantined, const PlanJob& plan,
+                       StateUpdate* update) {
+  const auto plan_graph = [&plan](const JobSpec& job) -> StatusOr<PlannedGraph> {
+    RS_ASSIGN_OR_RETURN(planned, plan(job));
+    return PlannedGraph{std::move(planned.segments[0]), std::move(planned.stages)};
+  };
+  update->repair = plan_repair(
+      {before, old_job.stages, update->plan.segments[0], update->job, update->change, has_quarantined, plan_graph});
+}
+
+std::optional<std::string> plan_to_record(Graph repaired) {
+  remove_input_repairs(&repaired);
+  if (!has_repairs(repaired)) return std::nullopt;
+  repaired.files.clear();  // The record has them.
+  for (JoinedInput& input : repaired.joined) input.files.clear();
+  return encode_plan({std::move(repaired)});
 }
 }  // namespace rs

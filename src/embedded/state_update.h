@@ -7,7 +7,7 @@
 
 #include "plan/plan.h"
 #include "plan/update/identity.h"
-#include "plan/update/job_change.h"
+#include "plan/update/repair_plan.h"
 
 namespace rs {
 // A stage that the state ran as a program stays one, although this version has a verb of that name.
@@ -24,10 +24,17 @@ struct StateUpdate {
   JobPlan plan;
   JobChange change;
   std::optional<Graph> fallback;  // See with_replaced_program() and without_removed_programs().
+  RepairPlan repair = {};
 };
 using PlanJob = std::function<StatusOr<JobPlan>(const JobSpec&)>;
 
 // A stage of `next` that names no number of tasks keeps that of the stage it continues; a new one gets `cores`.
 StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec& next, uint32_t cores,
                                         const std::string& working_directory, const PlanJob& plan);
+
+// Fills in StateUpdate::repair. See RepairRequest for the other arguments.
+void plan_state_repair(const Graph& before, const JobSpec& old_job, bool has_quarantined, const PlanJob& plan,
+                       StateUpdate* update);
+// Returns the plan that the state must record before it runs `repaired`, or nothing if no replay depends on it.
+std::optional<std::string> plan_to_record(Graph repaired);
 }  // namespace rs

@@ -10,22 +10,39 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "engine/entries.h"
+#include "engine/repair.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 #include "format/typed_rows.h"
 
 namespace rs {
 ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_bytes, size_t input)
-    : task_(task.name),
+    : ends_per_version_(task.forks.size() + 1),
+      task_(task.name),
       max_made_bytes_(max_line_bytes + kKeyRoom),
-
       sink_(sink) {
+  add_groups(task, input, 0);
+  for (size_t version = 1; version <= task.repairs.size(); ++version)
+    add_groups(version_of(task, version), input, version);
+  for (Group& group : groups_) {
+    if (!group.spec.refused) continue;
+    RS_CHECK(refused_group_ == nullptr && group.builders.size() == 1, "what is refused goes one way");
+    refused_group_ = &group;
+  }
+  add_chain_ends(task, input, 0);
+  for (size_t version = 1; version <= task.repairs.size(); ++version)
+    add_chain_ends(version_of(task, version), input, version);
+}
+
+ChunkRouter::~ChunkRouter() = default;
+
+void ChunkRouter::add_groups(const TaskSpec& task, size_t input, size_t version) {
   size_t first = 0;
   for (const OutputSpec& spec : task.outputs) {
-    Group group{.spec = spec, .first_out = first};
+    Group group{.spec = spec, .first_out = first, .version = version};
     RS_CHECK(!spec.channels.empty(), "an output has a channel");
     first += spec.channels.size();
-    if (spec.input != input && !spec.refused) continue;
+    if ((spec.input != input && !spec.refused) || (version > 0 && !spec.combine)) continue;
     const bool hash = spec.routing == Routing::kHash;
     RS_CHECK(!hash || spec.channels.size() <= kKeyGroups, "each receiver owns a key group");
     RS_CHECK(!spec.combine || hash, "what is added up by key is routed by key");
@@ -36,39 +53,32 @@ ChunkRouter::ChunkRouter(const TaskSpec& task, ChunkSink* sink, size_t max_line_
     if (spec.combine) group.combiner = spec.combine->make_combiner();
     groups_.push_back(std::move(group));
   }
-  for (Group& group : groups_) {
-    if (!group.spec.refused) continue;
-    RS_CHECK(refused_group_ == nullptr && group.builders.size() == 1, "what is refused goes one way");
-    refused_group_ = &group;
-  }
-  add_chain_ends(task, input);
 }
 
-ChunkRouter::~ChunkRouter() = default;
-
-void ChunkRouter::add_chain_ends(const TaskSpec& task, size_t input) {
-  ends_.resize(task.forks.size() + 1);
-  for (uint32_t fork = 0; fork < ends_.size(); ++fork) {
+void ChunkRouter::add_chain_ends(const TaskSpec& task, size_t input, size_t version) {
+  ends_.resize(ends_.size() + ends_per_version_);
+  const auto ends = std::span(ends_).last(ends_per_version_);
+  for (uint32_t fork = 0; fork < ends.size(); ++fork) {
     if (fork > 0 && task.forks[fork - 1].input != input) continue;
-    ChainEnd& end = *(ends_[fork] = std::make_unique<ChainEnd>());
+    ChainEnd& end = *(ends[fork] = std::make_unique<ChainEnd>());
     const std::vector<OperatorSpecPtr>& operators = chain_of(task, chain_number(static_cast<uint32_t>(input), fork));
     end.router = this;
     end.fork = fork;
     end.writes_rows = !operators.empty() && operators.back()->traits().writes_rows;
     if (fork == 0) continue;
     end.chain = std::make_unique<Chain>(operators, &end);
-    ends_[task.forks[fork - 1].from]->forks.push_back(end.chain.get());
+    ends[task.forks[fork - 1].from]->forks.push_back(end.chain.get());
   }
   for (Group& group : groups_) {
-    if (group.spec.refused) continue;
-    ChainEnd& end = *ends_[group.spec.fork];
+    if (group.spec.refused || (group.combiner && group.version != version)) continue;
+    ChainEnd& end = *ends[group.spec.fork];
     end.groups.push_back(&group);
     end.clock_set = clock_set_index(task, group.spec);
   }
 }
 
 Chain* ChunkRouter::fork_chain(size_t number) {
-  if (number < kMaxInputs || number - kMaxInputs + 1 >= ends_.size()) return nullptr;
+  if (number < kMaxInputs || number - kMaxInputs + 1 >= ends_per_version_) return nullptr;
   const std::unique_ptr<ChainEnd>& end = ends_[number - kMaxInputs + 1];
   return end ? end->chain.get() : nullptr;
 }
@@ -98,7 +108,8 @@ uint64_t ChunkRouter::held_bytes() const {
 }
 
 bool ChunkRouter::combines() const {
-  return std::ranges::all_of(groups_, [](const Group& group) { return !group.combiner || group.combiner->combines(); });
+  return std::ranges::all_of(
+      groups_, [](const Group& group) { return !group.combiner || group.version > 0 || group.combiner->combines(); });
 }
 
 bool ChunkRouter::carries_partitions() const {
@@ -109,6 +120,7 @@ void ChunkRouter::begin(Epoch epoch, Origin origin) {
   RS_CHECK(refused_.empty(), "what was refused has left with its split");
   epoch_ = epoch;
   origin_ = origin;
+  version_ = turns_ = 0;
   for (Group& group : groups_) {
     if (group.combiner) group.combiner->begin(epoch, origin);
     for (Builder& builder : group.builders) {
@@ -116,6 +128,13 @@ void ChunkRouter::begin(Epoch epoch, Origin origin) {
       builder.pieces = 0;
     }
   }
+}
+
+void ChunkRouter::turn_to(size_t version) {
+  if (std::exchange(version_, version) == version) return;
+  const Origin next{origin_.task, origin_.split, origin_.piece + ++turns_};
+  for (Group& group : groups_)
+    if (group.combiner) group.combiner->begin(epoch_, next);
 }
 
 Status ChunkRouter::ChainEnd::emit(const Batch& batch) {
@@ -136,9 +155,12 @@ Status ChunkRouter::pass(const Batch& batch, ChainEnd& end) {
     if (group.combiner) {
       RS_RETURN_IF_ERROR(group.combiner->add(batch, end));
     } else if (batch.keyed) {
+      // Versions share a payload, and one of them may have keys that the receiver does not need.
+      if (group.builders[0].tuples == 0) close(group, 0, PayloadKind::kLines);
       append_keyed(group, batch);
     } else {
       RS_CHECK(group.spec.routing != Routing::kHash, "the planner routes by key only what has one");
+      if (group.builders[0].tuples > 0) close(group, 0, PayloadKind::kKeyed);
       for (const Run& run : batch.runs) {
         append_lines(group, group.builders[0], batch.text.substr(run.begin, run.end - run.begin));
       }
@@ -331,6 +353,12 @@ Chain::Chain(std::span<const OperatorSpecPtr> operators, Emitter* end) : first_(
     links_.push_back(std::make_unique<Link>(operators[i]->make(), first_));
     first_ = links_.back().get();
   }
+}
+
+Chain::Chain(const TaskSpec& task, ChunkRouter* router, size_t input) : Chain(chain_of(task, input), router) {
+  if (task.repairs.empty()) return;
+  repair_gate_ = make_repair_gate(task, input, router, first_);
+  first_ = repair_gate_.get();
 }
 
 void Chain::observe(size_t position, Observer observer) {

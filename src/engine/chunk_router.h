@@ -63,6 +63,11 @@ class ChunkRouter : public Emitter {
   uint64_t held_bytes() const;  // of combiners
   bool combines() const;        // False if a combiner only collects entries.
 
+  // These serve a task with repairs. Each version of its work (engine/repair.h) has its own forks and combiners.
+  Emitter* end_of(size_t version) { return ends_.at(version * ends_per_version_).get(); }
+  void turn_to(size_t version);  // Call it before each batch, so that the combiners know the order of all rows.
+  size_t max_line_bytes() const { return max_made_bytes_ - kKeyRoom; }
+
  private:
   struct Builder {  // one open payload
     std::string payload;
@@ -73,6 +78,7 @@ class ChunkRouter : public Emitter {
   struct Group {  // one OutputSpec
     OutputSpec spec;
     size_t first_out = 0;
+    size_t version = 0;  // All versions share the group of an output that does not combine.
     std::unique_ptr<Combiner> combiner;
     const KeyFilter* filter = nullptr;
     std::vector<Builder> builders;  // kHash: one for each channel; else one
@@ -100,7 +106,8 @@ class ChunkRouter : public Emitter {
     bool is_late = false;
     auto operator<=>(const Refused&) const = default;
   };
-  void add_chain_ends(const TaskSpec& task, size_t input);
+  void add_groups(const TaskSpec& task, size_t input, size_t version);
+  void add_chain_ends(const TaskSpec& task, size_t input, size_t version);
   StatusOr<bool> refuse_long(const Batch& batch, ChainEnd& end);
   Status pass(const Batch& batch, ChainEnd& end);
   void flush_refused();
@@ -112,7 +119,8 @@ class ChunkRouter : public Emitter {
 
   std::vector<Group> groups_;
   Group* refused_group_ = nullptr;               // none: a refused line ends the job
-  std::vector<std::unique_ptr<ChainEnd>> ends_;  // By fork. Those of other inputs are null.
+  std::vector<std::unique_ptr<ChainEnd>> ends_;  // By version, and then by fork. Those of other inputs are null.
+  const size_t ends_per_version_;
   std::vector<Refused> refused_;
   Refuse refuse_;
   SetClocks clocks_;
@@ -124,6 +132,8 @@ class ChunkRouter : public Emitter {
   ChunkSink* sink_;
   Epoch epoch_;
   Origin origin_;
+  size_t version_ = 0;
+  uint32_t turns_ = 0;  // How often the version has changed since begin().
   std::optional<InputPlace> place_;
   std::optional<ChunkPartition> partition_;
   std::string_view placed_text_;
@@ -133,6 +143,7 @@ class ChunkRouter : public Emitter {
 class Chain {
  public:
   Chain(const TaskSpec& task, Emitter* end) : Chain(task.chain, end) {}
+  Chain(const TaskSpec& task, ChunkRouter* router, size_t input = 0);  // It also applies the task's repairs.
   Chain(std::span<const OperatorSpecPtr> operators, Emitter* end);
   Status process(const Batch& batch);
   Status process_chunk(const Chunk& chunk);  // kLines or kKeyed
@@ -166,6 +177,7 @@ class Chain {
   };
   std::vector<std::unique_ptr<Link>> links_;  // The last operator comes first.
   std::map<size_t, Probe> probes_;            // By position.
+  std::unique_ptr<Emitter> repair_gate_;
   Emitter* first_;
 };
 }  // namespace rs

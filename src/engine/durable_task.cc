@@ -196,7 +196,8 @@ Status DurableTask::feed() {
     if (spec().fold && bytes > 0 && bytes + chunk.bytes() > spool_.limit_bytes()) break;
     bytes += chunk.bytes();
     RS_ASSIGN_OR_RETURN(whole, loaded(std::move(chunk)));
-    work_->chunk(in, std::move(whole));
+    RS_ASSIGN_OR_RETURN(given, spec().input_repair.empty() ? std::move(whole) : input_repair_.apply(whole));
+    if (spec().input_repair.empty() || given.bytes() > 0) work_->chunk(in, std::move(given));
   }
   if (holds_input()) work_->seal();
   describe_part(continues());

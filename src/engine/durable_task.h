@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "engine/chunk_router.h"
+#include "engine/repair.h"
 #include "engine/stage_time.h"
 #include "engine/state_replay.h"
 #include "engine/stateful_operator.h"
@@ -70,7 +71,8 @@ class DurableTask : public Task, ChunkSink {
   std::unique_ptr<StatefulOperator> make_work();
   // An operator works on the next epoch while the last commit is being synced, since its process would otherwise idle.
   bool is_operator() const { return spec().program && spec().program->framed; }
-  bool holds_input() const { return spec().fold || by_partition_; }  // Otherwise the operator collects it.
+  // Otherwise the operator collects it.
+  bool holds_input() const { return spec().fold || by_partition_ || !spec().input_repair.empty(); }
 
   Status recover_later();
   Status take_over();
@@ -104,6 +106,7 @@ class DurableTask : public Task, ChunkSink {
 
   ChunkRouter router_;
   Chain chain_;
+  InputRepair input_repair_{spec(), &router_};
   const bool by_partition_;  // The input carries partitions, and the operator gets one at a time (T7).
   StageTime time_;
   std::unique_ptr<StatefulOperator> work_;

@@ -110,6 +110,12 @@ struct Fork {
   std::vector<OperatorSpecPtr> chain = {};
 };
 
+// The stateless work of a task as an update would do it. It takes the lines on which the task's own work fails (E24).
+struct Repair {
+  std::vector<std::vector<OperatorSpecPtr>> chains;  // In the order of chain_numbers().
+  std::vector<OperatorSpecPtr> combiners;            // One for each output that combines.
+};
+
 struct TaskSpec {
   std::string name;                 // For people and for the log, such as "grep.1". Nothing is derived from it.
   std::vector<std::string> stages;  // that it does, as they were written
@@ -131,6 +137,10 @@ struct TaskSpec {
   // It is an aggregate of a finite job, and emits its final values once its own inputs have ended (T4). Only a job
   // without a state has such tasks, so this is not stored.
   bool ends_early = false;
+  // A failing job has these two while it drains for an update (engine/repair.h). Repairs are only ever appended.
+  std::vector<Repair> repairs = {};
+  // The stages that the update puts before this program or sink. A sink applies them only to the rows that it rejects.
+  std::vector<OperatorSpecPtr> input_repair = {};
 };
 
 constexpr size_t kMaxInputs = 64;

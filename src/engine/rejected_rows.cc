@@ -73,24 +73,43 @@ std::vector<const RejectedRecord::Row*> RejectedRows::rows_of(const WrittenChunk
   return rows;
 }
 
+// A row that the repair refuses stays as it is, so the sink rejects it again, and it is not lost.
+std::string RejectedRows::replacement(const RejectedRecord::Row& row, const Chunk& whole) const {
+  if (!row.text.empty()) return "";
+  const std::string line = whole.payload->substr(row.begin, row.size);
+  const StatusOr<Chunk> made = repair_->apply(make_chunk(whole.epoch, whole.origin, PayloadKind::kLines, line, 1));
+  return made.ok() ? *without_keys(*made).payload : line;
+}
+
 StatusOr<RejectedRows::Found> RejectedRows::locate(const Graph& graph, const WrittenChunk& chunk,
                                                    const RejectedRow& row) const {
-  uint64_t begin = row.begin;
-  for (const RejectedRecord::Row* omitted : rows_of(chunk)) begin += omitted->begin <= begin ? omitted->size : 0;
   RS_ASSIGN_OR_RETURN(whole, loaded(chunk.whole));
-  RS_CHECK(row.size > 0 && begin + row.size <= whole.bytes() && (*whole.payload)[begin + row.size - 1] == '\n',
+  uint64_t begin = row.begin, size = row.size;
+  bool was_repaired = false;
+  for (const RejectedRecord::Row* omitted : rows_of(chunk)) {
+    if (omitted->begin > begin || was_repaired) break;
+    const uint64_t replaced = replacement(*omitted, whole).size();
+    was_repaired = begin < omitted->begin + replaced;
+    begin = was_repaired ? omitted->begin : begin - replaced + omitted->size;
+    if (was_repaired) size = omitted->size;
+  }
+  RS_CHECK(size > 0 && begin + size <= whole.bytes() && (*whole.payload)[begin + size - 1] == '\n',
            "a sink reports complete rows of what it was given");
-  Found found{.row = {chunk.whole.digest, chunk.copy, begin, row.size},
-              .line = whole.payload->substr(begin, row.size - 1),
-              .where = origin_of_row(graph, chunk.whole, begin)};
+  Found found{.row = {chunk.whole.digest, chunk.copy, begin, size},
+              .line = whole.payload->substr(begin, size - 1),
+              .where = origin_of_row(graph, chunk.whole, begin),
+              .was_repaired = was_repaired};
   std::ranges::replace(found.line, '\n', kCellBreak);
   return found;
 }
 
 void RejectedRows::add(Epoch epoch, std::vector<RejectedRecord::Row> rows) {
   LoggedRejected& logged = epochs_.try_emplace(epoch, LoggedRejected{{epoch}}).first->second;
-  std::ranges::move(rows, std::back_inserter(logged.record.rows));
-  std::ranges::sort(logged.record.rows, {}, [](const auto& row) { return std::tie(row.chunk, row.copy, row.begin); });
+  const auto place = [](const RejectedRecord::Row& row) { return std::tie(row.chunk, row.copy, row.begin); };
+  std::ranges::move(logged.record.rows, std::back_inserter(rows));
+  std::ranges::stable_sort(rows, {}, place);
+  rows.erase(std::ranges::unique(rows, {}, place).begin(), rows.end());
+  logged.record.rows = std::move(rows);
   write_record(&logged);
 }
 
@@ -120,15 +139,18 @@ StatusOr<Chunk> RejectedRows::remaining(const WrittenChunk& chunk) const {
   if (rows.empty()) return chunk.whole;
   RS_ASSIGN_OR_RETURN(rest, loaded(chunk.whole));
   std::string bytes;
-  uint64_t next = 0;
+  uint64_t next = 0, added = 0;
   for (const RejectedRecord::Row* row : rows) {
     if (row->begin < next || row->begin > rest.bytes() || row->size > rest.bytes() - row->begin)
       return make_error(ErrorId::kStateDamaged, "the record of a rejected row does not fit its epoch");
     bytes.append(*rest.payload, next, row->begin - next);
+    const std::string repaired = replacement(*row, rest);
+    added += std::ranges::count(repaired, '\n');
+    bytes += repaired;
     next = row->begin + row->size;
   }
   bytes.append(*rest.payload, next);
-  rest.tuples = bytes.empty() ? 0 : rest.tuples - std::min<uint64_t>(rest.tuples - 1, rows.size());
+  rest.tuples = bytes.empty() ? 0 : rest.tuples + added - std::min<uint64_t>(rest.tuples + added - 1, rows.size());
   rest.payload = std::make_shared<const std::string>(std::move(bytes));
   return rest;
 }
@@ -138,7 +160,8 @@ std::vector<Chunk> RejectedRows::for_quarantine(Epoch epoch, TaskId sink) const 
   std::vector<Chunk> chunks;
   const auto logged = epochs_.find(epoch);
   if (logged == epochs_.end()) return chunks;
-  const std::vector<RejectedRecord::Row>& rows = logged->second.record.rows;
+  std::vector<RejectedRecord::Row> rows = logged->second.record.rows;
+  std::erase_if(rows, [](const RejectedRecord::Row& row) { return row.text.empty(); });
   for (size_t next = 0; next < rows.size();) {
     const size_t first = next;
     std::string payload = rows[next++].text;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/repair.h"
 #include "engine/sink.h"
 #include "engine/task_log.h"
 
@@ -22,21 +23,25 @@ std::vector<WrittenChunk> number_copies(std::vector<Chunk> chunks);
 class RejectedRows {
  public:
   RejectedRows() = default;
-  RejectedRows(Log* log, std::map<Epoch, LoggedRejected> logged) : log_(log), epochs_(std::move(logged)) {}
+  // `repair` must outlive this.
+  RejectedRows(Log* log, std::map<Epoch, LoggedRejected> logged, InputRepair* repair)
+      : log_(log), repair_(repair), epochs_(std::move(logged)) {}
 
   // Describes a row that the sink has reported. `row` refers to remaining(chunk), and the result to the whole chunk.
   // `where` is its origin.
   struct Found {
     RejectedRecord::Row row;
     std::string line, where;
+    bool was_repaired = false;  // The sink has rejected what the repair made of it.
   };
   StatusOr<Found> locate(const Graph& graph, const WrittenChunk& chunk, const RejectedRow& row) const;
-  void add(Epoch epoch, std::vector<RejectedRecord::Row> rows);  // Logs them.
+  // Logs them, in place of any earlier record of the same rows. A row without a text is to be repaired (E24).
+  void add(Epoch epoch, std::vector<RejectedRecord::Row> rows);
   // Forgets the rows whose chunk is not among these. Only a replay that skips missing input has other chunks.
   void keep_only(Epoch epoch, const std::vector<WrittenChunk>& chunks);
   bool is_durable() const;  // If false, no epoch may be committed yet.
 
-  // Returns the chunk without its rejected rows. It may have no bytes left.
+  // Returns the chunk without its rejected rows, or with what the repair makes of them. It may have no bytes left.
   StatusOr<Chunk> remaining(const WrittenChunk& chunk) const;
   std::vector<Chunk> for_quarantine(Epoch epoch, TaskId sink) const;
 
@@ -46,9 +51,11 @@ class RejectedRows {
 
  private:
   std::vector<const RejectedRecord::Row*> rows_of(const WrittenChunk& chunk) const;  // In the order of their bytes.
+  std::string replacement(const RejectedRecord::Row& row, const Chunk& whole) const;
   void write_record(LoggedRejected* logged);
 
   Log* log_ = nullptr;
+  InputRepair* repair_ = nullptr;
   std::map<Epoch, LoggedRejected> epochs_;  // The rows of each are sorted by chunk, copy and offset.
   uint64_t last_position_ = 0;              // Of the last record that this incarnation has written.
 };

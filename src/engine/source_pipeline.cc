@@ -25,7 +25,7 @@ Status with_tuple(const Status& error, std::string_view json) {
 }  // namespace
 
 SourcePipeline::Path::Path(const Graph& graph, const TaskSpec& task, size_t input, ChunkSink* sink)
-    : router(task, sink, graph.max_line_bytes, input), chain(chain_of(task, input), &router) {
+    : router(task, sink, graph.max_line_bytes, input), chain(task, &router, input) {
   if (graph.quarantines_only_late_rows) router.keep_only_late_rows();
 }
 

@@ -39,9 +39,9 @@ Status TokenSinkTask::recover(LogContents&& contents) {
     if (!history.ok()) return history.status();
     last_.inbox.last = world_.former.last;
     if (history->synced) last_ = {history->synced->tuples, std::move(history->synced->inbox)};
-    rejected_ = RejectedRows(log_.get(), std::move(history->rejected));
+    rejected_ = RejectedRows(log_.get(), std::move(history->rejected), &repair_);
     sink_ = world_.sinks->open(id_, self_, spec().sink->path, &last_token_, woken_);
-    if (has_quarantine()) sink_->find_all_rejected();
+    if (has_quarantine() || !spec().input_repair.empty()) sink_->find_all_rejected();
   }
   sink_->step();
   RS_RETURN_IF_ERROR(sink_->status());
@@ -332,7 +332,7 @@ Status TokenSinkTask::append_closed() {
     epoch.pieces.clear();
     for (size_t i = 0; i < epoch.chunks.size(); ++i) {
       RS_ASSIGN_OR_RETURN(rest, rejected_.remaining(epoch.chunks[i]));
-      if (rest.bytes() < epoch.chunks[i].whole.bytes()) failpoint("sink.rejected-logged");
+      if (rest.bytes() != epoch.chunks[i].whole.bytes()) failpoint("sink.rejected-logged");
       if (rest.bytes() == 0) continue;
       epoch.pieces.push_back(i);
       RS_RETURN_IF_ERROR(write(rest));
@@ -366,12 +366,13 @@ Status TokenSinkTask::take_rejected() {
   for (const RejectedRow& row : rows) {
     const Pending& epoch = appended_.at(row.append);
     RS_ASSIGN_OR_RETURN(found, rejected_.locate(graph_, epoch.chunks[epoch.pieces.at(row.piece)], row));
-    if (!has_quarantine()) return rejection_error(graph_, found, row.why);
-    found.row.text = quarantine_text(found, row.why, sink_->key());
+    const bool is_repairable = !spec().input_repair.empty() && !found.was_repaired;
+    if (!is_repairable && !has_quarantine()) return rejection_error(graph_, found, row.why);
+    if (!is_repairable) found.row.text = quarantine_text(found, row.why, sink_->key());
+    if (!is_repairable) counters_.quarantined_rows.add(1);
     by_epoch[epoch.chunks.front().whole.epoch].push_back(std::move(found.row));
   }
   for (auto& [epoch, found] : by_epoch) rejected_.add(epoch, std::move(found));
-  counters_.quarantined_rows.add(rows.size());
   if (std::exchange(unlogged_, false)) closed_.push_front({last_.inbox});
   last_.tuples = appended_.front().tuples_before;
   part_tuples_ = appended_.front().part_tuples;

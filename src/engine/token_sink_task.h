@@ -82,6 +82,7 @@ class TokenSinkTask : public Task {
   bool unlogged_ = false;           // The epoch of last_ has no output, and no record yet.
   std::optional<Logging> logging_;  // The one such record that is not yet durable.
   uint64_t replaced_before_ = 0;    // The records of empty epochs before this position are obsolete.
+  InputRepair repair_{spec(), nullptr};
   RejectedRows rejected_;
   // A live job on a cluster logs several empty epochs with one record, unless it drains.
   bool delays_records_ = false;

@@ -158,11 +158,21 @@ std::string partial_text(const Json& job) {
          bytes_text(static_cast<double>(number_in(job, "bytes_total"))) + " of input";
 }
 
+bool failed_on_a_row(const Json& job) {
+  const bool names_row =
+      !detail_of(job, "tuple").empty() || detail_of(job, "next").find("--on-error quarantine") != std::string::npos;
+  return names_row && detail_of(job, "program").empty();
+}
+
 std::string resume_hint(const Json& job) {
   if (!has(job, "resumable_until")) return "";
   if (text_in(job, "reason") == kStoppedForSnapshot)
     return "submit --from-snapshot continues it; if there is no snapshot, so does " + resume_command(job) +
            " --force (possible until " + deadline_of(job) + ")";
+  if (failed_on_a_row(job))
+    return resume_command(job) +
+           " --on-error quarantine continues where it stopped, and sets such rows aside (possible until " +
+           deadline_of(job) + ")";
   return resume_command(job) + " continues where it stopped (possible until " + deadline_of(job) + ")";
 }
 

@@ -15,6 +15,7 @@ std::string job_end_line(const Json& job, bool classic = false);
 std::string output_text(const Json& job);                 // With its scheme: "hydfs:out", "stream:errors".
 std::string job_label(const Json& job);                   // "j12", or "j12 (nightly)" if it has a name.
 std::string partial_text(const Json& job);                // Explains why the result of a drained job is partial.
+bool failed_on_a_row(const Json& job);                    // True if a verb or the sink has refused a row.
 std::string resume_hint(const Json& job);                 // The command that resumes the job, or nothing if none does.
 std::string waiting_text(const Json& job);                // One line, with the last line that a failing program wrote.
 std::vector<std::string> warning_lines(const Json& job);  // Those of the request that the job is the answer to.

@@ -259,6 +259,9 @@ Status judge_end(const Json& job) {
   JobFailure failure = failure_of(job);
   failure.details.emplace_back("next", "rainstorm logs " + id);
   if (!resume.empty()) failure.details.emplace_back("next", resume);
+  if (!resume.empty() && failed_on_a_row(job))
+    failure.details.emplace_back(
+        "next", "rainstorm update " + id + " 'CORRECTED JOB' passes such rows through the corrected stages");
   if (!resume.empty() && std::ranges::any_of(failure.details, [](const auto& each) { return each.first == "program"; }))
     failure.details.emplace_back(
         "next",

@@ -512,9 +512,9 @@ StatusOr<std::string> find_quarantine(const std::string& word, const Console& co
     return quarantine_path(io::absolute_path(word, console.working_directory));
   if (const StatusOr<std::string> folder = state_folder(console, word); folder.ok()) {
     const std::optional<StateJob> job = read_job_record(*folder, files).value_or(std::nullopt);
-    if (job && !job->quarantine.empty()) return job->quarantine;
     if (job && job->keeps_late_rows)
       return StateFolder::late_rows_path(io::absolute_path(*folder, console.working_directory));
+    if (job && !job->quarantine.empty()) return job->quarantine;
   }
   return make_error(
       ErrorId::kNoQuarantine, "no quarantine found for " + quote_word(word),
@@ -543,6 +543,12 @@ bool is_late(const QuarantineRow& row) {
 Status cannot_append(const std::string& why) {
   return make_error(ErrorId::kReplayRefused, "cannot append the replay to the output: " + why,
                     {{"next", "use --print to write the result of these lines to standard output"}});
+}
+
+std::string dlq_list_command(const std::string& path, const std::string& typed, const std::string& working_directory) {
+  const bool is_usable = !typed.empty() && typed[0] != '-' && !looks_like_job_id(typed);
+  return "rainstorm dlq ls " +
+         quote_word(is_usable && io::absolute_path(typed, working_directory) == path ? typed : path);
 }
 
 bool is_dlq(ClientCommand::Kind kind) {

@@ -48,7 +48,7 @@ ScanPlan plan_scan(const TaskSpec& task) {
   RS_CHECK(task.kind == TaskKind::kSource, "only a source reads files");
   ScanPlan plan;
   plan.paths.emplace();
-  plan.has_quarantine = std::ranges::any_of(task.outputs, &OutputSpec::refused);
+  plan.has_quarantine = std::ranges::any_of(task.outputs, &OutputSpec::refused) || !task.repairs.empty();
   add_readers(task, 0, &plan);
   return plan;
 }

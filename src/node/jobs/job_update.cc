@@ -37,6 +37,18 @@ bool cannot_drain(const JobRecord& record) {
   return record.state == JobState::kFailed || is_retrying(record) || (has_ended(record.state) && record.next);
 }
 
+// Tells how the recorded epochs of a failing job will be finished.
+std::string drain_warning(const UpdatedPlan& plan) {
+  if (plan.fallback) return "the new job takes over the input that the old one did not finish";
+  if (plan.without_removed) return "the removed branches drop the input that their programs did not finish";
+  const std::string& obstacle = plan.repair.obstacle;
+  if (plan.repair.graph && obstacle.empty()) return "the rows on which the old job fails pass through the new stages";
+  return absl::StrCat("the old job must first finish the input that it had recorded",
+                      obstacle.empty() ? "" : ", and this update cannot take its failing rows, because ", obstacle,
+                      "; if it fails again, ", kRepairAdvice,
+                      "; or add --on-error quarantine to get past a bad line, or start over with submit --fresh");
+}
+
 Uuid new_uuid(io::Random& random) {
   const uint64_t high = random.next();
   return random_uuid(high, random.next());
@@ -136,6 +148,9 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
   RS_RETURN_IF_ERROR(host_.enable_rest(&attempt.plan.job));
   const bool failing = cannot_drain(attempt.seen);
   if (!failing) attempt.plan.fallback.reset();
+  if (!failing || attempt.plan.without_removed) attempt.plan.repair = {};
+  if (attempt.plan.repair.graph && !host_.check_releases("a repair", &ClusterNode::lacks_release_11).ok())
+    attempt.plan.repair = {.obstacle = "a node runs a release before 0.5.0"};
   // The recorded epochs of a stopped job may need these options too.
   const bool unblocks = has_ended(attempt.seen.state) && (request_.skip_missing || request_.quarantine);
   if (failing || unblocks) RS_RETURN_IF_ERROR(amend(job));
@@ -159,22 +174,21 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   } else if (attempt.plan.without_removed && cannot_drain(attempt.seen)) {
     amended.graph = *attempt.plan.without_removed;
   }
+  if (cannot_drain(attempt.seen)) remove_input_repairs(&amended.graph);
+  const std::optional<Graph>& repaired = attempt.plan.repair.graph;
+  if (repaired) {
+    amended.graph = *repaired;
+    amended.is_numbered = true;
+  }
   JobRequest options = request_;
   // Such a line limit would change what recorded epochs contain, so it applies only to the next plan.
   if (job.quarantine || options.max_line_bytes < job.graph.max_line_bytes) options.max_line_bytes = 0;
-  RS_RETURN_IF_ERROR(
-      amend_plan(options, fallback ? *shipment_ : Shipment(), &amended, &attempt.secret, &host_.deps().random)
-          .status());
+  RS_RETURN_IF_ERROR(amend_plan(options, fallback || repaired ? *shipment_ : Shipment(), &amended, &attempt.secret,
+                                &host_.deps().random)
+                         .status());
   host_.quarantine_rejected_rows(&amended);
   RS_RETURN_IF_ERROR(host_.enable_rest(&amended));
-  if (cannot_drain(attempt.seen))
-    attempt.warnings.emplace_back(
-        fallback ? "the new job takes over the input that the old one did not finish"
-        : attempt.plan.without_removed
-            ? "the removed branches drop the input that their programs did not finish"
-            : "the old job must first finish the input that it had recorded; if it fails again, use an update that "
-              "changes only the failing program, add --on-error quarantine to get past a bad line, or start over with "
-              "submit --fresh");
+  if (cannot_drain(attempt.seen)) attempt.warnings.push_back(drain_warning(attempt.plan));
   if (attempt.seen.next) attempt.warnings.emplace_back("this replaces a change that had not taken effect");
   if (group_sizes(amended.graph) != group_sizes(job.graph)) {  // It has gained a quarantine.
     RS_ASSIGN_OR_RETURN(again, plan_update(amended, attempt.seen, request_, host_.living().size()));
@@ -238,9 +252,10 @@ StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
     if (attempt.amended) amended = {attempt.amended_spec, static_cast<uint32_t>(attempt.amended->processes.size())};
     resume_job(&record, amended, usable, host_.process_counts(job_));
   }
-  // With a fallback the new stages run from now on, so the text changes at once, and the next layout carries none.
+  // With a fallback or a repair the new stages run from now on, so the text changes at once, and the next layout
+  // carries none.
   std::string text = attempt.plan.job.text.substr(0, kMostRecordText);
-  if (attempt.plan.fallback) record.text = std::exchange(text, "");
+  if (attempt.plan.fallback || attempt.plan.repair.graph) record.text = std::exchange(text, "");
   if (attempt.plan.changes.empty()) return record;
   const bool accepted = change_layout(&record, {.spec = attempt.next_spec,
                                                 .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),

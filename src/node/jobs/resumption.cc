@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "control/job_life.h"
+#include "engine/repair.h"
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
@@ -173,8 +174,13 @@ void Resumption::swap() {
   resume_job(&next, amended, usable, host_.process_counts(job_));
   if (const Status releases = host_.check_releases("this job"); !releases.ok() && needs_current_release(next))
     return refuse(releases);
+  const bool keeps_repairs = amended && has_repairs(attempt.plan.graph);
+  if (amended && known->record.next) next.text = attempt.plan.text.substr(0, kMostRecordText);  // A repair changes it.
 
   JobAnswer resumed = answer(next, "resumed");
+  if (keeps_repairs)
+    resumed.warnings.emplace_back(
+        "until the next update or rescale, failing rows still pass through the unfinished update");
   resumed.changes = attempt.changes;
   if (known->record.next && !next.next)
     resumed.warnings.push_back(absl::StrCat("the pending ", known->record.next->update ? "update" : "rescale", " of ",

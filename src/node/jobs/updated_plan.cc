@@ -7,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "control/job_life.h"
 #include "control/layout.h"
 #include "control/released/job_formats.h"
+#include "engine/repair.h"
 #include "operators/rows/rows.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
@@ -93,6 +95,9 @@ class UpdatePlanner {
     continue_clocks(old_.graph, change.groups, record_.layout, &update.job.graph);
     RS_RETURN_IF_ERROR(check_layout_size(update.job, old_, nodes_));
     RS_RETURN_IF_ERROR(plan_scaling(planned.stages, &update));
+    if (!update.fallback && (has_ended(record_.state) || is_retrying(record_)))
+      update.repair = repair(update.job.graph, change);
+    if (update.changes.empty() && has_repairs(old_.graph)) update.changes.emplace_back("undo an unfinished update");
     // The text identifies a named job, so it must follow even if the plan does the same.
     if (update.changes.empty() && retyped_) update.changes.emplace_back("change only the text of the job");
     return update;
@@ -292,6 +297,14 @@ class UpdatePlanner {
         std::ranges::equal(old_identity_.stages, identity_.stages, same))
       return old_.graph;
     return with_replaced_program(before, after);
+  }
+
+  RepairPlan repair(const Graph& next, const JobChange& change) const {
+    const auto plan = [this](const JobSpec& job) -> StatusOr<PlannedGraph> {
+      RS_ASSIGN_OR_RETURN(planned, plan_graph(job));
+      return PlannedGraph{std::move(planned.graph), std::move(planned.stages)};
+    };
+    return plan_repair({old_.graph, old_stages_, next, parsed_, change, quarantines_bad_lines(old_.graph), plan});
   }
 
   Scaling base_scaling() const {

@@ -9,6 +9,7 @@
 #include "control/job_record.h"
 #include "control/submitted_job.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/update/repair_plan.h"
 
 namespace rs {
 // A stage that the graph runs as a program stays one, although this version has a verb of that name.
@@ -23,6 +24,7 @@ struct UpdatedPlan {
   // the recorded epochs on which the old job fails.
   std::optional<Graph> fallback;
   std::optional<Graph> without_removed = {};  // For use if there is no fallback. See without_removed_programs().
+  RepairPlan repair = {};                     // For use if there is neither.
   JobSpec spec = {};                          // What `job` was planned from.
   std::vector<uint32_t> added_sinks = {};     // Those of JobSpec::sinks() that have to be resolved.
 };

@@ -8,6 +8,7 @@
 #include "base/fields.h"
 #include "base/revision.h"
 #include "engine/graph_check.h"
+#include "engine/repair.h"
 #include "operators/stored_form.h"
 #include "plan/stored/message_copier.h"
 #include "plan/stored/plan.pb.h"
@@ -23,6 +24,12 @@ void copy_fields(Copier& copier, Fork& fork, stored::Fork& message) {
   RS_COPY_VALUE(fork.input, input);
   RS_COPY_VALUE(fork.from, from);
   RS_COPY_VALUES(fork.chain, chain);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, Repair& repair, stored::Repair& message) {
+  RS_COPY_MESSAGES(repair.chains, chains);
+  RS_COPY_VALUES(repair.combiners, combiners);
 }
 
 template <class Copier>
@@ -95,6 +102,8 @@ void copy_fields(Copier& copier, TaskSpec& task, stored::Task& message) {
   RS_COPY_VALUE(task.right_from, right_from);
   RS_COPY_MESSAGES(task.outputs, outputs);
   RS_COPY_VALUE(task.stores_right, stores_right);
+  RS_COPY_MESSAGES(task.repairs, repairs);
+  RS_COPY_VALUES(task.input_repair, input_repair);
 }
 
 template <class Copier>
@@ -226,6 +235,18 @@ struct PlanLoader : MessageCopier<PlanLoader, false> {
   std::vector<OperatorSpecPtr> operators = {nullptr};
 };
 
+Status check_repairs(const TaskSpec& task) {
+  const auto combines = [](const OutputSpec& output) { return output.combine != nullptr; };
+  for (size_t i = 0; i < task.repairs.size(); ++i) {
+    const Repair& repair = task.repairs[i];
+    if (repair.chains.size() != chain_numbers(task).size() || std::ranges::count(repair.combiners, nullptr) > 0 ||
+        std::ssize(repair.combiners) != std::ranges::count_if(task.outputs, combines))
+      return make_error(ErrorId::kStateDamaged, "a repair in the plan of the job does not fit its task");
+    RS_RETURN_IF_ERROR(check_operators({.tasks = {version_of(task, i + 1)}}));
+  }
+  return check_operators({.tasks = {{.chain = task.input_repair}}});
+}
+
 bool has_places_in(const TappableStage& stage, size_t groups) {
   const std::vector<ChainPlace>& places = stage.output.places;
   return !places.empty() && std::ranges::all_of(places, [groups](ChainPlace place) { return place.group < groups; });
@@ -260,6 +281,7 @@ StatusOr<StoredPlan> decode_plan(std::string_view bytes) {
   graph.joined.erase(graph.joined.begin());
   RS_RETURN_IF_ERROR(check_operators(graph));
   if (!is_sound(graph)) return damaged();
+  for (const TaskSpec& task : graph.tasks) RS_RETURN_IF_ERROR(check_repairs(task));
   const size_t groups = group_starts(graph).size();
   for (const TappableStage& stage : plan.stages) {
     RS_RETURN_IF_ERROR(check_operators({.tasks = {{.chain = stage.output.finish}}}));

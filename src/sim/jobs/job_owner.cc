@@ -40,6 +40,7 @@ JobOwner::JobOwner(const Weather& workload, io::SimWorld* world, NodeCluster* cl
       storage_(world, cluster) {
   add_versioned_programs(world, &database_);
   draw_job();
+  if (workload_.knob("repairs").high > 0) draw_repair();
   draw_actions();
   store_input();
 }
@@ -83,6 +84,20 @@ void JobOwner::draw_job() {
     removes_ = random_.coin();
     if (!removes_) request_.keep_state_ms = random_.between(1, kLongestStopNs / kMillisecond);
   }
+}
+
+// Two tasks count, so one of them can commit epochs that the other must receive again.
+void JobOwner::draw_repair() {
+  flaw_ = kBadKey;
+  job_.lines = numbered_lines(knob("lines"), flaw_, &random_);
+  job_.check = random_.coin() ? VersionedJob::Check::kFirst : VersionedJob::Check::kLast;
+  job_.fold = Fold::kCount;
+  job_.fold_tasks = 2;
+  job_.versions = {{.filters = random_.coin()}, {.filters = random_.coin()}};
+  request_.text = job_.text(1);
+  request_.emit_changes = endless_ || random_.coin();
+  request_.max_line_bytes = 0;
+  request_.quarantine = false;
 }
 
 void JobOwner::draw_actions() {
@@ -181,6 +196,7 @@ void JobOwner::read_record() {
 bool JobOwner::may_fail(const Status& why) const {
   const std::optional<ErrorId> id = error_id(why);
   if (id == ErrorId::kStreamExpired) return brief_retention_;
+  if (id == ErrorId::kValueType) return job_.check != VersionedJob::Check::kNone;
   if (id == ErrorId::kLineTooLong) return flaw_ == kLongKey;
   return id == ErrorId::kProgramFailed && (flaw_ == kBadKey || outage_begun_);
 }
@@ -214,6 +230,8 @@ void JobOwner::look() {
     phase_ = Phase::kEnded;
   } else if (record_->state == JobState::kFinished) {
     ask_after_end();
+  } else if (needs_remedy() && job_.check != VersionedJob::Check::kNone) {
+    repair();
   } else {
     has_ended(record_->state) || needs_remedy() ? tend_stopped() : tend_running();
   }
@@ -277,6 +295,21 @@ void JobOwner::finish_endless() {
     last_answer_ = "its output has not caught up";
     next_ns_ = world_.clock.now_ns() + kOwnerPauseNs;
     if (has_caught_up(job_, output)) order({.kind = JobOrder::Kind::kStop, .drain = true}, [](const auto&) {});
+  });
+}
+
+// An update that was requested while the job still ran is repeated. Once one has repaired the job, it must not fail.
+void JobOwner::repair() {
+  std::erase(actions_, Action::kUpdate);
+  version_ = 2;
+  JobOrder change{.kind = JobOrder::Kind::kUpdate};
+  change.request.text = job_.text(version_);
+  order(change, [this](const StatusOr<JobAnswer>& answer) {
+    if (is_refusal(answer, ErrorId::kUpdateRefused)) return breach(Invariant::kReason, last_answer_);
+    const auto repairs = [](const std::string& warning) { return warning.ends_with("pass through the new stages"); };
+    if (!answer.ok() || std::ranges::none_of(answer->warnings, repairs)) return;
+    ++counts_["repairs"];
+    remedied_ = true;
   });
 }
 

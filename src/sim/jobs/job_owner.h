@@ -42,6 +42,7 @@ class JobOwner {
   uint64_t knob(const char* name) { return workload_.knob(name).draw(&random_); }
   bool chance(const char* percent) { return random_.below(100) < knob(percent); }
   void draw_job();
+  void draw_repair();
   void draw_actions();
   void store_input();
   JobRequest submission(const std::string& request_id) const;
@@ -55,6 +56,7 @@ class JobOwner {
   void act(Action action);
   void update(const std::string& text, bool compatible);
   void finish_endless();
+  void repair();
   void tend_stopped();
   void ask_after_end();
   void check_result(const std::string& output, const std::string& quarantine);

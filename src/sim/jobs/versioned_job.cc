@@ -111,7 +111,8 @@ std::string wrong_lines(const VersionedJob& job, const VersionedResult& result, 
     if (result.coverage == Coverage::kSome) continue;
     if (!handled && result.coverage == Coverage::kPrefix) break;
     if (!handled) return absl::StrCat("neither version ", version, " nor a later one handled ", shown(line));
-    version = *handled;
+    const bool is_repaired = job.check == VersionedJob::Check::kFirst && line.starts_with(kBadKey);
+    if (!is_repaired) version = *handled;  // The lines around a repaired one keep the old version.
   }
   for (const auto& [trace, left] : traces)
     if (left > 0) return absl::StrCat(shown(trace), " is repeated, out of place, or the work of two versions");
@@ -126,8 +127,14 @@ std::string VersionedJob::text(size_t version) const {
   const Version& stages = versions[version - 1];
   RS_CHECK(stages.program_tasks > 0 || fold != Fold::kNone, "some stage has tasks of its own");
   std::string job = absl::StrCat(source, " | replace V v", version, stages.filters ? " | grep -v skip" : "");
+  const auto checks = [version](const char* column) {
+    return absl::StrCat(" | where 1 % if(starts_with(", column, ", 'bad'), ", version - 1, ", 1) = 0");
+  };
+  if (check == Check::kFirst) job += checks("line");
   if (stages.program_tasks > 0) absl::StrAppend(&job, " | ", stages.program_tasks, "x tag ", version, " @rules");
-  if (fold == Fold::kCount) absl::StrAppend(&job, " | by 3 | ", fold_tasks, "x count");
+  if (fold == Fold::kCount)
+    absl::StrAppend(&job, check == Check::kLast ? " | by key = field(3) | " : " | by 3 | ", fold_tasks, "x count");
+  if (check == Check::kLast) job += checks("key");
   if (fold == Fold::kOperator) absl::StrAppend(&job, " | by 1 | ", fold_tasks, "x operator tally @rules");
   return absl::StrCat(job, " > ", sink);
 }

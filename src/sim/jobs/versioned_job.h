@@ -21,6 +21,7 @@ constexpr uint64_t kLineLimitBytes = 64;
 
 struct VersionedJob {
   enum class Fold { kNone, kCount, kOperator };
+  enum class Check { kNone, kFirst, kLast };
   struct Version {
     bool filters = false;        // Drops the lines with the key `skip`.
     uint64_t program_tasks = 0;  // Zero if it has no program.
@@ -30,6 +31,8 @@ struct VersionedJob {
   std::vector<Version> versions;   // Version 1 comes first.
   Fold fold = Fold::kNone;         // The last stage of all versions.
   uint64_t fold_tasks = 1;
+  // The place of a filter that drops nothing. In version 1 it fails on lines with kBadKey, so an update must repair it.
+  Check check = Check::kNone;
 
   std::string text(size_t version) const;
 };

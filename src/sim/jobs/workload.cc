@@ -43,6 +43,7 @@ const WeatherTable& job_weather_table() {
           {"outages", {0, 0}},          // Of the database that its programs need.
           {"operators", {0, 0}},        // Percent of the jobs that end in an operator with state.
           {"bad_lines", {0, 0}},        // Percent whose input has a bad line.
+          {"repairs", {0, 0}},          // 1: a verb fails on the bad line, and the only update corrects that verb.
           {"brief_retention", {0, 0}},  // Percent of the endless ones whose stream keeps too little.
           {"drains", {0, 0}},           // Percent of the finite ones that are drained early.
           {"abandons", {0, 0}},         // Percent whose state is removed or expires while they are being resumed.

@@ -1,0 +1,19 @@
+// What a `rainstorm run` does with its quarantines before and after its tasks run.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "embedded/dlq_ledger.h"
+#include "embedded/run.h"
+
+namespace rs {
+// A quarantine is replaced like the output that it belongs to. But all jobs without an output file share one name, and
+// what they read from a stream exists nowhere else, so such a quarantine is renamed if lines wait in it.
+Status keep_earlier_quarantines(const std::vector<std::string>& paths, const RunWatch& watch, io::Directory* directory);
+
+// Leaves beside each quarantine what `rainstorm dlq` needs to know of the job.
+Status begin_ledgers(const std::vector<std::string>& paths, DlqJob job, bool finished, io::Directory* directory);
+
+// A lower limit would quarantine lines that a recorded epoch has passed on, so its replay would differ.
+Status check_limit_of_added_quarantine(uint64_t max_line_bytes, uint64_t largest_so_far);
+}  // namespace rs
