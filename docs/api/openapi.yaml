@@ -905,7 +905,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/drafts/check:
     post:
-      summary: Find the errors in the text of a job. A read-only token is enough.
+      summary: Find the errors in the text of a job. With a read-only token, no other system is asked for the columns of a source.
       requestBody:
         required: true
         content:
@@ -921,7 +921,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/drafts/preview:
     post:
-      summary: Run a job on 256 KiB of each source, for at most 10 s, and write nothing. With a read-only token, no program is run.
+      summary: Run a job on 256 KiB of each source, for at most 10 s, and write nothing. With a read-only token, no program is run and no other system is contacted.
       requestBody:
         required: true
         content:
@@ -1106,6 +1106,7 @@ components:
         typed: { type: string, description: "the text to show in listings: the job as typed, before its local files were uploaded" }
         classic: { type: boolean, default: false, description: "disable chaining, shuffle by key between all stages, emit running values, and write a single output file" }
         exactly_once: { type: boolean, default: true }
+        compresses: { type: boolean, description: "ignored; a node of release 0.4.0, which would write plain text to a name in .gz or .zst, refuses a request that has it" }
         emit_changes: { type: boolean, default: false, description: "emit a line for every change of a keyed result" }
         rate:
           description: "maximum tuples per second for the whole job; 0 means unlimited. In an update, 0 keeps the limit and none removes it"
@@ -1227,6 +1228,7 @@ components:
       properties:
         errors: { type: array, items: { $ref: "#/components/schemas/DraftError" } }
         warnings: { type: array, items: { type: string } }
+        partial: { type: boolean, description: "present if the check needed a connection to another system, and the token is read-only" }
         endless: { type: boolean, description: "this and the following fields are present only without errors" }
         columns: { type: array, items: { type: string }, description: "of the result, if they are fixed" }
         stages:

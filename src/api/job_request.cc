@@ -30,7 +30,7 @@ std::vector<std::string_view> fields_of(Kind kind) {
                                           "memory_bytes",
                                           "latency_ms"};
   if (kind != Kind::kResume)
-    fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate"});
+    fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "compresses"});
   if (kind == Kind::kSubmit)
     fields.insert(fields.end(), {"marks", "dry_run", "name", "request_id", "fresh", "overwrite", "keep_state_ms",
                                  "from_snapshot", "snapshot_every_ms", "snapshot_to", "snapshot_keep", "submitted_by"});

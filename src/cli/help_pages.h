@@ -102,7 +102,8 @@ inline constexpr HelpPage kPipelinePage = {"pipeline", "the syntax of a job",
           stdout:     the default; can be written as -
 
 gzip, zstd and UTF-16 input is detected by its first bytes and decoded; a single
-task reads such files in turn. A byte-order mark is removed.
+task reads such files in turn. A byte-order mark is removed. An output named
+.gz or .zst is compressed.
 
 Quoting works as in a shell: 'literal', "literal except for \" \\ \$ \`", or a
 backslash before one character. No shell is started, so $ ~ ; & < >> ( ) and the

@@ -4,12 +4,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "base/revision.h"
 #include "connectors/connector_rig.h"
 #include "connectors/kafka/fake_kafka.h"
 #include "connectors/postgres/fake_postgres.h"
 #include "connectors/s3/fake_server.h"
 #include "connectors/source_rig.h"
 #include "format/pack.h"
+#include "format/packer.h"
 #include "format/text/scan.h"
 
 namespace rs {
@@ -248,7 +250,12 @@ INSTANTIATE_TEST_SUITE_P(All, SourceContract, testing::ValuesIn(source_cases()),
          (each.param.rated ? "_rated" : "");
 });
 
-class SinkContract : public ConnectorRig, public testing::WithParamInterface<const SinkConnector*> {
+struct SinkCase {
+  const SinkConnector* connector = nullptr;
+  std::string name = "out";
+};
+
+class SinkContract : public ConnectorRig, public testing::WithParamInterface<SinkCase> {
  protected:
   SinkContract() {
     world_.disk.put("/d/anchor", "");
@@ -256,11 +263,11 @@ class SinkContract : public ConnectorRig, public testing::WithParamInterface<con
     sinks_ = &all_;
     const Location location = connector().location;
     SinkSpecPhysical sink{.connector = std::string(connector().scheme)};
-    if (location == Location::kLocal) sink.mode = SinkMode::kAppend, sink.path = "/d/out";
+    if (location == Location::kLocal) sink.mode = SinkMode::kAppend, sink.path = "/d/" + GetParam().name;
     if (location == Location::kCluster) {
-      sink.mode = SinkMode::kToken, sink.path = "out";
+      sink.mode = SinkMode::kToken, sink.path = GetParam().name;
       sink.config = storage_.resolve([&](Resolver* r) {
-                              return connector().resolve({sink.connector, "out"}, r);
+                              return connector().resolve({sink.connector, sink.path}, r);
                             })
                         .value();
     }
@@ -271,10 +278,11 @@ class SinkContract : public ConnectorRig, public testing::WithParamInterface<con
     }
     graph_.tasks = {{.name = "sender"}, {.name = "sink", .kind = TaskKind::kSink, .sink = sink, .in = {ChannelId(0)}}};
     graph_.channels = {{TaskId(0), TaskId(1)}};
+    if (packing_of_name(GetParam().name) != Packing::kNone) graph_.revision = kCompressionRevision;
   }
   ~SinkContract() override { task_.reset(); }
   void SetUp() override { ASSERT_EQ(fake_ != nullptr, connector().external != nullptr) << "see fake_system()"; }
-  const SinkConnector& connector() const { return *GetParam(); }
+  const SinkConnector& connector() const { return *GetParam().connector; }
 
   void restart() {
     start(TaskId(1));
@@ -291,9 +299,18 @@ class SinkContract : public ConnectorRig, public testing::WithParamInterface<con
   }
   uint64_t all_rounds() const { return fake_ ? 40 : 8; }  // Enough to open the sink, or to commit an epoch.
   std::string output() const {
+    std::string text;
+    const auto take = [&text](std::string_view piece) {
+      text += piece;
+      return true;
+    };
+    EXPECT_TRUE(unpack(packing_of_name(GetParam().name), stored_output(), take).value_or(false));
+    return text;
+  }
+  std::string stored_output() const {
     if (fake_) return fake_->output();
     if (connector().location == Location::kCluster) return storage_.objects.begin()->second.text;
-    return connector().location == Location::kLocal ? file("/d/out") : stream_.written();
+    return connector().location == Location::kLocal ? file("/d/" + GetParam().name) : stream_.written();
   }
 
   TestStorage storage_;
@@ -344,14 +361,17 @@ TEST_P(SinkContract, EveryEpochIsWrittenOnceAcrossRestarts) {
   EXPECT_TRUE(finished_);
 }
 
-std::vector<const SinkConnector*> sink_cases() {
-  std::vector<const SinkConnector*> cases(sink_connectors().begin(), sink_connectors().end());
-  std::erase(cases, find_sink("hdfs"));                                                  // Only Spark writes it.
-  std::erase_if(cases, [](const SinkConnector* sink) { return sink->sends_requests; });  // See http/http_sink_test.cc.
+std::vector<SinkCase> sink_cases() {
+  std::vector<SinkCase> cases;
+  for (const SinkConnector* sink : sink_connectors())  // Only Spark writes hdfs:, and http/ has its own test.
+    if (sink->scheme != "hdfs" && !sink->sends_requests) cases.push_back({sink});
+  for (const char* scheme : {"file", "hydfs"})
+    for (const char* name : {"out.gz", "out.zst"}) cases.push_back({find_sink(scheme), name});
   return cases;
 }
 
-INSTANTIATE_TEST_SUITE_P(All, SinkContract, testing::ValuesIn(sink_cases()),
-                         [](const auto& each) { return std::string(each.param->scheme); });
+INSTANTIATE_TEST_SUITE_P(All, SinkContract, testing::ValuesIn(sink_cases()), [](const auto& each) {
+  return std::string(each.param.connector->scheme) + absl::StrReplaceAll(each.param.name.substr(3), {{".", "_"}});
+});
 }  // namespace
 }  // namespace rs

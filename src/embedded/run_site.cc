@@ -12,14 +12,19 @@
 #include "connectors/tail/tail.h"
 #include "embedded/check.h"
 #include "embedded/external_ends.h"
+#include "embedded/run_snapshot.h"
+#include "embedded/state_folder.h"
+#include "format/packer.h"
 #include "io/path.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/output_names.h"
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
 #include "plan/programs/recognize_operators.h"
+#include "plan/stored/stored_plan.h"
 #include "plan/table/input_files.h"
 
 namespace rs {
@@ -27,7 +32,7 @@ std::string RunSite::absolute(const std::string& path) const {
   return io::absolute_path(path, options_.working_directory);
 }
 
-Status RunSite::look() {
+Status RunSite::look(bool is_for_spark) {
   job = options_.job;
   stdin_path_ = io::stdin_file();
   RS_RETURN_IF_ERROR(check_run(options_, stdin_path_.has_value()));
@@ -50,6 +55,34 @@ Status RunSite::look() {
     RS_RETURN_IF_ERROR(check_not_input(spec.path));
     RS_RETURN_IF_ERROR(look_at_sink(&output));
     if (!output.is_stream && !files.insert(spec.path).second) return sink_named_twice(spec.path);
+  }
+  return is_for_spark ? Ok() : check_names();
+}
+
+// A state that cannot be read is reported when it is opened, and one without a plan keeps whatever names it has.
+Status RunSite::check_names() const {
+  std::optional<Graph> continued;
+  if (options_.snapshot) continued = options_.snapshot->job.graph;
+  if (options_.state && !options_.fresh && holds_job(*options_.state, &directory_)) {
+    const std::optional<StateJob> record = read_job_record(*options_.state, &directory_).value_or(std::nullopt);
+    if (!record || record->plan.empty()) return Ok();
+    StatusOr<StoredPlan> stored = decode_plan(record->plan);
+    if (!stored.ok()) return Ok();
+    continued = std::move(stored->graph);
+    continued->tasks.push_back({.sink = SinkSpecPhysical{.path = record->quarantine}});  // It may have been added.
+  }
+  const Graph* const earlier = continued ? &*continued : nullptr;
+  RS_RETURN_IF_ERROR(check_output_names(job, earlier));
+  if (!quarantine.empty()) RS_RETURN_IF_ERROR(check_output_name({{.scheme = "file", .path = quarantine}}, earlier));
+  for (const Output& output : outputs) {
+    const SinkSpec& typed = options_.job.sink_of(output.branch);
+    const Packing wanted = output_packing(typed, earlier != nullptr ? earlier->revision : job.revision);
+    if (wanted == Packing::kNone || wanted == output_packing(sink(output)) || output.is_stream) continue;
+    const std::string& target = sink(output).path;
+    return make_error(ErrorId::kBadSink,
+                      absl::StrCat(typed.path, " is a link to ", target, ", whose name does not end in ",
+                                   std::string(extension_of(wanted))),
+                      {{"next", "remove the link, or give both names the same extension"}});
   }
   return Ok();
 }

@@ -13,7 +13,7 @@ namespace rs {
 class RunSite {
  public:
   RunSite(const RunOptions& options, io::Directory* directory) : options_(options), directory_(*directory) {}
-  Status look();
+  Status look(bool is_for_spark = false);                  // Spark has its own rules for the names of outputs.
   void look_again();                                       // at what may have come until the locks were taken
   Status check_quarantine(const std::string& path) const;  // can it hold refused lines?
   std::string absolute(const std::string& path) const;
@@ -47,6 +47,7 @@ class RunSite {
   bool quarantine_exists = false;
 
  private:
+  Status check_names() const;
   Status check_streams() const;
   Status check_temp_folder() const;
   Status look_at_input(size_t number, Listed* found);

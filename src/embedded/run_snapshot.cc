@@ -6,9 +6,11 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/packed_file.h"
 #include "connectors/file/input_digest.h"
 #include "embedded/new_layout.h"
 #include "embedded/pinned_tables.h"
+#include "engine/packed_output.h"
 #include "io/real/new_file.h"
 #include "io/real/processes.h"
 #include "io/real/real.h"
@@ -26,6 +28,21 @@ Status check_same_content(const std::vector<InputFile>& before, std::vector<Inpu
                               "give the job the same files");
   }
   return Ok();
+}
+
+// A member that was appended after plain text or after half a member could never be read, so this reads the whole file.
+Status check_ends_with_member(const std::string& path, Packing packing, io::Directory* directory) {
+  RS_ASSIGN_OR_RETURN(file, directory->open(path, io::OpenMode::kRead));
+  RS_ASSIGN_OR_RETURN(found, packing_of(*file));
+  if (found != packing) return other_packing(path, packing);
+  const std::unique_ptr<io::File> text = unpacked(std::move(file), packing, path);
+  std::string piece(kChunkBytes, '\0');
+  for (uint64_t offset = 0;;) {
+    const StatusOr<io::ReadResult> read = text->read(offset, piece);
+    if (error_id(read.status()) == ErrorId::kInputDamaged) return other_packing(path, packing);
+    if (!read.ok() || read->kind != io::ReadResult::Kind::kData) return read.status();
+    offset += read->size;
+  }
 }
 
 // The snapshot's logs become those of layout 0. This thread does the journal's work after each part.
@@ -91,6 +108,12 @@ Status continue_inputs(const RunSnapshot& snapshot, const JobSpec& job, const Jo
 
 StatusOr<uint32_t> write_restored_logs(const SnapshotStart& start, const std::string& folder,
                                        io::Directory* directory) {
+  for (const TaskSpec& task : start.graph.tasks) {
+    if (!task.sink || task.sink->refused || task.sink->mode != SinkMode::kAppend) continue;
+    const Packing packing = packing_of_sink(*task.sink, start.graph.revision);
+    if (packing != Packing::kNone && directory->stat(task.sink->path).value_or(io::FileStat()).size > 0)
+      RS_RETURN_IF_ERROR(check_ends_with_member(task.sink->path, packing, directory));
+  }
   const std::unique_ptr<io::Clock> clock = io::real_clock();
   const std::unique_ptr<io::Random> random = io::real_random();
   const std::unique_ptr<io::Runner> runner = io::thread_runner(*clock);

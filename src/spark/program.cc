@@ -9,10 +9,12 @@
 #include "connectors/partitioned/partitioning.h"
 #include "connectors/range/range.h"
 #include "embedded/external_ends.h"
+#include "format/packer.h"
 #include "operators/spark_writer.h"
 #include "operators/weighted/specs.h"
 #include "plan/bind/changes.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/output_names.h"
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
 #include "plan/programs/recognize_operators.h"
@@ -160,8 +162,23 @@ Status check_for_spark(const RunOptions& options) {
   return spark::check_live(options);
 }
 
+Status check_spark_output(const RunOptions& options, io::Directory& files) {
+  const SinkSpec& sink = options.job.sink;
+  const bool resumes =
+      options.state && !options.fresh && !files.list(*options.state).value_or(std::vector<std::string>()).empty();
+  if (resumes) return Ok();
+  RS_RETURN_IF_ERROR(check_output_name(sink, nullptr));
+  const Packing packing = output_packing(sink);
+  if (packing == Packing::kNone || sink.settings.contains("compress")) return Ok();
+  const std::string next =
+      sink.is_external() ? "add compress=" + std::string(program_of(packing))
+                         : "remove " + std::string(extension_of(packing)) + " from the name, or omit --engine spark";
+  return make_error(ErrorId::kNotInSpark, "Spark does not compress an output because of its name", {{"next", next}});
+}
+
 StatusOr<SparkProgram> spark_program(const RunOptions& options, io::Directory& files, const SparkLaunch& launch) {
   RS_RETURN_IF_ERROR(check_for_spark(options));
+  RS_RETURN_IF_ERROR(check_spark_output(options, files));
   return spark::ProgramWriter(options, files, launch).write();
 }
 }  // namespace rs

@@ -30,6 +30,9 @@ struct SparkLaunch {
 // Refuses options, sources and sinks that have no equal on Spark (kNotInSpark). Reads nothing.
 Status check_for_spark(const RunOptions& options);
 
+// Refuses a name that asks for a binary format or for compression, unless a state has begun to write to it.
+Status check_spark_output(const RunOptions& options, io::Directory& files);
+
 // Reads pattern files and the beginnings of the inputs. Only a table's files have to exist.
 StatusOr<SparkProgram> spark_program(const RunOptions& options, io::Directory& files, const SparkLaunch& launch = {});
 }  // namespace rs

@@ -26,6 +26,7 @@ class SparkRun {
 
   StatusOr<RunReport> run() {
     RS_RETURN_IF_ERROR(check_for_spark(options_));
+    RS_RETURN_IF_ERROR(check_spark_output(options_, *directory_));
     RS_RETURN_IF_ERROR(look());
     RS_RETURN_IF_ERROR(driver_.open());
     RS_ASSIGN_OR_RETURN(launch, prepare_launch());
@@ -53,7 +54,7 @@ class SparkRun {
     for (StageSpec& stage : checked_.job.stages) stage.parallel_most = 0;
     checked_.job.sink.codec = nullptr;
     RS_RETURN_IF_ERROR(split_directory(&checked_.job.sink));
-    RS_RETURN_IF_ERROR(site_.look());
+    RS_RETURN_IF_ERROR(site_.look(true));
     if (options_.job.sink.is_container() && site_.outputs.back().is_stream)
       return make_error(ErrorId::kBadSink, "parquet: cannot write to a device or a pipe",
                         {{"next", "write to a regular file"}});

@@ -12,6 +12,7 @@
 #include "embedded/external_ends.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
 #include "plan/syntax/job_text.h"
 
@@ -28,6 +29,7 @@ Status check_input_exists(const SourceSpec& source, ApiClient* client) {
 // Returns the job with its tables, if a cluster can plan it.
 StatusOr<JobSpec> planned_job(const RunOptions& run, ApiClient* client) {
   JobSpec job = run.job;
+  RS_RETURN_IF_ERROR(check_output_names(job, nullptr));
   RS_RETURN_IF_ERROR(
       read_lookup_tables(client->backend().directory, &job, {read_database_rows, storage_calls(client)}));
   RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &job));

@@ -16,6 +16,7 @@
 #include "cli/query/named_query.h"
 #include "cli/values.h"
 #include "control/submitted_job.h"
+#include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/table/cluster_table.h"
@@ -126,6 +127,14 @@ class LifecycleCommand {
     return Ok();
   }
 
+  static bool adds_packed_output(const JobSpec& job, const Json& before) {
+    const JobSpec old = parse_job(text_in(before, "text")).value_or(JobSpec());
+    return job.any_sink([&old](const SinkSpec& sink) {
+      const auto is_same = [&sink](const SinkSpec& known) { return known.path == sink.path; };
+      return output_packing(sink) != Packing::kNone && !old.any_sink(is_same);
+    });
+  }
+
   // The input stays where it is, but a table is recognized again: the new stages refer to its columns.
   StatusOr<ShippedJob> ship_update(JobDefinition* definition, const Json& before) {
     SubmittedTable table;
@@ -166,7 +175,8 @@ class LifecycleCommand {
     body["text"] = shipped.text;
     if (shipped.text != definition.typed) body["typed"] = definition.typed;
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
-    const bool needs_new_node = require_time_release(definition.job, &body);
+    if (adds_packed_output(definition.job, before)) body["compresses"] = true;
+    const bool needs_new_node = require_time_release(definition.job, &body) || body.contains("compresses");
     const StatusOr<Json> answer = change("POST", text_in(before, "job"), "/update", dumped(body));
     if (needs_new_node && error_id(answer.status()) == ErrorId::kApiRequest)
       return older_node_error(answer.status(), client_->node());

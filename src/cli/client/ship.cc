@@ -18,10 +18,12 @@
 #include "control/shipment.h"
 #include "control/submitted_job.h"
 #include "format/binary_input.h"
+#include "format/packer.h"
 #include "format/packing.h"
 #include "operators/lookup/lookup.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/output_names.h"
 #include "plan/bind/pending_time.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/programs/bundle.h"
@@ -112,9 +114,9 @@ class Shipping {
     if (sink.scheme == "stream" || options_.continues_outputs) {
       const uint64_t high = backend_.random();
       return write_cluster_header(sink, header, random_uuid(high, backend_.random()), storage_calls(client_),
-                                  options_.continues_outputs);
+                                  options_.continues_outputs, options_.revision);
     }
-    LocalInput input = LocalInput::of(header);
+    LocalInput input = LocalInput::of(header.empty() ? "" : pack(output_packing(sink, options_.revision), header));
     const Status made = send(sink.path, &input);
     if (made.ok()) shipped_.uploads.push_back(sink.path);
     return error_id(made) == ErrorId::kFileExists ? table_exists(sink.path) : made;

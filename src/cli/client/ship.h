@@ -16,7 +16,8 @@ struct ShipOptions {
   std::string requirements;             // The path given with --requirements.
   bool inputs = true;                   // False: no input is uploaded, and no header of a csv: sink is written.
   bool progress = false;
-  bool continues_outputs = false;  // A csv: sink may have rows already.
+  bool continues_outputs = false;        // A csv: sink may have rows already.
+  uint32_t revision = kCurrentRevision;  // Of the job, which decides whether that header is compressed.
 };
 
 struct ShippedJob {

@@ -28,7 +28,9 @@
 #include "connectors/kafka/schemas/settings.h"
 #include "control/job_record.h"
 #include "control/layout.h"
+#include "format/packer.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
 #include "plan/bind/sink_table.h"
 #include "plan/lowering/cluster_check.h"
@@ -73,6 +75,7 @@ class Submission {
       return static_cast<int>(Exit::kOk);
     }
     if (!query_) RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
+    RS_RETURN_IF_ERROR(check_names());
     if (has_table(job_)) RS_RETURN_IF_ERROR(read_table());
     if (command_.plan) return show_plan();
     if (command_.snapshot) RS_RETURN_IF_ERROR(check_snapshot());
@@ -83,6 +86,7 @@ class Submission {
     ShipOptions options = ship_options(command_, console_);
     options.inputs = !continues;
     options.continues_outputs = command_.snapshot != nullptr;
+    if (command_.snapshot) options.revision = command_.snapshot->job.graph.revision;
     RS_ASSIGN_OR_RETURN(shipped, ship_job(line_, job_, &table_, options, console_, backend_, client_, cancelled_));
     print_notes(shipped.notes, command_, console_);
     const auto submitted = command_.snapshot ? submit_with_snapshot(&shipped) : submit(shipped);
@@ -105,7 +109,8 @@ class Submission {
  private:
   bool moves() const { return !command_.json && !command_.quiet && console_.may_animate(); }
   bool shows_output() const {
-    return (command_.classic && job_.sink.scheme != "stream") || (job_.sink.is_stdout() && !local_output_);
+    const bool is_text_file = job_.sink.scheme != "stream" && output_packing(job_.sink) == Packing::kNone;
+    return (command_.classic && is_text_file) || (job_.sink.is_stdout() && !local_output_);
   }
 
   Status read() {
@@ -156,6 +161,20 @@ class Submission {
     RS_ASSIGN_OR_RETURN(compiled, compile_for_cluster(query, named.value_or(Json()), command_.plan, console_, client_));
     compiled_ = std::move(compiled);
     return Ok();
+  }
+
+  // A named job that exists keeps its outputs. A node that cannot compress refuses the field `compresses`.
+  Status check_names() {
+    const Graph* const earlier = command_.snapshot ? &command_.snapshot->job.graph : nullptr;
+    const Status names = check_output_names(job_, earlier);
+    const bool compresses = job_.any_sink([earlier](const SinkSpec& sink) {
+      return sink.on_cluster() &&
+             output_packing(sink, earlier != nullptr ? earlier->revision : kCurrentRevision) != Packing::kNone;
+    });
+    if (names.ok() && !compresses) return Ok();
+    if (!command_.name.empty() && !command_.fresh && ask_job(command_.name, client_).ok()) return Ok();
+    if (compresses) body_["compresses"] = true;
+    return names;
   }
 
   // Plans the job as a node will, to report its mistakes and warnings before anything is uploaded.
@@ -248,6 +267,7 @@ class Submission {
       RS_RETURN_IF_ERROR(
           check_output(job_.sink.path, source, *inputs, console_.working_directory, *backend_.directory));
     }
+    local_packing_ = output_packing(job_.sink);
     auto output = LocalOutput::open(std::exchange(job_.sink.path, ""), "", console_, backend_);
     if (!output.ok()) return output.status();
     local_output_.emplace(*std::move(output));
@@ -263,9 +283,17 @@ class Submission {
 
   Status fetch_output(const std::string& name) {
     RS_CHECK(job_.sink.is_table() && local_output_, "only a table is copied to this machine");
-    RS_RETURN_IF_ERROR(local_output_->write(table_.header));
-    const auto write = [this](std::string_view bytes) { return local_output_->write(bytes); };
+    const std::unique_ptr<Packer> packer = local_packing_ == Packing::kNone ? nullptr : make_packer(local_packing_);
+    std::string packed;
+    const auto write = [&](std::string_view bytes) {
+      if (!packer) return local_output_->write(bytes);
+      packer->add(bytes, &packed);
+      return local_output_->write(std::exchange(packed, {}));
+    };
+    RS_RETURN_IF_ERROR(write(table_.header));
     RS_RETURN_IF_ERROR(download({.name = name, .bytes = write}, client_).status());
+    if (packer) packer->finish(&packed);
+    RS_RETURN_IF_ERROR(local_output_->write(packed));
     return local_output_->publish();
   }
 
@@ -315,8 +343,8 @@ class Submission {
     const bool needs_new_node = require_time_release(job_, &body_) || !command_.name.empty() || command_.snapshot ||
                                 !command_.snapshot_to.empty() || !command_.keep_state.empty() ||
                                 !command_.retry_for.empty() || !command_.shipped_files.empty() ||
-                                !command_.env.empty() || !command_.requirements.empty() ||
-                                std::ranges::any_of(job_.stages, &StageSpec::framed);
+                                !command_.env.empty() || body_.contains("compresses") ||
+                                !command_.requirements.empty() || std::ranges::any_of(job_.stages, &StageSpec::framed);
     client_->set_cancelled(nullptr);  // An interrupt would leave the outcome unknown.
     SentSubmission sent = send_submission(body_, needs_new_node, client_);
     if (!sent.may_use_uploads) remove_uploads(shipped, client_);
@@ -389,7 +417,8 @@ class Submission {
     const Status shown = display_ ? display_->finish(end.ok() && text_in(*end, "state") == "FINISHED") : Ok();
     if (end.ok() && !shown.ok()) end = shown;
     if (!end.ok() || !has_ended(*end)) {
-      const std::string view = job_.sink.is_external() ? "tap " + id : viewer(job) + output;
+      const bool is_readable = !job_.sink.is_external() && output_packing(job_.sink) == Packing::kNone;
+      const std::string view = !is_readable ? "tap " + id : viewer(job) + output;
       if (notes)
         console_.err(id + " keeps running: rainstorm jobs " + id + " shows its progress, rainstorm " + view +
                      " its output; rainstorm stop " + id + " stops it\n");
@@ -428,7 +457,8 @@ class Submission {
   Json body_;
   SubmittedTable table_;
   std::optional<LocalOutput> local_output_;  // Of a csv: sink on this machine.
-  std::unique_ptr<ResultDisplay> display_;   // Null if the output is printed as lines.
+  Packing local_packing_ = Packing::kNone;
+  std::unique_ptr<ResultDisplay> display_;  // Null if the output is printed as lines.
   uint64_t tuples_in_ = 0;
 };
 }  // namespace

@@ -15,6 +15,7 @@
 #include "base/hash.h"
 #include "cli/client/jobs.h"
 #include "cli/dlq/current_stage.h"
+#include "cli/dlq/packed_store.h"
 #include "cli/dlq/sink_replay.h"
 #include "cli/dlq/store.h"
 #include "cli/format.h"
@@ -571,6 +572,7 @@ StatusOr<int> run_dlq(const ClientCommand& command, const Console& console, cons
     if (!job.ok()) return absl::IsCancelled(job.status()) ? job.status() : path.status();
     store = cluster_dlq(text_in(*job, "job"), command, console, backend, client, cancelled);
   }
+  store = with_packed_files(std::move(store), client);
   const Status status = DlqCommand(command, console, store.get(), backend.directory).run();
   if (status.ok()) return 0;
   return error_id(status) || absl::IsCancelled(status) ? status

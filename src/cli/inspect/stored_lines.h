@@ -13,7 +13,8 @@ struct LastLines {
   bool is_cut = false;       // Others come before them.
   bool has_expired = false;  // Retention has deleted some that were asked for.
 };
-// The lines within the last `most_bytes` of the target that begin at or after the line boundary `from`.
+// The lines within the last `most_bytes` of the target that begin at or after the line boundary `from`. Of a
+// compressed file, `most_bytes` counts text, and a member begins at `from`.
 StatusOr<LastLines> read_last_lines(storage::Target target, uint64_t from, uint64_t most_bytes,
                                     const StorageCall& call);
 }  // namespace rs

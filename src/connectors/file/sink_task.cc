@@ -40,7 +40,8 @@ StatusOr<std::string> placement_of(const LoggedEpoch& logged) {
 SinkTask::SinkTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
       mode_(spec().sink->mode),
-      writer_(*spec().sink, world.directory, world.stream_out, graph.job_id) {}
+      writer_(*spec().sink, world.directory, world.stream_out, graph.job_id),
+      packer_(*spec().sink, graph.revision, &spool_) {}
 
 Status SinkTask::recover(LogContents&& contents) {
   StatusOr<TaskHistory> history = read_history(std::move(contents));
@@ -186,6 +187,7 @@ Status SinkTask::close_epoch() {
   if (is_first && !spec().sink->header.empty())  // Its origin names no task: this one's number changes with the layout.
     chunks.insert(chunks.begin(), make_chunk(closed.epoch, Origin(), PayloadKind::kLines, spec().sink->header, 0));
   for (const Chunk& chunk : chunks) counters_.tuples_out.add(chunk.tuples);
+  RS_RETURN_IF_ERROR(packer_.pack_epoch(closed.epoch, is_first, &chunks));
   if (mode_ == SinkMode::kTemporary || mode_ == SinkMode::kStream) {
     const int64_t begin_ns = world_.clock->now_ns();
     RS_RETURN_IF_ERROR(write_chunks(chunks));

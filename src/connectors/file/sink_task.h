@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 
+#include "connectors/file/epoch_packer.h"
 #include "connectors/file/file_writer.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
@@ -53,6 +54,7 @@ class SinkTask : public Task {
 
   SinkMode mode_;
   FileWriter writer_;
+  EpochPacker packer_;
   std::vector<Chunk> overlay_;
   std::deque<Pending> pending_;             // recorded or to be recorded; leaves when synced
   std::optional<SectionWriter> recording_;  // Of the last pending epoch, until its COMMIT has been appended.

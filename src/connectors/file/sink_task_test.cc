@@ -2,7 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "base/revision.h"
 #include "connectors/connector_rig.h"
+#include "format/packer.h"
 
 namespace rs {
 namespace {
@@ -10,13 +12,13 @@ class SinkTaskTest : public ConnectorRig {
  protected:
   SinkTaskTest() { world_.disk.put("/d/anchor", ""); }
 
-  void sink(SinkMode mode, uint32_t senders = 1) {
+  void sink(SinkMode mode, uint32_t senders = 1, const std::string& path = "/d/out") {
     for (uint32_t s = 0; s < senders; ++s) {
       graph_.tasks.push_back({.name = "sender"});
       graph_.channels.push_back({TaskId(s), TaskId(senders)});
     }
     TaskSpec spec{.name = "sink", .kind = TaskKind::kSink};
-    spec.sink = SinkSpecPhysical{.mode = mode, .path = mode == SinkMode::kStream ? "" : "/d/out"};
+    spec.sink = SinkSpecPhysical{.mode = mode, .path = mode == SinkMode::kStream ? "" : path};
     for (uint32_t s = 0; s < senders; ++s) spec.in.push_back(ChannelId(s));
     graph_.tasks.push_back(spec);
     live();
@@ -107,6 +109,28 @@ TEST_F(SinkTaskTest, AFileThatTheRecordsDontExplainStopsIt) {
   world_.disk.overwrite("/d/out", 1, "\n");
   live();
   EXPECT_TRUE(failure_.ok()) << failure_;
+}
+
+// The second life has no compressor at all, so what it writes cannot depend on one.
+TEST_F(SinkTaskTest, ACompressedEpochIsRewrittenFromItsRecord) {
+  graph_.revision = kCompressionRevision;
+  sink(SinkMode::kAppend, 1, "/d/out.gz");
+  epoch(0, 1, {lines(1, 0, "a\n"), lines(1, 1, "b\n")});
+  sync();
+  const std::string first = file("/d/out.gz");
+  EXPECT_EQ(first, pack(Packing::kGzip, "a\nb\n")) << "an epoch is one member";
+  world_.disk.truncate("/d/out.gz", 12);
+  graph_.revision = kChangesRevision;
+  live();
+  EXPECT_EQ(file("/d/out.gz"), first);
+}
+
+TEST_F(SinkTaskTest, AJobOfAnEarlierRevisionWritesPlainTextUnderAnyName) {
+  graph_.revision = kChangesRevision;
+  sink(SinkMode::kAppendLean, 1, "/d/out.gz");
+  epoch(0, 1, {lines(1, 0, "a\n")});
+  sync();
+  EXPECT_EQ(file("/d/out.gz"), "a\n");
 }
 
 TEST_F(SinkTaskTest, AnEpochIsInTheOrderOfItsSplits) {

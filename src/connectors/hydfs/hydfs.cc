@@ -15,6 +15,7 @@
 #include "connectors/partitioned/partitioned_sink.h"
 #include "connectors/registry.h"
 #include "connectors/storage_sink.h"
+#include "format/packer.h"
 
 namespace rs {
 namespace {
@@ -94,7 +95,8 @@ StatusOr<ResolvedSource> resolve_files(const SourceAddress& source, Resolver* re
   return resolved;
 }
 
-// The config is the file's id, followed by a newline if the file's last line lacks one.
+// The config is the file's id, followed by a newline if the file's last line lacks one. The planner sets
+// `compress` if the sink will append members instead of lines.
 StatusOr<std::string> resolve_output(const SinkAddress& sink, Resolver* resolver) {
   if (!sink.partitions.empty()) return "";
   storage::Target target{storage::Target::Kind::kFile, sink.path, resolver->fresh_id()};
@@ -103,6 +105,12 @@ StatusOr<std::string> resolve_output(const SinkAddress& sink, Resolver* resolver
   std::string config;
   put_uuid(&config, file.id);
   if (file.range.end == 0) return config;
+  if (sink.settings.contains("compress")) {
+    const auto length = static_cast<uint32_t>(std::min<uint64_t>(file.range.end, kSignatureBytes));
+    RS_ASSIGN_OR_RETURN(head, resolver->ask<storage::Bytes>(storage::Read{target, 0, length}));
+    if (packing_of(head.text) == packing_of_name(sink.path)) return config;
+    return other_packing("hydfs:" + sink.path, packing_of_name(sink.path));
+  }
   RS_ASSIGN_OR_RETURN(last, resolver->ask<storage::Bytes>(storage::Read{target, file.range.end - 1, 1}));
   return last.text == "\n" ? config : config + "\n";
 }

@@ -57,7 +57,10 @@ class OrderedFiles final : public Source {
       : files_(context.graph.files),
         client_(client),
         woken_(context.woken),
+        multiline_(Multiline::of(context.graph.source.multiline)),
+        is_table_(!context.graph.source.config.empty()),
         rules_{.max_line_bytes = context.graph.read_line_bytes,
+               .records = multiline_.get(),
                .table = decode_table_layout(context.graph.source.config)},
         replays_([this](const Split& run) { return open(run.file, run.begin); }, 1, woken_) {}
 
@@ -65,7 +68,7 @@ class OrderedFiles final : public Source {
   std::string position() override { return write_fields(next_); }
   Status restore(std::span<const LoggedSource> records) override {
     const bool is_read = records.empty() || read_fields(records.back().record.position, &next_);
-    if (is_read && next_.mark == OrderedPosition().mark && rules_.table) return Ok();
+    if (is_read && next_.mark == OrderedPosition().mark && rules_.table.has_value() == is_table_) return Ok();
     return make_error(ErrorId::kStateDamaged, "could not read the job's position in its files");
   }
 
@@ -108,6 +111,8 @@ class OrderedFiles final : public Source {
   const std::vector<InputFile>& files_;
   StorageClient* const client_;
   const std::function<void()> woken_;
+  const std::unique_ptr<const Multiline> multiline_;  // Null unless a record has several lines.
+  const bool is_table_;
   const LineRules rules_;
   Replays replays_;
   OrderedPosition next_;

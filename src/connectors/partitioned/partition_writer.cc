@@ -23,7 +23,7 @@ void find_partitions(const std::string& path, size_t root, io::Directory* direct
     if (name.starts_with('.') || directory->real_path(child).value_or("") != child) continue;
     if (directory->stat(child).value_or(io::FileStat()).type == io::FileStat::Type::kDirectory) {
       find_partitions(child, root, directory, found);
-    } else if (is_partition_file(std::string_view(child).substr(root))) {
+    } else if (is_partition_file(child, root)) {
       found->push_back(child);
     }
   }
@@ -52,7 +52,11 @@ std::string remove_empty_parents(const std::string& file, const std::string& roo
 }  // namespace
 
 PartitionWriter::PartitionWriter(std::string root, const Partitioning& partitioning, io::Directory* directory)
-    : root_(std::move(root)), directory_(directory), reserving_(partitioning), writing_(partitioning) {}
+    : root_(std::move(root)),
+      directory_(directory),
+      is_packed_(packing_of_name(partitioning.file_name) != Packing::kNone),
+      reserving_(partitioning),
+      writing_(partitioning) {}
 
 StatusOr<uint64_t> PartitionWriter::size_on_disk(const std::string& name) {
   const StatusOr<io::FileStat> stat = directory_->stat(root_ + name);
@@ -63,7 +67,7 @@ StatusOr<uint64_t> PartitionWriter::size_on_disk(const std::string& name) {
 
 // A file that is not in reserved_end_ has no unsynced bytes, so its size on the disk is where it continues.
 Status PartitionWriter::reserve(std::string_view bytes) {
-  RS_RETURN_IF_ERROR(reserving_.add(bytes));
+  RS_RETURN_IF_ERROR(is_packed_ ? reserving_.add_packed(bytes) : reserving_.add(bytes));
   for (const auto& [name, lines] : reserving_.take()) {
     if (!reserved_end_.contains(name)) {
       RS_ASSIGN_OR_RETURN(size, size_on_disk(name));
@@ -130,7 +134,7 @@ StatusOr<io::File*> PartitionWriter::open(const std::string& name) {
 }
 
 Status PartitionWriter::write(std::string_view bytes) {
-  RS_RETURN_IF_ERROR(writing_.add(bytes));
+  RS_RETURN_IF_ERROR(is_packed_ ? writing_.add_packed(bytes) : writing_.add(bytes));
   return writing_.bytes() >= kPartitionBufferBytes ? flush() : Ok();
 }
 

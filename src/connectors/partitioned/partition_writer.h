@@ -40,6 +40,7 @@ class PartitionWriter final : public PlacedWriter {
 
   const std::string root_;
   io::Directory* const directory_;
+  const bool is_packed_;  // Its bytes come from PartitionedLines::take_packed().
   PartitionedLines reserving_, writing_;
   Placement placement_;                           // Of the epoch that is being reserved.
   std::map<std::string, uint64_t> reserved_end_;  // Of the files whose reserved bytes are not all synced.

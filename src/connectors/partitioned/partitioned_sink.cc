@@ -25,12 +25,13 @@ constexpr size_t kIdlePartitions = 1024;  // Files that stay open although they 
 class PartitionFile {
  public:
   PartitionFile(const SinkContext& context, std::string name, const std::string& header)
-      : context_(context), name_(std::move(name)), header_(header) {
+      : context_(context), name_(std::move(name)), packing_(packing_of_name(name_)), header_(header) {
     context_.last_token = &last_token_;
   }
 
   void add(AppendPosition position, std::string lines) {
     RS_CHECK(epochs_.empty() || epochs_.back().position < position, "appends come in order");
+    if (packing_ != Packing::kNone) lines = pack(packing_, lines);
     epochs_.push_back({position, std::make_shared<const std::string>(std::move(lines))});
   }
   std::optional<AppendPosition> oldest_uncommitted() const {
@@ -71,9 +72,11 @@ class PartitionFile {
     RS_RETURN_IF_ERROR(file->status());
     target.id = (*file)->id;
     const uint64_t size = (*file)->range.end;
-    const auto length = static_cast<uint32_t>(std::min<uint64_t>({size, header_.size(), storage::kMaxTextBytes}));
+    const uint64_t wanted = packing_ == Packing::kNone ? header_.size() : 2 * header_.size() + kSignatureBytes;
+    const auto length = static_cast<uint32_t>(std::min<uint64_t>({size, wanted, storage::kMaxTextBytes}));
     if (length > 0) reading_header_ = context_.storage->send(storage::Read{target, 0, length}, context_.woken);
-    sink_ = std::make_unique<StorageSink>(context_, std::move(target), size == 0 ? header_ : "");
+    sink_ = std::make_unique<StorageSink>(context_, std::move(target),
+                                          size == 0 && !header_.empty() ? pack(packing_, header_) : "");
     return Ok();
   }
 
@@ -82,13 +85,16 @@ class PartitionFile {
     const std::optional<StatusOr<storage::Bytes>> head = take_reply<storage::Bytes>(&reading_header_);
     if (!head) return Ok();
     RS_RETURN_IF_ERROR(head->status());
-    if (header_.starts_with((*head)->text)) return Ok();
+    if (packing_ != Packing::kNone && packing_of((*head)->text) != packing_)
+      return other_packing("hydfs:" + name_, packing_);
+    if (header_.starts_with(unpack_beginning(packing_, (*head)->text, header_.size()))) return Ok();
     return make_error(ErrorId::kFileExists, "hydfs:" + name_ + " already exists, and has other columns",
                       {{"next", "write to another prefix, or remove the file with rainstorm fs rm"}});
   }
 
   SinkContext context_;
   const std::string name_;
+  const Packing packing_;
   const std::string& header_;
   std::string last_token_;
   std::unique_ptr<PendingReply> creating_, reading_header_;

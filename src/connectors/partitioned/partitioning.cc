@@ -13,6 +13,13 @@
 #include "format/table/dialect.h"
 
 namespace rs {
+namespace {
+bool is_text_part(std::string_view name) {
+  if (packing_of_name(name) != Packing::kNone) name = name.substr(0, name.rfind('.'));
+  return std::ranges::count(kPartitionFiles, name) > 0;
+}
+}  // namespace
+
 std::string encode_partitioning(const Partitioning& partitioning) {
   std::string bytes;
   put_string(&bytes, partitioning.file_name);
@@ -27,8 +34,12 @@ StatusOr<Partitioning> decode_partitioning(std::string_view bytes) {
   partitioning.file_name = in.string();
   partitioning.header = in.string();
   partitioning.restores_line_feeds = in.varint() != 0;
-  if (in.ok() && std::ranges::count(kPartitionFiles, partitioning.file_name) > 0) return partitioning;
+  if (in.ok() && is_text_part(partitioning.file_name)) return partitioning;
   return make_error(ErrorId::kStateDamaged, "the description of the partitioned output is damaged");
+}
+
+Packing packing_of_partitions(std::string_view partitioning) {
+  return packing_of_name(decode_partitioning(partitioning).value_or(Partitioning()).file_name);
 }
 
 std::string parquet_part_name(uint64_t epoch, std::string_view extension) {
@@ -42,10 +53,14 @@ bool is_parquet_part(std::string_view name) {
   return epoch > 0 && codec != nullptr && codec->files != nullptr && name == parquet_part_name(epoch, codec->name);
 }
 
-bool is_partition_file(std::string_view path) {
+bool is_partition_file(std::string_view path, size_t root) {
   const size_t slash = path.rfind('/');
   const std::string_view name = path.substr(slash + 1);
-  return is_parquet_part(name) || (slash != 0 && std::ranges::count(kPartitionFiles, name) > 0);
+  if (const Packing packing = packing_of_name(name); packing != Packing::kNone) {
+    const std::string directory = std::string(extension_of(packing)) + "/";
+    if (absl::AsciiStrToLower(std::string(path)).find(directory) == std::string::npos) return false;
+  }
+  return is_parquet_part(name) || (slash != root && is_text_part(name));
 }
 
 bool is_partition_byte(char c) {
@@ -85,5 +100,33 @@ PartitionedLines::Files PartitionedLines::take() {
   last_ = nullptr;
   bytes_ = 0;
   return std::exchange(files_, {});
+}
+
+std::string PartitionedLines::take_packed(Packer* packer) {
+  RS_CHECK(packing_of_name(partitioning_.file_name) != Packing::kNone, "the files are named as compressed");
+  Files files = take();
+  if (!files.empty() && !partitioning_.header.empty()) files[""] = partitioning_.header;
+  std::string packed;
+  for (const auto& [name, lines] : files) {
+    std::string member;
+    packer->add(lines, &member);
+    packer->finish(&member);
+    put_string(&packed, name);
+    put_string(&packed, member);
+  }
+  return packed;
+}
+
+Status PartitionedLines::add_packed(std::string_view packed) {
+  for (ByteReader in(packed); !in.done();) {
+    const std::string_view name = in.string(), member = in.string();
+    if (!in.ok()) return make_error(ErrorId::kStateDamaged, "a record of the compressed partitions is damaged");
+    if (name.empty())
+      partitioning_.header = member;
+    else
+      files_[std::string(name)] += member;
+    bytes_ += name.empty() ? 0 : member.size();
+  }
+  return Ok();
 }
 }  // namespace rs

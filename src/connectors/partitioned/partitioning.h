@@ -10,18 +10,20 @@
 #include <string_view>
 
 #include "base/status.h"
+#include "format/packer.h"
 
 namespace rs {
 constexpr std::string_view kPartitionFiles[] = {"part-00001.jsonl", "part-00001.csv", "part-00001.txt"};
 
 // The content of SinkSpecPhysical::partitioning.
 struct Partitioning {
-  std::string file_name;             // One of kPartitionFiles.
+  std::string file_name;             // One of kPartitionFiles, with .gz or .zst if the files are compressed.
   std::string header = {};           // Each file starts with it.
   bool restores_line_feeds = false;  // kCellBreak stands for a line feed.
 };
 std::string encode_partitioning(const Partitioning& partitioning);
 StatusOr<Partitioning> decode_partitioning(std::string_view bytes);  // Errors: kStateDamaged.
+Packing packing_of_partitions(std::string_view partitioning);        // Takes the encoded form.
 
 // The value of SinkAddress::partitions for a directory of Parquet files that is not divided any further.
 constexpr std::string_view kSinglePartition = "./";
@@ -30,8 +32,9 @@ constexpr std::string_view kSinglePartition = "./";
 std::string parquet_part_name(uint64_t epoch, std::string_view extension);
 bool is_parquet_part(std::string_view name);
 
-// True if a path below the output, with a leading slash, is that of a partition's file.
-bool is_partition_file(std::string_view path);
+// True if `path` is that of a partition's file in the output whose directory is its first `root` bytes. A compressed
+// file is one only if the name of a directory asks for that, since users compress old partitions themselves.
+bool is_partition_file(std::string_view path, size_t root);
 // True for the bytes that the name of a partition may contain. All others are escaped as %XX.
 bool is_partition_byte(char c);
 
@@ -44,6 +47,10 @@ class PartitionedLines {
   Status add(std::string_view text);  // A line may continue in the next call.
   size_t bytes() const { return bytes_; }
   Files take();  // The complete lines so far.
+  // The same with a member for the lines of each file, and one for the header (docs/formats/task-log.md).
+  std::string take_packed(Packer* packer);
+  // Takes results of take_packed(). take() and header() then return their members.
+  Status add_packed(std::string_view packed);
   const std::string& header() const { return partitioning_.header; }
 
  private:

@@ -1,10 +1,12 @@
 #include "node/jobs/job_outputs.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "engine/packed_output.h"
 #include "hydfs/name.h"
 
 namespace rs {
@@ -27,7 +29,7 @@ Status check_output_names(const SubmittedJob& job) {
 }  // namespace
 
 JobOutputs::JobOutputs(const files::Deps& files, SubmittedJob* job, Done done)
-    : files_(files), done_(std::move(done)), calls_(files, kOutputPatienceMs) {
+    : files_(files), revision_(job->graph.revision), done_(std::move(done)), calls_(files, kOutputPatienceMs) {
   if (const Status status = check_output_names(*job); !status.ok()) {
     finish(status);
     return;
@@ -47,9 +49,20 @@ void JobOutputs::look_up(JobOutput* output) {
                 if (reply->kind != hydfs::Reply::Kind::kFiles || reply->files.empty()) return create(output);
                 output->file = reply->files.front().id;
                 output->begin = reply->files.front().size;
-                if (output->begin > 0) return end_last_line(output);
-                found();
+                if (output->begin == 0) return found();
+                const Packing packing = packing_of_sink({.mode = SinkMode::kToken, .path = output->name}, revision_);
+                packing == Packing::kNone ? end_last_line(output) : check_packing(output, packing);
               });
+}
+
+void JobOutputs::check_packing(JobOutput* output, Packing packing) {
+  const auto length = static_cast<uint32_t>(std::min<uint64_t>(output->begin, kSignatureBytes));
+  const hydfs::BytesAsk head{output->file, 0, length, std::nullopt, false};
+  calls_.call({0, hydfs::group_of(output->name), head}, [this, output, packing](const StatusOr<hydfs::Reply>& reply) {
+    if (!reply.ok()) return finish(reply.status());
+    if (reply->kind != hydfs::Reply::Kind::kBytes) return finish(hydfs::missing(output->name));
+    packing_of(reply->text) == packing ? found() : finish(other_packing("hydfs:" + output->name, packing));
+  });
 }
 
 void JobOutputs::end_last_line(JobOutput* output) {

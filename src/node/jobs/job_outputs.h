@@ -1,4 +1,5 @@
 // Finds the output files of a job in HyDFS, creates the missing ones, and ends an unfinished last line with a newline.
+// A compressed output is refused if it has other content.
 // Tasks open outputs by id and never create them, so this comes before a spec is written: at submission, and for the
 // new part files of a layout.
 #pragma once
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "control/submitted_job.h"
+#include "format/packing.h"
 #include "hydfs/writer.h"
 #include "node/files/deps.h"
 
@@ -21,6 +23,7 @@ class JobOutputs {
 
  private:
   void look_up(JobOutput* output);
+  void check_packing(JobOutput* output, Packing packing);
   void end_last_line(JobOutput* output);
   void create(JobOutput* output);
   hydfs::Writer& add_writer(JobOutput* output, bool ensures);
@@ -28,6 +31,7 @@ class JobOutputs {
   void finish(const Status& status);
 
   const files::Deps& files_;
+  const uint32_t revision_;
   Done done_;  // null once it was called
   files::Calls calls_;
   size_t pending_ = 1;  // the constructor counts as one

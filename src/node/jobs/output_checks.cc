@@ -48,7 +48,7 @@ StatusOr<std::vector<storage::FileChange>> outputs_to_replace(const FreshStart& 
   const bool is_partitioned = !start.sink.partitions.empty();
   RS_ASSIGN_OR_RETURN(found, look_up_files(is_partitioned ? path + "/" : path, resolver));
   for (const storage::FileChange& file : found) {
-    const bool is_result = is_partitioned ? is_partition_file(std::string_view(file.name).substr(path.size()))
+    const bool is_result = is_partitioned ? is_partition_file(file.name, path.size())
                                           : !path.ends_with('/') || file.name.starts_with(path + "part-");
     if (!is_result || (file.size == 0 && !start.replaces_job)) continue;
     if (std::ranges::count(start.inputs, file.name, &InputFile::path) > 0)

@@ -21,6 +21,7 @@
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
+#include "plan/bind/output_names.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
 #include "plan/table/external_table.h"
@@ -217,12 +218,17 @@ void Submission::choose_rules() {
     const Status releases = host_.check_releases("a snapshot", &ClusterNode::lacks_release_10);
     if (!releases.ok()) return finish(releases);
   }
-  request_.from_snapshot.empty() ? begin_source() : read_snapshot();
+  if (!request_.from_snapshot.empty()) return read_snapshot();
+  Status names = check_output_names(parsed_, nullptr);
+  if (has_packed_output(parsed_))
+    names.Update(host_.check_releases("a compressed output", &ClusterNode::lacks_release_11));
+  names.ok() ? begin_source() : finish(names);
 }
 
 void Submission::read_snapshot() {
   snapshot_.emplace(files(), request_.from_snapshot, [this](Status status) {
     if (status.ok()) status = keep_rules(snapshot_->old(), &parsed_);
+    if (status.ok()) status = check_output_names(parsed_, &snapshot_->old().graph);
     status.ok() ? begin_source() : finish(status);
     files().news();
   });

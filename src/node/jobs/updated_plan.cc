@@ -15,6 +15,7 @@
 #include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
+#include "plan/bind/output_names.h"
 #include "plan/bind/stream_key.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_text.h"
@@ -126,6 +127,7 @@ class UpdatePlanner {
     old_stages_ = old.stages;
     parsed_ = std::move(job);
     RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));
+    RS_RETURN_IF_ERROR(check_output_names(parsed_, &old_.graph));
     parsed_.sink = typed.sink;
     old.former_ends = parsed_.former_ends = old_.former_ends;
     old.revision = parsed_.revision = old_.graph.revision;

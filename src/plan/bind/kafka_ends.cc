@@ -6,8 +6,10 @@
 #include "absl/strings/str_join.h"
 #include "connectors/kafka/stored.h"
 #include "connectors/stream/keyed_sink.h"
+#include "format/packer.h"
 #include "operators/program_traits.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/output_names.h"
 
 namespace rs {
 namespace {
@@ -51,6 +53,8 @@ SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
 
 SinkAddress sink_to_resolve(const JobSpec& job, uint32_t branch) {
   SinkAddress sink = job.sink_of(branch);
+  if (const Packing packing = output_packing(job.sink_of(branch), job.revision); packing != Packing::kNone)
+    sink.settings.emplace("compress", program_of(packing));
   if (sink.scheme == "stream")
     if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok() && !layout->stream_key.empty())
       sink.settings[kStreamKeySetting] = layout->stream_key;

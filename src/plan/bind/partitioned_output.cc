@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "connectors/partitioned/partitioning.h"
 #include "operators/table/event_time.h"
+#include "plan/bind/output_names.h"
 
 namespace rs {
 namespace {
@@ -225,8 +226,10 @@ rows::Slot with_partition(const RowColumn& partition, rows::Slot line, RowBuilde
 
 std::string partitioning_of(const JobSpec& job, std::string header) {
   RS_CHECK(job.sink.csv || header.empty(), "only CSV has a header");
-  const std::string_view name = kPartitionFiles[job.sink.json ? 0 : job.sink.csv ? 1 : 2];
+  std::string name(kPartitionFiles[job.sink.json ? 0 : job.sink.csv ? 1 : 2]);
+  const Packing packing = output_packing(job.sink, job.revision);
+  if (packing != Packing::kNone && !job.sink.is_external()) name += extension_of(packing);  // S3 names its objects.
   const bool has_breaks = job.sink.csv || (!job.sink.json && job.source.settings.contains("multiline"));
-  return encode_partitioning({std::string(name), std::move(header), has_breaks});
+  return encode_partitioning({std::move(name), std::move(header), has_breaks});
 }
 }  // namespace rs

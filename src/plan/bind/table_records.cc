@@ -1,11 +1,13 @@
 #include "plan/bind/table_records.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "codecs/file_codec.h"
 #include "connectors/external/csv_layout.h"
 #include "connectors/multiline.h"
+#include "format/packer.h"
 #include "plan/table/ends.h"
 #include "plan/table/select_files.h"
 
@@ -30,11 +32,20 @@ std::optional<FileLayout> layout_of_objects(const SourceSpec& source) {
   if (matches_headers(*source.table)) layout.names = names_in_files(*source.table);
   return layout;
 }
+
+// The planner reads no file of plain lines, so it goes by their names. `submit` decompresses what it uploads.
+bool has_packed_lines(const JobSpec& job, const SourceSpec& source, std::span<const InputFile> files) {
+  return job.revision >= kCompressionRevision && source.scheme == "hydfs" && source.format == TableFormat::kNone &&
+         std::ranges::any_of(files, [](const InputFile& file) {
+           return packing_of_name(file.path) != Packing::kNone && !file.path.starts_with(".jobs/uploads/");
+         });
+}
 }  // namespace
 
 // `submit` uploads the rows of a container file as JSON Lines.
 TableAccess table_access(const JobSpec& job, size_t input, std::span<const InputFile> files) {
   const SourceSpec& source = job.source_of(input);
+  if (has_packed_lines(job, source, files)) return TableAccess::kInOrder;
   if (job.revision < kFormatRevision || !source.table || source.is_stdin()) return TableAccess::kAsText;
   const bool has_containers = source.is_container() && !files.empty() && !files[0].path.starts_with(".jobs/uploads/");
   const bool is_multiline = source.table->multiline == true;
@@ -45,6 +56,7 @@ TableAccess table_access(const JobSpec& job, size_t input, std::span<const Input
 
 void bind_table_records(const JobSpec& job, size_t input, std::span<const InputFile> files, SourceBinding* bound) {
   const SourceSpec& source = job.source_of(input);
+  bound->packed |= has_packed_lines(job, source, files);
   if (!source.table) return;
   RS_CHECK(bound->multiline.empty(), "a table takes no multiline=");
   const SourceTable& table = *source.table;

@@ -10,6 +10,7 @@
 #include "connectors/table_shape.h"
 #include "engine/chunk.h"
 #include "plan/bind/external_plan.h"
+#include "plan/bind/output_names.h"
 #include "plan/lowering/shared_transactions.h"
 
 namespace rs {
@@ -123,7 +124,8 @@ class SegmentFinisher {
     } else if (planned.is_aggregated && !emits_changes() && sink.partitioning.empty()) {
       sink.mode = SinkMode::kFinal;
     } else {
-      sink.mode = planned.is_repeatable ? SinkMode::kAppendLean : SinkMode::kAppend;
+      const bool is_plain = output_packing(node.sink, job_.revision) == Packing::kNone;  // E12e
+      sink.mode = planned.is_repeatable && is_plain ? SinkMode::kAppendLean : SinkMode::kAppend;
     }
     RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
     return sink;

@@ -7,9 +7,11 @@
 #include "codecs/packed_file.h"
 #include "connectors/hydfs/lookup.h"
 #include "format/file_view.h"
+#include "format/packer.h"
 #include "format/table/record_view.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
+#include "plan/bind/output_names.h"
 #include "plan/table/ends.h"
 #include "storage/partitions.h"
 
@@ -91,6 +93,14 @@ StatusOr<std::string> read_stored(const storage::Target& target, uint64_t begin,
     text += bytes.text;
   }
   return text;
+}
+
+StatusOr<Packing> packing_of_stored(const std::string& name, const StorageCall& call) {
+  storage::Target target{TargetKind::kFile, name};
+  RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(call(storage::Stat{target})));
+  target.id = info.id;
+  RS_ASSIGN_OR_RETURN(head, read_stored(target, 0, std::min<uint64_t>(info.range.end, kSignatureBytes), call));
+  return packing_of(head);
 }
 
 StatusOr<std::vector<InputFile>> list_cluster_files(const SourceSpec& source, const StorageCall& call) {
@@ -195,7 +205,7 @@ Status table_exists(const std::string& name) {
 }
 
 Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call,
-                            bool continues) {
+                            bool continues, uint32_t revision) {
   const bool is_stream = sink.scheme == "stream";
   RS_CHECK(sink.csv && sink.on_cluster() && (header.ends_with('\n') || (header.empty() && !is_stream)),
            "the sink is a CSV table with known columns, or a file whose header the job writes");
@@ -205,11 +215,14 @@ Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uui
   if (!info.partitions.empty())
     return storage::needs_one_partition(sink.path, "header", "write json:stream:" + sink.path);
   if (header.empty()) return info.range.end == 0 ? Ok() : table_exists(sink.path);
-  if (info.range.end == 0) return append_once(target, header, fresh_id, call);
+  const Packing packing = output_packing(sink, revision);
+  if (info.range.end == 0) return append_once(target, pack(packing, header), fresh_id, call);
   if (info.range.first > 0) return Ok();  // Retention has deleted the header, so it cannot be compared.
-  RS_ASSIGN_OR_RETURN(head, read_stored(target, 0, std::min<uint64_t>(info.range.end, header.size()), call));
-  if (!is_stream)
-    return head == header && (continues || info.range.end == header.size()) ? Ok() : table_exists(sink.path);
+  const uint64_t wanted = packing == Packing::kNone ? header.size() : 2 * header.size() + kSignatureBytes;
+  RS_ASSIGN_OR_RETURN(stored, read_stored(target, 0, std::min(info.range.end, wanted), call));
+  const std::string head = unpack_beginning(packing, stored, header.size() + 1);
+  const bool has_only_header = head == header && stored.size() == info.range.end;
+  if (!is_stream) return (continues ? head.starts_with(header) : has_only_header) ? Ok() : table_exists(sink.path);
   if (head == header) return Ok();
   return make_error(ErrorId::kBadSink, "stream:" + sink.path + " does not start with the header of this job",
                     {{"header", shown_line(std::string_view(header).substr(0, header.size() - 1))},

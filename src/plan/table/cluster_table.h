@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "format/packing.h"
 #include "plan/table/recognize.h"
 #include "storage/protocol.h"
 
@@ -13,6 +14,8 @@ using StorageCall = std::function<StatusOr<storage::Reply>(storage::Request)>;  
 
 // Returns fewer bytes only if the target ends before `end`.
 StatusOr<std::string> read_stored(const storage::Target& target, uint64_t begin, uint64_t end, const StorageCall& call);
+
+StatusOr<Packing> packing_of_stored(const std::string& name, const StorageCall& call);  // By the first bytes of a file.
 
 // The files that the names of a hydfs: or tail:hydfs: source stand for now, in the order in which they are read.
 StatusOr<std::vector<InputFile>> list_cluster_files(const SourceSpec& source, const StorageCall& call);
@@ -29,8 +32,8 @@ StatusOr<std::vector<TableSample>> sample_live_source(const JobSpec& job, const 
 
 // Creates the output of a csv: sink, and writes the header unless it is there. A stream may have rows already, but a
 // file may not. `fresh_id` is random. Errors: kFileExists, or kBadSink if the stream starts with another line.
-// With `continues`, a file may already have rows after that header.
+// With `continues`, a file may already have rows after that header. `revision` is that of the job.
 Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call,
-                            bool continues = false);
+                            bool continues = false, uint32_t revision = kCurrentRevision);
 Status table_exists(const std::string& name);  // kFileExists
 }  // namespace rs

@@ -241,10 +241,8 @@ StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::
                                     "write FORMAT csv, json, parquet or avro, or give the sink its own options");
   }
   const std::string trimmed(text == "/dev/stdout" ? "-" : absl::StripAsciiWhitespace(text));
-  if (trimmed.ends_with(".gz") || trimmed.ends_with(".zst"))
-    return make_error(ErrorId::kQuery, "COPY does not compress its output",
-                      {{"next", "write to 'csv:-' or 'json:-' and pipe that into gzip, or write Parquet"}});
-  if (settings.empty() && trimmed.ends_with(".tsv") && !has_known_scheme(trimmed)) settings = " separator=tab";
+  const bool is_tsv = trimmed.ends_with(".tsv") || trimmed.ends_with(".tsv.gz") || trimmed.ends_with(".tsv.zst");
+  if (settings.empty() && is_tsv && !has_known_scheme(trimmed)) settings = " separator=tab";
   const std::string typed = with_format(trimmed, format) + settings;
   constexpr std::string_view kBefore = "stdin: > ";
   StatusOr<JobSpec> job = parse_job(std::string(kBefore) + typed);

@@ -1,0 +1,27 @@
+// Compresses the epochs of a local sink. The sink records and writes the result as it does plain lines, so a recovery
+// writes the bytes of the first compression again (E12e).
+#pragma once
+#include <memory>
+#include <vector>
+
+#include "engine/chunk.h"
+#include "engine/graph.h"
+#include "engine/spool.h"
+#include "format/packer.h"
+
+namespace rs {
+class EpochPacker {
+ public:
+  EpochPacker(const SinkSpecPhysical& sink, uint32_t revision, Spool* spool);  // `sink` and `spool` outlive this.
+
+  // Replaces the chunks of an epoch with pieces of one member or, for a partitioned output, with results of
+  // PartitionedLines::take_packed(). An epoch without lines gives nothing, unless it begins the one file of the output.
+  // The chunks of a plain output stay as they are.
+  Status pack_epoch(Epoch epoch, bool is_first, std::vector<Chunk>* chunks);
+
+ private:
+  const SinkSpecPhysical& sink_;
+  Spool& spool_;
+  std::unique_ptr<Packer> packer_;  // Null if the output is plain.
+};
+}  // namespace rs
