@@ -37,8 +37,7 @@ Status check_rights(const Route& route, const ApiRequest& request) {
   const Caller& caller = *request.caller;
   if (!caller.append_to.empty())
     return check_stream_route(caller, route.method, route.path, request.words.empty() ? "" : request.words[0]);
-  const bool reads = route.method == "GET" && route.access != Access::kWriter;
-  if (!caller.read_only || reads || route.access == Access::kReader) return Ok();
+  if (!caller.read_only || admits_read_only_token(route)) return Ok();
   return make_error(ErrorId::kReadOnlyToken, caller.name + " is read-only",
                     {{"next", "use a token that was created without --read-only"}});
 }

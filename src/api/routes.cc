@@ -125,6 +125,10 @@ std::span<const Route> api_routes() {
   return kRoutes;
 }
 
+bool admits_read_only_token(const Route& route) {
+  return route.access == Access::kUser ? route.method == "GET" : route.access != Access::kWriter;
+}
+
 const std::string* ApiRequest::parameter(std::string_view name) const {
   for (const auto& [key, value] : target.parameters)
     if (key == name) return &value;

@@ -84,6 +84,7 @@ struct Route {
   StatusOr<ApiReply> (*handle)(const ApiRequest& request, const NodeService& node);
 };
 std::span<const Route> api_routes();
+bool admits_read_only_token(const Route& route);
 
 struct RouteMatch {
   const Route* route = nullptr;

@@ -18,6 +18,20 @@
 
 namespace rs {
 namespace {
+class RefusedConnections final : public Connections {
+ public:
+  explicit RefusedConnections(Status why) : why_(std::move(why)) {}
+  StatusOr<Connection> find(const Url&) const override { return why_; }
+
+ private:
+  const Status why_;
+};
+
+std::shared_ptr<const Connections>& forbidden_connections() {
+  static std::shared_ptr<const Connections> connections;
+  return connections;
+}
+
 template <class Function>
 auto call_until_signal(Function function) -> decltype(function()) {
   const int signals = io::caught_signals();
@@ -47,7 +61,14 @@ StatusOr<ExternalTable> resolve_until_signal(JobSpec job, size_t input, const Ex
 }  // namespace
 
 ExternalAccess own_access(io::CallThreads* threads) {
-  return linked_access(threads, io::real_credential_sources(), {});
+  ExternalAccess access = linked_access(threads, io::real_credential_sources(), {});
+  if (forbidden_connections()) access.connections = forbidden_connections();
+  return access;
+}
+
+void forbid_connections(Status why) {
+  RS_CHECK(!why.ok(), "a refusal has a reason");
+  forbidden_connections() = std::make_shared<RefusedConnections>(std::move(why));
 }
 
 StatusOr<std::string> read_database_rows(const SourceSpec& source, size_t most_bytes) {

@@ -32,6 +32,8 @@ class ExternalEnds {
 };
 
 ExternalAccess own_access(io::CallThreads* threads);  // With the user's own connections.
+// From now on, every lookup of those connections fails with `why`. REQUIRES: the process has only one thread.
+void forbid_connections(Status why);
 
 // For TableServers::database, with those connections.
 StatusOr<std::string> read_database_rows(const SourceSpec& source, size_t most_bytes);

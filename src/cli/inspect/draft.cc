@@ -23,11 +23,13 @@
 #include "cli/result/changing_result.h"
 #include "connectors/range/range.h"
 #include "embedded/preview.h"
+#include "format/packer.h"
 #include "format/packing.h"
 #include "io/surroundings.h"
 #include "node/client_machine.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
@@ -88,9 +90,10 @@ class Draft {
     const size_t errors = errors_.size();
     for (size_t input = 0; input < job_->inputs(); ++input) check_source(job_->source_of(input));
     check_programs();
+    add(check_output_names(*job_, nullptr));
     const JobSpec typed = *job_;
     if (errors == errors_.size() && !has_local_input(*job_))
-      add(recognize_tables("", &*job_, context_), first_name(job_->source));
+      add_unless_forbidden(recognize_tables("", &*job_, context_), first_name(job_->source));
     const std::optional<ClusterPlan> planned = plan();
     if (errors_.empty()) try_samples(typed);
     Json json = response();
@@ -142,7 +145,23 @@ class Draft {
     errors_.push_back(draft_error(is_compiled_ ? without_place(error) : error, order_.text, near));
   }
 
-  Json response() const { return {{"errors", errors_}, {"warnings", warnings_}}; }
+  // A text is not wrong because the token may not ask the server of a source for its columns.
+  void add_unless_forbidden(const Status& error, std::string_view near = {}) {
+    if (order_.kind == InspectionOrder::Kind::kCheck && error_id(error) == ErrorId::kReadOnlyToken)
+      is_partial_ = true;
+    else
+      add(error, near);
+  }
+
+  Json response() const {
+    Json json = {{"errors", errors_}, {"warnings", warnings_}};
+    if (!is_partial_) return json;
+    json["partial"] = true;
+    json["warnings"].push_back(
+        "the job was not checked against the columns of its sources, because a read-only token cannot make the node "
+        "connect to other systems");
+    return json;
+  }
 
   void parse() {
     if (is_job_file_text(order_.text)) {
@@ -165,7 +184,7 @@ class Draft {
     if (job_) refuse_local_files(*job_, order_.sample.has_value());
     if (job_) refuse_local_sink(*job_);
     if (job_ && !may_read(*job_)) job_.reset();
-    if (!errors_.empty()) return;
+    if (!errors_.empty() || is_partial_) return;
     ClientCommand command = command_;  // It receives the options of a job file.
     add(read_job_definition(command.words[0], context_.console, context_.backend, context_.client, &command).status());
     add(option_fields(command).status());
@@ -183,7 +202,7 @@ class Draft {
     job_.reset();
     if (!errors_.empty()) return;       // A source was refused.
     is_compiled_ = !query.is_script();  // The errors of a stage are placed within its query.
-    if (!compiled.ok()) return add(compiled.status());
+    if (!compiled.ok()) return add_unless_forbidden(compiled.status());
     if (compiled->explains)
       return add(make_error(ErrorId::kQuery, "`EXPLAIN` is not a job", {{"next", "remove it, or use rainstorm sql"}}));
     is_compiled_ = true;
@@ -249,8 +268,7 @@ class Draft {
   }
 
   void check_source(const SourceSpec& source) {
-    if (source.connector().location != Location::kCluster)
-      return;  // A check runs at each keystroke, so it does not connect.
+    if (source.connector().location != Location::kCluster) return;  // Only a table is looked at, for its columns.
     add(source.scheme == "stream" ? call_(storage::Stat{{.name = first_name(source)}}).status()
                                   : list_cluster_files(source, call_).status(),
         first_name(source));
@@ -311,8 +329,12 @@ class Draft {
     const auto file = std::ranges::find_if(files, [](const InputFile& each) { return each.at_start.size > 0; });
     if (file == files.end()) return std::string();
     RS_ASSIGN_OR_RETURN(sample, sample_cluster_file(*file, call_));
+    if (const Packing packing = packing_of(sample.text); packing == Packing::kGzip || packing == Packing::kZstd) {
+      sample.text = unpack_beginning(packing, sample.text, kSampleBytes);
+      sample.whole &= sample.text.size() < kSampleBytes;
+    }
     if (packing_of(sample.text) != Packing::kNone)
-      return make_error(ErrorId::kInputKind, "hydfs:" + file->path + " is compressed, binary or in UTF-16",
+      return make_error(ErrorId::kInputKind, "hydfs:" + file->path + " is binary or in UTF-16",
                         {{"next", "give the preview a sample"}});
     if (!sample.whole) sample.text.resize(sample.text.rfind('\n') + 1);
     return std::move(sample.text);
@@ -346,6 +368,7 @@ class Draft {
   std::optional<JobSpec> job_;   // Not set if the text does not parse.
   bool is_compiled_ = false;     // Further errors are about another text than that of the editor.
   std::string replaced_source_;  // The source of a query for which the sample stands.
+  bool is_partial_ = false;      // A part of the check was left out.
   bool emits_changes_ = false, quarantines_ = false;
   Status first_error_;
   Json errors_ = Json::array();

@@ -4,9 +4,12 @@
 #include <utility>
 
 #include "api/problem.h"
+#include "api/routes.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "cli/client/failover.h"
 #include "cli/client/send_submission.h"
+#include "embedded/external_ends.h"
 
 namespace rs {
 namespace {
@@ -46,6 +49,24 @@ StatusOr<Json> carry_out(const InspectorContext& context) {
   RS_CHECK(false, "all kinds are served");
 }
 
+// The node takes an inspector for its own user. For a read-only token, the inspector therefore gives up both ways to
+// another system: the routes that the token may not call itself, and the connections of this process.
+void keep_only_read_rights(ClientBackend* backend) {
+  const Status refusal =
+      make_error(ErrorId::kReadOnlyToken, "this needs a connection to another system, and the token is read-only",
+                 {{"next", "preview on your own lines, or use a token that was created without --read-only"}});
+  forbid_connections(refusal);
+  backend->call = [send = backend->call, refusal](const io::Endpoint& to, const io::HttpCall& call,
+                                                  const io::HttpReader& reader,
+                                                  const std::function<bool()>& cancelled) -> StatusOr<io::HttpAnswer> {
+    int http_status = 0;
+    const std::string path = call.target.substr(0, call.target.find('?'));
+    const StatusOr<RouteMatch> match = find_route(call.method, path, &http_status);
+    if (!match.ok() || !admits_read_only_token(*match->route)) return problem_answer(refusal);
+    return send(to, call, reader, cancelled);
+  };
+}
+
 class InspectorOutput {
  public:
   explicit InspectorOutput(const Console& console) : console_(console) {}
@@ -78,6 +99,7 @@ int run_inspector(const Console& console, const ClientBackend& backend) {
   io::MemoryDirectory files;
   ClientBackend confined = waiting_for_connections(backend);
   confined.directory = &files;
+  if (start->order.read_only) keep_only_read_rights(&confined);
   const Console silent{.out = [](std::string_view) {},
                        .err = [](std::string_view) {},
                        .out_fault = [] { return std::error_code(); },

@@ -72,6 +72,8 @@ export interface DraftError {
 export interface DraftCheck {
   errors: DraftError[];
   warnings?: string[];
+  /** A part of the check was left out, and a warning says why. */
+  partial?: boolean;
   endless?: boolean;
   columns?: string[];
 }

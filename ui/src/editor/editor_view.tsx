@@ -68,7 +68,7 @@ function usePreview(): [Answer<DraftPreview> | undefined, (text: string, sample:
 }
 
 function Findings({ check }: { check: Answer<DraftCheck> }) {
-  const { errors = [], warnings, columns = [], endless } = check.data ?? {};
+  const { errors = [], warnings, columns = [], endless, partial } = check.data ?? {};
   return (
     <>
       <ErrorNotice error={check.error} />
@@ -76,7 +76,7 @@ function Findings({ check }: { check: Answer<DraftCheck> }) {
         <DraftErrorNotice key={i} error={error} />
       ))}
       <Warnings warnings={warnings} />
-      {check.data && errors.length === 0 && (
+      {check.data && errors.length === 0 && !partial && (
         <p class="valid" role="status">
           <Icon name="ok" /> The job is valid, and {endless ? "runs until it is stopped" : "ends with its input"}.
           {columns.length > 0 && (
