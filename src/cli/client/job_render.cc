@@ -5,6 +5,7 @@
 #include <set>
 #include <sstream>
 
+#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/table.h"
@@ -169,6 +170,9 @@ std::string resume_hint(const Json& job) {
   if (text_in(job, "reason") == kStoppedForSnapshot)
     return "submit --from-snapshot continues it; if there is no snapshot, so does " + resume_command(job) +
            " --force (possible until " + deadline_of(job) + ")";
+  // A plain resume would fail again if the error names the options that it needs.
+  if (detail_of(job, "next").find("rainstorm resume") != std::string::npos)
+    return "that is possible until " + deadline_of(job);
   if (failed_on_a_row(job))
     return resume_command(job) +
            " --on-error quarantine continues where it stopped, and sets such rows aside (possible until " +
@@ -212,6 +216,9 @@ JobFailure failure_of(const Json& job) {
       failure.details.back().second += "\n" + line;
     }
   }
+  // A task does not know the id of its job.
+  for (auto& [name, value] : failure.details)
+    if (name == "next") absl::StrReplaceAll({{"resume JOB", "resume " + text_in(job, "job")}}, &value);
   return failure;
 }
 

@@ -61,7 +61,7 @@ Status has_another_query(const Json& job, const Query& query) {
       ErrorId::kNameTaken,
       absl::StrCat("the name ", name, " belongs to ", text_in(job, "job"), ", which has a different query"),
       {{"next", absl::StrCat("see it with rainstorm jobs ", name, "; change it with rainstorm update ", name, " ",
-                             argument, ", replace it with --fresh, or choose another name")}});
+                             argument, ", stop it and use --fresh and a new output, or choose another name")}});
 }
 }  // namespace
 

@@ -116,7 +116,7 @@ Status SinkTask::recover_append(TaskHistory* history) {
     return make_error(
         ErrorId::kDataLoss,
         absl::StrCat(writer_.appended_path(), " has ", *size, " bytes, but the state accounts for only ", explained),
-        {{"next", "restore the file that this state wrote, or start over with --fresh"}});
+        {{"next", "restore the file that this state wrote, or start over with --fresh --overwrite"}});
   }
   return Ok();
 }
@@ -127,7 +127,7 @@ Status SinkTask::check_length(uint64_t size) const {
   const std::string what = size == 0 ? " is missing or empty" : absl::StrCat(" was truncated to ", size, " bytes");
   return make_error(ErrorId::kDataLoss,
                     absl::StrCat("the output ", writer_.appended_path(), what, "; ", end_, " bytes had been written"),
-                    {{"next", "restore the file that this state wrote, or start over with --fresh"}});
+                    {{"next", "restore the file that this state wrote, or start over with --fresh --overwrite"}});
 }
 
 void SinkTask::inbox_chunk(size_t in, Chunk chunk) {

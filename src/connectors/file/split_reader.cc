@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/quote.h"
 #include "base/time.h"
 #include "engine/chunk.h"
 #include "format/table/record_view.h"
@@ -155,9 +156,9 @@ Status SplitReader::unchanged(uint32_t file) {
   return make_error(
       ErrorId::kInputChanged,
       absl::StrCat(input.path, " ", why, " after the job started, and the state holds only samples of it"),
-      {{"next",
-        absl::StrCat("if it is an identical copy, restore its modification time: touch -d @", time_ns / kSecond, ".",
-                     absl::Dec(time_ns % kSecond, absl::kZeroPad9), " FILE; otherwise start over with --fresh")}});
+      {{"next", absl::StrCat("if it is an identical copy, restore its modification time: touch -d @", time_ns / kSecond,
+                             ".", absl::Dec(time_ns % kSecond, absl::kZeroPad9), " ", quote_word(input.path),
+                             "; otherwise start over with --fresh")}});
 }
 
 std::string SplitReader::place(uint32_t file, uint64_t offset) {

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "node/jobs/job_answers.h"
+#include "node/jobs/start_over.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
 
@@ -43,12 +44,12 @@ Status name_taken(const JobRecord& record, const JobRequest& request) {
                                  ? absl::StrCat("change it with rainstorm update ", request.name, " ",
                                                 quote_word(request.typed.empty() ? request.text : request.typed), ", ")
                                  : "";
-  const char* const replace = has_ended(record.state) ? "replace it with --fresh" : "stop it and use --fresh";
+  const char* const replace = has_ended(record.state) ? "replace it with " : "stop it and use ";
   return make_error(ErrorId::kNameTaken,
                     absl::StrCat("the name ", request.name, " belongs to ", record.id, ", which is a different job"),
                     {{"existing", described(record.text, record.exactly_once)},
                      {"submitted", described(typed_text(request), request.exactly_once)},
-                     {"next", absl::StrCat(update, replace, ", or choose another name")}});
+                     {"next", absl::StrCat(update, replace, fresh_options(record), ", or choose another name")}});
 }
 
 std::vector<std::string> twin_warnings(const KnownJobs& jobs, const JobInfo& started) {

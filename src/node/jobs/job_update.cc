@@ -14,6 +14,7 @@
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/snapshot_orders.h"
+#include "node/jobs/start_over.h"
 #include "plan/table/ends.h"
 
 namespace rs {
@@ -21,13 +22,15 @@ namespace {
 constexpr int64_t kEarlierChangeNs = 20 * kSecond;  // For an earlier rescale or update to take effect.
 
 Status check_updatable(const JobRecord& record) {
+  const std::string next =
+      absl::StrCat("submit the new job; to reuse the name of this one, use ", fresh_options(record));
   if (has_ended(record.state) && !is_resumable(record))
     return make_error(ErrorId::kJobEnded, absl::StrCat("job ", record.id, " has ended and has no state to update"),
-                      {{"next", "submit the new job; to reuse the name of this one, add --fresh"}});
+                      {{"next", next}});
   if (record.state == JobState::kDraining || (record.kept && record.kept->draining))
     return make_error(ErrorId::kJobEnded,
                       absl::StrCat("job ", record.id, " was told to drain, so it reads no new input"),
-                      {{"next", "submit the new job; to reuse the name of this one, add --fresh"}});
+                      {{"next", next}});
   return Ok();
 }
 

@@ -13,6 +13,7 @@
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/snapshot_orders.h"
+#include "node/jobs/start_over.h"
 
 namespace rs {
 namespace {
@@ -25,7 +26,8 @@ Status ended_for_good(const JobRecord& record) {
                           : is_partial(record) || record.endless ? "it was drained, which is final"
                                                                  : "it has finished";
   return make_error(ErrorId::kNotResumable, absl::StrCat("job ", record.id, " cannot be resumed: ", why),
-                    {{"next", "to start over, repeat the submit command; for a named job, add --fresh --overwrite"}});
+                    {{"next", absl::StrCat("to start over, repeat the submit command; for a named job, use ",
+                                           fresh_options(record))}});
 }
 
 Status changed_meanwhile(const std::string& job) {
