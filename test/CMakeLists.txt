@@ -121,6 +121,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(alert_durations TIMEOUT 600 LABEL job LONG SERVERS
             COMMAND ${tests}/monitoring --long -k prometheus --binary $<TARGET_FILE:rainstorm>)
     rs_test(repairs TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/repairs --binary $<TARGET_FILE:rainstorm>)
+    rs_test(advice TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/advice --binary $<TARGET_FILE:rainstorm>)
     rs_test(outages TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/outages --binary $<TARGET_FILE:rainstorm>)
     rs_test(shipping TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/shipping --binary $<TARGET_FILE:rainstorm>)
     rs_test(live TIMEOUT 900 LABEL job CLUSTER COMMAND ${tests}/live --binary $<TARGET_FILE:rainstorm>)

@@ -109,9 +109,11 @@ void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* no
     const Edge& input = plan.input_of(node);
     const bool is_verb =
         node.is_stateless() && node.stage.type() == VerbType::kFilter && !keeps_passing(node.stage, input);
-    if (!(is_verb || is_grep_program(node)) || !plan.on_any_path(node, keeps_rows)) continue;
-    notes->push_back(absl::StrCat("a result of `", input.updated_at, "` stays in the output even if it later fails `",
-                                  node.stage.text, "`; to take it back, ", is_verb ? "" : "filter with `where`, and ",
+    const bool is_unnest = node.stage.type() == VerbType::kUnnest;
+    if (!(is_verb || is_unnest || is_grep_program(node)) || !plan.on_any_path(node, keeps_rows)) continue;
+    notes->push_back(absl::StrCat("a result of `", input.updated_at, "` stays in the output even if it later ",
+                                  is_unnest ? "gives other rows in `" : "fails `", node.stage.text,
+                                  "`; to take it back, ", is_verb || is_unnest ? "" : "filter with `where`, and ",
                                   "add changes=weights after the sink"));
   }
 }
