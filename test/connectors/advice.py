@@ -1,4 +1,4 @@
-"""Follows the `next` line of an error. Each option and setting is taken from the message, so a test fails if it is not there."""
+"""Follows the `next` lines of an error. Each option and setting is taken from the message, so a test fails if it is not there."""
 import re
 import shlex
 
@@ -8,13 +8,11 @@ from real_cluster import check
 class Advice:
     def __init__(self, said, *words):
         check(all(word in said for word in words), f"{words} are in: {said}")
-        found = re.search(r"^ *next:? +(.*(?:\n {4,}\S.*)*)", said, re.MULTILINE)
-        check(found is not None, f"the error has advice: {said}")
-        self.text = " ".join(found[1].split())
+        self.text = "\n".join(re.findall(r"^ *next:? +(.*)", said, re.MULTILINE))
 
     def take(self, pattern):
         """Returns the text of the advice that matches the pattern, or its group."""
-        found = re.search(pattern, self.text)
+        found = re.search(pattern, self.text, re.MULTILINE)
         check(found is not None, f"{pattern} is in the advice: {self.text}")
         return found[found.lastindex or 0]
 

@@ -4,6 +4,7 @@ import random
 import time
 
 from advice import advice_from, advice_of
+from job_faults import kill
 from kafka_server import PASSWORD, USER
 from kafka_topics import Client, Topics, await_message, numbers, same
 from real_cluster import PATIENCE_S, check, eventually
@@ -124,21 +125,27 @@ def lost_transactions_are_repeated_by_starting_over(pipe):
 
 @test
 def lost_transactions_are_skipped_on_a_cluster(pipe):
+    def kill_sink():
+        tasks = map(json.loads, pipe.user.run("tasks", "copy", "--json").stdout.splitlines())
+        kill([max(tasks, key=lambda task: task["stage"])["pid"]])
     pipe.cluster.start(3)
     pipe.user.run("submit", "--detach", "--name", "copy", pipe.job("| 2x dedup"))
     pipe.passes()
     marker = pipe.marker()
     pipe.passes(3)
-    pipe.await_group()
     pipe.put_back(marker)
-    pipe.user.run("stop", "copy")
-    pipe.user.run("resume", "copy")
+    kill_sink()
     advice = advice_of(pipe.user, [LOST], "wait", "copy")
     pipe.user.run("resume", "copy", *advice.options(r"continue with (--[\w-]+)"))
-    pipe.passes(2)
+    pipe.passes()
+    marker = pipe.marker()
+    pipe.passes(3)
+    pipe.put_back(marker)
+    kill_sink()  # The job has kept the option.
+    pipe.passes()
     pipe.await_group()
-    same([value for value in pipe.values() if int(value) > 3], ["4", "5"])
-    eventually("the job warns", lambda: "may be missing or repeated" in "".join(pipe.cluster.run("logs", "copy").stdout))
+    same(pipe.values()[-1], "8")
+    eventually("the job warns", lambda: "may be missing or repeated" in pipe.user.run("logs", "copy").stdout)
 
 
 @test
@@ -161,8 +168,9 @@ def messages_that_are_gone(pipe):
     pipe.topics.delete_before(pipe.input, 3)
     pipe.continues(job, *advice_of(pipe.user, ["RS1609"], "run", "--state", "s", job).options(r"after the gap with (\S+);"))
     pipe.topics.delete(pipe.input + "2")
-    with pipe.user.running("s", job, *advice_of(pipe.user, ["RS1609"], "run", "--state", "s", job).options(r"with (--\S+)$")) as run:
-        await_message(run, "deleted topic")
+    advice = advice_of(pipe.user, ["RS1609"], "run", "--state", "s", job)
+    with pipe.user.running("s", job, *advice.options(r"with (--\S+)$")) as process:
+        await_message(process, "deleted topic")
         pipe.passes()
     same(pipe.values(), ["0", "3", "4", "5"])
 

@@ -55,17 +55,17 @@ def advice_for_an_object_that_cannot_be_read(place):
     for fault, options, words, advised, copies in (
             (archive("cold"), "", "archived", "restore the object", 2),
             (archive("cold"), "read=in-order", "archived", r"without it with (--[\w-]+)", 1),
-            (lambda method, path: None if is_listing(path) else transcoding, "", "decompresses", "remove the object's Content-Enc", 2)):
+            (lambda method, path: None if is_listing(path) else transcoding, "", "decompresses", "remove .* Content-Enc", 2)):
         job, output = reading(place, options)
         with Proxy(SERVER, fault) as proxy:
             stopped = Stopped(place, job, lambda: None, words, AWS_ENDPOINT_URL=proxy.endpoint)
             stopped.resume(advised, AWS_ENDPOINT_URL=proxy.endpoint if copies == 1 else SERVER.endpoint)
         check(output.read_bytes() == text * copies, advised)
-    place.put({"in/cold": gzip.compress(text, 0)})
+    place.put({**{f"in/{n}": text for n in range(16)}, "in/cold": gzip.compress(text, 0)})  # The job samples 16 objects.
     job, output = reading(place)
-    advice = Advice(place.run("--state", place.state + "z", job, wanted=4).stderr, "is compressed")
+    advice = Advice(place.run("--state", place.state + "z", job, wanted=2).stderr, "is compressed")
     place.run("--state", place.state + "z", *advice.options("--fresh"), job.replace("|", advice.take(r"read=\S+") + " |", 1))
-    check(output.read_bytes() == text * 2, "both objects are read")
+    check(output.read_bytes() == text * 17, "all objects are read")
 
 
 @test
@@ -80,7 +80,8 @@ def advice_for_an_upload_that_is_refused(place):
              (encrypted_only, "give a connection the settings encryption")]
     for fault, advised in cases:
         with Proxy(SERVER, lambda method, path, fault=fault: fault) as proxy:
-            stopped = Stopped(place, job, lambda: None, "RS160", wanted=4 if "create" in advised else 6, failpoint="s3.seal-durable", AWS_ENDPOINT_URL=proxy.endpoint,
+            stopped = Stopped(place, job, lambda: None, "RS160", wanted=4 if "create" in advised else 6,
+                              failpoint="s3.seal-durable", AWS_ENDPOINT_URL=proxy.endpoint,
                               **({"AWS_SESSION_TOKEN": "outdated"} if "renew" in advised else {}))
             stopped.resume(advised, **({"AWS_ENDPOINT_URL": proxy.endpoint, **place.connections(encryption="AES256")}
                                        if callable(fault) else {}))

@@ -29,6 +29,14 @@ bool leads_to_login(const s3::HttpRequest& request, const s3::HttpResponse& resp
   return RE2::PartialMatch(location, login);
 }
 
+// Many services answer with the object that they have stored, and a row may have "ok": false itself.
+bool reports_failure(std::string_view sent, const std::string& body) {
+  if (json_member(body, "ok") != "false") return false;
+  const bool is_echo = json_member(sent, "ok") == "false" && body.size() >= sent.size() &&
+                       json_member(sent, "error") == json_member(body, "error");
+  return !is_echo;
+}
+
 // Slack's Web API reports its errors with the status 200, and names them in this way.
 Answer read_failure(const std::string& body) {
   const std::string error = json_member(body, "error");
@@ -55,8 +63,8 @@ Answer read_answer(const s3::HttpRequest& request, const s3::HttpResponse& respo
   const int status = response.status;
   if (status == 303 && leads_to_login(request, response)) return Answer::kDenied;
   if (status / 100 == 2 || status == 303) {
-    const bool is_good =
-        expected != nullptr ? RE2::PartialMatch(response.body, *expected) : json_member(response.body, "ok") != "false";
+    const bool is_good = expected != nullptr ? RE2::PartialMatch(response.body, *expected)
+                                             : !reports_failure(request.body, response.body);
     return is_good ? Answer::kDelivered : read_failure(response.body);
   }
   if (is_worth_repeating(status) || (status == 403 && is_throttled(response))) return Answer::kBusy;

@@ -14,7 +14,7 @@ enum class Answer {
   kRefused,   // The address is wrong.
 };
 
-// `expected` is the sink's expect=, or null.
+// The request has its body. `expected` is the sink's expect=, or null.
 Answer read_answer(const s3::HttpRequest& request, const s3::HttpResponse& response, const RE2* expected);
 
 int64_t asked_pause_ns(const s3::HttpResponse& response, int64_t wall_ns);  // It is 0 if the answer asks for none.

@@ -109,14 +109,21 @@ StatusOr<s3::HttpResponse> Receiver::exchange(const std::string& body, const std
   }
 }
 
-Status Receiver::outcome(const s3::HttpResponse& response) const {
+Answer Receiver::read(const std::string& body, const s3::HttpResponse& response) const {
+  s3::HttpRequest request = request_;
+  request.body = body;
+  return read_answer(request, response, expected_.get());
+}
+
+Status Receiver::outcome(const std::string& body, const s3::HttpResponse& response) const {
   const int status = response.status;
-  const Answer answer = status == 409 && conflicts_ > kMostConflicts ? Answer::kRejected : read(response);
+  const Answer answer = status == 409 && conflicts_ > kMostConflicts ? Answer::kRejected : read(body, response);
   if (answer == Answer::kDelivered) return Ok();
   std::string message = server_of(request_) + " answered " + describe_response(status, redact(response.body, secrets_));
   if (answer == Answer::kBusy) return make_error(ErrorId::kServerAway, message);
   if (answer == Answer::kRejected) {
-    if (expected_ && status < 400) message += ", which does not match expect=";
+    if (status < 400)
+      message += expected_ ? ", which does not match expect=" : ", which is an error unless expect= accepts it";
     return make_error(ErrorId::kRowRejected, message + (has_batches_ ? " (to the batch with this row)" : ""));
   }
   if (answer == Answer::kDenied)
@@ -141,12 +148,12 @@ Delivery Receiver::send(const std::string& body, const std::string& key) {
   if (!http_ || library_.wall_ns() - looked_up_ns_ >= kConnectionAgeNs)
     if (Status found = look_up(); !http_) return {found};
   StatusOr<s3::HttpResponse> response = exchange(body, key);
-  if (response.ok() && read(*response) == Answer::kDenied) {
+  if (response.ok() && read(body, *response) == Answer::kDenied) {
     const auto settings = connection_.settings;
     if (look_up().ok() && settings != connection_.settings) response = exchange(body, key);
   }
   conflicts_ = response.ok() && response->status == 409 ? conflicts_ % (kMostConflicts + 1) + 1 : 0;
   if (!response.ok()) return {response.status()};
-  return {outcome(*response), asked_pause_ns(*response, library_.wall_ns())};
+  return {outcome(body, *response), asked_pause_ns(*response, library_.wall_ns())};
 }
 }  // namespace rs::http

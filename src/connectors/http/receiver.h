@@ -23,8 +23,8 @@ class Receiver {
 
  private:
   StatusOr<s3::HttpResponse> exchange(const std::string& body, const std::string& key);
-  Answer read(const s3::HttpResponse& response) const { return read_answer(request_, response, expected_.get()); }
-  Status outcome(const s3::HttpResponse& response) const;
+  Answer read(const std::string& body, const s3::HttpResponse& response) const;
+  Status outcome(const std::string& body, const s3::HttpResponse& response) const;
 
   S3Library& library_;
   const std::shared_ptr<const Connections> connections_;
