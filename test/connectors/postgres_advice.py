@@ -10,7 +10,8 @@ START_OVER = "remove what the job has written, and repeat its command, with --fr
 
 
 def advice_in(said, code):
-    found = re.search(r"^\s*next:?\s+(.*)$", said, re.MULTILINE)
+    """`code` may be words of the message, since a cluster reports every failed job as RS3300."""
+    found = re.search(r"^\s*next\s+(.*)$", said, re.MULTILINE)
     check(code in said and found is not None, f"no advice for {code}: {said}")
     return found[1]
 
@@ -28,7 +29,7 @@ def run_advised_sql(advice, role=""):
 
 def start_over(advice, command, output):
     """Empties the table that the job writes, and returns the command to run."""
-    check(advice.endswith(START_OVER), advice)
+    check(START_OVER in advice, advice)
     sql(f"DO $$BEGIN DELETE FROM {output}; EXCEPTION WHEN undefined_table THEN END$$")
     return [*command, "--fresh"] if {"--state", "--name"} & set(command) else command
 
@@ -66,7 +67,7 @@ def a_follower_can_start_over_without_a_state_and_on_a_cluster(cluster):
         with user.running(*command) as job:
             await_rows(f"SELECT * FROM {table}_copy ORDER BY k", sql(f"TABLE {table}"))
             sql(f"TRUNCATE {table}; INSERT INTO {table} VALUES (9, 9)")
-            advice = advice_in(job.communicate(timeout=PATIENCE_S)[1], "RS1633")
+            advice = advice_in(job.communicate(timeout=PATIENCE_S)[1], "was truncated")
         with user.running(*start_over(advice, command, f"{table}_copy")):
             await_rows(f"SELECT * FROM {table}_copy", [(9, 9)])
 
@@ -77,7 +78,7 @@ def a_slot_that_stays_can_be_dropped(cluster):
     with user.follows("left_behind") as job:
         user.await_result("TABLE left_behind", job)
     eventually("the slot is free", lambda: not sql("SELECT 1 FROM pg_replication_slots WHERE active"))
-    run_advised_sql(user.run("state", "rm", "./state", PGPASSWORD="wrong").stderr.strip())
+    run_advised_sql(user.run("state", "rm", "./state", wanted=3, PGPASSWORD="wrong").stderr.strip())
     same(leftovers(), [])
 
 
@@ -195,9 +196,12 @@ def a_sink_resumes_after_its_job_is_changed(cluster):
     user = loading_user(cluster)
     for number, (columns, rows, options, words, stages) in enumerate(JOB_REPAIRS):
         load = Load(user, f"changed{number}", columns, rows, options=options)
-        load.advice(words)
+        advice = load.advice(words)
         load.stages = stages
-        load.finish(2, *load.command(), "--update")
+        if "select" in stages:
+            load.finish(2, *start_over(advice, load.command(), load.table))
+        else:
+            load.finish(2, *load.command(), "--update")
 
 
 def a_sink_can_start_over(cluster):
@@ -211,7 +215,10 @@ def a_sink_can_start_over(cluster):
             await_rows(f"SELECT k FROM {table}", [(1,)])
             sql(damage.format(table))
             user.write(table, records({"k": 2}), "a")
-            advice = advice_in(job.communicate(timeout=PATIENCE_S)[1], "RS")
+            said = job.communicate(timeout=PATIENCE_S)[1]
+        if "sqlstate" in said:  # The server's own error has no advice, but the next start has.
+            said = user.run(*command, wanted=None).stderr
+        advice = advice_in(said, "RS")
         with user.running(*start_over(advice, command, table)):
             await_rows(f"SELECT k FROM {table} ORDER BY k", [(1,), (2,)])
 

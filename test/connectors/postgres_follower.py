@@ -44,6 +44,10 @@ class Follower(Client):
     def command(table, options="", state="./state"):
         return "run", "--state", state, f"{SERVER.url(table)} changes=on {options} > json:out.jsonl changes=weights"
 
+    @staticmethod
+    def check_command(table):
+        return "check", "--connect", f"{SERVER.url(table)} changes=on > json:- changes=weights"
+
     @contextlib.contextmanager
     def running(self, *command, **variables):
         process = self.start(*command, **variables)

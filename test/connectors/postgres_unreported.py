@@ -80,10 +80,10 @@ def a_table_is_not_followed_together_with_its_partition(cluster):
     create_partitioned("whole")
     create("apart", 0)
 
-    def job_with(part):
-        return f"{SERVER.url(part)} changes=on | union {SERVER.url('whole')} changes=on > json:out.jsonl changes=weights"
+    def job_with(part, output="out.jsonl"):
+        return f"{SERVER.url(part)} changes=on | union {SERVER.url('whole')} changes=on > json:{output} changes=weights"
     for command in (["check", "--connect"], ["run"]):
-        user.refused("RS1632", "is a partition of table public.whole", *command, job_with("whole_b1"))
+        user.refused("RS1632", "is a partition of table public.whole", *command, job_with("whole_b1", "-"))
     same(leftovers(), [])
     with user.running("run", "--state", "./state", job_with("apart")) as job:
         user.await_result("TABLE whole", job)

@@ -50,7 +50,7 @@ def a_job_is_never_a_synchronous_standby(cluster):
             job.send_signal(signal.SIGCONT)
             await_message(job, "name the standbys")
             same(sql("SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'"), [])
-            user.refused("RS1632", "name the standbys", "check", "--connect", user.command("awaiting")[-1])
+            user.refused("RS1632", "name the standbys", *user.check_command("awaiting"))
         with server_setting("synchronous_standby_names", "spare"):
             sql("SET synchronous_commit = local; INSERT INTO awaiting VALUES (4, 4)")
             user.await_result("TABLE awaiting", job)

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/postgres/advice.h"
 #include "connectors/postgres/row_reader.h"
 #include "connectors/postgres/statements.h"
 #include "format/data_type.h"
@@ -159,12 +160,13 @@ StatusOr<bool> find_unique_index(SqlSession* session, const TableName& table, co
   const std::string quoted =
       absl::StrJoin(key, ", ", [](std::string* out, const std::string& name) { *out += quote_name(name); });
   return unfit_table(table, "has no unique index on the key of the rows, (" + absl::StrJoin(key, ", ") + ")",
-                     absl::StrCat("CREATE UNIQUE INDEX ON ", quote_table(table), " (", quoted,
-                                  "); or write key=COLUMN,... or mode=append after the URL"));
+                     absl::StrCat("CREATE UNIQUE INDEX ON ", quote_table(table), " (", quoted, "); or ",
+                                  with_new_start("write key=COLUMN,... or mode=append after the URL")));
 }
 
 Status generated_column(const Table& table, const std::string& name) {
-  return unfit_table(table.name, "computes its column " + name + " itself", "drop it from the rows with `select`");
+  return unfit_table(table.name, "computes its column " + name + " itself",
+                     with_new_start("drop it from the rows with `select`"));
 }
 
 void apply_declared_types(const Target& target, Table* table) {
@@ -189,13 +191,13 @@ Status check_planned_columns(const Target& target, const Table& table) {
     if (table.columns[*column].is_generated) return generated_column(table, planned.name);
     if (!used.insert(*column).second)
       return unfit_table(table.name, "has one column for two of the rows' columns: " + table.columns[*column].name,
-                         "rename one of them with `select`");
+                         with_new_start("rename one of them with `select`"));
   }
   if (target.shape.open || !target.shape.key.empty() || table.has_triggers) return Ok();
   for (uint32_t i = 0; i < table.columns.size(); ++i)
     if (table.columns[i].is_not_null && !table.columns[i].has_default && !used.contains(i))
       return unfit_table(table.name, "needs a value for its column " + table.columns[i].name + ", which the rows lack",
-                         "give the column a default, or add it to the rows with `set`");
+                         with_new_start("give the column a default; or add it to the rows with `set`"));
   return Ok();
 }
 }  // namespace
@@ -282,7 +284,7 @@ Status no_such_column(ErrorId id, const Table& table, const std::string& name) {
       id,
       absl::StrCat("table ", table.name.text(), " has no column \"", absl::Utf8SafeCEscape(name.substr(0, 100)), "\""),
       {{"columns", all},
-       {"next", "add the column to the table, or choose and rename the rows' columns with `select`"}});
+       {"next", with_new_start("add the column to the table; or choose and rename the rows' columns with `select`")}});
 }
 
 Status unfit_table(const TableName& table, std::string_view problem, std::string next) {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/postgres/advice.h"
 #include "connectors/postgres/statements.h"
 #include "connectors/postgres/value_converter.h"
 #include "format/data_type.h"
@@ -142,13 +143,13 @@ bool is_column_name(std::string_view name) {
 Status no_column_error(ErrorId id, std::string_view name) {
   if (is_column_name(name))
     return make_error(id, absl::StrCat("the rows have more than ", kMaxColumns, " different columns"),
-                      {{"next", "choose the columns with `select`"}});
+                      {{"next", with_new_start("choose the columns with `select`")}});
   const std::string reason = is_valid_name(name) ? ", because PostgreSQL has a system column of that name"
                                                  : absl::StrCat(", which takes 1 to ", kMaxNameBytes, " bytes of text");
   return make_error(
       id,
       absl::StrCat("\"", absl::Utf8SafeCEscape(std::string(name.substr(0, 100))), "\" cannot name a column", reason),
-      {{"next", "rename or drop it with `select`"}});
+      {{"next", with_new_start("rename or drop it with `select`")}});
 }
 
 // Collects the names that the table lacks.

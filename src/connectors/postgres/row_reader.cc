@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/postgres/advice.h"
 
 namespace rs::postgres {
 std::optional<uint32_t> find_column(const TableColumns& columns, std::string_view name, bool any_case) {
@@ -20,7 +21,7 @@ std::optional<uint32_t> find_column(const TableColumns& columns, std::string_vie
 
 Status empty_row_error() {
   return make_error(ErrorId::kRowRejected, "a row has no value for any column of the table",
-                    {{"next", "remove empty records with `where`, or name the columns with `select`"}});
+                    {{"next", with_new_start("remove empty records with `where`; or name the columns with `select`")}});
 }
 
 RowReader::RowReader(TableMapping mapping)
@@ -56,7 +57,7 @@ StatusOr<bool> RowReader::read(std::string_view line) {
     } else if (value.kind != JsonSpan::Kind::kNull) {
       if (member.column != kNoColumn)
         return make_error(ErrorId::kRowRejected, "a row has a value for the generated column " + member.name,
-                          {{"next", "drop it with `select`"}});
+                          {{"next", with_new_start("drop it with `select`")}});
       unknown_member_ = member.name;
       return false;
     }
@@ -104,6 +105,6 @@ Status RowReader::check_repeated(size_t position) const {
   if (first.name == later.name) return Ok();
   return make_error(ErrorId::kRowRejected,
                     absl::StrCat("the table has one column for the members ", first.key, " and ", later.key),
-                    {{"next", "rename or drop one of them with `select`"}});
+                    {{"next", with_new_start("rename or drop one of them with `select`")}});
 }
 }  // namespace rs::postgres

@@ -61,11 +61,10 @@ Status remove_subscription(const ExternalEnd& end, const ExternalAccess& access)
   const Status removed = source_library(access).unsubscribe(subscription);
   if (removed.ok()) return Ok();
   const ErrorReport report = report_of(removed);
-  return make_error(
-      report.row->id,
-      "could not drop the replication slot and the publication " + subscription.slot + ": " + report.message,
-      {{"next", "the slot keeps its WAL until you run SELECT pg_drop_replication_slot('" + subscription.slot +
-                    "'); DROP PUBLICATION IF EXISTS " + subscription.slot}});
+  // Callers show only the message.
+  return make_error(report.row->id, "could not drop the job's replication slot and publication: " + report.message +
+                                        "; the slot keeps its WAL until you run SELECT pg_drop_replication_slot('" +
+                                        subscription.slot + "'); DROP PUBLICATION IF EXISTS " + subscription.slot);
 }
 
 bool follows_table(const SourceAddress& source) { return source.settings.contains("changes"); }
