@@ -115,7 +115,7 @@ def lost_transactions_are_skipped_through_kills(pipe):
     same([value for value in pipe.values() if int(value) > 3], ["4", "5", "6"])
 
 
-@test
+@long_test
 def lost_transactions_are_repeated_by_starting_over(pipe):
     pipe.put_back(pipe.run_and_stop(pipe.job()))
     advice = advice_of(pipe.user, [LOST], "run", "--state", "s", pipe.job())
@@ -148,7 +148,7 @@ def lost_transactions_are_skipped_on_a_cluster(pipe):
     eventually("the job warns", lambda: "may be missing or repeated" in pipe.user.run("logs", "copy").stdout)
 
 
-@test
+@long_test
 def topics_that_are_gone(pipe):
     pipe.continues(pipe.job())
     for topic in (pipe.output, pipe.progress, pipe.input):
@@ -160,7 +160,7 @@ def topics_that_are_gone(pipe):
         pipe.continues(pipe.job(), *advice.options(r"otherwise start over with (--\w+)"))
 
 
-@test
+@long_test
 def messages_that_are_gone(pipe):
     job = pipe.job().replace(pipe.input, f"{pipe.input},{pipe.server.create_topic(pipe.input + '2')}", 1)
     pipe.continues(job)
@@ -189,7 +189,7 @@ def values_that_are_no_lines(pipe):
             check("last" in pipe.user.read(topic), pipe.user.read(topic))
 
 
-@test
+@long_test
 def results_that_the_topic_rejects(pipe):
     user, url = pipe.user, pipe.server.url
     user.write("in", "a\n" + "x" * 5000 + "\n")
@@ -211,7 +211,7 @@ def results_that_the_topic_rejects(pipe):
     same(pipe.topics.values(pipe.progress), ["0", "1"])
 
 
-@test
+@long_test
 def a_login_or_a_certificate_that_fails(pipe):
     good = {"type": "kafka", "brokers": pipe.server.scram_address, "security.protocol": "SASL_SSL", "sasl.username": USER,
             "sasl.mechanism": "SCRAM-SHA-256", "sasl.password": PASSWORD, "ssl.ca.location": str(pipe.server.certificate)}

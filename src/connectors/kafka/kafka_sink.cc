@@ -157,15 +157,17 @@ Status KafkaSink::take_marker(KafkaMarker marker) {
   if (std::tie(last_.incarnation, last_.appends) >= std::tie(known.incarnation, known.appends)) return Ok();
   std::string why = absl::StrCat("they had confirmed ", results_through(known),
                                  " results, but the job's marker counts ", results_through(last_));
-  const bool is_own = last_.incarnation == context_.incarnation && known.incarnation == context_.incarnation;
+  // If even the first transaction is lost, a predecessor's marker has the token with which this sink began.
+  const bool is_own = last_.incarnation == context_.incarnation;
+  const bool is_known = known.incarnation == context_.incarnation && (is_own || last_.token == *context_.last_token);
+  const uint64_t kept = is_own ? last_.appends : 0;
   if (context_.temporary)
     return make_error(ErrorId::kDataLoss, kLostCommits + context_.end.url.text(),
                       {{"why", why}, {"next", "run the job again, which writes all results again"}});
-  if (!is_own || committed_ - last_.appends > confirmed_.size())
-    return lost_commits_error(context_.end.url.text(), why);
-  RS_CHECK(last_.appends < committed_ && rejected_.empty(), "the lost epochs had been counted as committed");
+  if (!is_known || committed_ - kept > confirmed_.size()) return lost_commits_error(context_.end.url.text(), why);
+  RS_CHECK(kept <= committed_ && rejected_.empty(), "the lost epochs had been counted as committed");
   if (!rewrite_) rewrite_ = Rewrite{committed_, std::move(why)};
-  for (; committed_ > last_.appends; --committed_, confirmed_.pop_back()) {
+  for (; committed_ > kept; --committed_, confirmed_.pop_back()) {
     confirmed_bytes_ -= confirmed_.back().bytes;
     waiting_.push_front(std::move(confirmed_.back()));
   }

@@ -403,6 +403,16 @@ TEST_F(KafkaSinkTest, LostTransactionsAreWrittenAgainBeforeTheSinkStops) {
   EXPECT_EQ(token_, "four");
 }
 
+TEST_F(KafkaSinkTest, LostTransactionsMayIncludeTheOneThatOpenedIt) {
+  append(open(1).get(), "one");
+  const std::unique_ptr<Sink> sink = open(2);
+  append(sink.get(), "two");
+  server_.lose_commits(2);
+  append(sink.get(), "three");
+  EXPECT_EQ(advice_of(sink->status()), "resume the job");
+  EXPECT_EQ(server_.committed_lines("out"), "one\ntwo\nthree\n");
+}
+
 TEST_F(KafkaSinkTest, LostTransactionsThatItNoLongerHoldsNeedSkipping) {
   const std::unique_ptr<Sink> sink = open(1);
   for (int epoch = 0; epoch < 70; ++epoch) append(sink.get(), absl::StrCat(epoch));
