@@ -19,6 +19,7 @@
 #include "engine/place.h"
 #include "io/local_path.h"
 #include "node/config.h"
+#include "plan/bind/output_names.h"
 #include "plan/plan.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
@@ -237,6 +238,7 @@ Status check_whole(const RunOptions& run) {
   const Status wrong = check_run(run, true);
   const bool needs_state = error_id(wrong) == ErrorId::kNeedsState;  // `run --state NAME job.yaml` can name one
   if (!wrong.ok() && !needs_state) return wrong;
+  RS_RETURN_IF_ERROR(check_output_names(run.job, nullptr));
   return plan_job(run.job, {}, {.state = run.state || needs_state, .emit_changes = run.emit_changes}).status();
 }
 

@@ -13,6 +13,7 @@
 #include "embedded/preview.h"
 #include "io/real/guardian.h"
 #include "io/real/real.h"
+#include "plan/bind/output_names.h"
 
 namespace rs {
 namespace {
@@ -154,6 +155,7 @@ class ScriptedRun {
       SourceSpec& source = job.source_of(input);
       if (source.codec == nullptr) source.table = replaced.source_of(input).table;
     }
+    RS_RETURN_IF_ERROR(check_output_names(job, nullptr));
     Status planned = plan_job(job, {}, {.emit_changes = options_.emit_changes}).status();
     is_valid_ = planned.ok();
     return planned;

@@ -75,9 +75,11 @@ class PackedDlq final : public DlqStore {
  private:
   Packing wanted_packing() const { return packing_of_name(job_.output); }
 
-  // The path of a local output is absolute, and no name in HyDFS is.
+  // A local output is named by its absolute path.
   StatusOr<Packing> packing_of_output() const {
-    if (!job_.output.starts_with('/')) return packing_of_stored(job_.output, storage_calls(client_));
+    constexpr std::string_view kScheme = "hydfs:";
+    if (job_.output.starts_with(kScheme))
+      return packing_of_stored(job_.output.substr(kScheme.size()), storage_calls(client_));
     RS_ASSIGN_OR_RETURN(file, client_->backend().directory->open(job_.output, io::OpenMode::kRead));
     return packing_of(*file);
   }

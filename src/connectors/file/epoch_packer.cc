@@ -16,12 +16,16 @@ EpochPacker::EpochPacker(const SinkSpecPhysical& sink, uint32_t revision, Spool*
   if (packing == Packing::kNone) return;
   RS_CHECK(sink.mode != SinkMode::kAppendLean, "a replay might be compressed differently, so the record has the bytes");
   packer_ = make_packer(packing);
+  using namespace std::string_view_literals;
+  constexpr std::string_view kGzip = "\x1f\x8b\x08\0\0\0\0\0\0\xff\x03\0\0\0\0\0\0\0\0\0"sv;
+  constexpr std::string_view kZstd = "\x28\xb5\x2f\xfd\x20\0\x01\0\0"sv;
+  if (sink.partitioning.empty()) empty_member_ = packing == Packing::kGzip ? kGzip : kZstd;
 }
 
-Status EpochPacker::pack_epoch(Epoch epoch, bool is_first, std::vector<Chunk>* chunks) {
+Status EpochPacker::pack_epoch(Epoch epoch, bool begins_file, std::vector<Chunk>* chunks) {
   constexpr size_t kSortedBytes = size_t{4} << 20;  // Each partition gets a member for so many bytes of the epoch.
   const bool has_lines = std::ranges::any_of(*chunks, [](const Chunk& chunk) { return chunk.bytes() > 0; });
-  if (!packer_ || (!has_lines && !is_first)) return Ok();
+  if (!packer_ || (!has_lines && !begins_file)) return Ok();
   std::optional<PartitionedLines> partitions;
   if (!sink_.partitioning.empty()) {
     RS_ASSIGN_OR_RETURN(partitioning, decode_partitioning(sink_.partitioning));

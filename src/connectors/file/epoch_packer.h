@@ -15,13 +15,18 @@ class EpochPacker {
   EpochPacker(const SinkSpecPhysical& sink, uint32_t revision, Spool* spool);  // `sink` and `spool` outlive this.
 
   // Replaces the chunks of an epoch with pieces of one member or, for a partitioned output, with results of
-  // PartitionedLines::take_packed(). An epoch without lines gives nothing, unless it begins the one file of the output.
-  // The chunks of a plain output stay as they are.
-  Status pack_epoch(Epoch epoch, bool is_first, std::vector<Chunk>* chunks);
+  // PartitionedLines::take_packed(). An epoch without lines gives nothing, unless it `begins_file`. The chunks of a
+  // plain output stay as they are.
+  Status pack_epoch(Epoch epoch, bool begins_file, std::vector<Chunk>* chunks);
+
+  // A member without text, with which a file begins that epochs are appended to. Its bytes never change, so it needs no
+  // record. It is empty unless the output is one compressed file.
+  std::string_view empty_member() const { return empty_member_; }
 
  private:
   const SinkSpecPhysical& sink_;
   Spool& spool_;
+  std::string_view empty_member_;
   std::unique_ptr<Packer> packer_;  // Null if the output is plain.
 };
 }  // namespace rs

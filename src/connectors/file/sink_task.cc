@@ -110,6 +110,8 @@ Status SinkTask::recover_append(TaskHistory* history) {
   if (!size.ok()) return size.status();
   RS_RETURN_IF_ERROR(check_length(*size));
   RS_RETURN_IF_ERROR(writer_.open_output());
+  const bool lacks_beginning = end_ < packer_.empty_member().size();
+  if (lacks_beginning) end_ = packer_.empty_member().size();
   uint64_t explained = end_;
   for (const LoggedEpoch& logged : history->epochs) explained = logged.record.offset + logged.record.length;
   if (*size > explained && !broken(Variant::kBadTailDropped)) {
@@ -118,7 +120,9 @@ Status SinkTask::recover_append(TaskHistory* history) {
         absl::StrCat(writer_.appended_path(), " has ", *size, " bytes, but the state accounts for only ", explained),
         {{"next", "restore the file that this state wrote, or start over with --fresh --overwrite"}});
   }
-  return Ok();
+  if (!lacks_beginning) return Ok();
+  RS_RETURN_IF_ERROR(writer_.pwrite(0, packer_.empty_member()));  // An idle job closes no epoch.
+  return writer_.sync();
 }
 
 // The output must be there up to end_.
@@ -182,12 +186,13 @@ Status SinkTask::close_epoch() {
   ClosedEpoch closed = inbox_.close();
   commit_timer_.begin(closed.epoch, closed.time_ns);
   // A sink that an update has added begins with a later epoch.
-  const bool is_first = mode_ == SinkMode::kFinal ? closed.final : closed.epoch == Epoch(1) || (appends() && end_ == 0);
-  RS_CHECK(spec().sink->header.empty() || !is_first || end_ == 0, "nothing stands before a header");
+  const bool is_blank = end_ <= packer_.empty_member().size();
+  const bool is_first = mode_ == SinkMode::kFinal ? closed.final : closed.epoch == Epoch(1) || (appends() && is_blank);
+  RS_CHECK(spec().sink->header.empty() || !is_first || is_blank, "nothing stands before a header");
   if (is_first && !spec().sink->header.empty())  // Its origin names no task: this one's number changes with the layout.
     chunks.insert(chunks.begin(), make_chunk(closed.epoch, Origin(), PayloadKind::kLines, spec().sink->header, 0));
   for (const Chunk& chunk : chunks) counters_.tuples_out.add(chunk.tuples);
-  RS_RETURN_IF_ERROR(packer_.pack_epoch(closed.epoch, is_first, &chunks));
+  RS_RETURN_IF_ERROR(packer_.pack_epoch(closed.epoch, is_first && !appends(), &chunks));
   if (mode_ == SinkMode::kTemporary || mode_ == SinkMode::kStream) {
     const int64_t begin_ns = world_.clock->now_ns();
     RS_RETURN_IF_ERROR(write_chunks(chunks));

@@ -115,11 +115,13 @@ TEST_F(SinkTaskTest, AFileThatTheRecordsDontExplainStopsIt) {
 TEST_F(SinkTaskTest, ACompressedEpochIsRewrittenFromItsRecord) {
   graph_.revision = kCompressionRevision;
   sink(SinkMode::kAppend, 1, "/d/out.gz");
+  const std::string empty = file("/d/out.gz");
+  EXPECT_TRUE(unpack(Packing::kGzip, empty, [](std::string_view) { return false; }).value()) << "valid, and no text";
   epoch(0, 1, {lines(1, 0, "a\n"), lines(1, 1, "b\n")});
   sync();
   const std::string first = file("/d/out.gz");
-  EXPECT_EQ(first, pack(Packing::kGzip, "a\nb\n")) << "an epoch is one member";
-  world_.disk.truncate("/d/out.gz", 12);
+  EXPECT_EQ(first, empty + pack(Packing::kGzip, "a\nb\n")) << "an epoch is one member";
+  world_.disk.truncate("/d/out.gz", empty.size() + 12);
   graph_.revision = kChangesRevision;
   live();
   EXPECT_EQ(file("/d/out.gz"), first);

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "codecs/packed_file.h"
 #include "engine/source.h"
+#include "format/packer.h"
 
 namespace rs {
 namespace {
@@ -18,6 +19,9 @@ Status read_only() { return absl::PermissionDeniedError("a task on a cluster can
 
 Status check_plain_text(const std::string& name, std::string_view head) {
   if (packing_of(head) == Packing::kNone) return Ok();
+  if (packing_of(head) == packing_of_name(name))
+    return make_error(ErrorId::kInputKind, name + " is compressed, but this source reads only plain text",
+                      {{"next", "a new job with the source hydfs:" + name + " reads its current contents"}});
   return make_error(
       ErrorId::kInputKind,
       absl::StrCat(name, " is compressed, binary or UTF-16, but a job on the cluster reads only plain text"),

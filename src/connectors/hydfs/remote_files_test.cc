@@ -114,8 +114,7 @@ TEST_F(RemoteFilesTest, ACompressedFileIsNoText) {
   EXPECT_TRUE(inputs().ready(0, 0, 4));
   SplitReader reader(&graph_.files, &inputs());
   const Status status = reader.read({0, 0, 0, 4}, [](std::string_view) { return Ok(); });
-  EXPECT_EQ(status.message(),
-            "logs.gz is compressed, binary or UTF-16, but a job on the cluster reads only plain text");
+  EXPECT_EQ(status.message(), "logs.gz is compressed, but this source reads only plain text");
 }
 
 TEST_F(RemoteFilesTest, AFileThatBecameShorterIsAnError) {
