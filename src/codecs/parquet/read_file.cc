@@ -1,8 +1,8 @@
 #include "codecs/parquet/read_file.h"
 
 #include <algorithm>
-#include <map>
 #include <cmath>
+#include <map>
 #include <utility>
 
 #include "base/check.h"

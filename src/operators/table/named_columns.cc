@@ -45,6 +45,7 @@ bool NamedColumns::has_member_of(std::string_view parent) const {
 }
 
 void NamedColumns::push_back(RowColumn column) {
+  RS_CHECK(places_.size() == columns_.size(), "each column is in the index");
   places_.emplace(folded_name(column.name), columns_.size());
   columns_.push_back(std::move(column));
 }
@@ -86,6 +87,7 @@ std::vector<RowColumn> with_distinct_names(std::vector<RowColumn> columns) {
   std::vector<std::string> names;
   for (const RowColumn& column : columns) names.push_back(column.name);
   names = distinct_names(std::move(names));
+  RS_CHECK(names.size() == columns.size(), "each column keeps its place");
   for (size_t i = 0; i < names.size(); ++i) columns[i].name = std::move(names[i]);
   return columns;
 }

@@ -1,8 +1,8 @@
 #include "operators/table/parse_verb.h"
 
 #include <algorithm>
-#include <set>
 #include <array>
+#include <set>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"

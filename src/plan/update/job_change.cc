@@ -143,6 +143,7 @@ Stages stages_of(const ComparedJob& job) {
 // The stages refer to the result.
 std::vector<StateTerms> give_terms(const JobIdentity& job, Terms* terms, Stages* stages) {
   std::vector<StateTerms> states = trace_states(job, terms);
+  RS_CHECK(states.size() == stages->size(), "each stage was traced");
   for (size_t i = 0; i < states.size(); ++i)
     if (Stage& stage = (*stages)[i]; stage.stateful && has_generated_names(*stage.identity, stage.text))
       stage.terms = &states[i];

@@ -39,6 +39,7 @@ class StateTracer {
   StateTerms follow(size_t index) {
     using enum VerbType;
     const StageIdentity& stage = job_.stages[index];
+    RS_CHECK(!stage.argv.empty(), "a stage has a name");
     rows_ = &pipeline(stage.input, stage.branch);
     const std::optional<VerbType> type = stage.type();
     if (!type) return {};
@@ -74,7 +75,8 @@ class StateTracer {
   const Term* term_of(const rows::Syntax& tree) {
     using enum rows::Syntax::Kind;
     if (tree.kind == kColumn) {
-      const std::string& head = tree.path.at(0).name;
+      RS_CHECK(!tree.path.empty(), "a column has a name");
+      const std::string& head = tree.path[0].name;
       if (rows_->columns.contains(tree.text) || !rows_->columns.contains(head)) return column(tree.text);
       return terms_.make(TermKind::kCall, "member",
                          {column(head), terms_.make(TermKind::kText, tree.text.substr(head.size()))});
@@ -147,7 +149,8 @@ class StateTracer {
     if (prefix == argv.end() || argv.end() - on < 2) return;
     std::vector<const Term*> arguments = {terms_.make(TermKind::kText, argv[1])};
     for (const rows::ListItem& pair : items_in(on[1]))
-      arguments.insert(arguments.end(), {column(pair.name.value_or("")), terms_.make(TermKind::kText, pair.value.text)});
+      arguments.insert(arguments.end(),
+                       {column(pair.name.value_or("")), terms_.make(TermKind::kText, pair.value.text)});
     rows_->lookups[prefix->substr(kPrefix.size())] = terms_.make(TermKind::kCall, "lookup", std::move(arguments));
   }
 
@@ -178,6 +181,7 @@ class StateTracer {
   // An identity does not name a second input that begins with a source, but its stages come right before the merge.
   TracedRows second_input(size_t index) {
     const StageIdentity& stage = job_.stages[index];
+    RS_CHECK(stage.other_branch <= job_.branches.size(), "a stage links a branch of its job");
     if (stage.other_branch != 0) return pipeline(stage.input, stage.other_branch);
     const StageIdentity& last = job_.stages[index == 0 ? 0 : index - 1];
     return last.input > stage.input && last.branch == 0 ? pipeline(last.input, 0) : TracedRows();
@@ -211,6 +215,7 @@ constexpr const char* kKeepStateAdvice =
     "new job with a new output";
 
 Status other_term(const char* what, const Term& before, const Term& after, const std::string& next) {
+  RS_CHECK(before.hash != after.hash, "only a difference is reported");
   const std::string old_text = term_text(before), text = term_text(after);
   return make_error(ErrorId::kUpdateRefused,
                     absl::StrCat("the job has state for ", what, old_text, ", which would go to ",
@@ -274,6 +279,7 @@ Status check_filters_stay(std::span<const ContinuedTerms> states) {
   std::map<uint64_t, const Term*> removed;
   std::set<uint64_t> added;
   for (const auto& [before, after] : states) {
+    RS_CHECK(before != nullptr && after != nullptr, "both versions have the state");
     for (size_t side = 0; side < std::min(before->filters.size(), after->filters.size()); ++side) {
       for (const auto& condition : before->filters[side])
         if (!after->filters[side].contains(condition.first)) removed.insert(condition);

@@ -103,13 +103,14 @@ Table Binder::source(const SourceString& string, uint32_t at) {
         visibility == Visibility::kMember ? as_sampled(path, *described, &facts.warning) : path;
     if (const auto repeated = described->repeated_names.find(path[0] + "_1");
         repeated != described->repeated_names.end() && described->repeated_names.contains(path[0]))
-      facts.warning = "several columns are named `" + path[0] + "`; that name is the first, and `" + repeated->first +
-                      "` the next";
+      facts.warning =
+          "several columns are named `" + path[0] + "`; that name is the first, and `" + repeated->first + "` the next";
     return NamedColumn{"", path, column, visibility};
   };
   // Ids decide the order in which a state holds columns. They are given as release 0.4.0 gave them, so that an
   // update can continue its jobs.
   std::vector<size_t> places(described->names.size());
+  RS_CHECK(described->once_sorted_names <= places.size(), "they are among the names");
   std::iota(places.begin(), places.end(), 0);
   std::ranges::sort(std::span(places).first(described->once_sorted_names), {},
                     [&](size_t place) -> const std::string& { return described->names[place]; });
@@ -185,7 +186,8 @@ std::vector<Expr> Binder::match_using(const TableReference& reference, const Tab
   std::vector<Name> names = reference.using_columns;
   Block first{.table = left}, second{.table = right};
   for (const NamedColumn& column : reference.is_natural ? left.shown() : std::vector<NamedColumn>())
-    if (const Syntax name = column_named({column.name()}); find_column(second.columns_like(name), name, false, &builder_))
+    if (const Syntax name = column_named({column.name()});
+        find_column(second.columns_like(name), name, false, &builder_))
       names.push_back({column.name(), reference.name.at});
   std::vector<Expr> conditions;
   for (const Name& name : names) {

@@ -64,13 +64,15 @@ std::string with_format(const std::string& text, std::string format) {
 
 // The words of a local file with this name, or of the files that match it. `format` may be empty.
 std::string file_words(const std::string& name, std::string format, bool is_pattern) {
+  RS_CHECK(!name.empty(), "a file has a name");
   if (format.empty()) format = format_of_path(name);
   const std::string path = io::is_url(name) ? "./" + name : name;
   return format + "file:" + (is_pattern ? quoted_path(path) : quote_word(path));
 }
 
 bool is_file(const std::string& name, io::Directory* files) {
-  const StatusOr<io::FileStat> stat = files != nullptr ? files->stat(name) : absl::NotFoundError("no files");
+  if (files == nullptr || name.empty()) return false;
+  const StatusOr<io::FileStat> stat = files->stat(name);
   return stat.ok() && stat->type != io::FileStat::Type::kDirectory;
 }
 
@@ -251,6 +253,7 @@ StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::
   if (!job.ok() && is_name && !trimmed.empty() && !has_known_scheme(trimmed) && !io::is_url(trimmed))
     job = parse_job(std::string(kBefore) + file_words(trimmed, format, false) + settings);
   RS_RETURN_IF_ERROR(job.status());
+  RS_CHECK(job->stages.empty(), "nothing runs after a sink");
   if (job->sink.is_stdout() && !job->sink.is_table()) return "";
   return one_line(*job).substr(kBefore.size());  // Only this spelling of quotes is safe within parentheses.
 }
