@@ -32,6 +32,8 @@ def columns_keep_the_order_of_their_file(cluster):
         for words, header in (
                 (["sql", f"COPY (FROM 'copy.{kind}') TO 'csv:-'"], HEADER + ",one"),
                 (["sql", f"COPY (SELECT *, 1 AS one FROM '[fs]*.{kind}') TO 'csv:-'"], HEADER + ",tax,bonus,one"),
+                (["sql", f"COPY (SELECT *, 1 AS one FROM '{kind}:first.{kind} | drop sku | rename fee = price') TO 'csv:-'"],
+                 "fee,cost,place,one"),
                 (["run", f"{kind}:first.{kind} | drop sku | rename fee = price > csv:-"], "fee,cost,place"),
                 (["run", f"{kind}:first.{kind} | union {kind}:second.{kind} > csv:-"],
                  "sku,price,cost,place.zip,place.city,tax,bonus")):
@@ -74,7 +76,7 @@ def wide_jobs(width):
         yield "run", f"{kind}:{source} | drop {','.join(some)} > csv:out"
     yield "sql", f"COPY (SELECT {', '.join('t.' + name for name in names)} FROM 't.csv' t) TO 'json:out'"
     yield "sql", f"COPY (SELECT {', '.join(f'sum({name})' for name in names[:width // 4])} FROM 't.csv') TO 'csv:out'"
-    yield "sql", "COPY (SELECT * FROM 't.csv' GROUP BY ALL) TO 'csv:out'"
+    yield "sql", f"COPY (SELECT {', '.join(some)} FROM 't.csv' GROUP BY ALL) TO 'csv:out'"
     yield "sql", "COPY (FROM 't.csv' UNION ALL BY NAME FROM 't.csv') TO 'csv:out'"
     yield "run", "csv:t.csv | join csv:t.csv as o on c0 > csv:out"
     yield "run", f"csv:t.csv | set {', '.join(f'{name} = 1' for name in some)} | union csv:t.csv > csv:out"

@@ -10,7 +10,8 @@ from user import User
 
 # The expressions for each kind of hole in a query. They use the same columns, so the compiler gives them the same names.
 KEYS = ["lower(town)", "upper(town)", "town", "substring(town, 1, 1)"]
-NUMBERS = ["fee + qty", "fee * qty", "fee - qty", "fee // qty", "fee + 60 // qty"]
+NUMBERS = ["fee + qty", "fee * qty", "fee - qty", "fee // qty", "fee + 60 // qty", "fee / qty",
+           "try_cast(fee / qty AS integer)"]
 CONDITIONS = ["fee > 20", "fee <= 20", "fee % 2 = 0", "fee < 30"]
 MINUTES = "tumble({}, at, INTERVAL '1 minute')"
 QUERIES = [

@@ -52,8 +52,17 @@ TEST(JobChange, AGeneratedNameKeepsItsExpression) {
   EXPECT_EQ(outcome(with_measure("a"), with_measure("a", "upper(k)")),
             "refused: the job has state for the key lower(k), which would go to upper(k)");
   for (const char* other : {"nullif(a, 5) / b", "a / nullif(b, 1)", "case when b > 0 then a / b end",
-                            "case when a != 0 then a / b end", "coalesce(a / b, 1)", "cast_integer(a) / b", "b / a"})
+                            "case when a != 0 then a / b end", "coalesce(a / nullif(b, 0), 1)", "cast_integer(a) / b", "b / a"})
     EXPECT_TRUE(outcome(with_measure("a / b"), with_measure(other)).starts_with("refused")) << other;
+}
+
+TEST(JobChange, AGuardNeitherRoundsNorMovesAState) {
+  for (const char* rounded : {"try_cast_integer(a)", "try_cast_decimal(a, 10, 0)", "coalesce(try_cast_float(a), 1)"})
+    EXPECT_TRUE(outcome(with_measure("a"), with_measure(rounded)).starts_with("refused")) << rounded;
+  const auto pair = [](const std::string& first, const std::string& second) {
+    return "parse json | select a = " + first + ", a_2 = " + second + " | builtin stats sum = sum(a), sum_2 = sum(a_2)";
+  };
+  EXPECT_TRUE(outcome(pair("a", "try_cast_float(a)"), pair("try_cast_float(a)", "a")).starts_with("refused"));
 }
 
 TEST(JobChange, ARepairKeepsTheState) {

@@ -211,7 +211,7 @@ class StateTracer {
 };
 
 constexpr const char* kKeepStateAdvice =
-    "to repair it, write nullif(DIVISOR, 0) or try_cast, or skip the failing rows with WHERE; any other change needs a "
+    "to repair it, write nullif(DIVISOR, 0), try_cast for cast, or try_cast(COLUMN AS double), or skip the failing rows with WHERE; any other change needs a "
     "new job with a new output";
 
 Status other_term(const char* what, const Term& before, const Term& after, const std::string& next) {
@@ -223,9 +223,32 @@ Status other_term(const char* what, const Term& before, const Term& after, const
                     {{"next", next}});
 }
 
+// A term that the other version has unchanged in another place has moved, even if it resembles its successor.
+class TermComparison {
+ public:
+  TermComparison(const std::vector<const Term*>& before, const std::vector<const Term*>& after) {
+    for (const Term* term : before) before_.insert(term->hash);
+    for (const Term* term : after) after_.insert(term->hash);
+  }
+  bool continues(const Term& old, const Term& term) const {
+    if (old.hash == term.hash) return true;
+    return !after_.contains(old.hash) && !before_.contains(term.hash) && is_same_measure(old, term);
+  }
+
+ private:
+  std::set<uint64_t> before_, after_;
+};
+
+std::vector<const Term*> terms_of_columns(const StateTerms& state) {
+  std::vector<const Term*> terms;
+  for (const auto& [name, term] : state.columns) terms.push_back(term);
+  return terms;
+}
+
 // Returns the number of the first measure of `before` that `after` does not continue, or their count.
 size_t continued_measures(const StateTerms& before, const StateTerms& after) {
-  const auto same = [](const Term* old, const Term* term) { return is_same_measure(*old, *term); };
+  const TermComparison comparison(before.measures, after.measures);
+  const auto same = [&](const Term* old, const Term* term) { return comparison.continues(*old, *term); };
   return static_cast<size_t>(std::ranges::mismatch(before.measures, after.measures, same).in1 -
                              before.measures.begin());
 }
@@ -257,9 +280,10 @@ std::optional<std::vector<std::string>> added_measures(const StateTerms& before,
 }
 
 Status check_same_terms(const StateTerms& before, const StateTerms& after) {
+  const TermComparison comparison(terms_of_columns(before), terms_of_columns(after));
   for (const auto& [name, old] : before.columns) {
     const auto now = after.columns.find(name);
-    if (now != after.columns.end() && !is_same_measure(*old, *now->second))
+    if (now != after.columns.end() && !comparison.continues(*old, *now->second))
       return other_term(before.measures.empty() ? "the column " : "the key ", *old, *now->second,
                         absl::StrCat("keep that expression, and compute the new one in an outer SELECT; ",
                                      kKeepStateAdvice));

@@ -30,6 +30,7 @@ std::string_view without_try(std::string_view name) { return name.substr(name.st
 struct RefusedValues {
   bool zero = false;
   bool text = false;  // That is not a number or a time.
+  bool skips_zero = false;  // It refuses no value, but treats zero as it treats null.
   auto operator<=>(const RefusedValues&) const = default;
   bool includes(const Term& constant) const {
     double number = 0;
@@ -54,7 +55,8 @@ RefusedValues refused_by(const Term& call, size_t argument) {
                                             "var_pop",     "approx_quantile",
                                             "strptime",    kWindowTimeCall});
   const bool converts = without_try(call.text).starts_with("cast_") && !call.text.ends_with("_text");
-  return {.zero = is_logarithm || (divides && argument == 1), .text = divides || is_logarithm || computes || converts};
+  return {.zero = is_logarithm || (divides && argument == 1), .text = divides || is_logarithm || computes || converts,
+          .skips_zero = calls_one_of(call, {"sum"})};
 }
 
 // Decides whether one term is another with guards added.
@@ -96,16 +98,23 @@ class GuardFinder {
     const Term& first = *arguments[0];
     if (guarded.text == "nullif")
       return arguments.size() == 2 && refused.includes(*arguments[1]) && guards(first, plain, refused);
-    if (guarded.text == "coalesce") return first.hash != plain.hash && guards(first, plain, refused);
+    // A default also replaces the nulls of rows that never failed.
+    const auto acts_as_null = [&](const Term* value) {
+      return (value->kind == Term::Kind::kLiteral && value->text == "null") || (refused.skips_zero && is_zero_term(*value));
+    };
+    if (guarded.text == "coalesce")
+      return std::all_of(arguments.begin() + 1, arguments.end(), acts_as_null) && guards(first, plain, refused);
     if (guarded.text == "case") {
       const bool is_test = calls_one_of(first, {"=", "!="}) && first.arguments.size() == 2;
       const size_t usual = first.text == "=" ? 2 : 1;
+      if (usual == 1 && arguments.size() == 3 && !acts_as_null(arguments[2])) return false;
       return is_test && arguments.size() <= 3 && usual < arguments.size() &&
              fails_for(plain, *first.arguments[0], *first.arguments[1]) && guards(*arguments[usual], plain, refused);
     }
-    const bool converts = calls_one_of(guarded, {"try_cast_integer", "try_cast_decimal", "try_cast_float",
-                                                 "try_cast_time", "cast_float", "cast_time"});
-    return converts && refused.text && guards(first, plain, refused);
+    // A cast to integers or to a number of places would round.
+    const bool converts =
+        calls_one_of(guarded, {"try_cast_decimal", "try_cast_float", "try_cast_time", "cast_float", "cast_time"});
+    return converts && arguments.size() == 1 && refused.text && guards(first, plain, refused);
   }
 
   // True if `term` refuses each row in which `value` equals `constant`. It looks only a few levels down.

@@ -13,9 +13,11 @@
 #include "io/local_path.h"
 #include "operators/lookup/lookup.h"
 #include "operators/table/named_columns.h"
+#include "operators/table/row_builder.h"
 #include "plan/bind/bind.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/parse_job.h"
+#include "plan/syntax/spelling.h"
 #include "rows/expr/caret.h"
 
 namespace rs::sql {
@@ -128,6 +130,21 @@ std::vector<std::string> top_level_names(std::vector<std::string> paths) {
   return paths;
 }
 
+// Returns the paths of the sample after the stages that remove or rename members, or nothing if those are not known.
+std::optional<std::vector<std::string>> sampled_names_after(const JobSpec& job) {
+  const std::vector<std::string>& names = job.source.table.value().names;
+  if (names.empty() || std::ranges::none_of(job.stages, is_revised_verb)) return names;
+  RowBuilder rows;
+  rows.read_source({}, {}, {.names = names});
+  for (const StageSpec& stage : job.stages) {
+    if (stage.type() != VerbType::kProject && stage.type() != VerbType::kUnnest) continue;
+    const VerbDescriptor* const verb = verb_of_stage(stage);
+    if (verb == nullptr || verb->plan_rows == nullptr || !verb->plan_rows(call_of(stage), &rows).ok())
+      return std::nullopt;
+  }
+  return rows.known_names();
+}
+
 void describe_columns(const JobSpec& job, const LogicalPlan& plan, bool was_sorted, Source* source) {
   const Edge& edge = plan.sink().output;
   source->has_records = edge.form == Edge::Form::kRecords;
@@ -142,8 +159,10 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, bool was_sort
                     type == VerbType::kKey || type == VerbType::kLookup || type == VerbType::kOver);
   };
   const std::optional<SourceTable>& table = job.source.table;
-  const bool has_sample = source->has_records && table && std::ranges::all_of(job.stages, keeps_members);
-  if (has_sample) std::ranges::for_each(top_level_names(table->names), add);
+  const bool keeps_records = source->has_records && table && std::ranges::all_of(job.stages, keeps_members);
+  const std::optional<std::vector<std::string>> sampled = keeps_records ? sampled_names_after(job) : std::nullopt;
+  const bool has_sample = sampled.has_value();
+  if (sampled) std::ranges::for_each(top_level_names(*sampled), add);
   source->has_all_names = !source->has_records || (has_sample && table->has_all_names && !table->names.empty());
   if (has_sample && (job.source.codec != nullptr || was_sorted))
     source->once_sorted_names =
