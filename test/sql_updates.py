@@ -109,7 +109,7 @@ def a_random_update_is_refused_or_right(cluster):
     for seed in range(len(QUERIES) * (60 if cluster.long else 3)):
         rng = random.Random(seed)
         old, new, is_harmless = edited(rng, QUERIES[seed // 3 % len(QUERIES)], ["swap", "replace", "harmless"][seed % 3])
-        parts = [sales(rng, range(20)), sales(rng, range(20, 40)) + sales(rng, [59], 30)]
+        parts = [sales(rng, range(20)), sales(rng, range(20, 40)) + sales(rng, range(40, 60), 2)]  # The last close the window.
         new = script(new, condition="id < 2000")
         got = after_restart(user, parts, script(old), new)
         outcomes[type(got)] += 1
@@ -117,11 +117,12 @@ def a_random_update_is_refused_or_right(cluster):
             check(not is_harmless, f"seed {seed}: {old} cannot become {new}: {got}")
             continue
         right = after_restart(user, parts, new, new)
+        outcomes["with rows"] += len(right) > 0
 
         def counted(rows):
             return Counter(json.dumps({**row, "added": None}) for row in rows)
         check(counted(got) == counted(right), f"seed {seed}: from {old} to {new}: {got} instead of {right}")
-    check(outcomes[str] >= len(QUERIES) and outcomes[list] >= len(QUERIES), outcomes)
+    check(outcomes[str] >= len(QUERIES) and outcomes["with rows"] >= len(QUERIES) - 2, outcomes)
 
 
 TOTALS = f"SELECT {{}} FROM {MINUTES.format('t')} GROUP BY window_start"
@@ -155,7 +156,7 @@ def a_cluster_and_a_snapshot_keep_each_state_with_its_expression(cluster):
     refusal = user.run("update", "fees", job(TOTALS.format(SWAPPED)), wanted=5).stderr
     check("RS1404" in refusal and "an outer SELECT can reorder them" in refusal, refusal)
     user.run("update", "fees", job(AS_ADVISED))
-    feed((3, 10), (4, 20))
+    feed((3, 10), (4, 12), (5, 12))
     await_row('{"triple":90,"plain":30,"added":20}')
 
     user.run("snapshot", "fees", "--stop", "saved")
@@ -164,8 +165,8 @@ def a_cluster_and_a_snapshot_keep_each_state_with_its_expression(cluster):
         refusal = user.run(*command, "--from-snapshot", "saved", wrong, wanted=None)
         check(refusal.returncode > 0 and "the job has state for sum(" in refusal.stderr, refusal.stderr)
     user.run("submit", "--detach", "--from-snapshot", "saved", job(AS_ADVISED.replace("fee * 3", "3 * fee")))
-    feed((5, 20), (6, 30))
-    await_row('{"triple":60,"plain":20,"added":40}')
+    feed((6, 12), (7, 14), (8, 14))
+    await_row('{"triple":90,"plain":30,"added":60}')
 
 
 TESTS = [a_random_update_is_refused_or_right, a_cluster_and_a_snapshot_keep_each_state_with_its_expression]

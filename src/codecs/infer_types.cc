@@ -107,7 +107,9 @@ struct Seen {
     const size_t next = members.size();
     const bool is_next =
         prefers(Kind::kStruct) && next < preferred->children.size() && preferred->children[next].name == name;
-    members.push_back({is_next ? &preferred->children[next] : preferred != nullptr ? preferred->member(name) : nullptr});
+    members.push_back({is_next                ? &preferred->children[next]
+                       : preferred != nullptr ? preferred->member(name)
+                                              : nullptr});
     return index.add(name);
   }
 };

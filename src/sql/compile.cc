@@ -122,7 +122,8 @@ StatusOr<CompiledQuery> compile_within_limit(std::string_view text, const Inspec
 bool is_query_stage(const StageSpec& stage) { return stage.type() == VerbType::kQuery; }
 
 // Returns the job with its first stage `sql` replaced.
-StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource& inspect, const CompileOptions& options) {
+StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource& inspect,
+                                         const CompileOptions& options) {
   const auto stage = std::ranges::find_if(job.stages, is_query_stage);
   if (job.pipeline_of(*stage) != 0 || stage->parallel > 0)
     return at_stage(
@@ -134,8 +135,7 @@ StatusOr<std::string> expand_first_query(const JobSpec& job, const InspectSource
   before.sink = {};
   after.stages.assign(stage + 1, job.stages.end());
   const std::string prefix = absl::StrCat("sql", job.branches.size(), "_"), pipe = one_line(before);
-  const StatusOr<CompiledQuery> compiled =
-      compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, options);
+  const StatusOr<CompiledQuery> compiled = compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, options);
   if (!compiled.ok()) {  // An error of the stages before the query is shown in the job.
     RS_RETURN_IF_ERROR(inspect(&before).status());
     RS_RETURN_IF_ERROR(bind_job(before).status());
@@ -156,7 +156,8 @@ StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSou
 
 bool has_query_stage(const JobSpec& job) { return std::ranges::any_of(job.stages, is_query_stage); }
 
-StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect, const CompileOptions& options) {
+StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect,
+                                          const CompileOptions& options) {
   JobSpec expanded = job;
   // A source of a query may have such a stage too, which stays, and is refused.
   for (auto left = std::ranges::count_if(job.stages, is_query_stage); left > 0; --left) {

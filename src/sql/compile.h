@@ -55,7 +55,7 @@ StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSou
 // Returns the one-liner in which each stage `sql` of `job` is replaced by the stages of its query.
 bool has_query_stage(const JobSpec& job);
 StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect,
- const CompileOptions& options = {});
+                                          const CompileOptions& options = {});
 
 // True if the text begins like a statement of SQL, and not like a one-liner or a job file.
 bool looks_like_sql(std::string_view text);

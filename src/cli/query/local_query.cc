@@ -47,7 +47,8 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to_run.emits_changes = !options.emit.empty();
     to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&
                          !options.json && options.emit.empty() && !options.engine.starts_with("spark");
-    RS_ASSIGN_OR_RETURN(compiled, compile_query(to_run, sources_of_command(to->command, options, console, backend), backend.directory));
+    RS_ASSIGN_OR_RETURN(
+        compiled, compile_query(to_run, sources_of_command(to->command, options, console, backend), backend.directory));
     to->compiled = std::move(compiled);
   }
   const bool checks = to->command == Invocation::Command::kCheck;
@@ -65,7 +66,8 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
 
 StatusOr<JobSpec> without_query_stages(const JobSpec& job, const Console& console, io::Directory* files) {
   const Query query{.job = job};
-  RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_run({.files = files}, SourceReach::kOffline, console), files));
+  RS_ASSIGN_OR_RETURN(compiled,
+                      compile_query(query, sources_of_run({.files = files}, SourceReach::kOffline, console), files));
   return parse_compiled(compiled, query, console, files);
 }
 }  // namespace rs

@@ -31,7 +31,8 @@ StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, c
                                                   const ClientBackend& backend);
 
 // `files` is null where a query cannot read local files.
-StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect, io::Directory* files = nullptr);
+StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect,
+                                           io::Directory* files = nullptr);
 // Parses the one-liner that `query` was compiled to, and resolves its programs. The compiler's warnings become its
 // notes. Fails with kQuery for a script of definitions.
 StatusOr<JobSpec> parse_compiled(const sql::CompiledQuery& compiled, const Query& query, const Console& console,

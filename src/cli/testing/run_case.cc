@@ -96,7 +96,8 @@ class CaseRun {
  private:
   StatusOr<ScriptedResult> execute() {
     if (query_) {
-      RS_ASSIGN_OR_RETURN(compiled, compile_query(*query_, [this](JobSpec* job) { return inspect(job); }, files_));
+      RS_ASSIGN_OR_RETURN(compiled, compile_query(
+                                        *query_, [this](JobSpec* job) { return inspect(job); }, files_));
       RS_ASSIGN_OR_RETURN(job, parse_compiled(compiled, *query_, console_, files_));
       run_.job = std::move(job);
     }

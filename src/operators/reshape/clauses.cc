@@ -72,8 +72,7 @@ StatusOr<std::vector<RowColumn>> find_listed(const std::vector<rows::ListItem>& 
       return rows::with_offset(make_error(ErrorId::kVerbUse, "`" + name + "` is only a part of a column",
                                           {{"next", "name a whole column, or use `select`"}}),
                                at);
-    const bool repeats =
-        rows->is_open() ? columns.find(column->name) != nullptr : columns.contains(*column);
+    const bool repeats = rows->is_open() ? columns.find(column->name) != nullptr : columns.contains(*column);
     if (repeats) return rows::expression_error(at, "`" + name + "` is listed twice", "remove one of them");
     columns.push_back(*std::move(column));
   }

@@ -69,9 +69,7 @@ void RowBuilder::set(const RowColumn& column) {
   }
 }
 
-void RowBuilder::make_names_distinct() {
-  columns_ = NamedColumns(with_distinct_names(columns()));
-}
+void RowBuilder::make_names_distinct() { columns_ = NamedColumns(with_distinct_names(columns())); }
 
 void RowBuilder::set_leading_bounds(const RowColumn& start, const RowColumn& end) {
   RS_CHECK(is_open() && start.name == "window_start" && end.name == "window_end", "records get the bounds of a window");
@@ -211,7 +209,7 @@ rows::Slot RowBuilder::json(bool keeps_nan) {
                                                        text("window_start"), text("window_end")}));
   }
   const rows::Slot slot = write(keeps_nan ? rows::Write::Kind::kJsonWithNan : rows::Write::Kind::kJson,
- revision >= kColumnOrderRevision ? with_distinct_names(columns()) : columns());
+                                revision >= kColumnOrderRevision ? with_distinct_names(columns()) : columns());
   std::get<rows::Write>(program_.steps.back()).objects = std::move(objects);
   return slot;
 }

@@ -226,13 +226,14 @@ class RowBuilder {
     SampledNames sample = {};
     // The left and the right input, if the record is the result of a join. It then has no text of its own.
     std::vector<JoinedInput> inputs = {};
-    bool follows_bounds = false;                       // See set_leading_bounds().
+    bool follows_bounds = false;                    // See set_leading_bounds().
     std::map<std::string, rows::Slot> parsed = {};  // The members that `step` reads, by their encoded paths.
   };
   // Names of the form INPUT.column that do not appear in the row.
   struct QualifiedNames {
     std::vector<RowColumn> hidden = {};  // The keys of the right input that are named like those of the left.
-    std::multimap<std::string, std::string, std::less<>> aliases = {};  // Each with the name of a column. Later ones win.
+    std::multimap<std::string, std::string, std::less<>> aliases =
+        {};  // Each with the name of a column. Later ones win.
   };
   // What a builder knew about the rows of one input of a join, with slots of the current program.
   struct JoinedInput {
@@ -311,7 +312,7 @@ class RowBuilder {
   std::vector<RowColumn> keys_;
   QualifiedNames qualified_;
   std::multimap<std::string, std::string> ambiguous_;  // Columns of both inputs, with the right one's name.
-  std::shared_ptr<const PendingJoin> join_;                     // Shared by the copies of the builder.
+  std::shared_ptr<const PendingJoin> join_;            // Shared by the copies of the builder.
   size_t joins_ = 0;
   std::optional<rows::Slot> weight_;
   std::optional<PendingWindow> window_;

@@ -89,7 +89,8 @@ DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
   if (job.revision < kFormatRevision) return all;
   DataType known = known_columns(rows);
   for (DataType& column : known.children)
-    if (column.kind == DataType::Kind::kAny && places.contains(column.name)) column = all.children[places.at(column.name)];
+    if (column.kind == DataType::Kind::kAny && places.contains(column.name))
+      column = all.children[places.at(column.name)];
   return known;
 }
 

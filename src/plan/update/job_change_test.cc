@@ -51,8 +51,9 @@ TEST(JobChange, AGeneratedNameKeepsItsExpression) {
             "refused: the job has state for sum((a * 2)), which would go to sum((a * 3))");
   EXPECT_EQ(outcome(with_measure("a"), with_measure("a", "upper(k)")),
             "refused: the job has state for the key lower(k), which would go to upper(k)");
-  for (const char* other : {"nullif(a, 5) / b", "a / nullif(b, 1)", "case when b > 0 then a / b end",
-                            "case when a != 0 then a / b end", "coalesce(a / nullif(b, 0), 1)", "cast_integer(a) / b", "b / a"})
+  for (const char* other :
+       {"nullif(a, 5) / b", "a / nullif(b, 1)", "case when b > 0 then a / b end", "case when a != 0 then a / b end",
+        "coalesce(a / nullif(b, 0), 1)", "cast_integer(a) / b", "b / a"})
     EXPECT_TRUE(outcome(with_measure("a / b"), with_measure(other)).starts_with("refused")) << other;
 }
 
@@ -66,15 +67,14 @@ TEST(JobChange, AGuardNeitherRoundsNorMovesAState) {
 }
 
 TEST(JobChange, ARepairKeepsTheState) {
-  const std::pair<const char*, const char*> repairs[] = {
-      {"a / b", "a / nullif(b, 0)"},
-      {"a / b", "coalesce(a / nullif(b, 0), 0)"},
-      {"a / b", "case when b != 0 then a / b end"},
-      {"a / b + 1", "case when b = 0 then 0 else a / b + 1 end"},
-      {"a", "try_cast_float(a)"},
-      {"a * 2", "2 * nullif(a, 'n/a')"},
-      {"cast_integer(a)", "try_cast_integer(a)"},
-      {"cast_decimal(a, 6, 2)", "cast_decimal(a, 12, 2)"}};
+  const std::pair<const char*, const char*> repairs[] = {{"a / b", "a / nullif(b, 0)"},
+                                                         {"a / b", "coalesce(a / nullif(b, 0), 0)"},
+                                                         {"a / b", "case when b != 0 then a / b end"},
+                                                         {"a / b + 1", "case when b = 0 then 0 else a / b + 1 end"},
+                                                         {"a", "try_cast_float(a)"},
+                                                         {"a * 2", "2 * nullif(a, 'n/a')"},
+                                                         {"cast_integer(a)", "try_cast_integer(a)"},
+                                                         {"cast_decimal(a, 6, 2)", "cast_decimal(a, 12, 2)"}};
   for (const auto& [failing, repaired] : repairs) {
     EXPECT_TRUE(outcome(with_measure(failing), with_measure(repaired)).starts_with("replace")) << repaired;
     EXPECT_TRUE(outcome(with_measure(repaired), with_measure(failing)).starts_with("replace")) << repaired;
@@ -86,8 +86,9 @@ TEST(JobChange, ARepairKeepsTheState) {
 }
 
 TEST(JobChange, ANameOfTheUserMayGetAnotherExpression) {
-  EXPECT_EQ(outcome("parse json | select usd = a * 2 | stats sum(usd)", "parse json | select usd = a * 3 | stats sum(usd)"),
-            "replace `select usd = a * 2` with `select usd = a * 3`");
+  EXPECT_EQ(
+      outcome("parse json | select usd = a * 2 | stats sum(usd)", "parse json | select usd = a * 3 | stats sum(usd)"),
+      "replace `select usd = a * 2` with `select usd = a * 3`");
 }
 
 TEST(JobChange, AWindowKeepsItsShapeButMayChangeItsDelay) {

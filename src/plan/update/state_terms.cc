@@ -211,7 +211,8 @@ class StateTracer {
 };
 
 constexpr const char* kKeepStateAdvice =
-    "to repair it, write nullif(DIVISOR, 0), try_cast for cast, or try_cast(COLUMN AS double), or skip the failing rows with WHERE; any other change needs a "
+    "to repair it, write nullif(DIVISOR, 0), try_cast for cast, or try_cast(COLUMN AS double), or skip the failing "
+    "rows with WHERE; any other change needs a "
     "new job with a new output";
 
 Status other_term(const char* what, const Term& before, const Term& after, const std::string& next) {
@@ -284,9 +285,9 @@ Status check_same_terms(const StateTerms& before, const StateTerms& after) {
   for (const auto& [name, old] : before.columns) {
     const auto now = after.columns.find(name);
     if (now != after.columns.end() && !comparison.continues(*old, *now->second))
-      return other_term(before.measures.empty() ? "the column " : "the key ", *old, *now->second,
-                        absl::StrCat("keep that expression, and compute the new one in an outer SELECT; ",
-                                     kKeepStateAdvice));
+      return other_term(
+          before.measures.empty() ? "the column " : "the key ", *old, *now->second,
+          absl::StrCat("keep that expression, and compute the new one in an outer SELECT; ", kKeepStateAdvice));
   }
   const size_t lost = continued_measures(before, after);
   if (lost == before.measures.size()) return Ok();

@@ -29,7 +29,7 @@ std::string_view without_try(std::string_view name) { return name.substr(name.st
 // The values for which a call refuses the row.
 struct RefusedValues {
   bool zero = false;
-  bool text = false;  // That is not a number or a time.
+  bool text = false;        // That is not a number or a time.
   bool skips_zero = false;  // It refuses no value, but treats zero as it treats null.
   auto operator<=>(const RefusedValues&) const = default;
   bool includes(const Term& constant) const {
@@ -55,7 +55,8 @@ RefusedValues refused_by(const Term& call, size_t argument) {
                                             "var_pop",     "approx_quantile",
                                             "strptime",    kWindowTimeCall});
   const bool converts = without_try(call.text).starts_with("cast_") && !call.text.ends_with("_text");
-  return {.zero = is_logarithm || (divides && argument == 1), .text = divides || is_logarithm || computes || converts,
+  return {.zero = is_logarithm || (divides && argument == 1),
+          .text = divides || is_logarithm || computes || converts,
           .skips_zero = calls_one_of(call, {"sum"})};
 }
 
@@ -100,7 +101,8 @@ class GuardFinder {
       return arguments.size() == 2 && refused.includes(*arguments[1]) && guards(first, plain, refused);
     // A default also replaces the nulls of rows that never failed.
     const auto acts_as_null = [&](const Term* value) {
-      return (value->kind == Term::Kind::kLiteral && value->text == "null") || (refused.skips_zero && is_zero_term(*value));
+      return (value->kind == Term::Kind::kLiteral && value->text == "null") ||
+             (refused.skips_zero && is_zero_term(*value));
     };
     if (guarded.text == "coalesce")
       return std::all_of(arguments.begin() + 1, arguments.end(), acts_as_null) && guards(first, plain, refused);

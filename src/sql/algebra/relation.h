@@ -21,11 +21,11 @@ struct Source {
   std::map<std::string, Type> types = {};
   // For each name that the header repeats or that was made for a repetition: the number of its column, from 1.
   std::map<std::string, size_t> repeated_names = {};
-  size_t once_sorted_names = 0;  // Release 0.4.0 had so many of the first names in alphabetical order.
-  std::set<std::string> names_with_marks = {};   // Their numbers have a known decimal mark, and may separate thousands.
-  std::vector<std::string> sampled_paths = {};   // Of JSON, with dots. It is empty if the source has verbs.
-  bool has_records = false;                      // Its rows are JSON or logfmt records.
-  bool has_all_names = true;                     // No row has a column that `names` lacks.
+  size_t once_sorted_names = 0;                 // Release 0.4.0 had so many of the first names in alphabetical order.
+  std::set<std::string> names_with_marks = {};  // Their numbers have a known decimal mark, and may separate thousands.
+  std::vector<std::string> sampled_paths = {};  // Of JSON, with dots. It is empty if the source has verbs.
+  bool has_records = false;                     // Its rows are JSON or logfmt records.
+  bool has_all_names = true;                    // No row has a column that `names` lacks.
   bool is_live = false;
   bool has_windows = false;  // Its verbs end in the results of windows.
   bool has_changes = false;  // It has changes=, or its verbs end in results that change while input arrives.

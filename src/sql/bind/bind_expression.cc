@@ -130,7 +130,8 @@ Expr Binder::column(const Syntax& name, Block* block) {
   }
   if (own) return *own;
   for (Block* outer = block->outer; outer != nullptr; outer = outer->outer)
-    if (std::optional<Expr> found = find_column(outer->columns_like(name), name, false, &builder_)) return regrouped(*found, *outer);
+    if (std::optional<Expr> found = find_column(outer->columns_like(name), name, false, &builder_))
+      return regrouped(*found, *outer);
   return unknown_column(name, block);
 }
 

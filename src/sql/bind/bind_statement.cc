@@ -21,8 +21,7 @@ bool passes_whole_rows(const Relation& relation) {
 }
 }  // namespace
 
-Binder::Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe,
-               PlanBuilder* builder)
+Binder::Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe, PlanBuilder* builder)
     : text_(text), script_(script), access_(access), pipe_(std::move(pipe)), builder_(*builder) {
   for (rows::Lexeme token = next_lexeme(text, 0, rows::Dialect::kSql); token.kind != rows::Lexeme::Kind::kEnd;
        token = next_lexeme(text, token.end, rows::Dialect::kSql)) {
@@ -85,7 +84,8 @@ void Binder::define(const Statement& statement, Table table) {
 }
 
 Table Binder::declared_table(const Statement& statement) {
-  Block block{.table = source({.text = statement.text.text, .primary_key = statement.primary_key}, statement.text.at), .clause = "CREATE TABLE"};
+  Block block{.table = source({.text = statement.text.text, .primary_key = statement.primary_key}, statement.text.at),
+              .clause = "CREATE TABLE"};
   if (statement.columns.empty() && !statement.watermark) return block.table;
   Table table;
   std::vector<Output> outputs;

@@ -30,8 +30,7 @@ struct BoundScript {
 class Binder {
  public:
   // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is empty otherwise.
-  Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe,
-         PlanBuilder* builder);
+  Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe, PlanBuilder* builder);
   BoundScript bind();
 
  private:
@@ -62,7 +61,7 @@ class Binder {
     std::set<const Syntax*> open_items = {};      // An alias is not visible within its own expression.
     std::map<const Syntax*, Expr> computed = {};  // The results of aggregates and window functions.
     std::vector<GroupKey> keys = {};
-    std::map<Expr, size_t> key_places = {};  // The first key with each value.
+    std::map<Expr, size_t> key_places = {};   // The first key with each value.
     std::optional<ColumnSet> ungrouped = {};  // The columns before the aggregate, once there is one.
     std::vector<Expr> window_bounds = {};     // Of a time window in GROUP BY.
     const char* clause = "";                  // For errors.
