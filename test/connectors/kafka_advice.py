@@ -234,7 +234,7 @@ def a_table_whose_keys_have_moved(pipe):
     job = f"json:{pipe.server.url('{}')} changes=upserts | stats n=count() > json:{pipe.server.url(pipe.output)}"
     pipe.topics.write(pipe.input, [{"key": "a", "value": '{"n":1}'}])
     with pipe.user.running("s", job.format(pipe.input)) as process:
-        pipe.topics.await_values(pipe.output, ['{"n":1}'])
+        eventually("the table is counted", lambda: '{"n":1}' in pipe.values())
         pipe.server.admin().create_partitions([pipe.topics.admin_types.NewPartitions(pipe.input, 2)])[pipe.input].result()
         advice = advice_from(process, "partitions have been added")
     pipe.topics.write(pipe.server.create_topic(pipe.progress, 2), [{"key": key, "value": '{"n":1}'} for key in "ab"])

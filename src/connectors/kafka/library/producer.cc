@@ -246,7 +246,9 @@ class RdProducer final : public KafkaProducer {
     const bool is_slow = delivery_error_ == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT && last_delivery_ms_ > timeout_ms / 2;
     is_silent_ = code == RD_KAFKA_RESP_ERR__TIMED_OUT && !is_slow;
     if (began_ && !is_silent_ && !knows_cause()) rd_kafka_flush(handle_.get(), kAbortMs);  // Collects the reports.
-    Status error = delivery_error_ == RD_KAFKA_RESP_ERR_NO_ERROR
+    // If the coordinator denies a topic, the messages are only reported as purged.
+    const bool is_denied = code == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED && !knows_cause();
+    Status error = delivery_error_ == RD_KAFKA_RESP_ERR_NO_ERROR || is_denied
                        ? handle_.error(code, action, detail)
                        : handle_.error(delivery_error_, "write to topic " + failed_topic_);
     if (delivery_error_ == RD_KAFKA_RESP_ERR_INVALID_RECORD)
