@@ -198,7 +198,7 @@ def a_sink_resumes_after_its_job_is_changed(cluster):
         load = Load(user, f"changed{number}", columns, rows, options=options)
         advice = load.advice(words)
         load.stages = stages
-        if "select" in stages:
+        if "where" not in stages:
             load.finish(2, *start_over(advice, load.command(), load.table))
         else:
             load.finish(2, *load.command(), "--update")

@@ -1,6 +1,6 @@
 """Cases in which the rows of a followed table change, or its changes are withheld, without a word in the stream."""
 from postgres_client import SERVER, await_error, same, sql
-from postgres_follower import Follower, create, leftovers, slots
+from postgres_follower import Follower, await_streaming, create, leftovers, slots
 from real_cluster import check, eventually
 
 
@@ -91,23 +91,23 @@ def a_table_is_not_followed_together_with_its_partition(cluster):
     user.refused("RS1632", "is a partition of table public.whole", "run", "--state", "./state", job_with("apart"))
 
 
-def an_altered_publication_stops_the_job(cluster):
+def an_altered_publication_loses_no_change(cluster):
     user = Follower(cluster)
     create("withheld")
-    for number, (is_running, step) in enumerate([
-            (True, ["DROP PUBLICATION {0}"]), (False, ["ALTER PUBLICATION {0} DROP TABLE withheld"]),
-            (False, ["ALTER PUBLICATION {0} DROP TABLE withheld", "ALTER PUBLICATION {0} ADD TABLE withheld"]),
-            (False, ["ALTER PUBLICATION {0} SET (publish = 'insert')",
-                     "ALTER PUBLICATION {0} SET (publish = 'insert, update, delete, truncate')"]),
-            (False, ["ALTER PUBLICATION {0} SET TABLE withheld WHERE (k > 9)"])]):
-        with user.running(*user.command("withheld"), "--fresh") as job:
+    for step in [[], ["ALTER PUBLICATION {0} DROP TABLE withheld", "ALTER PUBLICATION {0} ADD TABLE withheld"],
+                 ["ALTER PUBLICATION {0} SET (publish = 'insert')",
+                  "ALTER PUBLICATION {0} SET (publish = 'insert, update, delete, truncate')"],
+                 ["ALTER PUBLICATION {0} SET TABLE withheld WHERE (k > 9)", "ALTER PUBLICATION {0} SET TABLE withheld"]]:
+        if step:
+            take_step([step[0], "UPDATE withheld SET v = v + 1"], slots()[0])
+            user.refused("RS1633", "was altered or dropped", *user.command("withheld"))
+            take_step(step[1:], slots()[0])
+        with user.follows("withheld") as job:
             user.await_result("TABLE withheld", job)
-            if not is_running:
-                job.kill()
-            take_step([step[0], f"UPDATE withheld SET v = {-number}", *step[1:]], slots()[0])
-            if is_running:
-                await_error(job, "RS1633", "was altered or dropped")
-        user.refused("RS1633", "was altered or dropped", *user.command("withheld"))
+    with user.follows("withheld") as job:
+        await_streaming()
+        take_step(["DROP PUBLICATION {0}", "UPDATE withheld SET v = 0"], slots()[0])
+        await_error(job, "RS1633", "was altered or dropped")
 
 
 def restore_under_a_job(user, table, promotes):
@@ -140,4 +140,4 @@ def a_restored_server_stops_the_job(cluster):
 
 TESTS = [rows_arrive_and_leave_with_partitions, partitions_may_change_while_the_job_is_stopped,
          new_partitions_without_rows_need_no_copy, a_table_is_not_followed_together_with_its_partition,
-         an_altered_publication_stops_the_job]
+         an_altered_publication_loses_no_change]

@@ -69,8 +69,9 @@ Status RowReader::key_field(const TableMapping::KeyColumn& key, Field* field) {
   const TableColumn& column = columns()[key.column];
   RS_RETURN_IF_ERROR(converter_.convert_key(values_[key.column], line_, column, field));
   if (*field || key.allows_null) return Ok();
-  return make_error(ErrorId::kRowRejected, "the key column " + column.name + " of a row is null",
-                    {{"next", "use coalesce() in the key, or give the table a UNIQUE NULLS NOT DISTINCT index"}});
+  return make_error(
+      ErrorId::kRowRejected, "the key column " + column.name + " of a row is null",
+      {{"next", with_new_start("give the table a UNIQUE NULLS NOT DISTINCT index; or use coalesce() in the key")}});
 }
 
 // As in the job, 7 and "7" are spelled alike. A column of JSON tells them apart.

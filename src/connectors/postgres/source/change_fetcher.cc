@@ -36,7 +36,7 @@ class ChangeFetcher final : public Fetcher {
     if (status.ok()) return fetched;
     // Some versions of the server end the stream if the publication is gone. The catalog tells why.
     if (error_id(status) == ErrorId::kTableNotFollowed && phase_ == Phase::kStreaming)
-      if (const Status cause = inspect(); error_id(cause) == ErrorId::kTableChanged) status = cause;
+      if (const Status cause = inspect(); !cause.ok()) status = cause;
     phase_ = Phase::kBeforeSnapshot;
     upstream_.reset();
     return status;
@@ -118,9 +118,11 @@ class ChangeFetcher final : public Fetcher {
     return Ok();
   }
 
-  Status check_publication(const PublicationState& now) const {
+  Status check_publication(const PublicationState& now) {
     const int64_t before = copies_all_ ? 0 : position_.history.publication;
     if (!slot_.exists || (now.is_complete && (before == 0 || before == now.version))) return Ok();
+    // It may have withheld changes for a time.
+    if (now.is_complete) return copy_again("the publication " + subscription_.slot + " was altered");
     return table_changed(subscription_.tables[0],
                          "may have changes that the server has not sent, because the publication " +
                              subscription_.slot + " was altered or dropped");
@@ -239,6 +241,8 @@ class ChangeFetcher final : public Fetcher {
     RS_RETURN_IF_ERROR(upstream_->start_stream(start()));
     phase_ = Phase::kStreaming;
     RS_RETURN_IF_ERROR(inspect());  // From now on, nobody else can move the slot.
+    // The slot may fall back when the server restarts, and nothing is known about the transactions before this place.
+    if (!position_.history.last) position_.history.copied_at = start();
     overlap_.emplace(start(), position_.lsn, position_.history.last);
     return Ok();
   }

@@ -9,6 +9,7 @@
 #include "connectors/connector_rig.h"
 #include "connectors/external/test_external.h"
 #include "connectors/postgres/source/fake_upstream.h"
+#include "connectors/postgres/source/fetcher.h"
 #include "format/text/scan.h"
 
 namespace rs::postgres {
@@ -176,6 +177,24 @@ TEST(PostgresSourceTest, ARestoredServerStopsTheJobUnlessTheResultIsRight) {
   }
   EXPECT_GT(stopped, 0U);
   EXPECT_LT(stopped, kSourceSeeds);
+}
+
+TEST(PostgresSourceTest, APositionWithoutAHistorySurvivesASlotThatFallsBack) {
+  FakeUpstream server(1);
+  Subscription subscription{.tables = {{.name = {"", "t0"}}}, .slot = "slot"};
+  subscription.tables[0] = server.describe(subscription).value().table;
+  for (int i = 0; i < 3; ++i) server.commit(1);
+  ReadPosition position{.copied_tables = 1, .lsn = server.log_end(), .held_until = 10};
+  for (const Lsn confirmed : {server.log_end(), Lsn{10}}) {
+    server.confirmed = confirmed;
+    const std::unique_ptr<Fetcher> fetcher = make_change_fetcher(&server, subscription, position, 200);
+    for (int call = 0; call < 20; ++call) {
+      const StatusOr<Fetched> fetched = fetcher->fetch({});
+      ASSERT_TRUE(fetched.ok()) << fetched.status();
+      if (fetched->batch) position = fetched->batch->position;
+    }
+    EXPECT_TRUE(position.history.last.has_value());
+  }
 }
 
 TEST(PostgresSourceTest, BrokenVariantsAreCaught) {
