@@ -187,7 +187,7 @@ JOB_REPAIRS = [
     ("k int", PAIR, "", "with `select`", "| select k"),
     ("k int, v int GENERATED ALWAYS AS (k) STORED", PAIR, "", "drop it with `select`", "| select k"),
     ("k int UNIQUE", [{"k": 1}, {"k": None}], "key=k", "coalesce()", "| set k = coalesce(k, 0)"),
-    ("k int", [{"k": 1}, {}, {"k": 2}], "", "with `where`", "| where k is not null"),
+    ("k int DEFAULT 0", [{"k": 1}, {}, {"k": 2}], "", "with `where`", "| where k is not null"),
     ("k int", [{"k": 1}, {"k": 2, "K": 3}], "", "drop one of them with `select`", "| select k"),
     (None, [{"k": 1}, {"k": 2, "x" * 70: 3}], "", "drop it with `select`", "| select k")]
 
@@ -198,10 +198,7 @@ def a_sink_resumes_after_its_job_is_changed(cluster):
         load = Load(user, f"changed{number}", columns, rows, options=options)
         advice = load.advice(words)
         load.stages = stages
-        if "where" not in stages:
-            load.finish(2, *start_over(advice, load.command(), load.table))
-        else:
-            load.finish(2, *load.command(), "--update")
+        load.finish(2, *start_over(advice, load.command(), load.table))
 
 
 def a_sink_can_start_over(cluster):
