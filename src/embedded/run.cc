@@ -700,9 +700,8 @@ class EmbeddedRun {
     if (watches_reader()) world.has_reader_left = io::stdout_reader_left;
     world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
-    if (draining_ && updates_)
-      world.retry = {.for_ms =
-                         next_ && (next_->fallback || next_->repair.graph) ? std::nullopt : options_.retry_for_ms};
+    const bool has_remedy = next_ && (next_->fallback || next_->repair.graph);
+    if (draining_ && updates_) world.retry = {.for_ms = has_remedy ? std::nullopt : options_.retry_for_ms};
     set_up_live_programs(options_, site_, plan_, &world);
     if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
       world.before_publishing = [this] {

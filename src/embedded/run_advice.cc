@@ -49,7 +49,7 @@ Status with_drain_note(const Status& status, const RunFacts& run) {
   if (is_of_rows && !run.obstacle.empty())
     note += "; this update cannot take the failing rows, because " + run.obstacle;
   else if (is_of_rows)
-    note += run.is_repaired ? "; the new stages fail too" : "; this update does not change what fails";
+    note += run.is_repaired ? "; with this update its rows fail too" : "; this update does not change what fails";
   report.details.emplace_back("note", note);
   if (is_of_rows) report.details.emplace_back("next", kRepairAdvice);
   return make_error(report.row->id, report.message, report.details);

@@ -76,6 +76,7 @@ std::vector<const RejectedRecord::Row*> RejectedRows::rows_of(const WrittenChunk
 // A row that the repair refuses stays as it is, so the sink rejects it again, and it is not lost.
 std::string RejectedRows::replacement(const RejectedRecord::Row& row, const Chunk& whole) const {
   if (!row.text.empty()) return "";
+  RS_CHECK(repair_ != nullptr, "the task has recovered");
   const std::string line = whole.payload->substr(row.begin, row.size);
   const StatusOr<Chunk> made = repair_->apply(make_chunk(whole.epoch, whole.origin, PayloadKind::kLines, line, 1));
   return made.ok() ? *without_keys(*made).payload : line;

@@ -88,6 +88,7 @@ class RepairGate final : public Emitter {
   }
 
   Status pass_line(Batch line) {
+    RS_CHECK(line.runs.size() == 1, "the choice of a version does not depend on the neighbours of a line (E3)");
     if (accepts(0, line) && !broken(Variant::kRepairTakesAllRows)) return pass(0, line);
     failpoint("repair.row");
     std::string record;
@@ -108,6 +109,7 @@ class RepairGate final : public Emitter {
   }
 
   Status pass(size_t version, const Batch& batch) {
+    RS_CHECK(version <= repairs_.size(), "the task has this version");
     router_.turn_to(version);
     return version == 0 ? planned_.emit(batch) : repairs_[version - 1]->process(batch);
   }
@@ -130,6 +132,7 @@ TaskSpec version_of(const TaskSpec& task, size_t version) {
   size_t next = 0;
   for (OutputSpec& output : spec.outputs)
     if (output.combine) output.combine = repair.combiners.at(next++);
+  RS_CHECK(next == repair.combiners.size(), "a repair has one combiner for each output that combines");
   return spec;
 }
 
@@ -151,6 +154,7 @@ std::unique_ptr<Emitter> make_repair_gate(const TaskSpec& task, size_t input, Ch
 }
 
 StatusOr<Chunk> InputRepair::apply(const Chunk& chunk) {
+  RS_CHECK(chunk.payload != nullptr, "the chunk is in memory");
   payload_.clear();
   tuples_ = 0;
   RS_RETURN_IF_ERROR(chain_.process_chunk(chunk));

@@ -45,8 +45,9 @@ std::string drain_warning(const UpdatedPlan& plan) {
   if (plan.fallback) return "the new job takes over the input that the old one did not finish";
   if (plan.without_removed) return "the removed branches drop the input that their programs did not finish";
   const std::string& obstacle = plan.repair.obstacle;
-  if (plan.repair.graph && obstacle.empty()) return "the rows on which the old job fails pass through the new stages";
-  return absl::StrCat("the old job must first finish the input that it had recorded",
+  const bool repairs = plan.repair.graph && obstacle.empty();
+  return absl::StrCat(repairs ? "the rows on which the old job fails pass through the new stages"
+                              : "the old job must first finish the input that it had recorded",
                       obstacle.empty() ? "" : ", and this update cannot take its failing rows, because ", obstacle,
                       "; if it fails again, ", kRepairAdvice,
                       "; or add --on-error quarantine to get past a bad line, or start over with submit --fresh");

@@ -31,8 +31,9 @@ bool is_chainable(const StageSpec& stage) {
   return is_builtin(stage, {kEdit, kFilter, kProject, kParse, kUnnest, kLookup, kKey});
 }
 
+// True if the stage only keeps or drops columns that it names.
 bool selects_by_name(const StageSpec& stage) {
-  if (!is_builtin(stage, {VerbType::kProject}) || stage.argv[0] != "select") return false;
+  if (!is_builtin(stage, {VerbType::kProject})) return false;
   const auto items = rows::parse_list(
       !stage.arguments.empty() ? stage.arguments : absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ","));
   return items.ok() && std::ranges::all_of(*items, [](const rows::ListItem& item) {
@@ -108,6 +109,7 @@ class InputRepairPlanner {
 
   // Plans the new job with `reader` before its new stages. Keys are left out, because the lines keep those they have.
   StatusOr<PlannedGraph> plan_after(std::vector<StageSpec> reader) const {
+    RS_CHECK(begin_ < end_ && end_ <= new_.size(), "the new stages have been found");
     JobSpec job = request_.job;
     job.describes_outputs = false;
     job.text.clear();  // The offsets of the added stages do not refer to it.
@@ -159,6 +161,7 @@ class InputRepairPlanner {
 
   // Programs with the same text have their groups in the order of the job.
   std::optional<uint32_t> group_of_program() const {
+    RS_CHECK(end_ < new_.size(), "a program follows the new stages");
     const std::string& text = new_[end_].text;
     auto earlier = std::ranges::count(new_.first(end_), text, &StageSpec::text);
     const std::vector<TaskId> starts = group_starts(request_.after);

@@ -169,11 +169,13 @@ class RepairPlanner {
   template <class Edit>
   void edit_tasks(size_t group, const Edit& edit) {
     size_t id = old_.start(group).value;
+    RS_CHECK(begins_group(graph_.tasks[id]), "all tasks of a group get the same repair");
     do edit(&graph_.tasks[id]);
     while (++id < graph_.tasks.size() && !begins_group(graph_.tasks[id]));
   }
 
   bool add_repairs() {
+    RS_CHECK(!request_.has_quarantined, "a line that was quarantined must not be repaired in a replay");
     if (!has_same_outline()) {
       obstacle_ = "it adds or removes tasks, such as those of a program, an aggregate or a branch";
       return false;
@@ -211,6 +213,7 @@ class RepairPlanner {
   }
 
   bool add_input_repair(const PlannedInputRepair& input) {
+    RS_CHECK(!input.chain.empty(), "an empty chain stands for no repair");
     const auto is_repaired = [](const TaskSpec& task) { return !task.repairs.empty(); };
     if (!input.keeps_values && std::ranges::any_of(graph_.tasks, is_repaired)) return false;
     for (size_t group = 0; group < old_.size(); ++group) {

@@ -306,7 +306,7 @@ void JobOwner::repair() {
   change.request.text = job_.text(version_);
   order(change, [this](const StatusOr<JobAnswer>& answer) {
     if (is_refusal(answer, ErrorId::kUpdateRefused)) return breach(Invariant::kReason, last_answer_);
-    const auto repairs = [](const std::string& warning) { return warning.ends_with("pass through the new stages"); };
+    const auto repairs = [](const std::string& warning) { return warning.starts_with("the rows on which"); };
     if (!answer.ok() || std::ranges::none_of(answer->warnings, repairs)) return;
     ++counts_["repairs"];
     remedied_ = true;
