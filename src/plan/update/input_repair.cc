@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
+#include "operators/rows/rows.h"
 #include "rows/expr/syntax.h"
 
 namespace rs {
@@ -65,7 +66,7 @@ class InputRepairPlanner {
       --begin_;
     const StageSpec* const program = end_ < new_.size() && is_here(new_[end_]) ? &new_[end_] : nullptr;
     if (program != nullptr ? !program->time.column.empty() : !ends_in_sink()) return std::nullopt;
-    StatusOr<PlannedGraph> probe = plan_after({mark("cat")});
+    StatusOr<PlannedGraph> probe = plan_after({mark({"sed", "s/^//"})});  // Its output keeps the columns.
     if (probe.ok() && (program != nullptr ? program->rows : request_.job.sink_of(place_.branch).json))
       probe = plan_after_json(*probe);
     std::optional<PlannedInputRepair> repair = probe.ok() ? chain_after_mark(probe->graph) : std::nullopt;
@@ -105,7 +106,9 @@ class InputRepairPlanner {
            std::ranges::none_of(new_.subspan(end_), [this](const StageSpec& stage) { return is_here(stage); });
   }
 
-  static StageSpec mark(const char* program) { return {.argv = {program}, .parallel = 1, .text = kRepairMark}; }
+  static StageSpec mark(std::vector<std::string> argv) {
+    return {.argv = std::move(argv), .parallel = 1, .text = kRepairMark};
+  }
 
   // Plans the new job with `reader` before its new stages. Keys are left out, because the lines keep those they have.
   StatusOr<PlannedGraph> plan_after(std::vector<StageSpec> reader) const {
@@ -130,7 +133,7 @@ class InputRepairPlanner {
     const auto found = std::ranges::find(probe.stages, kRepairMark, &PlannedStage::text);
     if (found == probe.stages.end() || found->output.form == Edge::Form::kLines)
       return update_refused("the lines have no columns");
-    std::vector<StageSpec> reader = {mark("json"), parsed_stage("builtin parse json").value()};
+    std::vector<StageSpec> reader = {mark({"json"}), parsed_stage("builtin parse json").value()};
     if (found->output.form == Edge::Form::kRecords) return plan_after(std::move(reader));
     const auto add_name = [](std::string* out, const Edge::Column& column) {
       *out += "`" + absl::StrReplaceAll(column.name, {{"`", "``"}}) + "`";
@@ -155,6 +158,7 @@ class InputRepairPlanner {
       chain.insert(chain.end(), task->chain.begin(), task->chain.end());
       task = graph.tasks.begin() + graph.channels[output->channels[0].value].to.value;
     } while (task->kind == TaskKind::kTransparent);
+    if (!chain.empty() && options_of<ReadRows>(*chain[0]) != nullptr) chain.erase(chain.begin());  // It checks `sed`.
     if (chain.empty() || (!task->program && !task->sink)) return std::nullopt;
     return PlannedInputRepair{std::move(chain), *task};
   }
