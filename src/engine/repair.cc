@@ -158,6 +158,7 @@ StatusOr<Chunk> InputRepair::apply(const Chunk& chunk) {
   payload_.clear();
   tuples_ = 0;
   RS_RETURN_IF_ERROR(chain_.process_chunk(chunk));
+  if (payload_.empty()) return Chunk{.payload = std::make_shared<const std::string>()};
   Chunk repaired = make_chunk(chunk.epoch, chunk.origin, kind_, std::move(payload_), tuples_);
   repaired.partition = chunk.partition;
   repaired.place = chunk.place;
