@@ -102,7 +102,9 @@ void JobOwner::draw_repair() {
 
 void JobOwner::draw_actions() {
   std::vector<Action> actions(job_.versions.size() - 1, Action::kUpdate);
-  if (!actions.empty() && job_.fold != Fold::kNone && random_.below(4) == 0)
+  const bool repairs = job_.check != VersionedJob::Check::kNone;
+  if (repairs && random_.below(4) > 0) actions.clear();  // Most updates wait for the failure.
+  if (!actions.empty() && !repairs && job_.fold != Fold::kNone && random_.below(4) == 0)
     actions.push_back(Action::kIncompatibleUpdate);
   actions.insert(actions.end(), knob("stops"), Action::kStop);
   actions.insert(actions.end(), knob("outages"), Action::kOutage);
