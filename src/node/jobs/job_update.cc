@@ -46,8 +46,7 @@ std::string drain_warning(const UpdatedPlan& plan) {
   if (plan.without_removed) return "the removed branches drop the input that their programs did not finish";
   const std::string& obstacle = plan.repair.obstacle;
   const bool repairs = plan.repair.graph && obstacle.empty();
-  return absl::StrCat(repairs ? "the rows on which the old job fails pass through the new stages"
-                              : "the old job must first finish the input that it had recorded",
+  return absl::StrCat(repairs ? kRepairWarning : "the old job must first finish the input that it had recorded",
                       obstacle.empty() ? "" : ", and this update cannot take its failing rows, because ", obstacle,
                       "; if it fails again, ", kRepairAdvice,
                       "; or add --on-error quarantine to get past a bad line, or start over with submit --fresh");
@@ -256,10 +255,9 @@ StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
     if (attempt.amended) amended = {attempt.amended_spec, static_cast<uint32_t>(attempt.amended->processes.size())};
     resume_job(&record, amended, usable, host_.process_counts(job_));
   }
-  // With a fallback or a repair the new stages run from now on, so the text changes at once, and the next layout
-  // carries none.
+  // With a fallback the new stages run from now on, so the text changes at once, and the next layout carries none.
   std::string text = attempt.plan.job.text.substr(0, kMostRecordText);
-  if (attempt.plan.fallback || attempt.plan.repair.graph) record.text = std::exchange(text, "");
+  if (attempt.plan.fallback) record.text = std::exchange(text, "");
   if (attempt.plan.changes.empty()) return record;
   const bool accepted = change_layout(&record, {.spec = attempt.next_spec,
                                                 .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),

@@ -14,6 +14,7 @@
 #include "node/jobs/output_checks.h"
 #include "node/jobs/snapshot_orders.h"
 #include "node/jobs/start_over.h"
+#include "plan/update/repair_plan.h"
 
 namespace rs {
 namespace {
@@ -132,6 +133,7 @@ void Resumption::check_outputs() {
   attempt_->checking.reset();
   if (!checked->ok()) return finish(*checked);
   if (attempt_->changes.empty()) return swap();
+  remove_input_repairs(&attempt_->plan.graph);  // Their update is discarded.
   if (const Status same = host_.check_releases("resuming a job with changes"); !same.ok()) return finish(same);
   attempt_->creating.emplace(files(), &attempt_->plan, [this](const Status& status) {  // Creates an added quarantine.
     if (!status.ok()) return finish(status);
@@ -176,11 +178,9 @@ void Resumption::swap() {
   resume_job(&next, amended, usable, host_.process_counts(job_));
   if (const Status releases = host_.check_releases("this job"); !releases.ok() && needs_current_release(next))
     return refuse(releases);
-  const bool keeps_repairs = amended && has_repairs(attempt.plan.graph);
-  if (amended && known->record.next) next.text = attempt.plan.text.substr(0, kMostRecordText);  // A repair changes it.
 
   JobAnswer resumed = answer(next, "resumed");
-  if (keeps_repairs)
+  if (amended && has_repairs(attempt.plan.graph))
     resumed.warnings.emplace_back(
         "until the next update or rescale, failing rows still pass through the unfinished update");
   resumed.changes = attempt.changes;

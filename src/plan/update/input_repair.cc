@@ -3,13 +3,16 @@
 #include "plan/update/input_repair.h"
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "operators/rows/rows.h"
+#include "plan/syntax/spelling.h"
 #include "rows/expr/syntax.h"
 
 namespace rs {
@@ -32,24 +35,55 @@ bool is_chainable(const StageSpec& stage) {
   return is_builtin(stage, {kEdit, kFilter, kProject, kParse, kUnnest, kLookup, kKey});
 }
 
-// True if the stage only keeps or drops columns that it names.
-bool selects_by_name(const StageSpec& stage) {
-  if (!is_builtin(stage, {VerbType::kProject})) return false;
-  const auto items = rows::parse_list(
-      !stage.arguments.empty() ? stage.arguments : absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ","));
-  return items.ok() && std::ranges::all_of(*items, [](const rows::ListItem& item) {
-           const rows::Syntax& value = item.value;
-           return value.kind == rows::Syntax::Kind::kColumn && value.path.size() == 1 &&
-                  item.name.value_or(value.text) == value.text;
-         });
-}
-bool keeps_values(const StageSpec& stage) {
-  return is_row_filter(stage) || is_row_key(stage) || selects_by_name(stage);
-}
-
 std::optional<StageSpec> parsed_stage(const std::string& text) {
   const StatusOr<JobSpec> job = parse_job(text);
   return job.ok() && job->stages.size() == 1 ? std::optional(job->stages[0]) : std::nullopt;
+}
+
+bool is_select(const StageSpec& stage) {
+  return is_builtin(stage, {VerbType::kProject}) &&
+         verb_of_stage(stage) == verb_of_stage(parsed_stage("builtin select line").value());
+}
+
+struct SelectedColumn {
+  std::string name, source;
+};
+using SelectedColumns = std::vector<SelectedColumn>;
+
+// Returns nothing unless the stage is a `select` that only keeps and renames columns.
+std::optional<SelectedColumns> selected_columns(const StageSpec& stage) {
+  if (!is_select(stage)) return std::nullopt;
+  const auto items = rows::parse_list(
+      !stage.arguments.empty() ? stage.arguments : absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ","));
+  if (!items.ok()) return std::nullopt;
+  SelectedColumns columns;
+  for (const rows::ListItem& item : *items) {
+    if (item.value.kind != rows::Syntax::Kind::kColumn || item.value.path.size() != 1) return std::nullopt;
+    columns.push_back({item.name.value_or(item.value.text), item.value.text});
+  }
+  return columns;
+}
+
+std::optional<StageSpec> select_stage(const SelectedColumns& columns) {
+  const auto quoted = [](const std::string& name) { return "`" + absl::StrReplaceAll(name, {{"`", "``"}}) + "`"; };
+  const auto add = [&quoted](std::string* out, const SelectedColumn& column) {
+    absl::StrAppend(out, quoted(column.name), " = ", quoted(column.source));
+  };
+  return parsed_stage("builtin select " + absl::StrJoin(columns, ", ", add));
+}
+
+// Returns the stage that gives the columns their earlier names.
+std::optional<StageSpec> inverse_of(const SelectedColumns& columns) {
+  SelectedColumns inverse;
+  for (const SelectedColumn& column : columns)
+    if (std::ranges::count(inverse, column.source, &SelectedColumn::name) == 0)
+      inverse.push_back({column.source, column.name});
+  return select_stage(inverse);
+}
+
+// True if each value that leaves the stage has entered it.
+bool keeps_values(const StageSpec& stage) {
+  return is_row_filter(stage) || is_row_key(stage) || selected_columns(stage).has_value();
 }
 
 class InputRepairPlanner {
@@ -59,7 +93,11 @@ class InputRepairPlanner {
 
   std::optional<PlannedInputRepair> plan() {
     if (!find_change()) return std::nullopt;
-    const bool keeps = std::ranges::all_of(new_tail(), keeps_values);
+    const bool keeps = std::ranges::all_of(new_tail(), [this](const StageSpec& stage) {
+      const auto is_same = [&stage](const StageSpec& old) { return is_same_stage(old, stage); };
+      return is_row_filter(stage) || std::ranges::any_of(old_tail(), is_same);
+    });
+    if (std::ranges::any_of(old_tail(), is_select) && !uses_only_named_columns()) return std::nullopt;
     // If an old filter may be what fails, its rows need the new stages, and must not get them a second time.
     if (!keeps && std::ranges::any_of(old_tail(), is_row_filter)) return std::nullopt;
     while (begin_ > 0 && is_here(new_[begin_ - 1]) && (is_row_key(new_[begin_ - 1]) || is_row_filter(new_[begin_ - 1])))
@@ -97,6 +135,15 @@ class InputRepairPlanner {
     return std::ranges::all_of(old_tail(), fits_old) && std::ranges::all_of(new_tail(), fits_new);
   }
 
+  // The old lines lack the columns that were not selected, so the new stages must not see or pass on whole rows.
+  bool uses_only_named_columns() const {
+    for (const StageSpec& stage : new_tail()) {
+      if (is_select(stage)) return true;
+      if (verb_of_stage(stage)->use_of_rows(stage.argv) == RowUse::kNever) return false;
+    }
+    return false;
+  }
+
   // The lines of CSV for a sink are no longer rows, because their cells have guards and line feeds.
   bool ends_in_sink() const {
     const JobSpec& job = request_.job;
@@ -117,7 +164,14 @@ class InputRepairPlanner {
     job.describes_outputs = false;
     job.text.clear();  // The offsets of the added stages do not refer to it.
     job.stages.resize(begin_);
-    std::ranges::copy_if(old_tail(), std::back_inserter(job.stages), selects_by_name);
+    std::ranges::copy_if(old_tail(), std::back_inserter(job.stages), is_select);
+    for (const StageSpec& stage : old_tail() | std::views::reverse) {
+      const std::optional<SelectedColumns> columns = selected_columns(stage);
+      if (!columns) continue;
+      const std::optional<StageSpec> inverse = inverse_of(*columns);
+      if (!inverse) return update_refused("`select` cannot name the columns");
+      reader.push_back(*inverse);
+    }
     for (StageSpec& stage : reader) {
       stage.input = place_.input;
       stage.branch = place_.branch;
@@ -135,12 +189,10 @@ class InputRepairPlanner {
       return update_refused("the lines have no columns");
     std::vector<StageSpec> reader = {mark({"json"}), parsed_stage("builtin parse json").value()};
     if (found->output.form == Edge::Form::kRecords) return plan_after(std::move(reader));
-    const auto add_name = [](std::string* out, const Edge::Column& column) {
-      *out += "`" + absl::StrReplaceAll(column.name, {{"`", "``"}}) + "`";
-    };
-    const std::optional<StageSpec> columns =
-        parsed_stage("builtin select " + absl::StrJoin(found->output.columns, ", ", add_name));
-    if (!columns || !selects_by_name(*columns)) return update_refused("`select` cannot name the columns");
+    SelectedColumns names;
+    for (const Edge::Column& column : found->output.columns) names.push_back({column.name, column.name});
+    const std::optional<StageSpec> columns = select_stage(names);
+    if (!columns) return update_refused("`select` cannot name the columns");
     reader.push_back(*columns);
     return plan_after(std::move(reader));
   }

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "connectors/table_shape.h"
 #include "engine/framed/operator_work.h"
+#include "engine/repair.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/stored_form.h"
 #include "operators/window/timed_spec.h"
@@ -102,6 +103,8 @@ class RepairPlanner {
     const bool has_input = input && add_input_repair(*input);
     // A row must not pass twice through a stage that changes it.
     const bool has_work = (!has_input || input->keeps_values) && !request_.has_quarantined && add_repairs();
+    if (!obstacle_.empty() && has_repairs(request_.before))
+      obstacle_ += "; an unfinished update still takes the rows that it corrects, so leave its changes out for now";
     if (has_input || has_work) return {std::move(graph_), has_input ? "" : obstacle_};
     return {.obstacle = obstacle_};
   }
@@ -118,6 +121,12 @@ class RepairPlanner {
 
   bool has_same_work(size_t group) const {
     return is_same_work(stateless_work(old_.task(group)), stateless_work(new_.task(group)));
+  }
+
+  // An earlier repair is known to fit the tasks around it, so a second one may be added beside it.
+  bool is_unchanged(size_t group) const {
+    const std::vector<Repair>& earlier = old_.task(group).repairs;
+    return has_same_work(group) || (!earlier.empty() && is_same_work(earlier.back(), stateless_work(new_.task(group))));
   }
 
   // Compares the part of a task that has no repair: its program, its measures or its sink.
@@ -144,7 +153,7 @@ class RepairPlanner {
     if (!has_same_head(group)) return group;
     for (size_t sender = 0; sender < old_.size() && !is_aggregate(group); ++sender) {
       if (std::ranges::count(old_.receivers(sender), group) == 0) continue;
-      if (const std::optional<size_t> found = has_same_work(sender) ? change_before(sender) : sender) return found;
+      if (const std::optional<size_t> found = is_unchanged(sender) ? change_before(sender) : sender) return found;
     }
     return std::nullopt;
   }
@@ -154,7 +163,7 @@ class RepairPlanner {
     for (const size_t receiver : old_.receivers(group)) {
       if (!has_same_head(receiver)) return receiver;
       if (is_aggregate(receiver)) continue;
-      if (const std::optional<size_t> found = has_same_work(receiver) ? change_after(receiver) : receiver) return found;
+      if (const std::optional<size_t> found = is_unchanged(receiver) ? change_after(receiver) : receiver) return found;
     }
     return std::nullopt;
   }
@@ -189,9 +198,7 @@ class RepairPlanner {
       if (other) continue;
       has_any = true;
       const Repair work = stateless_work(new_.task(group));
-      const std::vector<Repair>& earlier = old_.task(group).repairs;
-      if (earlier.empty() || !is_same_work(earlier.back(), work))
-        edit_tasks(group, [&work](TaskSpec* task) { task->repairs.push_back(work); });
+      if (!is_unchanged(group)) edit_tasks(group, [&work](TaskSpec* task) { task->repairs.push_back(work); });
     }
     return has_any;
   }

@@ -35,6 +35,8 @@ RepairPlan plan_repair(const RepairRequest& request);
 void remove_input_repairs(Graph* graph);  // No replay depends on them, so each update plans its own.
 bool quarantines_bad_lines(const Graph& graph);
 
+// The answer to an update that has a repair begins a warning with this.
+constexpr char kRepairWarning[] = "the rows on which the old job fails pass through the new stages";
 // What to do if the old job still cannot finish its recorded epochs.
 constexpr char kRepairAdvice[] =
     "first update only the failing stage, or only put a fix directly before the failing program or sink";

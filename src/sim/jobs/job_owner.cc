@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/time.h"
 #include "control/job_life.h"
+#include "plan/update/repair_plan.h"
 
 namespace rs::sim {
 namespace {
@@ -308,7 +309,7 @@ void JobOwner::repair() {
   change.request.text = job_.text(version_);
   order(change, [this](const StatusOr<JobAnswer>& answer) {
     if (is_refusal(answer, ErrorId::kUpdateRefused)) return breach(Invariant::kReason, last_answer_);
-    const auto repairs = [](const std::string& warning) { return warning.starts_with("the rows on which"); };
+    const auto repairs = [](const std::string& warning) { return warning.starts_with(kRepairWarning); };
     if (!answer.ok() || std::ranges::none_of(answer->warnings, repairs)) return;
     ++counts_["repairs"];
     remedied_ = true;
