@@ -339,7 +339,7 @@ class EmbeddedRun {
       if (!same.ok() && !record_.query.empty() && record_.query != options_.query)
         same = with_query_message(same, options_.state_name);
       if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
-      plan_as_recorded(recorded);
+      keep_recorded_tasks(recorded, record_.line, &fixed_);
     }
     fixed_.former_tables = site_.job.former_tables = record_.former_tables;
     fixed_.former_ends = site_.job.former_ends = record_.former_ends;
@@ -407,16 +407,6 @@ class EmbeddedRun {
       begin_repair();
     }
     return state_->save_job(record_);
-  }
-
-  // The plan of a state depends on which numbers of tasks were typed, and not only on the numbers.
-  void plan_as_recorded(const JobIdentity& recorded) {
-    const StatusOr<JobSpec> typed = parse_job(record_.line);
-    for (size_t i = 0; i < fixed_.stages.size(); ++i) {
-      StageSpec& stage = fixed_.stages[i];
-      stage.parallel = recorded.stages[i].parallel;
-      if (typed.ok() && typed->stages.size() == fixed_.stages.size()) stage.by_default = typed->stages[i].parallel == 0;
-    }
   }
 
   // Plans next_job_ and checks that it can continue plan_. Nothing is written yet.

@@ -57,6 +57,16 @@ void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job) {
   });
 }
 
+void keep_recorded_tasks(const JobIdentity& recorded, const std::string& line, JobSpec* job) {
+  RS_CHECK(recorded.stages.size() == job->stages.size(), "the jobs differ at most in their numbers of tasks");
+  const StatusOr<JobSpec> typed = parse_job(line);
+  for (size_t i = 0; i < job->stages.size(); ++i) {
+    StageSpec& stage = job->stages[i];
+    stage.parallel = recorded.stages[i].parallel;
+    if (typed.ok() && typed->stages.size() == job->stages.size()) stage.by_default = typed->stages[i].parallel == 0;
+  }
+}
+
 StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,
                                const std::string& working_directory) {
   JobSpec job{.source = next.source, .sink = next.sink, .joined = next.joined};

@@ -18,6 +18,9 @@ void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job);
 StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,
                                const std::string& working_directory);
 
+// Gives the stages their recorded numbers of tasks. The plan of a state also depends on which of those `line` names.
+void keep_recorded_tasks(const JobIdentity& recorded, const std::string& line, JobSpec* job);
+
 struct StateUpdate {
   JobSpec job;  // Each stage has its number of tasks.
   JobIdentity identity;
