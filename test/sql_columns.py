@@ -63,7 +63,8 @@ def blank_and_repeated_header_cells_keep_their_values(cluster):
     check_row("sql", "COPY (SELECT n + n_2 AS total, column4 FROM 'sheet.csv' WHERE column1 = 'x') TO 'json:-'",
               wanted={"total": 3, "column4": "y"})
     user.write("indexed.csv", ",c\n0,5\n")
-    check_row("sql", """COPY (SELECT *, "" + 1 AS next FROM 'indexed.csv') TO 'json:-'""", wanted={"column0": 0, "c": 5, "next": 1})
+    check_row("sql", """COPY (SELECT *, "" + 1 AS next FROM 'indexed.csv') TO 'json:-'""",
+              wanted={"column0": 0, "c": 5, "next": 1})
     for words in (["run", "csv:sheet.csv > csv:-"], ["sql", "COPY (FROM 'sheet.csv') TO 'csv:-'"]):
         check(user.run(*words).stdout == user.read("sheet.csv"), f"{words} keeps the header")
 

@@ -1,9 +1,11 @@
 """Cases of test/sql_jobs: an update of a script is refused, or continues each state with its own expression."""
+import copy
 import json
 import random
 import shutil
 import signal
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 
 from real_cluster import PATIENCE_S, check, eventually
 from user import User
@@ -103,26 +105,36 @@ def edited(rng, query, edit):
     return "".join(old), "".join(new), edit == "harmless"
 
 
-def a_random_update_is_refused_or_right(cluster):
-    user = User(cluster)
-    outcomes = Counter()
-    for seed in range(len(QUERIES) * (60 if cluster.long else 3)):
-        rng = random.Random(seed)
-        old, new, is_harmless = edited(rng, QUERIES[seed // 3 % len(QUERIES)], ["swap", "replace", "harmless"][seed % 3])
-        parts = [sales(rng, range(20)), sales(rng, range(20, 40)) + sales(rng, range(40, 60), 2)]  # The last close the window.
-        new = script(new, condition="id < 2000")
-        got = after_restart(user, parts, script(old), new)
-        outcomes[type(got)] += 1
-        if isinstance(got, str):
-            check(not is_harmless, f"seed {seed}: {old} cannot become {new}: {got}")
-            continue
-        right = after_restart(user, parts, new, new)
-        outcomes["with rows"] += len(right) > 0
+def try_update(user, seed):
+    """Returns the number of rows that were compared, or None if the update was refused."""
+    rng = random.Random(seed)
+    old, new, is_harmless = edited(rng, QUERIES[seed // 3 % len(QUERIES)], ["swap", "replace", "harmless"][seed % 3])
+    parts = [sales(rng, range(20)), sales(rng, range(20, 40)) + sales(rng, range(40, 60), 2)]  # The last close the window.
+    new = script(new, condition="id < 2000")
+    got = after_restart(user, parts, script(old), new)
+    if isinstance(got, str):
+        check(not is_harmless, f"seed {seed}: {old} cannot become {new}: {got}")
+        return None
+    right = after_restart(user, parts, new, new)
 
-        def counted(rows):
-            return Counter(json.dumps({**row, "added": None}) for row in rows)
-        check(counted(got) == counted(right), f"seed {seed}: from {old} to {new}: {got} instead of {right}")
-    check(outcomes[str] >= len(QUERIES) and outcomes["with rows"] >= len(QUERIES) - 2, outcomes)
+    def counted(rows):
+        return Counter(json.dumps({**row, "added": None}) for row in rows)
+    check(counted(got) == counted(right), f"seed {seed}: from {old} to {new}: {got} instead of {right}")
+    return len(right)
+
+
+def a_random_update_is_refused_or_right(cluster):
+    first = User(cluster)
+
+    def in_own_directory(seed):
+        user = copy.copy(first)
+        user.home = first.home / str(seed)
+        user.home.mkdir()
+        return try_update(user, seed)
+
+    with ThreadPoolExecutor(6) as pool:  # The jobs spend most of their time waiting.
+        counts = list(pool.map(in_own_directory, range(len(QUERIES) * (60 if cluster.long else 3))))
+    check(counts.count(None) >= len(QUERIES) and sum(map(bool, counts)) >= len(QUERIES) - 2, counts)
 
 
 TOTALS = f"SELECT {{}} FROM {MINUTES.format('t')} GROUP BY window_start"
