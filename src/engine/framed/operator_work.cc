@@ -285,6 +285,7 @@ class OperatorWork : public StatefulOperator {
 
   // The event time of the step's first line or timer.
   int64_t first_time_ms(const Step& step) const {
+    RS_CHECK(timed_ != nullptr, "the lines begin with their times");
     int64_t time_ms = watermark_ms_;
     if (!step.timers.empty()) time_ms = std::min(time_ms, step.timers.front().time_ms);
     if (!step.input.empty())

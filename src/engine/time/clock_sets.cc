@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "engine/time/time_paths.h"
 

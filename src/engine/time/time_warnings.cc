@@ -1,6 +1,7 @@
 #include "engine/time/time_warnings.h"
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "base/time.h"
 
@@ -35,9 +36,10 @@ TimeAdvice advice_by_cause(uint64_t rows, LateCause cause) {
 TimeAdvice late_rows_advice(uint64_t rows, LateCause cause, const std::string& inferred_time) {
   TimeAdvice advice = advice_by_cause(rows, cause);
   if (inferred_time.empty()) return advice;
-  absl::StrAppend(&advice.next, "; `", inferred_time,
-                  "` is taken as event time, and if it is not, write ORDER BY CAST(", inferred_time,
-                  " AS text) in SQL, or add late=update to the stage");
+  advice.next += absl::Substitute(
+      "; `$0` is taken as event time, and if it is not, write ORDER BY CAST(epoch($0) AS double) in SQL, or "
+      "CAST($0 AS double) for a plain number, or add late=update to the stage; the result then changes",
+      inferred_time);
   return advice;
 }
 

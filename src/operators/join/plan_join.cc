@@ -203,13 +203,15 @@ class JoinPlanner {
   RowColumn unmoved_time(size_t side, const RowColumn& time) {
     RowBuilder& rows = *rows_[side];
     const auto [base, micros] = without_constant_move(time, &rows);
-    moves_[side] = micros;
-    if (micros != 0 && rows.is_open() &&
-        rows.expression_in(base.slot) == nullptr)  // The members of a record are known only by their names.
-      if (const StatusOr<RowColumn> member = rows.find(base.name); member.ok() && member->slot == base.slot)
-        passed_[side].push_back({base.name, true});
+    const bool is_typed = base.type == rows::Type::kTime;
     // A time that is absent from rows of unknown form is more likely a wrong name.
-    inputs_[side].passes_null_times = rows.joins() > 0 || base.type == rows::Type::kTime;
+    inputs_[side].passes_null_times = is_typed || rows.joins() > 0;
+    // A long move corrects the time zone of a log, unless it has the cast with which SQL writes a range.
+    if (micros == 0 || (std::abs(micros) > spec_.within_micros.value() && !is_typed)) return time;
+    moves_[side] = micros;
+    if (!rows.is_open() || rows.expression_in(base.slot) != nullptr) return base;
+    const StatusOr<RowColumn> member = rows.find(base.name);  // The members of a record are known only by name.
+    if (member.ok() && member->slot == base.slot) passed_[side].push_back({base.name, true});
     return base;
   }
 

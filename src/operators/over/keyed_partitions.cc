@@ -92,6 +92,7 @@ void KeyedPartitions::note_waiting(const StateStore::Key& key, Partition* partit
 }
 
 StatusOr<int64_t> KeyedPartitions::oldest_waiting_time() {
+  RS_CHECK(spec_.held_time.has_value(), "the rows have their times");
   if (!tracks_waiting_) RS_RETURN_IF_ERROR(close_all_but(nullptr));
   bool is_whole = true;
   const auto note = [&](const StateStore::Entry& entry) {

@@ -36,6 +36,7 @@ std::optional<int64_t> constant_move(const rows::Expression& in, const rows::Nod
 }
 
 uint32_t append_subtree(const rows::Expression& from, uint32_t root, rows::Expression* to) {
+  RS_CHECK(root < from.nodes.size() && to != &from, "a node is copied to another expression");
   rows::Node node = from.nodes[root];
   for (uint32_t& argument : node.arguments) argument = append_subtree(from, argument, to);
   to->nodes.push_back(std::move(node));
@@ -62,6 +63,7 @@ MovedTime without_constant_move(const RowColumn& time, RowBuilder* rows) {
 }
 
 std::vector<PassedTime> passed_times(rows::Slot time, const RowBuilder& rows) {
+  RS_CHECK(time < rows.slots(), "the time is a value of the current program");
   std::vector<PassedTime> times;
   if (rows.revision < kWatermarkRevision) return times;
   const rows::Slot origin = origin_of_time(time, rows);

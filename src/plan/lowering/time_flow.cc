@@ -51,6 +51,7 @@ std::optional<TimeUse> TimeFlow::usable(std::optional<TimeUse> use) const {
 }
 
 void TimeFlow::warn(const StageSpec& stage, const Edge& rows, const TimeUse& use, std::vector<std::string>* notes) {
+  RS_CHECK(use.is_event_time, "only event time can be late");
   // SQL repeats the delay of a declared watermark at every stage.
   const bool has_new_delay = use.options.delay_micros && !delays_.contains(*use.options.delay_micros);
   const bool has_lag = usable(use).value().lag_micros.has_value();

@@ -58,6 +58,7 @@ void TimeSpread::pass_join(const LogicalNode& stage) {
 
 void TimeSpread::pass_windows(const LogicalNode& stage) {
   const TimedSpec& spec = *options_of<TimedSpec>(*stage.verb);
+  RS_CHECK(spec.time && spec.timing.adds_bounds(), "the stage has windows of its own in event time");
   const bool is_fixed = spec.timing.kind == Timing::Kind::kFixed;
   if (const auto* const stats = std::get_if<StatsSpec>(&spec.inner)) {
     disorder_micros_ = 0;
