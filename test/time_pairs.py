@@ -72,7 +72,7 @@ VERBS = {
     "left": verb_join("2x join left", AFTER, "t"),
     "left_right": verb_join("2x join left", NEAR, "rt"),
     "window_join": verb_join("window 300ms on t TIME | join left", "of rt", "rt"),
-    "dedup": Stage("2x dedup id within 300ms of t TIME"),
+    "dedup": Stage("2x dedup id, n within 300ms of t TIME"),
     "lag": verb_over("lag(n, 1, 0)"),
     "lead": verb_over("lead(n, 2, 0)", waits=True),
     "rows_ahead": verb_over("sum(n)", "rows between 1 preceding and 1 following", waits=True),
@@ -150,19 +150,21 @@ class Pair:
         # Rows without a time come last in an order, so the results of that order change.
         orders_nulls = first.gives_null and (" OVER " in second.text or "ASOF" in second.text) and second.takes_null
         self.changes = first.changes or second.changes or orders_nulls
+        self.is_refused = first.changes and "session(" in second.text
         self.completes_in_pause = self.language == "verbs" and not (first.waits or second.waits)
 
-    def write_input(self, directory: Path) -> None:
+    def write_input(self, directory: Path, phase: int = 0) -> None:
         """Each of the three inputs has two logs, which are in order within 100 ms. Some rows of the first are repeated."""
         (directory / "timers.py").write_text(TIMERS)
         for name in "lrs":
-            times = self.pick.sample(range(SPAN_MS), ROWS)
+            times = self.pick.sample(range(phase * SPAN_MS, (phase + 1) * SPAN_MS), ROWS)
             for number in range(2):
                 lines = []
                 for at in sorted(times[number::2], key=lambda at: at + self.pick.randrange(100)):
                     row = {"id": f"{name}{at}", "k": self.pick.choice("abcd"), "n": self.pick.randint(1, 9), "t": START_MS + at}
                     lines += [json.dumps(row) + "\n"] * (2 if name == "l" and at % 10 == 0 else 1)
-                (directory / f"{name}{number}.log").write_text("".join(lines))
+                with open(directory / f"{name}{number}.log", "a") as log:
+                    log.write("".join(lines))
 
     def stage_text(self, number: int, kept_u: str) -> str:
         head, _, rest = self.stages[number].text.partition("OTHER:")

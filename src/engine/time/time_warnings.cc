@@ -33,13 +33,18 @@ TimeAdvice advice_by_cause(uint64_t rows, LateCause cause) {
 
 }  // namespace
 
+std::string with_inferred_time(const std::string& time, const std::string& advice) {
+  if (time.empty()) return advice;
+  return absl::Substitute(
+      "`$0` is taken as event time, and if it is not, write ORDER BY CAST(epoch($0) AS double) in SQL, or "
+      "CAST($0 AS double) for a plain number, or add late=update to the stage (in SQL, use the column's name in the "
+      "query); $1",
+      time, advice);
+}
+
 TimeAdvice late_rows_advice(uint64_t rows, LateCause cause, const std::string& inferred_time) {
   TimeAdvice advice = advice_by_cause(rows, cause);
-  if (inferred_time.empty()) return advice;
-  advice.next += absl::Substitute(
-      "; `$0` is taken as event time, and if it is not, write ORDER BY CAST(epoch($0) AS double) in SQL, or "
-      "CAST($0 AS double) for a plain number, or add late=update to the stage; the result then changes",
-      inferred_time);
+  advice.next = with_inferred_time(inferred_time, advice.next);
   return advice;
 }
 

@@ -18,7 +18,9 @@ enum class LateCause {
   kMixedInputs,  // The clock is not in the source tasks, so it sees the rows of all partitions together (T7).
   kDisorder,     // None of these.
 };
-// `inferred_time` is the order of a window function of the job, if nothing declares that to be event time.
+// `time` is the order of a window function that nothing declares to be event time. Unless it is empty, the result
+// says how to avoid that, and then gives the other advice.
+std::string with_inferred_time(const std::string& time, const std::string& advice);
 TimeAdvice late_rows_advice(uint64_t rows, LateCause cause, const std::string& inferred_time = "");
 TimeAdvice ahead_rows_advice(uint64_t rows);
 
@@ -30,7 +32,7 @@ class TimeWarnings {
     LateCause cause = LateCause::kUnknown;   // The likely one, unless there was a pause.
     bool is_idle = false;                    // Time advances without rows.
     std::string disconnected = {};   // The partition that holds time back because its shipper is silent, if any.
-    std::string inferred_time = {};  // See late_rows_advice().
+    std::string inferred_time = {};  // See with_inferred_time().
   };
   std::vector<std::string> update(const Facts& facts, int64_t now_ns);  // Returns the warnings that are due.
 

@@ -45,6 +45,11 @@ class PartitionPlanner {
  private:
   static bool is_prompt(const TaskSpec& task) { return timing_of(task).kind == ResultTiming::Kind::kAtOnce; }
 
+  // True if the watermark of the results waits for the rows that the stage keeps.
+  bool waits_for_rows(const ResultTiming& timing) const {
+    return graph_.revision >= kWatermarkRevision && timing.keeps_old_times && !timing.has_windows;
+  }
+
   void change(GroupOutput output, const std::function<void(OutputSpec&)>& edit) {
     for (uint32_t id = output.first.value; id == output.first.value || !begins_group(graph_.tasks.at(id)); ++id)
       edit(graph_.tasks[id].outputs[output.index]);
@@ -121,7 +126,7 @@ class PartitionPlanner {
   // Returns null if the stage keeps the order of each partition, or has a watermark for its results.
   const char* advice_after(const TaskSpec& task) const {
     const ResultTiming timing = timing_of(task);
-    if (timing.keeps_old_times && (timing.has_windows || graph_.revision < kWatermarkRevision))
+    if (timing.keeps_old_times && !waits_for_rows(timing))
       return "give the next window a delay= that covers the age of those times";
     if (timing.kind == ResultTiming::Kind::kOther)
       return "let it follow the same time with `on` or `of`, use dedup in place of distinct, or raise the next delay=";
@@ -137,7 +142,14 @@ class PartitionPlanner {
   }
 
   void carry_to_stream(const TaskSpec& sink) {
-    carry_to(sink, std::nullopt);
+    for (const TaskId id : carry_to(sink, std::nullopt)) {
+      const TaskSpec& sender = graph_.tasks[id.value];
+      if (live_.contains(id) && waits_for_rows(timing_of(sender)))
+        notes_.insert(absl::StrCat(
+            "`", sender.stages.at(0), "` keeps a row until more rows of its key come, and windows ",
+            "on stream:", sink.sink.value().path, " wait for the oldest such row, so a key that ",
+            "falls silent stops them; to limit the wait, use a frame or a window that ends after a duration"));
+    }
     if (partition_paths(graph_, sink).repeats_rows)
       notes_.insert(absl::StrCat("the rows of one log reach stream:", sink.sink.value().path,
                                  " on several paths, so a window on that stream can find them late; to avoid that, "

@@ -91,6 +91,7 @@ TEST(TimePlan, AStageHoldsTheWatermarkBackForEachTimeInItsRows) {
   const std::string lead = "tail:a | parse csv k,t | set n = lead(k) over (order by t) | window 1m on t | count";
   EXPECT_EQ(watermarks_of(lead), "source clock 5, set awaits, count");
   EXPECT_EQ(watermarks_of(lead, kChangesRevision), "source clock 5, set carries, clock clock 5, count");
+  EXPECT_NE(plan_with_time(lead)->notes.at(0).find("falls silent"), std::string::npos);
 }
 
 TEST(TimePlan, AnOperatorOnFiniteInputEndsBeforeALiveJob) {

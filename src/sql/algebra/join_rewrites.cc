@@ -67,7 +67,7 @@ RelationPtr asof_join(JoinKind kind, const RelationPtr& left, const RelationPtr&
   const Expr time = sides.add(times->left, times->right, builder);
   const Expr side = sides.add(integer_expr(times->is_strict ? 0 : 2), integer_expr(1), builder);
   const Expr is_right = test_expr("=", {side, integer_expr(1)});
-  over.order = {{time, !times->looks_back, !left->is_live && !right->is_live}, {side}};
+  over.order = {{time, !times->looks_back, true}, {side}};  // A row without a time precedes all that it could match.
   const auto last_right = [&](const Expr& value) {
     const Expr result = builder->new_column(builder->facts(value.column).name, value.type);
     over.calls.push_back({.id = result.column,
