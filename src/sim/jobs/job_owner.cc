@@ -247,7 +247,8 @@ void JobOwner::tend_running() {
     --version_;
     return actions_.push_back(Action::kUpdate);
   }
-  if (endless_ && feeds_.front().is_done()) finish_endless();
+  const bool awaits_repair = job_.check != VersionedJob::Check::kNone && version_ == 1;
+  if (endless_ && feeds_.front().is_done() && !awaits_repair) finish_endless();
 }
 
 // An action stays at the front of the queue until its outcome is known.
