@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include "operators/registry.h"
+#include "re2/re2.h"
 
 namespace rs {
 ProgramTraits program_traits(std::string_view command) {
@@ -22,5 +23,16 @@ ProgramTraits program_traits(std::string_view command) {
   if (keeps_lines) traits.columns = ColumnRule::kKeeps;
   if (command == "sed") traits.columns = ColumnRule::kEdits;
   return traits;
+}
+
+bool seems_to_filter(const std::vector<std::string>& argv) {
+  const std::string& command = argv.at(0);
+  const std::string& script = argv.back();
+  if (command.ends_with("awk")) return RE2::PartialMatch(script, R"(^\s*(BEGIN\s*\{[^}]*\}\s*)?[^\s{B]|\b(if|next)\b)");
+  if (command == "sed")
+    return std::ranges::any_of(argv,
+                               [](const auto& word) { return RE2::PartialMatch(word, R"(^-\w*n|[/!] ?d(;|$))"); });
+  if (command == "jq") return script.find("select(") != script.npos;
+  return program_traits(command).is_grep;
 }
 }  // namespace rs

@@ -1,7 +1,9 @@
 // What the planner knows about common Unix programs. Some of them share their name with a verb, for which they stand in
 // when it lacks an option.
 #pragma once
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "operators/descriptor.h"
 
@@ -16,4 +18,8 @@ struct ProgramTraits {
 
 // `command` is the first word of the stage. Only `is_grep` also recognizes a program that is named by its path.
 ProgramTraits program_traits(std::string_view command);
+
+// True if the program seems to drop lines by their content: grep, or awk, sed or jq with a condition. It is only a
+// guess.
+bool seems_to_filter(const std::vector<std::string>& argv);
 }  // namespace rs

@@ -130,7 +130,8 @@ void Admission::start_job() {
   JobClaim claim(host_.jobs(), request_.name, request_.request_id);
   submission_.emplace(&host_, request_, std::move(claim), [this](StatusOr<JobAnswer> answer) {
     if (is_conflict(answer.status()) && (!request_.name.empty() || !request_.request_id.empty())) return catch_up();
-    if (answer.ok()) answer->warnings = twin_warnings(host_.jobs(), answer->jobs.front());
+    if (answer.ok())
+      std::ranges::move(twin_warnings(host_.jobs(), answer->jobs.front()), std::back_inserter(answer->warnings));
     finish(std::move(answer));
   });
 }

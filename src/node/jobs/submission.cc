@@ -37,6 +37,19 @@ bool is_replaced_by_fresh(const SinkSpec& sink) {
 }
 
 Status no_member() { return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster"); }
+
+// A job keeps the rules with which it starts, so its submitter is told if later ones give other results.
+JobAnswer started_answer(JobInfo started, const JobSpec& job) {
+  JobAnswer answer{.jobs = {std::move(started)}, .outcome = "started"};
+  const auto is_over = [](const StageSpec& stage) { return stage.type() == VerbType::kOver; };
+  const bool is_affected =
+      job.source.codec != nullptr || !job.joined.empty() || std::ranges::any_of(job.stages, is_over);
+  if (job.revision < kWatermarkRevision && is_affected)
+    answer.warnings.emplace_back(
+        "this job keeps the rules of an older release for late rows and the order of columns; to get the current "
+        "ones, submit it again when all nodes have been upgraded");
+  return answer;
+}
 }  // namespace
 
 Submission::Submission(JobHost* host, JobRequest request, JobClaim claim, Done done)
@@ -441,8 +454,7 @@ void Submission::write_record() {
       return finish(make_error(ErrorId::kTimedOut,
                                absl::StrCat("the meta store did not confirm the submission of ", job_.id),
                                {{"next", "check rainstorm jobs before you submit it again"}}));
-    if (at.ok())
-      return finish(JobAnswer{.jobs = {job_info(record_, host_.deps().clock.wall_ns())}, .outcome = "started"});
+    if (at.ok()) return finish(started_answer(job_info(record_, host_.deps().clock.wall_ns()), parsed_));
     // No record will ever name the plan.
     calls_.call({0, hydfs::group_of(spec_name(record_)), hydfs::SubmitAsk{hydfs::deletion_of(record_.spec), nullptr}},
                 [this, refusal = at.status()](const auto&) { finish(refusal); });

@@ -37,8 +37,15 @@ bool keeps_passing(const StageSpec& filter, const Edge& input) {
          tree->arguments[0].text == kColumnOfCounts && tree->arguments[1].kind == rows::Syntax::Kind::kLiteral;
 }
 
-bool is_grep_program(const LogicalNode& node) {
-  return node.verb == nullptr && !node.stage.argv.empty() && program_traits(node.stage.argv[0]).is_grep;
+bool is_program(const LogicalNode& node) {
+  return node.kind == LogicalNode::Kind::kStage && node.verb == nullptr && !node.stage.argv.empty() &&
+         !node.stage.is_tee() && !node.stage.has_second_input();
+}
+
+// A program cannot take rows with weights, so the advice depends on whether one gets results that change.
+bool has_program_after_updates(const LogicalPlan& plan) {
+  return std::ranges::any_of(
+      plan.nodes, [&](const LogicalNode& node) { return is_program(node) && !plan.input_of(node).only_appends(); });
 }
 }  // namespace
 
@@ -110,11 +117,13 @@ void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* no
     const bool is_verb =
         node.is_stateless() && node.stage.type() == VerbType::kFilter && !keeps_passing(node.stage, input);
     const bool is_unnest = node.stage.type() == VerbType::kUnnest;
-    if (!(is_verb || is_unnest || is_grep_program(node)) || !plan.on_any_path(node, keeps_rows)) continue;
-    notes->push_back(absl::StrCat("a result of `", input.updated_at, "` stays in the output even if it later ",
-                                  is_unnest ? "gives other rows in `" : "fails `", node.stage.text,
-                                  "`; to take it back, ", is_verb || is_unnest ? "" : "filter with `where`, and ",
-                                  "add changes=weights after the sink"));
+    const bool drops_rows = is_verb || is_unnest || (is_program(node) && seems_to_filter(node.stage.argv));
+    if (!drops_rows || !plan.on_any_path(node, keeps_rows)) continue;
+    notes->push_back(
+        absl::StrCat("a result of `", input.updated_at, "` stays in the output even if it later ",
+                     is_unnest ? "gives other rows in `" : "fails `", node.stage.text, "`; to take it back, ",
+                     has_program_after_updates(plan) ? "use verbs such as `where` in place of programs, and " : "",
+                     "add changes=weights after the sink"));
   }
 }
 
