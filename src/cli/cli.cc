@@ -24,8 +24,10 @@
 #include "cli/run_ui/run_page.h"
 #include "cli/testing/command.h"
 #include "cli/values.h"
+#include "engine/time/time_warnings.h"
 #include "io/out_of_memory.h"
 #include "node/variables.h"
+#include "operators/over/over.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/syntax/job_text.h"
@@ -343,7 +345,8 @@ void Commands::report_omissions(const RunReport& report) {
       !invocation_.spark_master.empty() ? "Spark cannot keep them, and may have dropped more than it counted"
       : report.late_rows_file.empty()   ? "keep them with --state NAME, or with --on-error quarantine"
                                         : "list them with rainstorm dlq ls " + quote_word(report.late_rows_file);
-  console_.err(late_rows_warning(report.time.late_rows, where) + ahead_rows_warning(report.time.ahead_rows));
+  const std::string advice = with_inferred_time(inferred_event_time(invocation_.run.line), where);
+  console_.err(late_rows_warning(report.time.late_rows, advice) + ahead_rows_warning(report.time.ahead_rows));
   if (report.quarantined == 0 || report.quarantine_files.empty()) return;
   const std::string command = absl::StrJoin(report.quarantine_files, "; ", [this](std::string* out, const auto& path) {
     *out += dlq_list_command(path, invocation_.run.quarantine, console_.working_directory);

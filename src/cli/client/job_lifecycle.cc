@@ -20,10 +20,15 @@
 #include "plan/bind/schema_files.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/table/cluster_table.h"
+#include "plan/update/repair_plan.h"
 
 namespace rs {
 namespace {
 using Kind = ClientCommand::Kind;
+
+bool is_repair_warning(const Json& line) {
+  return line.is_string() && line.get<std::string>().starts_with(kRepairWarning);
+}
 
 class LifecycleCommand {
  public:
@@ -188,6 +193,14 @@ class LifecycleCommand {
     return await_update(*answer);
   }
 
+  Status report_only_repaired(const Json& job) const {
+    console_.err(
+        "warning: the old job had already recorded the end of the input, so the update affected no lines other "
+        "than those on which the old job failed\n");
+    report(job, job_label(job) + " has finished\n");
+    return Ok();
+  }
+
   Status await_update(const Json& accepted) {
     const Json& changes = list_in(accepted, "changes");
     for (const Json& line : changes)
@@ -197,6 +210,7 @@ class LifecycleCommand {
     if (has_ended(job)) RS_RETURN_IF_ERROR(judge_end(job));
     if (flag_in(job, "changing")) {
       if (!has_ended(job)) return Ok();  // Nobody reads our output any more.
+      if (std::ranges::any_of(list_in(accepted, "warnings"), is_repair_warning)) return report_only_repaired(job);
       return make_error(ErrorId::kJobEnded,
                         job_label(job) + " finished before the update took effect; the old job handled all input",
                         {{"next", "rainstorm jobs " + text_in(job, "job")}});

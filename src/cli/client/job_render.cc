@@ -10,6 +10,8 @@
 #include "cli/format.h"
 #include "cli/table.h"
 #include "control/job_record.h"
+#include "engine/time/time_warnings.h"
+#include "operators/over/over.h"
 #include "plan/job.h"
 #include "plan/programs/command_files.h"
 #include "plan/syntax/words.h"
@@ -140,9 +142,10 @@ std::vector<std::string> event_time_lines(const Json& job) {
 }
 
 std::string omission_warnings(const Json& job) {
+  const std::string advice =
+      with_inferred_time(inferred_event_time(text_in(job, "text")), "list them with " + late_rows_command(job));
   return missing_numbers_warning(number_in(job, "missing_numbers")) +
-         late_rows_warning(number_in(job, "late_rows"), "list them with " + late_rows_command(job)) +
-         ahead_rows_warning(number_in(job, "ahead_rows"));
+         late_rows_warning(number_in(job, "late_rows"), advice) + ahead_rows_warning(number_in(job, "ahead_rows"));
 }
 
 std::string output_text(const Json& job) {
@@ -173,6 +176,7 @@ std::string resume_hint(const Json& job) {
   // A plain resume would fail again if the error names the options that it needs.
   if (detail_of(job, "next").find("rainstorm resume") != std::string::npos)
     return "that is possible until " + deadline_of(job);
+  if (detail_of(job, "next").starts_with("remove what the job has written")) return "";  // It cannot continue.
   if (failed_on_a_row(job))
     return resume_command(job) +
            " --on-error quarantine continues where it stopped, and sets such rows aside (possible until " +

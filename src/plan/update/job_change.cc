@@ -46,7 +46,8 @@ struct Stage {
   uint32_t group = 0, tasks = 0;
   const TaskSpec* head = nullptr;  // The first task of its group. Null if it is chained to an earlier stage.
   bool stateful = false;
-  const StateTerms* terms = nullptr;  // Set by compare_jobs() if it has state and has_generated_names().
+  const StateTerms* terms = nullptr;   // Set by compare_jobs() if it has state and has_generated_names().
+  const StateTerms* traced = nullptr;  // The same, whoever has written the stage.
 
   bool is_program() const { return head != nullptr && head->program; }
   bool sorts() const { return form == SortSpec::kForm.name || (is_program() && head->program->whole_input); }
@@ -144,6 +145,7 @@ Stages stages_of(const ComparedJob& job) {
 std::vector<StateTerms> give_terms(const JobIdentity& job, Terms* terms, Stages* stages) {
   std::vector<StateTerms> states = trace_states(job, terms);
   RS_CHECK(states.size() == stages->size(), "each stage was traced");
+  for (size_t i = 0; i < states.size(); ++i) (*stages)[i].traced = &states[i];
   for (size_t i = 0; i < states.size(); ++i)
     if (Stage& stage = (*stages)[i]; stage.stateful && has_generated_names(*stage.identity, stage.text))
       stage.terms = &states[i];
@@ -167,7 +169,12 @@ std::optional<StatusOr<std::vector<std::string>>> added_results(const Stage& bef
   const std::vector<std::string>&old_words = before.identity->argv, &words = after.identity->argv;
   const VerbDescriptor* verb = before.identity->type() && after.identity->type() ? find_verb(words[0]) : nullptr;
   if (verb == nullptr || verb->added_results == nullptr || old_words[0] != words[0]) return std::nullopt;
-  if (!have_measures(before, after)) return verb->added_results(old_words.back(), words.back());
+  if (!have_measures(before, after)) {
+    const StatusOr<std::vector<std::string>> by_text = verb->added_results(old_words.back(), words.back());
+    if (by_text.ok() || before.traced == nullptr || before.traced->measures.empty()) return by_text;
+    const auto guarded = added_measures(*before.traced, *after.traced);  // As after an error that advises nullif.
+    return guarded ? *guarded : by_text;
+  }
   const std::optional<std::vector<std::string>> added = added_measures(*before.terms, *after.terms);
   return added ? std::optional<StatusOr<std::vector<std::string>>>(*added) : std::nullopt;
 }

@@ -224,9 +224,12 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   rows->select(&columns, relation.at);
   add_key(keys, columns, relation.at, rows);
   std::string ordering;
-  for (size_t i = 0; i < order.size(); ++i)
+  for (size_t i = 0; i < order.size(); ++i) {
+    const bool is_event_time = i == 0 && is_endless && !rows->changes;  // It is never null.
     absl::StrAppend(&ordering, i == 0 ? "order by " : ", ", columns[order[i]].name,
-                    relation.order[i].descending ? " desc" : "", relation.order[i].nulls_first ? " nulls first" : "");
+                    relation.order[i].descending ? " desc" : "",
+                    relation.order[i].nulls_first && !is_event_time ? " nulls first" : "");
+  }
   std::vector<std::string> items;
   for (const PreparedCall& each : calls)
     items.push_back(absl::StrCat(rows->add_column(each.call->id), " = ", each.text(columns, *rows), " over (", ordering,
