@@ -324,6 +324,7 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
                 std::optional<Query> script = std::nullopt) {
   RunOptions& run = to->run;
   RS_ASSIGN_OR_RETURN(snapshot, prepare_restore(false, console, backend.directory, &raw));
+  run.snapshot = snapshot;
   if (script && snapshot) raw.words.clear();
   const bool lacks_job = raw.words.empty() && !script;
   if (lacks_job && raw.state.find_first_of("|>:") != std::string::npos)
@@ -355,7 +356,6 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
   to->run_cluster = raw.cluster;
   to->run_node = raw.node;
   run.force = raw.given.contains("--force");
-  run.snapshot = snapshot;
   if (snapshot && !holds_job(run.state.value(), backend.directory))
     RS_RETURN_IF_ERROR(check_restored_run(*snapshot, raw, console, backend, run));
   return raw.save.empty() ? Ok() : read_save(raw, to);

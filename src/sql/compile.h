@@ -31,6 +31,8 @@ struct CompileOptions {
   bool shows_table = false;    // Standard output is a terminal. If its rows change, it gets changes=weights.
   // A string after FROM that is the name of one of these files stands for just that file. Null: there are none.
   io::Directory* files = nullptr;
+  // A script that updates a job is compiled by the rules of that job, because its stages must continue the old ones.
+  uint32_t revision = kCurrentRevision;
 };
 
 // A key of the last ORDER BY. Rows that change have no order, but a display of them can have one.

@@ -53,6 +53,19 @@ TEST(CompileSql, ReadsEachSourceOnce) {
   EXPECT_EQ(job.find("json:big"), job.rfind("json:big")) << job;
 }
 
+TEST(CompileSql, KeepsTheEventTimesOfAnEarlierRevision) {
+  const auto compile = [](uint32_t revision) {
+    return compile_script(
+        "CREATE TABLE t (ts timestamp, due timestamp, WATERMARK FOR ts AS ts) FROM 'json:tail:t';"
+        "SELECT count(*) FROM tumble(t, due, INTERVAL '1 minute') GROUP BY window_start",
+        [](JobSpec*) { return SourceSize(); }, {.revision = revision});
+  };
+  EXPECT_EQ(error_id(compile(kWatermarkRevision).status()), ErrorId::kNeedsRetractions);
+  const StatusOr<CompiledQuery> earlier = compile(kChangesRevision);
+  ASSERT_TRUE(earlier.ok()) << earlier.status();
+  EXPECT_NE(earlier->job.find("| window "), std::string::npos) << earlier->job;
+}
+
 TEST(CompileSql, RefusesWhatExceedsItsLimits) {
   EXPECT_NE(message_of("SELECT 1" + std::string(kMaxScriptBytes, ' ')).find("longer than"), std::string::npos);
   for (const char* opening : {"(", "(SELECT ", "NOT ", "f("})

@@ -155,6 +155,7 @@ class Submission {
   // It chooses the node, because the sources may lie in the cluster.
   Status compile(Query query) {
     query.emits_changes = !command_.emit.empty();
+    if (command_.snapshot) query.revision = command_.snapshot->job.graph.revision;
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     const StatusOr<Json> named = command_.name.empty() || command_.fresh ? Json() : ask_job(command_.name, client_);
     if (error_id(named.status()) != ErrorId::kNoJob) RS_RETURN_IF_ERROR(named.status());

@@ -8,6 +8,7 @@
 #include "cli/query/sources.h"
 #include "cli/result/changing_result.h"
 #include "embedded/state_folder.h"
+#include "plan/stored/stored_plan.h"
 
 namespace rs {
 namespace {
@@ -18,6 +19,15 @@ std::optional<std::string> line_in_state(const Query& query, const CommandOption
   std::optional<StateJob> record = read_job_record(*run.state, files).value_or(std::nullopt);
   if (!record || record->query.empty() || record->query != query.identity()) return std::nullopt;
   return std::move(record->line);
+}
+
+uint32_t revision_to_continue(const CommandOptions& options, const RunOptions& run, io::Directory* files) {
+  if (run.snapshot) return run.snapshot->job.graph.revision;
+  if (!run.state || options.fresh) return kCurrentRevision;
+  const std::optional<StateJob> record = read_job_record(*run.state, files).value_or(std::nullopt);
+  if (!record) return kCurrentRevision;
+  const StatusOr<StoredPlan> stored = decode_plan(record->plan);
+  return stored.ok() ? stored->graph.revision : kCurrentRevision;
 }
 
 sql::InspectSource sources_of_command(Invocation::Command command, const CommandOptions& options,
@@ -44,6 +54,7 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to->compiled = {.job = *std::move(line)};
   } else {
     Query to_run = query;
+    to_run.revision = revision_to_continue(options, run, backend.directory);
     to_run.emits_changes = !options.emit.empty();
     to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&
                          !options.json && options.emit.empty() && !options.engine.starts_with("spark");

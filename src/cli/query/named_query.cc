@@ -9,7 +9,9 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/download.h"
+#include "cli/client/submit_table.h"
 #include "cli/client/upload.h"
+#include "cli/inspect/stored_lines.h"
 #include "cli/json.h"
 #include "cli/query/sources.h"
 #include "control/job_record.h"
@@ -54,6 +56,19 @@ StatusOr<std::vector<NamedQuery>> queries_behind(const Json& job, ApiClient* cli
   return std::move(entries);
 }
 
+// All plans of a job have one revision. It is empty if none can be read, as when the job's state has expired.
+std::optional<uint32_t> revision_of_job(const std::string& id, ApiClient client) {
+  const StorageCall call = storage_calls(&client);
+  const auto plans =
+      reply_as<storage::FileChanges>(call(storage::ListFiles{absl::StrCat(std::string(kJobFolder), id, "/spec")}));
+  if (!plans.ok()) return std::nullopt;
+  for (const storage::FileChange& file : plans->files) {
+    const StatusOr<SubmittedJob> plan = decode_job(read_stored_file(file.name, call).value_or(""));
+    if (plan.ok()) return plan->graph.revision;
+  }
+  return std::nullopt;
+}
+
 Status has_another_query(const Json& job, const Query& query) {
   const std::string name = text_in(job, "name");
   const std::string argument = query.path.empty() ? "\"QUERY\"" : query.path;
@@ -70,7 +85,11 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
   RS_ASSIGN_OR_RETURN(known, queries_behind(job, client));
   const auto same = std::ranges::find(known.rbegin(), known.rend(), as_utf8(query.identity()), &NamedQuery::query);
   if (same != known.rend()) return sql::CompiledQuery{.job = same->line};
-  RS_ASSIGN_OR_RETURN(compiled, compile_query(query, sources_of_submit(console, client), client->backend().directory));
+  Query to_compile = query;
+  if (const std::string id = text_in(job, "job"); !id.empty())
+    to_compile.revision = revision_of_job(id, *client).value_or(query.revision);
+  RS_ASSIGN_OR_RETURN(compiled,
+                      compile_query(to_compile, sources_of_submit(console, client), client->backend().directory));
   // While an update is pending, the node also accepts the job that it leads to.
   const bool must_match = !may_change && !known.empty() && !compiled.explains && !flag_in(job, "changing");
   if (must_match && std::ranges::count(known, as_utf8(compiled.job), &NamedQuery::line) == 0)

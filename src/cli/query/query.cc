@@ -76,11 +76,12 @@ StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, c
 
 StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect,
                                            io::Directory* files) {
-  sql::CompileOptions options{.path = query.path, .emits_changes = query.emits_changes, .files = files};
+  sql::CompileOptions options{
+      .path = query.path, .emits_changes = query.emits_changes, .files = files, .revision = query.revision};
   if (query.job) {
     RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
-    RS_ASSIGN_OR_RETURN(
-        line, sql::expand_query_stages(*query.job, inspect, {.emits_changes = query.emits_changes, .files = files}));
+    options.path = {};
+    RS_ASSIGN_OR_RETURN(line, sql::expand_query_stages(*query.job, inspect, options));
     return sql::CompiledQuery{.job = std::move(line)};
   }
   const std::string script = query.definitions + query.text;

@@ -17,6 +17,7 @@ struct Query {
   bool is_at_prompt = false;        // It may then consist of definitions alone.
   bool emits_changes = false, shows_table = false;  // See sql::CompileOptions.
   std::string definitions = {};                     // The statements that were entered at the prompt before `text`.
+  uint32_t revision = kCurrentRevision;             // Of the job that it updates or restores, if any.
 
   bool is_script() const { return !job; }
   // A state or a named job keeps its plan for as long as this stays the same.

@@ -115,7 +115,9 @@ Table Binder::source(const SourceString& string, uint32_t at) {
   std::ranges::sort(std::span(places).first(described->once_sorted_names), {},
                     [&](size_t place) -> const std::string& { return described->names[place]; });
   table.columns.resize(places.size());
-  for (const size_t place : places) table.columns[place] = column_of({described->names[place]}, Visibility::kShown);
+  const bool keeps_order = builder_.revision >= kColumnOrderRevision;
+  for (size_t i = 0; i < places.size(); ++i)
+    table.columns[keeps_order ? places[i] : i] = column_of({described->names[places[i]]}, Visibility::kShown);
   name_blank_column(described->names, &table);
   if (described->has_records) {
     const std::set<std::string> names(described->names.begin(), described->names.end());
