@@ -148,8 +148,10 @@ TEST_P(SourceContract, TheDescriptorIsComplete) {
   EXPECT_EQ(connector().list != nullptr, connector().location == Location::kLocal);
   EXPECT_EQ(connector().resolve != nullptr, connector().location == Location::kCluster);
   EXPECT_EQ(connector().external != nullptr, connector().location == Location::kExternal);
-  for (const Setting& setting : connector().settings)
-    EXPECT_FALSE(setting.check(setting.values == "FILE" ? "" : "no such value").ok()) << setting.name;
+  for (const Setting& setting : connector().settings) {
+    const bool takes_any_text = setting.values == "FILE" || setting.values == "NAME";
+    EXPECT_FALSE(setting.check(takes_any_text ? "" : "no such value").ok()) << setting.name;
+  }
 }
 
 TEST_P(SourceContract, EveryLineIsReadOnceAndInOrderAcrossRestarts) {

@@ -75,7 +75,10 @@ Status with_way_out(const Status& status, const RunFacts& run) {
     ErrorDetails details = report.details;
     if (!run.draining && !run.site.job.reads_stdin())
       details.emplace_back("next", "run the corrected job with --update to pass such rows through its stages");
-    details.emplace_back("next", kQuarantineAdvice);
+    const auto names_quarantine = [](const auto& detail) {
+      return detail.first == "next" && detail.second.find("--on-error quarantine") != std::string::npos;
+    };
+    if (std::ranges::none_of(details, names_quarantine)) details.emplace_back("next", kQuarantineAdvice);
     return make_error(report.row->id, report.message, details);
   }
   const bool of_stream =
