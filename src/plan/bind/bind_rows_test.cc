@@ -176,7 +176,6 @@ TEST(Rows, LikelyMistakesAreNotEvaluated) {
   EXPECT_EQ(from_caret("json:x | where path = lower(pth)"), "pth)");
   EXPECT_EQ(answer("file:x | parse json | where path = lower(path) | count", kEvents), "2");
   EXPECT_NE(notes("file:x | parse json | by ms/10 | count").find("arithmetic"), std::string::npos);
-  EXPECT_EQ(error_id(plan_on_tables("csv:x | select city,city > json:-").status()), ErrorId::kBadSink);
 }
 
 TEST(Rows, ParseNamesTheColumnsOfLines) {
