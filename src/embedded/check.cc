@@ -22,7 +22,8 @@ Status check_with_state(const RunOptions& options, bool stdin_is_file) {
   if (options.job.sink.is_stdout())
     return make_error(ErrorId::kStateStdout,
                       "--state guarantees exactly-once output, which is not possible on standard output",
-                      {{"next", "end the job with '... > file:PATH', or omit --state"}});
+                      {{"next", options.query.empty() ? "end the job with '... > file:PATH', or omit --state"
+                                                      : "write COPY (...) TO 'PATH', or omit --state"}});
   const bool reads_stdin = options.job.reads_stdin();
   if (options.stdin_resend && !reads_stdin)
     return make_error(ErrorId::kOptionClash, "--stdin=resend was given, but the job does not read standard input",

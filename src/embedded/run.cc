@@ -37,6 +37,7 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
+#include "operators/weighted/specs.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/sink_table.h"
@@ -157,8 +158,10 @@ class EmbeddedRun {
   }
 
   Status explain(const Status& failure) const {
-    return with_advice(
-        failure, {options_, site_, resumed_, draining_ && updates_, is_repaired_, next_ ? next_->repair.obstacle : ""});
+    const bool has_weights = site_.job.source.settings.contains("changes") ||
+                             std::ranges::any_of(plan_.segments, weighted::has_weighted_verb);
+    return with_advice(failure, {options_, site_, resumed_, draining_ && updates_, is_repaired_,
+                                 next_ ? next_->repair.obstacle : "", has_weights});
   }
 
  private:

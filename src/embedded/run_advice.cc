@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -74,7 +75,9 @@ Status with_way_out(const Status& status, const RunFacts& run) {
   if (options.state && options.quarantine.empty() && !of_tuple && is_row_failure(status)) {
     ErrorDetails details = report.details;
     if (!run.draining && !run.site.job.reads_stdin())
-      details.emplace_back("next", "run the corrected job with --update to pass such rows through its stages");
+      details.emplace_back("next", run.has_weights
+                                       ? "run the corrected job with --fresh, since its rows can be deleted"
+                                       : "run the corrected job with --update to pass such rows through its stages");
     const auto names_quarantine = [](const auto& detail) {
       return detail.first == "next" && detail.second.find("--on-error quarantine") != std::string::npos;
     };
@@ -101,7 +104,21 @@ Status with_way_out(const Status& status, const RunFacts& run) {
   details.emplace_back("next", kQuarantineAdvice);
   return make_error(report.row->id, report.message, details);
 }
+
+Status with_declaration_advice(const Status& status, const RunFacts& run) {
+  ErrorReport report = report_of(status);
+  if (report.row->id != ErrorId::kValueType) return status;
+  const size_t before = report.details.size();
+  add_advice_on_declarations(run.options.query, &report.details);
+  return report.details.size() == before ? status : make_error(report.row->id, report.message, report.details);
+}
 }  // namespace
+
+void add_advice_on_declarations(std::string_view query, ErrorDetails* details) {
+  const std::string script = absl::AsciiStrToLower(std::string(query));
+  if (script.find("create") == std::string::npos || script.find("table") == std::string::npos) return;
+  details->emplace_back("next", "if CREATE TABLE declares the type of that column, also remove the type there");
+}
 
 bool is_program_failure(const Status& failure) {
   const std::optional<ErrorId> id = error_id(failure);
@@ -132,7 +149,8 @@ Status with_query_message(const Status& changed, const std::string& state) {
 Status with_advice(const Status& failure, const RunFacts& run) {
   RS_CHECK(!failure.ok(), "only a failure needs advice");
   if (absl::IsCancelled(failure)) return failure;
-  if (error_id(failure)) return with_drain_note(with_append_warning(with_way_out(failure, run), run), run);
+  if (error_id(failure))
+    return with_drain_note(with_append_warning(with_way_out(with_declaration_advice(failure, run), run), run), run);
   const std::string next = rerun_advice(run);
   if (failure.code() == absl::StatusCode::kResourceExhausted) {
     return make_error(ErrorId::kNoSpace, absl::StrCat("NO_SPACE: ", failure.message()),

@@ -1,5 +1,6 @@
 // Turns the failure of a `rainstorm run` into the error that the user sees, with advice that fits this run.
 #pragma once
+#include "base/error.h"
 #include "embedded/run.h"
 #include "embedded/run_site.h"
 
@@ -11,9 +12,14 @@ struct RunFacts {
   bool draining = false;      // The failure came while the old job was finishing its recorded epochs for --update.
   bool is_repaired = false;   // Its failing rows passed through the new stages.
   std::string obstacle = {};  // See RepairPlan.
+  bool has_weights = false;   // The job computes with weights, so an update cannot change its stages (R3).
 };
 
 Status with_advice(const Status& failure, const RunFacts& run);
+
+// A declared type converts its column before the query sees it, so a repair within the query would not help. If the
+// script may declare types, this says so after the advice on a value that has the wrong type.
+void add_advice_on_declarations(std::string_view query, ErrorDetails* details);
 
 // True if the program of a stage is at fault, rather than a line or the machine.
 bool is_program_failure(const Status& failure);

@@ -44,12 +44,12 @@ void set_up_live_programs(const RunOptions& options, const RunSite& site, const 
   const bool delivers = site.job.any_sink(&SinkSpec::on_cluster) && !options.state;
   const bool streams_out = site.outputs.back().is_stream || delivers;
   if (delivers) world->signal_ends_input = true;  // What was read is delivered.
-  // Without a state, the rows of the open windows would otherwise be lost.
-  if (streams_out && !options.state && site.job.unbounded() && plan.segments[0].has_watermarks)
-    world->signal_ends_input = true;
-  if (!streams_out || all_programs(plan).empty()) return;
   const bool follows = site.job.unbounded(), paced = options.rate > 0;
   const bool piped = site.job.reads_stdin() && !io::stdin_file();
+  // Without a state, the rows of the open windows would otherwise be lost.
+  if (streams_out && !options.state && (follows || piped) && plan.segments[0].has_watermarks)
+    world->signal_ends_input = true;
+  if (!streams_out || all_programs(plan).empty()) return;
   if (!follows && (!(paced || piped) || answers_at_the_end(plan))) return;
   RS_CHECK(!options.state, "a signal must not end the input of a job that can be resumed");
   world->signal_ends_input = true;

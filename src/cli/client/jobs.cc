@@ -13,6 +13,7 @@
 #include "cli/exit_codes.h"
 #include "cli/format.h"
 #include "cli/query/named_query.h"
+#include "embedded/run_advice.h"
 
 namespace rs {
 namespace {
@@ -257,9 +258,14 @@ Status judge_end(const Json& job) {
     return make_error(ErrorId::kJobUnfinished, job_label(job) + " was stopped",
                       {{"next", resume.empty() ? "rainstorm jobs " + id : resume}});
   JobFailure failure = failure_of(job);
+  if (failed_on_a_row(job)) add_advice_on_declarations(text_in(job, "query"), &failure.details);
   failure.details.emplace_back("next", "rainstorm logs " + id);
   if (!resume.empty()) failure.details.emplace_back("next", resume);
-  if (!resume.empty() && failed_on_a_row(job))
+  // An update cannot change the stages of a job with weights (R3).
+  const JobSpec spec = parse_job(text_in(job, "text")).value_or(JobSpec{});
+  const bool has_weights = spec.source.settings.contains("changes") || spec.source.connector().gives_rows ||
+                           spec.any_sink([](const SinkSpec& sink) { return sink.settings.contains("changes"); });
+  if (!resume.empty() && failed_on_a_row(job) && !has_weights)
     failure.details.emplace_back(
         "next", "rainstorm update " + id + " 'CORRECTED JOB' passes such rows through the corrected stages");
   if (!resume.empty() && std::ranges::any_of(failure.details, [](const auto& each) { return each.first == "program"; }))

@@ -114,8 +114,8 @@ class GuardFinder {
              fails_for(plain, *first.arguments[0], *first.arguments[1]) && guards(*arguments[usual], plain, refused);
     }
     // A cast to integers or to a number of places would round.
-    const bool converts =
-        calls_one_of(guarded, {"try_cast_decimal", "try_cast_float", "try_cast_time", "cast_float", "cast_time"});
+    const bool converts = calls_one_of(
+        guarded, {"try_cast_decimal", "try_cast_float", "try_cast_time", "cast_float", "cast_time", "cast_text"});
     return converts && arguments.size() == 1 && refused.text && guards(first, plain, refused);
   }
 

@@ -117,7 +117,8 @@ std::string Emitter::sink_of_changes(const Sink& sink) {
         make_error(
             ErrorId::kNeedsRetractions, "this result changes as input arrives, but its sink cannot take a row back",
             {{"next", absl::StrCat("write COPY (...) TO '", sink.text.empty() ? "csv:-" : sink.text,
-                                   " changes=weights', copy it to postgres: or kafka:, or group by a window")}}));
+                                   " changes=weights', copy it to postgres: or kafka:, or group by a window on event "
+                                   "time (the WATERMARK column, or another one with delay => INTERVAL '...')")}}));
   return sink.text;
 }
 
