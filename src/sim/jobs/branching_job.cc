@@ -65,6 +65,7 @@ void BranchingJob::draw_step(size_t index, size_t depth, io::SimRandom* random) 
   const uint64_t choice = random->below(depth < kMostDepth && pipelines_.size() < kMostPipelines ? 10 : 3);
   Pipeline next{.start = Start::kTee, .first = own.first, .last = own.last, .is_in_order = own.is_in_order};
   next.is_finite = own.is_finite;
+  next.has_file = own.has_file;
   if (choice < 3) {
     const uint64_t tasks = random->between(choice == 0 ? 1 : 0, choice == 1 ? 0 : 2);
     const uint64_t modulus = random->between(2, 7);
@@ -95,10 +96,12 @@ void BranchingJob::draw_union(size_t index, Pipeline second, size_t depth, io::S
   second.is_in_order = second.start == Pipeline::Start::kInput || pipelines_[second.origin].is_in_order;
   second.is_finite =
       second.start == Pipeline::Start::kInput ? !inputs_[second.origin].is_stream : pipelines_[second.origin].is_finite;
+  second.has_file = second.start == Pipeline::Start::kInput ? second.is_finite : pipelines_[second.origin].has_file;
   const size_t other = draw_pipeline(std::move(second), depth + 1, random);
   pipelines_[index].steps.push_back({.kind = Step::Kind::kUnion, .other = other});
   pipelines_[index].is_in_order &= pipelines_[other].is_in_order;
   pipelines_[index].is_finite &= pipelines_[other].is_finite;
+  pipelines_[index].has_file |= pipelines_[other].has_file;
 }
 
 void BranchingJob::draw_sink(Pipeline* pipeline, io::SimRandom* random) const {
@@ -108,6 +111,10 @@ void BranchingJob::draw_sink(Pipeline* pipeline, io::SimRandom* random) const {
   if (random->coin()) pipeline->first_total = random->between(1, versions_);
   if (random->below(4) == 0) pipeline->last_total = random->between(pipeline->first_total, versions_);
   pipeline->first_sum = random->between(1, versions_);
+  // A file is read differently if its source tasks keep a watermark, so an update cannot add or remove their windows.
+  const bool lasts = pipeline->first == 1 && pipeline->last >= versions_;
+  if (pipeline->end == Pipeline::End::kWindows && pipeline->has_file && pipeline->is_in_order && !lasts)
+    pipeline->end = Pipeline::End::kRows;
   if (!pipeline->is_finite || pipeline->end != Pipeline::End::kTotals) return;
   // Totals of finite inputs are emitted only when those end, so an update that removed them earlier would lose them.
   pipeline->first_total = pipeline->first_sum = 1;

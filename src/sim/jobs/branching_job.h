@@ -59,6 +59,7 @@ class BranchingJob {
     uint64_t tasks = 1;
     bool is_in_order = true;  // Its rows are still in the source tasks.
     bool is_finite = false;   // None of its rows so far come from a stream.
+    bool has_file = false;    // Some of its rows so far come from a file.
     bool follows_u = false;   // Its windows are on U.
     Output output = {};
     bool has_sink() const { return end < End::kResult; }

@@ -1,0 +1,81 @@
+#!/usr/bin/env python3
+"""Lends one Kafka, one PostgreSQL and one S3 server to the suites of a run: shared_servers.py SOCKET.
+
+Each server starts when a suite first asks for it, and is emptied for every further one. All stop when standard input ends.
+The runner of the suites starts this program, and runs only one suite with servers at a time.
+"""
+import os
+import sys
+import threading
+import traceback
+from contextlib import ExitStack
+from multiprocessing.connection import Client, Listener
+
+from kafka_server import KafkaServer
+from postgres_server import PostgresServer
+from s3_server import S3Server
+from servers import Unavailable
+
+SOCKET_VARIABLE = "RS_SHARED_SERVERS"
+ARGUMENTS = {KafkaServer: (), PostgresServer: ({"wal_level": "logical"},), S3Server: ()}
+# These attributes hold processes and connections, which stay with the lender.
+NOT_LENT = {"process": None, "master": None, "admin_client": None, "clients": {}}
+
+
+class Borrowed:
+    """Replaces the life cycle of a server that another process owns."""
+
+    def start(self):
+        return self
+
+    def remove(self):
+        pass
+
+    def kill(self):
+        raise AssertionError("a suite that stops a server needs one of its own")
+
+    freeze = kill
+
+
+def shared(kind):
+    """Returns an empty server of this class, for use in `with`. Outside the runner, the suite starts one of its own."""
+    if SOCKET_VARIABLE not in os.environ:
+        return kind(*ARGUMENTS[kind])
+    with Client(os.environ[SOCKET_VARIABLE]) as lender:
+        lender.send(kind)
+        answer = lender.recv()
+    if isinstance(answer, str):
+        raise Unavailable(f"the shared {kind.name} server failed:\n{answer}")
+    server = object.__new__(type(kind.__name__, (Borrowed, kind), {}))
+    vars(server).update(answer)
+    return server
+
+
+def lend(listener, owner):
+    running = {}
+    while True:
+        with listener.accept() as suite:
+            try:
+                kind = suite.recv()
+                if kind in running:
+                    running[kind].clear()
+                else:
+                    running[kind] = owner.enter_context(kind(*ARGUMENTS[kind]))
+                answer = vars(running[kind]) | NOT_LENT
+            except Exception:  # The suite reports the failure, and later suites may still succeed.
+                answer = traceback.format_exc()
+            try:
+                suite.send(answer)
+            except OSError:
+                pass  # The suite has been killed.
+
+
+def main():
+    with Listener(sys.argv[1]) as listener, ExitStack() as owner:
+        threading.Thread(target=lend, args=(listener, owner), daemon=True).start()
+        print("ready", flush=True)
+        sys.stdin.read()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,22 @@
+"""The variables that every process of a test inherits, and the seed of a run."""
+import os
+
+# The runner of the suites sets RS_SEED. Without it, a suite has the same seeds in every run.
+SEED = int(os.environ.get("RS_SEED", "1"))
+# A suite numbers its cases from here, so that the cases of two seeds never overlap.
+FIRST_SEED = (SEED - 1) * 1_000_000
+
+NO_CLOUD = {
+    "AWS_ENDPOINT_URL": "http://127.0.0.1:1",  # Nothing listens on this port.
+    "AWS_ACCESS_KEY_ID": "dummy-access",
+    "AWS_SECRET_ACCESS_KEY": "dummy-secret",
+    "AWS_EC2_METADATA_DISABLED": "true",
+}
+
+
+def isolate() -> None:
+    """Replaces the developer's own servers and credentials, so that a test that names no server reaches none."""
+    for name in list(os.environ):
+        if name.startswith(("AWS_", "PG")):
+            del os.environ[name]
+    os.environ.update(NO_CLOUD)
