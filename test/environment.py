@@ -8,7 +8,7 @@ FIRST_SEED = (SEED - 1) * 1_000_000
 
 NO_CLOUD = {
     "AWS_ENDPOINT_URL": "http://127.0.0.1:1",  # Nothing listens on this port.
-    "AWS_ACCESS_KEY_ID": "dummy-access",
+    "AWS_ACCESS_KEY_ID": "dummy-of-no-server",
     "AWS_SECRET_ACCESS_KEY": "dummy-secret",
     "AWS_EC2_METADATA_DISABLED": "true",
 }

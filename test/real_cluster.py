@@ -17,10 +17,12 @@ import sys
 import tempfile
 import time
 
+import environment
 from node_client import ask, holder
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 PATIENCE_S = 60
+environment.isolate()  # A suite that is started by hand needs this too.
 
 
 class Failed(Exception):

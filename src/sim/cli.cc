@@ -19,7 +19,7 @@ struct Options {
   uint64_t seeds = 1000, from = 1;
   std::vector<std::string> workloads;
   std::string folder = "src/sim", variant, caught;
-  bool trace = false, list = false, until_caught = false, quiet = false, twice = false;
+  bool trace = false, list = false, until_caught = false, quiet = false, twice = false, each = false;
 };
 
 void say(const std::string& text) {
@@ -58,12 +58,13 @@ void say_tally(const Tally& tally, int64_t ns) {
                    static_cast<int64_t>(static_cast<double>(tally.runs) / seconds), " seeds/s"));
 }
 
-// Whose turn it is: round robin, and in each round those that take part in it.
-std::vector<const Scenario*> turns(const std::vector<Scenario>& workloads, uint64_t seeds) {
+// Whose turn it is: round robin, and in each round those that take part in it. With --each, all of them do.
+std::vector<const Scenario*> turns(const std::vector<Scenario>& workloads, const Options& options) {
+  const uint64_t seeds = options.seeds * (options.each ? workloads.size() : 1);
   std::vector<const Scenario*> turns;
   for (uint64_t round = 0; turns.size() < seeds; ++round) {
     for (const Scenario& workload : workloads) {
-      if (round % workload.every == 0 && turns.size() < seeds) turns.push_back(&workload);
+      if ((options.each || round % workload.every == 0) && turns.size() < seeds) turns.push_back(&workload);
     }
   }
   return turns;
@@ -75,7 +76,7 @@ int run_seeds(const std::vector<Scenario>& workloads, const Options& options) {
   const int64_t began = clock->now_ns();
   Tally tally;
   uint64_t seed = options.from;
-  for (const Scenario* workload : turns(workloads, options.seeds)) {
+  for (const Scenario* workload : turns(workloads, options)) {
     TraceLine trace;
     if (options.trace) trace = [](std::string_view line) { say(std::string(line)); };
     Outcome outcome = workload->run(seed, trace);
@@ -176,6 +177,7 @@ int simulate(int argc, char** argv) {
   Options options;
   const io::ToolOption table[] = {
       {"--seeds", &options.seeds, "how many seeds"},
+      {"--each", &options.each, "give every workload that many seeds"},
       {"--from", &options.from, "the first one"},
       {"--workload", &options.workloads, "names; all of the folder if none is given"},
       {"--folder", &options.folder, "the folder of workloads/, clusters/ and the other kinds of workloads"},

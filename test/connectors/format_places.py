@@ -13,8 +13,9 @@ from postgres_server import PostgresServer
 from real_cluster import check, eventually
 from registry_server import MockRegistry
 from s3_server import S3Server
+from shared_servers import shared
 
-KAFKA, POSTGRES, S3, REGISTRY = KafkaServer(), PostgresServer(), S3Server(), MockRegistry()
+KAFKA, POSTGRES, S3, REGISTRY = shared(KafkaServer), shared(PostgresServer), shared(S3Server), MockRegistry()
 BUCKET = "formats"
 NUMBERS = itertools.count()
 
@@ -50,8 +51,7 @@ class Site(Client):
 
     def __init__(self, cluster):
         super().__init__(cluster)
-        others = {name: value for name, value in cluster.environment.items()
-                  if not name.startswith(("PG", "AWS_")) and not name.lower().endswith("_proxy")}
+        others = {name: value for name, value in cluster.environment.items() if not name.lower().endswith("_proxy")}
         cluster.environment = {**others, **POSTGRES.environment(), **S3.environment()}
         cluster.start(1)
         self.topics = Topics(KAFKA)

@@ -119,6 +119,15 @@ class KafkaServer(Server):
         self.admin_client = None
         super().remove()
 
+    def clear(self):
+        admin = self.admin()
+        groups = [group.group_id for group in admin.list_consumer_groups(request_timeout=PATIENCE_S).result().valid]
+        for deletion in admin.delete_consumer_groups(groups, request_timeout=PATIENCE_S).values() if groups else []:
+            deletion.exception()  # A group with a killed member remains, but loses its offsets with the topics.
+        while topics := [name for name in admin.list_topics(timeout=PATIENCE_S).topics if not name.startswith("__")]:
+            for deletion in admin.delete_topics(topics, request_timeout=PATIENCE_S).values():
+                deletion.exception()  # The broker may still list a topic that it has just deleted.
+
     def url(self, topic):
         return f"kafka://{self.address}/{topic}"
 

@@ -107,6 +107,15 @@ class PostgresServer(Server):
         probe = [programs() / "pg_isready", "-q", "-t", "1", "-d", self.conninfo()]
         return subprocess.run(probe, env={"PATH": os.defpath}).returncode == 0
 
+    def clear(self):
+        with require("psycopg").connect(self.conninfo(), dbname="postgres", autocommit=True) as connection:
+            connection.execute("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = %s", [DATABASE])
+            connection.execute(f"DROP DATABASE {DATABASE} (FORCE)")  # This also drops its replication slots.
+            connection.execute(f"CREATE DATABASE {DATABASE}")
+            others = "SELECT quote_ident(rolname) FROM pg_roles WHERE rolname !~ '^pg_' AND rolname != current_user"
+            for role, in connection.execute(others).fetchall():
+                connection.execute(f"DROP ROLE {role}")
+
     def conninfo(self):
         return f"host=127.0.0.1 port={self.port} dbname={DATABASE} user={USER} password={PASSWORD} sslmode=disable"
 

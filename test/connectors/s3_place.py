@@ -18,7 +18,7 @@ class Place:
     def __init__(self, cluster, name):
         self.cluster, self.prefix, self.url = cluster, f"{name}/", SERVER.url(BUCKET, name)
         kept = {key: value for key, value in cluster.environment.items()
-                if not key.startswith(("AWS_", "XDG_")) and not key.lower().endswith("_proxy")}
+                if not key.startswith("XDG_") and not key.lower().endswith("_proxy")}
         cluster.environment = {**kept, **SERVER.environment(), "HOME": cluster.folder}
         self.state, self.log = cluster.path("state"), Path(cluster.path("run.log"))
 

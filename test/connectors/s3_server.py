@@ -78,7 +78,9 @@ class S3Server(servers.Server):
     def command(self):
         names = [f"{part}.port{kind}" for part in ("s3", "volume", "filer") for kind in ("", ".grpc")]
         ports = [f"-{name}={port}" for name, port in zip([*names, "s3.port.https"], self.ports)]
-        return ["env", "AWS_EC2_METADATA_DISABLED=true", self.weed, "server", "-dir=data", "-s3", "-s3.config=users.json",
+        # SeaweedFS would make an administrator of the credentials in its environment.
+        return ["env", "-u", "AWS_ACCESS_KEY_ID", "-u", "AWS_SECRET_ACCESS_KEY", "AWS_EC2_METADATA_DISABLED=true",
+                self.weed, "server", "-dir=data", "-s3", "-s3.config=users.json",
                 "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3.ip.bind=127.0.0.1", *ports, "-s3.port.iceberg=0",
                 f"-s3.cert.file={self.certificate}", f"-s3.key.file={self.folder}/key.pem",
                 f"-s3.localSocket={self.folder}/s3.sock", f"-filer.localSocket={self.folder}/filer.sock",
@@ -105,6 +107,12 @@ class S3Server(servers.Server):
             for path in Path("/tmp").glob(f"seaweedfs-*-{port}.sock"):
                 path.unlink(missing_ok=True)
 
+    def clear(self):
+        """Keeps the buckets, since a new one needs a new volume."""
+        for bucket in (each["Name"] for each in self.client().list_buckets()["Buckets"]):
+            for key in self.keys(bucket):
+                self.client().delete_object(Bucket=bucket, Key=key)
+
     def environment(self):
         return {"AWS_ENDPOINT_URL": self.endpoint, "AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY,
                 "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true"}
@@ -129,7 +137,8 @@ class S3Server(servers.Server):
 
     def create_bucket(self, name):
         """The first write creates the bucket's volume. SeaweedFS stalls for up to a minute if others arrive meanwhile."""
-        self.client().create_bucket(Bucket=name)
+        if all(bucket["Name"] != name for bucket in self.client().list_buckets()["Buckets"]):
+            self.client().create_bucket(Bucket=name)
         self.client().put_object(Bucket=name, Key="_first", Body=b"x")
         self.client().delete_object(Bucket=name, Key="_first")
 

@@ -91,6 +91,10 @@ class Server:
         """Returns within about a second whether the server answers a client's request."""
         raise NotImplementedError
 
+    def clear(self):
+        """Removes what a suite has stored. Only the servers that suites share need this."""
+        raise NotImplementedError
+
     def environment(self):
         """Returns the variables that RainStorm needs in order to use the server."""
         return {}

@@ -44,7 +44,7 @@ TEST(By, ReplacesTheKeyThatWasThere) {
   EXPECT_EQ(run_verb({"by", "1"}, "a b\n", nullptr, true).keyed, (std::vector<Keyed>{{"a", "a b"}}));
 }
 
-TEST(RealTable, StopSignsByMessage) {
+TEST(PublicData, StopSignsByMessage) {
   const std::filesystem::path path = "../shared/data/dataset1.csv";  // tests run at the root of the checkout
   if (!std::filesystem::exists(path)) GTEST_SKIP() << "the data set is not on this machine: " << path;
   std::stringstream file;
