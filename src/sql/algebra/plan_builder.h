@@ -37,6 +37,9 @@ class PlanBuilder {
   // Counts work, and fails if a short script asks for an exponential amount of it. Returns false after any error.
   bool spend(size_t steps, uint32_t at);
 
+  // The setting enable_optimizer. Without it, the passes make only the rewrites that the verbs require.
+  bool optimizes = true;
+
   // For each stage of verbs that has been written, the offset of the clause from which it comes.
   std::map<std::string, uint32_t> stage_places;
 

@@ -19,6 +19,15 @@ bool passes_whole_rows(const Relation& relation) {
   return (relation.kind == kFilter || relation.kind == kSort || relation.kind == kLimit) &&
          passes_whole_rows(*relation.input());
 }
+
+bool boolean_setting(const Statement& statement, PlanBuilder* builder) {
+  const std::string& value = statement.text.text;
+  if (value == "true" || value == "on") return true;
+  if (value != "false" && value != "off")
+    builder->fail(statement.text.at, "expected true or false",
+                  "write SET " + statement.definition.name.text + " = true");
+  return false;
+}
 }  // namespace
 
 Binder::Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe, PlanBuilder* builder)
@@ -62,13 +71,13 @@ void Binder::statement(const Statement& statement) {
     case Statement::Kind::kView:
       return define(statement, renamed(query(*statement.definition.query, nullptr), statement.definition.columns));
     case Statement::Kind::kSet:
-      if (same_name(name.text, "default_null_order")) return;  // The parser has applied it.
-      if (!same_name(name.text, "integer_division"))
+      if (same_name(name.text, "integer_division"))
+        integer_division_ = boolean_setting(statement, &builder_);
+      else if (same_name(name.text, "enable_optimizer"))
+        builder_.optimizes = boolean_setting(statement, &builder_);
+      else if (!same_name(name.text, "default_null_order"))  // The parser has applied that one.
         builder_.fail(name.at, "the setting `" + name.text + "` is not supported",
-                      "the settings are integer_division and default_null_order");
-      integer_division_ = statement.text.text == "true" || statement.text.text == "on";
-      if (!integer_division_ && statement.text.text != "false" && statement.text.text != "off")
-        builder_.fail(statement.text.at, "expected true or false", "write SET integer_division = true");
+                      "the settings are integer_division, default_null_order and enable_optimizer");
       return;
     default:
       return add_sink(statement);

@@ -48,6 +48,8 @@ void Emitter::find_needed_columns(const std::vector<RelationPtr>& roots) {
   const std::vector<RelationPtr> order = in_dependency_order(roots);
   for (const RelationPtr& relation : std::views::reverse(order)) {
     if (relation->scan != nullptr) source_uses_[relation->scan->source->job] += consumers_.at(relation.get());
+    for (const ColumnId id : builder_.optimizes ? ColumnSet() : columns_of(*relation))
+      if (!builder_.facts(id).is_processing_time) needed_[relation.get()].insert(id);  // That time has no value.
     const ColumnSet used = used_columns(*relation, needed_[relation.get()]);
     for (const RelationPtr& input : relation->inputs) {
       ColumnSet& of_input = needed_[input.get()];

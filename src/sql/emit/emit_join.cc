@@ -113,7 +113,7 @@ Pipeline Emitter::join(const Relation& relation) {
   if (bound) {
     options = " within " + duration_text(bound->within_micros) + " of " + pairs.back() + bound->delay;
     pairs.pop_back();
-  } else if (!relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows) {
+  } else if (builder_.optimizes && !relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows) {
     options = " store=right";
   }
   left.add(absl::StrCat(is_left ? "join left (" : "join (", right.text(), ") as other on ", absl::StrJoin(pairs, ", "),

@@ -49,6 +49,7 @@ std::optional<Scan> Emitter::as_scan(const Relation& relation) const {
 }
 
 std::optional<Pipeline> Emitter::lookup(const Relation& join) {
+  if (!builder_.optimizes) return std::nullopt;
   const Relation &left = *join.inputs[0], &right = *join.inputs[1];
   const std::optional<Scan> table = as_scan(right);
   if (!table || !table->source->lookup_bytes || left.has_windows) return std::nullopt;

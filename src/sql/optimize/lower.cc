@@ -72,8 +72,8 @@ class Lowering {
       if (takes_window(groups) && !has_other_time(*groups.input(), builder_))
         return builder_.with_inputs(groups, {builder_.make(with_lowered_inputs(*groups.input()))});
     }
-    Relation relation = with_lowered_inputs(
-        original.kind == Relation::Kind::kJoin ? with_fewer_groups(original, consumers_, &builder_) : original);
+    const bool may_reduce = original.kind == Relation::Kind::kJoin && builder_.optimizes;
+    Relation relation = with_lowered_inputs(may_reduce ? with_fewer_groups(original, consumers_, &builder_) : original);
     if (relation.kind == Relation::Kind::kTimeWindow) return compute_bounds(relation);
     if (relation.kind != Relation::Kind::kJoin || relation.join == JoinKind::kInner) return builder_.make(relation);
     const RelationPtr left = relation.inputs[0], right = relation.inputs[1];

@@ -103,6 +103,7 @@ class FilterPusher {
   RelationPtr push_into(const Relation& relation, Conditions conditions) {
     using enum Relation::Kind;
     if (relation.kind == kScan) return builder_.filter(builder_.make(relation), std::move(conditions));
+    if (!builder_.optimizes) return as_written(relation);
     if (relation.kind == kJoin) return push_into_join(relation, std::move(conditions));
     if (relation.kind == kFilter) {
       Conditions all = factored_conjuncts(all_of(relation.conditions));
@@ -127,6 +128,22 @@ class FilterPusher {
     copy.is_live = copy.input()->is_live;
     if (relation.kind == kOver) keep_top_rows(&copy, &conditions);
     return builder_.filter(builder_.make(std::move(copy)), std::move(conditions));
+  }
+
+  // Leaves each filter and join in its place. Time windows and limits of live rows cannot run without their rewrites.
+  RelationPtr as_written(const Relation& relation) {
+    Relation copy = relation;
+    for (RelationPtr& input : copy.inputs) input = push(input, {});
+    // The binder has made the ON of an inner join a filter of all pairs.
+    const RelationPtr pairs = copy.input();
+    if (relation.kind == RelationKind::kFilter && pairs->kind == RelationKind::kJoin &&
+        pairs->join == JoinKind::kInner && pairs->conditions.empty() && !is_shared(*relation.input()))
+      return builder_.join(JoinKind::kInner, pairs->inputs[0], pairs->inputs[1],
+                           conjuncts_of(all_of(relation.conditions)), pairs->at);
+    if (relation.kind == RelationKind::kAggregate) skip_renaming(relation, &copy);
+    if (relation.kind == RelationKind::kLimit && copy.input()->is_live && relation.limit != 0)
+      if (const RelationPtr ranked = rank_live_rows(copy)) return ranked;
+    return builder_.make(std::move(copy));
   }
 
   // If the last condition of a filter tests a costly result of the projection after it, that is computed before both.
