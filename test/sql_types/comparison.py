@@ -1,0 +1,94 @@
+"""Runs a query in RainStorm and in DuckDB, and describes how the results differ."""
+from __future__ import annotations
+
+import json
+import math
+import subprocess
+import tempfile
+from dataclasses import dataclass
+from datetime import date, datetime
+from decimal import Decimal
+from pathlib import Path
+from typing import Any
+
+import duckdb_oracle
+from typed_queries import Query
+from typed_tables import definition
+
+REFUSALS = (2, 3)  # The exit codes for a query and for a row that RainStorm does not accept.
+
+
+class NoAnswer(Exception):
+    """DuckDB fails, as it does on an overflow."""
+
+
+class Crash(Exception):
+    """RainStorm has failed in a way that no difference of types excuses."""
+
+
+def same_value(ours: Any, theirs: Any) -> bool:
+    """JSON has no times, and one kind of number. Apart from that, the kinds must agree."""
+    if isinstance(theirs, list):
+        return isinstance(ours, list) and same_row(ours, theirs)
+    if isinstance(theirs, (int, float, Decimal)) and not isinstance(theirs, bool):
+        if isinstance(ours, bool) or not isinstance(ours, (int, float, Decimal)):
+            return False
+        return math.isclose(ours, theirs, rel_tol=1e-9, abs_tol=1e-9) if isinstance(theirs, float) else ours == theirs
+    if isinstance(ours, str) and isinstance(theirs, datetime):
+        try:
+            return ":" in ours and duckdb_oracle.utc_time(ours) == theirs
+        except ValueError:
+            return False
+    if isinstance(ours, str) and isinstance(theirs, date):
+        return ours == theirs.isoformat()
+    return type(ours) is type(theirs) and bool(ours == theirs)
+
+
+def same_row(ours: Any, theirs: Any) -> bool:
+    return len(ours) == len(theirs) and all(map(same_value, ours, theirs))
+
+
+def difference_of_rows(ours: list[Any], theirs: list[Any], is_ordered: bool) -> str:
+    missing, extra = [], list(ours)
+    for row in theirs:
+        place = next((place for place, other in enumerate(extra) if same_row(other, row)), None)
+        if place is None:
+            missing.append(row)
+        else:
+            del extra[place]
+    if missing or extra:
+        return f"only here: {extra[:3]}; only in DuckDB: {missing[:3]}"
+    return f"the order is {ours}, and in DuckDB {theirs}" if is_ordered and not all(map(same_row, ours, theirs)) else ""
+
+
+@dataclass
+class Comparison:
+    binary: str
+    database: Any
+    directory: Path  # It holds the files of the tables.
+
+    def script(self, query: Query, sink: str = "json:-") -> str:
+        return "".join(definition(*table) for table in query.tables) + f"COPY ({query.text}) TO '{sink}'"
+
+    def difference(self, query: Query) -> str:
+        """Returns nothing if the results agree. Several threads may call it."""
+        with self.database.cursor() as database, tempfile.TemporaryDirectory() as scratch:
+            try:
+                theirs = database.execute(query.text).fetchall()
+            except __import__("duckdb").Error as error:
+                raise NoAnswer(str(error)) from None
+            types = [str(column[1]) for column in database.description]
+            sink = f"{scratch}/out.parquet" if query.checks_types else "json:-"
+            done = subprocess.run([self.binary, "sql", "-q", self.script(query, sink)], cwd=self.directory, timeout=600,
+                                  stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", check=False)
+            if done.returncode in REFUSALS:
+                return next(line for line in done.stderr.splitlines() if line.startswith("error"))
+            if done.returncode != 0:
+                raise Crash(f"exit {done.returncode}: {done.stderr}")
+            if not query.checks_types:
+                ours = [list(json.loads(line, parse_float=Decimal).values()) for line in done.stdout.splitlines()]
+                return difference_of_rows(ours, theirs, query.is_ordered)
+            written = [row[1] for row in database.execute(f"DESCRIBE FROM '{sink}'").fetchall()]
+            if written != types:
+                return f"the types are {written}, and in DuckDB {types}"
+            return difference_of_rows(database.execute(f"FROM '{sink}'").fetchall(), theirs, query.is_ordered)
