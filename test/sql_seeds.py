@@ -2,17 +2,18 @@
 from __future__ import annotations
 
 import argparse
-import os
 import shlex
 import sys
 from collections.abc import Sequence
 from typing import TypeVar
 
+from environment import SEED
+
 Item = TypeVar("Item")
 
 
 def add_seed_option(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--seed", type=int, default=int(os.environ.get("RS_SEED", "1")), help="default: $RS_SEED, or 1")
+    parser.add_argument("--seed", type=int, default=SEED, help="default: $RS_SEED, or 1")
 
 
 def sample(items: Sequence[Item], every: int, seed: int) -> Sequence[Item]:
