@@ -7,6 +7,7 @@
 #include "base/suggest.h"
 #include "operators/registry.h"
 #include "operators/table/parse_verb.h"
+#include "operators/weighted/temporal_filter.h"
 #include "plan/bind/inputs.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/syntax/spelling.h"
@@ -190,7 +191,8 @@ Status JobParser::verb(TokenSpan words, StageSpec* stage) const {
   if (!parsed.ok() && verb != nullptr && verb->plan_rows != nullptr && !verb->traits.stateful &&
       verb->takes_columns()) {
     RowBuilder lines;
-    if (verb->plan_rows(call_of(*stage), &lines).ok()) return Ok();
+    // Only the plan knows what now() stands for.
+    if (weighted::calls_now(stage->arguments) || verb->plan_rows(call_of(*stage), &lines).ok()) return Ok();
   }
   return at_word(name, parsed.status());
 }
