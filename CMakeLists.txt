@@ -49,6 +49,8 @@ string(JOIN ":" sim_sweeps JobsRun.EachFault* JobsRun.TheLeaderDiesAndPauses* Jo
        FailureRuleTest.Submissions* FailureRuleTest.DataFlowsWhile*)
 set_tests_properties(sim_test PROPERTIES ENVIRONMENT GTEST_FILTER=-${sim_sweeps})
 set_tests_properties(meta_test sim_test PROPERTIES COST 1000)  # The longest tests start first.
+# These simulate whole clusters for minutes of CPU time, so they are in the core of CI, and not among the quick tests.
+set_tests_properties(sim_test membership_test PROPERTIES LABELS "unit;core")
 
 if(RS_SANITIZE)  # These take longest to optimize, and the sanitized tests spend little time in them.
   foreach(module api cli node plan spark sql)

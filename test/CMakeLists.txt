@@ -4,7 +4,7 @@ get_property(checks GLOBAL PROPERTY RS_HEADER_CHECKS)
 add_custom_target(header_check DEPENDS ${checks})
 
 # rs_test(NAME TIMEOUT seconds LABEL label [QUICK|CORE|LONG] [ALONE|CLUSTER|SERVERS|BUILD] [NEEDS text] [PUBLIC_DATA] COMMAND ...)
-# adds a test that runs at the root. QUICK tests and unit tests make up `./dev test`, and LONG tests `./dev test --long`. CI
+# adds a test that runs at the root. QUICK tests and most unit tests make up `./dev test`, and LONG tests `./dev test --long`. CI
 # runs the QUICK and CORE ones, and the others in rotation (tools/suites), except those that say what else they NEED. Only a
 # PUBLIC_DATA test may exit with 77, which means that its data is absent.
 #
@@ -62,6 +62,7 @@ endif()
 if(NOT RS_SANITIZE STREQUAL "fuzzer")
   set(tests ${CMAKE_SOURCE_DIR}/test)
   rs_test(jobs TIMEOUT 1200 LABEL job QUICK COMMAND ${tests}/jobs/run --binary $<TARGET_FILE:rainstorm>)
+  set_tests_properties(jobs PROPERTIES COST 900)
   rs_test(crash_short TIMEOUT 1200 LABEL job ALONE
           COMMAND ${tests}/crash --rounds 104 --binary $<TARGET_FILE:rainstorm>)
   if(RS_SANITIZE)  # whole clusters take minutes there: one test of each
@@ -89,6 +90,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(sql_plans TIMEOUT 600 LABEL job COMMAND ${tests}/sql_plans/run --binary $<TARGET_FILE:rainstorm>)
     rs_test(sql_types TIMEOUT 600 LABEL job COMMAND ${tests}/sql_types/run --binary $<TARGET_FILE:rainstorm>)
     rs_test(sql_types_long TIMEOUT 1800 LABEL job LONG COMMAND ${tests}/sql_types/run --long --binary $<TARGET_FILE:rainstorm>)
+    rs_test(sql_checks_test TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/sql_checks_test.py $<TARGET_FILE:rainstorm>)
     rs_test(sql_logic TIMEOUT 600 LABEL job PUBLIC_DATA COMMAND ${tests}/sql_logic --binary $<TARGET_FILE:rainstorm>)
     rs_test(sql_logic_long TIMEOUT 3600 LABEL job LONG PUBLIC_DATA COMMAND ${tests}/sql_logic --long --binary $<TARGET_FILE:rainstorm>)
     rs_test(lookup_reload TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/lookup_reload --binary $<TARGET_FILE:rainstorm>)
