@@ -60,7 +60,7 @@ class ChecksTest(unittest.TestCase):
 
     def test_a_skip_needs_a_reason_and_is_counted(self):
         self.expect_of_cases(CASE.replace("query", "query\nskip kill"), HONEST, "plain", 1, "a.test:5: expected `skip")
-        self.expect_of_cases(CASE.replace("query", "query\nskip kill: why"), NEVER_DIES, "kill", 0, "1 skipped: why")
+        self.expect_of_cases(CASE.replace("query", "query\nskip kill: why"), NEVER_DIES, "kill", 0, "1 exempt: why")
 
     def test_an_unlisted_difference_and_a_stale_cause_are_failures(self):
         known = self.folder / "known.toml"

@@ -119,6 +119,10 @@ class Runs(unittest.TestCase):
         self.assertIn("Not run in case: [  SKIPPED ] PublicData.Counts", self.said)
         self.assertIn("Not run in suite: its public data is absent", self.said)
 
+    def test_an_empty_selection_is_a_failure(self):
+        self.add("a", "quick")
+        self.run_suites("-R", "mistyped", wanted=8)
+
     def test_a_missing_program_is_a_failure(self):
         (self.build / "CTestTestfile.cmake").write_text("add_test(a /no/such/program)\n")
         self.run_suites("-R", "a", wanted=1)

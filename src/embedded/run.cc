@@ -109,6 +109,7 @@ class EmbeddedRun {
     inputs_.warn_of_line_ends();
     note_limits(options_, plan_, watch_);
     quarantines_ = plan_.quarantines();
+    has_weights_ = reads_changes(site_.job) || std::ranges::any_of(plan_.segments, weighted::has_weighted_verb);
     RS_RETURN_IF_ERROR(outputs_.lock_further(quarantines_));
     if (!state_ && !options_.overwrite && site_.quarantine.ends_with("/rainstorm.quarantine"))
       RS_RETURN_IF_ERROR(keep_earlier_quarantines(quarantines_, watch_, directory_.get()));
@@ -158,10 +159,8 @@ class EmbeddedRun {
   }
 
   Status explain(const Status& failure) const {
-    const bool has_weights = site_.job.source.settings.contains("changes") ||
-                             std::ranges::any_of(plan_.segments, weighted::has_weighted_verb);
     return with_advice(failure, {options_, site_, resumed_, draining_ && updates_, is_repaired_,
-                                 next_ ? next_->repair.obstacle : "", has_weights});
+                                 next_ ? next_->repair.obstacle : "", has_weights_});
   }
 
  private:
@@ -773,6 +772,7 @@ class EmbeddedRun {
   bool describes_ = false;
   std::string sort_folder_;
   std::vector<std::string> quarantines_;
+  bool has_weights_ = false;
   std::unique_ptr<StateFolder> state_;
   RunOutputs outputs_;
   std::optional<FinishedRecord> finished_;

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/program_error.h"
 #include "plan/update/repair_plan.h"
+#include "re2/re2.h"
 
 namespace rs {
 namespace {
@@ -114,9 +114,15 @@ Status with_declaration_advice(const Status& status, const RunFacts& run) {
 }
 }  // namespace
 
+bool reads_changes(const JobSpec& job) {
+  const auto deletes = [](const SourceSpec& source) {
+    return source.settings.contains("changes") || source.connector().gives_rows;
+  };
+  return deletes(job.source) || std::ranges::any_of(job.joined, deletes);
+}
+
 void add_advice_on_declarations(std::string_view query, ErrorDetails* details) {
-  const std::string script = absl::AsciiStrToLower(std::string(query));
-  if (script.find("create") == std::string::npos || script.find("table") == std::string::npos) return;
+  if (!RE2::PartialMatch(std::string(query), R"((?i)\bcreate\s[\w\s]*\btable\s)")) return;
   details->emplace_back("next", "if CREATE TABLE declares the type of that column, also remove the type there");
 }
 

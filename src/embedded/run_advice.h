@@ -17,6 +17,8 @@ struct RunFacts {
 
 Status with_advice(const Status& failure, const RunFacts& run);
 
+bool reads_changes(const JobSpec& job);  // True if one of its sources can delete rows.
+
 // A declared type converts its column before the query sees it, so a repair within the query would not help. If the
 // script may declare types, this says so after the advice on a value that has the wrong type.
 void add_advice_on_declarations(std::string_view query, ErrorDetails* details);

@@ -3,6 +3,7 @@ import shutil
 import socket
 import struct
 import subprocess
+import time
 
 from clients import installing, require
 from servers import INSTALLED, Server, Unavailable, free_ports
@@ -124,7 +125,10 @@ class KafkaServer(Server):
         groups = [group.group_id for group in admin.list_consumer_groups(request_timeout=PATIENCE_S).result().valid]
         for deletion in admin.delete_consumer_groups(groups, request_timeout=PATIENCE_S).values() if groups else []:
             deletion.exception()  # A group with a killed member remains, but loses its offsets with the topics.
+        deadline = time.monotonic() + PATIENCE_S
         while topics := [name for name in admin.list_topics(timeout=PATIENCE_S).topics if not name.startswith("__")]:
+            if time.monotonic() > deadline:
+                raise TimeoutError(f"Kafka does not delete {topics}")
             for deletion in admin.delete_topics(topics, request_timeout=PATIENCE_S).values():
                 deletion.exception()  # The broker may still list a topic that it has just deleted.
 

@@ -51,15 +51,25 @@ def shared(kind):
     return server
 
 
+def is_cleared(server):
+    """False if the server has died or hangs, and must be replaced."""
+    try:
+        server.clear()
+    except Exception:
+        traceback.print_exc()
+        return False
+    return True
+
+
 def lend(listener, owner):
     running = {}
     while True:
         with listener.accept() as suite:
             try:
                 kind = suite.recv()
-                if kind in running:
-                    running[kind].clear()
-                else:
+                if kind in running and not is_cleared(running[kind]):
+                    running.pop(kind).remove()
+                if kind not in running:
                     running[kind] = owner.enter_context(kind(*ARGUMENTS[kind]))
                 answer = vars(running[kind]) | NOT_LENT
             except Exception:  # The suite reports the failure, and later suites may still succeed.

@@ -14,6 +14,7 @@ from typing import Any, Callable
 
 from cluster import Cluster
 from comparison import PATIENCE_S
+from environment import NO_CLOUD
 from hdfs_server import HdfsServer
 from installation import configure
 from kafka_server import KafkaServer
@@ -103,7 +104,7 @@ class Testbed(ExitStack):
     def environment(self, where: str) -> dict[str, str]:
         """Returns all variables of a job. They include the S3 server's, if that has been started."""
         own = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
-        s3 = self.s3.environment() if "s3" in vars(self) else {"AWS_EC2_METADATA_DISABLED": "true"}
+        s3 = self.s3.environment() if "s3" in vars(self) else NO_CLOUD
         return own | s3 | {"XDG_STATE_HOME": str(self.home)} | ({} if where == "embedded" else self.spark_environment(where))
 
     def start(self, *words: str, cwd: Path, where: str = "cluster", env: dict[str, str] | None = None,
