@@ -106,7 +106,7 @@ class Runs(unittest.TestCase):
                  "OK (skipped=1)", "5 passed, 1 skipped in 2s"]
         for number, skip in enumerate(skips):
             self.add(f"skips{number}", "quick", f"seq 5000; echo '{skip}'")
-        self.add("whole", "quick", "echo '5 passed, 0 failed, 0 skipped'; echo 'ok a_skipped_slot_is_reported'")
+        self.add("whole", "quick", "echo '5 passed, 0 failed, 0 skipped'; echo 'caught idle-is-skipped: seed 1'")
         self.run_suites()
         self.assertIn("Not run in skips2: skipped: no cgroups", self.said)
         self.run_suites(wanted=1, ci_minutes_ago=0)

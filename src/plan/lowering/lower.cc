@@ -605,7 +605,8 @@ class Planner {
     TimeFlow of_right = right.senders[0].time;
     for (const Sender& sender : right.senders) of_right.merge(sender.time);
     pipeline().senders[0].time.join(of_right);
-    pipeline().is_aggregated |= right.is_aggregated;
+    // A left join passes a row with a null key on at once, without waiting for the final values of the other input.
+    pipeline().is_aggregated |= right.is_aggregated && (!facts.is_left || job_.revision < kWatermarkRevision);
     pipeline().sorted = false;
     return Ok();
   }
