@@ -185,7 +185,7 @@ endif()
 
 # What looks at the whole tree or makes a build of its own: once is enough.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
-  rs_test(tidy TIMEOUT 600 LABEL style QUICK COMMAND ${CMAKE_SOURCE_DIR}/dev tidy)
+  rs_test(tidy TIMEOUT 600 LABEL style CORE COMMAND ${CMAKE_SOURCE_DIR}/dev tidy)
   set_tests_properties(tidy PROPERTIES COST 1000)  # The longest tests start first.
   # Debian's own interpreter is the one that has python3-pytest.
   rs_test(python_package TIMEOUT 120 LABEL unit QUICK

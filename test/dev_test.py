@@ -149,13 +149,6 @@ class Debian13(Machine):
         self.install("../tools/tidy", FAILING)
         self.assertNotEqual(self.dev("tidy")[0], 0)
 
-    def test_the_quick_tests_end_by_naming_what_they_skipped(self):
-        for tool in ("cmake", "../tools/suites"):
-            self.install(tool, NOTE)
-        code, told, _ = self.dev("test")
-        self.assertEqual(code, 0)
-        self.assertIn("SKIPPED on Debian 13", told.splitlines()[-1])
-
     def test_commands_that_need_clang_16_point_to_the_environment(self):
         for command in ("tidy --fix", "tidy --full", "test --ci", "test --all", "test --long", "build asan", "fuzz"):
             code, told, asked = self.dev(*command.split())
