@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/check.h"
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "connectors/kafka/line_maker.h"
 #include "connectors/kafka/message_maker.h"
 #include "connectors/kafka/properties.h"
@@ -32,7 +32,7 @@ void make_lines(std::string_view bytes) {
   for (const ExternalEnd& end :
        {ExternalEnd{.is_csv = true}, ExternalEnd{.is_json = true}, ExternalEnd{.codec = "avro"},
         ExternalEnd{.settings = {{"changes", "on"}}, .is_json = true}}) {
-    KafkaLineMaker maker(kafka_line_format(end, kFormatRevision), {schema}, nullptr);
+    KafkaLineMaker maker(kafka_line_format(end, rules_of({.number = kRevision040})), {schema}, nullptr);
     MessageLines made;
     const Status status = maker.make({.key = bytes, .value = bytes, .headers = {&header, bytes.size() % 2}}, &made);
     KafkaRun run;

@@ -17,7 +17,7 @@ struct Discard : rs::ChunkSink {
 
 void try_job(const char* line, rs::TableSample sample, bool former) {
   rs::JobSpec job = rs::parse_job(line).value();
-  job.former_tables = former;
+  job.revision.former_tables = former;
   if (former && rs::needs_rows(job)) return;
   if (rs::is_live(job.source)) sample = rs::live_sample(std::move(sample));
   const auto table = rs::recognize_table(job, 1, [&](size_t) { return sample; });

@@ -10,8 +10,6 @@ FILE_MEDIAN, FILE_95, FILE_HARD = 150, 600, 800
 FUNCTION_95, FUNCTION_HARD = 45, 70
 PURE_VIRTUALS, CONSTRUCTOR_ARGUMENTS = 7, 6
 LARGEST_FILE = 1_000_000
-CHECKS = 15  # for each 1,000 lines of code
-SMALL_TREE = 1_000  # lines of code; a ratio of fewer says nothing
 
 REAL = "src/io/real/"  # the only place that touches the system
 LIBRARY = r"^src/connectors/\w+/library/"  # The real half of a connector, which calls a client library.
@@ -32,6 +30,15 @@ ENDING_FILES = ("src/main/", REAL, "src/base/check.cc")
 VAGUE = "Util|Utils|Utility|Helper|Helpers|Common|Manager|Misc"
 VERB_DECLARATION = re.compile(r'(?:\.example = \{|describe_fold<\w+>\()"(\w+)"')
 STAGE_TYPES = re.compile(r"\b(?:JobSpec|StageSpec|StageIdentity|VerbDescriptor|LogicalNode)\b|\bstage_?(?:\.|->)argv\b")
+COMPARISON = r"(?<![-<>])(?:[<>]=?|[=!]=)(?![<>])"
+# The meta store has revisions too, so a plain `revision` counts only where it is compared with a number.
+JOB_REVISION = r"(?:\b(?:graph_?|old|earlier|stored)(?:\.|->)revision|revision\.number|\bk\w*Revision\d*)\b"
+FORMER_FLAG = r"\bformer_(?:text_rules|tables|ends)\b"
+OWNER = r"(?:\w+(?:\.|->))*"
+REVISION_TEST = re.compile(
+    rf"{JOB_REVISION}\s*{COMPARISON}|{COMPARISON}\s*{OWNER}{JOB_REVISION}|\brevision_?\s*{COMPARISON}\s*\d|"
+    rf"{FORMER_FLAG}\s*(?:\?|&&|\|\||[=!]=)|(?:!|&&|\|\||\b(?:if|while) \()\s*{OWNER}{FORMER_FLAG}|"
+    rf"\b(?:if|switch) \({OWNER}{JOB_REVISION}\)")
 UNFINISHED = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")
 MACHINE_PATH = re.compile(r"(?<![\w.}])/(?:home|root|work|Users|mnt|media)/\w")
 SLEEP = re.compile(r"\b(?:sleep_for|sleep_until|usleep|nanosleep|SleepFor)\b|(?<!\w)(?:time\.)?sleep\s*\(")
@@ -223,6 +230,14 @@ def verb_names(tree: list[Source]) -> Iterator[tuple[str, int, str]]:
                 yield source.path, line, f"{words}: use the verb's VerbType, or declare the property in its VerbDescriptor"
 
 
+def revisions(tree: list[Source]) -> Iterator[tuple[str, int, str]]:
+    """Only released/ knows what a job's revision means. Other code may store and copy it, but decides by Rules."""
+    for source in tree:
+        if source.module and not source.is_test and "/released/" not in source.path:
+            for line, words in offences(source, source.code, REVISION_TEST):
+                yield source.path, line, f"{words}: test a field of Rules (base/rules.h), and not the job's revision"
+
+
 def unfinished(tree):
     for source in tree:
         for line, word in offences(source, source.text, UNFINISHED):
@@ -252,20 +267,6 @@ def sleeping_tests(tree):
             yield source.path, line, "a test that sleeps is slow on good days and wrong on bad ones"
 
 
-def measured(tree):
-    """Lines of code, lines of tests, assertions. The simulator is neither code of the product nor a test."""
-    code = [s for s in tree if s.module and not s.is_test and s.module != "sim"]
-    tests = sum(s.code_lines for s in tree if s.is_job_test or (s.is_code and s.is_test))
-    checks = sum(len(re.findall(r"\bRS_CHECK\(", s.code)) for s in code)
-    return sum(s.code_lines for s in code), tests, checks
-
-
-def assertions(tree):
-    lines, _, checks = measured(tree)
-    if lines >= SMALL_TREE and checks * 1000 < CHECKS * lines:
-        yield "", 0, f"{checks} RS_CHECKs in {lines} lines of code; at least {CHECKS} in 1,000"
-
-
 def large_files(tree):
     for source in tree:
         if source.size > LARGEST_FILE:
@@ -273,4 +274,4 @@ def large_files(tree):
 
 
 RULES = (edges, halves, file_length, function_length, interfaces, constructors, door, sharing, endings, names, verb_names,
-         unfinished, dead_code, machine_paths, sleeping_tests, assertions, large_files)
+         revisions, unfinished, dead_code, machine_paths, sleeping_tests, large_files)

@@ -75,10 +75,6 @@ class Source:
         return re.search(r"(?:^|[/_])rig\.h$|(?:^|/)test_\w+\.h$", self.path) is not None
 
     @property
-    def is_job_test(self):
-        return self.path.startswith("test/") and self.path.endswith(".test")
-
-    @property
     def module(self):
         """The module of a file below src/, else "". Python has none: the rules for modules are about C++."""
         parts = self.path.split("/")

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "connectors/connector_rig.h"
 #include "connectors/kafka/fake_kafka.h"
 #include "connectors/postgres/fake_postgres.h"
@@ -280,7 +280,7 @@ class SinkContract : public ConnectorRig, public testing::WithParamInterface<Sin
     }
     graph_.tasks = {{.name = "sender"}, {.name = "sink", .kind = TaskKind::kSink, .sink = sink, .in = {ChannelId(0)}}};
     graph_.channels = {{TaskId(0), TaskId(1)}};
-    if (packing_of_name(GetParam().name) != Packing::kNone) graph_.revision = kCompressionRevision;
+    if (packing_of_name(GetParam().name) != Packing::kNone) graph_.revision = kCurrentRevision;
   }
   ~SinkContract() override { task_.reset(); }
   void SetUp() override { ASSERT_EQ(fake_ != nullptr, connector().external != nullptr) << "see fake_system()"; }

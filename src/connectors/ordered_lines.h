@@ -17,7 +17,7 @@ struct LineRules {
   size_t max_line_bytes = 0;
   const Multiline* records = nullptr;    // If it is set, each record is read as one line.
   std::optional<RecordLayout> csv = {};  // If it is set, a line feed within quotes becomes kCellBreak.
-  std::optional<FileLayout> table = {};  // It takes the place of `csv` from kFormatRevision on.
+  std::optional<FileLayout> table = {};  // It takes the place of `csv` with Rules::reads_formats_alike.
 };
 
 class OrderedLines {

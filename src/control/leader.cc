@@ -142,7 +142,7 @@ Leader::Around Leader::look(const LeaderFacts& facts) {
     if (node.drained) around.drained.insert(node.node);
     if (node.full) around.full.insert(node.node);
     if (node.cut_off) around.cut_off.insert(node.node);
-    if (node.older && node.state != ClusterNode::State::kLost) around.older.insert(node.node);
+    if (node.is_older() && node.state != ClusterNode::State::kLost) around.older.insert(node.node);
   }
   for (const auto& [id, job] : facts.jobs.all()) count_processes(job.record, &around.running);
   std::erase_if(missing_ns_, [&](const auto& node) { return listed.count(node.first) > 0; });

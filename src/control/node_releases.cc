@@ -9,9 +9,6 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kRowsLevel = 2, kTimeLevel = 3, kConnectorsLevel = 5, kExactEndsLevel = 6, kNumberedLevel = 7;
-constexpr uint64_t kRevisionsLevel = 8, kChangesLevel = 9, kWatermarksLevel = 11;
-
 std::string release_key(const Uuid& node) {
   RS_CHECK(node != Uuid(), "a node announces itself under its id");
   return std::string(kReleaseKeys) + uuid_text(node);
@@ -40,51 +37,11 @@ void NodeReleases::take(const io::MetaEntry& entry) {
     announced_[entry.key] = announcement;
 }
 
-bool NodeReleases::is_older(const ClusterNode& node, int64_t now_ns) const {
+uint32_t NodeReleases::level_of(const ClusterNode& node, int64_t now_ns) const {
   const auto announced = announced_.find(release_key(node.node));
-  if (announced == announced_.end()) return complete_;
-  return announced->second.generation < node.generation && now_ns - node.since_ns >= kAnnounceNs;
-}
-
-bool NodeReleases::is_below(uint64_t level, const ClusterNode& node, int64_t now_ns) const {
-  const auto announced = announced_.find(release_key(node.node));
-  return is_older(node, now_ns) || (announced != announced_.end() && announced->second.level < level);
-}
-
-bool NodeReleases::lacks_rows(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kRowsLevel, node, now_ns);
-}
-
-bool NodeReleases::lacks_time(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kTimeLevel, node, now_ns);
-}
-
-bool NodeReleases::lacks_connectors(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kConnectorsLevel, node, now_ns);
-}
-
-bool NodeReleases::lacks_release_6(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kExactEndsLevel, node, now_ns);
-}
-
-bool NodeReleases::lacks_release_7(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kNumberedLevel, node, now_ns);
-}
-
-bool NodeReleases::lacks_release_8(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kRevisionsLevel, node, now_ns);
-}
-
-bool NodeReleases::lacks_release_9(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kChangesLevel, node, now_ns);
-}
-
-bool NodeReleases::lacks_release_10(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kRestLevel, node, now_ns);
-}
-
-bool NodeReleases::lacks_release_11(const ClusterNode& node, int64_t now_ns) const {
-  return is_below(kWatermarksLevel, node, now_ns);
+  if (announced == announced_.end()) return complete_ ? 0 : kReleaseLevel;
+  const bool is_downgraded = announced->second.generation < node.generation && now_ns - node.since_ns >= kAnnounceNs;
+  return is_downgraded ? 0 : announced->second.level;
 }
 
 bool NodeReleases::has_metrics(const ClusterNode& node) const {

@@ -18,40 +18,28 @@ TEST(NodeReleasesTest, ANodeIsOlderUntilItAnnouncesItselfAndAgainAfterADowngrade
   ClusterNode node{.node = {1, 1}, .generation = 3};
   EXPECT_FALSE(releases.announcement(node)) << "the keys are not known yet";
   releases.take(io::MetaSnapshot{std::string(kReleaseKeys), io::Revision(1), {}});
-  EXPECT_TRUE(releases.is_older(node, 0));
+  EXPECT_EQ(releases.level_of(node, 0), 0U);
   announce(node, &releases);
-  EXPECT_FALSE(releases.is_older(node, 10 * kAnnounceNs));
+  EXPECT_EQ(releases.level_of(node, 10 * kAnnounceNs), kReleaseLevel);
   EXPECT_FALSE(releases.announcement(node));
 
   node.generation = 4;
-  EXPECT_FALSE(releases.is_older(node, kAnnounceNs - 1)) << "a restart must not make stopped jobs final";
-  EXPECT_TRUE(releases.is_older(node, kAnnounceNs));
+  EXPECT_EQ(releases.level_of(node, kAnnounceNs - 1), kReleaseLevel) << "a restart must not make stopped jobs final";
+  EXPECT_EQ(releases.level_of(node, kAnnounceNs), 0U);
   announce(node, &releases);
-  EXPECT_FALSE(releases.is_older(node, kAnnounceNs));
+  EXPECT_EQ(releases.level_of(node, kAnnounceNs), kReleaseLevel);
 }
 
-TEST(NodeReleasesTest, ANodeOfTheFirstLevelResumesJobsButLacksRows) {
+TEST(NodeReleasesTest, ANodeHasTheLevelThatItHasAnnouncedLast) {
   NodeReleases releases;
   ClusterNode node{.node = {1, 1}, .generation = 3};
+  EXPECT_EQ(releases.level_of(node, kAnnounceNs), kReleaseLevel) << "the keys are not known yet";
   const std::string key = std::string(kReleaseKeys) + uuid_text(node.node);
-  releases.take(io::MetaSnapshot{std::string(kReleaseKeys), io::Revision(1), {{key, "3 1", {}}}});
-  EXPECT_FALSE(releases.is_older(node, kAnnounceNs));
-  EXPECT_TRUE(releases.lacks_rows(node, kAnnounceNs));
+  releases.take(io::MetaSnapshot{std::string(kReleaseKeys), io::Revision(1), {{key, "3 5", {}}}});
+  EXPECT_EQ(releases.level_of(node, kAnnounceNs), kLevel030);
   node.generation = 4;
   announce(node, &releases);
-  EXPECT_FALSE(releases.lacks_rows(node, kAnnounceNs));
-}
-
-TEST(NodeReleasesTest, ANodeOfTheSecondLevelHasRowsButLacksTime) {
-  NodeReleases releases;
-  ClusterNode node{.node = {1, 1}, .generation = 3};
-  const std::string key = std::string(kReleaseKeys) + uuid_text(node.node);
-  releases.take(io::MetaSnapshot{std::string(kReleaseKeys), io::Revision(1), {{key, "3 2", {}}}});
-  EXPECT_FALSE(releases.lacks_rows(node, kAnnounceNs));
-  EXPECT_TRUE(releases.lacks_time(node, kAnnounceNs));
-  node.generation = 4;
-  announce(node, &releases);
-  EXPECT_FALSE(releases.lacks_time(node, kAnnounceNs));
+  EXPECT_EQ(releases.level_of(node, kAnnounceNs), kReleaseLevel);
 }
 
 TEST(NodeReleasesTest, MetricsGoOnlyToAGenerationThatHasAnnouncedThem) {
@@ -69,9 +57,9 @@ TEST(NodeReleasesTest, MetricsGoOnlyToAGenerationThatHasAnnouncedThem) {
 }
 
 TEST(NodeReleasesTest, OnlyJobsThatOlderNodesCanReadArePlacedOnThem) {
-  const std::vector<ClusterNode> nodes = {{.node = {1, 1}, .name = "n1", .older = true},
+  const std::vector<ClusterNode> nodes = {{.node = {1, 1}, .name = "n1", .level = 0},
                                           {.node = {2, 2}, .name = "n2"},
-                                          {.node = {3, 3}, .state = ClusterNode::State::kLost, .older = true}};
+                                          {.node = {3, 3}, .state = ClusterNode::State::kLost, .level = 0}};
   EXPECT_EQ(older_nodes(nodes), std::vector<std::string>{"n1"});
   EXPECT_EQ(usable_nodes(nodes, {.endless = true}).size(), 2U);
   EXPECT_EQ(usable_nodes(nodes, {.recent_plan = true}), (std::vector<Uuid>{{2, 2}}));

@@ -22,14 +22,14 @@ std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes) {
 }
 
 std::vector<Uuid> usable_nodes(std::vector<ClusterNode> nodes, const JobRecord& record) {
-  if (needs_current_release(record)) std::erase_if(nodes, [](const ClusterNode& node) { return node.older; });
+  if (needs_current_release(record)) std::erase_if(nodes, [](const ClusterNode& node) { return node.is_older(); });
   return usable_nodes(nodes);
 }
 
-std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes, bool ClusterNode::*lacks) {
+std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes, uint32_t level) {
   std::vector<std::string> names;
   for (const ClusterNode& node : nodes)
-    if (node.*lacks && node.state != ClusterNode::State::kLost) names.push_back(node.name);
+    if (node.level < level && node.state != ClusterNode::State::kLost) names.push_back(node.name);
   return names;
 }
 

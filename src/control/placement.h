@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "control/job_record.h"
+#include "control/release_level.h"
 
 namespace rs {
 struct ClusterNode {                                       // as this node sees it: a hint
@@ -16,20 +17,14 @@ struct ClusterNode {                                       // as this node sees 
   uint64_t generation = 0;  // rises when it starts or joins again
   int64_t since_ns = 0;     // when its state last changed
   bool drained = false;
-  bool full = false;              // its disk takes no appends, so it starts no process
-  bool older = false;             // It runs an older release, or has not announced its own yet (node_releases.h).
-  bool lacks_rows = false;        // Its release cannot run the plans for which needs_release_2() is true.
-  bool lacks_time = false;        // The same for needs_release_3().
-  bool lacks_connectors = false;  // The same for needs_release_5().
-  bool lacks_release_6 = false;   // The same for quarantines_rejected_rows() and has_exact_ends().
-  bool lacks_release_7 = false;   // The same for SubmittedJob::is_numbered.
-  bool lacks_release_8 = false;   // The same for plans of kTimeRevision.
-  bool lacks_release_9 = false;   // The same for plans of kChangesRevision.
-  bool lacks_release_10 = false;  // The same for jobs that rest, or have a latency or hints of replicas.
-  bool lacks_release_11 = false;  // The same for plans of revision 3.
-  // Its current generation has announced kMetricsLevel. Unlike those above, this is never assumed.
+  bool full = false;               // its disk takes no appends, so it starts no process
+  uint32_t level = kReleaseLevel;  // See NodeReleases::level_of().
+  // Its current generation has announced kMetricsLevel. Unlike `level`, this is never assumed.
   bool has_metrics = false;
   bool cut_off = false;  // It cannot connect to another node, and is the one of the two that gets no tasks (L11).
+
+  // It runs a release before 0.3.0, or has not announced its own yet.
+  bool is_older() const { return level < kLevel030; }
 };
 
 // The nodes that get new processes: those that are alive and neither cut off, drained nor full. If there are none, the
@@ -38,9 +33,8 @@ std::vector<Uuid> usable_nodes(const std::vector<ClusterNode>& nodes);
 
 // The same for one job: a job that older nodes cannot read is never placed on them.
 std::vector<Uuid> usable_nodes(std::vector<ClusterNode> nodes, const JobRecord& record);
-// The names of the nodes that are not lost and have the flag `lacks`.
-std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes,
-                                     bool ClusterNode::*lacks = &ClusterNode::older);
+// The names of the nodes that are not lost and are below this level.
+std::vector<std::string> older_nodes(const std::vector<ClusterNode>& nodes, uint32_t level = kLevel030);
 
 using ProcessCounts = std::map<Uuid, uint32_t>;                        // by node
 void count_processes(const JobRecord& record, ProcessCounts* counts);  // none of a job that has ended

@@ -171,7 +171,7 @@ Uuid sink_writer_id(const std::string& job, uint32_t layout, uint32_t task) {
 
 std::string encode_job(const SubmittedJob& job) {
   RS_CHECK(is_whole(job), "what is submitted can run, and its inputs and outputs have their ids");
-  RS_CHECK(job.is_numbered || !needs_release_7(job), "the format can hold the job");
+  RS_CHECK(job.is_numbered || fits_released_format(job), "the format can hold the job");
   if (!job.is_numbered) return encode_released_job(job);
   SubmittedJob fields = job;
   stored::Job message;

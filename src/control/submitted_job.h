@@ -82,7 +82,7 @@ struct SubmittedJob {
   std::string planned_text =
       {};  // Only with several pipelines: the job as the node has planned it, after the client's uploads.
   std::string header = {};   // Of the last sink, if that is csv:. The submitter has written it.
-  bool former_ends = false;  // See JobSpec.
+  bool former_ends = false;  // See JobRevision.
   // It is stored with numbered fields, which older nodes cannot read. Only that form has the members after this one.
   bool is_numbered = false;
   std::vector<JobOutput> branch_outputs = {};  // The files that the sinks of branches write.

@@ -1,4 +1,6 @@
 #include "control/submitted_job.h"
+#include "control/release_level.h"
+#include "control/released/required_level.h"
 
 #include <gtest/gtest.h>
 
@@ -22,7 +24,7 @@ constexpr std::string_view kLine =
 SubmittedJob submitted_job() {
   auto job = parse_job(kLine);
   RS_CHECK(job.ok(), "the line is right");
-  job->former_tables = true;  // Its verbs then have the released forms.
+  job->revision.former_tables = true;  // Its verbs then have the released forms.
   auto plan = plan_cluster_job(*job, {{.path = "a", .at_start = {.size = 7}}}, {.tasks = 2, .output = "out"});
   RS_CHECK(plan.ok(), "and can be planned");
   return {.id = "j1",
@@ -42,7 +44,7 @@ SubmittedJob job_with_join() {
   const ClusterOptions options{
       .tasks = 2, .output = "out", .joined = {{.files = {{.path = "b", .id = Uuid{5, 6}}}}}, .late_rows = "late"};
   JobSpec job = parse_job(line).value();
-  job.revision = 0;  // The released formats hold no other.
+  job.revision.number = kRevision030;  // The released formats hold no other.
   auto plan = plan_cluster_job(job, {{.path = "a"}, {.path = "a2"}}, options);
   RS_CHECK(plan.ok(), "the job can be planned");
   return {.id = "j1",
@@ -54,7 +56,7 @@ SubmittedJob job_with_join() {
           .planned_text = line};
 }
 
-TEST(SubmittedJob, OnlyTheSecondVersionsOfVerbsNeedRelease7) {
+TEST(SubmittedJob, OnlyTheSecondVersionsOfVerbsNeedTheNumberedFormat) {
   const auto needs = [](const std::string& stages) {
     const JobSpec spec = parse_job("hydfs:a | parse json | " + stages + " > hydfs:out").value();
     ClusterOptions options{.output = "out"};
@@ -64,7 +66,7 @@ TEST(SubmittedJob, OnlyTheSecondVersionsOfVerbsNeedRelease7) {
                      .graph = std::move(plan.graph),
                      .processes = std::move(plan.processes),
                      .outputs = {{"out", Uuid{3, 4}, 5}}};
-    job.is_numbered = needs_release_7(job);
+    job.is_numbered = !fits_released_format(job);
     const StatusOr<SubmittedJob> read = decode_job(encode_job(job));
     EXPECT_TRUE(read.ok() && encode_job(*read) == encode_job(job)) << stages << ": " << read.status();
     return job.is_numbered;
@@ -80,8 +82,26 @@ TEST(SubmittedJob, OnlyTheSecondVersionsOfVerbsNeedRelease7) {
   EXPECT_TRUE(needs("window 1h on t | stats string_agg(x, '-', 3)"));
 }
 
+TEST(SubmittedJob, RequiresTheLevelOfTheFirstReleaseThatRunsIt) {
+  const auto level_of = [](const std::string& stages, uint32_t cluster_level) {
+    JobSpec spec = parse_job("hydfs:a | " + stages + " > hydfs:out").value();
+    spec.revision = revision_for_level(spec, cluster_level);
+    spec.revision.former_tables = cluster_level < kLevel030 && !needs_rows(spec);
+    return required_level({.graph = plan_cluster_job(spec, {}, {.output = "out"}).value().graph});
+  };
+  for (const uint32_t level : {0U, kLevel030}) {
+    EXPECT_EQ(level_of("words | count", level), 0U);
+    EXPECT_EQ(level_of("parse json | stats sum(x)", level), kLevel030);
+    EXPECT_EQ(level_of("parse json | stats first(x)", level), kLevel040) << "its form is a later one";
+    EXPECT_EQ(level_of("parse json | limit 3", level), kLevel040) << "its verb needs a revision";
+  }
+  EXPECT_EQ(level_of("words | count", kLevel040 - 1), 0U) << "no release had this level";
+  EXPECT_EQ(level_of("words | count", kLevel040), kLevel040);
+  EXPECT_EQ(level_of("words | count", kLevel050), kLevel050);
+}
+
 TEST(SubmittedJob, OnlyAJobWithTimeIsWrittenInTheNewFormat) {
-  EXPECT_FALSE(needs_release_3(submitted_job()));
+  EXPECT_FALSE(is_recent_plan(submitted_job()));
   const std::string bytes = encode_job(job_with_join());
   EXPECT_EQ(bytes.front(), 7);
   const StatusOr<SubmittedJob> read = decode_job(bytes);
@@ -186,8 +206,8 @@ TEST(SubmittedJob, AnExternalSinkKeepsItsTableShapeAndNeedsANewNode) {
                                {{.path = "a"}}, {.output = "//db/t"});
   ASSERT_TRUE(plan.ok()) << plan.status();
   const SubmittedJob job{.id = "j1", .graph = plan->graph, .inputs = {Uuid{1, 2}}, .processes = plan->processes};
-  EXPECT_TRUE(needs_release_5(job));
-  EXPECT_FALSE(needs_release_5(job_with_join()));
+  EXPECT_TRUE(has_external_formats(job));
+  EXPECT_FALSE(has_external_formats(job_with_join()));
   const std::string shape = job.graph.tasks.back().sink.value().table_shape;
   EXPECT_NE(shape, "");
   EXPECT_EQ(decode_job(encode_job(job)).value().graph.tasks.back().sink.value().table_shape, shape);

@@ -104,7 +104,7 @@ StatusOr<std::string> ClusterEnds::resolve_sink(const JobSpec& job, uint32_t bra
                           {{"next", "write to another file"}});
   if (sink.csv && sink.partitions.empty()) {
     RS_ASSIGN_OR_RETURN(call, connect());
-    RS_RETURN_IF_ERROR(write_cluster_header(sink, header, new_id(), call, options_.snapshot != nullptr, job.revision));
+    RS_RETURN_IF_ERROR(write_cluster_header(sink, header, new_id(), call, options_.snapshot != nullptr, job.rules()));
   }
   const auto resolve = [address = sink_to_resolve(job, branch)](Resolver* resolver) {
     return address.connector().resolve(address, resolver);

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "embedded/late_row_file.h"
 #include "embedded/sole_path.h"
 #include "engine/key_filter.h"
@@ -294,7 +295,8 @@ void EmbeddedJob::check_time() {
       for (const TaskSpec& each : graph.tasks)
         for (const std::string& stage : each.stages)
           if (inferred_time.empty()) inferred_time = inferred_event_time(stage);
-      if (segment != segments_.front() || (graph.revision == 0 && !graph.tasks[task->id().value].in.empty()))
+      if (segment != segments_.front() ||
+          (!graph.rules().has_partition_clocks && !graph.tasks[task->id().value].in.empty()))
         cause = LateCause::kMixedInputs;
       if (own.watermark != kEndOfTime && own.watermark > world_.clock->wall_ns() / 1000) cause = LateCause::kFastClock;
     }

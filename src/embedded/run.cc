@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/rules.h"
 #include "connectors/file/file_writer.h"
 #include "embedded/cluster_ends.h"
 #include "embedded/cluster_queue.h"
@@ -343,16 +344,14 @@ class EmbeddedRun {
       if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
       keep_recorded_tasks(recorded, record_.line, &fixed_);
     }
-    fixed_.former_tables = site_.job.former_tables = record_.former_tables;
-    fixed_.former_ends = site_.job.former_ends = record_.former_ends;
     const Graph stored = decode_plan(record_.plan).value_or(StoredPlan()).graph;
-    fixed_.revision = site_.job.revision = stored.revision;
+    fixed_.revision = site_.job.revision = revision_of(record_, stored.revision);
     for (JobSpec* job : {&fixed_, &site_.job}) keep_dates(stored, job);
     rescales_ = rescales;
     if (updates_ || rescales || has_repairs(stored)) next_job_ = site_.job;  // Only a new layout ends a repair.
     // An update moves a job on plain lines to the current rules. The state of a table's aggregate has no such way.
-    if (updates_ && site_.job.source.format == TableFormat::kNone && !record_.former_text_rules)
-      next_job_->former_tables = false;
+    if (updates_ && site_.job.source.format == TableFormat::kNone && site_.job.rules().updates_freely)
+      next_job_->revision.former_tables = false;
     resumed_ = true;
     adds_quarantine_ = record_.quarantine.empty() && !site_.quarantine.empty();
     if (record_.keeps_late_rows && !site_.quarantine.empty()) quarantine_with_late_rows();
@@ -363,7 +362,8 @@ class EmbeddedRun {
     }
     RS_RETURN_IF_ERROR(check_same_options(options_, record_, site_.quarantine, updates_));
     const Status same_types = check_same_parquet_types(site_.job, record_.line, updates_);
-    if (!finished_ && !record_.former_ends && !record_.quarantine.empty()) RS_RETURN_IF_ERROR(same_types);
+    if (!finished_ && site_.job.rules().checks_parquet_types && !record_.quarantine.empty())
+      RS_RETURN_IF_ERROR(same_types);
     has_new_types_ = !updates_ && !same_types.ok();
     return inputs_.compare_with_record();
   }
@@ -427,7 +427,7 @@ class EmbeddedRun {
       return plan_state_update({before, plan_.segments[0]}, job, record_.cores, options_.working_directory, plan);
     };
     RS_ASSIGN_OR_RETURN(next, plan_next());
-    if (record_.former_text_rules && (next.plan.keys_of_words || job.has_tee_or_union()))
+    if (!job.rules().updates_freely && (next.plan.keys_of_words || job.has_tee_or_union()))
       return update_refused(next.plan.keys_of_words
                                 ? "`words` cannot directly precede this aggregate in a state of an earlier version"
                                 : "a state of the first release cannot have branches");
@@ -490,7 +490,7 @@ class EmbeddedRun {
     record_.query = options_.query;
     record_.keys_of_words = next_->plan.keys_of_words;
     record_.keeps_late_rows |= next_->plan.segments[0].quarantines_only_late_rows;
-    record_.former_tables = next_->job.former_tables;
+    record_.former_tables = next_->job.revision.former_tables;
     record_.max_line_bytes = options_.max_line_bytes;
     RS_RETURN_IF_ERROR(pin_tables(next_->job, state_->path(), directory_.get()));
     RS_RETURN_IF_ERROR(state_->save_job(record_));
@@ -581,8 +581,8 @@ class EmbeddedRun {
     if (!resumed_) return true;
     if (record_.plan.empty()) return false;
     const auto stored = decode_plan(record_.plan);
-    return stored.ok() &&
-           (stored->graph.revision > 0 || !stored->graph.has_watermarks || has_early_windows(stored->graph));
+    return stored.ok() && (stored->graph.rules().emits_open_windows || !stored->graph.has_watermarks ||
+                           has_early_windows(stored->graph));
   }
 
   PlanOptions plan_options() const {
@@ -598,7 +598,6 @@ class EmbeddedRun {
                         .quarantine = record_.quarantine_added ? "" : record_.quarantine,
                         .packed = record_.packed,
                         .overwrite = options_.overwrite};
-    options.former_text_rules = record_.former_text_rules;
     options.early_windows = options_.emit_changes && accepts_early_windows();
     options.program_limits = options_.program_limits;
     options.job_id = record_.job_id;

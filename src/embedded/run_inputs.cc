@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "codecs/packed_file.h"
 #include "connectors/file/input_digest.h"
 #include "embedded/run_table.h"
@@ -77,7 +78,7 @@ StatusOr<SourceTable> RunInputs::recognize(Start start, const JobSpec& alone, si
   if (records_table(alone.source))
     return recognize_first_start(
         {alone, files, deps_.directory, deps_.cluster, deps_.watch, start == Start::kFirst, input});
-  const bool decodes_all = alone.source.codec == nullptr || alone.revision < kFormatRevision;
+  const bool decodes_all = alone.source.codec == nullptr || !alone.rules().reads_formats_alike;
   RS_ASSIGN_OR_RETURN(table, recognize_table(alone, files.size(), [&](size_t file) {
                         return sample_file(files[file].path, files[file].at_start.size, deps_.directory, decodes_all);
                       }));
@@ -110,7 +111,7 @@ Status RunInputs::recognize_tables(Start start, JobSpec* job) {
 }
 
 Status RunInputs::find_dates(int64_t wall_ns, JobSpec* job) {
-  RS_CHECK(job->revision >= kTimeRevision, "older jobs store no dates");
+  RS_CHECK(job->rules().checks_times, "older jobs store no dates");
   for (size_t input = 0; input < count(); ++input) {
     std::vector<int64_t> of_objects;
     if (source(input).is_external() && !record_.input(input).config.empty()) {  // It has been resolved, and is cached.

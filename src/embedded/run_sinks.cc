@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/rules.h"
 #include "embedded/new_layout.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/update/identity.h"
@@ -73,7 +74,7 @@ std::vector<StateSink> RunSinks::record_plan(Graph graph) {
   graph.files.clear();  // The record has them.
   for (JoinedInput& input : graph.joined) input.files.clear();
   // The operators of the first release have options that no stored form holds.
-  record_.plan = record_.former_text_rules ? "" : encode_plan({std::move(graph)});
+  record_.plan = graph.rules().stores_plan ? encode_plan({std::move(graph)}) : "";
   return before;
 }
 }  // namespace rs

@@ -76,7 +76,7 @@ Status RunSite::check_names() const {
   if (!quarantine.empty()) RS_RETURN_IF_ERROR(check_output_name({{.scheme = "file", .path = quarantine}}, earlier));
   for (const Output& output : outputs) {
     const SinkSpec& typed = options_.job.sink_of(output.branch);
-    const Packing wanted = output_packing(typed, earlier != nullptr ? earlier->revision : job.revision);
+    const Packing wanted = output_packing(typed, earlier != nullptr ? earlier->rules() : job.rules());
     if (wanted == Packing::kNone || wanted == output_packing(sink(output)) || output.is_stream) continue;
     const std::string& target = sink(output).path;
     return make_error(ErrorId::kBadSink,

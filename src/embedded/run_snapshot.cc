@@ -110,7 +110,7 @@ StatusOr<uint32_t> write_restored_logs(const SnapshotStart& start, const std::st
                                        io::Directory* directory) {
   for (const TaskSpec& task : start.graph.tasks) {
     if (!task.sink || task.sink->refused || task.sink->mode != SinkMode::kAppend) continue;
-    const Packing packing = packing_of_sink(*task.sink, start.graph.revision);
+    const Packing packing = packing_of_sink(*task.sink, start.graph.rules());
     if (packing != Packing::kNone && directory->stat(task.sink->path).value_or(io::FileStat()).size > 0)
       RS_RETURN_IF_ERROR(check_ends_with_member(task.sink->path, packing, directory));
   }

@@ -20,10 +20,11 @@ bool uses_cluster(const StateJob& record) {
 }
 
 uint8_t late_options(const StateJob& record) {
-  return (record.quarantine_added ? kQuarantineAdded : 0) | (record.largest_line_limit != 0 ? kLineLimit : 0) |
-         (record.former_tables ? 0 : kRowRules) | (record.table.empty() ? 0 : kTableOptions) |
-         (record.joined.empty() ? 0 : kJoinedInputs) | (record.keeps_late_rows ? kKeepsLateRows : 0) |
-         (record.former_ends ? 0 : kExactEnds) | (record.plan.empty() ? 0 : kStoredPlan);
+  // tidy-allow(revisions): It encodes the flags.
+  const int rules = (record.former_tables ? 0 : kRowRules) | (record.former_ends ? 0 : kExactEnds);
+  return rules | (record.quarantine_added ? kQuarantineAdded : 0) | (record.largest_line_limit != 0 ? kLineLimit : 0) |
+         (record.table.empty() ? 0 : kTableOptions) | (record.joined.empty() ? 0 : kJoinedInputs) |
+         (record.keeps_late_rows ? kKeepsLateRows : 0) | (record.plan.empty() ? 0 : kStoredPlan);
 }
 
 void put_files(std::string* body, const std::vector<InputFile>& files) {
@@ -164,6 +165,7 @@ std::string encode(const StateJob& record) {
   body.push_back(static_cast<char>((record.emit_changes ? kEmitChanges : 0) | (record.no_chain ? kNoChain : 0) |
                                    (record.final_values ? kFinalValues : 0) | (record.packed ? kPackedInput : 0) |
                                    (record.quarantine.empty() ? 0 : kQuarantines) | (record.layout > 0 ? kLayout : 0) |
+                                   // tidy-allow(revisions): It encodes the flag.
                                    (record.former_text_rules ? 0 : kTextRules) |
                                    (record.keys_of_words ? kKeysOfWords : 0)));
   if (!record.quarantine.empty()) {

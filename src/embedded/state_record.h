@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/released/revision.h"
 #include "engine/split.h"
 
 namespace rs {
@@ -40,7 +41,7 @@ struct StateJob {
   bool emit_changes = false, no_chain = false;  // RunOptions; they make another plan
   bool final_values = false;                    // the output appears by rename, when all is done
   bool packed = false;                          // some input is compressed (PlanOptions)
-  bool former_text_rules = false;               // an earlier version began it (Graph)
+  bool former_text_rules = false;               // See JobRevision.
   bool keys_of_words = false;                   // JobPlan
   // The layout rises with each rescale or update. From the first one on, the number of sources is fixed.
   uint32_t layout = 0, sources = 0;
@@ -49,12 +50,12 @@ struct StateJob {
   bool quarantine_added = false;  // The state was started without its quarantine (engine/added_quarantine.h).
   // Without a quarantine: the largest line limit that a run of the state has used. 0 stands for the default.
   uint64_t largest_line_limit = 0;
-  bool former_tables = false;  // A version without the row engine began the state (JobSpec::former_tables).
+  bool former_tables = false;  // See JobRevision.
   // The options that were recognized for a table that cannot be sampled again (embedded/run_table.h).
   std::map<std::string, std::string> table = {};
   std::vector<StateInput> joined = {};
   bool keeps_late_rows = false;  // Its quarantine sink writes a file in the state folder (StateFolder::late_rows_path).
-  bool former_ends = false;      // See JobSpec.
+  bool former_ends = false;      // See JobRevision.
   std::string plan = {};  // See plan/stored/stored_plan.h. If it is empty, the job is planned again at each start.
   std::vector<StateSink> branches = {};  // In the order of JobSpec::sinks().
   uint32_t sink_log = 0;                 // StateSink::log of the last sink.
@@ -78,6 +79,11 @@ struct FinishedRecord {
 struct OutputRecord {  // the file that a state appends to
   uint64_t inode = 0;
 };
+
+// `number` is the revision of the stored plan, or zero without one.
+inline JobRevision revision_of(const StateJob& record, uint32_t number) {
+  return {number, record.former_text_rules, record.former_tables, record.former_ends};
+}
 
 constexpr std::string_view kRecordMark = "RSS2", kFormerMark = "RSS1";  // with which a record begins
 

@@ -9,6 +9,7 @@
 
 #include "base/ids.h"
 #include "base/input_dates.h"
+#include "base/released/revision.h"
 #include "engine/chunk.h"
 #include "engine/operator_spec.h"
 #include "engine/program_limits.h"
@@ -34,7 +35,7 @@ enum class Routing {
 struct ClockSpec {
   int64_t delay_micros = 0;
   int64_t idle_micros = 0;  // Zero: a partition is never idle.
-  bool is_revised = false;  // It follows the rules of kTimeRevision for jumps and pauses.
+  bool is_revised = false;  // It follows Rules::has_partition_clocks for jumps and pauses.
   // Its watermark meets that of another clock, whose windows it cannot know, so a pause advances it without limit.
   bool meets_other_clock = false;
   bool operator==(const ClockSpec&) const = default;
@@ -224,11 +225,9 @@ struct Graph {
   size_t read_line_bytes = kDefaultLineLimitBytes;  // a longer one ends the job; one between the two is refused
   uint32_t window_epochs = 8;
   ProgramLimits program_limits;
-  uint32_t stages_before = 0;  // The job's stages that earlier segments have (plan/plan.h).
-  // A state of an earlier version goes on by the rules with which it began, or its replays would differ: byte-order
-  // marks and carriage returns stay, missing numbers are refused, and blank lines of JSON have an empty key.
-  bool former_text_rules = false;
-  bool sink_keeps_logs = false;  // In revision 0: chunks carry their place, from which a stream takes their log.
+  uint32_t stages_before = 0;      // The job's stages that earlier segments have (plan/plan.h).
+  bool former_text_rules = false;  // See JobRevision.
+  bool sink_keeps_logs = false;    // In revision 0: chunks carry their place, from which a stream takes their log.
   std::vector<JoinedInput> joined = {};  // The same source tasks read them, in the order in which the job names them.
   // With joins: the place of each of the sources' stages among those of the job, from 0. The stages of the other tasks
   // take the remaining places, in order.
@@ -239,8 +238,10 @@ struct Graph {
   // With branches or unions, in place of `source_stages`: for each stage of the segment, the group that lists it.
   std::vector<uint32_t> stage_groups = {};
   uint64_t latency_ms = 0;  // How long results may wait for more input (`--latency`). Zero: the default.
-  uint32_t revision = 0;    // That of the rules by which it was planned (base/revision.h).
+  uint32_t revision = 0;    // JobRevision::number of the job that it was planned from.
 
+  // A graph lacks the other two flags of JobRevision, whose rules only the planner reads.
+  const Rules& rules() const { return rules_of({.number = revision, .former_text_rules = former_text_rules}); }
   size_t inputs() const { return 1 + joined.size(); }
   const SourceBinding& source_of(size_t input) const { return input == 0 ? source : joined[input - 1].source; }
   const std::vector<InputFile>& files_of(size_t input) const { return input == 0 ? files : joined[input - 1].files; }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/rules.h"
+
 namespace rs {
 namespace {
 bool is_fork_of_input(const TaskSpec& task, uint32_t fork, uint32_t input) {
@@ -36,7 +38,8 @@ bool is_sound(const Graph& graph, uint32_t id) {
     case TaskKind::kTransparent:
       return !task.in.empty();
     case TaskKind::kDurable:
-      return !task.in.empty() && !(task.fold && task.program) && (!is_clock_task(task) || graph.revision > 0);
+      return !task.in.empty() && !(task.fold && task.program) &&
+             (!is_clock_task(task) || graph.rules().has_partition_clocks);
     case TaskKind::kSink:
       return !task.in.empty() && task.sink.has_value();
   }

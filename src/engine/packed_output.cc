@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/revision.h"
+#include "base/rules.h"
 
 namespace rs {
 namespace {
@@ -65,10 +65,10 @@ class PackedSink final : public Sink {
 };
 }  // namespace
 
-Packing packing_of_sink(const SinkSpecPhysical& sink, uint32_t revision) {
+Packing packing_of_sink(const SinkSpecPhysical& sink, const Rules& rules) {
   const bool is_file = sink.mode != SinkMode::kToken || sink.connector == "hydfs";
   const bool is_text_file = is_file && sink.partitioning.empty() && sink.parquet.empty();
-  return revision >= kCompressionRevision && is_text_file ? packing_of_name(sink.path) : Packing::kNone;
+  return rules.compresses_by_name && is_text_file ? packing_of_name(sink.path) : Packing::kNone;
 }
 
 std::unique_ptr<Sink> with_packing(Packing packing, std::unique_ptr<Sink> file, const std::string* last_token,

@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/log.h"
-#include "base/revision.h"
+#include "base/rules.h"
 #include "base/variants.h"
 #include "engine/batch_process.h"
 #include "engine/border_check.h"
@@ -293,10 +293,10 @@ class ProgramWork : public StatefulOperator {
 
 ProgramPolicy program_policy(const Graph& graph, TaskId task, const TaskWorld& world, ChunkRouter* router,
                              const Inbox* inbox) {
-  ProgramPolicy policy{.tries_borders = !graph.former_text_rules, .limits = graph.program_limits};
+  ProgramPolicy policy{.tries_borders = graph.rules().checks_batch_borders, .limits = graph.program_limits};
   policy.outage = {world.retry, world.on_cluster, inbox, world.events, task};
   policy.late_rows = router;
-  policy.timers_hold_time = graph.revision >= kWatermarkRevision;
+  policy.timers_hold_time = graph.rules().holds_watermarks;
   if (router->has_quarantine() && !graph.quarantines_only_late_rows) policy.quarantine = router;
   // The leader starts a failed task four times, on other nodes if it can (L3). Those are the four tries.
   if (world.on_cluster && policy.quarantine == nullptr) policy.tries = 1;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "engine/source_task.h"
 
 namespace rs {
@@ -73,7 +74,7 @@ void SourceTask::pace_partitions(io::Wake* wake) {
   const int64_t now_ns = world_.clock->now_ns();
   report_intake();
   PacerIntake intake{.reads = !drain_, .idle_watermarks = reports_.idle_watermarks()};
-  if (graph_.revision > 0 && graph_.sources.size() > 1) reports_.limit_pauses(spec(), now_ns, &intake);
+  if (graph_.rules().has_partition_clocks && graph_.sources.size() > 1) reports_.limit_pauses(spec(), now_ns, &intake);
   for (Peer& peer : peers_) {
     if (peer.connection != 0 && std::exchange(peer.intake, intake) != intake)
       send(peer.task, peer.incarnation, kPacerLink, peer.connection, intake);

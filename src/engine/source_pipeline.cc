@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "engine/place.h"
 #include "engine/source.h"
 #include "format/text/field.h"
@@ -90,7 +91,7 @@ uint64_t SourcePipeline::preamble_bytes(uint32_t file, uint64_t offset, std::str
   const std::vector<OperatorSpecPtr>& chain = chain_of(task_, input_);
   const uint64_t preamble = chain.empty() ? 0 : chain[0]->preamble_bytes(file);
   if (offset < preamble) return preamble - offset;
-  if (offset > 0 || !text.starts_with(kByteOrderMark) || graph_.former_text_rules) return 0;
+  if (offset > 0 || !text.starts_with(kByteOrderMark) || !graph_.rules().cleans_text) return 0;
   const bool from_program = input_ == 0 && graph_.stream != Graph().stream;
   return from_program ? 0 : kByteOrderMark.size();
 }

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/revision.h"
+#include "base/rules.h"
 #include "base/time.h"
 #include "base/variants.h"
 #include "engine/time/time_paths.h"
@@ -63,7 +63,7 @@ SetClocks StageTime::with_arrival(SetClocks clocks, const ClosedEpoch& closed) {
   constexpr int kRowBits = 32;
   if (!graph_.has_watermarks || closed.progress.epoch_micros == 0) return clocks;
   arrival_.latest = closed.progress.epoch_micros + kMostAheadMicros;
-  arrival_.numbers_rows = graph_.revision > 0 && timing_.kind == ResultTiming::Kind::kAtOnce;
+  arrival_.numbers_rows = graph_.rules().has_partition_clocks && timing_.kind == ResultTiming::Kind::kAtOnce;
   arrival_.rows = std::max(arrival_.rows, closed.epoch.value << kRowBits);
   if (clocks.empty()) clocks.push_back(nullptr);
   std::ranges::replace(clocks, nullptr, &arrival_);
@@ -109,7 +109,7 @@ std::optional<TimeRecord> StageTime::end_epoch(const ClosedEpoch& closed, std::v
   if (!graph_.has_watermarks) return std::nullopt;
   RS_CHECK(watermarks.size() == spec_.outputs.size(), "each output has a watermark");
   if (clocks_) advance_clocks(closed.status);
-  if (!timing_.has_windows && (graph_.revision < kWatermarkRevision || broken(Variant::kWaitingRowsIgnored)))
+  if (!timing_.has_windows && (!graph_.rules().holds_watermarks || broken(Variant::kWaitingRowsIgnored)))
     oldest_open_time = kEndOfTime;
   const int64_t oldest = oldest_time(closed.status, oldest_open_time);
   // A pause releases no row that waits for further rows or for a timer, so later stages must not follow it.
@@ -138,7 +138,7 @@ std::optional<TimeRecord> StageTime::end_epoch(const ClosedEpoch& closed, std::v
 int64_t StageTime::oldest_time(const InputStatus& input, int64_t oldest_open_time) const {
   int64_t watermark = progress_.lowest();
   if (watermark == kNoWatermark || watermark == kEndOfTime || broken(Variant::kWatermarkNotHeldBack)) return watermark;
-  if (spec_.program && timing_.kind == ResultTiming::Kind::kEventTime && graph_.revision >= kWatermarkRevision)
+  if (spec_.program && timing_.kind == ResultTiming::Kind::kEventTime && graph_.rules().holds_watermarks)
     watermark = std::max(watermark, input.pause_time);
   return std::min(timing_.oldest_after(watermark), oldest_open_time);
 }

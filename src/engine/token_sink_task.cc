@@ -42,7 +42,7 @@ Status TokenSinkTask::recover(LogContents&& contents) {
     if (history->synced) last_ = {history->synced->tuples, std::move(history->synced->inbox)};
     rejected_ = RejectedRows(log_.get(), std::move(history->rejected), &repair_);
     sink_ = world_.sinks->open(id_, self_, spec().sink->path, &last_token_, woken_);
-    sink_ = with_packing(packing_of_sink(*spec().sink, graph_.revision), std::move(sink_), &last_token_, &spool_);
+    sink_ = with_packing(packing_of_sink(*spec().sink, graph_.rules()), std::move(sink_), &last_token_, &spool_);
     if (has_quarantine() || !spec().input_repair.empty()) sink_->find_all_rejected();
   }
   sink_->step();

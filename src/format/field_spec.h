@@ -29,6 +29,6 @@ struct FieldSpec {
   CsvDialect dialect = {};                 // kCell, kColumns
   DecimalMark mark = DecimalMark::kPoint;  // kCell
   std::vector<TableColumn> columns = {};   // kColumns
-  bool former_rules = false;               // See Graph::former_text_rules.
+  bool former_rules = false;               // The job lacks Rules::cleans_text.
 };
 }  // namespace rs

@@ -24,7 +24,7 @@ StatusOr<std::unique_ptr<NodeCore>> NodeCore::open(const NodeCoreOptions& option
       options.jobs, JobHost::Deps{deps.clock, deps.random, deps.directory, deps.network, deps.jobs_meta, deps.children,
                                   *core->file_deps_, *core->storage_, deps.job_network, deps.external, deps.wake});
   core->storage_->check_partitions_with(
-      [jobs = &*core->jobs_] { return jobs->check_releases("a partitioned stream", &ClusterNode::lacks_release_10); });
+      [jobs = &*core->jobs_] { return jobs->check_releases("a partitioned stream", kLevel040); });
   return core;
 }
 

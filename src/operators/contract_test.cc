@@ -223,7 +223,9 @@ TEST(StoredForm, AStatefulVerbInAChainIsDamage) {
 TEST(StoredForm, ReleasedVerbsKeepTheirBytes) {
   TableColumns table{.names = {"a", "b"}, .decimals = {DecimalMark::kPoint, DecimalMark::kPoint}};
   const Argv select = {"select", "b"};
-  const auto released = [](const Argv& argv) { return std::get<VerbPtr>(parse_verb(argv, false, true).value()); };
+  const auto released = [](const Argv& argv) {
+    return std::get<VerbPtr>(parse_verb(argv, rules_of({.former_tables = true})).value());
+  };
   const std::pair<VerbPtr, const char*> rows[] = {
       {built_in({"identity"}), "00"},
       {built_in({"words"}), "01"},

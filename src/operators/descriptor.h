@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/released/revision.h"
 #include "operators/verb.h"
 #include "operators/verb_type.h"
 
@@ -19,13 +20,12 @@ struct TableColumns;
 
 struct VerbCall {
   VerbWords argv;
-  std::string_view text = {};      // The stage as it was written; set only for parse_columns and plan_rows.
-  bool former_text_rules = false;  // See Graph::former_text_rules.
+  std::string_view text = {};  // The stage as it was written; set only for parse_columns and plan_rows.
   // What follows the verb as it was typed, if the verb has `reads_text` and the words are not just those of a release.
   std::string_view arguments = {};
-  bool as_typed = false;               // No release accepts this spelling, and `argv` is the verb and `arguments`.
-  bool former_tables = false;          // See JobSpec::former_tables.
-  const LookupTable* table = nullptr;  // See StageSpec::table.
+  bool as_typed = false;                  // No release accepts this spelling, and `argv` is the verb and `arguments`.
+  const Rules* rules = &current_rules();  // Those of the job; set only for parse and parse_columns.
+  const LookupTable* table = nullptr;     // See StageSpec::table.
 };
 
 // When a stage is planned by VerbDescriptor::plan_rows.
@@ -53,7 +53,7 @@ struct VerbDescriptor {
   StatusOr<ParsedVerb> (*parse)(const VerbCall& call) = nullptr;
 
   ColumnRule columns = ColumnRule::kLoses;
-  // Replaces parse() after a table if JobSpec::former_tables is set, and updates *table to describe the output.
+  // Replaces parse() after a table in a job without Rules::binds_rows, and updates *table to describe the output.
   StatusOr<VerbPtr> (*parse_columns)(const VerbCall& call, TableColumns* table) = nullptr;
   // Checks the words before the table is known, and returns the columns that they name. Null: they are lists of names.
   StatusOr<std::vector<std::string>> (*column_names)(VerbWords argv) = nullptr;
@@ -86,7 +86,7 @@ struct VerbDescriptor {
   StatusOr<std::vector<std::string>> (*added_results)(std::string_view before, std::string_view after) = nullptr;
   // If it returns true for the text after the name, the stage is this verb even if it yields to a program otherwise.
   bool (*is_unambiguous)(std::string_view arguments) = nullptr;
-  uint32_t revision = 0;  // Jobs of an earlier one lack the verb, because their nodes may (base/revision.h).
+  bool Rules::*rule = nullptr;  // Jobs without this rule lack the verb, because their nodes may.
 
   bool names_key(VerbWords argv) const { return arguments_are_key && argv.size() > 1; }
   bool takes_columns() const { return columns >= ColumnRule::kNames || parse == nullptr; }

@@ -43,11 +43,11 @@ bool takes_columns(std::string_view verb) {
   return found != nullptr && found->takes_columns();
 }
 
-StatusOr<ParsedVerb> parse_verb(VerbWords argv, bool former_text_rules, bool former_tables) {
+StatusOr<ParsedVerb> parse_verb(VerbWords argv, const Rules& rules) {
   RS_CHECK(!argv.empty(), "a stage has a name");
   if (const VerbDescriptor* verb = find_verb(argv.front())) {
     if (verb->parse == nullptr) return make_error(ErrorId::kVerbUse, "`" + argv.front() + "` works only on rows");
-    return verb->parse({.argv = argv, .former_text_rules = former_text_rules, .former_tables = former_tables});
+    return verb->parse({.argv = argv, .rules = &rules});
   }
   return make_error(ErrorId::kReservedWord, "unknown verb `" + argv.front() + "`",
                     {{"next", "use exec " + argv.front() + " to run a program with that name"}});

@@ -15,7 +15,7 @@ std::vector<std::string_view> reserved_words();  // Kept for later verbs; they d
 bool takes_columns(std::string_view verb);       // After a table its words are names of columns.
 
 // Parses a stage that gets plain lines. Errors: kReservedWord if argv[0] is no verb, kVerbUse.
-StatusOr<ParsedVerb> parse_verb(VerbWords argv, bool former_text_rules = false, bool former_tables = false);
+StatusOr<ParsedVerb> parse_verb(VerbWords argv, const Rules& rules = current_rules());
 
 std::string verbs_help();  // The table of `rainstorm help verbs`.
 }  // namespace rs

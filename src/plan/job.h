@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/input_dates.h"
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "base/status.h"
 #include "codecs/codec.h"
 #include "connectors/connector.h"
@@ -25,7 +25,7 @@ struct SourceSpec : SourceAddress {
   TableWords options = {};
   std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
   const Codec* codec = nullptr;           // The binary format that the job names, if any. `format` is then kJson.
-  InputDates dates = {};                  // Whoever starts a job of kTimeRevision sets them (plan/bind/dates.h).
+  InputDates dates = {};                  // Whoever starts a job sets them (plan/bind/dates.h).
   bool is_container() const { return codec != nullptr && !connector().has_messages; }
 };
 
@@ -110,12 +110,7 @@ struct JobSpec {
   // Without stages, the source is copied.
   std::vector<StageSpec> stages;
   SinkSpec sink;
-  // The job is planned exactly as the releases before rows planned it, and what they lack is refused.
-  bool former_tables = false;
-  // The job began under release 0.3.0 or earlier. It keeps that release's names of partitions and its reading and
-  // writing of CSV, and its Parquet types are not checked row by row, so that its replays give the same lines.
-  bool former_ends = false;
-  uint32_t revision = kCurrentRevision;  // It is lower if the job began earlier, or if older nodes must run it.
+  JobRevision revision = {};   // It is an earlier one if the job began earlier, or if older nodes must run it.
   bool reads_results = false;  // The source holds the results of an aggregate, so `top N` ranks by their last column.
   std::string text = {};       // The one-liner, for the carets of errors. It is empty for a job file.
   std::vector<std::string> notes = {};  // Warnings about how the text was understood.
@@ -123,6 +118,7 @@ struct JobSpec {
   bool describes_outputs = false;       // Its plan gets `outputs` (plan/bind/stage_output.h). The tasks are the same.
   std::vector<Branch> branches = {};
 
+  const Rules& rules() const { return rules_of(revision); }
   size_t inputs() const { return 1 + joined.size(); }
   const SourceSpec& source_of(size_t input) const { return input == 0 ? source : joined[input - 1]; }
   SourceSpec& source_of(size_t input) { return input == 0 ? source : joined[input - 1]; }
@@ -155,8 +151,8 @@ StatusOr<JobSpec> parse_job(std::string_view line);
 // True if the job has a stage, a source or a sink that the releases before rows do not understand.
 bool needs_rows(const JobSpec& job);
 
-// True if the job has a source, an option or a sink that only kChangesRevision knows.
-bool needs_changes_revision(const JobSpec& job);
+// True if the job has a source, an option or a sink that came with Rules::has_weights.
+bool uses_changes(const JobSpec& job);
 
 // A few verbs have names that earlier releases did not reserve. Turns each such stage into a program if `in_path` is
 // true for its name, and adds a note. The client calls this once; one_line() then writes `exec` before the program.

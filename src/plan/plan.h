@@ -41,7 +41,6 @@ struct PlanOptions {
   uint64_t job_id = 0;
   bool overwrite = false;  // SinkSpecPhysical
 
-  bool former_text_rules = false;  // Graph
   ProgramLimits program_limits = {};
   std::string source_config = {};               // What a connector in a cluster has resolved.
   std::map<uint32_t, ResolvedSink> sinks = {};  // By JobSpec::sinks(). Any of them may be missing.

@@ -48,7 +48,7 @@ class ProgramWriter {
     JobSpec planned = job_;
     if (planned.sink.is_local_file() && planned.sink.path.ends_with('/')) planned.sink.path += "part";
     RS_ASSIGN_OR_RETURN(plan, plan_job(planned, {}, {.state = batches, .plans_partitions = false}));
-    if (needs_changes_revision(job_) || std::ranges::any_of(plan.segments, weighted::has_weighted_verb))
+    if (uses_changes(job_) || std::ranges::any_of(plan.segments, weighted::has_weighted_verb))
       return make_error(ErrorId::kNotInSpark,
                         "Spark cannot run a job whose rows can be deleted, or that reads PostgreSQL",
                         {{"next", "omit --engine spark"}});

@@ -79,7 +79,7 @@ StatusOr<CompiledQuery> compile(std::string_view text, const InspectSource& insp
                                 const std::string& prefix, const CompileOptions& options) {
   RS_ASSIGN_OR_RETURN(script, parse_script(text));
   PlanBuilder builder;
-  builder.revision = options.revision;
+  builder.rules = &rules_of({.number = options.revision});
   BoundScript bound = Binder(text, script, {inspect, options.files}, pipe, &builder).bind();
   RS_RETURN_IF_ERROR(builder.error());
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};

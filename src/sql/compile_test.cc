@@ -60,8 +60,8 @@ TEST(CompileSql, KeepsTheEventTimesOfAnEarlierRevision) {
         "SELECT count(*) FROM tumble(t, due, INTERVAL '1 minute') GROUP BY window_start",
         [](JobSpec*) { return SourceSize(); }, {.revision = revision});
   };
-  EXPECT_EQ(error_id(compile(kWatermarkRevision).status()), ErrorId::kNeedsRetractions);
-  const StatusOr<CompiledQuery> earlier = compile(kChangesRevision);
+  EXPECT_EQ(error_id(compile(kCurrentRevision).status()), ErrorId::kNeedsRetractions);
+  const StatusOr<CompiledQuery> earlier = compile(kRevision040);
   ASSERT_TRUE(earlier.ok()) << earlier.status();
   EXPECT_NE(earlier->job.find("| window "), std::string::npos) << earlier->job;
 }

@@ -114,9 +114,9 @@ class Shipping {
     if (sink.scheme == "stream" || options_.continues_outputs) {
       const uint64_t high = backend_.random();
       return write_cluster_header(sink, header, random_uuid(high, backend_.random()), storage_calls(client_),
-                                  options_.continues_outputs, options_.revision);
+                                  options_.continues_outputs, *options_.rules);
     }
-    LocalInput input = LocalInput::of(header.empty() ? "" : pack(output_packing(sink, options_.revision), header));
+    LocalInput input = LocalInput::of(header.empty() ? "" : pack(output_packing(sink, *options_.rules), header));
     const Status made = send(sink.path, &input);
     if (made.ok()) shipped_.uploads.push_back(sink.path);
     return error_id(made) == ErrorId::kFileExists ? table_exists(sink.path) : made;

@@ -16,8 +16,8 @@ struct ShipOptions {
   std::string requirements;             // The path given with --requirements.
   bool inputs = true;                   // False: no input is uploaded, and no header of a csv: sink is written.
   bool progress = false;
-  bool continues_outputs = false;        // A csv: sink may have rows already.
-  uint32_t revision = kCurrentRevision;  // Of the job, which decides whether that header is compressed.
+  bool continues_outputs = false;         // A csv: sink may have rows already.
+  const Rules* rules = &current_rules();  // Those of the job, which decide whether that header is compressed.
 };
 
 struct ShippedJob {

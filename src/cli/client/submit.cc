@@ -86,7 +86,7 @@ class Submission {
     ShipOptions options = ship_options(command_, console_);
     options.inputs = !continues;
     options.continues_outputs = command_.snapshot != nullptr;
-    if (command_.snapshot) options.revision = command_.snapshot->job.graph.revision;
+    if (command_.snapshot) options.rules = &command_.snapshot->job.graph.rules();
     RS_ASSIGN_OR_RETURN(shipped, ship_job(line_, job_, &table_, options, console_, backend_, client_, cancelled_));
     print_notes(shipped.notes, command_, console_);
     const auto submitted = command_.snapshot ? submit_with_snapshot(&shipped) : submit(shipped);
@@ -170,7 +170,7 @@ class Submission {
     const Status names = check_output_names(job_, earlier);
     const bool compresses = job_.any_sink([earlier](const SinkSpec& sink) {
       return sink.on_cluster() &&
-             output_packing(sink, earlier != nullptr ? earlier->revision : kCurrentRevision) != Packing::kNone;
+             output_packing(sink, earlier != nullptr ? earlier->rules() : current_rules()) != Packing::kNone;
     });
     if (names.ok() && !compresses) return Ok();
     if (!command_.name.empty() && !command_.fresh && ask_job(command_.name, client_).ok()) return Ok();

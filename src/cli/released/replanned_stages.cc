@@ -65,11 +65,10 @@ StatusOr<std::vector<TappableStage>> match_stages(JobSpec job, const SubmittedJo
   const std::string running = operators_of(graph, job);
   std::string why = "this release plans its text in another way";
   job.describes_outputs = true;
-  job.former_ends = plan.former_ends;
-  job.revision = graph.revision;
+  job.revision = {.number = graph.revision, .former_ends = plan.former_ends};
   keep_dates(graph, &job);
   for (const bool former_tables : {false, true}) {
-    job.former_tables = former_tables;
+    job.revision.former_tables = former_tables;
     for (options.tasks = 1; options.tasks <= default_stage_tasks(SIZE_MAX); ++options.tasks) {
       const StatusOr<ClusterPlan> planned = plan_cluster_job(job, graph.files, options);
       if (planned.ok() && operators_of(planned->graph, job) == running) return tappable_stages(job, *planned);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "cli/local_programs.h"
 #include "cli/snapshot/ends.h"
 #include "cli/snapshot/take.h"
@@ -42,7 +43,8 @@ class JournalLogs final : public LogReader {
 
 Status check_can_move(const StateJob& record, const Graph& graph) {
   const char* const next = "copy the state's directory instead, while the job is stopped";
-  if (record.former_tables) return snapshot_refused("this state was begun by a release without snapshots", next);
+  if (!rules_of(revision_of(record, graph.revision)).has_snapshots)
+    return snapshot_refused("this state was begun by a release without snapshots", next);
   for (size_t input = 0; input < graph.inputs(); ++input)
     if (graph.source_of(input).connector == "stdin")
       return snapshot_refused("a job that reads standard input has no snapshots", next);

@@ -10,9 +10,9 @@
 #include "engine/packed_output.h"
 
 namespace rs {
-EpochPacker::EpochPacker(const SinkSpecPhysical& sink, uint32_t revision, Spool* spool) : sink_(sink), spool_(*spool) {
+EpochPacker::EpochPacker(const SinkSpecPhysical& sink, const Rules& rules, Spool* spool) : sink_(sink), spool_(*spool) {
   const Packing packing =
-      sink.partitioning.empty() ? packing_of_sink(sink, revision) : packing_of_partitions(sink.partitioning);
+      sink.partitioning.empty() ? packing_of_sink(sink, rules) : packing_of_partitions(sink.partitioning);
   if (packing == Packing::kNone) return;
   RS_CHECK(sink.mode != SinkMode::kAppendLean, "a replay might be compressed differently, so the record has the bytes");
   packer_ = make_packer(packing);

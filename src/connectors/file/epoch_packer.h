@@ -12,7 +12,7 @@
 namespace rs {
 class EpochPacker {
  public:
-  EpochPacker(const SinkSpecPhysical& sink, uint32_t revision, Spool* spool);  // `sink` and `spool` outlive this.
+  EpochPacker(const SinkSpecPhysical& sink, const Rules& rules, Spool* spool);  // `sink` and `spool` outlive this.
 
   // Replaces the chunks of an epoch with pieces of one member or, for a partitioned output, with results of
   // PartitionedLines::take_packed(). An epoch without lines gives nothing, unless it `begins_file`. The chunks of a

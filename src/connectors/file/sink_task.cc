@@ -41,7 +41,7 @@ SinkTask::SinkTask(const Graph& graph, TaskId id, Incarnation self, const TaskWo
     : Task(graph, id, self, world, std::move(woken)),
       mode_(spec().sink->mode),
       writer_(*spec().sink, world.directory, world.stream_out, graph.job_id),
-      packer_(*spec().sink, graph.revision, &spool_) {}
+      packer_(*spec().sink, graph.rules(), &spool_) {}
 
 Status SinkTask::recover(LogContents&& contents) {
   StatusOr<TaskHistory> history = read_history(std::move(contents));

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "connectors/connector_rig.h"
 #include "format/packer.h"
 
@@ -113,7 +113,7 @@ TEST_F(SinkTaskTest, AFileThatTheRecordsDontExplainStopsIt) {
 
 // The second life has no compressor at all, so what it writes cannot depend on one.
 TEST_F(SinkTaskTest, ACompressedEpochIsRewrittenFromItsRecord) {
-  graph_.revision = kCompressionRevision;
+  graph_.revision = kCurrentRevision;
   sink(SinkMode::kAppend, 1, "/d/out.gz");
   const std::string empty = file("/d/out.gz");
   EXPECT_TRUE(unpack(Packing::kGzip, empty, [](std::string_view) { return false; }).value()) << "valid, and no text";
@@ -122,13 +122,13 @@ TEST_F(SinkTaskTest, ACompressedEpochIsRewrittenFromItsRecord) {
   const std::string first = file("/d/out.gz");
   EXPECT_EQ(first, empty + pack(Packing::kGzip, "a\nb\n")) << "an epoch is one member";
   world_.disk.truncate("/d/out.gz", empty.size() + 12);
-  graph_.revision = kChangesRevision;
+  graph_.revision = kRevision040;
   live();
   EXPECT_EQ(file("/d/out.gz"), first);
 }
 
 TEST_F(SinkTaskTest, AJobOfAnEarlierRevisionWritesPlainTextUnderAnyName) {
-  graph_.revision = kChangesRevision;
+  graph_.revision = kRevision040;
   sink(SinkMode::kAppendLean, 1, "/d/out.gz");
   epoch(0, 1, {lines(1, 0, "a\n")});
   sync();

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/fields.h"
 #include "base/hash.h"
-#include "base/revision.h"
+#include "base/rules.h"
 #include "connectors/hydfs/lookup.h"
 #include "connectors/hydfs/remote_files.h"
 #include "connectors/leftovers.h"
@@ -103,7 +103,7 @@ void HydfsTail::take_changes(const storage::FileChanges& changes) {
     const auto is_data_of = [&](const std::string& name) {
       return change.name.starts_with(name) && !has_leftover(change.name.substr(name.size()));
     };
-    if (context_.graph.revision >= kFormatRevision && std::ranges::none_of(watch_.names, is_data_of)) continue;
+    if (context_.graph.rules().skips_leftover_files && std::ranges::none_of(watch_.names, is_data_of)) continue;
     const auto known = numbers_.find(change.id);
     File& file = known != numbers_.end() ? files_.at(known->second) : file_of({next_number_, change.id, change.name});
     if (file.removed || change.size <= file.size) continue;

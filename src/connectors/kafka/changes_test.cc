@@ -4,7 +4,7 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "connectors/kafka/change_topics.h"
 #include "connectors/kafka/fake_kafka.h"
 #include "connectors/kafka/line_maker.h"
@@ -16,7 +16,7 @@ namespace {
 const ExternalEnd kChangeSource{.settings = {{"changes", "on"}}, .is_json = true};
 
 std::string change_line_of(const KafkaMessage& message) {
-  KafkaLineMaker maker(kafka_line_format(kChangeSource, kCurrentRevision), {}, nullptr);
+  KafkaLineMaker maker(kafka_line_format(kChangeSource, current_rules()), {}, nullptr);
   MessageLines made;
   EXPECT_EQ(maker.make(message, &made), Ok());
   return made.refusal == KafkaRefusal::kNone ? std::string(made.text) : "refused";

@@ -19,7 +19,7 @@ KafkaReading kafka_reading(const SourceContext& context, const ExternalEnd& end)
   const std::vector<TaskId>& sources = context.graph.sources;
   const auto reader = static_cast<uint32_t>(std::ranges::find(sources, context.task) - sources.begin());
   return {.catalog = {end.url, end.config, reader, static_cast<uint32_t>(std::max<size_t>(sources.size(), 1))},
-          .format = kafka_line_format(end, context.graph.revision),
+          .format = kafka_line_format(end, context.graph.rules()),
           .skips_missing = context.graph.source.skip_missing};
 }
 

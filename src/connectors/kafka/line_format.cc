@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/revision.h"
+#include "base/rules.h"
 #include "connectors/changes.h"
 #include "connectors/external/csv_layout.h"
 #include "connectors/kafka/envelope.h"
@@ -20,7 +20,6 @@ namespace rs {
 namespace {
 using Copy = KafkaLineFormat::Copy;
 using Newline = KafkaLineFormat::Newline;
-constexpr uint32_t kSchemaContextRevision = 3;  // Earlier releases could not replay such records.
 // The source of a job cannot change, so only a quarantine lets it continue.
 constexpr char kQuarantineAdvice[] = "add --on-error quarantine to set such messages aside and continue";
 
@@ -59,18 +58,18 @@ KafkaLineFormat kafka_line_format(const Settings& settings) {
 }
 
 // The dialect of CSV is not known yet when a sample is taken, so that has the values as they are.
-KafkaLineFormat kafka_line_format(const ExternalEnd& end, uint32_t revision) {
+KafkaLineFormat kafka_line_format(const ExternalEnd& end, const Rules& rules) {
   KafkaLineFormat format = kafka_line_format(end.settings);
   if (!end.codec.empty()) {
     format.codec = find_codec(end.codec);
     RS_CHECK(format.codec != nullptr, "a job runs only on releases that have its formats");
     format.settings = end.settings;
     format.topic = end.url.path;
-    format.has_ids_by_topic = revision >= kSchemaContextRevision;
-  } else if (revision >= kFormatRevision && end.is_json) {
+    format.has_ids_by_topic = rules.has_schema_ids_by_topic;
+  } else if (rules.has_message_formats && end.is_json) {
     format.records = RecordLayout{.kind = RecordLayout::Kind::kJson};
     format.drops_prefix = end.settings.contains("registry") || (!format.envelope && format.copy == Copy::kNone);
-  } else if (revision >= kFormatRevision && end.is_csv) {
+  } else if (rules.has_message_formats && end.is_csv) {
     format.records = csv_layout_of(end).value_or(RecordLayout());
   }
   return format;

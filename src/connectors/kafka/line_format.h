@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/released/revision.h"
 #include "codecs/codec.h"
 #include "connectors/external/external.h"
 #include "connectors/kafka/client.h"
@@ -36,7 +37,7 @@ struct KafkaLineFormat {
   }
 };
 KafkaLineFormat kafka_line_format(const Settings& settings);  // For plain lines.
-KafkaLineFormat kafka_line_format(const ExternalEnd& end, uint32_t revision);
+KafkaLineFormat kafka_line_format(const ExternalEnd& end, const Rules& rules);
 
 // Why a message is refused. With kNoLine, its value would not stay whole as a line, and with kBadMessage it is not
 // in the format of the source. The numbers are stored.

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "connectors/kafka/fetcher.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/schemas/widen.h"
@@ -128,7 +128,7 @@ DataType envelope_type(DataType value, bool names_topic) {
 Status sample_kafka_source(const ExternalRequest& request, const KafkaExtents& extents, ExternalInput* input) {
   const ExternalEnd& end = request.end;
   const KafkaReading reading{{end.url, encode_kafka_extents(end.url, extents), 0, 1},
-                             kafka_line_format(end, kCurrentRevision)};
+                             kafka_line_format(end, current_rules())};
   RS_CHECK(reading.catalog.is_finite(), "a sample never waits for new messages");
   KafkaSampler sample(request, reading);
   if (request.wants_sample) RS_RETURN_IF_ERROR(sample.read());

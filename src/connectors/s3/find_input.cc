@@ -159,8 +159,8 @@ StatusOr<bool> suits_ranges(Bucket* bucket, const std::vector<Object>& objects, 
   return true;
 }
 
-// Columns and row groups are worth requests of their own unless the objects are small. Only a job from kFormatRevision
-// on has ExternalEnd::codec.
+// Columns and row groups are worth requests of their own unless the objects are small. Only a job with
+// Rules::has_message_formats has ExternalEnd::codec.
 bool suits_columns(const ExternalEnd& end, const std::vector<Object>& objects, uint64_t bytes) {
   const Codec* const codec = find_codec(end.codec);
   if (codec == nullptr || codec->files == nullptr || codec->files->open_columns == nullptr || objects.empty())

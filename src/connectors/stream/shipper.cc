@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "base/time.h"
 #include "connectors/registry.h"
 #include "connectors/stream/stream_partitions.h"
@@ -215,7 +216,7 @@ class ShipperSource final : public Source {
 }  // namespace
 
 bool reports_to_streams(const Graph& graph, const SourceTraits& source) {
-  if (graph.revision == 0)
+  if (!graph.rules().streams_carry_progress)
     return graph.inputs() == 1 && graph.source.endless && find_source(graph.source.connector)->names_logs;
   if (has_endless_input(graph)) return graph.sources.size() == 1 && source.sequential;
   return graph.inputs() > 1 || graph.files.size() > 1 || graph.source.connector == kStreamSource.scheme;

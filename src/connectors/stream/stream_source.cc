@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/fields.h"
 #include "base/hash.h"
+#include "base/rules.h"
 #include "base/variants.h"
 #include "storage/partitions.h"
 
@@ -95,6 +96,7 @@ StreamSource::StreamSource(const SourceContext& context, StorageClient* client, 
       name_("stream:" + std::string(storage::shown_name(target.name))),
       cache_(client, target_, context.woken),
       next_{extent_.begin} {
+  asks_for_details_ = context.graph.rules().streams_carry_progress;
   if (const ClockSpec* clock = clock_of_input(context.graph)) partitions_.emplace(*clock, extent_.end);
   if (partitions_ && storage::stream_of(target.name) != target.name) partitions_->list_reported_results();
 }

@@ -102,10 +102,10 @@ class StreamSource final : public Source {
   const std::string name_;
   RangeCache cache_;
   std::string buffer_;
-  std::optional<StreamPartitions> partitions_;           // Only with clocks.
-  uint64_t index_offset_ = 0;                            // Of the request in watching_, if that is for the index.
-  bool asks_for_details_ = context_.graph.revision > 0;  // Until an older node refuses.
-  bool has_news_of_results_ = false;                     // An epoch has to pass their progress on, even without lines.
+  std::optional<StreamPartitions> partitions_;  // Only with clocks.
+  uint64_t index_offset_ = 0;                   // Of the request in watching_, if that is for the index.
+  bool asks_for_details_ = false;               // Until an older node refuses.
+  bool has_news_of_results_ = false;            // An epoch has to pass their progress on, even without lines.
 
   // The whole lines that were fetched for reading in order, and the offset of the first one.
   std::string ordered_;

@@ -33,13 +33,19 @@ bool has_hydfs_files_only(const Graph& graph) {
   return graph.source.connector == "hydfs" && std::ranges::all_of(graph.tasks, is_hydfs);
 }
 
+bool has_time_features(const SubmittedJob& job) {
+  const auto is_partitioned = [](const TaskSpec& task) { return task.sink && !task.sink->partitioning.empty(); };
+  return job.graph.has_watermarks || !job.graph.joined.empty() || job.graph.memory_bytes != 0 ||
+         job.graph.quarantines_only_late_rows || std::ranges::any_of(job.graph.tasks, is_partitioned);
+}
+
 // A job is written in the oldest format that holds it, so that nodes of earlier versions can run it.
 char format_for(const SubmittedJob& job) {
   if (quarantines_rejected_rows(job.graph)) return kWithRejected;
-  if (needs_release_5(job)) return kWithExternal;
-  if (needs_release_3(job)) return kWithTime;
-  if (needs_release_2(job)) return kWithRows;
-  if (needs_format_5(job)) return kWithUpdates;
+  if (has_external_formats(job)) return kWithExternal;
+  if (has_time_features(job)) return kWithTime;
+  if (has_row_features(job)) return kWithRows;
+  if (has_update_features(job)) return kWithUpdates;
   if (!has_hydfs_files_only(job.graph)) return kWithConnectors;
   if (job.quarantine || job.graph.max_line_bytes > kDefaultLineLimitBytes ||
       job.graph.program_limits != ProgramLimits())
@@ -52,8 +58,8 @@ bool has_same_operators(const TaskSpec& a, const TaskSpec& b) {
          std::ranges::equal(a.outputs, b.outputs, {}, &OutputSpec::combine, &OutputSpec::combine);
 }
 
-// Version 2 of these forms holds the options of windows and the aggregates that nodes below release level 7 lack.
-bool has_form_of_release_7(const TaskSpec& task) {
+// Version 2 of these forms holds the options of windows and the aggregates that release 0.3.0 lacks.
+bool has_later_form(const TaskSpec& task) {
   constexpr std::string_view kForms[] = {"stats", "timed", "join"};
   const auto* verb = dynamic_cast<const Verb*>(task.fold.get());
   return verb != nullptr && verb->form().version > 1 && std::ranges::count(kForms, verb->form().name) > 0;
@@ -162,14 +168,14 @@ void fields_in_format(char format, SubmittedJob& job, Fields& f) {
     if (task.sink && format >= kWithExternal) f(task.sink->table_shape, task.sink->parquet);
 }
 
-bool needs_format_5(const SubmittedJob& job) {
+bool has_update_features(const SubmittedJob& job) {
   const auto is_operator = [](const TaskSpec& task) { return task.program && task.program->framed; };
   return job.environment != ProgramEnvironment() || !job.origins.empty() || job.graph.policy.tick_ns != 0 ||
          job.graph.source.skip_missing || (!job.graph.tasks.empty() && has_added_quarantine(job.graph)) ||
          std::ranges::any_of(job.graph.tasks, is_operator);
 }
 
-bool needs_release_2(const SubmittedJob& job) {
+bool has_row_features(const SubmittedJob& job) {
   const auto is_new = [](const OperatorSpecPtr& spec) {
     const auto* verb = dynamic_cast<const Verb*>(spec.get());
     return verb != nullptr && !verb->form().tag;
@@ -181,22 +187,19 @@ bool needs_release_2(const SubmittedJob& job) {
   return !job.graph.source.multiline.empty() || std::ranges::any_of(job.graph.tasks, has_new);
 }
 
-bool needs_release_3(const SubmittedJob& job) {
-  const auto is_partitioned = [](const TaskSpec& task) { return task.sink && !task.sink->partitioning.empty(); };
-  return job.graph.has_watermarks || !job.graph.joined.empty() || job.graph.memory_bytes != 0 ||
-         job.graph.quarantines_only_late_rows || std::ranges::any_of(job.graph.tasks, is_partitioned);
+bool is_recent_plan(const SubmittedJob& job) {
+  return has_update_features(job) || has_row_features(job) || has_time_features(job);
 }
 
-bool needs_release_5(const SubmittedJob& job) {
+bool has_external_formats(const SubmittedJob& job) {
   const auto writes_parquet = [](const TaskSpec& task) { return task.sink && !task.sink->parquet.empty(); };
   return has_external_ends(job.graph) || std::ranges::any_of(job.graph.tasks, writes_parquet);
 }
 
-bool needs_release_7(const SubmittedJob& job) {
+bool fits_released_format(const SubmittedJob& job) {
   const auto has_clock_sets = [](const TaskSpec& task) { return clock_sets_of(task).size() > 1; };
-  return !job.graph.stage_groups.empty() || job.graph.inputs() > 8 || !job.removed_sinks.empty() ||
-         std::ranges::any_of(job.graph.tasks, has_clock_sets) ||
-         std::ranges::any_of(job.graph.tasks, has_form_of_release_7);
+  return job.graph.stage_groups.empty() && job.graph.inputs() <= 8 && job.removed_sinks.empty() &&
+         std::ranges::none_of(job.graph.tasks, has_clock_sets) && std::ranges::none_of(job.graph.tasks, has_later_form);
 }
 
 std::string encode_released_job(const SubmittedJob& job) {

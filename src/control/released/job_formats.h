@@ -1,5 +1,5 @@
-// The positional formats 1 to 9 of a submitted job (docs/formats/job.md). Nodes below release level 7 write them, and
-// so does this one while such a node is in the cluster.
+// The positional formats 1 to 9 of a submitted job (docs/formats/job.md). Releases up to 0.3.0 write them, and so does
+// this one while such a node is in the cluster.
 #pragma once
 #include <string>
 #include <string_view>
@@ -8,15 +8,15 @@
 
 namespace rs {
 // True if the plan uses a feature that nodes of the first release cannot read.
-bool needs_format_5(const SubmittedJob& job);
-// True if the plan uses a feature that nodes without the row engine cannot read (ClusterNode::lacks_rows).
-bool needs_release_2(const SubmittedJob& job);
-// True if the plan has windows, joins, expiry, partitioned output or a memory limit (ClusterNode::lacks_time).
-bool needs_release_3(const SubmittedJob& job);
-// True if the plan has a source or sink in another system, or writes Parquet (ClusterNode::lacks_connectors).
-bool needs_release_5(const SubmittedJob& job);
-// True if none of these formats can hold the plan, or its nodes lack one of its verbs (ClusterNode::lacks_release_7).
-bool needs_release_7(const SubmittedJob& job);
+bool has_update_features(const SubmittedJob& job);
+// True if the plan has a verb or an option that the releases before the row engine lack.
+bool has_row_features(const SubmittedJob& job);
+// The value of JobRecord::recent_plan: the plan needs one of the formats 5 to 7, whatever else it needs.
+bool is_recent_plan(const SubmittedJob& job);
+// True if the plan has a source or sink in another system, or writes Parquet.
+bool has_external_formats(const SubmittedJob& job);
+// False if none of these formats can hold the plan, or the nodes that write them lack one of its verbs.
+bool fits_released_format(const SubmittedJob& job);
 
 std::string encode_released_job(const SubmittedJob& job);
 StatusOr<SubmittedJob> decode_released_job(std::string_view bytes);

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "base/time.h"
 #include "engine/time/time_paths.h"
 
@@ -157,7 +158,8 @@ SetClocks SourceTime::clocks_of(const Split& split, uint64_t read_time) {
   for (size_t set = 0; set < clocks_.size(); ++set) {
     numbering_[set] = {.rows = split.begin * kNumbersPerByte, .partition = partition, .runs = false};
     clocks.push_back(clocks_[set].runs(input) ? clocks_[set].open(input, partition, latest) : &numbering_[set]);
-    if (graph_.revision > 0) clocks.back()->is_ordered = !names_results(source_.partition_name(split));
+    if (graph_.rules().streams_carry_progress)
+      clocks.back()->is_ordered = !names_results(source_.partition_name(split));
     clocks.back()->file_date = file < dates.size() ? dates[file] * 1'000'000 : 0;
   }
   return clocks;
@@ -213,7 +215,7 @@ void SourceTime::advance_clocks(std::span<const PartitionInfo> partitions, Sourc
     std::optional highest = set.highest_times();
     if (!idle.empty()) {
       idle = idle.subspan(index * graph_.inputs(), graph_.inputs());
-      if (graph_.revision > 0) highest_.push_back(*highest);
+      if (graph_.rules().has_partition_clocks) highest_.push_back(*highest);
       highest = index < pauses_.size() ? pauses_[index] : std::nullopt;
     }
     set.advance(partitions, clock_.now_ns(), clock_.wall_ns(), idle,

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "base/variants.h"
 #include "engine/framed/session.h"
 
@@ -92,13 +93,13 @@ std::vector<GroupOutput> outputs_into(const Graph& graph, const TaskSpec& task) 
 }
 
 bool receives_partitions(const Graph& graph, const TaskSpec& task) {
-  return graph.revision > 0 && std::ranges::any_of(outputs_into(graph, task), [&](GroupOutput output) {
+  return graph.rules().has_partition_clocks && std::ranges::any_of(outputs_into(graph, task), [&](GroupOutput output) {
            return output.in(graph).carries_partitions;
          });
 }
 
 bool shares_partitions(const Graph& graph, const TaskSpec& task) {
-  return graph.revision > 0 && std::ranges::any_of(outputs_into(graph, task), [&](GroupOutput each) {
+  return graph.rules().has_partition_clocks && std::ranges::any_of(outputs_into(graph, task), [&](GroupOutput each) {
            const OutputSpec& output = each.in(graph);
            return output.channels.size() > 1 && output.routing != Routing::kRotate;
          });

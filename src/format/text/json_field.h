@@ -28,7 +28,7 @@ class JsonField {
     kField,
     kLenientField,  // Also accepts what JsonScanner does. NaN and the infinities are read as null.
     kCell,          // A line feed in a text becomes kCellBreak.
-    kFormerField,   // Keys with dots and arrays of records give empty values (Graph::former_text_rules).
+    kFormerField,   // Keys with dots and arrays of records give empty values (FieldSpec::former_rules).
   };
   // `path` is not empty. `.a.b` finds the key "a.b" too, unless an object "a" has a key "b".
   explicit JsonField(const JsonPath& path, Use use = Use::kField);

@@ -29,14 +29,14 @@ StatusOr<SinkContent> content_of_sink(JobSpec job, uint32_t branch, const std::s
 }
 
 // `submit` asks for the columns of a source. That is part of a start, so nothing else is checked. Earlier releases ask
-// by sending a CSV source alone, and do not know the options of kFormatRevision.
+// by sending a CSV source alone, and do not know the options of later revisions.
 StatusOr<std::string> try_connections(const std::string& text, const std::string& given_content, ExternalJob shared) {
   RS_ASSIGN_OR_RETURN(job, parse_job(text));
   const bool only_samples = given_content == kOnlySample;
   const bool is_former_request =
       !only_samples && job.source.format == TableFormat::kCsv && text == one_line({.source = job.source});
   shared.only_checks = !only_samples && !is_former_request;
-  if (is_former_request) job.revision = 0;
+  if (is_former_request) job.revision.number = kRevision030;
   for (size_t input = 0; input < job.inputs(); ++input) {
     SourceSpec& source = job.source_of(input);
     if (!source.is_external()) continue;

@@ -258,16 +258,7 @@ void JobHost::see_cuts(const std::set<Uuid>& peers) {
 void JobHost::see_releases(int64_t now_ns) {
   for (ClusterNode& node : nodes_) {
     const bool is_self = node.node == options_.node;
-    node.older = !is_self && releases_.is_older(node, now_ns);
-    node.lacks_rows = !is_self && releases_.lacks_rows(node, now_ns);
-    node.lacks_time = !is_self && releases_.lacks_time(node, now_ns);
-    node.lacks_connectors = !is_self && releases_.lacks_connectors(node, now_ns);
-    node.lacks_release_6 = !is_self && releases_.lacks_release_6(node, now_ns);
-    node.lacks_release_7 = !is_self && releases_.lacks_release_7(node, now_ns);
-    node.lacks_release_8 = !is_self && releases_.lacks_release_8(node, now_ns);
-    node.lacks_release_9 = !is_self && releases_.lacks_release_9(node, now_ns);
-    node.lacks_release_10 = !is_self && releases_.lacks_release_10(node, now_ns);
-    node.lacks_release_11 = !is_self && releases_.lacks_release_11(node, now_ns);
+    node.level = is_self ? kReleaseLevel : releases_.level_of(node, now_ns);
     node.has_metrics = is_self || releases_.has_metrics(node);
     if (!is_self || now_ns < announce_ns_) continue;
     std::optional<io::MetaTransaction> announcement = releases_.announcement(node);
@@ -278,7 +269,7 @@ void JobHost::see_releases(int64_t now_ns) {
 }
 
 bool JobHost::is_older(const Uuid& node) const {
-  return std::ranges::any_of(nodes_, [&](const ClusterNode& each) { return each.node == node && each.older; });
+  return std::ranges::any_of(nodes_, [&](const ClusterNode& each) { return each.node == node && each.is_older(); });
 }
 
 bool JobHost::has_metrics(const Uuid& node) const {
@@ -290,8 +281,15 @@ bool JobHost::has_older_leader() const {
   return leadership_.key() && leadership_.key()->holder && is_older(*leadership_.key()->holder);
 }
 
-Status JobHost::check_releases(std::string_view feature, bool ClusterNode::*lacks) const {
-  const std::vector<std::string> older = older_nodes(nodes_, lacks);
+uint32_t JobHost::cluster_level() const {
+  uint32_t level = kReleaseLevel;
+  for (const ClusterNode& node : nodes_)
+    if (node.state != ClusterNode::State::kLost) level = std::min(level, node.level);
+  return level;
+}
+
+Status JobHost::check_releases(std::string_view feature, uint32_t level) const {
+  const std::vector<std::string> older = older_nodes(nodes_, level);
   if (older.empty()) return Ok();
   return make_error(ErrorId::kPeerVersion, absl::StrCat(std::string(feature), " needs the same release on all nodes"),
                     {{"why", absl::StrCat("an older release runs on ", absl::StrJoin(older, ", "))},
@@ -299,7 +297,7 @@ Status JobHost::check_releases(std::string_view feature, bool ClusterNode::*lack
 }
 
 Status JobHost::enable_rest(SubmittedJob* job) const {
-  const Status same = check_releases("--latency", &ClusterNode::lacks_release_10);
+  const Status same = check_releases("--latency", kRestLevel);
   if (job->graph.latency_ms > 0) {
     RS_RETURN_IF_ERROR(same);
     job->is_numbered = true;
@@ -313,7 +311,7 @@ Status JobHost::enable_rest(SubmittedJob* job) const {
 }
 
 bool JobHost::quarantine_rejected_rows(SubmittedJob* job) const {
-  return older_nodes(nodes_, &ClusterNode::lacks_release_6).empty() && rs::quarantine_rejected_rows(&job->graph);
+  return cluster_level() >= kLevel040 && rs::quarantine_rejected_rows(&job->graph);
 }
 
 ProcessCounts JobHost::process_counts(const std::string& except_job) const {
@@ -444,7 +442,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
 void JobHost::send_update(const Uuid& node, JobUpdate update) {
   if (update.revision > known_.watched()) return;  // The home is not known yet. The node's next report asks again.
   const auto listed = std::ranges::find(nodes_, node, &ClusterNode::node);
-  const bool reads_home = listed == nodes_.end() || !listed->lacks_connectors;  // Both came with release level 5.
+  const bool reads_home = listed == nodes_.end() || !listed->is_older();
   if (reads_home) update.home = known_.task_home(node);
   send(node, {kUpdateFrame, encode(update)});
 }

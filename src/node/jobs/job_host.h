@@ -92,8 +92,9 @@ class JobHost {
   const ClusterNode* node_named(const std::string& name) const;  // nullptr: there is none
   std::vector<std::string> warnings() const;                     // for `rainstorm status`
   ProcessCounts process_counts(const std::string& except_job) const;
-  // Returns kPeerVersion if a node is alive whose release lacks the feature.
-  Status check_releases(std::string_view feature, bool ClusterNode::*lacks = &ClusterNode::older) const;
+  uint32_t cluster_level() const;  // The lowest level of the nodes that are not lost.
+  // Returns kPeerVersion, with the name of the feature, if one of them is below this level.
+  Status check_releases(std::string_view feature, uint32_t level = kLevel030) const;
   // Connects the job's sinks to its quarantine (E21), unless a node could not run that plan. True if it has changed.
   bool quarantine_rejected_rows(SubmittedJob* job) const;
   // Lets a live job rest (E22), unless a node could not run it then. Fails if such a node could not keep its latency.

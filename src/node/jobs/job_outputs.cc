@@ -29,7 +29,7 @@ Status check_output_names(const SubmittedJob& job) {
 }  // namespace
 
 JobOutputs::JobOutputs(const files::Deps& files, SubmittedJob* job, Done done)
-    : files_(files), revision_(job->graph.revision), done_(std::move(done)), calls_(files, kOutputPatienceMs) {
+    : files_(files), rules_(job->graph.rules()), done_(std::move(done)), calls_(files, kOutputPatienceMs) {
   if (const Status status = check_output_names(*job); !status.ok()) {
     finish(status);
     return;
@@ -50,7 +50,7 @@ void JobOutputs::look_up(JobOutput* output) {
                 output->file = reply->files.front().id;
                 output->begin = reply->files.front().size;
                 if (output->begin == 0) return found();
-                const Packing packing = packing_of_sink({.mode = SinkMode::kToken, .path = output->name}, revision_);
+                const Packing packing = packing_of_sink({.mode = SinkMode::kToken, .path = output->name}, rules_);
                 packing == Packing::kNone ? end_last_line(output) : check_packing(output, packing);
               });
 }

@@ -31,7 +31,7 @@ class JobOutputs {
   void finish(const Status& status);
 
   const files::Deps& files_;
-  const uint32_t revision_;
+  const Rules& rules_;
   Done done_;  // null once it was called
   files::Calls calls_;
   size_t pending_ = 1;  // the constructor counts as one

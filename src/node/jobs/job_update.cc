@@ -1,5 +1,6 @@
 #include "node/jobs/job_update.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,13 +10,12 @@
 #include "base/variants.h"
 #include "control/job_life.h"
 #include "control/layout.h"
-#include "control/released/job_formats.h"
+#include "control/released/required_level.h"
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/snapshot_orders.h"
 #include "node/jobs/start_over.h"
-#include "plan/table/ends.h"
 
 namespace rs {
 namespace {
@@ -137,22 +137,16 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
   if (nodes == 0) return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster");
   Attempt& attempt = *attempt_;
   RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, nodes, shipment_->tables));
-  if (needs_release_2(planned.job)) RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_rows));
-  if (needs_release_3(planned.job)) RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_time));
-  if (needs_release_5(planned.job))
-    RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_connectors));
-  if (has_exact_ends(planned.job.graph))
-    RS_RETURN_IF_ERROR(host_.check_releases("this update", &ClusterNode::lacks_release_6));
-  const Status numbered = host_.check_releases("this update", &ClusterNode::lacks_release_7);
-  if (needs_release_7(planned.job) || job.is_numbered) RS_RETURN_IF_ERROR(numbered);
-  planned.job.is_numbered = numbered.ok();
+  planned.job.is_numbered = job.is_numbered || host_.cluster_level() >= kLevel040;
+  // Only its revision can make a job require more than this, and an update keeps the revision.
+  RS_RETURN_IF_ERROR(host_.check_releases("this update", std::min(required_level(planned.job), kLevel040)));
   attempt.plan = std::move(planned);
   host_.quarantine_rejected_rows(&attempt.plan.job);
   RS_RETURN_IF_ERROR(host_.enable_rest(&attempt.plan.job));
   const bool failing = cannot_drain(attempt.seen);
   if (!failing) attempt.plan.fallback.reset();
   if (!failing || attempt.plan.without_removed) attempt.plan.repair = {};
-  if (attempt.plan.repair.graph && !host_.check_releases("a repair", &ClusterNode::lacks_release_11).ok())
+  if (attempt.plan.repair.graph && host_.cluster_level() < kLevel050)
     attempt.plan.repair = {.obstacle = "a node runs a release before 0.5.0"};
   // The recorded epochs of a stopped job may need these options too.
   const bool unblocks = has_ended(attempt.seen.state) && (request_.skip_missing || request_.quarantine);

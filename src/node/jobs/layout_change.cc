@@ -60,7 +60,7 @@ Status LayoutChange::plan(const SubmittedJob& job) {
   planned_.origins.clear();
   const size_t sources = planned_.graph.sources.size(), former_sources = planned_.former.at(0);
   if (sources != former_sources) {
-    RS_RETURN_IF_ERROR(host_.check_releases("rescaling source tasks", &ClusterNode::lacks_release_10));
+    RS_RETURN_IF_ERROR(host_.check_releases("rescaling source tasks", kLevel040));
     planned_.is_numbered = true;
     planned_.source_layouts.resize(former_sources, 1);
     planned_.source_layouts.resize(std::max(sources, former_sources), seen_.layout + 1);

@@ -10,7 +10,6 @@
 #include "control/added_quarantine.h"
 #include "control/job_life.h"
 #include "control/released/job_formats.h"
-#include "engine/added_quarantine.h"
 
 namespace rs {
 namespace {
@@ -84,7 +83,6 @@ void apply_options(const JobRequest& request, const SubmittedJob& job, JobRecord
   if (record->endless && record->retry_for_ms == kRetryWithoutLimit) record->retry_for_ms.reset();
   if (request.keep_state_ms != 0)
     record->keep_state_ms = request.keep_state_ms == kDefaultKeepStateMs ? 0 : request.keep_state_ms;
-  record->recent_plan |=
-      needs_format_5(job) || needs_release_2(job) || needs_release_3(job) || has_added_quarantine(job.graph);
+  record->recent_plan |= is_recent_plan(job);
 }
 }  // namespace rs

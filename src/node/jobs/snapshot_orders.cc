@@ -14,7 +14,7 @@ namespace {
 Status check_allows_snapshot(const JobHost& host, const std::string& job) {
   const KnownJob* const known = host.jobs().find(job);
   if (known == nullptr) return no_job(job);
-  RS_RETURN_IF_ERROR(host.check_releases("a snapshot", &ClusterNode::lacks_release_10));
+  RS_RETURN_IF_ERROR(host.check_releases("a snapshot", kLevel040));
   const JobRecord& record = known->record;
   if (record.state == JobState::kRunning || (has_stopped_for_snapshot(record) && is_resumable(record))) return Ok();
   if (is_resumable(record))

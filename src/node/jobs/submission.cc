@@ -8,9 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "base/time.h"
 #include "control/layout.h"
-#include "control/released/job_formats.h"
+#include "control/released/required_level.h"
 #include "hydfs/name.h"
 #include "node/jobs/connection_check.h"
 #include "node/jobs/input_replicas.h"
@@ -22,8 +23,6 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/output_names.h"
-#include "plan/syntax/spelling.h"
-#include "plan/table/ends.h"
 #include "plan/table/external_table.h"
 
 namespace rs {
@@ -44,7 +43,7 @@ JobAnswer started_answer(JobInfo started, const JobSpec& job) {
   const auto is_over = [](const StageSpec& stage) { return stage.type() == VerbType::kOver; };
   const bool is_affected =
       job.source.codec != nullptr || !job.joined.empty() || std::ranges::any_of(job.stages, is_over);
-  if (job.revision < kWatermarkRevision && is_affected)
+  if (!job.rules().holds_watermarks && is_affected)
     answer.warnings.emplace_back(
         "this job keeps the rules of an older release for late rows and the order of columns; to get the current "
         "ones, submit it again when all nodes have been upgraded");
@@ -174,7 +173,7 @@ void Submission::take_source(StatusOr<ResolvedSource> resolved) {
     if (!same.ok()) return finish(same);
     *resolved = {std::move(found.files), std::move(found.config), resolved->bytes};
   }
-  if (parsed_.revision >= kTimeRevision && (!snapshot_ || snapshot_->old().restarts_input))
+  if (parsed_.rules().checks_times && (!snapshot_ || snapshot_->old().restarts_input))
     source.dates =
         dates_at_first_start(source, resolved->files, std::exchange(object_dates_, {}), host_.deps().clock.wall_ns());
   input_bytes_ += resolved->bytes;
@@ -198,7 +197,7 @@ void Submission::look_up_shipment() {
     if (!shipment.ok()) return finish(shipment.status());
     shipment_ = *std::move(shipment);
     if (const Status given = give_shipped_tables(shipment_.tables, &parsed_); !given.ok()) return finish(given);
-    parsed_.former_tables = !check_rows().ok() && !needs_rows(parsed_);
+    parsed_.revision.former_tables = host_.cluster_level() < kLevel030 && !needs_rows(parsed_);
     plan();
   });
 }
@@ -208,33 +207,19 @@ void Submission::look_up_shipment() {
 void Submission::choose_rules() {
   const int64_t now_ns = host_.deps().clock.now_ns();
   const bool undecided = std::ranges::any_of(host_.nodes(), [&](const ClusterNode& node) {
-    return node.lacks_release_11 && node.state != ClusterNode::State::kLost && now_ns - node.since_ns < kAnnounceNs;
+    return node.level < kReleaseLevel && node.state != ClusterNode::State::kLost &&
+           now_ns - node.since_ns < kAnnounceNs;
   });
   if (undecided && now_ns - choosing_since_ns_ < kNewNodeNs) return;  // step() comes back
   choosing_since_ns_ = kNever;
-  parsed_.former_ends = !host_.check_releases("this job", &ClusterNode::lacks_release_6).ok();
-  const bool needs_revision =
-      needs_format_revision(parsed_) || std::ranges::any_of(parsed_.stages, is_revised_verb) ||
-      std::ranges::any_of(parsed_.stages, [](const StageSpec& stage) { return stage.type() == VerbType::kOver; });
-  const auto names_subject = [](const SourceSpec& source) { return source.settings.contains("subject"); };
-  // An older node would ignore these settings.
-  const bool needs_release_11 = names_subject(parsed_.source) || std::ranges::any_of(parsed_.joined, names_subject) ||
-                                parsed_.any_sink([](const SinkSpec& sink) { return sink.settings.contains("expect"); });
-  if (!needs_release_11 && !host_.check_releases("this job", &ClusterNode::lacks_release_11).ok())
-    parsed_.revision = kChangesRevision;
-  if (!host_.check_releases("this job", &ClusterNode::lacks_release_9).ok() && !needs_changes_revision(parsed_) &&
-      !needs_release_11) {
-    const bool has_revisions = host_.check_releases("this job", &ClusterNode::lacks_release_8).ok();
-    parsed_.revision = has_revisions || needs_revision ? kTimeRevision : 0;
-  }
+  parsed_.revision = revision_for_level(parsed_, host_.cluster_level());
   if (!request_.from_snapshot.empty() || request_.snapshots.every_ms > 0) {
-    const Status releases = host_.check_releases("a snapshot", &ClusterNode::lacks_release_10);
+    const Status releases = host_.check_releases("a snapshot", kLevel040);
     if (!releases.ok()) return finish(releases);
   }
   if (!request_.from_snapshot.empty()) return read_snapshot();
   Status names = check_output_names(parsed_, nullptr);
-  if (has_packed_output(parsed_))
-    names.Update(host_.check_releases("a compressed output", &ClusterNode::lacks_release_11));
+  if (has_packed_output(parsed_)) names.Update(host_.check_releases("a compressed output", kLevel050));
   names.ok() ? begin_source() : finish(names);
 }
 
@@ -292,7 +277,7 @@ void Submission::plan() {
   job_.text = request_.typed.empty() ? request_.text : request_.typed;
   if (parsed_.pipelines() > 1) job_.planned_text = request_.text;
   if (parsed_.describes_outputs) job_.stages = tappable_stages(parse_job(job_.text).value_or(parsed_), *plan);
-  job_.former_ends = parsed_.former_ends;
+  job_.former_ends = parsed_.revision.former_ends;
   job_.exactly_once = request_.exactly_once;
   job_.classic = request_.classic;
   if (parsed_.sink.csv) job_.header = bind_sink(parsed_).value_or(SinkLayout()).header;
@@ -319,31 +304,21 @@ void Submission::plan() {
   check_releases();
 }
 
-Status Submission::check_rows() const { return host_.check_releases("this job", &ClusterNode::lacks_rows); }
-
 // A job that older nodes cannot read would be lost to their leader, so it is refused while there are any.
 void Submission::check_releases() {
-  Status same = needs_current_release(record_) ? host_.check_releases("this job") : Ok();
-  if (needs_release_2(job_)) same.Update(check_rows());
-  if (needs_release_3(job_)) same.Update(host_.check_releases("this job", &ClusterNode::lacks_time));
-  if (needs_release_5(job_)) same.Update(host_.check_releases("this job", &ClusterNode::lacks_connectors));
-  const Status numbered = host_.check_releases("this job", &ClusterNode::lacks_release_7);
-  if (needs_release_7(job_)) same.Update(numbered);
-  if (job_.graph.revision > 0) same.Update(host_.check_releases("this job", &ClusterNode::lacks_release_8));
-  if (job_.graph.revision >= kChangesRevision)
-    same.Update(host_.check_releases("this job", &ClusterNode::lacks_release_9));
-  if (job_.graph.revision > kChangesRevision)
-    same.Update(host_.check_releases("this job", &ClusterNode::lacks_release_11));
-  job_.is_numbered = numbered.ok();
-  const bool awaits_release = request_.quarantine && std::ranges::any_of(job_.graph.tasks, rejects_rows) &&
-                              !host_.check_releases("this job", &ClusterNode::lacks_release_6).ok();
+  const uint32_t level = host_.cluster_level();
+  job_.is_numbered = level >= kLevel040;
+  const uint32_t level_of_record = needs_current_release(record_) ? kLevel030 : 0;
+  const Status same = host_.check_releases("this job", std::max(required_level(job_), level_of_record));
+  const bool awaits_release =
+      request_.quarantine && std::ranges::any_of(job_.graph.tasks, rejects_rows) && level < kLevel040;
   // A node that has just joined announces its release soon, and step() then calls this again.
   if ((!same.ok() || awaits_release) && host_.deps().clock.now_ns() - begun_ns_ < kNewNodeNs) return;
   planned_ = false;
   if (!same.ok()) return finish(same);
   host_.quarantine_rejected_rows(&job_);
   if (const Status rests = host_.enable_rest(&job_); !rests.ok()) return finish(rests);
-  if (host_.check_releases("this job", &ClusterNode::lacks_release_10).ok()) {
+  if (level >= kLevel040) {
     job_.replicas = find_input_replicas(job_.graph, files().fs.host().authority(), usable_nodes(host_.nodes()));
     record_.submitted_by = request_.submitted_by.substr(0, kMostRecordText);
   }

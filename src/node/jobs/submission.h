@@ -47,7 +47,6 @@ class Submission {
   void plan();
   Status scale(const std::vector<PlannedStage>& stages);
   void choose_rules();
-  Status check_rows() const;
   void check_releases();
   void check_output();
   void delete_outputs(std::vector<storage::FileChange> doomed);

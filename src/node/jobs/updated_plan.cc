@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "control/job_life.h"
 #include "control/layout.h"
 #include "control/released/job_formats.h"
@@ -129,8 +130,7 @@ class UpdatePlanner {
     RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));
     RS_RETURN_IF_ERROR(check_output_names(parsed_, &old_.graph));
     parsed_.sink = typed.sink;
-    old.former_ends = parsed_.former_ends = old_.former_ends;
-    old.revision = parsed_.revision = old_.graph.revision;
+    old.revision = parsed_.revision = {.number = old_.graph.revision, .former_ends = old_.former_ends};
     keep_dates(old_.graph, &parsed_);
     parsed_.describes_outputs = has_small_tables(tables_);
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
@@ -150,9 +150,9 @@ class UpdatePlanner {
     const auto has_state = [](const TaskSpec& task) {
       return task.fold || (task.program && (task.program->framed || task.program->whole_input));
     };
-    old.former_tables = !needs_release_2(old_);
-    parsed_.former_tables =
-        old.former_tables && (!needs_rows(parsed_) || std::ranges::any_of(old_.graph.tasks, has_state));
+    old.revision.former_tables = !has_row_features(old_);
+    parsed_.revision.former_tables =
+        !has_row_features(old_) && (!needs_rows(parsed_) || std::ranges::any_of(old_.graph.tasks, has_state));
     return compare_headers(old);
   }
 
@@ -189,7 +189,7 @@ class UpdatePlanner {
     options.classic = old_.classic;
     options.emit_changes = request_.emit_changes || emits_changes(old);
     options.early_windows =
-        has_early_windows(old) || (request_.emit_changes && (old.revision > 0 || !old.has_watermarks));
+        has_early_windows(old) || (request_.emit_changes && (old.rules().emits_open_windows || !old.has_watermarks));
     options.rate = rate();
     options.output = record_.output;
     options.late_rows = quarantine_name(old_.id);

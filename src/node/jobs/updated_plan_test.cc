@@ -34,7 +34,7 @@ Stored submitted(const std::string& line, ClusterOptions options = {.tasks = 2})
       stored.job.outputs.push_back({task.sink->path, Uuid{3, 4}});
   stored.record.output = options.output;
   stored.job = decode_job(encode_job(stored.job)).value();
-  RS_CHECK(!needs_format_5(stored.job), "the job uses no recent feature");
+  RS_CHECK(!has_update_features(stored.job), "the job uses no recent feature");
   return stored;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/rules.h"
 #include "engine/stateful_operator.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/descriptor.h"
@@ -46,8 +47,8 @@ constexpr bool folds_numbers(AggregateSpec::Fold fold) {
 }
 
 VerbPtr with_text_rules(AggregateSpec spec, const VerbCall& call) {
-  spec.key.former_rules = spec.field.former_rules = call.former_text_rules;
-  spec.former_values = call.former_tables || call.former_text_rules;
+  spec.key.former_rules = spec.field.former_rules = !call.rules->cleans_text;
+  spec.former_values = !call.rules->compares_by_value;
   return aggregate_verb(std::move(spec));
 }
 

@@ -3,6 +3,7 @@
 #include <deque>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "engine/selection.h"
 #include "format/text/field.h"
 #include "operators/descriptor.h"
@@ -75,14 +76,14 @@ StatusOr<ParsedVerb> parse_by(const VerbCall& call) {
   if (call.argv.size() != 2 || call.argv[1].find(",json:") != std::string::npos)
     return wrong_use("by", "expected one field", "by 3, by csv:4, by json:.user");
   RS_ASSIGN_OR_RETURN(key, parse_field("by", call.argv[1]));
-  key.former_rules = call.former_text_rules;
+  key.former_rules = !call.rules->cleans_text;
   return by_verb(key);
 }
 
 StatusOr<VerbPtr> parse_by_columns(const VerbCall& call, TableColumns* table) {
   RS_ASSIGN_OR_RETURN(columns, table->find_all(call.argv));
   FieldSpec key = table->key_of(columns);
-  key.former_rules = call.former_text_rules;
+  key.former_rules = !call.rules->cleans_text;
   table->keys = columns;
   table->key_lost_at.clear();
   return by_verb(key);

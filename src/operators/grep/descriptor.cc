@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "format/text/java_regex.h"
 #include "format/text/python_text.h"
 #include "format/text/regex.h"
@@ -110,7 +111,7 @@ std::string stand_in_locale(VerbWords argv) {
 
 StatusOr<ParsedVerb> parse_grep(const VerbCall& call) {
   const VerbWords argv = call.argv;
-  const bool ascii_only = call.former_text_rules;  // -i left other letters alone when such a state began.
+  const bool ascii_only = !call.rules->folds_all_letters;
   const auto run_grep = [&](std::string why) {
     return StandIn{as_text_words(argv), std::move(why), ascii_only ? "C" : stand_in_locale(argv)};
   };

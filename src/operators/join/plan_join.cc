@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/join/join.h"
 #include "operators/join/join_words.h"
 #include "operators/join/specs.h"
@@ -191,7 +192,7 @@ class JoinPlanner {
     TimeOptions options = words_.options;
     if (window_ && !options.delay_micros) options.delay_micros = window_->options.delay_micros;
     if (window_ && !options.idle_micros) options.idle_micros = window_->options.idle_micros;
-    if (!window_ && rows_[side]->revision >= kWatermarkRevision) column = unmoved_time(side, *column);
+    if (!window_ && rows_[side]->rules->holds_watermarks) column = unmoved_time(side, *column);
     std::ranges::move(passed_times(column->slot, *rows_[side]), std::back_inserter(passed_[side]));
     const rows::EventTime step{.from = column->slot, .name = column->name, .windows = spec_.windows};
     inputs_[side].time = use_event_time(step, options, rows_[side]).slot;
@@ -226,7 +227,7 @@ class JoinPlanner {
   void mark_times(RowBuilder* joined) const {
     const bool has_lags = spec_.is_timed() && !spec_.follows_epoch_time;
     int64_t reach = spec_.within_micros.value_or(0);
-    if (window_) reach = joined->revision >= kTimeRevision ? kWithinWindow : window_->fixed.longest_micros();
+    if (window_) reach = joined->rules->has_times_within_windows ? kWithinWindow : window_->fixed.longest_micros();
     if (window_) {
       RS_CHECK(joined->columns().size() >= 2, "the bounds of the window come first");
       const rows::Slot start = joined->columns()[0].slot, end = joined->columns()[1].slot;
@@ -238,7 +239,7 @@ class JoinPlanner {
     for (const size_t side : {kLeftSide, kRightSide}) {
       // A stored row waits for the latest row of the other input that it can match.
       const int64_t shift = side == kLeftSide ? spec_.shift_micros : -spec_.shift_micros;
-      const int64_t among = joined->revision >= kWatermarkRevision ? kAmongTimes : reach;
+      const int64_t among = joined->rules->holds_watermarks ? kAmongTimes : reach;
       const int64_t lag = window_ ? among : std::max<int64_t>(0, reach + shift);
       mark_passed_times(passed_[side], lag, names_[side] + ".", joined);
       // A pause would not advance far enough for a time that has been moved forward (T5).

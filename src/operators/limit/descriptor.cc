@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "operators/limit/limit.h"
 #include "operators/parse_words.h"
 #include "operators/table/event_time.h"
@@ -67,7 +68,7 @@ OperatorDescriptor describe_limit() {
                      .plan_rows = plan_limit,
                      .reads_text = true,
                      .yields_to_program = true,
-                     .revision = kFormatRevision}},
+                     .rule = &Rules::has_reshaping_verbs}},
           .help = {{"limit N [offset M]", "the first N rows, after skipping M; N may be `all`"}},
           .decoders = {limit_decoder()}};
 }

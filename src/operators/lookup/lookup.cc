@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "base/rules.h"
 #include "base/time.h"
 #include "operators/descriptor.h"
 #include "operators/lookup/reloading_lookup.h"
@@ -55,7 +56,7 @@ StatusOr<int64_t> parse_reload(std::string_view text) {
 }
 
 Status check_reloadable(const RowBuilder& builder) {
-  if (builder.revision < kChangesRevision)
+  if (!builder.rules->reloads_lookups)
     return make_error(ErrorId::kVerbUse, "a job under the rules of an older version lacks reload=",
                       {{"next", "start a new job, on a cluster after upgrading all nodes"}});
   if (!builder.weight()) return Ok();
@@ -96,7 +97,7 @@ StatusOr<VerbPtr> plan_lookup(const VerbCall& call, RowBuilder* builder) {
     step.keys.push_back(column.slot);
   }
   std::vector<RowColumn> added;
-  const DeclaredType types = declared_row(call.table->schema, kFormatRevision);
+  const DeclaredType types = declared_row(call.table->schema);
   for (const LookupTable::Column& column : call.table->columns) {
     added.push_back({.name = words.prefix + column.name, .slot = builder->new_slot(), .mark = column.mark});
     if (builder->has_column(added.back().name)) return lookup_name_clash(added.back().name, words);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "operators/over/operators.h"
 #include "operators/over/over.h"
 #include "operators/over/plan_call.h"
@@ -97,7 +98,7 @@ class OverPlanner {
     StageWord extra = next_stage_word(rest, 0);
     takes_any_order_ = extra.text == "late=update";
     if (takes_any_order_) extra = next_stage_word(rest, extra.end());
-    if (takes_any_order_ && (has_time_options() || rows_.revision < kChangesRevision))
+    if (takes_any_order_ && (has_time_options() || !rows_.rules->has_weights))
       return expression_error(end, "late=update takes neither delay= nor idle=, and needs a job of this version",
                               "remove those options, and start a new job");
     if (!extra.text.empty())
@@ -278,8 +279,7 @@ class OverPlanner {
     if (spec_.mode != Mode::kEventTime) return;
     spec_.order.at(0).slot = step.slot;
     passed_ = passed_times(time.slot, rows_);
-    if (rows_.revision >= kWatermarkRevision && !wait_micros(spec_))
-      spec_.held_time = call_planner_.input_of(step.slot);
+    if (rows_.rules->holds_watermarks && !wait_micros(spec_)) spec_.held_time = call_planner_.input_of(step.slot);
   }
 
   // What is known about the times in the rows still holds if they leave in the epoch in which they came (T7).
@@ -373,7 +373,7 @@ class OverPlanner {
 }  // namespace over
 
 StatusOr<VerbPtr> plan_over(const VerbCall& call, bool is_live, RowBuilder* rows) {
-  if (rows->revision < kTimeRevision)
+  if (!rows->rules->has_window_functions)
     return rows::expression_error(0, "a job under the rules of an older version has no window functions",
                                   "upgrade all nodes and start a new job");
   return over::OverPlanner(call.arguments, is_live, rows).plan();

@@ -1,6 +1,7 @@
 // drop, rename, pivot and unpivot.
 #include <algorithm>
 
+#include "base/rules.h"
 #include "operators/reshape/pivot_verb.h"
 #include "operators/reshape/reshape.h"
 
@@ -47,7 +48,7 @@ OperatorDescriptor describe_reshape() {
   std::vector<VerbDescriptor> verbs = reshaping_verbs();
   for (VerbDescriptor& verb : verbs) {
     verb.reads_text = verb.yields_to_program = true;
-    verb.revision = kFormatRevision;
+    verb.rule = &Rules::has_reshaping_verbs;
   }
   return {.verbs = std::move(verbs),
           .help = {{"drop A, B", "removes columns, or members of JSON records"},

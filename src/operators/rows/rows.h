@@ -46,7 +46,7 @@ void fields_of(ReadTable& table, Fields& f) {
   f(table.rows, table.syntax, table.live, table.parsed_next);
 }
 
-// Reads CSV in a job without JobSpec::former_ends.
+// Reads CSV in a job with Rules::has_exact_csv.
 struct ReadMarkedTable : ReadTable {
   static constexpr StoredForm kForm = {.name = "read-table", .version = 2};
 };
@@ -101,7 +101,7 @@ void fields_of(WriteStreamRows& stream, Fields& f) {
   f(stream.rows);
 }
 
-// Takes the place of both writers above in a job without JobSpec::former_ends. It adds the marks of
+// Takes the place of both writers above in a job with Rules::has_exact_csv. It adds the marks of
 // format/table/marks.h, and refuses a row that needs one and cannot have it.
 struct WriteTable {
   static constexpr StoredForm kForm = {.name = "write-table"};

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/options.h"
 #include "operators/parse_words.h"
 #include "operators/registry.h"
@@ -109,7 +110,7 @@ VerbPtr built_in_sort(const Verb& prefixer) {
 }
 
 Status check_sort_options(VerbWords argv, RowBuilder* builder) {
-  if (builder->revision < kTimeRevision || argv.size() < 2 || !argv[1].starts_with('-')) return Ok();
+  if (!builder->rules->checks_sort_options || argv.size() < 2 || !argv[1].starts_with('-')) return Ok();
   const std::string name = argv[1].substr(1);
   const bool is_column = builder->has_column(name);
   const Options options = read_options(argv.subspan(1), kSortOptions);

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/parse_words.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
@@ -166,7 +167,7 @@ class StatsPlanner {
   bool picks_event_time(Kind kind, const RowColumn& argument) const {
     constexpr Kind kPicking[] = {Kind::kMin, Kind::kMax, Kind::kArgMin, Kind::kArgMax, Kind::kFirst, Kind::kLast};
     const std::optional<PendingWindow>& window = rows_.window();
-    return rows_.revision >= kTimeRevision && window && window->time == argument.slot && window->row_count == 0 &&
+    return rows_.rules->has_times_within_windows && window && window->time == argument.slot && window->row_count == 0 &&
            !window->fill.is_on() && std::ranges::count(kPicking, kind) > 0;
   }
 
@@ -260,7 +261,7 @@ class StatsPlanner {
     const auto first_aggregate = rows_.columns().end() - count;
     results_.assign(rows_.columns().begin(), first_aggregate);
     aggregates_.assign(first_aggregate, rows_.columns().end());
-    const int64_t lag = rows_.revision >= kWatermarkRevision ? kAmongTimes : kWithinWindow;
+    const int64_t lag = rows_.rules->holds_watermarks ? kAmongTimes : kWithinWindow;
     for (const size_t number : event_times_) rows_.set_lag(aggregates_[number].slot, lag);
     return std::move(verb);
   }

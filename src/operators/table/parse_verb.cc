@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "base/suggest.h"
 #include "format/table/cells.h"
 #include "operators/table/grok.h"
@@ -67,7 +68,7 @@ class ParsePlanner {
 
   Status plan(RowBuilder* rows) {
     RS_RETURN_IF_ERROR(read_format());
-    if (format_.is_syslog() && rows->revision >= kTimeRevision) format_.kind = rows::InputFormat::Kind::kSpacedSyslog;
+    if (format_.is_syslog() && rows->rules->reads_spaced_syslog) format_.kind = rows::InputFormat::Kind::kSpacedSyslog;
     if (words_.from.empty()) {
       rows->parse_line(format_, std::move(columns_));
       return Ok();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/table/event_time.h"
 #include "rows/value/convert.h"
 
@@ -46,7 +47,7 @@ uint32_t append_subtree(const rows::Expression& from, uint32_t root, rows::Expre
 
 std::optional<int64_t> lag_of_time(rows::Slot time, const RowBuilder& rows) {
   const std::optional<int64_t> own = rows.lag_of(time);
-  return own || rows.revision < kWatermarkRevision ? own : rows.lag_of(origin_of_time(time, rows));
+  return own || !rows.rules->holds_watermarks ? own : rows.lag_of(origin_of_time(time, rows));
 }
 
 MovedTime without_constant_move(const RowColumn& time, RowBuilder* rows) {
@@ -65,7 +66,7 @@ MovedTime without_constant_move(const RowColumn& time, RowBuilder* rows) {
 std::vector<PassedTime> passed_times(rows::Slot time, const RowBuilder& rows) {
   RS_CHECK(time < rows.slots(), "the time is a value of the current program");
   std::vector<PassedTime> times;
-  if (rows.revision < kWatermarkRevision) return times;
+  if (!rows.rules->holds_watermarks) return times;
   const rows::Slot origin = origin_of_time(time, rows);
   const std::optional<int64_t> followed = lag_of_time(time, rows);
   for (const RowColumn& column : rows.columns()) {

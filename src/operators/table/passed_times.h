@@ -12,7 +12,7 @@ namespace rs {
 // planner holds the watermark back by the distance between such times (plan/lowering/time_spread.h).
 constexpr int64_t kAmongTimes = -2;
 
-// The same as RowBuilder::lag_of(), but from kWatermarkRevision on it also sees through a cast to a time.
+// The same as RowBuilder::lag_of(), but with Rules::holds_watermarks it also sees through a cast to a time.
 std::optional<int64_t> lag_of_time(rows::Slot time, const RowBuilder& rows);
 
 struct MovedTime {
@@ -27,7 +27,7 @@ struct PassedTime {
   bool is_followed = false;  // It has the value of the time that the stage follows.
 };
 // Returns the columns for which a stage that follows `time` can pass a watermark on. Call it before the stage ends the
-// program. The result is empty before kWatermarkRevision.
+// program. The result is empty without Rules::holds_watermarks.
 std::vector<PassedTime> passed_times(rows::Slot time, const RowBuilder& rows);
 // Marks those columns after the program has ended. `lag` is that of the followed time, and `prefix` begins each name.
 void mark_passed_times(const std::vector<PassedTime>& times, int64_t lag, const std::string& prefix, RowBuilder* rows);

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/substitute.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "rows/functions/settings.h"
 #include "rows/value/convert.h"
 #include "rows/value/times.h"
@@ -92,7 +93,7 @@ std::optional<RowColumn> field_after(const rows::ReadTime& step, RowBuilder* row
 }
 
 rows::Slot add_read_time(rows::ReadTime step, RowBuilder* rows) {
-  RS_CHECK(rows->revision >= kTimeRevision, "older nodes lack this step");
+  RS_CHECK(rows->rules->checks_times, "older nodes lack this step");
   if (const std::optional<RowColumn> next = field_after(step, rows)) {
     step.next = next->slot;
     step.next_name = next->name;
@@ -138,14 +139,14 @@ rows::Slot read_time_within(rows::ReadTime step, RowBuilder* rows) {
 }  // namespace
 
 rows::Slot plan_read_time(const rows::EventTime& time, RowBuilder* rows) {
-  if (rows->revision < kTimeRevision || rows->is_window_bound(time.from)) return time.from;
+  if (!rows->rules->checks_times || rows->is_window_bound(time.from)) return time.from;
   const bool needs_clock = !time.windows || !are_whole_days(*time.windows);
   return read_time_within({.from = time.from, .name = time.name, .year = rows->year_hint, .needs_clock = needs_clock},
                           rows);
 }
 
 void note_formats_without_year(const rows::Expression& value, RowBuilder* rows) {
-  if (rows->revision < kTimeRevision) return;
+  if (!rows->rules->checks_times) return;
   for (const rows::Node& node : value.nodes)
     rows->year_hint.distrusts_1900 |= format_lacks(value, node) != FormatLacks::kNothing;
   if (format_lacks(value, value.nodes.back()) == FormatLacks::kYear &&

@@ -1,5 +1,5 @@
 // Plans how a value becomes an event time: the inference of a missing year, and the checks for ambiguous times. Neither
-// function does anything in a job that is older than kTimeRevision.
+// function does anything in a job without Rules::checks_times.
 #pragma once
 #include "operators/table/row_builder.h"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/table/read_time.h"
 #include "rows/time/pinned_zone.h"
 
@@ -209,7 +210,7 @@ rows::Slot RowBuilder::json(bool keeps_nan) {
                                                        text("window_start"), text("window_end")}));
   }
   const rows::Slot slot = write(keeps_nan ? rows::Write::Kind::kJsonWithNan : rows::Write::Kind::kJson,
-                                revision >= kColumnOrderRevision ? with_distinct_names(columns()) : columns());
+                                rules->has_distinct_json_keys ? with_distinct_names(columns()) : columns());
   std::get<rows::Write>(program_.steps.back()).objects = std::move(objects);
   return slot;
 }

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "base/status.h"
 #include "format/data_type.h"
 #include "operators/table/named_columns.h"
@@ -25,7 +25,7 @@
 namespace rs {
 constexpr CsvDialect kUnquotedTabs = {'\t', '\0'};  // How rows that come from plain lines are written.
 
-DeclaredType declared_row(const std::string& schema, uint32_t revision);  // See SourceTable::schema.
+DeclaredType declared_row(const std::string& schema);  // See SourceTable::schema.
 DeclaredType declared_element(const DeclaredType& list);
 DeclaredType common_declared(const DeclaredType& first, const DeclaredType& second);  // Null if they differ.
 
@@ -208,7 +208,7 @@ class RowBuilder {
     std::array<std::vector<std::string>, 2> join_keys = {};  // Set by a join: the names of each input's keys.
   };
   Changes changes;
-  uint32_t revision = kCurrentRevision;  // See JobSpec.
+  const Rules* rules = &current_rules();  // Those of the job.
   rows::YearHint year_hint;
   std::vector<std::string> numeric_dates;  // See SourceTable.
   bool guesses_columns = false;     // If accepts_any_name(), a word in a condition such as a = b + 1 may be a column.

@@ -277,7 +277,7 @@ rows::Scope RowBuilder::scope() {
                 if (std::ranges::count(notes, message) == 0) notes.push_back(std::move(message));
               },
           .is_known = [this](const std::string& name) { return std::ranges::count(known_names(), name) > 0; },
-          .revision = revision};
+          .rules = rules};
 }
 
 StatusOr<RowColumn> RowBuilder::compile(const rows::Syntax& tree, std::string_view text) {

@@ -24,9 +24,9 @@ DataType declared_as(const DataType* type, const std::string& name) {
 }
 }  // namespace
 
-DeclaredType declared_row(const std::string& schema, uint32_t revision) {
+DeclaredType declared_row(const std::string& schema) {
   StatusOr<DataType> row = parse_schema(schema);
-  if (revision < kFormatRevision || !row.ok() || row->children.empty()) return nullptr;
+  if (!row.ok() || row->children.empty()) return nullptr;
   return std::make_shared<const DataType>(*std::move(row));
 }
 

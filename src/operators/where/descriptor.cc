@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
+#include "base/rules.h"
 #include "format/table/cells.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
@@ -24,7 +25,7 @@ class WhereVerb final : public VerbOf<Where> {
 
 StatusOr<ParsedVerb> parse_where(const VerbCall& call) {
   const auto find = [](std::string_view name) { return parse_field("where", name); };
-  RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, find, call.former_tables || call.former_text_rules));
+  RS_ASSIGN_OR_RETURN(where, parse_condition(call.argv, find, !call.rules->compares_by_value));
   return make_verb<WhereVerb>(std::move(where));
 }
 
@@ -76,7 +77,7 @@ StatusOr<rows::Expression> short_condition(const VerbCall& call, RowBuilder* row
   const auto text = [](std::string_view word) { return rows::constant_expression(rows::Value::of_text(word)); };
   const std::string_view sign = sign_of(where.comparison);
   rows::Expression value = rows::column_expression(column.slot, column.name);
-  const auto test = rows->revision >= kTimeRevision ? rows::address_test(sign, where.value) : rows::AddressTest::kNone;
+  const auto test = rows->rules->compares_addresses ? rows::address_test(sign, where.value) : rows::AddressTest::kNone;
   if (test == rows::AddressTest::kOrder)
     return rows::call_expression("order_addresses", {value, text(sign), text(where.value)});
   if (test == rows::AddressTest::kRange) value = rows::call_expression("enclosing_range", {value, text(where.value)});

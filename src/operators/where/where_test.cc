@@ -9,7 +9,7 @@
 namespace rs {
 namespace {
 VerbPtr where_verb(const std::string& condition, bool former) {
-  const StatusOr<ParsedVerb> verb = parse_verb(Argv{"where", condition}, false, former);
+  const StatusOr<ParsedVerb> verb = parse_verb(Argv{"where", condition}, rules_of({.former_tables = former}));
   RS_CHECK(verb.ok(), "the condition is valid");
   return std::get<VerbPtr>(*verb);
 }

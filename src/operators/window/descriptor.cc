@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
 #include "operators/second_version.h"
@@ -175,7 +176,7 @@ class WindowParser {
 
   Status late(const StageWord& word) {
     constexpr std::string_view kUpdate = "update:";
-    if (!word.text.starts_with(kUpdate) || rows_.revision < kChangesRevision)
+    if (!word.text.starts_with(kUpdate) || !rows_.rules->has_weights)
       return rows::expression_error(word.begin, "expected update: and a duration, in a job of this version",
                                     "write late=update:1h");
     RS_ASSIGN_OR_RETURN(span, parse_span({word.text.substr(kUpdate.size()), word.begin + kUpdate.size()}));

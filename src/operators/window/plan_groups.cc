@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "operators/table/event_time.h"
 #include "operators/table/passed_times.h"
 #include "operators/weighted/plan.h"
@@ -87,7 +88,7 @@ void mark_bounds(const TimedSpec& spec, rows::Slot start, rows::Slot end, RowBui
     rows->set_window_bound(start);
     if (has_times) rows->set_lag(start, spec.timing.windows.longest_micros());
   }
-  if (has_times && rows->revision >= kTimeRevision) rows->set_lag(start, kWithinWindow);
+  if (has_times && rows->rules->has_times_within_windows) rows->set_lag(start, kWithinWindow);
 }
 
 // The bounds follow the packed row, where the builder expects the keys of a packed row.

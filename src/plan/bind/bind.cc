@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "operators/registry.h"
 #include "plan/bind/bind_rows.h"
 #include "plan/bind/early_windows.h"
@@ -20,8 +21,8 @@ std::string last_path_part(std::string path) {
   return path.substr(path.rfind('/') + 1);
 }
 
-Status bind_line_verb(const JobSpec& job, const BindOptions& options, LogicalNode* node) {
-  RS_ASSIGN_OR_RETURN(parsed, parse_verb(node->stage.argv, options.former_text_rules, job.former_tables));
+Status bind_line_verb(const JobSpec& job, LogicalNode* node) {
+  RS_ASSIGN_OR_RETURN(parsed, parse_verb(node->stage.argv, job.rules()));
   if (auto* verb = std::get_if<VerbPtr>(&parsed))
     node->verb = std::move(*verb);
   else
@@ -30,8 +31,8 @@ Status bind_line_verb(const JobSpec& job, const BindOptions& options, LogicalNod
 }
 
 // The command recognizes a table without knowing which revision a cluster will give the job.
-Status check_table_revision(const JobSpec& job) {
-  for (size_t input = 0; input < job.inputs() && job.revision < kTimeRevision; ++input) {
+Status check_log_tables(const JobSpec& job) {
+  for (size_t input = 0; input < job.inputs() && !job.rules().reads_log_tables; ++input) {
     const std::optional<SourceTable>& table = job.source_of(input).table;
     if (table && table->syntax.is_log())
       return make_error(
@@ -43,21 +44,21 @@ Status check_table_revision(const JobSpec& job) {
 }
 
 // Nodes of an older version would take `also` for a program when they read the text of the job.
-Status check_also_revision(const JobSpec& job) {
+Status check_also(const JobSpec& job) {
   const auto ends_also = [&job](const StageSpec& stage) { return job.ends_also(stage); };
-  if (job.revision >= kFormatRevision || std::ranges::none_of(job.stages, ends_also)) return Ok();
+  if (job.rules().has_also || std::ranges::none_of(job.stages, ends_also)) return Ok();
   return make_error(ErrorId::kBadStage, "a job under the rules of an older version cannot have `also`",
                     {{"next", "use `tee`, or start a new job"}});
 }
 
-// Before kWatermarkRevision an operator can emit rows until the job ends, so the stages after it do not learn when its
-// input has ended.
+// Without Rules::ends_operators_early an operator can emit rows until the job ends, so the stages after it do not learn
+// when its input has ended.
 void mark_early_ends(const JobSpec& job, LogicalPlan* plan) {
   const auto reports_end = [&](size_t index) {
     const LogicalNode& input = plan->nodes[index];
     return index < plan->sources
                ? !job.source_of(index).unbounded() && !job.source_of(index).settings.contains("changes")
-               : input.ends_early && (!input.stage.framed || job.revision >= kWatermarkRevision);
+               : input.ends_early && (!input.stage.framed || job.rules().ends_operators_early);
   };
   for (size_t index = 0; index < job.stages.size(); ++index)
     plan->stage(index).ends_early = std::ranges::all_of(plan->stage(index).inputs, reports_end);
@@ -131,20 +132,17 @@ LogicalPlan connect_nodes(const JobSpec& job) {
 }
 
 StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
-  RS_RETURN_IF_ERROR(check_table_revision(job));
-  RS_RETURN_IF_ERROR(check_also_revision(job));
+  RS_RETURN_IF_ERROR(check_log_tables(job));
+  RS_RETURN_IF_ERROR(check_also(job));
   LogicalPlan plan = connect_nodes(job);
-  if (job.unbounded() && !options.emit_changes && job.revision >= kTimeRevision) mark_early_ends(job, &plan);
-  RS_RETURN_IF_ERROR(job.former_tables || options.former_text_rules
-                         ? bind_released_tables(job, options.former_text_rules, &plan)
-                         : bind_rows(job, options, &plan));
+  if (job.unbounded() && !options.emit_changes && job.rules().ends_built_ins_early) mark_early_ends(job, &plan);
+  RS_RETURN_IF_ERROR(job.rules().binds_rows ? bind_rows(job, options, &plan) : bind_released_tables(job, &plan));
   for (size_t input = 0; input < job.inputs(); ++input)
     plan.nodes[input].output.ends = !job.source_of(input).unbounded();
   for (size_t index = 0; index < job.stages.size(); ++index) {
     LogicalNode& node = plan.stage(index);
     node.on_rows = node.verb || node.stand_in;
-    if (node.stage.kind == StageSpec::Kind::kVerb && !node.on_rows)
-      RS_RETURN_IF_ERROR(bind_line_verb(job, options, &node));
+    if (node.stage.kind == StageSpec::Kind::kVerb && !node.on_rows) RS_RETURN_IF_ERROR(bind_line_verb(job, &node));
     derive_flow(plan, options.emit_changes || (job.unbounded() && !node.ends_early), &node);
     if (options.early_windows) emit_early_windows(&plan, &node);
   }

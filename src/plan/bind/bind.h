@@ -7,9 +7,8 @@
 
 namespace rs {
 struct BindOptions {
-  bool emit_changes = false;       // Aggregates emit running values even if the input ends.
-  bool no_chain = false;           // Each stage will have tasks of its own, so no two share a program.
-  bool former_text_rules = false;  // See Graph.
+  bool emit_changes = false;  // Aggregates emit running values even if the input ends.
+  bool no_chain = false;      // Each stage will have tasks of its own, so no two share a program.
   // Aggregates emit the results of open windows. It is separate from `emit_changes`, because earlier versions ignored
   // --emit changes for windows, and the jobs that they started must continue in that way.
   bool early_windows = false;

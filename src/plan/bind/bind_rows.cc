@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "operators/identity/identity.h"
 #include "operators/join/timed_line.h"
 #include "operators/over/over.h"
@@ -94,7 +95,7 @@ class RowBinder {
   const RowBuilder& builder() const { return pipeline().rows; }
   const SourceSpec& source() const { return job_.source_of(pipeline().input); }
 
-  bool allows_weights() const { return job_.revision >= kChangesRevision && !options_.is_classic; }
+  bool allows_weights() const { return job_.rules().has_weights && !options_.is_classic; }
   bool emits_changes(const LogicalNode& node) const {
     return allows_weights() && (options_.emit_changes || (job_.unbounded() && !node.ends_early));
   }
@@ -192,7 +193,7 @@ class RowBinder {
   RowBuilder plain_rows() const {
     RowBuilder rows(source().settings.contains("multiline"));
     rows.guesses_columns = needs_rows(job_);
-    rows.revision = job_.revision;
+    rows.rules = &job_.rules();
     rows.year_hint = builder().year_hint;
     return rows;
   }
@@ -210,8 +211,9 @@ class RowBinder {
     builder().numeric_dates = table.numeric_dates;
     pipeline().ragged = table.ragged;
     if (table.format == TableFormat::kJson)
-      return builder().read_source({}, {},
-                                   {table.names, table.has_all_names, declared_row(table.schema, job_.revision)});
+      return builder().read_source(
+          {}, {},
+          {table.names, table.has_all_names, job_.rules().keeps_declared_types ? declared_row(table.schema) : nullptr});
     RS_CHECK(table.decimals.size() == table.names.size(), "each column has its decimal mark");
     std::vector<RowColumn> columns;
     for (size_t i = 0; i < table.names.size(); ++i)
@@ -357,7 +359,7 @@ class RowBinder {
     if (is_new_stage(stage) || is_temporal_filter(stage)) return true;
     if (verb.use_of_rows(stage.argv) == RowUse::kNever) return false;
     if (builder().weight() || (plan_.stage(index_).wants_weights && verb.type != VerbType::kDistinct)) return true;
-    if (job_.revision >= kTimeRevision && verb.type == VerbType::kFilter && tests_addresses(stage.argv)) return true;
+    if (job_.rules().compares_addresses && verb.type == VerbType::kFilter && tests_addresses(stage.argv)) return true;
     if (has_pending_time() || builder().inherited_window()) return true;
     const bool has_keys = !builder().keys().empty() || !pipeline().batch_keys.empty();
     if (verb.type == VerbType::kDistinct && stage.argv.size() == 1 && !has_keys) return false;
@@ -496,7 +498,7 @@ class RowBinder {
   }
 
   Status row_verb(const StageSpec& stage, const VerbDescriptor& verb) {
-    if (verb.revision > job_.revision)
+    if (verb.rule != nullptr && !(job_.rules().*verb.rule))
       return make_error(ErrorId::kVerbUse,
                         "a job under the rules of an older version lacks the verb `" + stage.argv[0] + "`",
                         {{"next", "start a new job, on a cluster after upgrading all nodes"}});

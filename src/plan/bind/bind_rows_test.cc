@@ -283,7 +283,7 @@ TEST(RowEffects, AKeyThatIsLostIsAnError) {
   for (const char* line : {"csv:x | by city | by product | count", "json:x | by path | jq -c . | count"}) {
     JobSpec job = job_on_tables(line).value();
     EXPECT_EQ(error_id(plan_job(job, {}, {}).status()), ErrorId::kIgnoredStage) << line;
-    job.former_tables = true;
+    job.revision.former_tables = true;
     EXPECT_EQ(plan_job(job, {}, {}).value().notes.size(), 1U) << line;
   }
   EXPECT_NE(
@@ -306,7 +306,7 @@ TEST(RowEffects, AUselessStageGetsAWarning) {
 
 TEST(RowEffects, AFormerPlanRefusesNewVerbsByName) {
   JobSpec job = job_on_tables("csv:x | set a = 1").value();
-  job.former_tables = true;
+  job.revision.former_tables = true;
   EXPECT_TRUE(report_of(plan_job(job, {}, {}).status()).message.starts_with("`set a = 1` is not available"));
 }
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/rules.h"
 #include "connectors/changes.h"
 #include "operators/flatten/flatten.h"
 #include "operators/rows/rows.h"
@@ -87,8 +88,9 @@ class SinkBinder {
       key = key_for_sink(last_.output, {}, &copy).value_or(*key);
     }
     RS_RETURN_IF_ERROR(key.status());
-    if ((sink_takes_rows() || rows_.has_signs) && !job_.former_ends) spell_non_finite_keys(*key, &builder());
-    const bool has_schema = job_.sink.is_external() && job_.revision >= kFormatRevision;
+    if ((sink_takes_rows() || rows_.has_signs) && job_.rules().spells_non_finite_keys)
+      spell_non_finite_keys(*key, &builder());
+    const bool has_schema = job_.sink.is_external() && job_.rules().has_message_formats;
     if (sink_has_key() || has_schema) {
       TableShape shape = table_shape_of(builder(), *key);
       shape.has_signs = rows_.has_signs;
@@ -103,8 +105,8 @@ class SinkBinder {
     RS_ASSIGN_OR_RETURN(line, rows_.has_signs ? signed_line(*key, json, last_.output, &builder(), sink_) : json);
     flush_result(line);
     const auto types = job_.sink.options.find("types");
-    if (types == job_.sink.options.end() || job_.former_ends) return Ok();
-    if (!types->second.empty() || job_.revision < kFormatRevision)
+    if (types == job_.sink.options.end() || !job_.rules().checks_parquet_types) return Ok();
+    if (!types->second.empty() || !job_.rules().keeps_declared_types)
       writer_ = check_parquet_types_verb({types->second, partition_.has_value()});
     return Ok();
   }
@@ -141,7 +143,7 @@ class SinkBinder {
     const bool keeps_separator = job_.source.format == TableFormat::kCsv && !builder().facts.aggregated;
     char kept = keeps_separator ? builder().dialect().separator : ',';
     // A join has the dialect of its left input, and that of an aggregate's results is not the source's.
-    if (kept == '\t' && builder().joins() > 0 && !job_.former_ends && job_.source.table)
+    if (kept == '\t' && builder().joins() > 0 && job_.rules().has_exact_csv && job_.source.table)
       kept = job_.source.table->dialect.separator;
     if (job_.source.table && job_.source.table->syntax.spaces) kept = ',';
     const char separator = options.separator.value_or(kept);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "connectors/changes.h"
 #include "operators/join/dedup_within.h"
 #include "operators/reshape/reshape.h"
@@ -127,7 +128,7 @@ Status bind_source_changes(const SourceSpec& source, bool emits_changes, RowBuil
     return make_error(ErrorId::kBadSource,
                       "key= after a source needs changes=", {{"next", "add changes=upserts, or remove key="}});
   if (format == ChangeFormat::kNone && !source.connector().gives_rows) return Ok();
-  if (rows->revision < kChangesRevision)
+  if (!rows->rules->has_weights)
     return make_error(ErrorId::kBadSource, "a job under the rules of an older version cannot read changes",
                       {{"next", "start a new job, on a cluster after upgrading all nodes"}});
   if (source.format == TableFormat::kNone)
@@ -166,7 +167,7 @@ Status drop_weights(const Edge& edge, const std::string& subject, const std::str
 StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuilder* rows) {
   const ChangeFormat format = change_format_of(sink.settings);
   const bool takes_deletions = sink.connector().takes_deletions;
-  if (format != ChangeFormat::kNone && rows->revision < kChangesRevision)
+  if (format != ChangeFormat::kNone && !rows->rules->has_weights)
     return make_error(ErrorId::kBadSink, "a job under the rules of an older version cannot write changes",
                       {{"next", "start a new job, on a cluster after upgrading all nodes"}});
   if (format == ChangeFormat::kWeights) {

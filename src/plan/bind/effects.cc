@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "base/rules.h"
 #include "operators/program_traits.h"
 #include "operators/stats/plan.h"
 #include "operators/table/event_time.h"
@@ -112,7 +113,7 @@ class EffectChecker {
     } else if (!stage.framed && verb_of_stage(stage)->names_key(stage.argv)) {
       status = ignored(absl::StrCat("`", stage.text, "` names a key of its own"),
                        absl::StrCat("by ", arguments_of(*by_), ",", arguments_of(stage), " | ", name));
-    } else if (stage.type() == VerbType::kTop && job_.former_tables) {
+    } else if (stage.type() == VerbType::kTop && !job_.rules().ranks_each_key) {
       status = ignored("`top` ranks all keys together in a job that an earlier release began or runs",
                        "start the job anew to get the top of each key");
     }
@@ -141,7 +142,8 @@ class EffectChecker {
     RS_CHECK(by_ != nullptr, "a key is pending");
     const std::string message = absl::StrCat("`", by_->text, "` has no effect on the result, because ", why);
     // Earlier releases documented what such a job does on plain lines, so it keeps running.
-    const bool is_released = job_.former_tables || (job_.source.format == TableFormat::kNone && !needs_rows(job_));
+    const bool is_released =
+        !job_.rules().refuses_ignored_by || (job_.source.format == TableFormat::kNone && !needs_rows(job_));
     if (!is_released) return at_stage(job_, *by_, make_error(ErrorId::kIgnoredStage, message, {{"next", next}}));
     notes_.push_back(message + "; " + next);
     return Ok();

@@ -8,7 +8,7 @@
 
 namespace rs {
 // Fails with kIgnoredStage if the job would answer another question than it asks, and adds a warning to *notes if a
-// stage is merely useless. A job without rows, or with JobSpec::former_tables, gets only warnings. `has_state` makes
-// programs parallel.
+// stage is merely useless. A job without rows, or without Rules::refuses_ignored_by, gets only warnings. `has_state`
+// makes programs parallel.
 Status check_effects(const JobSpec& job, bool has_state, std::vector<std::string>* notes);
 }  // namespace rs

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/rules.h"
 #include "plan/bind/bind.h"
 
 namespace rs {
@@ -28,7 +29,7 @@ bool reaches_cluster(const JobSpec& job) {
 }
 
 const Codec* sink_codec(const JobSpec& job, uint32_t branch) {
-  return job.revision >= kFormatRevision ? job.sink_of(branch).codec : nullptr;
+  return job.rules().has_message_formats ? job.sink_of(branch).codec : nullptr;
 }
 
 StatusOr<SinkContent> sink_content(const JobSpec& job, uint32_t branch) {

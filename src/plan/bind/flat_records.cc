@@ -8,13 +8,14 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "plan/bind/bind.h"
 
 namespace rs {
 namespace {
 // Returns null if the header can be the first line of the job's output.
 const char* why_not_all_keys(const JobSpec& job) {
-  if (job.revision < kTimeRevision) return "a job under the rules of an older version lacks it";
+  if (!job.rules().flattens_records) return "a job under the rules of an older version lacks it";
   if (job.unbounded()) return "the input never ends";
   const bool is_one_file = job.sink.is_stdout() || job.sink.is_local_file() || job.sink.scheme == "hydfs";
   if (is_one_file && job.sink.partitions.empty() && !job.sink.path.ends_with('/')) return nullptr;
@@ -39,7 +40,7 @@ StatusOr<bool> writes_all_keys(const JobSpec& job, const RowBuilder& rows) {
 }
 
 Status flatten_records(const JobSpec& job, RowBuilder* rows) {
-  if (job.revision < kTimeRevision || !rows->is_open() || !has_sampled_paths(job, *rows)) return Ok();
+  if (!job.rules().flattens_records || !rows->is_open() || !has_sampled_paths(job, *rows)) return Ok();
   const std::vector<std::string> names = rows->known_names();
   const std::set<std::string> sorted(names.begin(), names.end());
   std::vector<RowColumn> columns;
@@ -59,7 +60,7 @@ Status flatten_records(const JobSpec& job, RowBuilder* rows) {
 
 void refuse_other_members(const JobSpec& job, const std::vector<RowColumn>& columns, RowBuilder* rows) {
   RS_CHECK(rows->is_open() && !columns.empty(), "records are about to get fixed columns");
-  if (job.revision < kFormatRevision || !job.source.is_external() || rows->knows_all_names()) return;
+  if (!job.rules().refuses_other_members || !job.source.is_external() || rows->knows_all_names()) return;
   std::vector<rows::Expression> checked = {rows::column_expression(rows->json(), "record")};
   for (const RowColumn& column : columns)
     checked.push_back(rows::constant_expression(rows::Value::of_text(column.name)));

@@ -13,7 +13,7 @@ bool has_sampled_paths(const JobSpec& job, const RowBuilder& rows);  // The rows
 StatusOr<bool> writes_all_keys(const JobSpec& job, const RowBuilder& rows);
 
 // A record with a value under any other path becomes a bad line. The rows stay open if they are not the records of a
-// single sampled source, or if the job is older than kTimeRevision.
+// single sampled source, or if the job lacks Rules::flattens_records.
 Status flatten_records(const JobSpec& job, RowBuilder* rows);
 
 // True if the job does that, so that a node needs all names of its sample.

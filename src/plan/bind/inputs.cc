@@ -30,11 +30,7 @@ JobSpec sink_job(const JobSpec& job, uint32_t branch) {
 
 JobSpec input_job(const JobSpec& job, size_t input) {
   RS_CHECK(input < job.inputs(), "the job has this input");
-  JobSpec alone{.source = job.source_of(input),
-                .sink = job.sink,
-                .former_tables = job.former_tables,
-                .former_ends = job.former_ends,
-                .revision = job.revision};
+  JobSpec alone{.source = job.source_of(input), .sink = job.sink, .revision = job.revision};
   for (const StageSpec& stage : job.stages) {
     if (stage.input != input || stage.branch != 0 || stage.is_tee()) continue;
     if (stage.has_second_input()) break;
@@ -100,7 +96,7 @@ bool JobSpec::has_tee_or_union() const {
 
 bool JobSpec::unbounded() const { return source.unbounded() || std::ranges::any_of(joined, &SourceSpec::unbounded); }
 
-bool needs_changes_revision(const JobSpec& job) {
+bool uses_changes(const JobSpec& job) {
   const auto is_new = [](const SourceSpec& source) {
     return source.settings.contains("changes") || source.connector().gives_rows;
   };

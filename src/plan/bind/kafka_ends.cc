@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/rules.h"
 #include "connectors/kafka/stored.h"
 #include "connectors/stream/keyed_sink.h"
 #include "format/packer.h"
@@ -43,7 +44,7 @@ bool has_message_schema(const End& end) {
 SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
   SourceSpec source = job.source_of(input);
   const bool reads_json = source.format == TableFormat::kJson;
-  if (job.former_ends || !copies_topic(job) || source.format == TableFormat::kCsv || job.sink.csv ||
+  if (!job.rules().copies_messages || !copies_topic(job) || source.format == TableFormat::kCsv || job.sink.csv ||
       (job.sink.json && !reads_json) || has_message_schema(source) || has_message_schema(job.sink))
     return source;
   source.settings[kKafkaCopy] = job.sink.json ? "json" : reads_json ? "records" : "lines";
@@ -53,12 +54,12 @@ SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
 
 SinkAddress sink_to_resolve(const JobSpec& job, uint32_t branch) {
   SinkAddress sink = job.sink_of(branch);
-  if (const Packing packing = output_packing(job.sink_of(branch), job.revision); packing != Packing::kNone)
+  if (const Packing packing = output_packing(job.sink_of(branch), job.rules()); packing != Packing::kNone)
     sink.settings.emplace("compress", program_of(packing));
   if (sink.scheme == "stream")
     if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok() && !layout->stream_key.empty())
       sink.settings[kStreamKeySetting] = layout->stream_key;
-  if (job.former_ends || sink.scheme != "kafka" || !job.sink_of(branch).csv) return sink;
+  if (!job.rules().has_exact_csv || sink.scheme != "kafka" || !job.sink_of(branch).csv) return sink;
   if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok())
     sink.settings[kKafkaSeparator] = std::string(1, layout->separator);
   return sink;

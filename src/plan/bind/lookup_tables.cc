@@ -236,8 +236,8 @@ StatusOr<std::vector<uint32_t>> later_lookup_order(const LookupWords& words, con
     if (!column.ok()) return lacks(key.of_table);
     order.push_back(column->place.number - 1);
   }
-  const DeclaredType old_types = declared_row(first.schema, kFormatRevision);
-  const DeclaredType types = declared_row(schema, kFormatRevision);
+  const DeclaredType old_types = declared_row(first.schema);
+  const DeclaredType types = declared_row(schema);
   for (const LookupTable::Column& column : first.columns) {
     const auto found = std::ranges::find(columns.names, column.name);
     if (found == columns.names.end()) return lacks(column.name);

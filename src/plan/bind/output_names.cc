@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "base/rules.h"
 #include "format/packer.h"
 
 namespace rs {
@@ -115,8 +116,8 @@ Status check_extension(const SinkSpec& sink) {
 }
 }  // namespace
 
-Packing output_packing(const SinkSpec& sink, uint32_t revision) {
-  if (revision < kCompressionRevision || !names_files(sink) || sink.is_container()) return Packing::kNone;
+Packing output_packing(const SinkSpec& sink, const Rules& rules) {
+  if (!rules.compresses_by_name || !names_files(sink) || sink.is_container()) return Packing::kNone;
   const Packing of_partition = packing_of_name(without_final_slash(sink.partitions));
   return of_partition != Packing::kNone ? of_partition : packing_of_name(without_final_slash(sink.path));
 }
@@ -132,7 +133,7 @@ Status check_output_name(const SinkSpec& sink, const Graph* earlier) {
   const Packing packing = output_packing(sink);
   if (packing == Packing::kNone) return Ok();
   const std::string name = quote_word(last_name(sink.path)), extension(extension_of(packing));
-  if (earlier != nullptr && earlier->revision < kCompressionRevision)
+  if (earlier != nullptr && !earlier->rules().compresses_by_name)
     return make_error(ErrorId::kBadSink,
                       "this job began under a release that did not compress, so it cannot write " + name,
                       {{"next", "remove " + extension + " from the name, or start a new job"}});

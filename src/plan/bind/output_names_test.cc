@@ -10,14 +10,14 @@ namespace rs {
 namespace {
 Graph graph_of_revision(const std::string& text, uint32_t revision) {
   JobSpec job = parse_job(text).value();
-  job.revision = revision;
+  job.revision.number = revision;
   return plan_job(job, {}, {.cores = 1, .state = true}).value().segments.at(0);
 }
 
 TEST(OutputNames, AJobOfAnEarlierRevisionStaysPlainAndKeepsItsNames) {
   const std::string text = "file:in | tee (> file:b.xlsx) > file:out.gz";
-  const Graph earlier = graph_of_revision(text, kChangesRevision);
-  EXPECT_EQ(packing_of_sink(*earlier.tasks.back().sink, earlier.revision), Packing::kNone);
+  const Graph earlier = graph_of_revision(text, kRevision040);
+  EXPECT_EQ(packing_of_sink(*earlier.tasks.back().sink, earlier.rules()), Packing::kNone);
   EXPECT_TRUE(check_output_names(parse_job(text).value(), &earlier).ok());
   EXPECT_EQ(error_id(check_output_names(parse_job(text).value(), nullptr)), ErrorId::kBadSink);
   for (const char* added : {"file:c.gz", "file:c.xz", "json:c.zst/{line}/"}) {
@@ -27,8 +27,7 @@ TEST(OutputNames, AJobOfAnEarlierRevisionStaysPlainAndKeepsItsNames) {
 }
 
 TEST(OutputNames, TheRecordOfACompressedEpochHasItsBytes) {
-  EXPECT_EQ(graph_of_revision("file:in > file:out.gz", kChangesRevision).tasks.back().sink->mode,
-            SinkMode::kAppendLean);
+  EXPECT_EQ(graph_of_revision("file:in > file:out.gz", kRevision040).tasks.back().sink->mode, SinkMode::kAppendLean);
   EXPECT_EQ(graph_of_revision("file:in > file:out.gz", kCurrentRevision).tasks.back().sink->mode, SinkMode::kAppend);
 }
 

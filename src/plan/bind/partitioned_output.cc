@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "connectors/partitioned/partitioning.h"
 #include "operators/table/event_time.h"
 #include "plan/bind/output_names.h"
@@ -86,7 +87,7 @@ Status resolve_period(const RowBuilder& rows, PathPiece* piece) {
 rows::Expression path_text(std::string_view text) { return rows::constant_expression(rows::Value::of_text(text)); }
 
 rows::Expression name_of_value(const JobSpec& job, const rows::Expression& value, std::string_view separator = "") {
-  if (job.former_ends) return rows::call_expression("partition_name", {value});
+  if (!job.rules().escapes_partition_names) return rows::call_expression("partition_name", {value});
   return rows::call_expression("partition_part", {value, path_text(separator)});
 }
 
@@ -198,8 +199,9 @@ StatusOr<RowColumn> plan_partition(const JobSpec& job, RowBuilder* rows) {
                         {{"next", "choose an output that the source does not read"}});
   RS_ASSIGN_OR_RETURN(pieces, path_pieces(job.sink.partitions == kSinglePartition ? "" : job.sink.partitions));
   for (PathPiece& piece : pieces) RS_RETURN_IF_ERROR(resolve_period(*rows, &piece));
-  const std::vector<std::string> separators =
-      job.former_ends ? std::vector<std::string>(pieces.size()) : value_separators(pieces, &rows->notes);
+  const std::vector<std::string> separators = job.rules().escapes_partition_names
+                                                  ? value_separators(pieces, &rows->notes)
+                                                  : std::vector<std::string>(pieces.size());
   std::vector<rows::Expression> parts = {path_text("/")};
   for (size_t i = 0; i < pieces.size(); ++i) {
     const PathPiece& piece = pieces[i];
@@ -212,7 +214,7 @@ StatusOr<RowColumn> plan_partition(const JobSpec& job, RowBuilder* rows) {
       RS_RETURN_IF_ERROR(add_formatted(job, piece, rows, &parts));
   }
   rows::Slot path = rows->compute(rows::call_expression("concat", parts));
-  if (!job.former_ends && pieces.size() > 1) {
+  if (job.rules().escapes_partition_names && pieces.size() > 1) {
     const rows::Expression limit = rows::constant_expression(rows::Value::of_integer(most_partition_bytes(job.sink)));
     path = rows->compute(rows::call_expression("partition_path", {rows::column_expression(path, "partition"), limit}));
   }
@@ -227,7 +229,7 @@ rows::Slot with_partition(const RowColumn& partition, rows::Slot line, RowBuilde
 std::string partitioning_of(const JobSpec& job, std::string header) {
   RS_CHECK(job.sink.csv || header.empty(), "only CSV has a header");
   std::string name(kPartitionFiles[job.sink.json ? 0 : job.sink.csv ? 1 : 2]);
-  const Packing packing = output_packing(job.sink, job.revision);
+  const Packing packing = output_packing(job.sink, job.rules());
   if (packing != Packing::kNone && !job.sink.is_external()) name += extension_of(packing);  // S3 names its objects.
   const bool has_breaks = job.sink.csv || (!job.sink.json && job.source.settings.contains("multiline"));
   return encode_partitioning({std::move(name), std::move(header), has_breaks});

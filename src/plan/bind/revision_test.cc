@@ -9,7 +9,7 @@ namespace rs {
 namespace {
 StatusOr<std::string> plan_at_revision(uint32_t revision, std::string_view text, const std::string& sample = "") {
   JobSpec job = parse_job(text).value();
-  job.revision = revision;
+  job.revision.number = revision;
   if (job.source.format != TableFormat::kNone)
     job.source.table = recognize_table(job, 1, [&](size_t) { return TableSample{"in", sample, true}; }).value();
   RS_ASSIGN_OR_RETURN(plan, plan_job(job, {}, {.cores = 1}));
@@ -18,7 +18,7 @@ StatusOr<std::string> plan_at_revision(uint32_t revision, std::string_view text,
 
 void expect_only_in_new_plans(std::string_view word, std::string_view job) {
   EXPECT_EQ(plan_at_revision(0, job).value().find(word), std::string::npos) << job;
-  EXPECT_NE(plan_at_revision(kTimeRevision, job).value().find(word), std::string::npos) << job;
+  EXPECT_NE(plan_at_revision(1U, job).value().find(word), std::string::npos) << job;
 }
 
 TEST(Revision, OlderJobsReadTimesAsBefore) {
@@ -36,20 +36,20 @@ TEST(Revision, OlderJobsCompareAddressesAsBefore) {
 TEST(Revision, OlderJobsSortWithTheProgram) {
   const std::string_view job = "stdin: | sort length(line)";
   EXPECT_NE(plan_at_revision(0, job).value().find("order_key"), std::string::npos);
-  EXPECT_EQ(plan_at_revision(kFormatRevision, job).value().find("order_key"), std::string::npos);
+  EXPECT_EQ(plan_at_revision(1U, job).value().find("order_key"), std::string::npos);
 }
 
 TEST(Revision, OlderJobsMayStillMerge) { EXPECT_TRUE(plan_at_revision(0, "stdin: | sort -ms").ok()); }
 
 TEST(Revision, OlderJobsHaveNeitherSpacesNorFields) {
-  for (const uint32_t revision : {0U, kTimeRevision}) {
+  for (const uint32_t revision : {0U, 1U}) {
     EXPECT_EQ(plan_at_revision(revision, "csv:- separator=space | count", "a b\n1 2\n").ok(), revision > 0);
     EXPECT_EQ(plan_at_revision(revision, "csv:- | sum b", "#Fields: a b\n7\t2\n").ok(), revision > 0);
   }
 }
 
 TEST(Revision, OlderJobsDoNotFlattenRecords) {
-  for (const uint32_t revision : {0U, kTimeRevision})
+  for (const uint32_t revision : {0U, 1U})
     EXPECT_EQ(plan_at_revision(revision, "json:- > csv:-", R"({"a":{"b":1}})").ok(), revision > 0);
 }
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "codecs/file_codec.h"
 #include "connectors/external/csv_layout.h"
 #include "connectors/multiline.h"
@@ -35,7 +36,7 @@ std::optional<FileLayout> layout_of_objects(const SourceSpec& source) {
 
 // The planner reads no file of plain lines, so it goes by their names. `submit` decompresses what it uploads.
 bool has_packed_lines(const JobSpec& job, const SourceSpec& source, std::span<const InputFile> files) {
-  return job.revision >= kCompressionRevision && source.scheme == "hydfs" && source.format == TableFormat::kNone &&
+  return job.rules().compresses_by_name && source.scheme == "hydfs" && source.format == TableFormat::kNone &&
          std::ranges::any_of(files, [](const InputFile& file) {
            return packing_of_name(file.path) != Packing::kNone && !file.path.starts_with(".jobs/uploads/");
          });
@@ -46,7 +47,7 @@ bool has_packed_lines(const JobSpec& job, const SourceSpec& source, std::span<co
 TableAccess table_access(const JobSpec& job, size_t input, std::span<const InputFile> files) {
   const SourceSpec& source = job.source_of(input);
   if (has_packed_lines(job, source, files)) return TableAccess::kInOrder;
-  if (job.revision < kFormatRevision || !source.table || source.is_stdin()) return TableAccess::kAsText;
+  if (!job.rules().reads_formats_alike || !source.table || source.is_stdin()) return TableAccess::kAsText;
   const bool has_containers = source.is_container() && !files.empty() && !files[0].path.starts_with(".jobs/uploads/");
   const bool is_multiline = source.table->multiline == true;
   if (has_containers && source.codec->files->open_columns != nullptr && !is_multiline) return TableAccess::kColumnar;
@@ -60,9 +61,9 @@ void bind_table_records(const JobSpec& job, size_t input, std::span<const InputF
   if (!source.table) return;
   RS_CHECK(bound->multiline.empty(), "a table takes no multiline=");
   const SourceTable& table = *source.table;
-  if (source.is_external() && source.format == TableFormat::kCsv && !job.former_ends)
+  if (source.is_external() && source.format == TableFormat::kCsv && job.rules().has_exact_csv)
     bound->config = with_csv_layout(std::move(bound->config), csv_layout(table));
-  if (job.revision < kFormatRevision || source.connector().has_messages) return;
+  if (!job.rules().reads_formats_alike || source.connector().has_messages) return;
   const TableAccess access = table_access(job, input, files);
   const bool in_order = access == TableAccess::kInOrder;
   if (access == TableAccess::kColumnar) {

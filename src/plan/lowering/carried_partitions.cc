@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "connectors/registry.h"
 #include "engine/time/time_paths.h"
 #include "plan/lowering/time_flow.h"
@@ -24,7 +25,7 @@ class PartitionPlanner {
   PartitionPlanner(Graph* graph, const OlderTimes& older) : graph_(*graph), older_(older) {}
 
   std::vector<std::string> plan() {
-    RS_CHECK(graph_.revision >= kTimeRevision, "the graphs of earlier revisions never change");
+    RS_CHECK(graph_.rules().has_partition_clocks, "the graphs of earlier revisions never change");
     const std::vector<TaskId> groups = group_starts(graph_);
     for (const TaskId first : groups) {
       const TaskSpec& task = graph_.tasks[first.value];
@@ -47,7 +48,7 @@ class PartitionPlanner {
 
   // True if the watermark of the results waits for the rows that the stage keeps.
   bool waits_for_rows(const ResultTiming& timing) const {
-    return graph_.revision >= kWatermarkRevision && timing.keeps_old_times && !timing.has_windows;
+    return graph_.rules().holds_watermarks && timing.keeps_old_times && !timing.has_windows;
   }
 
   void change(GroupOutput output, const std::function<void(OutputSpec&)>& edit) {

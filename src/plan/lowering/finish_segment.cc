@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "base/variants.h"
 #include "connectors/table_shape.h"
 #include "engine/chunk.h"
@@ -124,7 +125,7 @@ class SegmentFinisher {
     } else if (planned.is_aggregated && !emits_changes() && sink.partitioning.empty()) {
       sink.mode = SinkMode::kFinal;
     } else {
-      const bool is_plain = output_packing(node.sink, job_.revision) == Packing::kNone;  // E12e
+      const bool is_plain = output_packing(node.sink, job_.rules()) == Packing::kNone;  // E12e
       sink.mode = planned.is_repeatable && is_plain ? SinkMode::kAppendLean : SinkMode::kAppend;
     }
     RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
@@ -192,7 +193,7 @@ class SegmentFinisher {
     const bool counted = traits_.aggregates ? !emits_changes() : graph_.has_watermarks && !job_.unbounded();
     const uint64_t bytes = counted ? kClusterCountedEpochBytes : kClusterEpochBytes;
     if (graph_.has_watermarks) policy.epoch_made_bytes = kClusterEpochBytes;
-    const bool is_batch = job_.revision >= kChangesRevision && !job_.unbounded() && !graph_.has_watermarks &&
+    const bool is_batch = job_.rules().sizes_epochs_by_output && !job_.unbounded() && !graph_.has_watermarks &&
                           policy.rate == 0 && !traits_.batch_programs && !traits_.operators &&
                           policy.epoch_bytes == SourcePolicy().epoch_bytes;
     if (is_batch) policy.epoch_made_bytes = std::min(policy.epoch_made_bytes, bytes);  // Input that is dropped is free.

@@ -1,3 +1,4 @@
+#include "base/rules.h"
 #include "plan/plan.h"
 
 #include <algorithm>
@@ -68,8 +69,7 @@ class Planner {
     if (!is_classic()) RS_RETURN_IF_ERROR(check_effects(job_, options_.state, &plan_.notes));
     note_kafka_copy(job_, &plan_.notes);
     if (options_.rate == 0) note_arrival_times(job_, &plan_.notes);
-    const BindOptions binding{options_.emit_changes, options_.no_chain, options_.former_text_rules,
-                              options_.early_windows, is_classic()};
+    const BindOptions binding{options_.emit_changes, options_.no_chain, options_.early_windows, is_classic()};
     RS_ASSIGN_OR_RETURN(logical, bind_job(job_, binding));
     logical_ = std::move(logical);
     const LogicalNode& sink = logical_.sink();
@@ -163,7 +163,7 @@ class Planner {
       if (node().after) append(node().after);
       if (node().weight_restorer) append_row_verbs({node().weight_restorer});
     }
-    if (node().timed && job_.revision >= kWatermarkRevision) note_time_spread();
+    if (node().timed && job_.rules().holds_watermarks) note_time_spread();
     // A program between two segments has no task.
     if (plan_.segments.size() == segments) list_stage(spec);
     add_converter(node(), static_cast<uint32_t>(group().size()));
@@ -203,7 +203,7 @@ class Planner {
     if (weighted::has_row_without_input(*verb)) tick_every(kTimerTickNs);
   }
 
-  bool carries_partitions() const { return job_.revision >= kTimeRevision && options_.plans_partitions; }
+  bool carries_partitions() const { return job_.rules().has_partition_clocks && options_.plans_partitions; }
 
   // A clock must see all rows of a partition, so outside the sources it has a task of its own (T7).
   void add_clock_tasks() {
@@ -303,7 +303,7 @@ class Planner {
     pipelines_.resize(job_.pipelines());
     for (size_t input = 0; input < job_.inputs(); ++input) {
       pipelines_[input].senders.push_back(
-          {{}, TimeFlow(job_.source_of(input), resolved(input).files.size(), job_.revision)});
+          {{}, TimeFlow(job_.source_of(input), resolved(input).files.size(), job_.rules())});
       pipelines_[input].is_repeatable = job_.source_of(input).connector().repeatable;
       plan_.source_outputs.push_back(logical_.nodes[input].output);
     }
@@ -342,9 +342,9 @@ class Planner {
 
   void start_segment(SourceBinding source, uint32_t sources) {
     graph_ = {};
-    graph_.former_text_rules = options_.former_text_rules;
+    graph_.former_text_rules = job_.revision.former_text_rules;
     graph_.job_id = options_.job_id;
-    graph_.revision = job_.revision;
+    graph_.revision = job_.revision.number;
     graph_.max_line_bytes = graph_.read_line_bytes = options_.max_line_bytes;
     graph_.program_limits = options_.program_limits;
     graph_.stages_before = static_cast<uint32_t>(plan_.stages.size());
@@ -523,7 +523,7 @@ class Planner {
 
   // In revision 0, a task to which no key is hashed would have a clock without a watermark, and hold all windows open.
   uint32_t keyed_task_count(const StageSpec& stage) {
-    if (job_.revision >= kTimeRevision || !keeps_clock(logical_, node())) return task_count(stage);
+    if (job_.rules().has_partition_clocks || !keeps_clock(logical_, node())) return task_count(stage);
     if (stage.parallel == 0 || stage.by_default) return 1;
     if (std::max(stage.parallel, stage.parallel_most) > 1)
       plan_.notes.push_back("no later window closes until each task of `" + stage.text + "` has emitted rows");
@@ -622,7 +622,7 @@ class Planner {
   // state, those results would have to be logged.
   bool may_end_for_join() {
     const auto reports_end = [](const Sender& sender) { return sender.time.ends_before_job(); };
-    return job_.revision >= kFormatRevision && job_.inputs() > 1 && !options_.state && !emits_changes() &&
+    return job_.rules().ends_built_ins_early && job_.inputs() > 1 && !options_.state && !emits_changes() &&
            !node().timed && precedes_join() && std::ranges::all_of(pipeline().senders, reports_end);
   }
   bool follows_tee() const { return std::ranges::any_of(std::span(job_.stages).first(index_), &StageSpec::is_tee); }
@@ -668,7 +668,7 @@ class Planner {
       pipeline().senders[0].time.pass_program();
       return Ok();
     }
-    const bool sorts = in_batches && !job_.former_tables && (spec.spills || pipeline().sorted);
+    const bool sorts = in_batches && job_.rules().sorts_whole_input && (spec.spills || pipeline().sorted);
     if (sorts && has_one_task(stage) && !emits_changes()) return whole_input_program(std::move(spec), name);
     if (looks_beyond_a_line(argv)) {
       std::string command;
@@ -689,7 +689,7 @@ class Planner {
   // Sources combine nothing for a sort or a join, so long epochs would only push their rows out of the cache. With a
   // state, each epoch costs a commit.
   void shorten_epochs() {
-    if (job_.revision >= kFormatRevision && !options_.state && group() == graph_.sources)
+    if (job_.rules().shortens_row_epochs && !options_.state && group() == graph_.sources)
       graph_.policy.epoch_made_bytes = kRowEpochBytes;
   }
 
@@ -721,7 +721,7 @@ class Planner {
   }
 
   // True for an operator on finite input in a live job.
-  bool ends_with_input() const { return job_.revision >= kWatermarkRevision && node().ends_early; }
+  bool ends_with_input() const { return job_.rules().ends_operators_early && node().ends_early; }
 
   // An operator has state exactly if its lines are routed by key (engine/framed/operator_work.h).
   Status framed_operator(const StageSpec& stage) {
@@ -743,8 +743,8 @@ class Planner {
     const uint32_t count = pipeline().keyed ? keyed_task_count(stage) : task_count(stage);
     RS_CHECK(pipeline().key.kind == FieldSpec::Kind::kLine, "only an aggregate finds its key itself");
     // Timers and `on_end` emit rows after the input has ended, so a join must wait for the end of the job.
-    const bool ends = job_.revision >= kWatermarkRevision ? logical_.input_of(node()).ends : !job_.unbounded();
-    const bool awaits_end = job_.revision >= kFormatRevision && ends && precedes_join();
+    const bool ends = job_.rules().ends_operators_early ? logical_.input_of(node()).ends : !job_.unbounded();
+    const bool awaits_end = job_.rules().ends_built_ins_early && ends && precedes_join();
     const bool is_prompt = !spec.framed || ends_with_input() || !(pipeline().keyed || awaits_end);
     RS_ASSIGN_OR_RETURN(output,
                         feed({.routing = pipeline().keyed ? Routing::kHash : spread(stage, count)}, 0, is_prompt));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/rules.h"
 
 namespace rs {
 bool has_one_task(const StageSpec& stage) {
@@ -10,7 +11,7 @@ bool has_one_task(const StageSpec& stage) {
 }
 
 bool has_built_in_sort(const LogicalNode& node, const JobSpec& job, const PlanOptions& options) {
-  return job.revision >= kFormatRevision && node.on_rows && node.stand_in && node.stage.type() == VerbType::kSort &&
+  return job.rules().has_built_in_sort && node.on_rows && node.stand_in && node.stage.type() == VerbType::kSort &&
          has_one_task(node.stage) && !options.emit_changes && (!job.unbounded() || node.ends_early);
 }
 

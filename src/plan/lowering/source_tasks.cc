@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/rules.h"
 #include "connectors/external/external.h"
 #include "connectors/stream/stream_source.h"
 #include "plan/bind/table_records.h"
@@ -37,7 +38,7 @@ uint32_t count_source_tasks(const JobSpec& job, const LogicalPlan& plan, const s
     if (access == TableAccess::kColumnar ? pinned : found.packed || access == TableAccess::kInOrder) return 1;
     if (!(source.connector().parallel || file_on_stdin) || (pinned && is_live(source))) return 1;
     // One task reports to a stream whether all partitions have arrived there.
-    if (job.revision >= kTimeRevision && options.plans_partitions &&
+    if (job.rules().streams_carry_progress && options.plans_partitions &&
         lists_partitions({.connector = source.scheme, .endless = source.unbounded()}) &&
         (partitions_reach_stream(plan, plan.nodes[input]) ||
          (!source.connector().partitioned && stream_partitions == 0 &&

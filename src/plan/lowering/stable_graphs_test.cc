@@ -156,8 +156,8 @@ class StableGraphsTest : public testing::Test {
  protected:
   StatusOr<JobSpec> prepared(const RandomJob& random) {
     RS_ASSIGN_OR_RETURN(job, parse_job(random.text));
-    job.former_tables = job.former_ends = random.former && job.joined.empty();
-    job.revision = 0;
+    const bool is_former = random.former && job.joined.empty();
+    job.revision = {.number = kRevision030, .former_tables = is_former, .former_ends = is_former};
     for (size_t input = 0; input < job.inputs(); ++input) {
       SourceSpec& source = job.source_of(input);
       if (random.cluster && !source.on_cluster()) source.scheme = source.unbounded() ? "stream" : "hydfs";

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "base/variants.h"
 #include "operators/table/passed_times.h"
 #include "rows/value/times.h"
@@ -14,8 +15,8 @@ std::string span_text(int64_t micros) {
 }
 }  // namespace
 
-TimeFlow::TimeFlow(const SourceSpec& source, size_t files, uint32_t revision)
-    : is_revised_(revision >= kTimeRevision), piped_(source.is_stdin()), ends_(!source.unbounded()) {
+TimeFlow::TimeFlow(const SourceSpec& source, size_t files, const Rules& rules)
+    : is_revised_(rules.has_partition_clocks), piped_(source.is_stdin()), ends_(!source.unbounded()) {
   const bool has_one_name = source.paths.size() == 1 && !source.paths[0].glob && !source.paths[0].text.ends_with('/');
   is_one_partition_ = piped_ || (source.connector().names_logs && (ends_ ? files <= 1 : has_one_name));
 }

@@ -17,7 +17,7 @@ constexpr ClockSpec kDefaultClock = {.delay_micros = kDefaultDelayMicros, .idle_
 
 class TimeFlow {
  public:
-  TimeFlow(const SourceSpec& source, size_t files, uint32_t revision);
+  TimeFlow(const SourceSpec& source, size_t files, const Rules& rules);
 
   // True if the rows are those of a single partition, in its order.
   bool is_one_partition() const { return is_one_partition_; }
@@ -44,7 +44,7 @@ class TimeFlow {
   std::string enter_timed_stage(const Edge& rows, const std::optional<TimeUse>& wanted, OutputSpec* output);
   void merge(const TimeFlow& other);  // Both have entered the same tasks.
   void join(const TimeFlow& right);   // The same for the inputs of a join.
-  // From kWatermarkRevision on, the planner tells it of each stage that the rows leave.
+  // With Rules::holds_watermarks, the planner tells it of each stage that the rows leave.
   TimeSpread& spread() { return spread_; }
 
  private:

@@ -16,7 +16,7 @@ namespace rs {
 namespace {
 StatusOr<JobPlan> plan_with_time(const std::string& line, size_t files = 4, uint32_t revision = kCurrentRevision) {
   RS_ASSIGN_OR_RETURN(job, parse_job(line + " > file:out"));
-  job.revision = revision;
+  job.revision.number = revision;
   return plan_job(job, std::vector<InputFile>(files, {.path = "/in"}),
                   {.cores = 3, .state = true, .late_rows = "/late"});
 }
@@ -85,12 +85,12 @@ TEST(TimePlan, AStageHoldsTheWatermarkBackForEachTimeInItsRows) {
             sources + "join, dedup less 10 awaits, count");
   EXPECT_EQ(watermarks_of(join + "dedup k within 1m of u | window 1m on coalesce(u, t) | count"),
             sources + "join, dedup less 10 carries, clock clock 20, count");
-  EXPECT_EQ(watermarks_of(join + "window 1m on t | count", kChangesRevision),
+  EXPECT_EQ(watermarks_of(join + "window 1m on t | count", kRevision040),
             sources + "join carries, clock clock 5, count");
 
   const std::string lead = "tail:a | parse csv k,t | set n = lead(k) over (order by t) | window 1m on t | count";
   EXPECT_EQ(watermarks_of(lead), "source clock 5, set awaits, count");
-  EXPECT_EQ(watermarks_of(lead, kChangesRevision), "source clock 5, set carries, clock clock 5, count");
+  EXPECT_EQ(watermarks_of(lead, kRevision040), "source clock 5, set carries, clock clock 5, count");
   EXPECT_NE(plan_with_time(lead)->notes.at(0).find("falls silent"), std::string::npos);
 }
 
@@ -98,7 +98,7 @@ TEST(TimePlan, AnOperatorOnFiniteInputEndsBeforeALiveJob) {
   const std::string line =
       "tail:a | parse json | join (file:b | parse json | operator ./x | parse json | count k) on k";
   EXPECT_EQ(watermarks_of(line), "source, source, x, count, join");
-  EXPECT_EQ(error_id(plan_with_time(line, 4, kChangesRevision).status()), ErrorId::kNeedsRetractions);
+  EXPECT_EQ(error_id(plan_with_time(line, 4, kRevision040).status()), ErrorId::kNeedsRetractions);
 }
 
 TEST(TimePlan, AResultAtTheEndOfTheJobHoldsTimeBack) {

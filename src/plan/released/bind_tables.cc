@@ -18,8 +18,7 @@ namespace rs {
 namespace {
 class ColumnResolver {
  public:
-  ColumnResolver(const JobSpec& job, bool former_text_rules, LogicalPlan* plan)
-      : job_(job), former_text_rules_(former_text_rules), plan_(*plan) {}
+  ColumnResolver(const JobSpec& job, LogicalPlan* plan) : job_(job), plan_(*plan) {}
 
   Status resolve() {
     RS_CHECK(!job_.source.table || job_.source.table->format == job_.source.format, "the table is this job's");
@@ -55,8 +54,7 @@ class ColumnResolver {
                           "`by` and its aggregate together, or the whole line becomes the key"}});
     }
     if (verb != nullptr && verb->parse_columns != nullptr) {
-      const VerbCall call{
-          .argv = stage.argv, .text = stage.text, .former_text_rules = former_text_rules_, .former_tables = true};
+      const VerbCall call{.argv = stage.argv, .text = stage.text, .rules = &job_.rules()};
       RS_ASSIGN_OR_RETURN(resolved, verb->parse_columns(call, &rows_));
       node->verb = std::move(resolved);
       return Ok();
@@ -102,7 +100,6 @@ class ColumnResolver {
   }
 
   const JobSpec& job_;
-  const bool former_text_rules_;
   LogicalPlan& plan_;
   bool has_columns_ = false;
   TableColumns rows_;    // What the next stage gets, if it has columns.
@@ -130,10 +127,9 @@ Status refuse_new_features(const JobSpec& job) {
 
 }  // namespace
 
-Status bind_released_tables(const JobSpec& job, bool former_text_rules, LogicalPlan* plan) {
+Status bind_released_tables(const JobSpec& job, LogicalPlan* plan) {
   RS_RETURN_IF_ERROR(refuse_new_features(job));
-  if (job.source.table || job.source.format == TableFormat::kNone)
-    return ColumnResolver(job, former_text_rules, plan).resolve();
+  if (job.source.table || job.source.format == TableFormat::kNone) return ColumnResolver(job, plan).resolve();
   // The table has not been looked at, so the verbs come without their columns.
   for (LogicalNode& node : plan->nodes)
     if (node.stage.kind == StageSpec::Kind::kVerb && takes_columns(node.stage.argv[0]))

@@ -7,5 +7,5 @@
 
 namespace rs {
 // Takes the place of bind_rows(), and refuses what those releases lack. The edges get no columns or keys.
-Status bind_released_tables(const JobSpec& job, bool former_text_rules, LogicalPlan* plan);
+Status bind_released_tables(const JobSpec& job, LogicalPlan* plan);
 }  // namespace rs

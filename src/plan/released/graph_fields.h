@@ -1,4 +1,4 @@
-// The positional layout in which nodes below release level 7 store the graph of a submitted job (docs/formats/job.md).
+// The positional layout in which releases up to 0.3.0 store the graph of a submitted job (docs/formats/job.md).
 #pragma once
 #include "base/fields.h"
 #include "engine/graph.h"

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/fields.h"
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "engine/graph_check.h"
 #include "engine/repair.h"
 #include "operators/stored_form.h"
@@ -271,7 +271,7 @@ StatusOr<StoredPlan> decode_plan(std::string_view bytes) {
   message.clear_operators();
   StoredPlan plan;
   loader.message(plan, message);
-  if (loader.has_unknown_fields || plan.graph.revision > kCurrentRevision)
+  if (loader.has_unknown_fields || !is_known_revision(plan.graph.revision))
     return make_error(ErrorId::kJournalFormat, "the job was planned by a newer version",
                       {{"next", "run that version, on all nodes of a cluster"}});
   Graph& graph = plan.graph;

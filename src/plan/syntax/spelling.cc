@@ -154,7 +154,7 @@ void keep_programs(JobSpec* job, const std::function<bool(size_t index)>& was_pr
 
 bool is_revised_verb(const StageSpec& stage) {
   const VerbDescriptor* verb = verb_of_stage(stage);
-  return verb != nullptr && verb->revision > 0;
+  return verb != nullptr && verb->rule != nullptr;
 }
 
 // A node that lacks a verb refuses `builtin VERB`, whereas it would take the name alone for a program.

@@ -205,7 +205,7 @@ Status table_exists(const std::string& name) {
 }
 
 Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call,
-                            bool continues, uint32_t revision) {
+                            bool continues, const Rules& rules) {
   const bool is_stream = sink.scheme == "stream";
   RS_CHECK(sink.csv && sink.on_cluster() && (header.ends_with('\n') || (header.empty() && !is_stream)),
            "the sink is a CSV table with known columns, or a file whose header the job writes");
@@ -215,7 +215,7 @@ Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uui
   if (!info.partitions.empty())
     return storage::needs_one_partition(sink.path, "header", "write json:stream:" + sink.path);
   if (header.empty()) return info.range.end == 0 ? Ok() : table_exists(sink.path);
-  const Packing packing = output_packing(sink, revision);
+  const Packing packing = output_packing(sink, rules);
   if (info.range.end == 0) return append_once(target, pack(packing, header), fresh_id, call);
   if (info.range.first > 0) return Ok();  // Retention has deleted the header, so it cannot be compared.
   const uint64_t wanted = packing == Packing::kNone ? header.size() : 2 * header.size() + kSignatureBytes;

@@ -32,8 +32,8 @@ StatusOr<std::vector<TableSample>> sample_live_source(const JobSpec& job, const 
 
 // Creates the output of a csv: sink, and writes the header unless it is there. A stream may have rows already, but a
 // file may not. `fresh_id` is random. Errors: kFileExists, or kBadSink if the stream starts with another line.
-// With `continues`, a file may already have rows after that header. `revision` is that of the job.
+// With `continues`, a file may already have rows after that header. `rules` are those of the job.
 Status write_cluster_header(const SinkSpec& sink, const std::string& header, Uuid fresh_id, const StorageCall& call,
-                            bool continues = false, uint32_t revision = kCurrentRevision);
+                            bool continues = false, const Rules& rules = current_rules());
 Status table_exists(const std::string& name);  // kFileExists
 }  // namespace rs

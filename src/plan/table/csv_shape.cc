@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "format/table/cell_number.h"
 #include "format/table/cells.h"
 #include "format/table/log_fields.h"
@@ -154,7 +155,7 @@ class ShapeFinder {
   void skip_preamble() {
     const std::string_view text = sample_.text;
     size_t lone_crs = 0;
-    const bool knows_quotes = !options_.former_ends && options_.quote.value_or('"') == '"';
+    const bool knows_quotes = options_.rules->recognizes_exact_csv && options_.quote.value_or('"') == '"';
     bool in_quotes = false;  // A CR within a quoted cell says nothing about the ends of rows.
     for (size_t at = 0; at < text.size(); ++at) {
       in_quotes ^= knows_quotes && text[at] == '"';
@@ -197,12 +198,12 @@ class ShapeFinder {
                                return needs_quotes(cell, layout.dialect);
                              });
       for (std::string& cell : row.cells)
-        if (!options_.former_ends && options_.guards_formulas && layout.dialect.quote == '"' &&
+        if (options_.rules->recognizes_exact_csv && options_.guards_formulas && layout.dialect.quote == '"' &&
             is_guarded_formula(cell))
           cell.erase(0, 1);
       row.used = row.cells.size();
       while (row.used > 0 && row.cells[row.used - 1].empty()) --row.used;
-      const bool is_marked = !options_.former_ends && is_marked_row(record, layout.dialect);
+      const bool is_marked = options_.rules->recognizes_exact_csv && is_marked_row(record, layout.dialect);
       if (!is_blank_line(record) && (row.used > 0 || row.cells.empty() || is_marked)) rows.push_back(std::move(row));
     }
     return rows;
@@ -369,7 +370,7 @@ class ShapeFinder {
     if (options_.header || !options_.columns.empty()) return options_.header.value_or(0) > 0;
     const SampleRow& first = reading.rows[reading.first];
     if (reading.named > 0 || std::ranges::none_of(first.cells, is_numeric)) return true;
-    if (!options_.former_ends && has_quoted_header(reading)) return true;
+    if (options_.rules->recognizes_exact_csv && has_quoted_header(reading)) return true;
     std::vector<int> numbers;  // -1 stands for one that is no small integer.
     for (const std::string& cell : first.cells)
       if (int number = 0; is_numeric(cell))

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "format/data_type.h"
 #include "format/table/marks.h"
 #include "operators/table/run_rows.h"
-#include "plan/bind/kafka_ends.h"
 #include "plan/table/columns.h"
 
 namespace rs {
@@ -22,21 +22,6 @@ std::vector<std::string> names_in_files(const SourceTable& table) {
 
 bool matches_headers(const SourceTable& table) {
   return table.has_header && table.syntax.skipped.empty() && !table.syntax.is_log();
-}
-
-bool needs_format_revision(const JobSpec& job) {
-  const auto needs_it = [](const SourceSpec& source) {
-    if (source.is_generated()) return true;
-    if (source.codec != nullptr && (source.codec != &kParquetCodec || source.scheme == "hydfs")) return true;
-    if (!source.table) return false;
-    const RowSyntax& syntax = source.table->syntax;
-    return source.table->multiline == true || syntax.lacks_columns() ||
-           (!syntax.directories.empty() && syntax.directories != kAnyDirectories);
-  };
-  const auto is_new = [](const SinkSpec& sink) { return sink.codec != nullptr && sink.codec != &kParquetCodec; };
-  if (std::ranges::any_of(job.branches, [](const Branch& branch) { return branch.host.has_value(); })) return true;
-  return has_message_schemas(job) || job.any_sink(is_new) || needs_it(job.source) ||
-         std::ranges::any_of(job.joined, needs_it);
 }
 
 std::string new_feature_of_ends(const JobSpec& job) {
@@ -60,11 +45,11 @@ VerbPtr table_reader(const JobSpec& job, bool parsed_next, std::string file_filt
       .dialect = table.dialect, .encoding = table.encoding, .ragged = table.ragged, .has_header = table.has_header};
   if (table.format == TableFormat::kCsv) rows.names = names_in_files(table);
   for (const RecordLayout& file : table.files) rows.offsets.push_back(file.offset);
-  if (job.former_tables) return read_rows_verb(std::move(rows));
-  const bool knows_marks = !job.former_ends && table.format == TableFormat::kCsv;
+  if (!job.rules().reads_table_syntax) return read_rows_verb(std::move(rows));
+  const bool knows_marks = job.rules().has_exact_csv && table.format == TableFormat::kCsv;
   const bool removes_guards = knows_marks && table.guards_formulas && table.dialect.quote == '"';
   RowSyntax syntax = table.syntax;
-  if (job.revision < kFormatRevision && table.format == TableFormat::kJson) syntax.directories.clear();
+  if (!job.rules().has_directory_columns && table.format == TableFormat::kJson) syntax.directories.clear();
   parsed_next &= syntax.directories.empty();  // A malformed row is refused as it stands in its file.
   return read_table_verb({std::move(rows), std::move(syntax), is_live(job.source), parsed_next, knows_marks,
                           removes_guards, std::move(file_filter)});
@@ -75,12 +60,12 @@ VerbPtr csv_writer(const JobSpec& job, const WriteRows& rows, const std::vector<
   RS_CHECK(sink.csv, "the sink is a CSV table");
   const bool partitioned = !sink.partitions.empty();
   const bool needs_lines = partitioned || sink.scheme == "stream" || sink.scheme == "kafka";
-  if (!job.former_ends) return write_table_verb({rows, names, partitioned, needs_lines});
+  if (job.rules().has_exact_csv) return write_table_verb({rows, names, partitioned, needs_lines});
   return needs_lines ? write_stream_rows_verb({rows}) : write_rows_verb(rows);
 }
 
 std::string csv_header_of(const JobSpec& job, const WriteRows& rows, const std::vector<std::string>& names) {
-  return (job.former_ends ? csv_header : exact_header)(names, rows.separator, rows.guards_formulas);
+  return (job.rules().has_exact_csv ? exact_header : csv_header)(names, rows.separator, rows.guards_formulas);
 }
 
 bool has_exact_ends(const Graph& graph) {

@@ -13,8 +13,6 @@ bool is_live(const SourceSpec& source);
 std::vector<std::string> names_in_files(const SourceTable& table);  // The columns of CSV without those of directories.
 // True if the objects of a CSV table start with their header, so that a source can match their columns by name.
 bool matches_headers(const SourceTable& table);
-// True if a job of revision 0 cannot read or write one of its tables, or if it has `range:` or `also`.
-bool needs_format_revision(const JobSpec& job);
 
 // Names the first feature of the source or the sink that the releases before rows lack. Empty if there is none.
 std::string new_feature_of_ends(const JobSpec& job);
@@ -26,6 +24,6 @@ VerbPtr table_reader(const JobSpec& job, bool parsed_next, std::string file_filt
 VerbPtr csv_writer(const JobSpec& job, const WriteRows& rows, const std::vector<std::string>& names);
 std::string csv_header_of(const JobSpec& job, const WriteRows& rows, const std::vector<std::string>& names);
 
-// True if the graph has a step that JobSpec::former_ends leaves out, and that release 0.3.0 cannot run.
+// True if the graph has a step that JobRevision::former_ends leaves out, and that release 0.3.0 cannot run.
 bool has_exact_ends(const Graph& graph);
 }  // namespace rs

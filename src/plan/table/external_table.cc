@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "connectors/external/table_inspector.h"
 #include "connectors/postgres/source/nested_tables.h"
 #include "plan/bind/inputs.h"
@@ -87,7 +88,7 @@ class ExternalRecognizer final : public TableInspector {
 StatusOr<ExternalTable> resolve_external_table(const JobSpec& job, size_t input, const ExternalJob& shared) {
   const SourceSpec source = source_to_resolve(job, input);
   RS_CHECK(source.is_external(), "other sources are resolved elsewhere");
-  const bool is_table = source.format != TableFormat::kNone, is_revised = job.revision >= kFormatRevision;
+  const bool is_table = source.format != TableFormat::kNone, is_revised = job.rules().has_message_formats;
   ExternalRecognizer recognizer(job, input);
   const SourceContent content{.is_csv = source.format == TableFormat::kCsv,
                               .is_json = source.format == TableFormat::kJson && is_revised,

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "base/rules.h"
 #include "format/data_type.h"
 #include "plan/bind/flat_records.h"
 #include "plan/syntax/job_text.h"
@@ -86,7 +87,7 @@ DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
     all.children.push_back(is_known ? source.children[in_source.at(column.name)]
                                     : DataType{parquet_kind_of(column.type), column.name});
   }
-  if (job.revision < kFormatRevision) return all;
+  if (!job.rules().keeps_declared_types) return all;
   DataType known = known_columns(rows);
   for (DataType& column : known.children)
     if (column.kind == DataType::Kind::kAny && places.contains(column.name))
@@ -197,7 +198,7 @@ bool keeps_nan(const JobSpec& job) {
     return source.codec != nullptr || (source.table && !source.table->schema.empty());
   };
   // With `submit`, the rows for a local file go to a json: sink that has types=.
-  return job.revision >= kFormatRevision && (job.sink.codec != nullptr || job.sink.options.contains("types")) &&
+  return job.rules().keeps_declared_types && (job.sink.codec != nullptr || job.sink.options.contains("types")) &&
          (is_binary(job.source) || std::ranges::any_of(job.joined, is_binary));
 }
 

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "base/rules.h"
 #include "codecs/container.h"
 #include "codecs/packed_file.h"
 #include "format/binary_input.h"
@@ -54,14 +55,14 @@ StatusOr<TableOptions> typed_options(const JobSpec& job) {
     return make_error(ErrorId::kBadValue,
                       "complete=, fields=, glued=, order= and preamble= are detected, and cannot be given",
                       {{"next", "omit the option"}});
-  options.former_ends = job.former_ends || job.former_tables;
-  options.reads_logs = job.revision >= kTimeRevision && !options.former_ends;
+  options.rules = &job.rules();
+  options.reads_logs = job.rules().reads_log_tables && job.rules().recognizes_exact_csv;
   // A sink that adds no apostrophes would turn a guarded formula into a live one.
   const auto of_sink = job.sink.options.find("formulas");
   if (of_sink != job.sink.options.end() && of_sink->second == "keep" && !job.source.options.contains("formulas") &&
-      job.source.format == TableFormat::kCsv && !options.former_ends)
+      job.source.format == TableFormat::kCsv && job.rules().recognizes_exact_csv)
     options.guards_formulas = false;
-  if (job.former_tables) {
+  if (!job.rules().reads_table_syntax) {
     options.comment = '\0';
     options.backslashes = false;
   }
@@ -81,11 +82,11 @@ std::vector<std::string> leaf_names(const Names& names) {
 }
 
 // Such a source has the whole of each object at hand, and finds its layout when it opens it (table_view.h).
-bool reads_objects(const JobSpec& job) { return job.revision >= kFormatRevision && job.source.scheme.ends_with("s3"); }
+bool reads_objects(const JobSpec& job) { return job.rules().reads_formats_alike && job.source.scheme.ends_with("s3"); }
 
 // Makes one line of each record in the sample of a log or stream, as the job will. Returns true if any had several.
 bool join_sample(const JobSpec& job, const RecordLayout& layout, std::string* text) {
-  if (!is_live(job.source) || job.source.is_external() || job.revision < kFormatRevision) return false;
+  if (!is_live(job.source) || job.source.is_external() || !job.rules().reads_formats_alike) return false;
   const std::string lines = *text;
   join_live_records(layout, lines, true, text->data());
   return *text != lines;
@@ -106,6 +107,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
   table.description = "JSON Lines";
   table.multiline = options.multiline;
   table.unique = options.unique;
+  const bool has_syntax = job.rules().reads_table_syntax;
   const bool by_lines = options.multiline == false || (live && !reads_objects(job));
   std::map<std::string, size_t> counts;
   JsonNames names{.paths = {options.columns.begin(), options.columns.end()}, .in_order = options.columns};
@@ -114,9 +116,8 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
     sample.text.erase(0, sample.text.find_first_not_of(" \t\r\n", mark_bytes(sample.text)));
     if (options.multiline != false && join_sample(job, {RecordLayout::Kind::kJson}, &sample.text))
       table.multiline = true;
-    RS_ASSIGN_OR_RETURN(
-        shape,
-        find_json_shape(sample, {job.former_tables, by_lines && !job.former_tables, table.syntax.comment}, &names));
+    RS_ASSIGN_OR_RETURN(shape,
+                        find_json_shape(sample, {!has_syntax, by_lines && has_syntax, table.syntax.comment}, &names));
     if (live && shape.layout.kind != RecordLayout::Kind::kLines) table.multiline = true;
     for (const std::string& path : shape.paths)
       if (names.paths.contains(path)) ++counts[path];
@@ -127,7 +128,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
   }
   if (live) table.files.assign(1, {});
   table.names.assign(names.paths.begin(), names.paths.end());
-  if (job.sink.csv && job.revision >= kTimeRevision && !job.former_tables) table.names = names.in_order;
+  if (job.sink.csv && job.rules().flattens_records && has_syntax) table.names = names.in_order;
   table.has_all_names = names.complete && !job.source.unbounded() && !names.paths.empty();
   table.partial_names = partial_names(counts, files);
   table.description += "; columns: " + names_text(leaf_names(names.paths));
@@ -161,10 +162,9 @@ std::vector<std::string> in_schema_order(const std::set<std::string>& names, con
   return list;
 }
 
-// In a job of revision 0, the first file that is not empty stands for all.
 StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const Samples& samples) {
   const std::string title(job.source.codec->title);
-  const bool unites = job.revision >= kFormatRevision;
+  const bool unites = job.rules().unites_files;
   TableSample first;
   DataType columns{DataType::Kind::kStruct};
   std::vector<std::string> conflicts;
@@ -192,7 +192,7 @@ StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const S
   for (const std::string& path : member_paths(columns))
     if (unites || counts.contains(path)) names.insert(path);
   table.names.assign(names.begin(), names.end());
-  if (job.revision >= kColumnOrderRevision) table.names = in_schema_order(names, columns);
+  if (job.rules().keeps_column_order) table.names = in_schema_order(names, columns);
   const bool is_listed = unites && !counts.empty() && lists_all_names(columns) && job.source.is_container();
   table.has_all_names = (is_listed && !job.source.unbounded()) || (files == 1 && table.has_all_names);
   table.description = title + "; columns: " + names_text(leaf_names(table.names));
@@ -291,7 +291,6 @@ class CsvRecognizer {
   CsvRecognizer(const JobSpec& job, const TableOptions& options)
       : job_(job),
         options_(options),
-        former_(job.former_tables),
         live_(is_live(job.source)),
         wanted_(names_in_job(job)),
         table_{.encoding = options.encoding,
@@ -333,7 +332,7 @@ class CsvRecognizer {
       table_.syntax.comment = '#';
       return Ok();
     }
-    if (former_) return Ok();
+    if (!job_.rules().reads_table_syntax) return Ok();
     RS_RETURN_IF_ERROR(check_width(sample, shape));
     RS_RETURN_IF_ERROR(add_comments(sample, shape));
     if (live_) add_preamble(sample, shape);
@@ -385,11 +384,11 @@ class CsvRecognizer {
   bool may_unite(const CsvShape& shape) const {
     const std::set<std::string> own(shape.names.begin(), shape.names.end()),
         known(table_.names.begin(), table_.names.end());
-    if (former_ || (live_ && !reads_objects(job_)) || own.size() != shape.names.size() ||
+    if (!job_.rules().reads_table_syntax || (live_ && !reads_objects(job_)) || own.size() != shape.names.size() ||
         known.size() != table_.names.size())
       return false;
     const auto shared = std::ranges::count_if(own, [&](const std::string& name) { return known.contains(name); });
-    return own == known || (job_.revision >= kFormatRevision && table_.has_header && shape.header_line > 0 &&
+    return own == known || (job_.rules().unites_files && table_.has_header && shape.header_line > 0 &&
                             shared * 2 >= std::min(std::ssize(own), std::ssize(known)));
   }
 
@@ -491,7 +490,7 @@ class CsvRecognizer {
 
   const JobSpec& job_;
   const TableOptions& options_;
-  const bool former_, live_;
+  const bool live_;
   const std::vector<std::string> wanted_;
   SourceTable table_;
   std::vector<MarksSeen> seen_;
@@ -506,7 +505,7 @@ StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samp
   CsvRecognizer recognizer(job, options);
   for (size_t file = 0; file < files; ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
-    if (job.revision >= kFormatRevision && !sample.schema.value_or("").empty()) return other_format(sample, "CSV");
+    if (job.rules().reports_other_format && !sample.schema.value_or("").empty()) return other_format(sample, "CSV");
     RS_RETURN_IF_ERROR(recognizer.add(sample));
   }
   return std::move(recognizer).finish();
@@ -601,7 +600,7 @@ StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Sa
   StatusOr<SourceTable> table =
       (job.source.format == TableFormat::kJson ? recognize_json : recognize_csv)(job, files, noted);
   if (table.ok()) table->syntax.directories.clear();
-  if (warning.empty() || job.revision < kFormatRevision || job.source.connector().has_messages) return table;
+  if (warning.empty() || !job.rules().reports_other_format || job.source.connector().has_messages) return table;
   // The job itself warns when it reads the input, but it starts only if the columns that it uses were found.
   const bool starts =
       table.ok() &&
@@ -616,7 +615,7 @@ StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Sa
 void add_directory_columns(const JobSpec& job, std::span<const std::string> paths, SourceTable* table) {
   RS_CHECK(table->syntax.directories.empty(), "the columns are added once");
   const TableOptions options = typed_options(job).value_or(TableOptions());
-  if (job.revision < kFormatRevision || options.ignores_directories) return;
+  if (!job.rules().has_directory_columns || options.ignores_directories) return;
   const bool is_csv = table->format == TableFormat::kCsv;
   DataType columns = parse_schema(options.syntax.directories).value_or(DataType());
   if (columns.children.empty()) columns = directory_schema(paths);

@@ -145,7 +145,7 @@ TEST(Tables, AReleasedJobIsDetectedAsItWas) {
   csv.source.options = words_of(table_in(csv, {"# one\nk,n\na,1\n"}).value());
   EXPECT_EQ(new_feature_of_ends(csv), "");
   csv.source.options.clear();
-  csv.former_tables = json.former_tables = true;
+  csv.revision.former_tables = json.revision.former_tables = true;
   EXPECT_EQ(table_in(csv, {"k,n\na,1\n# one\nb,2\n"}).value().syntax.comment, '\0');
   EXPECT_FALSE(table_in(csv, {"k,n\na,1\n", "n,k\n2,b\n"}).ok());
   EXPECT_EQ(table_in(json, {"{\"a\":[\n{\"n\":2}\n]}\n"}).value().files[0].kind, RecordLayout::Kind::kLines);

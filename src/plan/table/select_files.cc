@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "connectors/file_filter.h"
 #include "format/table/directory_columns.h"
 #include "operators/descriptor.h"
@@ -111,7 +112,7 @@ std::vector<StageSpec> leading_filters(const JobSpec& job, size_t input) {
 
 std::string file_filter_of(const JobSpec& job, size_t input, const SourceTable& table) {
   const DataType directories = parse_schema(table.syntax.directories).value_or(DataType());
-  if (directories.children.empty() || job.revision < kFormatRevision) return "";
+  if (directories.children.empty() || !job.rules().has_directory_columns) return "";
   const bool is_csv = table.format == TableFormat::kCsv;
   RowBuilder builder;
   builder.guesses_columns = needs_rows(job);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/released/revision.h"
 #include "base/status.h"
 #include "format/table/dialect.h"
 #include "format/table/row_syntax.h"
@@ -23,10 +24,10 @@ struct TableOptions {
   std::vector<uint64_t> offsets;      // For each file the byte at which its rows begin.
   Encoding encoding = Encoding::kAuto;
   bool ragged = false;
-  bool guards_formulas = true;  // A sink puts an apostrophe before a formula, and a source removes it.
-  bool former_ends = false;     // See JobSpec.
-  bool reads_logs = false;      // The job is of kTimeRevision, so a #Fields: line may name its columns.
-  std::optional<char> comment;  // 0 says that there are no comments.
+  bool guards_formulas = true;            // A sink puts an apostrophe before a formula, and a source removes it.
+  const Rules* rules = &current_rules();  // Those of the job.
+  bool reads_logs = false;                // A #Fields: line may name its columns.
+  std::optional<char> comment;            // 0 says that there are no comments.
   std::optional<bool> backslashes;
   RowSyntax syntax;  // With what only words_of() writes.
   std::string schema;

@@ -19,7 +19,7 @@ Planned planned(const std::string& stages, PlanOptions options = {}, const std::
                 uint32_t revision = kCurrentRevision) {
   StatusOr<JobSpec> job = parse_job("file:in | " + stages + " > " + sink);
   RS_CHECK(job.ok(), "the test's job parses");
-  job->revision = revision;
+  job->revision.number = revision;
   fix_parallelism(nullptr, 2, &*job);
   options.state = true;
   options.sources = 2;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "connectors/table_shape.h"
 #include "engine/framed/operator_work.h"
 #include "engine/repair.h"
@@ -97,7 +98,7 @@ class RepairPlanner {
       : request_(request), old_(request.before), new_(request.after), graph_(request.before) {}
 
   RepairPlan plan() {
-    if (graph_.former_text_rules) return {.obstacle = "the state was started by the first release"};
+    if (!graph_.rules().stores_plan) return {.obstacle = "the state was started by the first release"};
     remove_input_repairs(&graph_);
     const std::optional<PlannedInputRepair> input = plan_input_repair(request_);
     const bool has_input = input && add_input_repair(*input);

@@ -163,8 +163,8 @@ Status keep_rules(const RestoredJob& old, JobSpec* job) {
     return snapshot_refused(
         absl::StrCat("the snapshot's job has ", old.graph.inputs(), " sources, but this one has ", job->inputs()),
         kKeepTheJob);
-  job->revision = old.graph.revision;
-  job->former_ends = old.former_ends;
+  job->revision.number = old.graph.revision;
+  job->revision.former_ends = old.former_ends;
   if (!old.restarts_input) keep_dates(old.graph, job);
   return Ok();
 }

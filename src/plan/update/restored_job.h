@@ -21,7 +21,7 @@ struct RestoredJob {
   Graph graph;
   Epoch epoch;  // Every log ends with it. Zero: the job had committed nothing, and there are no logs.
   std::vector<LogPart> logs = {};  // The parts of each task are in order.
-  bool former_ends = false;        // See JobSpec.
+  bool former_ends = false;        // See JobRevision.
   bool restarts_input = false;     // The logs of the sources hold no positions, so the inputs are resolved anew.
 };
 std::string encode_restored_job(const RestoredJob& job);

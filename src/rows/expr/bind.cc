@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "base/suggest.h"
 #include "rows/expr/address_tests.h"
 #include "rows/expr/caret.h"
@@ -101,7 +102,7 @@ class Binder {
         return expression_error(tree.at, "expected a value before *", "name a column; only count(*) takes a star");
       case Syntax::Kind::kCall:
         if (is_call_clause(tree) || is_window_name(tree.text)) return misplaced_clause_error(tree);
-        if (const auto test = scope_.revision >= kTimeRevision ? as_address_test(tree) : std::nullopt)
+        if (const auto test = scope_.rules->compares_addresses ? as_address_test(tree) : std::nullopt)
           return call(*test);
         return is_aggregate_name(tree.text) ? aggregate(tree) : call(tree);
       case Syntax::Kind::kAnd:
@@ -219,7 +220,8 @@ class Binder {
 
   StatusOr<BoundOperand> call(const Syntax& tree) {
     const Function* function = find_function(tree.text);
-    if (function == nullptr || function->revision > scope_.revision) return unknown_function_error(tree);
+    if (function == nullptr || (function->rule != nullptr && !(scope_.rules->*function->rule)))
+      return unknown_function_error(tree);
     if (tree.distinct) return expression_error(tree.at, "`distinct` is only allowed in count(distinct x)", "remove it");
     const bool splits_line = function->name == "field";
     RS_RETURN_IF_ERROR(check_arity(tree, *function, splits_line ? 1 : 0));

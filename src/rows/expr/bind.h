@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "base/status.h"
 #include "rows/expr/expression.h"
 #include "rows/expr/syntax.h"
@@ -36,7 +36,7 @@ struct Scope {
   std::function<StatusOr<BoundColumn>(const Syntax& call)> aggregate = {};
   std::function<void(std::string message)> warn = {};
   std::function<bool(const std::string& name)> is_known = {};  // True if the rows are known to have this column.
-  uint32_t revision = kCurrentRevision;
+  const Rules* rules = &current_rules();
 };
 
 struct BoundExpression {

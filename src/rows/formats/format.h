@@ -24,7 +24,7 @@ struct InputFormat {
     kSyslog,
     kRegex,
     kTyped,         // Values of put_typed(), separated by tabs: how rows travel between the tasks of a job.
-    kSpacedSyslog,  // Replaces kSyslog from kTimeRevision on. A program's name may have spaces.
+    kSpacedSyslog,  // Replaces kSyslog with Rules::reads_spaced_syslog. A program's name may have spaces.
   };
   Kind kind = Kind::kJson;
   CsvDialect dialect = {};   // Of kCsv.

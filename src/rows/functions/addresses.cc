@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/revision.h"
+#include "base/rules.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/address.h"
@@ -65,9 +65,9 @@ class OrderAddresses {
 
 constexpr Function kAddressFunctions[] = {
     {"enclosing_range", 2, kAnyCount, "", "", std::nullopt, with_state<EnclosingRange, Need::kNullable, Need::kSetting>,
-     kTimeRevision},
+     &Rules::compares_addresses},
     {"order_addresses", 3, 3, "", "", Type::kBoolean, with_state<OrderAddresses, Need::kAny, Need::kSetting>,
-     kTimeRevision},
+     &Rules::compares_addresses},
 };
 }  // namespace
 

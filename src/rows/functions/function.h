@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/released/revision.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
 
@@ -67,7 +68,7 @@ struct Function {
   std::optional<Type> result = {};         // nullopt: it depends on the arguments.
   // Returns null and sets *problem if these arguments are wrong for every row.
   std::unique_ptr<Kernel> (*make)(std::span<const ArgumentShape> arguments, CallProblem* problem) = nullptr;
-  uint32_t revision = 0;  // Jobs of an earlier one lack it, because their nodes may (base/revision.h).
+  bool Rules::*rule = nullptr;  // Jobs without this rule lack the function, because their nodes may.
 };
 
 std::span<const Function> all_functions();

@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "base/revision.h"
+#include "base/rules.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
 #include "format/table/json_records.h"
@@ -270,9 +270,9 @@ class FitsMembers {
 
 constexpr Function kJsonFunctions[] = {
     {"fits_columns", 2, kAnyCount, "", "", Type::kBoolean, with_state<FitsColumns, Need::kText, Need::kSetting>,
-     kTimeRevision},
+     &Rules::flattens_records},
     {"fits_members", 2, kAnyCount, "", "", Type::kBoolean, with_state<FitsMembers, Need::kText, Need::kSetting>,
-     kTimeRevision},
+     &Rules::flattens_records},
     {"length", 1, 1, "length(x)", "the characters of a text, or elements of an array", Type::kInteger,
      with_state<LengthOf, Need::kAny>},
     {"len", 1, 1, {}, {}, Type::kInteger, with_state<LengthOf, Need::kAny>},
@@ -295,7 +295,7 @@ constexpr Function kJsonFunctions[] = {
     {"array_to_string", 2, 2, "array_to_string(array, separator)", "joins the elements", Type::kText,
      with_state<JoinElements, Need::kAny, Need::kText>},
     {"generate_series", 2, 3, "generate_series(a, b[, step])", "an array of the whole numbers from a to b", Type::kJson,
-     with_state<IntegerSeries, Need::kInteger>, kChangesRevision},
+     with_state<IntegerSeries, Need::kInteger>, &Rules::has_series},
     {"json_extract",
      2,
      2,

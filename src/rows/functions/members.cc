@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "base/revision.h"
+#include "base/rules.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
 #include "rows/functions/groups.h"
@@ -128,9 +128,9 @@ class NthArgument final : public Kernel {
 
 constexpr Function kMemberFunctions[] = {
     {"edit_members", 3, kAnyCount, "", "", Type::kText, with_state<EditMembers, Need::kText, Need::kSetting>,
-     kFormatRevision},
-    {"member_pairs", 1, 1, "", "", {}, with_state<MemberPairs, Need::kText>, kFormatRevision},
-    {"nth_argument", 2, kAnyCount, "", "", {}, NthArgument::make, kFormatRevision},
+     &Rules::has_reshaping_verbs},
+    {"member_pairs", 1, 1, "", "", {}, with_state<MemberPairs, Need::kText>, &Rules::has_reshaping_verbs},
+    {"nth_argument", 2, kAnyCount, "", "", {}, NthArgument::make, &Rules::has_reshaping_verbs},
 };
 }  // namespace
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
-#include "base/revision.h"
+#include "base/rules.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/program/lookup_table.h"
@@ -86,8 +86,8 @@ Value list_of_values(Operands& in) {
 }
 
 constexpr Function kQueryFunctions[] = {
-    {"canonical", 1, 1, {}, {}, {}, make_canonical<false>, kTimeRevision},
-    {"canonical_key", 1, 1, {}, {}, {}, make_canonical<true>, kTimeRevision},
+    {"canonical", 1, 1, {}, {}, {}, make_canonical<false>, &Rules::has_query_functions},
+    {"canonical_key", 1, 1, {}, {}, {}, make_canonical<true>, &Rules::has_query_functions},
     {"limited",
      4,
      4,
@@ -95,11 +95,11 @@ constexpr Function kQueryFunctions[] = {
      {},
      {},
      by_row<value_within_limit, Need::kNullable, Need::kNullable, Need::kInteger, Need::kText>,
-     kTimeRevision},
+     &Rules::has_query_functions},
     {"hash", 1, kAnyCount, "hash(a, ...)", "a number that depends only on the values' text", Type::kInteger,
-     by_row<hash_of_texts, Need::kNullable>, kTimeRevision},
+     by_row<hash_of_texts, Need::kNullable>, &Rules::has_query_functions},
     {"list_value", 0, kAnyCount, "list_value(a, ...)", "an array of the values", Type::kJson,
-     by_row<list_of_values, Need::kNullable>, kTimeRevision},
+     by_row<list_of_values, Need::kNullable>, &Rules::has_query_functions},
 };
 }  // namespace
 

@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "absl/strings/str_replace.h"
-#include "base/revision.h"
+#include "base/rules.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/settings.h"
@@ -226,7 +226,7 @@ constexpr Function kTimeFormatFunctions[] = {
      with_state<ParseTime<false>, Need::kText, Need::kSetting>},
     // The planner calls this before a ReadTime step, because 1900 has no February 29.
     {"strptime_without_year", 2, 2, "", "", Type::kTime,
-     with_state<ParseTime<true, kAssumedYear>, Need::kText, Need::kSetting>, kTimeRevision},
+     with_state<ParseTime<true, kAssumedYear>, Need::kText, Need::kSetting>, &Rules::checks_times},
 };
 }  // namespace
 

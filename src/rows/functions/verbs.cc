@@ -1,7 +1,7 @@
 // Functions that the planner calls on behalf of verbs. They are not in the reference.
 #include "absl/strings/escaping.h"
 #include "base/fields.h"
-#include "base/revision.h"
+#include "base/rules.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/short_condition.h"
@@ -204,7 +204,7 @@ constexpr Function kVerbFunctions[] = {
     {"sortable", 1, 1, {}, {}, {}, make_sortable_input},
     {"order_key", 2, 2, {}, {}, Type::kText, by_row<printable_order_key, Need::kNullable>},
     {"where", 4, 4, {}, {}, Type::kBoolean, make_short_where},
-    {"change_weight", 1, 1, {}, {}, Type::kInteger, by_row<change_weight, Need::kNullable>, kChangesRevision},
+    {"change_weight", 1, 1, {}, {}, Type::kInteger, by_row<change_weight, Need::kNullable>, &Rules::has_weights},
     {"window_bound",
      4,
      4,
@@ -212,7 +212,7 @@ constexpr Function kVerbFunctions[] = {
      {},
      Type::kTime,
      with_state<WindowBound, Need::kNullable, Need::kSetting, Need::kInteger>,
-     kChangesRevision},
+     &Rules::has_weights},
 };
 }  // namespace
 

@@ -53,8 +53,8 @@ struct EventTime {
   // 0.
   std::optional<Slot> partition = {}, sequence = {};
 };
-// Prepares a value for EventTime, from kTimeRevision on. It infers a missing year, and refuses a time that is probably
-// not meant as it reads. A value that is no time at all passes unchanged.
+// Prepares a value for EventTime, with Rules::checks_times. It infers a missing year, and refuses a time that is
+// probably not meant as it reads. A value that is no time at all passes unchanged.
 struct ReadTime {
   Slot from = 0;
   std::string name;  // Of the column, for messages.

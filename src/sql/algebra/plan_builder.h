@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "base/status.h"
 #include "sql/algebra/relation.h"
 
@@ -45,7 +45,7 @@ class PlanBuilder {
 
   // They are set after binding. With the first, all sources count as live, and with the second, those with changes=.
   bool emits_changes = false, has_live_source = false;
-  uint32_t revision = kCurrentRevision;  // See CompileOptions.
+  const Rules* rules = &current_rules();  // Those of CompileOptions::revision.
 
   const ColumnFacts& facts(ColumnId id) const { return columns_.at(id); }
   ColumnFacts& facts(ColumnId id) { return columns_.at(id); }

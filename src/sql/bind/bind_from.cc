@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/table/named_columns.h"
 #include "sql/algebra/decorrelate.h"
 #include "sql/algebra/keys.h"
@@ -115,7 +116,7 @@ Table Binder::source(const SourceString& string, uint32_t at) {
   std::ranges::sort(std::span(places).first(described->once_sorted_names), {},
                     [&](size_t place) -> const std::string& { return described->names[place]; });
   table.columns.resize(places.size());
-  const bool keeps_order = builder_.revision >= kColumnOrderRevision;
+  const bool keeps_order = builder_.rules->keeps_column_order;
   for (size_t i = 0; i < places.size(); ++i)
     table.columns[keeps_order ? places[i] : i] = column_of({described->names[places[i]]}, Visibility::kShown);
   name_blank_column(described->names, &table);

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "sql/bind/binder.h"
 #include "sql/optimize/conditions.h"
 
@@ -82,7 +83,7 @@ bool is_optional(const Expr& value, const RelationPtr& rows) {
 }  // namespace
 
 bool is_other_time(const Expr& time, const RelationPtr& rows, const PlanBuilder& builder) {
-  if (builder.revision < kWatermarkRevision || !rows->is_live || !builder.has_live_source) return false;
+  if (!builder.rules->has_one_event_time || !rows->is_live || !builder.has_live_source) return false;
   ColumnSet others;
   for (const RelationPtr& relation : in_dependency_order({rows})) add_other_times(*relation, builder, &others);
   return derives_from(time, others);
@@ -104,7 +105,7 @@ bool follows_event_order(const Relation& over, const PlanBuilder& builder) {
         (is_like_time && builder.has_live_source) || (first.is_column() && !builder.facts(first.column).delay.empty());
     if (over.order[0].descending || !may_be_time) return false;
     if (is_other_time(first, over.input(), builder)) return false;
-    if (builder.revision >= kWatermarkRevision && is_optional(first, over.input())) return false;
+    if (builder.rules->has_one_event_time && is_optional(first, over.input())) return false;
   }
   return std::ranges::none_of(over.calls, [&over](const Call& call) {
     const bool has_frame = !is_ranking_or_offset(call.function) || call.function.ends_with("_value");

@@ -2,7 +2,7 @@
 // servers.
 #include <gtest/gtest.h>
 
-#include "base/revision.h"
+#include "base/released/revision.h"
 #include "connectors/kafka/fake_kafka.h"
 #include "connectors/kafka/kafka_sink.h"
 #include "connectors/kafka/line_maker.h"
@@ -26,7 +26,7 @@ class KafkaSchemasTest : public SourceRig {
   }
   void open_source() {
     end_.config = resolve_kafka_source({end_, external_}).value().config;
-    graph_.revision = kFormatRevision;
+    graph_.revision = 1;
     graph_.source = {.connector = "kafka", .endless = true};
     graph_.source.config = encode_end(end_);
     ASSERT_EQ(start(), Ok());
@@ -106,11 +106,13 @@ TEST_F(KafkaSchemasTest, TruncatedRecordsAndThoseOfReleasedJobsAreRefusedWhole) 
   end_.codec.clear();
   const auto refusal = [this](std::string_view value, uint32_t revision) {
     MessageLines made;
-    EXPECT_EQ(KafkaLineMaker(kafka_line_format(end_, revision), {}, nullptr).make({.value = value}, &made), Ok());
+    EXPECT_EQ(KafkaLineMaker(kafka_line_format(end_, rules_of({.number = revision})), {}, nullptr)
+                  .make({.value = value}, &made),
+              Ok());
     return made.refusal;
   };
   for (const char* value : {"[{},\n{}", "{}\n{", "{\"a\":\"\n\"}", "[{},\n1]"})
-    EXPECT_EQ(refusal(value, kFormatRevision), KafkaRefusal::kNoLine) << value;
+    EXPECT_EQ(refusal(value, 1), KafkaRefusal::kNoLine) << value;
   EXPECT_EQ(refusal("{\n}", 0), KafkaRefusal::kNoLine);
   EXPECT_EQ(refusal(schema_prefix(1), 0), KafkaRefusal::kNone);
 }

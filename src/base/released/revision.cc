@@ -1,0 +1,73 @@
+#include "base/released/revision.h"
+
+#include <array>
+#include <cstddef>
+
+#include "base/check.h"
+#include "base/rules.h"
+
+namespace rs {
+namespace {
+constexpr void before_revision_3(Rules& r) {
+  r.holds_watermarks = r.has_one_event_time = r.ends_operators_early = false;
+  r.keeps_column_order = r.has_distinct_json_keys = r.compresses_by_name = r.has_schema_ids_by_topic = false;
+}
+
+constexpr void before_revision_2(Rules& r) {
+  r.has_weights = r.has_series = r.reloads_lookups = r.sizes_epochs_by_output = false;
+}
+
+constexpr void before_revision_1(Rules& r) {
+  r.has_also = r.has_reshaping_verbs = r.has_window_functions = r.has_query_functions = false;
+  r.compares_addresses = r.checks_sort_options = r.has_built_in_sort = r.shortens_row_epochs = false;
+  r.reads_log_tables = r.reads_spaced_syslog = r.reads_formats_alike = r.unites_files = false;
+  r.has_directory_columns = r.reports_other_format = r.keeps_declared_types = r.skips_leftover_files = false;
+  r.flattens_records = r.refuses_other_members = r.has_message_formats = false;
+  r.has_partition_clocks = r.streams_carry_progress = r.checks_times = r.has_times_within_windows = false;
+  r.emits_open_windows = r.ends_built_ins_early = false;
+}
+
+constexpr void with_former_ends(Rules& r) {
+  r.has_exact_csv = r.recognizes_exact_csv = r.copies_messages = false;
+  r.escapes_partition_names = r.checks_parquet_types = r.spells_non_finite_keys = false;
+}
+
+constexpr void with_former_tables(Rules& r) {
+  r.binds_rows = r.compares_by_value = r.reads_table_syntax = r.recognizes_exact_csv = false;
+  r.ranks_each_key = r.refuses_ignored_by = r.sorts_whole_input = r.has_snapshots = false;
+}
+
+constexpr void with_former_text_rules(Rules& r) {
+  r.binds_rows = r.compares_by_value = r.cleans_text = r.folds_all_letters = r.checks_batch_borders = false;
+  r.stores_plan = r.updates_freely = false;
+}
+
+constexpr size_t kFormerEnds = 1, kFormerTables = 2, kFormerTextRules = 4, kFlagSets = 8;
+
+constexpr auto kRulesByRevision = [] {
+  std::array<std::array<Rules, kFlagSets>, kCurrentRevision + 1> all{};
+  for (size_t number = 0; number < all.size(); ++number) {
+    for (size_t flags = 0; flags < kFlagSets; ++flags) {
+      Rules rules;
+      if (number < 3) before_revision_3(rules);
+      if (number < 2) before_revision_2(rules);
+      if (number < 1) before_revision_1(rules);
+      if ((flags & kFormerEnds) != 0) with_former_ends(rules);
+      if ((flags & kFormerTables) != 0) with_former_tables(rules);
+      if ((flags & kFormerTextRules) != 0) with_former_text_rules(rules);
+      all[number][flags] = rules;
+    }
+  }
+  return all;
+}();
+}  // namespace
+
+bool is_known_revision(uint32_t number) { return number <= kCurrentRevision; }
+
+const Rules& rules_of(const JobRevision& revision) {
+  RS_CHECK(is_known_revision(revision.number), "the plan of a later release is refused when it is read");
+  const size_t flags = (revision.former_ends ? kFormerEnds : 0) | (revision.former_tables ? kFormerTables : 0) |
+                       (revision.former_text_rules ? kFormerTextRules : 0);
+  return kRulesByRevision[revision.number][flags];
+}
+}  // namespace rs

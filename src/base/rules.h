@@ -1,0 +1,138 @@
+// The rules that differ between releases. Each one holds for a new job, and base/released/revision.cc switches it off
+// for the jobs of earlier revisions. To change what a stored job would do, add a rule here and switch it off there.
+// Include this file only in source files. Headers need no more than base/released/revision.h.
+#pragma once
+#include "base/released/revision.h"
+
+namespace rs {
+struct Rules {
+  // Lines and programs.
+
+  // Byte-order marks and final carriage returns are dropped, and missing numbers and blank lines of JSON are skipped.
+  bool cleans_text = true;
+  // `grep -i` ignores the case of all letters, and not only of those in ASCII.
+  bool folds_all_letters = true;
+  // `where` and the aggregates of lines compare by value, skip NA, and accept NaN in JSON.
+  bool compares_by_value = true;
+  // A program is tested for results that depend on the borders of its batches (engine/border_check.h).
+  bool checks_batch_borders = true;
+  // A program that sorts, or that follows a sort, gets its whole input in one run.
+  bool sorts_whole_input = true;
+
+  // Stages and functions.
+
+  // The row engine runs the stages of a table. Otherwise the verbs of plan/released/bind_tables.h do.
+  bool binds_rows = true;
+  // `top` after `by` ranks each key by itself.
+  bool ranks_each_key = true;
+  // A `by` that has no effect on a job with rows is an error, and not only a warning.
+  bool refuses_ignored_by = true;
+  // The job may have `also`.
+  bool has_also = true;
+  // The job may have `limit` and the verbs of operators/reshape/.
+  bool has_reshaping_verbs = true;
+  // The job may have window functions.
+  bool has_window_functions = true;
+  // The job may call the functions that SQL is compiled to, such as hash() and list_value().
+  bool has_query_functions = true;
+  // The job may call generate_series().
+  bool has_series = true;
+  // A lookup may have reload=.
+  bool reloads_lookups = true;
+  // A comparison with an IP address or a range of them compares addresses, and not text.
+  bool compares_addresses = true;
+  // The options of `sort` are checked when the job is planned.
+  bool checks_sort_options = true;
+  // A sort of rows in one task uses the built-in operator, and not the program.
+  bool has_built_in_sort = true;
+  // Rows carry weights wherever later stages must see them change, so the job may have changes= and late=update.
+  bool has_weights = true;
+
+  // Reading tables.
+
+  // Tables may have comments, preambles, backslashes, glued records, and files whose columns differ in order.
+  bool reads_table_syntax = true;
+  // The sample of a CSV file may have marked rows, guarded formulas, quoted carriage returns and a quoted header.
+  bool recognizes_exact_csv = true;
+  // Spaces may separate the cells of a table, and a #Fields: line may name its columns.
+  bool reads_log_tables = true;
+  // In `parse syslog`, the name of a program may have spaces.
+  bool reads_spaced_syslog = true;
+  // All sources read records that span lines, and columnar files are read by rows and columns.
+  bool reads_formats_alike = true;
+  // A table has the columns of all its files. Otherwise the first file that is not empty stands for all.
+  bool unites_files = true;
+  // Directories named KEY=VALUE add columns to a table, and a filter on those skips files.
+  bool has_directory_columns = true;
+  // A sample that is in another format than its source names is reported as such.
+  bool reports_other_format = true;
+  // Columns keep the types that a binary source declares, as far as a binary sink.
+  bool keeps_declared_types = true;
+  // The columns of Parquet and Avro keep the order that they have in the file.
+  bool keeps_column_order = true;
+  // A source that follows a directory of HyDFS skips what an unfinished writer has left there.
+  bool skips_leftover_files = true;
+
+  // Writing tables.
+
+  // CSV is read and written with the marks of format/table/marks.h, and keeps its layout in other systems.
+  bool has_exact_csv = true;
+  // JSON records that go to a csv: sink are flattened into columns, in the order of their members.
+  bool flattens_records = true;
+  // A record from another system is refused if it has a member for which the sink has no column.
+  bool refuses_other_members = true;
+  // Columns of the same name get distinct keys in JSON output.
+  bool has_distinct_json_keys = true;
+  // The names of partitions escape their separators, and have a limited length.
+  bool escapes_partition_names = true;
+  // Each row is checked against the types of a Parquet sink, so that a quarantine can take it.
+  bool checks_parquet_types = true;
+  // A key that is not a finite number is spelled as text for a sink that takes rows.
+  bool spells_non_finite_keys = true;
+  // A sink compresses a file whose name ends in .gz or .zst, and such a file of lines in HyDFS is decompressed.
+  bool compresses_by_name = true;
+
+  // Other systems.
+
+  // A job from one Kafka topic to another copies whole messages.
+  bool copies_messages = true;
+  // Sources and sinks in other systems know their format and schema, and check their messages against it.
+  bool has_message_formats = true;
+  // The id of a schema in a Kafka message is looked up for the topic of that message.
+  bool has_schema_ids_by_topic = true;
+
+  // Time.
+
+  // Partitions keep their clocks through all stages, and a pause moves time only as far as needed (T2, T5 and T7).
+  bool has_partition_clocks = true;
+  // A stream carries the progress of its writer's partitions to its readers.
+  bool streams_carry_progress = true;
+  // Missing years are inferred from the recorded dates of the inputs, and ambiguous times are refused.
+  bool checks_times = true;
+  // The times in the result of a window are known to lie within it, so later stages can follow them.
+  bool has_times_within_windows = true;
+  // --emit changes applies to windows too.
+  bool emits_open_windows = true;
+  // In a live job, a built-in operator on finite input emits its final values when that input has ended.
+  bool ends_built_ins_early = true;
+  // A long-lived operator on finite input does the same.
+  bool ends_operators_early = true;
+  // An operator holds its watermark back by as much as it can delay a row (docs/design/0082-held-watermarks.md).
+  bool holds_watermarks = true;
+  // In SQL, a declared watermark is the only event time of its table.
+  bool has_one_event_time = true;
+
+  // Epochs and states.
+
+  // Without a state, sources that feed a sort or a join make short epochs.
+  bool shortens_row_epochs = true;
+  // On a cluster, the epochs of a finite job are sized by what the sources send, and not by what they read.
+  bool sizes_epochs_by_output = true;
+  // A state stores its plan, and can therefore be repaired.
+  bool stores_plan = true;
+  // An update of a state may add branches, fuse `words` with an aggregate, and move plain lines to the row engine.
+  bool updates_freely = true;
+  // A snapshot can be taken of a state.
+  bool has_snapshots = true;
+};
+}  // namespace rs

@@ -1,0 +1,56 @@
+#include "control/released/required_level.h"
+
+#include <algorithm>
+
+#include "control/release_level.h"
+#include "control/released/job_formats.h"
+#include "plan/bind/kafka_ends.h"
+#include "plan/syntax/spelling.h"
+#include "plan/table/ends.h"
+
+namespace rs {
+namespace {
+// True if a job of revision 0 cannot read or write one of its tables, or if it has `range:` or `also`.
+bool has_revised_ends(const JobSpec& job) {
+  const auto needs_it = [](const SourceSpec& source) {
+    if (source.is_generated()) return true;
+    if (source.codec != nullptr && (source.codec != &kParquetCodec || source.scheme == "hydfs")) return true;
+    if (!source.table) return false;
+    const RowSyntax& syntax = source.table->syntax;
+    return source.table->multiline == true || syntax.lacks_columns() ||
+           (!syntax.directories.empty() && syntax.directories != kAnyDirectories);
+  };
+  const auto is_new = [](const SinkSpec& sink) { return sink.codec != nullptr && sink.codec != &kParquetCodec; };
+  if (std::ranges::any_of(job.branches, [](const Branch& branch) { return branch.host.has_value(); })) return true;
+  return has_message_schemas(job) || job.any_sink(is_new) || needs_it(job.source) ||
+         std::ranges::any_of(job.joined, needs_it);
+}
+
+bool is_revised_stage(const StageSpec& stage) { return is_revised_verb(stage) || stage.type() == VerbType::kOver; }
+
+// A node of release 0.4.0 would ignore these settings.
+bool has_schema_settings(const JobSpec& job) {
+  const auto names_subject = [](const SourceSpec& source) { return source.settings.contains("subject"); };
+  return names_subject(job.source) || std::ranges::any_of(job.joined, names_subject) ||
+         job.any_sink([](const SinkSpec& sink) { return sink.settings.contains("expect"); });
+}
+
+uint32_t revision_number(const JobSpec& job, uint32_t level) {
+  if (level >= kLevel050 || has_schema_settings(job)) return kCurrentRevision;
+  if (level >= kLevel040 || uses_changes(job)) return kRevision040;
+  return has_revised_ends(job) || std::ranges::any_of(job.stages, is_revised_stage) ? 1 : kRevision030;
+}
+}  // namespace
+
+uint32_t required_level(const SubmittedJob& job) {
+  if (job.graph.revision > kRevision040) return kLevel050;
+  if (job.graph.revision > kRevision030 || job.is_numbered || !fits_released_format(job) ||
+      (!job.former_ends && has_exact_ends(job.graph)))
+    return kLevel040;
+  return is_recent_plan(job) || has_external_formats(job) ? kLevel030 : 0;
+}
+
+JobRevision revision_for_level(const JobSpec& job, uint32_t level) {
+  return {.number = revision_number(job, level), .former_ends = level < kLevel040};
+}
+}  // namespace rs
