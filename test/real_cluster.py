@@ -195,6 +195,8 @@ def play(test, options):
         test(cluster)
     except (Failed, OSError, ValueError, KeyError, subprocess.TimeoutExpired) as error:
         problem = f"{type(error).__name__}: {error}"
+        if isinstance(error, subprocess.TimeoutExpired) and error.stderr:
+            problem += f", after printing {error.stderr[-1000:]!r}"
     except BaseException:  # The nodes are detached, so they would outlive an interrupted test.
         cluster.end(keep=True)
         raise

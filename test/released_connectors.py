@@ -36,11 +36,15 @@ NUMBERED = [f"{number} {color}" for number, color, _ in ROWS]
 
 
 class StoredBroker(KafkaServer):
-    """Starts on the data directory in the archive of a commit."""
+    """Starts on the data directory in the archive of a commit.
+
+    The transactions that are open there have long expired, but the broker leaves them for the jobs to abort. If it aborted one
+    while it starts, it could skip a partition that has no leader yet, where that transaction would then hang (KAFKA-20734).
+    """
 
     def __init__(self, commit: str) -> None:
         self.commit = commit
-        super().__init__()
+        super().__init__(settings={"transaction.abort.timed.out.transaction.cleanup.interval.ms": 3_600_000})
 
     def prepare(self) -> None:
         super().prepare()
