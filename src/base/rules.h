@@ -47,6 +47,8 @@ struct Rules {
   bool has_built_in_sort = true;
   // Rows carry weights wherever later stages must see them change, so the job may have changes= and late=update.
   bool has_weights = true;
+  // The result of a left join to an aggregate is appended, because a row with a null key does not wait for the end.
+  bool appends_left_joins = true;
 
   // Reading tables.
 

@@ -9,7 +9,7 @@
 namespace rs {
 namespace {
 constexpr void before_revision_3(Rules& r) {
-  r.holds_watermarks = r.has_one_event_time = r.ends_operators_early = false;
+  r.holds_watermarks = r.has_one_event_time = r.ends_operators_early = r.appends_left_joins = false;
   r.keeps_column_order = r.has_distinct_json_keys = r.compresses_by_name = r.has_schema_ids_by_topic = false;
 }
 

@@ -606,7 +606,7 @@ class Planner {
     for (const Sender& sender : right.senders) of_right.merge(sender.time);
     pipeline().senders[0].time.join(of_right);
     // A left join passes a row with a null key on at once, without waiting for the final values of the other input.
-    pipeline().is_aggregated |= right.is_aggregated && (!facts.is_left || job_.revision < kWatermarkRevision);
+    pipeline().is_aggregated |= right.is_aggregated && (!facts.is_left || !job_.rules().appends_left_joins);
     pipeline().sorted = false;
     return Ok();
   }
