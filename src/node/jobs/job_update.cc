@@ -138,8 +138,7 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
   Attempt& attempt = *attempt_;
   RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, nodes, shipment_->tables));
   planned.job.is_numbered = job.is_numbered || host_.cluster_level() >= kLevel040;
-  // Only its revision can make a job require more than this, and an update keeps the revision.
-  RS_RETURN_IF_ERROR(host_.check_releases("this update", std::min(required_level(planned.job), kLevel040)));
+  RS_RETURN_IF_ERROR(host_.check_releases("this update", required_level(planned.job)));
   attempt.plan = std::move(planned);
   host_.quarantine_rejected_rows(&attempt.plan.job);
   RS_RETURN_IF_ERROR(host_.enable_rest(&attempt.plan.job));
