@@ -33,6 +33,7 @@ Status with_append_warning(const Status& status, const RunFacts& run) {
   ErrorReport report = report_of(status);
   const ErrorId id = report.row->id;
   const bool starts_over = id == ErrorId::kJobChanged || id == ErrorId::kInputChanged ||
+                           (run.has_weights && is_row_failure(status)) ||
                            ((is_tuple_error(id) || id == ErrorId::kMemory) && !run.options.state);
   if (!starts_over || !run.site.job.any_sink(&SinkSpec::on_cluster)) return status;
   report.details.emplace_back("warning", std::string("lines already written") +
