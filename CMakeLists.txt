@@ -6,6 +6,7 @@ include(cmake/module.cmake)
 enable_testing()
 
 # The arrows of ARCHITECTURE.md. A module sees the headers of what it names here, and nothing else.
+# The UNITS of plan, node and cli are small enough to compile in a minute each.
 rs_module(base     UNITS _avx2 LIBS absl::status absl::statusor absl::cord absl::strings xxhash isal spdlog fmt)
 include(cmake/error_ids.cmake)
 rs_module(io       UNITS /real/ /sim/ /options/ USES base LIBS ssl crypto yaml-cpp edit)
@@ -26,7 +27,7 @@ rs_module(operators UNITS /stats/ "/(table|aggregate)/" "/(window|join)/" /over/
 include(cmake/connectors.cmake)
 rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" /source/ /postgres/ "/(kafka|s3)/"
           USES engine codecs storage LIBS connector_libraries)
-rs_module(plan     USES operators connectors)
+rs_module(plan     UNITS "/(bind|table)/" USES operators connectors)
 rs_module(sql      UNITS /bind/ USES plan)
 rs_module(embedded USES plan)
 rs_module(spark    USES embedded)
@@ -35,8 +36,8 @@ rs_module(control  USES plan meta)
 rs_module(worker   USES control)
 rs_module(api      USES io storage)
 include(cmake/ui.cmake)
-rs_module(node     USES api streams worker)
-rs_module(cli      USES node spark sql)
+rs_module(node     UNITS /jobs/job_ /jobs/ "/(machines|relay|query)/" "/(files|storage|inspect)/" USES api streams worker)
+rs_module(cli      UNITS /client/ "/(dlq|snapshot|inspect|stream|result|testing|query)/" USES node spark sql)
 rs_embed(cli job_schema.inc job_schema.json.in)
 target_compile_definitions(cli PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
 set(commit_source ${CMAKE_BINARY_DIR}/generated/commit.cc)
@@ -49,7 +50,7 @@ string(JOIN ":" sim_sweeps JobsRun.EachFault* JobsRun.TheLeaderDiesAndPauses* Jo
        FailureRuleTest.Submissions* FailureRuleTest.DataFlowsWhile*)
 set_tests_properties(sim_test PROPERTIES ENVIRONMENT GTEST_FILTER=-${sim_sweeps})
 set_tests_properties(meta_test sim_test PROPERTIES COST 1000)  # The longest tests start first.
-# These simulate whole clusters for minutes of CPU time, so they are in the core of CI, and not among the quick tests.
+# These simulate whole clusters for over a minute each, so they are in the core of CI, and not among the quick tests.
 set_tests_properties(sim_test membership_test PROPERTIES LABELS "unit;core")
 
 if(RS_SANITIZE)  # These take longest to optimize, and the sanitized tests spend little time in them.

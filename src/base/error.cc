@@ -71,6 +71,12 @@ Status make_error(ErrorId id, std::string_view message, const ErrorDetails& deta
   return status;
 }
 
+Status make_error(ErrorId id, std::string_view message, std::initializer_list<ErrorDetailView> details) {
+  ErrorDetails copies;
+  for (const ErrorDetailView& detail : details) copies.emplace_back(detail.name, detail.value);
+  return make_error(id, message, copies);
+}
+
 ErrorReport report_of(const Status& status) {
   RS_CHECK(!status.ok(), "only an error has a report");
   ErrorReport report;

@@ -1,6 +1,7 @@
 // The project's error codes. Each has one row in errors.def: number, exit code, title, what it means and what
 // to do (`rainstorm explain`). A Status made here carries its row and the details that a person is shown.
 #pragma once
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,7 +31,15 @@ std::vector<const ErrorRow*> all_errors();
 // Details in the order they are shown: {"where", ...}, {"program", ...}, {"stderr", ...}, {"tuple", ...}, {"next",
 // ...}.
 using ErrorDetails = std::vector<std::pair<std::string, std::string>>;
-Status make_error(ErrorId id, std::string_view message, const ErrorDetails& details = {});
+[[gnu::cold]] Status make_error(ErrorId id, std::string_view message, const ErrorDetails& details);
+
+// Details that are written in braces take this form, for which the caller constructs no strings. With more than a
+// thousand callers, that shortens the build.
+struct ErrorDetailView {
+  std::string_view name, value;
+};
+[[gnu::cold]] Status make_error(ErrorId id, std::string_view message,
+                                std::initializer_list<ErrorDetailView> details = {});
 
 struct ErrorReport {
   const ErrorRow* row = nullptr;

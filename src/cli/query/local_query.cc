@@ -7,6 +7,7 @@
 #include "cli/notes.h"
 #include "cli/query/sources.h"
 #include "cli/result/changing_result.h"
+#include "embedded/run_snapshot.h"
 #include "embedded/state_folder.h"
 #include "plan/stored/stored_plan.h"
 

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/time.h"
+#include "base/time_text.h"
 #include "plan/stored/stored_plan.h"
 
 namespace rs {

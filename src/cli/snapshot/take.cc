@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/time.h"
+#include "base/time_text.h"
 #include "cli/client/jobs.h"
 #include "cli/client/local_file.h"
 #include "cli/client/submit_table.h"

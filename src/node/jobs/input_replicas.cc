@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "engine/source.h"
+#include "hydfs/name.h"
 #include "hydfs/placement.h"
 
 namespace rs {
