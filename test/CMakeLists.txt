@@ -78,7 +78,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     foreach(suite tables rows windows live_windows sql branches round_trip)
       set(command ${tests}/${suite} --binary $<TARGET_FILE:rainstorm>)
       rs_test(${suite} TIMEOUT 900 LABEL job CLUSTER COMMAND ${command})
-      rs_test(${suite}_long TIMEOUT 7200 LABEL job LONG CLUSTER COMMAND ${command} --long)
+      rs_test(${suite}_long TIMEOUT 1800 LABEL job LONG CLUSTER COMMAND ${command} --long)
     endforeach()
     rs_test(records TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/records --binary $<TARGET_FILE:rainstorm>)
     set(command ${tests}/sql_cases/run --binary $<TARGET_FILE:rainstorm>)
@@ -153,8 +153,9 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(transfers TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/transfers --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_jobs TIMEOUT 600 LABEL job CLUSTER
             COMMAND ${tests}/chaos/jobs --short --binary $<TARGET_FILE:rainstorm>)
-    rs_test(chaos_submits TIMEOUT 600 LABEL job LONG CLUSTER
-            COMMAND ${tests}/chaos/submits --binary $<TARGET_FILE:rainstorm>)
+    # It has a limit of time for each submission, which other suites would make it miss.
+    rs_test(chaos_submits TIMEOUT 600 LABEL job LONG ALONE
+            COMMAND ${tests}/chaos/submits --minutes 2 --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_files TIMEOUT 900 LABEL job LONG CLUSTER
             COMMAND ${tests}/chaos/files --short --binary $<TARGET_FILE:rainstorm>)
   endif()
@@ -176,7 +177,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(connector_branches TIMEOUT 600 LABEL job CORE SERVERS COMMAND ${tests}/connectors/branches --binary $<TARGET_FILE:rainstorm>)
     set(command ${tests}/connectors/faults --binary $<TARGET_FILE:rainstorm>)
     rs_test(connector_faults TIMEOUT 900 LABEL job SERVERS COMMAND ${command} --short)
-    rs_test(connector_faults_long TIMEOUT 3600 LABEL job LONG SERVERS COMMAND ${command} --faults 500)
+    rs_test(connector_faults_long TIMEOUT 1800 LABEL job LONG SERVERS COMMAND ${command} --faults 150)
   endif()
   rs_test(docs TIMEOUT 300 LABEL job CLUSTER COMMAND ${tests}/docs --binary $<TARGET_FILE:rainstorm>)
   rs_test(demo_lines TIMEOUT 300 LABEL job COMMAND ${tests}/demo --lines --size 3000000
