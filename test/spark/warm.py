@@ -85,6 +85,8 @@ def hold_application(home: Path, arguments: list[str], ready: int) -> None:
     settings = [word for pair in SETTINGS.items() for word in ("--conf", "=".join(pair))]
     os.environ["PYSPARK_SUBMIT_ARGS"] = shlex.join(["--master", "local[2]", *settings, *arguments, "pyspark-shell"])
     spark = SparkSession.builder.getOrCreate()
+    for name in ("endpoint", "access.key", "secret.key"):  # Spark has set these from the variables, but each caller has its own.
+        spark._jsc.hadoopConfiguration().unset(f"fs.s3a.{name}")
     gateway = spark.sparkContext._gateway
     os.write(ready, f"{gateway.gateway_parameters.port} {gateway.gateway_parameters.auth_token}".encode())
     while not select.select([0], [], [], 1)[0] and gateway.proc.poll() is None and not spark._jsc.sc().isStopped():
