@@ -65,6 +65,7 @@ endforeach()
 foreach(module cli plan spark sql)
   target_compile_options(${module} PRIVATE ${RS_OPTIMIZE_LITTLE})
 endforeach()
+set_source_files_properties(${CMAKE_BINARY_DIR}/units/io/options.cc PROPERTIES COMPILE_OPTIONS "${RS_OPTIMIZE_LITTLE}")
 # Of the copies of an inline function, the linker keeps the first. A program that links this target first therefore gets
 # the fully optimized copies.
 add_library(optimized_first INTERFACE)

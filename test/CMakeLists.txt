@@ -153,7 +153,7 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(transfers TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/transfers --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_jobs TIMEOUT 600 LABEL job CLUSTER
             COMMAND ${tests}/chaos/jobs --short --binary $<TARGET_FILE:rainstorm>)
-    # It has a limit of time for each submission, which other suites would make it miss.
+    # It has a time limit for each submission, which other suites would make it miss.
     rs_test(chaos_submits TIMEOUT 600 LABEL job LONG ALONE
             COMMAND ${tests}/chaos/submits --minutes 2 --binary $<TARGET_FILE:rainstorm>)
     rs_test(chaos_files TIMEOUT 900 LABEL job LONG CLUSTER

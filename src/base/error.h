@@ -33,8 +33,7 @@ std::vector<const ErrorRow*> all_errors();
 using ErrorDetails = std::vector<std::pair<std::string, std::string>>;
 [[gnu::cold]] Status make_error(ErrorId id, std::string_view message, const ErrorDetails& details);
 
-// Details that are written in braces take this form, for which the caller constructs no strings. With more than a
-// thousand callers, that shortens the build.
+// Details that are written in braces take this form, for which the caller constructs no strings.
 struct ErrorDetailView {
   std::string_view name, value;
 };

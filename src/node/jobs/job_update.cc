@@ -1,6 +1,5 @@
 #include "node/jobs/job_update.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
