@@ -1,5 +1,6 @@
 """The variables that every process of a test inherits, and the seed of a run."""
 import os
+import secrets
 
 # The runner of the suites sets RS_SEED. Without it, a suite has the same seeds in every run.
 SEED = int(os.environ.get("RS_SEED", "1"))
@@ -12,6 +13,11 @@ NO_CLOUD = {
     "AWS_SECRET_ACCESS_KEY": "dummy-secret",
     "AWS_EC2_METADATA_DISABLED": "true",
 }
+
+
+def given_or_new_seed() -> int:
+    """This is for a test that people also start by hand in order to see new cases."""
+    return SEED if "RS_SEED" in os.environ else secrets.randbits(32)
 
 
 def isolate() -> None:

@@ -5,6 +5,7 @@ import subprocess
 from decimal import Decimal
 
 from clients import require
+from environment import FIRST_SEED
 from postgres_client import SERVER, Client, await_error, await_rows, records, same, sql, utc
 from real_cluster import check, eventually
 
@@ -57,7 +58,7 @@ def upserts_equal_rows_applied_one_at_a_time(cluster):
               "ALTER TABLE {0} ADD FOREIGN KEY (b) REFERENCES {0}",
               "CREATE TRIGGER t BEFORE INSERT OR UPDATE ON {0} FOR EACH ROW EXECUTE FUNCTION trace()"]
     for seed in range(len(extras) * (20 if cluster.long else 1)):
-        chance = random.Random(seed)
+        chance = random.Random(FIRST_SEED + seed)
         choices = {"a": [None, *range(12)], "b": [None, 40_000, *range(12)], "c": [None, "long", "x", "y", "z"]}
         rows = [{"id": chance.randrange(12),
                  **{name: chance.choice(values) for name, values in choices.items() if chance.random() < 0.6}}
