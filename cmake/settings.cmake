@@ -7,15 +7,12 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(RS_SANITIZE "" CACHE STRING "address | thread | empty")
 option(RS_WERROR "Treat warnings as errors, as development and CI do" OFF)
 
-# The compiler allocates many small objects, which is faster with huge pages and a larger cache of free blocks.
-set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
-    GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=2000:glibc.malloc.top_pad=67108864)
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths below the checkout count as relative, so another checkout finds what this one compiled. In depend mode, ccache
   # does not run the preprocessor a second time.
-  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
-       CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
 endif()
 
 find_package(Threads REQUIRED)
