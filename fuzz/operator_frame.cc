@@ -1,6 +1,7 @@
 // Any bytes as an operator's output and as its stored state. How the output is cut must not matter, and what is
 // accepted must survive being written and read again.
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "base/check.h"
@@ -16,6 +17,13 @@ std::vector<rs::framed::Frame> frames_of(std::string_view bytes, size_t piece_by
   std::vector<rs::framed::Frame> frames;
   for (auto frame = reader.next(); frame; frame = reader.next()) frames.push_back(*frame);
   return frames;
+}
+
+std::map<std::string, std::string> values_of(rs::framed::KeyedState* state) {
+  std::map<std::string, std::string> values;
+  const auto add = [&](std::string_view key, std::string_view value) { values.emplace(key, value); };
+  for (bool done = false; !done;) done = state->visit_values_step(add);
+  return values;
 }
 }  // namespace
 
@@ -36,7 +44,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const rs::Status folded = restored.fold(payload);
     RS_CHECK(folded.ok(), "a snapshot can be read");
   });
-  RS_CHECK(restored.bytes() == state.bytes() && restored.timers_until(INT64_MAX) == state.timers_until(INT64_MAX),
-           "a snapshot holds the whole state");
+  RS_CHECK(restored.keys() == state.keys() && values_of(&restored) == values_of(&state), "a snapshot holds all values");
+  RS_CHECK(restored.timers_until(INT64_MAX) == state.timers_until(INT64_MAX), "a snapshot holds all timers");
+  RS_CHECK(restored.first_hold_ms() == state.first_hold_ms(), "a snapshot holds the holds of timers");
+  RS_CHECK(restored.history() == state.history(), "a snapshot holds the program's history");
   return 0;
 }

@@ -11,6 +11,16 @@
 #include "plan/table/recognize.h"
 
 namespace {
+constexpr const char* kJobs[] = {"csv:- | by 1 | where 2<5 | select 2,1 > csv:-",
+                                 "csv:- ragged=true | by a,1 | sum 2",
+                                 "csv:- comment=# escape=backslash | identity > csv:- separator=tab",
+                                 "csv:stream:s | count",
+                                 "csv:- separator=space | by 2 | count",
+                                 "json:- comment=# | count",
+                                 "json:stream:s > json:-",
+                                 "json:- > csv:-",
+                                 "json:- | by json:.a.b,json:.c | where json:.d[0]!=x | max json:.a"};
+
 struct Discard : rs::ChunkSink {
   void made(size_t, rs::Chunk) override {}
 };
@@ -35,14 +45,12 @@ void try_job(const char* line, rs::TableSample sample, bool former) {
 }
 }  // namespace
 
+// The first byte chooses the job and its rules, because planning a job takes longer than reading a short table.
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const auto text = rs::as_text(std::make_unique<rs::RewoundFile>(nullptr, std::string(data, data + size), true), "in");
+  if (size == 0) return 0;
+  const auto text =
+      rs::as_text(std::make_unique<rs::RewoundFile>(nullptr, std::string(data + 1, data + size), true), "in");
   const auto sample = rs::take_sample(*text, "in", 8192);
-  if (!sample.ok()) return 0;
-  for (const char* line : {"csv:- | by 1 | where 2<5 | select 2,1 > csv:-", "csv:- ragged=true | by a,1 | sum 2",
-                           "csv:- comment=# escape=backslash | identity > csv:- separator=tab", "csv:stream:s | count",
-                           "csv:- separator=space | by 2 | count", "json:- comment=# | count", "json:stream:s > json:-",
-                           "json:- > csv:-", "json:- | by json:.a.b,json:.c | where json:.d[0]!=x | max json:.a"})
-    for (const bool former : {false, true}) try_job(line, *sample, former);
+  if (sample.ok()) try_job(kJobs[data[0] / 2 % std::size(kJobs)], *sample, data[0] % 2 == 1);
   return 0;
 }
