@@ -50,14 +50,28 @@ def json_members(frame: DataFrame, schema: str, text: str | Column = "line", pre
     return frame.select("*", *(members[name].alias(prefix + name) for name in names)).drop("_parsed_object")
 
 
+def one_step_into(value: Column, step: str | int) -> Column:
+    if isinstance(step, str) and not step.replace("_", "").isalnum():
+        return value.try_cast(JSON_MEMBERS)[step]
+    return F.try_variant_get(value, f"$[{step}]" if isinstance(step, int) else f"$.{step}", "variant")
+
+
+def json_within(value: str | Column, *path: str | int) -> Column:
+    """Returns the VARIANT at a path of names and indexes. A key such as "http.method" may stand for several names."""
+    parent = F.col(value) if isinstance(value, str) else value
+    if not path:
+        return parent
+    choices = [json_within(one_step_into(parent, path[0]), *path[1:])]
+    for end in range(2, len(path) + 1):
+        # Each further step doubles the number of choices, so only the last five are joined.
+        if len(path) <= 5 and all(isinstance(step, str) for step in path[:end]):
+            choices.append(json_within(one_step_into(parent, ".".join(map(str, path[:end]))), *path[end:]))
+    return F.coalesce(*choices) if len(choices) > 1 else choices[0]
+
+
 def json_or_null(value: str | Column, *path: str | int) -> Column:
-    """Returns the VARIANT at a path of names and indexes. A null of JSON becomes a null of SQL."""
-    found = F.col(value) if isinstance(value, str) else value
-    for step in path:
-        if isinstance(step, str) and not step.replace("_", "").isalnum():
-            found = found.try_cast(JSON_MEMBERS)[step]
-        else:
-            found = F.try_variant_get(found, f"$[{step}]" if isinstance(step, int) else f"$.{step}", "variant")
+    """Is like json_within(), but a null of JSON becomes a null of SQL."""
+    found = json_within(value, *path)
     return F.when(~F.is_variant_null(found), found)
 
 

@@ -57,9 +57,17 @@ struct SampledKinds {
 };
 
 // A path such as user.id also finds the member that is named so. Returns that name, or nothing if there is an index.
-std::string dotted_name(const JsonPath& path) {
+std::string dotted_name(std::span<const JsonStep> path) {
   if (path.size() < 2 || std::ranges::any_of(path, [](const JsonStep& step) { return step.index >= 0; })) return "";
   return absl::StrJoin(path, ".", [](std::string* out, const JsonStep& step) { *out += step.name; });
+}
+
+// For a.b.c[0], returns "a.b" and "a.b.c".
+std::vector<std::string> dotted_beginnings(const JsonPath& path) {
+  std::vector<std::string> names;
+  for (size_t steps = 2; steps <= path.size() && path[steps - 1].index < 0; ++steps)
+    names.push_back(dotted_name(std::span(path).first(steps)));
+  return names;
 }
 
 using MemberTypes = std::map<std::string, Type>;
@@ -77,7 +85,7 @@ struct Members {
       const std::string& name = column.path[0].name;
       const bool is_nested = column.path.size() > 1 || (types.contains(name) && types[name] == Type::kJson);
       types[name] = is_nested ? Type::kJson : kinds.type();
-      if (const std::string dotted = dotted_name(column.path); !dotted.empty()) types[dotted] = Type::kJson;
+      for (const std::string& dotted : dotted_beginnings(column.path)) types[dotted] = Type::kJson;
       if (kinds.fraction) fractions.insert(name);
       are_scalars &= kinds.is_scalar();
     }
@@ -98,11 +106,21 @@ std::string schema_text(const MemberTypes& types) {
 }
 
 // The value at the steps of `path` from `first` on.
-Value value_at(const Value& json, const JsonPath& path, size_t first) {
+Value value_at(const Value& json, const JsonPath& path, size_t first, const char* function = "json_or_null") {
   std::vector<std::string> arguments = {json.argument()};
   for (const JsonStep& step : std::span(path).subspan(first))
     arguments.push_back(step.index >= 0 ? absl::StrCat(step.index) : python_str(step.name));
-  return call(Type::kJson, "json_or_null", arguments);
+  return call(Type::kJson, function, arguments);
+}
+
+// The value at a path that starts with a name, in a record whose members are the columns with this prefix. A nested
+// value takes precedence over a dotted key, even if it is a null of JSON.
+Value value_in_members(const std::string& prefix, const JsonPath& path) {
+  const Value first = column_value(prefix + path[0].name, Type::kJson);
+  std::vector<std::string> choices = {value_at(first, path, 1, "json_within").code};
+  for (const std::string& name : dotted_beginnings(path))
+    choices.push_back(value_at(column_value(prefix + name, Type::kJson), path, choices.size() + 1, "json_within").code);
+  return choices.size() == 1 ? value_at(first, path, 1) : value_at(call(Type::kJson, "F.coalesce", choices), {}, 0);
 }
 
 class ParseTranslator {
@@ -239,11 +257,7 @@ class ParseTranslator {
       const bool is_element = path[0].index >= 0;
       Value value = is_element ? call(Type::kJson, "F.parse_json", {text.argument()})
                                : column_value(prefix + path[0].name, types.at(path[0].name));
-      if (value.type == Type::kJson) value = value_at(value, path, is_element ? 0 : 1);
-      if (const std::string dotted = dotted_name(path); !dotted.empty())
-        value = call(Type::kJson, "F.coalesce",
-                     {value.code, value_at(column_value(prefix + dotted, Type::kJson), {}, 0).code});
-
+      if (value.type == Type::kJson) value = is_element ? value_at(value, path, 0) : value_in_members(prefix, path);
       set(column, path.size() > 1 || is_element ? frame_.add_column(name_of(column), value) : value);
     }
   }
