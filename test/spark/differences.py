@@ -13,7 +13,8 @@ REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-
             "no equivalent of \\B", "depend on the order of the input",
             "the order of a finite input", "the function typeof", "round cannot run", "the comparison with",
             "Spark does not infer the year", "Spark does not flatten", "a Spark query has one sink",
-            "in a live job", "the function hash", "a window of rows", "offset= needs windows"]
+            "in a live job", "the function hash", "a window of rows", "offset= needs windows",
+            "fill= has no equivalent", "need an order that a shuffle loses"]
 # Messages of a job that stops at a value which the embedded engine can process.
 VALUE_ERRORS = ["Spark reads one object from each line", "has no order on Spark", "a form that Spark does not read",
                 "a time of syslog has no year"]

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import re
 import tempfile
 from pathlib import Path
 from random import Random
@@ -74,13 +75,15 @@ class Dice(Random):
         rows = [[self.text(1), self.one("", "", "=", "-", "+1e", "x\n", "\n\n") + self.text(4), self.number()] for _ in range(12)]
         for row in rows:  # The engine takes a byte-order mark at the start of a row for that of a concatenated file.
             row[0] = row[0].lstrip("\ufeff")
+            row[1] = re.sub(r"^'+(?=[-\t\r])", "", row[1])  # Only the embedded engine removes the apostrophe of a formula.
         rows.insert(5, self.choice([[""], ["", "", ""], ["k", "t", "n"]]))
         text = self.one("", "\ufeff") + end.join(separator.join(map(cell, row)) for row in [["k", "t", "n"], *rows])
         source = f"csv:in header=1 separator={quote(separator)} quote={'single' if mark == chr(39) else 'double'}"
         stages = self.one("identity", "select t,k", "select t", f"by k | {self.one(*FOLDS)} n", "by k,t | count | top 4",
                           "distinct", "count t", "by k | where 'n>0' | replace a b | select n | sum n", "where k=z | count")
-        options = self.one("", "", " encoding=utf-8", " encoding=latin-1", " quote=none ragged=true")
-        source = source.split(" quote")[0] if "quote" in options else source
+        options = self.one("", "", " encoding=utf-8", " encoding=latin-1", " quote=none ragged=true" if mark == '"' else "")
+        if "ragged" in options:  # Spark gives whole rows the width of the header.
+            source, stages = source.split(" quote")[0], "select k,t,n | " + stages
         return text, f"{source}{options} | {stages}" + self.one("", " > csv:out", " > csv:- separator=tab formulas=keep")
 
     def json_job(self) -> tuple[str, str]:
@@ -95,10 +98,14 @@ class Dice(Random):
             return "{" + ", ".join(entries) + "}"
         records = [record() for _ in range(10)]
         if self.random() < 0.4:
-            return "\n \n".join(records), "file:in | " + self.one("count json:.a.b", "where json:.l[1]!=null")
+            text = re.sub(r"\\n|[\udc80-\udcff]", "", "\n \n".join(records))  # The engines differ in how a key shows these.
+            return text, "file:in | " + self.one("count json:.a.b", "where json:.l[1]!=null")
         text = self.one("\r\n".join(records), "[\n" + ",\n".join(records) + "]", "\n".join(records).replace("{", "{\n"))
         whole = "count" if text[0] == "[" else "identity"  # Spark drops the blanks before the objects of an array.
-        return text, "json:in | " + self.one(whole, "select json:.a.b,l[1] > csv:-", "count json:.a.b", "where l[1]=1.5")
+        stage = self.one(whole, "select json:.a.b,l[1] > csv:-", "count json:.a.b", "where l[1]=1.5")
+        if stage.startswith("select"):  # Spark writes the numbers in nested values in its own way.
+            text = text.replace("1.50", "1.5").replace("-0", "0").replace("1E2", "100")
+        return text, "json:in | " + stage
 
 
 def write_rows_case(seed: int, folder: Path) -> str:
