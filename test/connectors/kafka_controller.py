@@ -20,7 +20,7 @@ class Controller(KafkaServer):
                 "listeners": f"CONTROLLER://{self.controller}", **self.settings}
 
 
-class BrokerApart(KafkaServer):
+class BrokerWithSeparateController(KafkaServer):
     """A freeze must be shorter than `session_s`. After a kill, the broker starts only when its former session has expired."""
 
     def __init__(self, session_s):
