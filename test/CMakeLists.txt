@@ -80,6 +80,8 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
       rs_test(${suite} TIMEOUT 900 LABEL job CLUSTER COMMAND ${command})
       rs_test(${suite}_long TIMEOUT 1800 LABEL job LONG CLUSTER COMMAND ${command} --long)
     endforeach()
+    rs_test(live_window_pairs TIMEOUT 1800 LABEL job LONG CLUSTER COMMAND ${CMAKE_COMMAND} -E env LIVE_WINDOWS_PAIRS=.
+            ${tests}/live_windows -k pairs_of_stages --binary $<TARGET_FILE:rainstorm>)
     rs_test(records TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/records --binary $<TARGET_FILE:rainstorm>)
     set(command ${tests}/sql_cases/run --binary $<TARGET_FILE:rainstorm>)
     rs_test(sql_cases TIMEOUT 300 LABEL job QUICK COMMAND ${command})
