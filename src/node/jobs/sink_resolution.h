@@ -6,6 +6,7 @@
 
 #include "connectors/external/resolve.h"
 #include "node/jobs/job_host.h"
+#include "node/jobs/service_client.h"
 #include "plan/job.h"
 
 namespace rs {
