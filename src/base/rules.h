@@ -50,6 +50,27 @@ struct Rules {
   // The result of a left join to an aggregate is appended, because a row with a null key does not wait for the end.
   bool appends_left_joins = true;
 
+  // Types.
+
+  // In SQL, sampled columns and all expressions have a DataType. Otherwise the rules of sql/released/ apply.
+  bool has_column_types = true;
+  // SQL is lowered to logical nodes, and not to the text of verbs.
+  bool lowers_sql_directly = true;
+  // A sink takes the types of the plan as they are, and guesses only for `any` and for inferred types.
+  bool has_final_types = true;
+  // All numbers of one CSV output have the same decimal mark.
+  bool has_one_decimal_mark = true;
+  // Parquet's intervals, and its times with a zone or in nanoseconds, have types of their own.
+  bool has_all_parquet_types = true;
+  // A PostgreSQL source declares the types of its columns, and its arrays are lists.
+  bool has_postgres_types = true;
+  // Avro messages are resolved against the reader's schema, and Debezium's types are decoded in them.
+  bool resolves_avro_schemas = true;
+  // A union of Avro keeps its branch.
+  bool keeps_union_branches = true;
+  // The keys of messages may be in Avro or Protobuf.
+  bool has_key_formats = true;
+
   // Reading tables.
 
   // Tables may have comments, preambles, backslashes, glued records, and files whose columns differ in order.

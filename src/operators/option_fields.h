@@ -13,7 +13,7 @@ void fields_of(TableColumn& column, Fields& f) {
 template <class Fields>
 void fields_of(FieldSpec& field, Fields& f) {
   f(choice(field.kind, FieldSpec::Kind::kColumns), field.column, field.path);
-  if (field.kind >= FieldSpec::Kind::kCell) f(field.dialect, choice(field.mark, DecimalMark::kPlain), field.columns);
+  if (field.kind >= FieldSpec::Kind::kCell) f(field.dialect, choice(field.mark, DecimalMark::kText), field.columns);
 }
 template <class Fields>
 void fields_of(Pattern& pattern, Fields& f) {

@@ -26,6 +26,7 @@ struct SourceSpec : SourceAddress {
   std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
   const Codec* codec = nullptr;           // The binary format that the job names, if any. `format` is then kJson.
   InputDates dates = {};                  // Whoever starts a job sets them (plan/bind/dates.h).
+  bool samples_types = false;             // Recognizing the table also infers the types of its columns, as SQL needs.
   bool is_container() const { return codec != nullptr && !connector().has_messages; }
 };
 

@@ -18,6 +18,7 @@ enum class DecimalMark : uint8_t {
   kPoint,  // 1,234.5
   kComma,  // 1.234,5
   kPlain,  // A point is the decimal mark; what a comma means is not known.
+  kText,   // The column is declared as text, so its cells keep their spaces. Only a column has this mark, and no value.
 };
 
 enum class Encoding : uint8_t { kAuto, kUtf8, kWindows1252 };  // kAuto: a row that is no UTF-8 is Windows-1252.

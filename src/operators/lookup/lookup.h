@@ -38,7 +38,7 @@ struct LookupTable {
 };
 template <class Fields>
 void fields_of(LookupTable::Column& column, Fields& f) {
-  f(column.name, choice(column.mark, DecimalMark::kPlain));
+  f(column.name, choice(column.mark, DecimalMark::kText));
 }
 template <class Fields>
 void fields_of(LookupTable& table, Fields& f) {

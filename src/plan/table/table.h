@@ -8,6 +8,7 @@
 
 #include "base/released/revision.h"
 #include "base/status.h"
+#include "format/data_type.h"
 #include "format/table/dialect.h"
 #include "format/table/row_syntax.h"
 
@@ -33,6 +34,7 @@ struct TableOptions {
   std::string schema;
   std::optional<bool> multiline;    // See SourceTable.
   std::vector<std::string> unique;  // See SourceTable.
+  std::vector<std::string> texts;   // These columns are text, and keep their spaces.
   bool ignores_directories = false, has_all_names = false;
 };
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format = TableFormat::kCsv);
@@ -61,6 +63,8 @@ struct SourceTable {
   std::optional<bool> multiline = {};
   std::vector<std::string> partial_names = {};  // Of JSON: the names that some sampled file lacks. It is not recorded.
   std::vector<std::string> unique = {};         // The columns that the source has declared as its key.
+  // Of CSV and JSON, if SourceSpec::samples_types is set: a kStruct with the inferred types. It is not recorded.
+  DataType sampled_types = {};
 };
 
 // Writes down what was recognized as options, for a node, which reads no files to plan a job, and for a state whose

@@ -68,7 +68,7 @@ class SyntaxParser {
   Syntax literal(Type type, std::string_view text, uint32_t at);
 
   Syntax star();
-  Syntax cast(std::string_view verb, Syntax value, uint32_t sign);  // The current token begins the type.
+  virtual Syntax cast(std::string_view verb, Syntax value, uint32_t sign);  // The current token begins the type.
   // These two are defined in over.cc, and make the nodes that over.h describes.
   Syntax order_keys();  // The current token follows `order by`.
   Syntax window_definition(Syntax function);

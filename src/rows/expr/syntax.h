@@ -3,6 +3,7 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "format/data_type.h"
 #include "format/field_spec.h"
 #include "rows/value/value.h"
 
@@ -39,6 +41,8 @@ struct Syntax {
   uint32_t begin = 0, end = 0;
   uint32_t at = 0;  // Of the operator, or else `begin`.
   uint32_t height = 1;
+  // Of a cast in SQL: the type as it was written. The name of the call only gives the family of that type.
+  std::shared_ptr<const DataType> target = nullptr;
 };
 
 // One element of a list: EXPR, NAME = EXPR or EXPR as NAME, optionally followed by asc or desc.

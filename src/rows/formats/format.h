@@ -101,7 +101,7 @@ void fields_of(InputFormat& format, Fields& f) {
 }
 template <class Fields>
 void fields_of(ParsedColumn& column, Fields& f) {
-  f(column.position, column.path, choice(column.mark, DecimalMark::kPlain), column.slot);
+  f(column.position, column.path, choice(column.mark, DecimalMark::kText), column.slot);
 }
 template <class Fields>
 void fields_of(Parse& parse, Fields& f) {

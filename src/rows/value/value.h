@@ -1,5 +1,5 @@
-// One value of a row, and a column of them. Every value carries its type, because the same key of JSON or the same
-// column of CSV may hold a number in one record and a text in the next.
+// One value of a row, and a column of them. A column has a DataType. Every value also carries the form in which it is
+// held, because in a column of the type `any`, or of an inferred one, a number may be followed by a text.
 #pragma once
 #include <cstdint>
 #include <span>
@@ -24,11 +24,19 @@ enum class Type : uint8_t {
   kJson,  // The text of an object or an array.
 };
 
+// How a kText or a kJson is compared with another one of the same collation. The numbers are stored too.
+enum class Collation : uint8_t {
+  kByValue,  // As what it spells (docs/using/values.md).
+  kBytes,    // For JSON, this means element by element, and its strings by bytes.
+  kVersions,
+  kBase64,  // By the bytes that it encodes.
+};
+
 // A value does not own its text, which lies in the input, in the program or in the Arena of the current batch.
 struct Value {
   Type type = Type::kNull;
-  uint8_t scale = 0;                       // Of kDecimal: the digits after the point.
-  DecimalMark mark = DecimalMark::kPlain;  // Of kCell: how its column writes numbers.
+  uint8_t scale = 0;                       // Of kDecimal: the digits after the point. See also collation().
+  DecimalMark mark = DecimalMark::kPlain;  // Of kCell, and of a kText that was one: how its column writes numbers.
   uint32_t size = 0;
   // The content of kText, kCell and kJson. For other types it is the spelling in the input, which is written out
   // unchanged, or null if the value was computed.
@@ -43,6 +51,7 @@ struct Value {
   bool is_number() const { return type >= Type::kInteger && type <= Type::kFloat; }
   bool is_true() const { return type == Type::kBoolean && integer != 0; }
   std::string_view text() const { return {data, size}; }
+  Collation collation() const { return type >= Type::kText ? static_cast<Collation>(scale) : Collation::kByValue; }
   aggregate::Decimal decimal() const { return {mantissa, scale}; }
 
   Value spelled(std::string_view spelling) const {
