@@ -84,14 +84,44 @@ struct StringRange {
   }
 };
 
+// The values of such a type are not taken apart.
+static bool is_undivided(const DataType& type) { return !type.is_nested() || type.kind == Kind::kUnion; }
+
+// Makes a preferred type agree with what the plan says about it.
+static void follow_plan(const DataType& planned, DataType* preferred) {
+  if (preferred->kind == Kind::kAny ||
+      (planned.is_final() && (planned.kind != preferred->kind || is_undivided(planned))))
+    *preferred = planned;
+  if (planned.kind != preferred->kind || planned == *preferred) return;
+  preferred->is_inferred = planned.is_inferred;
+  for (size_t i = 0; i < planned.children.size() && !is_undivided(planned); ++i) {
+    const DataType& child = planned.children[i];
+    std::vector<DataType>& others = preferred->children;
+    const bool is_in_place = i < others.size() && others[i].name == child.name;
+    const auto other = is_in_place ? others.begin() + static_cast<ptrdiff_t>(i)
+                                   : std::ranges::find(others, child.name, &DataType::name);
+    other == others.end() ? others.push_back(child) : follow_plan(child, &*other);
+  }
+}
+
+// The members of a wide row tend to come in the order of the type, and then need no search.
+static const DataType* member_near(const DataType* type, std::string_view name, size_t likely) {
+  if (type == nullptr || type->kind != Kind::kStruct) return nullptr;
+  return likely < type->children.size() && type->children[likely].name == name ? &type->children[likely]
+                                                                               : type->member(name);
+}
+
 // What has been seen at one place in the rows.
 struct Seen {
   const DataType* preferred = nullptr;
+  const DataType* planned = nullptr;
+  bool is_final = preferred != nullptr && planned != nullptr && planned->is_final();  // Both then have one kind.
   bool is_fixed = false;
   bool fits = true;  // All values fit the preferred type, apart from what its children say.
   bool booleans = false, numbers = false, strings = false, arrays = false, objects = false;
   bool is_opaque = false;  // It is too deep or has too many keys.
   NumberRange number_range = {};
+  NumberWidth widest = {};  // Of the values of a preferred `numeric`, if that must become a decimal.
   StringRange string_range = {};
   MemberIndex index = {};
   std::vector<Seen> members = {};
@@ -99,17 +129,14 @@ struct Seen {
 
   bool prefers(Kind kind) const { return preferred != nullptr && preferred->kind == kind; }
   Seen& element_of(Kind container) {
-    if (element.empty()) element.push_back({prefers(container) ? &preferred->children.back() : nullptr});
+    const auto element_type = [container](const DataType* type) {
+      return type != nullptr && type->kind == container ? &type->children.back() : nullptr;
+    };
+    if (element.empty()) element.push_back({element_type(preferred), element_type(planned)});
     return element[0];
   }
   size_t add_member(std::string_view name) {
-    // The members of a wide row tend to come in the preferred order, and then need no search.
-    const size_t next = members.size();
-    const bool is_next =
-        prefers(Kind::kStruct) && next < preferred->children.size() && preferred->children[next].name == name;
-    members.push_back({is_next                ? &preferred->children[next]
-                       : preferred != nullptr ? preferred->member(name)
-                                              : nullptr});
+    members.push_back({member_near(preferred, name, members.size()), member_near(planned, name, members.size())});
     return index.add(name);
   }
 };
@@ -128,16 +155,21 @@ DataType chosen_struct(const Seen& seen) {
 
 DataType chosen_type(const Seen& seen) {
   const int kinds = seen.booleans + seen.numbers + seen.strings + seen.arrays + seen.objects;
-  const bool keeps = seen.preferred != nullptr && (kinds == 0 || (seen.fits && !seen.preferred->is_nested()));
+  const bool keeps = seen.preferred != nullptr &&
+                     (kinds == 0 || (seen.fits && is_undivided(*seen.preferred)) || (seen.is_final && seen.is_opaque));
   DataType type;
   if (keeps) {
     type = *seen.preferred;
+    // If no scale suits all values, the encoder refuses the greatest, so that none is rounded.
+    const int scale = std::max(seen.widest.places, std::min(kNumericScale, kDecimalTypeDigits - seen.widest.whole));
+    if (type.is_numeric() && scale != kNumericScale)
+      type = DataType::decimal(kDecimalTypeDigits, std::min(scale, kDecimalTypeDigits));
   } else if (seen.is_opaque || kinds > 1) {
     type.kind = seen.arrays || seen.objects ? Kind::kJson : Kind::kText;
   } else if (seen.arrays) {
     type = {.kind = Kind::kList, .children = {chosen_type(seen.element[0])}};
   } else if (seen.objects && seen.prefers(Kind::kMap)) {
-    const DataType key = seen.fits ? seen.preferred->children[0] : DataType{Kind::kText};
+    const DataType key = seen.fits || seen.is_final ? seen.preferred->children[0] : DataType{Kind::kText};
     type = {.kind = Kind::kMap, .children = {key, chosen_type(seen.element[0])}};
   } else if (seen.objects) {
     type = chosen_struct(seen);
@@ -150,16 +182,27 @@ DataType chosen_type(const Seen& seen) {
   type.name.clear();
   return type;
 }
+
+void make_writable(bool has_numeric, DataType* type) {
+  type->is_inferred = false;
+  if (type->is_numeric() && !has_numeric) {
+    type->precision = kDecimalTypeDigits;
+    type->scale = kNumericScale;
+  }
+  for (DataType& child : type->children) make_writable(has_numeric, &child);
+}
 }  // namespace
 
 class TypeInference::Rows {
  public:
   explicit Rows(TypeHints hints) : hints_(std::move(hints)) {
+    follow_plan(hints_.planned, &hints_.preferred);
     for (const DataType& column : hints_.fixed.children) {
       const auto known = std::ranges::find(hints_.preferred.children, column.name, &DataType::name);
       (known != hints_.preferred.children.end() ? *known : hints_.preferred.children.emplace_back()) = column;
     }
     row_.preferred = &hints_.preferred;
+    row_.planned = &hints_.planned;
     keep_order(&row_);
   }
 
@@ -178,7 +221,8 @@ class TypeInference::Rows {
       all.children.push_back({Kind::kJson, std::string(kMoreColumns)});
     }
     if (all.children.empty()) all.children.push_back({Kind::kAny, "line"});  // Readers refuse a file without columns.
-    return all;
+    make_writable(hints_.has_numeric, &all);
+    return stored_type(std::move(all));
   }
 
  private:
@@ -231,9 +275,21 @@ class TypeInference::Rows {
     }
   }
 
+  static bool has_planned_children(const DataType& type, const JsonValue& value) {
+    return !is_undivided(type) && (type.kind == Kind::kList ? value.is_array() : value.is_object());
+  }
+
+  void add_numeric(const JsonValue& value, Seen* seen) {
+    const NumberWidth width = width_of_number(value.content(&key_)).value_or(NumberWidth());
+    seen->widest = {std::max(seen->widest.whole, width.whole), std::max(seen->widest.places, width.places)};
+    if (seen->widest.whole + seen->widest.places > kDecimalTypeDigits) seen->fits = false;
+  }
+
   [[gnu::always_inline]] void add_value(const JsonValue& value, size_t depth, Seen* seen) {
     if (value.is_null() || seen->is_fixed) return;
-    if (seen->preferred != nullptr && !seen->preferred->is_nested() && seen->fits)
+    if (!hints_.has_numeric && seen->preferred != nullptr && seen->preferred->is_numeric()) add_numeric(value, seen);
+    if (seen->is_final && !has_planned_children(*seen->planned, value)) return;
+    if (seen->preferred != nullptr && is_undivided(*seen->preferred) && seen->fits)
       seen->fits = (hints_.continues && seen->prefers(Kind::kText)) || fits_exactly(*seen->preferred, value, &scratch_);
     if (value.is_string()) {
       seen->strings = true;

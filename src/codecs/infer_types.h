@@ -19,6 +19,10 @@ struct TypeHints {
   DataType fixed{DataType::Kind::kStruct};      // Used whatever the values are.
   DataType preferred{DataType::Kind::kStruct};  // Used if all values fit exactly.
   bool continues = false;  // `preferred` is that of an earlier file: its order stays, and its text takes any value.
+  // The types of the plan. A final one is used whatever the values are, but a struct may gain members. An inferred one
+  // is preferred, unless `preferred` has another.
+  DataType planned{DataType::Kind::kStruct};
+  bool has_numeric = true;  // Otherwise such a column becomes a decimal. See kNumericScale.
 };
 
 class TypeInference {
@@ -27,7 +31,7 @@ class TypeInference {
   ~TypeInference();
   Status add_row(std::string_view line);  // Errors: kInvalidArgument.
   void add_parsed_row(std::span<const JsonValue> members);
-  DataType columns() const;  // There is at least one.
+  DataType columns() const;  // There is at least one, and none is marked as inferred.
 
  private:
   class Rows;

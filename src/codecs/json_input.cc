@@ -91,7 +91,9 @@ std::optional<JsonInput::Values> JsonInput::members(const JsonValue& object, con
 bool JsonInput::cast(DataType::Kind kind, const JsonValue& value) {
   RS_CHECK(!is_missing(value), "the encoder handles missing values");
   batch_.clear();
-  return parse_value({kind}, value, &batch_);
+  // The encoders test the values of the other types themselves.
+  const bool may_change = kind >= DataType::Kind::kTimeUtc && kind <= DataType::Kind::kDuration;
+  return (may_change && rounding_ == Rounding::kRefused ? parse_unchanged : parse_value)({kind}, value, &batch_);
 }
 
 std::optional<int64_t> JsonInput::integer(DataType::Kind kind, const JsonValue& value) {
@@ -110,7 +112,8 @@ std::optional<double> JsonInput::real(DataType::Kind kind, const JsonValue& valu
 }
 
 std::optional<std::string_view> JsonInput::bytes(DataType::Kind kind, const JsonValue& value) {
-  RS_CHECK(kind == DataType::Kind::kBlob || kind == DataType::Kind::kUuid, "the type is stored as bytes");
+  RS_CHECK(kind == DataType::Kind::kBlob || kind == DataType::Kind::kUuid || DataType{kind}.is_interval(),
+           "the type is stored as bytes");
   return cast(kind, value) ? std::optional(batch_.bytes_at(0)) : std::nullopt;
 }
 

@@ -33,8 +33,9 @@ class JsonInput {
   // until the next cast. REQUIRES: the value is not missing.
   std::optional<int64_t> integer(DataType::Kind kind, const JsonValue& value);  // Also for booleans, dates and times.
   std::optional<double> real(DataType::Kind kind, const JsonValue& value);
-  std::optional<std::string_view> bytes(DataType::Kind kind, const JsonValue& value);  // For blobs and UUIDs.
-  std::string_view text(const JsonValue& value);                                       // Always valid UTF-8.
+  std::optional<std::string_view> bytes(DataType::Kind kind,
+                                        const JsonValue& value);  // For blobs, UUIDs and intervals.
+  std::string_view text(const JsonValue& value);                  // Always valid UTF-8.
   std::string_view json(const JsonValue& value);
   struct Decimal {
     std::string_view unscaled;  // Big-endian, in two's complement.

@@ -19,11 +19,11 @@ StatusOr<std::unique_ptr<ContainerWriter>> ContainerWriter::open(const ParquetOp
   const Codec* const codec = find_codec(options.codec);
   const StatusOr<DataType> fixed = parse_schema(options.types);
   const StatusOr<DataType> preferred = parse_schema(earlier_columns.empty() ? options.preferred : earlier_columns);
-  if (codec == nullptr || codec->files == nullptr || !fixed.ok() || !preferred.ok())
+  const StatusOr<DataType> planned = parse_schema(options.has_final_types ? options.preferred : "");
+  if (codec == nullptr || codec->files == nullptr || !fixed.ok() || !preferred.ok() || !planned.ok())
     return make_error(ErrorId::kStateDamaged, "the stored format or columns of the output are damaged");
-  return std::make_unique<ContainerWriter>(*codec->files,
-                                           codecs::TypeHints{*fixed, *preferred, !earlier_columns.empty()},
-                                           options.compression, std::move(draft));
+  codecs::TypeHints hints{*fixed, *preferred, !earlier_columns.empty(), *planned, codec != &kParquetCodec};
+  return std::make_unique<ContainerWriter>(*codec->files, std::move(hints), options.compression, std::move(draft));
 }
 
 ContainerWriter::ContainerWriter(const FileCodec& codec, codecs::TypeHints hints, std::string compression,
@@ -101,7 +101,7 @@ Status ContainerWriter::write(const Input& input, FileEncoder::Output output) {
   if (status.ok()) status = (*encoder)->close();
   if (!is_encoder_misfit(status)) return status;
   return make_error(ErrorId::kParquetType, std::string(status.message()),
-                    {{"next", "change or omit types=, or convert the column in a stage before the sink"}});
+                    {{"next", "choose another type with types=, or convert the column in a stage before the sink"}});
 }
 
 StatusOr<std::string> encode_container(std::string_view json_lines, std::string_view options) {

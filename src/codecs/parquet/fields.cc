@@ -33,10 +33,15 @@ constexpr LeafForm kLeafForms[] = {
     {Kind::kText, Physical::kBytes, Logical::kText},
     {Kind::kAny, Physical::kBytes, Logical::kText},
     {Kind::kJson, Physical::kBytes, Logical::kJson},
+    {Kind::kUnion, Physical::kBytes, Logical::kJson},  // Its text names the branch.
     {Kind::kBlob, Physical::kBytes},
     {Kind::kUuid, Physical::kFixedBytes, Logical::kUuid},
     {Kind::kDate, Physical::kInt32, Logical::kDate},
     {Kind::kTime, Physical::kInt64, Logical::kTime, 0, 6},
+    {Kind::kTimeUtc, Physical::kInt64, Logical::kTime, 0, 6, false, true},
+    {Kind::kTimeNanos, Physical::kInt64, Logical::kTime, 0, 9},
+    {Kind::kInterval, Physical::kFixedBytes, Logical::kInterval},
+    {Kind::kDuration, Physical::kFixedBytes, Logical::kInterval},
     {Kind::kTimestamp, Physical::kInt64, Logical::kTimestamp, 0, 6},
     {Kind::kTimestampUtc, Physical::kInt64, Logical::kTimestamp, 0, 6, false, true},
     {Kind::kTimestampNanos, Physical::kInt64, Logical::kTimestamp, 0, 9},
@@ -44,12 +49,12 @@ constexpr LeafForm kLeafForms[] = {
 };
 
 Kind kind_of_leaf(const SchemaNode& leaf) {
-  if (leaf.logical == Logical::kDecimal) return leaf.precision <= kDecimalTypeDigits ? Kind::kDecimal : Kind::kDouble;
-  if (leaf.logical == Logical::kTime) return leaf.scale <= 6 && !leaf.is_utc ? Kind::kTime : Kind::kText;
+  if (leaf.logical == Logical::kDecimal) return Kind::kDecimal;
+  if (leaf.logical == Logical::kTime && leaf.scale <= 6) return leaf.is_utc ? Kind::kTimeUtc : Kind::kTime;
+  if (leaf.logical == Logical::kTime) return leaf.is_utc ? Kind::kText : Kind::kTimeNanos;
   if (leaf.logical == Logical::kTimestamp && leaf.scale < 6)
     return leaf.is_utc ? Kind::kTimestampUtc : Kind::kTimestamp;
   if (leaf.logical == Logical::kFloat16) return Kind::kFloat;
-  if (leaf.logical == Logical::kInterval) return Kind::kText;
   if (leaf.logical == Logical::kNull) return Kind::kAny;
   for (const LeafForm& form : kLeafForms) {
     if (form.physical == leaf.physical && form.logical == leaf.logical && form.precision == leaf.precision &&
@@ -114,7 +119,8 @@ class FieldFinder {
 
   Field leaf(const SchemaNode& node, Levels levels) {
     Field field = begin(kind_of_leaf(node), node, levels);
-    if (field.type.kind == Kind::kDecimal) {
+    field.type.is_inferred = node.physical == Physical::kInt96;  // It may have nanoseconds, or lie beyond their range.
+    if (field.type.kind == Kind::kDecimal && node.precision <= kDecimalTypeDigits) {
       field.type.precision = node.precision;
       field.type.scale = node.scale;
     }
@@ -148,7 +154,7 @@ SchemaNode node_of(const DataType& type, std::string name, Repetition repetition
     RS_CHECK(!type.children.empty(), "Parquet has no empty groups");
     for (const DataType& member : type.children)
       node.children.push_back(node_of(member, member.name, Repetition::kOptional));
-  } else if (type.is_nested()) {
+  } else if (type.kind == Kind::kList || type.kind == Kind::kMap) {
     const bool is_map = type.kind == Kind::kMap;
     node.logical = is_map ? Logical::kMap : Logical::kList;
     SchemaNode& entry = node.children.emplace_back(SchemaNode{is_map ? "key_value" : "list", Repetition::kRepeated});
@@ -156,10 +162,10 @@ SchemaNode node_of(const DataType& type, std::string name, Repetition repetition
     entry.children.push_back(node_of(type.children.back(), is_map ? "value" : "element", Repetition::kOptional));
   } else {
     const LeafForm* form = std::ranges::find(kLeafForms, type.kind, &LeafForm::kind);
-    RS_CHECK(form != std::end(kLeafForms), "each plain type has a form");
+    RS_CHECK(form != std::end(kLeafForms) && !type.is_numeric(), "each plain type that is written has a form");
     node.physical = type.kind == Kind::kDecimal && type.precision <= 18 ? Physical::kInt64 : form->physical;
     node.logical = form->logical;
-    node.length = node.physical == Physical::kFixedBytes ? 16 : 0;
+    node.length = node.physical != Physical::kFixedBytes ? 0 : type.is_interval() ? 12 : 16;
     node.precision = form->precision + type.precision;
     node.scale = form->scale + type.scale;
     node.is_unsigned = form->is_unsigned;

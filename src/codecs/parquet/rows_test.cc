@@ -6,6 +6,7 @@
 #include "codecs/parquet/test_columns.h"
 #include "codecs/write_container.h"
 #include "io/sim/random.h"
+#include "rows/parquet/parse_value.h"
 
 namespace rs::codecs {
 namespace {
@@ -64,6 +65,85 @@ TEST(TypeInference, APreferredTypeStaysOnlyIfNothingIsLost) {
   EXPECT_EQ(type_for({"null"}, "list(uuid)"), "list(uuid)");
   EXPECT_EQ(type_for({"1"}, "text"), "bigint");
   EXPECT_EQ(type_for({"1"}, "text", true), "text") << "later files keep the type of earlier ones";
+}
+
+// The type in a Parquet file that follows one with the type `earlier`, if that is given.
+std::string planned_type(const std::vector<std::string>& values, const std::string& planned,
+                         const std::string& earlier = "") {
+  const TypeHints hints{.preferred = columns_of(earlier.empty() ? "" : "a:" + earlier),
+                        .continues = !earlier.empty(),
+                        .planned = columns_of("a:" + planned),
+                        .has_numeric = false};
+  return data_type_text(inferred_columns(rows_of(values), hints).value().children.at(0));
+}
+
+TEST(TypeInference, AFinalTypeStaysAndAnInferredOneMayBeWidened) {
+  EXPECT_EQ(planned_type({}, "list(decimal(10,2))"), "list(decimal(10,2))");
+  EXPECT_EQ(planned_type({"128"}, "tinyint"), "tinyint");
+  EXPECT_EQ(planned_type({"128"}, "tinyint?"), "bigint");
+  EXPECT_EQ(planned_type({"1", R"("nan")"}, "double?"), "double");
+  EXPECT_EQ(planned_type({"9007199254740993"}, "double?"), "bigint");
+  EXPECT_EQ(planned_type({"1", R"("007")"}, "bigint?"), "text");
+  EXPECT_EQ(planned_type({"1"}, "text?"), "text");
+  EXPECT_EQ(planned_type({R"("True")"}, "boolean?"), "boolean");
+  EXPECT_EQ(planned_type({R"("2026-03-01T10:00:00Z")", R"("2026-03-01")"}, "timestamp?"), "timestamp");
+  EXPECT_EQ(planned_type({R"("2026-03-01T10:00:00+01:00")"}, "timestamp?"), "timestamptz");
+  EXPECT_EQ(planned_type({R"("2026-03-01T10:00:00.000000001")"}, "timestamp?"), "timestamp_ns");
+  EXPECT_EQ(planned_type({R"("2026-03-01T10:00:00Z")"}, "date?"), "timestamptz");
+  EXPECT_EQ(planned_type({R"("1h")", R"("-1s")"}, "duration?"), "text");
+  EXPECT_EQ(planned_type({R"({"x":300,"y":300,"z":1.5,"new":true})"}, "struct(x:tinyint,y:tinyint?,z:any)"),
+            "struct(x:tinyint,y:bigint,z:double,new:boolean)");
+  EXPECT_EQ(planned_type({"[1]", "1"}, "list(integer)"), "list(integer)");
+  EXPECT_EQ(planned_type({"1", R"({"x":1})"}, "union(a:bigint,b:struct(x:bigint))"),
+            "union(a:bigint,b:struct(x:bigint))");
+  EXPECT_EQ(planned_type({"1"}, "bigint?", "double"), "double");
+  EXPECT_EQ(planned_type({"1"}, "integer", "double"), "integer");
+  EXPECT_EQ(planned_type({R"("2026-03-01T10:00:00Z")"}, "timestamp?", "timestamp"), "timestamp");
+}
+
+TEST(TypeInference, NumericIsADecimalWhicheverValuesComeFirst) {
+  EXPECT_EQ(planned_type({}, "numeric"), "decimal(38,18)");
+  EXPECT_EQ(planned_type({"1", "19.99"}, "numeric"), "decimal(38,18)");
+  EXPECT_EQ(planned_type({"[0.33333333333333333333]"}, "list(numeric)"), "list(decimal(38,20))");
+  EXPECT_EQ(planned_type({"1e29", "0.5000"}, "numeric"), "decimal(38,8)");
+  EXPECT_EQ(planned_type({"1e29", "1e-18"}, "numeric"), "decimal(38,18)") << "the greater one is then refused";
+}
+
+TEST(RowWriter, IntervalsAndTimesKeepTheirValuesOrAreRefused) {
+  const auto unchanged = [](const std::string& text, const std::string& type) {
+    const std::string json = "\"" + text + "\"";
+    ColumnBatch batch;
+    if (!parse_unchanged(parse_data_type(type).value(), {JsonValue::Kind::kString, json}, &batch))
+      return std::string("refused");
+    const std::string read = cast(json, type);
+    return read.substr(1, read.size() - 2);
+  };
+  constexpr const char* kCases[][3] = {{"P1Y2M3DT4H5M6.5S", "interval", "P14M3DT14706.500S"},
+                                       {"1 year 2 mons 3 days 04:05:06.5", "interval", "P14M3DT14706.500S"},
+                                       {"1 day", "interval", "P1DT0S"},
+                                       {"24:00:00", "interval", "PT86400S"},
+                                       {"P1Y-2M", "interval", "P10MT0S"},
+                                       {"1 mon -1 days", "interval", "refused"},
+                                       {"PT-1S", "interval", "refused"},
+                                       {"-P1D", "interval", "refused"},
+                                       {"PT0.0001S", "interval", "refused"},
+                                       {"1200:00:00", "interval", "refused"},
+                                       {"1200h0m1s", "duration", "P50DT1S"},
+                                       {"P1M", "duration", "refused"},
+                                       {"P", "interval", "refused"},
+                                       {"10:00:00+00", "timetz", "10:00:00Z"},
+                                       {"10:00:00+02", "timetz", "refused"},
+                                       {"10:00:00.000000001", "time_ns", "10:00:00.000000001"},
+                                       {"10:00:00.000000001", "time", "refused"},
+                                       {"-0043-03-15", "date", "-0043-03-15"},
+                                       {"12000-02-29 10:00:00Z", "timestamp", "12000-02-29T10:00:00"},
+                                       {"2026-03-01T10:00:00Z", "date", "refused"},
+                                       {"1.005", "decimal(4,2)", "refused"}};
+  for (const auto& [text, type, expected] : kCases) EXPECT_EQ(unchanged(text, type), expected) << text;
+  EXPECT_EQ(cast(R"("01:00:00+02")", "timetz"), R"("23:00:00Z")");
+  EXPECT_EQ(cast(R"("1.0005s")", "interval"), R"("PT1S")");
+  const DataType columns = columns_of("a:interval,b:timetz,c:time_ns");
+  EXPECT_EQ(type_of(fields_of(schema_of(columns)).value()), columns);
 }
 
 TEST(TypeInference, ObjectsWithUnboundedKeysStayJson) {

@@ -12,8 +12,8 @@ namespace rs::codecs {
 namespace {
 class ParquetEncoder final : public FileEncoder {
  public:
-  ParquetEncoder(SchemaNode schema, Compression compression, Output output)
-      : schema_(std::move(schema)), compression_(compression), output_(std::move(output)), rows_(schema_) {
+  ParquetEncoder(const DataType& columns, Compression compression, Output output)
+      : schema_(schema_of(columns)), compression_(compression), output_(std::move(output)), rows_(schema_, columns) {
     for (const SchemaNode& column : schema_.children) add_leaves(column, {});
     RS_CHECK(leaves_.size() == rows_.columns().size(), "each leaf is a column");
   }
@@ -136,10 +136,9 @@ StatusOr<std::unique_ptr<FileEncoder>> open_parquet_encoder(const DataType& sche
                                                                  {"snappy", Compression::kSnappy},
                                                                  {"gzip", Compression::kGzip},
                                                                  {"none", Compression::kNone}};
-  SchemaNode root = schema_of(schema);
-  if (!fields_of(root).ok()) return absl::InvalidArgumentError("the columns are nested too deeply");
+  if (!fields_of(schema_of(schema)).ok()) return absl::InvalidArgumentError("the columns are nested too deeply");
   for (const auto& [name, kind] : kNames)
-    if (name == compression) return std::make_unique<ParquetEncoder>(std::move(root), kind, std::move(output));
+    if (name == compression) return std::make_unique<ParquetEncoder>(schema, kind, std::move(output));
   return absl::InvalidArgumentError("Parquet has no compression " + std::string(compression));
 }
 }  // namespace rs::codecs

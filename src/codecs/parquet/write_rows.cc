@@ -15,10 +15,18 @@ namespace {
   return absl::InvalidArgumentError(absl::StrCat("the column ", path, " has the type ", data_type_text(type_of(field)),
                                                  ", which cannot hold ", std::string(value.substr(0, kShownBytes))));
 }
+
+// A schema does not tell a duration from an interval, but their values are divided differently.
+Field with_durations(Field field, const DataType& type) {
+  if (type.kind == Kind::kDuration) field.type.kind = type.kind;
+  for (size_t i = 0; i < field.children.size(); ++i)
+    field.children[i] = with_durations(std::move(field.children[i]), type.children.at(i));
+  return field;
+}
 }  // namespace
 
-RowWriter::RowWriter(const SchemaNode& schema)
-    : row_(fields_of(schema).value()), root_(place_of(row_, "")), columns_(row_.end_column) {}
+RowWriter::RowWriter(const SchemaNode& schema, const DataType& columns)
+    : row_(with_durations(fields_of(schema).value(), columns)), root_(place_of(row_, "")), columns_(row_.end_column) {}
 
 RowWriter::Place RowWriter::place_of(const Field& field, std::string path) {
   Place place{&field, std::move(path)};
@@ -47,7 +55,7 @@ void RowWriter::add_more_column(std::string_view key, std::string_view value) {
 [[gnu::always_inline]] inline Status RowWriter::add(const JsonValue& value, int16_t repetition, size_t depth,
                                                     Place* place) {
   const Field& field = *place->field;
-  if (value.is_null()) {
+  if (value.is_null() && !(field.type.kind == Kind::kJson && is_json_null(value))) {
     add_levels(field, field.defined - 1, repetition);
     return Ok();
   }

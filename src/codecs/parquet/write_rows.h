@@ -13,7 +13,7 @@
 namespace rs::codecs {
 class RowWriter {
  public:
-  explicit RowWriter(const SchemaNode& schema);  // The schema comes from schema_of(), and outlives the writer.
+  RowWriter(const SchemaNode& schema, const DataType& columns);  // The schema is theirs, and outlives the writer.
   // Takes the keys and values of a row. Errors: kInvalidArgument, which names the column and the value.
   Status add_row(std::span<const JsonValue> members);
   std::vector<ColumnBatch>& columns() { return columns_; }  // The caller empties them between rows.

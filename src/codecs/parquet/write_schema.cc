@@ -37,6 +37,8 @@ WrittenAnnotation written_annotation(const SchemaNode& node) {
       return {12, 19};
     case Logical::kUuid:
       return {14};
+    case Logical::kInterval:
+      return {0, 21};
     default:
       RS_CHECK(node.logical == Logical::kNone, "the other types are only read");
       return {};

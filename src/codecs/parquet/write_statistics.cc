@@ -55,12 +55,13 @@ void ChunkStatistics::add(const ColumnBatch& values) {
   has_values_ = true;
 }
 
-// Readers disagree about the order of NaN, so a chunk that has one gets no bounds.
+// Readers disagree about the order of NaN, so a chunk that has one gets no bounds. Intervals have no order.
 ThriftStruct ChunkStatistics::encoded(int64_t nulls) const {
   constexpr size_t kLongestBound = 1024;
   RS_CHECK(nulls > 0 || has_values_, "a chunk has an entry");
   ThriftStruct statistics = ThriftStruct().int64(3, nulls);
-  if (has_values_ && !has_nan_ && std::max(least_.size(), greatest_.size()) <= kLongestBound)
+  const bool has_order = !has_nan_ && leaf_->logical != Logical::kInterval;
+  if (has_values_ && has_order && std::max(least_.size(), greatest_.size()) <= kLongestBound)
     statistics.binary(5, greatest_).binary(6, least_).boolean(7, true).boolean(8, true);
   return statistics;
 }

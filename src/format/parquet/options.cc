@@ -5,12 +5,12 @@
 
 namespace rs {
 namespace {
-constexpr uint64_t kParquetOptionsVersion = 1;
+constexpr uint64_t kParquetOptionsVersion = 1, kFinalTypesVersion = 2;
 }  // namespace
 
 std::string encode_parquet_options(const ParquetOptions& options) {
   std::string bytes;
-  put_varint(&bytes, kParquetOptionsVersion);
+  put_varint(&bytes, options.has_final_types ? kFinalTypesVersion : kParquetOptionsVersion);
   put_string(&bytes, options.types);
   put_string(&bytes, options.preferred);
   put_string(&bytes, options.compression);
@@ -30,7 +30,8 @@ StatusOr<ParquetOptions> decode_parquet_options(std::string_view bytes) {
   options.roll_bytes = in.varint();
   options.roll_ns = in.varint();
   if (!in.done()) options.codec = in.string();
-  if (in.ok() && in.done() && version == kParquetOptionsVersion) return options;
+  options.has_final_types = version == kFinalTypesVersion;
+  if (in.ok() && in.done() && (version == kParquetOptionsVersion || options.has_final_types)) return options;
   return make_error(ErrorId::kStateDamaged, "the description of the Parquet output is damaged");
 }
 }  // namespace rs

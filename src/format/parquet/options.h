@@ -16,6 +16,7 @@ struct ParquetOptions {
   uint64_t roll_bytes = uint64_t{128} << 20;
   uint64_t roll_ns = 60 * kSecond;
   std::string codec = "parquet";  // See Codec::name.
+  bool has_final_types = false;   // `preferred` has the types of the plan, of which only inferred ones may be widened.
 };
 std::string encode_parquet_options(const ParquetOptions& options);
 StatusOr<ParquetOptions> decode_parquet_options(std::string_view bytes);  // Errors: kStateDamaged.

@@ -18,22 +18,30 @@ int whole_digits(const DataType& type) {
 DataType wider_type(const DataType& low, const DataType& high) {
   using enum DataType::Kind;
   RS_CHECK(low.kind <= high.kind, "the types are in the order of their kinds");
-  if (low.kind == kAny || (low.kind == kTimestamp && high.kind == kTimestampNanos) ||
+  if (low.kind == kAny) return high;
+  if ((low.kind == kTimestamp && high.kind == kTimestampNanos) ||
       (low.kind == kTimestampUtc && high.kind == kTimestampNanosUtc))
-    return high;
+    return {.kind = high.kind, .is_inferred = true};  // Nanoseconds have fewer years.
+  if (low.kind == high.kind && low.kind != kDecimal) return {low.kind};
+  if (low.kind == kTime && high.kind == kTimeNanos) return high;
+  if (low.kind == kInterval && high.kind == kDuration) return low;
   if (low.kind < kInt8 || high.kind > kDecimal) return {};
   if (high.kind <= kInt64 || (low.kind >= kUint8 && high.kind <= kUint64)) return high;
   if (high.kind < kUint64) return {kInt64};
-  if (low.kind == kFloat || low.kind == kDouble || high.kind == kFloat || high.kind == kDouble) return {kDouble};
+  // Where the result cannot hold every value of both types, it is marked as inferred, so that a sink may widen it.
+  if (low.is_floating() || high.is_floating()) return {.kind = kDouble, .is_inferred = true};
+  if (low.is_numeric() || high.is_numeric()) return {kDecimal};
   const int scale = std::max(low.scale, high.scale), digits = std::max(whole_digits(low), whole_digits(high)) + scale;
-  return {kDecimal, "", std::min(digits, kDecimalTypeDigits), scale};
+  return {kDecimal, "", std::min(digits, kDecimalTypeDigits), scale, {}, digits > kDecimalTypeDigits};
 }
 }  // namespace
 
 void unite_types(const DataType& other, DataType* all, std::vector<std::string>* conflicts) {
   if (other == *all || (all->kind == DataType::Kind::kAny && std::ranges::count(*conflicts, all->name) > 0)) return;
   if (other.kind != all->kind || !other.is_nested()) {
+    const bool is_inferred = other.is_inferred || all->is_inferred;
     *all = other.kind < all->kind ? wider_type(other, *all) : wider_type(*all, other);
+    all->is_inferred = all->kind != DataType::Kind::kAny && (all->is_inferred || is_inferred);
     all->name = other.name;
     if (all->kind == DataType::Kind::kAny) conflicts->push_back(all->name);
     return;
@@ -42,7 +50,7 @@ void unite_types(const DataType& other, DataType* all, std::vector<std::string>*
   for (size_t i = 0; i < all->children.size(); ++i) positions.emplace(all->children[i].name, i);
   for (size_t i = 0; i < other.children.size(); ++i) {
     const auto found = positions.find(other.children[i].name);
-    if (other.kind != DataType::Kind::kStruct)
+    if (other.kind == DataType::Kind::kList || other.kind == DataType::Kind::kMap)
       unite_types(other.children[i], &all->children.at(i), conflicts);
     else if (found != positions.end())
       unite_types(other.children[i], &all->children[found->second], conflicts);
@@ -64,6 +72,6 @@ std::vector<std::string> member_paths(const DataType& columns) {
 
 bool lists_all_names(const DataType& type) {
   if (type.kind == DataType::Kind::kStruct) return std::ranges::all_of(type.children, lists_all_names);
-  return type.kind != DataType::Kind::kMap && type.kind != DataType::Kind::kJson;
+  return type.kind != DataType::Kind::kMap && type.kind != DataType::Kind::kJson && type.kind != DataType::Kind::kUnion;
 }
 }  // namespace rs

@@ -10,7 +10,11 @@
 #include "absl/strings/charconv.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "base/bytes.h"
 #include "base/check.h"
+#include "format/json/json_null.h"
+#include "rows/parquet/interval_text.h"
 #include "rows/value/short_number.h"
 #include "rows/value/times.h"
 
@@ -151,12 +155,55 @@ bool add_clock(std::string_view text, ColumnBatch* batch) {
   return true;
 }
 
+bool add_zoned_clock(Kind kind, std::string_view text, ColumnBatch* batch) {
+  const std::optional<ClockParts> clock = parse_clock(text);
+  if (!clock) return false;
+  int64_t micros = clock->nanos / 1000 - clock->offset_seconds * rows::kSecondMicros;
+  if (clock->offset_seconds != 0) micros -= rows::floor_to(micros, rows::kDayMicros);
+  batch->integers.push_back(kind == Kind::kTimeUtc ? micros : micros * 1000 + clock->nanos % 1000);
+  return true;
+}
+
+// Parquet and Avro have months, days and milliseconds, in 32 bits each and without a sign. A duration has no calendar,
+// so each 24 hours of it are a day.
+bool add_interval(Kind kind, std::string_view text, ColumnBatch* batch) {
+  std::optional<IntervalParts> parts = parse_interval(text);
+  if (!parts || parts->micros < 0 || (kind == Kind::kDuration && parts->months != 0)) return false;
+  if (kind == Kind::kDuration) {
+    parts->days += parts->micros / rows::kDayMicros;
+    parts->micros %= rows::kDayMicros;
+  }
+  std::string bytes;
+  for (const int64_t count : {parts->months, parts->days, parts->micros / 1000}) {
+    if (count < 0 || count > UINT32_MAX) return false;
+    put_fixed(&bytes, static_cast<uint32_t>(count));
+  }
+  batch->add_bytes(bytes);
+  return true;
+}
+
 bool has_nanos(Kind kind) { return kind == Kind::kTimestampNanos || kind == Kind::kTimestampNanosUtc; }
 bool fits_nanos(int64_t micros) { return std::abs(micros) < INT64_MAX / 1000 - 1; }
 bool is_infinite_time(std::string_view text) { return text == "infinity" || text == "-infinity"; }
 
+// Binary formats have years before 0 and after 9999. The calendar repeats every 400 years.
+std::optional<rows::Ticks> time_of_any_year(std::string_view text) {
+  constexpr int64_t kCycleMicros = 146'097 * rows::kDayMicros;
+  constexpr int kMostYears = 290'000;  // Their microseconds fit into 64 bits.
+  if (const std::optional<rows::Ticks> time = rows::parse_time(text)) return time;
+  const size_t dash = text.find('-', 1);
+  int year = 0;
+  if (dash == text.npos || dash < 5 || !read_all(text.substr(0, dash), &year) || year < -kMostYears ||
+      year > kMostYears)
+    return std::nullopt;
+  const int64_t cycles = rows::floor_divide(year - 2000, 400);
+  std::optional<rows::Ticks> time = rows::parse_time(std::to_string(year - 400 * cycles).append(text.substr(dash)));
+  if (time) time->micros += cycles * kCycleMicros;
+  return time;
+}
+
 std::optional<rows::Ticks> any_time(std::string_view text, bool is_number) {
-  if (!is_number) return rows::parse_time(text);
+  if (!is_number) return time_of_any_year(text);
   int64_t whole = 0;
   double real = 0;
   const std::optional<int64_t> micros = read_all(text, &whole)  ? rows::unix_time(rows::Value::of_integer(whole))
@@ -185,6 +232,57 @@ bool is_exact_time(Kind kind, std::string_view text) {
   if (kind == Kind::kDate) return !time->has_clock;
   const bool is_utc = kind == Kind::kTimestampUtc || kind == Kind::kTimestampNanosUtc;
   return (is_utc || !time->has_zone) && (has_nanos(kind) || !time->has_nanos);
+}
+
+// REQUIRES: parse_value() accepts the text.
+bool is_changed_by_cast(const DataType& type, std::string_view text, bool is_number) {
+  if (type.kind == Kind::kDecimal) return !type.is_numeric() && exact_number(text).value().exponent + type.scale < 0;
+  if (type.is_interval()) {
+    const IntervalParts parts = parse_interval(text).value();
+    return parts.micros % 1000 != 0 || parts.nanos != 0;
+  }
+  if (type.is_time_of_day()) {
+    const std::optional<ClockParts> clock = parse_clock(text);
+    return !clock || clock->offset_seconds != 0 || (type.kind != Kind::kTimeNanos && clock->nanos % 1000 != 0);
+  }
+  if ((type.kind != Kind::kDate && !type.is_timestamp()) || has_nanos(type.kind) || is_infinite_time(text))
+    return false;
+  if (!is_number && text.size() <= std::string_view("2026-03-01").size()) return false;
+  const rows::Ticks time = any_time(text, is_number).value();
+  return time.nanos != 0 || (type.kind == Kind::kDate && time.micros % rows::kDayMicros != 0);
+}
+
+// The cells of a column reach a sink as they were read, and computed times always have a Z.
+bool is_other_spelling(const DataType& type, const JsonValue& value, ColumnBatch* scratch) {
+  if (type.kind == Kind::kText) return !value.is_array() && !value.is_object();
+  if (value.kind != JsonValue::Kind::kString) return false;
+  const std::string_view text = value.content(nullptr);
+  scratch->clear();
+  if (type.is_floating()) return std::ranges::none_of(text, absl::ascii_isdigit) && parse_value(type, value, scratch);
+  if (type.kind == Kind::kBoolean) return !std::ranges::any_of(text, absl::ascii_isdigit) && add_boolean(text, scratch);
+  if (type.kind != Kind::kDate && type.kind != Kind::kTime && !type.is_timestamp()) return false;
+  const bool has_offset = !text.ends_with('Z') && time_spelling(text).value_or(TimeSpelling()).has_zone;
+  return (type.has_zone() || !has_offset) && parse_unchanged(type, value, scratch);
+}
+
+bool is_exact_value(const DataType& type, const JsonValue& value, ColumnBatch* scratch) {
+  if (type.kind == Kind::kJson || type.kind == Kind::kUnion) return true;
+  if (type.kind == Kind::kAny || type.is_nested()) return false;
+  if (type.kind == Kind::kText) return value.is_string();
+  if (type.kind == Kind::kBoolean) return value.is_boolean();
+  if (type.kind == Kind::kDouble) return value.is_number() && survives_as_double(value.text);
+  if (type.kind == Kind::kFloat) return value.is_number() && survives_as<float>(value.text);
+  scratch->clear();
+  if (!parse_value(type, value, scratch)) return false;
+  if (type.is_integer()) return value.kind == JsonValue::Kind::kInteger;
+  if (type.kind == Kind::kDecimal) return value.is_number() && !is_changed_by_cast(type, value.text, true);
+  if (!value.is_string()) return false;
+  const std::string_view text = value.text.substr(1, value.text.size() - 2);
+  if (type.kind == Kind::kBlob) return absl::Base64Escape(scratch->bytes) == text;
+  if (type.kind == Kind::kTime) return text.size() >= 8 && text.size() <= 15;
+  if (type.is_interval() || type.is_time_of_day())
+    return value.kind == JsonValue::Kind::kString && !is_changed_by_cast(type, text, false);
+  return type.kind == Kind::kUuid || is_exact_time(type.kind, text);
 }
 }  // namespace
 
@@ -217,8 +315,34 @@ std::optional<ExactNumber> exact_number(std::string_view text) {
   return number;
 }
 
+std::optional<NumberWidth> width_of_number(std::string_view text) {
+  if (text.starts_with('-') || text.starts_with('+')) text.remove_prefix(1);
+  int exponent = 0;
+  if (const size_t mark = text.find_first_of("eE"); mark != text.npos) {
+    const bool is_read = absl::SimpleAtoi({text.data() + mark + 1, text.size() - mark - 1}, &exponent);
+    if (!is_read || exponent < INT16_MIN || exponent > INT16_MAX) return std::nullopt;
+    text = text.substr(0, mark);
+  }
+  const auto digits = std::ranges::count_if(text, absl::ascii_isdigit);
+  const size_t point = std::min(text.find('.'), text.size());
+  if (digits == 0 || digits + (point < text.size() ? 1 : 0) != std::ssize(text)) return std::nullopt;
+  const size_t first = text.find_first_not_of("0."), last = text.find_last_not_of("0.");
+  if (first == text.npos) return NumberWidth();
+  // The digit before the point has the power 0.
+  const auto power_at = [&](size_t at) {
+    return exponent + static_cast<int>(point) - static_cast<int>(at) - (at < point ? 1 : 0);
+  };
+  return NumberWidth{std::max(power_at(first) + 1, 0), std::max(-power_at(last), 0)};
+}
+
 bool survives_as_double(std::string_view number) {
   return (number.size() <= 15 && number.find_first_of("eE") == number.npos) || survives_as<double>(number);
+}
+
+// A bracket follows at the latest, so the comparison stops within the text.
+bool is_json_null(const JsonValue& value) {
+  return value.is_null() && !value.text.empty() &&
+         std::mismatch(kJsonNull.begin(), kJsonNull.end(), value.text.begin()).first == kJsonNull.end();
 }
 
 std::optional<TimeSpelling> time_spelling(std::string_view text) {
@@ -235,13 +359,15 @@ std::optional<TimeSpelling> time_spelling(std::string_view text) {
 }
 
 [[gnu::noinline]] static bool cast_value(const DataType& type, const JsonValue& value, ColumnBatch* batch) {
-  RS_CHECK(!type.is_nested() && !value.is_null(), "only a leaf that is not null has a value");
+  const bool is_json = type.kind == Kind::kJson || type.kind == Kind::kUnion;
+  RS_CHECK(is_json || (!type.is_nested() && !value.is_null()), "only a leaf that is not null has a value");
   std::string scratch;
-  const std::string_view text = type.kind == Kind::kJson ? value.text : value.content(&scratch);
+  const std::string_view text = is_json ? value.text : value.content(&scratch);
   switch (type.kind) {
     case Kind::kAny:
     case Kind::kText:
     case Kind::kJson:
+    case Kind::kUnion:
       batch->add_bytes(text);
       return true;
     case Kind::kBoolean:
@@ -251,13 +377,25 @@ std::optional<TimeSpelling> time_spelling(std::string_view text) {
     case Kind::kDouble:
       return add_real<double>(text, batch);
     case Kind::kDecimal:
-      return add_decimal(type, text, batch);
+      if (!type.is_numeric()) return add_decimal(type, text, batch);
+      batch->add_bytes(text);
+      return width_of_number(text).has_value();
+    case Kind::kInt128:
+      return add_decimal(stored_type(type), text, batch);
+    case Kind::kNull:
+      return false;
     case Kind::kBlob:
       return value.is_string() && add_blob(text, batch);
     case Kind::kUuid:
       return add_uuid(text, batch);
     case Kind::kTime:
       return add_clock(text, batch);
+    case Kind::kTimeUtc:
+    case Kind::kTimeNanos:
+      return add_zoned_clock(type.kind, text, batch);
+    case Kind::kInterval:
+    case Kind::kDuration:
+      return add_interval(type.kind, text, batch);
     default:
       return type.kind <= Kind::kUint64 ? add_integer(type.kind, text, batch)
                                         : add_time(type.kind, text, value.is_number(), batch);
@@ -287,21 +425,12 @@ bool parse_value(const DataType& type, const JsonValue& value, ColumnBatch* batc
   return true;
 }
 
+bool parse_unchanged(const DataType& type, const JsonValue& value, ColumnBatch* batch) {
+  std::string scratch;
+  return parse_value(type, value, batch) && !is_changed_by_cast(type, value.content(&scratch), value.is_number());
+}
+
 bool fits_exactly(const DataType& type, const JsonValue& value, ColumnBatch* scratch) {
-  if (type.kind == Kind::kJson) return true;
-  if (type.kind == Kind::kAny || type.is_nested()) return false;
-  if (type.kind == Kind::kText) return value.is_string();
-  if (type.kind == Kind::kBoolean) return value.is_boolean();
-  if (type.kind == Kind::kDouble) return value.is_number() && survives_as_double(value.text);
-  if (type.kind == Kind::kFloat) return value.is_number() && survives_as<float>(value.text);
-  scratch->clear();
-  if (!parse_value(type, value, scratch)) return false;
-  if (type.kind <= Kind::kUint64) return value.kind == JsonValue::Kind::kInteger;
-  if (type.kind == Kind::kDecimal) return value.is_number() && exact_number(value.text)->exponent + type.scale >= 0;
-  if (!value.is_string()) return false;
-  const std::string_view text = value.text.substr(1, value.text.size() - 2);
-  if (type.kind == Kind::kBlob) return absl::Base64Escape(scratch->bytes) == text;
-  if (type.kind == Kind::kTime) return text.size() >= 8 && text.size() <= 15;
-  return type.kind == Kind::kUuid || is_exact_time(type.kind, text);
+  return is_exact_value(type, value, scratch) || (type.is_inferred && is_other_spelling(type, value, scratch));
 }
 }  // namespace rs::codecs
