@@ -18,6 +18,9 @@ using rows::Value;
 constexpr std::string_view kNullCell = "\"\"";
 constexpr int kMarkBits = 2;
 
+// A plain text has the code 0. The function is its own inverse.
+int text_mark_code(DecimalMark mark) { return static_cast<int>(mark) ^ static_cast<int>(DecimalMark::kPlain); }
+
 // True if a byte lies between 8 and 11, as tab, line feed and vertical tab do.
 [[gnu::always_inline]] inline bool has_break(uint64_t word) {
   constexpr uint64_t kOnes = 0x0101010101010101;
@@ -58,7 +61,8 @@ void put_key_cell(const Value& value, rows::Arena* arena, std::string* out) {
 
 // The value of this type that is spelled so. A text that does not read as that type stays text.
 Value typed_as(Type type, DecimalMark mark, std::string_view text) {
-  const Value plain = Value::of_text(text);
+  Value plain = Value::of_text(text);
+  if (type == Type::kText) plain.mark = static_cast<DecimalMark>(text_mark_code(mark));
   std::optional<Value> value;
   if (type == Type::kNull) return {};
   if (type == Type::kCell) return Value::of_cell(text, mark);
@@ -168,7 +172,9 @@ void KeyBuilder::build(std::span<const rows::Column> columns, rows::Selected sel
 }
 
 uint8_t key_type_of(const Value& value) {
-  const int mark = value.type == Type::kCell ? static_cast<int>(value.mark) : 0;
+  const int mark = value.type == Type::kCell   ? static_cast<int>(value.mark)
+                   : value.type == Type::kText ? text_mark_code(value.mark)
+                                               : 0;
   return static_cast<uint8_t>(static_cast<int>(value.type) << kMarkBits | mark);
 }
 

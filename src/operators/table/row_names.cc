@@ -26,6 +26,18 @@ std::string similar_name(const std::string& name, const std::vector<std::string>
   return near.empty() ? "" : names[std::ranges::find(views, near) - views.begin()];
 }
 
+rows::Slot untrimmed_cell(rows::Slot slot, rows::Program* program) {
+  for (rows::Step& step : program->steps) {
+    auto* const parse = std::get_if<rows::Parse>(&step);
+    if (parse == nullptr || parse->format.kind != rows::InputFormat::Kind::kCsv) continue;
+    const auto cell = std::ranges::find(parse->columns, slot, &rows::ParsedColumn::slot);
+    if (cell == parse->columns.end()) continue;
+    parse->columns.push_back({.position = cell->position, .mark = DecimalMark::kText, .slot = program->slots});
+    return program->slots++;
+  }
+  return slot;
+}
+
 bool has_index(const JsonPath& path) {
   return std::ranges::any_of(path, [](const JsonStep& step) { return step.index >= 0; });
 }
@@ -277,6 +289,7 @@ rows::Scope RowBuilder::scope() {
                 if (std::ranges::count(notes, message) == 0) notes.push_back(std::move(message));
               },
           .is_known = [this](const std::string& name) { return std::ranges::count(known_names(), name) > 0; },
+          .untrimmed = [this](rows::Slot slot) { return untrimmed_cell(slot, &program_); },
           .rules = rules};
 }
 

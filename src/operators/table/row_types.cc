@@ -80,6 +80,8 @@ DeclaredType RowBuilder::declared_at(const JsonPath& path, const std::string& na
 DeclaredType RowBuilder::declared_of(const rows::Syntax& tree) const {
   using Kind = rows::Syntax::Kind;
   if (tree.kind == Kind::kColumn) return declared_at(tree.path, tree.text);
+  if (tree.kind == Kind::kCall && tree.text == "as_type" && tree.arguments.size() == 2)
+    return std::make_shared<const DataType>(parse_data_type(tree.arguments[1].text).value_or(DataType()));
   if (tree.kind != Kind::kCoalesce && tree.kind != Kind::kCase) return nullptr;
   std::optional<DeclaredType> type;
   for (size_t i = 0; i < tree.arguments.size(); ++i) {

@@ -89,7 +89,7 @@ class ShapeFinder {
 
   StatusOr<CsvShape> find() {
     skip_preamble();
-    const StatusOr<Reading> reading = best_reading();
+    StatusOr<Reading> reading = best_reading();
     if (!reading.ok()) return reading.status();
     const StatusOr<bool> header = has_header(*reading);
     if (!header.ok()) return header.status();
@@ -120,6 +120,10 @@ class ShapeFinder {
       }
     }
     count_rows(*reading, *header, &shape);
+    const std::vector<std::string> repeated_header = *header ? first.cells : std::vector<std::string>();
+    for (SampleRow& row : std::span(reading->rows).subspan(reading->first + *header))
+      if ((options_.ragged || row.cells.size() == reading->width) && row.cells != repeated_header)
+        shape.rows.push_back(std::move(row.cells));
     return shape;
   }
 

@@ -21,8 +21,9 @@ struct CsvShape {
   uint64_t misfit_bytes = 0;       // Of the sampled rows with broken quotes or an unusual width.
   size_t row_width = 0;            // The commonest number of cells in the rows of data, or 0 if there are none.
   bool is_even = false;            // All of them have that number.
-  std::vector<std::string> numeric_dates = {};  // See SourceTable.
-  bool spaces = false, has_fields = false;      // See RowSyntax.
+  std::vector<std::string> numeric_dates = {};      // See SourceTable.
+  std::vector<std::vector<std::string>> rows = {};  // The cells of the sampled rows of data that have the usual width.
+  bool spaces = false, has_fields = false;          // See RowSyntax.
 
   // What was found of the lines that start with #, if no option says what they are. Lines count from 1; 0 is none.
   bool comments_above = false;

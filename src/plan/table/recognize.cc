@@ -30,6 +30,7 @@
 #include "plan/table/csv_shape.h"
 #include "plan/table/ends.h"
 #include "plan/table/json_shape.h"
+#include "plan/table/type_sample.h"
 #include "plan/table/united_schema.h"
 
 namespace rs {
@@ -110,6 +111,7 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
   const bool has_syntax = job.rules().reads_table_syntax;
   const bool by_lines = options.multiline == false || (live && !reads_objects(job));
   std::map<std::string, size_t> counts;
+  TypeSample types;
   JsonNames names{.paths = {options.columns.begin(), options.columns.end()}, .in_order = options.columns};
   for (size_t file = 0; file < files; ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
@@ -121,12 +123,15 @@ StatusOr<SourceTable> recognize_json(const JobSpec& job, size_t files, const Sam
     if (live && shape.layout.kind != RecordLayout::Kind::kLines) table.multiline = true;
     for (const std::string& path : shape.paths)
       if (names.paths.contains(path)) ++counts[path];
+    if (job.source.samples_types && job.source.codec == nullptr && file < kMostSamples)
+      types.add_records(sample.text, shape.layout);
     table.files.push_back(shape.layout);
     table.syntax.glued |= shape.layout.kind == RecordLayout::Kind::kGluedJson;
     if (file == 0) table.numeric_dates = members_with_numeric_dates(sample);
     if (file == 0) table.description = absl::StrCat(shape.description, " in ", encoding_text(sample, Encoding::kAuto));
   }
   if (live) table.files.assign(1, {});
+  table.sampled_types = types.type();
   table.names.assign(names.paths.begin(), names.paths.end());
   if (job.sink.csv && job.rules().flattens_records && has_syntax) table.names = names.in_order;
   table.has_all_names = names.complete && !job.source.unbounded() && !names.paths.empty();
@@ -349,8 +354,11 @@ class CsvRecognizer {
       file.comment = table_.syntax.comment;
       file.backslashes = table_.syntax.backslashes;
     }
-    table_.decimals = options_.decimals.empty() ? decimal_marks(seen_, table_.dialect.separator) : options_.decimals;
-    table_.decimals.resize(seen_.size(), options_.decimals.size() == 1 ? options_.decimals[0] : DecimalMark::kAuto);
+    table_.decimals = marks_of_columns();
+    const bool doubts_commas = options_.decimals.empty() && table_.dialect.separator == ',';
+    table_.sampled_types.kind = DataType::Kind::kStruct;
+    for (size_t i = 0; i < types_.size(); ++i)
+      table_.sampled_types.children.push_back(types_[i].type(doubts_commas).named(table_.names[i]));
     std::vector<std::string> with_comma;
     for (size_t i = 0; i < seen_.size(); ++i)
       if (table_.decimals[i] == DecimalMark::kComma) with_comma.push_back(table_.names[i]);
@@ -411,9 +419,25 @@ class CsvRecognizer {
       const MarksSeen marks = order[i] == kAbsentColumn ? MarksSeen() : shape.marks[order[i]];
       seen_[i] = {seen_[i].point || marks.point, seen_[i].comma || marks.comma};
     }
+    if (job_.source.samples_types && table_.files.size() <= kMostSamples) sample_types(shape, order);
     table_.syntax.orders.resize(table_.files.size());
     table_.syntax.orders.back() = std::move(order);
     return Ok();
+  }
+
+  void sample_types(const CsvShape& shape, const std::vector<uint32_t>& order) {
+    const std::vector<DecimalMark> marks = marks_of_columns();
+    types_.resize(order.size());
+    for (const std::vector<std::string>& row : shape.rows)
+      for (size_t i = 0; i < order.size(); ++i)
+        if (order[i] < row.size()) types_[i].add_cell(row[order[i]], marks[i]);
+  }
+
+  std::vector<DecimalMark> marks_of_columns() const {
+    std::vector<DecimalMark> marks =
+        options_.decimals.empty() ? decimal_marks(seen_, table_.dialect.separator) : options_.decimals;
+    marks.resize(seen_.size(), options_.decimals.size() == 1 ? options_.decimals[0] : DecimalMark::kAuto);
+    return marks;
   }
 
   // A file that has all columns in the table's order needs no positions.
@@ -494,6 +518,7 @@ class CsvRecognizer {
   const std::vector<std::string> wanted_;
   SourceTable table_;
   std::vector<MarksSeen> seen_;
+  std::vector<TypeSample> types_;
   std::string literal_backslashes_;  // A file that has two backslashes in a row, and no sign of escapes.
   std::string blank_file_, first_text_;
   Status first_difference_;  // Between two headers.

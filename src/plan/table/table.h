@@ -34,7 +34,6 @@ struct TableOptions {
   std::string schema;
   std::optional<bool> multiline;    // See SourceTable.
   std::vector<std::string> unique;  // See SourceTable.
-  std::vector<std::string> texts;   // These columns are text, and keep their spaces.
   bool ignores_directories = false, has_all_names = false;
 };
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format = TableFormat::kCsv);

@@ -225,6 +225,8 @@ class Binder {
     if (tree.distinct) return expression_error(tree.at, "`distinct` is only allowed in count(distinct x)", "remove it");
     const bool splits_line = function->name == "field";
     RS_RETURN_IF_ERROR(check_arity(tree, *function, splits_line ? 1 : 0));
+    if (function->name == "as_type") return bind(tree.arguments[0]);  // RowBuilder notes the type.
+    if (function->name == "untrimmed") return untrimmed(tree.arguments[0]);
     std::vector<BoundOperand> operands;
     if (splits_line) {
       const StatusOr<Slot> line = scope_.line ? scope_.line() : StatusOr<Slot>(Slot{0});
@@ -241,6 +243,15 @@ class Binder {
       operands.push_back(operand);
     }
     return apply(*function, operands, tree.at);
+  }
+
+  // The cell is wanted as it was written, so a conversion of it is skipped.
+  StatusOr<BoundOperand> untrimmed(const Syntax& tree) {
+    const bool is_converted = tree.kind == Syntax::Kind::kCall && tree.text == "conform" && !tree.arguments.empty();
+    RS_ASSIGN_OR_RETURN(operand, bind(is_converted ? tree.arguments[0] : tree));
+    Node& node = expression_.nodes[operand.node];
+    if (node.kind == Node::Kind::kColumn && scope_.untrimmed) node.slot = scope_.untrimmed(node.slot);
+    return operand;
   }
 
   // Appends the call, or its value if all operands are constants.

@@ -36,6 +36,8 @@ struct Scope {
   std::function<StatusOr<BoundColumn>(const Syntax& call)> aggregate = {};
   std::function<void(std::string message)> warn = {};
   std::function<bool(const std::string& name)> is_known = {};  // True if the rows are known to have this column.
+  // For untrimmed(column): returns a slot that has the same cell of CSV with its spaces, or else the given one.
+  std::function<Slot(Slot)> untrimmed = {};
   const Rules* rules = &current_rules();
 };
 

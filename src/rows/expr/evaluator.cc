@@ -266,6 +266,10 @@ void Evaluator::refuse(uint32_t index, uint32_t row, BadValue bad) {
 std::string Evaluator::subject_of(uint32_t index) const {
   const Node& node = nodes_[index];
   if (node.kind == Node::Kind::kColumn) return "column " + node.text;
+  const bool keeps_value = node.kind == Node::Kind::kCall
+                               ? node.text == "conform" || node.text == "collate"
+                               : node.kind == Node::Kind::kCoalesce && node.arguments.size() == 1;
+  if (keeps_value) return subject_of(node.arguments[0]);
   if (node.kind == Node::Kind::kCall && node.text == "field") {
     const uint32_t number = node.arguments.back();
     if (nodes_[number].kind == Node::Kind::kConstant) return "field " + shown_value(states_[number].constant);

@@ -56,9 +56,6 @@ constexpr Infix kInfixes[] = {
 // `between` and `case x when` repeat an operand. Nesting them would double the tree at each level without this limit.
 constexpr size_t kMaxRepeatedBytes = 4 * kMaxExpressionBytes;
 
-constexpr const char* kNoTimeOfDay = "the type TIME is not supported";
-constexpr const char* kTimeOfDayAdvice = "write TIMESTAMP, or strftime(t, '%H:%M:%S') for the time of day";
-
 const Infix* find_infix(const Lexeme& token) {
   const auto* found = std::ranges::find(kInfixes, std::string_view(token.keyword), &Infix::keyword);
   return found == std::end(kInfixes) ? nullptr : found;
@@ -268,7 +265,6 @@ Syntax SyntaxParser::named() {
   if (name.keyword == "case" && starts_case()) return case_expression(name.begin);
   if (name.keyword == "interval" && (before_text || token_.kind == Lexeme::Kind::kNumber || at("(")))
     return interval(name.begin);
-  if (is_sql() && name.keyword == "time" && before_text) fail(name.begin, kNoTimeOfDay, kTimeOfDayAdvice);
   if (const std::string_view target = cast_target(name.keyword); before_text && !target.empty())
     return call("cast_" + std::string(target), name.begin, trees(take_literal(Type::kText)));
   if (at("(") && !name.quoted) return with_call_clauses(function(absl::AsciiStrToLower(name.text), name.begin));
@@ -385,27 +381,18 @@ Syntax SyntaxParser::cast(std::string_view verb, Syntax value, uint32_t sign) {
       "the types are integer, decimal, double, text, boolean, timestamp, date, interval and json";
   const std::string type = token_.keyword;
   const std::string_view target = cast_target(type);
-  if (is_sql() && type == "time") fail(token_.begin, kNoTimeOfDay, kTimeOfDayAdvice);
   if (target.empty()) {
     const std::string meant(nearest_type_name(type));
     fail_expected("a type", meant.empty() ? std::string(kTypes) : "did you mean " + meant + "?");
   }
   advance();
   if (type == "double") accept("precision");
-  if (is_sql() && type == "character") accept("varying");
   std::vector<Syntax> arguments = trees(std::move(value));
   const uint32_t opened = token_.begin;
   if (target == "decimal" && accept("(")) {
     arguments.push_back(expression());
     arguments.push_back(accept(",") ? expression() : literal(Type::kDecimal, "0", opened));
     close(opened);
-  } else if (is_sql() && accept("(")) {  // As in DuckDB, the length of a text has no effect.
-    expression();
-    close(opened);
-  }
-  if (is_sql() && target == "time" && (at("with") || at("without"))) {
-    advance();
-    for (const char* word : {"time", "zone"}) expect(word, "write timestamp with time zone");
   }
   return call(std::string(verb).append("_").append(target), sign, std::move(arguments));
 }

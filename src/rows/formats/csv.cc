@@ -15,8 +15,10 @@ namespace {
 class CsvFormat {
  public:
   explicit CsvFormat(const Parse& parse) : dialect_(parse.format.dialect), width_(parse.format.width) {
-    for (uint32_t i = 0; i < parse.columns.size(); ++i)
-      wanted_.push_back({parse.columns[i].position, i, parse.columns[i].mark});
+    for (uint32_t i = 0; i < parse.columns.size(); ++i) {
+      const bool is_text = parse.columns[i].mark == DecimalMark::kText;
+      wanted_.push_back({parse.columns[i].position, i, is_text ? DecimalMark::kPlain : parse.columns[i].mark, is_text});
+    }
     std::ranges::sort(wanted_, {}, &Wanted::position);
     needed_cells_ = wanted_.empty() ? 0 : size_t{wanted_.back().position} + 1;
   }
@@ -30,7 +32,10 @@ class CsvFormat {
       const uint32_t begin = starts[next->position], end = starts[next->position + 1] - 1;
       const std::string_view cell(text.data() + begin, end - begin);
       const bool is_quoted = cell.starts_with(quote_);
-      row[next->column] = cell_or_null(is_quoted ? cell.substr(1, cell.size() - 2) : without_spaces(cell), next->mark);
+      row[next->column] = cell_or_null(is_quoted            ? cell.substr(1, cell.size() - 2)
+                                       : next->keeps_spaces ? cell
+                                                            : without_spaces(cell),
+                                       next->mark);
     }
     is_broken_ = false;
     if (!is_plain) {
@@ -42,7 +47,7 @@ class CsvFormat {
           ++cells_;
           cell = with_line_feeds(cell.data() == scratch_.data() ? arena->copy(cell) : cell, arena);
         }
-        row[next->column] = cell_or_null(cell, next->mark);
+        row[next->column] = cell_or_null(next->keeps_spaces ? with_spaces(cell, text) : cell, next->mark);
       }
       cells_ += reader.skip(SIZE_MAX, &scratch_);
       is_broken_ = reader.broken();
@@ -59,7 +64,17 @@ class CsvFormat {
   struct Wanted {
     uint32_t position, column;
     DecimalMark mark;
+    bool keeps_spaces;
   };
+
+  // Restores what CellReader has trimmed. A cell that is in quotes, or has been copied, is complete.
+  static std::string_view with_spaces(std::string_view cell, std::string_view row) {
+    if (std::less()(cell.data(), row.data()) || std::less()(row.data() + row.size(), cell.data())) return cell;
+    size_t begin = static_cast<size_t>(cell.data() - row.data()), end = begin + cell.size();
+    while (begin > 0 && row[begin - 1] == ' ') --begin;
+    while (end < row.size() && row[end] == ' ') ++end;
+    return row.substr(begin, end - begin);
+  }
 
   struct BlockMasks {
     uint64_t separators = 0, quotes = 0;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/fields.h"
@@ -89,6 +90,8 @@ class JsonReader {
   bool member(const Value& json, Arena* arena, Value* member);
   // Appends the elements. Returns false unless `array` is an array.
   bool elements(const Value& array, Arena* arena, std::vector<Value>* elements);
+  // Appends the keys and their values. Returns false unless `object` is an object.
+  bool members(const Value& object, Arena* arena, std::vector<std::pair<Value, Value>>* members);
 
  private:
   struct State;

@@ -130,4 +130,18 @@ bool JsonReader::elements(const Value& array, Arena* arena, std::vector<Value>* 
   for (const JsonSpan& span : state_->children) read_json_value(scanner, span, text, arena, &elements->emplace_back());
   return true;
 }
+
+bool JsonReader::members(const Value& object, Arena* arena, std::vector<std::pair<Value, Value>>* members) {
+  JsonScanner& scanner = state_->scanner;
+  const std::string_view text = object.text();
+  if (!may_hold_json(object) || !scanner.scan_children(text, &state_->children)) return false;
+  if (scanner.whole().kind != JsonSpan::Kind::kObject) return false;
+  for (size_t i = 0; i + 1 < state_->children.size(); i += 2) {
+    auto& [key, value] = members->emplace_back();
+    const std::string_view name = state_->children[i].in(text).substr(1, state_->children[i].in(text).size() - 2);
+    key = Value::of_text(arena->commit(unescape_json(name, arena->reserve(name.size()))));
+    read_json_value(scanner, state_->children[i + 1], text, arena, &value);
+  }
+  return true;
+}
 }  // namespace rs::rows

@@ -152,12 +152,8 @@ Value bucket_of_time(Operands& in) {
   return derived_time(in[1], checked_time(in, 1, overflows ? std::nullopt : std::optional(start)), in.arena());
 }
 
-// A day that the new month lacks becomes its last day.
 Value add_months_to_time(Operands& in) {
-  const absl::CivilDay day = day_of(in.integer(0));
-  const absl::CivilMonth month = absl::CivilMonth(day) + std::clamp<int64_t>(in.integer(1), -240'000, 240'000);
-  const absl::CivilDay moved = std::min(absl::CivilDay(month) + (day.day() - 1), absl::CivilDay(month + 1) - 1);
-  return derived_time(in[0], checked_time(in, 0, in.integer(0) + (moved - day) * kDayMicros), in.arena());
+  return derived_time(in[0], checked_time(in, 0, moved_by_months(in.integer(0), in.integer(1))), in.arena());
 }
 
 // Converts a number to a time, or else a time or a duration to a number, as DuckDB's epoch_ms() does.
@@ -299,6 +295,13 @@ std::string_view name_of(DatePart part) { return kPartNames[static_cast<size_t>(
 bool needs_year(DatePart part) {
   return part == DatePart::kYear || part == DatePart::kWeek ||
          (part > DatePart::kMicrosecond && part != DatePart::kEpoch);
+}
+
+int64_t moved_by_months(int64_t time, int64_t months) {
+  const absl::CivilDay day = day_of(time);
+  const absl::CivilMonth month = absl::CivilMonth(day) + std::clamp<int64_t>(months, -240'000, 240'000);
+  const absl::CivilDay moved = std::min(absl::CivilDay(month) + (day.day() - 1), absl::CivilDay(month + 1) - 1);
+  return time + (moved - day) * kDayMicros;
 }
 
 bool has_no_year(const Value& time) {

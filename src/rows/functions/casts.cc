@@ -1,6 +1,5 @@
 // cast() and try_cast(), with one function for each type. A result loses the spelling of its input.
-#include <cmath>
-
+#include "rows/functions/conversion.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/numbers.h"
@@ -8,42 +7,16 @@
 
 namespace rs::rows {
 namespace {
-std::optional<Value> number_to_cast(const Value& value) {
-  return value.type == Type::kBoolean ? Value::of_integer(value.integer) : as_number(value);
-}
-
-// As in DuckDB, a float is rounded half to even, and a decimal half away from zero.
-std::optional<Value> to_integer(Operands& in) {
-  const std::optional<Value> number = number_to_cast(in[0]);
-  if (!number || number->is_null()) return number;
-  if (number->type != Type::kFloat) return round_exact(*number, 0);
-  if (!(std::abs(number->real) < 1e38)) return std::nullopt;
-  return exact_value({static_cast<__int128>(std::nearbyint(number->real)), 0});
-}
+std::optional<Value> to_integer(Operands& in) { return rounded_to_integer(in[0]); }
 
 std::optional<Value> to_float(Operands& in) {
-  const std::optional<Value> number = number_to_cast(in[0]);
-  return !number || number->is_null() ? number : Value::of_float(to_double(*number));
+  static const DataType kDouble{DataType::Kind::kDouble};
+  return converted(in[0], kDouble, Conversion::kCast, in.arena());
 }
 
-// Without a precision, an exact number keeps all its digits.
 std::optional<Value> to_fixed_point(Operands& in) {
-  std::optional<Value> number = number_to_cast(in[0]);
-  if (!number || number->is_null()) return number;
-  if (number->type == Type::kFloat) {
-    char text[kMaxNumberText];
-    const Value shortest = Value::of_text({text, print_number(*number, text)});
-    number = std::abs(number->real) < 1e-21 ? Value::of_integer(0) : without_spelling(*as_number(shortest));
-    if (number->type == Type::kFloat) return std::nullopt;
-  }
-  if (in.size() == 1) return number;
-  const int64_t precision = in.integer(1), places = in.size() > 2 ? in.integer(2) : 0;
-  const Value rounded = round_exact(*number, places);
-  if (rounded.type == Type::kFloat) return std::nullopt;
-  aggregate::Decimal exact = to_decimal(rounded);
-  const __int128 limit = power_of_ten(static_cast<int>(precision));
-  if (!aggregate::add_decimal(&exact, {0, static_cast<uint8_t>(places)})) return std::nullopt;
-  return exact.mantissa > -limit && exact.mantissa < limit ? std::optional(exact_value(exact)) : std::nullopt;
+  const auto digits = [&in](size_t i) { return i < in.size() ? static_cast<int>(in.integer(i)) : 0; };
+  return rounded_to_decimal(in[0], digits(1), digits(2));
 }
 
 std::optional<Value> to_boolean(Operands& in) { return as_boolean(in[0]); }
@@ -74,17 +47,10 @@ std::unique_ptr<Kernel> make_decimal_cast(std::span<const ArgumentShape> shapes,
   return by_row<cast_value<to_fixed_point, Type::kDecimal, kRefuses>, Need::kAny, Need::kInteger>(shapes, problem);
 }
 
-// A date is the time at which it starts, spelled without the time of day.
 template <bool kRefuses>
 Value cast_to_date(Operands& in) {
   const Value time = cast_value<to_time, Type::kTime, kRefuses>(in);
-  if (time.is_null()) return time;
-  const Value date = Value::of_time(floor_to(time.integer, kDayMicros));
-  if (has_no_year(time)) return date.spelled(time.text().substr(0, std::string_view("Mar  1").size()));
-  char* const text = in.arena()->reserve(kMaxTimeText);
-  print_time(date.integer, text);
-  RS_CHECK(text[10] == 'T', "a year has four digits");
-  return date.spelled(in.arena()->commit(text + 10));
+  return time.is_null() ? time : date_of_time(time, in.arena());
 }
 
 Value first_argument(Operands& in) { return in[0]; }

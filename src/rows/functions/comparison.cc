@@ -4,6 +4,7 @@
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/short_operands.h"
+#include "rows/value/collation.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
@@ -60,6 +61,10 @@ class ComparisonKernel final : public Kernel {
       if (!read_short_number(a, &left) || !read_short_number(b, &right)) return false;
       const uint8_t scale = std::max(left.scale, right.scale);
       *order = (left.at_scale(scale) > right.at_scale(scale)) - (left.at_scale(scale) < right.at_scale(scale));
+      return true;
+    }
+    if (share_collation(a, b)) {
+      *order = compare_collated(a, b);
       return true;
     }
     if (has_time_ && constant_day_ == 0) {

@@ -13,7 +13,7 @@ std::vector<Function> collect_functions() {
   for (const auto group :
        {arithmetic_functions, comparison_functions, math_functions, text_functions, pattern_functions,
         calendar_functions, time_format_functions, json_functions, member_functions, cast_functions,
-        partition_functions, verb_functions, address_functions, query_functions}) {
+        partition_functions, verb_functions, address_functions, query_functions, typed_functions}) {
     for (const Function& function : group()) {
       RS_CHECK(std::ranges::find(all, function.name, &Function::name) == all.end(), "names are unique");
       RS_CHECK(function.make != nullptr && function.least_arguments <= function.most_arguments, "it can be called");

@@ -22,12 +22,16 @@ std::span<const Function> partition_functions();
 std::span<const Function> verb_functions();
 std::span<const Function> address_functions();
 std::span<const Function> query_functions();
+std::span<const Function> typed_functions();
 
 // A time of syslog has no year. A time that is computed from one is spelled without a year too, so that it is still
 // refused in a comparison with a dated time.
 bool has_no_year(const Value& time);
 Value derived_time(const Value& source, Value result, Arena* arena);  // `result` may be null.
 Value refuse_no_year(Operands& in, size_t argument);
+
+// A day that the new month lacks becomes its last day. The result may lie outside the years 0 to 9999.
+int64_t moved_by_months(int64_t time, int64_t months);
 
 // Like std::string_view::find(), but in linear time.
 size_t find_part(std::string_view text, std::string_view part);

@@ -54,7 +54,7 @@ Value lookup_value(const Value& value, Arena* arena) {
   std::optional<Value> read;
   if (value.type == Type::kFloat) {
     read = as_number(Value::of_text(to_text(value, arena)));
-  } else if (value.type == Type::kText || value.type == Type::kCell) {
+  } else if ((value.type == Type::kText || value.type == Type::kCell) && value.collation() == Collation::kByValue) {
     const std::string_view text = value.text();
     if (is_plain_number(text, value.mark == DecimalMark::kComma ? ',' : '.'))
       read = as_number(value);
@@ -81,6 +81,8 @@ bool put_lookup_key(const Value& value, std::string* out) {
   } else if (key.type == Type::kTime) {
     out->push_back('t');
     put_fixed(out, static_cast<uint64_t>(key.integer));
+  } else if (key.type == Type::kJson && key.collation() != Collation::kByValue) {
+    put_order_key(key, false, out);
   } else {
     out->push_back('s');
     put_string(out, to_text(key, &arena));

@@ -51,6 +51,9 @@ class RangeTest {
     return sign == "=" || sign == "<" || sign == "<=" || sign == ">" || sign == ">=";
   }
   ValueRange range(uint32_t node) const {
+    // SQL reads the doubles of a binary format through this cast, which changes none of them.
+    const bool is_cast = nodes_[node].kind == Node::Kind::kCall && nodes_[node].text == "conform";
+    if (is_cast && nodes_[nodes_[node].arguments[1]].text == "s:double") node = nodes_[node].arguments[0];
     const auto path = nodes_[node].kind == Node::Kind::kColumn ? paths_.find(nodes_[node].slot) : paths_.end();
     return path == paths_.end() ? ValueRange() : range_of_(*path->second);
   }

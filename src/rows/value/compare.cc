@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "rows/value/collation.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
@@ -18,6 +19,13 @@ Order order_of_bytes(const Reading& a, const Reading& b) { return order_from(a.v
 
 Order order_of_ticks(int64_t a, int a_nanos, int64_t b, int b_nanos) {
   return a != b ? (a < b ? Order::kLess : Order::kGreater) : order_from(a_nanos - b_nanos);
+}
+
+// A collation has no effect on a value that lacks it, such as a number in a column that was sampled as text.
+Reading read_by_value(Reading reading) {
+  if (reading.value.collation() == Collation::kByValue) return reading;
+  reading.value.scale = 0;
+  return read_value(reading.value);
 }
 
 Order reversed(Order order) {
@@ -163,11 +171,16 @@ bool may_equal_other_text(const Reading& text) {
 }
 
 Order order_of(const Reading& a, const Reading& b) {
+  if (share_collation(a.value, b.value)) return order_from(compare_collated(a.value, b.value));
+  if (a.value.collation() != b.value.collation()) return order_of(read_by_value(a), read_by_value(b));
   if (a.kind == b.kind) return order_within_kind(a, b);
   return a.kind < b.kind ? order_across_kinds(a, b) : reversed(order_across_kinds(b, a));
 }
 
 Order equality_of(const Reading& a, const Reading& b) {
+  if (share_collation(a.value, b.value))
+    return compare_collated(a.value, b.value) == 0 ? Order::kEqual : Order::kGreater;
+  if (a.value.collation() != b.value.collation()) return equality_of(read_by_value(a), read_by_value(b));
   if (is_absent(a.value) || is_absent(b.value)) return Order::kUnknown;
   if (might_equal(a, b) || might_equal(b, a)) return Order::kUnordered;
   if (a.source >= Type::kText && b.source >= Type::kText) {
@@ -182,6 +195,7 @@ Order equality_of(const Reading& a, const Reading& b) {
 }
 
 Order order_with_constant(const Value& value, const Reading& constant) {
+  if (share_collation(value, constant.value)) return order_from(compare_collated(value, constant.value));
   const bool is_text = value.type == Type::kText || value.type == Type::kCell;
   if (constant.kind == Kind::kNumber && constant.unit.empty()) {
     Value number;
@@ -199,6 +213,8 @@ Order order_with_constant(const Value& value, const Reading& constant) {
 }
 
 Order equality_with_constant(const Value& value, const Reading& constant) {
+  if (value.type == Type::kJson && share_collation(value, constant.value))
+    return equality_of(read_value(value), constant);
   if (value.type >= Type::kText && constant.is_text() &&
       (!may_equal_other_text(constant) || are_spelled_alike(value.text(), constant.value.text()))) {
     if (is_absent(value) && constant.value.size > 0) return Order::kUnknown;

@@ -87,7 +87,7 @@ __int128 power_of_ten(int exponent) {
 }
 
 NumberFault parse_number(const Value& text, Value* number) {
-  const bool is_cell = text.type == Type::kCell;
+  const bool is_cell = text.type == Type::kCell || text.mark != DecimalMark::kPlain;
   const DecimalMark mark = is_cell ? text.mark : DecimalMark::kPlain;
   const NumberFault fault = parse_short_number(text.text(), mark, number)
                                 ? NumberFault::kNone

@@ -5,7 +5,10 @@
 #include <cstring>
 #include <string>
 
+#include "absl/strings/escaping.h"
 #include "base/check.h"
+#include "rows/formats/format.h"
+#include "rows/value/collation.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
@@ -99,10 +102,62 @@ void put_version_key(std::string_view text, std::string* out) {
   out->push_back(version->is_prerelease() ? 0 : 1);
   put_terminated(version->suffix, out);
 }
+
+// The elements of an array follow each other, and so do the values of an object, each after its key. An end precedes
+// any element, and null follows them.
+void put_elements_key(const Value& json, JsonReader* reader, std::string* out) {
+  Arena arena;
+  std::vector<Value> elements;
+  std::vector<std::pair<Value, Value>> members;
+  if (!reader->elements(json, &arena, &elements) && !reader->members(json, &arena, &members))
+    return put_terminated(json.text(), out);
+  for (const auto& [key, value] : members) elements.insert(elements.end(), {key, value});
+  for (Value& element : elements) {
+    if (element.type >= Type::kText) element.scale = static_cast<uint8_t>(Collation::kBytes);
+    put_order_key(element, false, out);
+  }
+  out->push_back('\0');
+}
+
+// A text that is not of its collation follows those that are.
+void put_collated_key(const Value& value, std::string* out) {
+  const auto put_kind = [out](Reading::Kind kind) { out->push_back(static_cast<char>(static_cast<int>(kind) + 1)); };
+  std::string bytes;
+  if (value.type == Type::kJson) {
+    put_kind(Reading::Kind::kJson);
+    JsonReader reader;
+    put_elements_key(value, &reader, out);
+  } else if (value.collation() == Collation::kVersions && parse_version(value.text(), 1)) {
+    put_kind(Reading::Kind::kVersion);
+    put_version_key(value.text(), out);
+  } else {
+    put_kind(Reading::Kind::kWord);
+    const bool is_decoded =
+        value.collation() == Collation::kBase64 && absl::Base64Unescape({value.data, value.size}, &bytes);
+    put_terminated(is_decoded ? bytes : value.text(), out);
+  }
+}
 }  // namespace
+
+int compare_collated(const Value& a, const Value& b) {
+  RS_CHECK(share_collation(a, b), "the caller has tested the collations");
+  std::string left, right;
+  const bool are_plain = a.collation() == Collation::kBytes && a.type != Type::kJson && b.type != Type::kJson;
+  if (!are_plain) {
+    put_collated_key(a, &left);
+    put_collated_key(b, &right);
+  }
+  return static_cast<int>(order_from(are_plain ? a.text().compare(b.text()) : left.compare(right)));
+}
 
 void put_order_key(const Value& value, bool descending, std::string* out) {
   using enum Reading::Kind;
+  if (value.collation() != Collation::kByValue) {
+    const size_t start = out->size();
+    put_collated_key(value, out);
+    if (descending) invert_from(start, out);
+    return;
+  }
   const Reading reading = read_value(value);
   if (reading.kind == kMissing) return out->push_back('\xff');
   const Reading::Kind kind = reading.kind > kMissing ? kWord : reading.kind;

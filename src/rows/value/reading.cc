@@ -195,7 +195,7 @@ Reading read_value(const Value& value) {
                                       kTime,    kDuration, kWord,   kWord,   kJson};
   RS_CHECK(static_cast<size_t>(value.type) < std::size(kKinds), "each type has a kind");
   Reading reading{.kind = kKinds[static_cast<size_t>(value.type)], .source = value.type, .value = value};
-  if (reading.is_text()) read_text(value, &reading);
+  if (reading.is_text() && value.collation() == Collation::kByValue) read_text(value, &reading);
   if (value.type == Type::kTime && lacks_year(value)) reading.form = Ticks::Form::kNoYear;
   return reading;
 }

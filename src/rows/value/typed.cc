@@ -5,6 +5,7 @@
 //
 // A spelling that is not the canonical text follows after a space: `i:5 +5`. One that is the canonical text is marked
 // by an equals sign in place of the colon. In texts, \t, \n, \r and \\ stand for those characters.
+// The letter of a Collation other than kByValue precedes the colon: sb:TEXT.
 #include "rows/value/typed.h"
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 
 #include "absl/strings/charconv.h"
 #include "base/check.h"
+#include "format/json/json_null.h"
 #include "format/text/short_copy.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
@@ -20,7 +22,8 @@
 
 namespace rs::rows {
 namespace {
-constexpr std::string_view kTypeLetters = " bidftuscj";
+constexpr std::string_view kTypeLetters = " bidftuscj", kCollationLetters = " bvx";
+constexpr std::string_view kTypedJsonNull = "j=";  // See format/json/json_null.h.
 constexpr std::string_view kEscapedBytes = "\t\n\r\\", kEscapeLetters = "tnr\\";
 
 [[gnu::always_inline]] inline char* put_escaped(std::string_view text, char* to) {
@@ -76,11 +79,12 @@ bool read_payload(std::string_view text, Value* value) {
 }  // namespace
 
 char* put_typed(const Value& value, char* to) {
-  if (value.is_null()) return to;
+  if (value.is_null()) return value.data == kJsonNullBytes ? std::ranges::copy(kTypedJsonNull, to).out : to;
   RS_CHECK(static_cast<size_t>(value.type) < kTypeLetters.size(), "each type has a letter");
   *to++ = kTypeLetters[static_cast<size_t>(value.type)];
   if (value.mark != DecimalMark::kPlain) *to++ = static_cast<char>('0' + static_cast<int>(value.mark));
   if (value.type >= Type::kText) {
+    if (value.collation() != Collation::kByValue) *to++ = kCollationLetters[value.scale];
     *to++ = ':';
     return put_escaped(value.text(), to);
   }
@@ -104,10 +108,13 @@ void put_typed(const Value& value, std::string* out) {
 
 std::optional<Value> read_typed(std::string_view text, Arena* arena) {
   if (text.empty()) return Value();
+  if (text == kTypedJsonNull) return Value().spelled(kJsonNull);
   Cursor in(text);
   const size_t type = kTypeLetters.find(in.take_bytes(1)[0], 1);
   int mark = static_cast<int>(DecimalMark::kPlain);
   in.take_digits(1, 1, &mark);
+  const size_t collation = in.done() ? text.npos : kCollationLetters.find(in.peek(), 1);
+  if (collation != text.npos && type >= static_cast<size_t>(Type::kText)) in.take_bytes(1);
   const bool is_spelling = in.take('=');
   if (type == text.npos || mark > static_cast<int>(DecimalMark::kPlain) || (!is_spelling && !in.take(':')))
     return std::nullopt;
@@ -118,6 +125,7 @@ std::optional<Value> read_typed(std::string_view text, Arena* arena) {
     if (is_spelling) value = value.spelled(payload);
   }
   value.mark = static_cast<DecimalMark>(mark);
+  if (collation != text.npos) value.scale = static_cast<uint8_t>(collation);
   if (value.type < Type::kText && !in.take(' ')) return value;
   const std::optional<std::string_view> spelling = read_escaped(in.rest(), arena);
   return spelling ? std::optional(value.spelled(*spelling)) : std::nullopt;
