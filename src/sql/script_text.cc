@@ -14,11 +14,11 @@ rows::Lexeme word_after(std::string_view text, size_t at) { return rows::next_le
 bool looks_like_sql(std::string_view text) {
   text = text.substr(0, kMaxScriptBytes);
   const rows::Lexeme first = word_after(text, text.starts_with("\xef\xbb\xbf") ? 3 : 0);
-  constexpr std::string_view kFirstWords[] = {"with",   "create", "copy", "explain", "from",
-                                              "values", "select", "set",  "("};
+  constexpr std::string_view kFirstWords[] = {"with",   "create", "copy", "explain",  "from",
+                                              "values", "select", "set",  "describe", "("};
   if (std::ranges::count(kFirstWords, std::string_view(first.keyword)) == 0) return false;
   if (first.keyword == "(" || (first.text != first.keyword && first.end < text.size())) return true;
-  const bool takes_source = first.keyword == "from" || first.keyword == "copy";
+  const bool takes_source = first.keyword == "from" || first.keyword == "copy" || first.keyword == "describe";
   int depth = 0;
   for (rows::Lexeme word = word_after(text, first.end); word.kind != rows::Lexeme::Kind::kEnd;
        word = word_after(text, word.end)) {
@@ -44,14 +44,14 @@ std::vector<std::string_view> split_statements(std::string_view text) {
 }
 
 std::vector<std::string_view> keywords() {
-  return {"ALL",   "AND",     "ANTI",      "ANY",     "AS",     "ASC",     "ASOF",      "BETWEEN",   "BY",
-          "CASE",  "CAST",    "COPY",      "CREATE",  "CROSS",  "CUBE",    "CURRENT",   "DESC",      "DISTINCT",
-          "ELSE",  "END",     "EXCEPT",    "EXCLUDE", "EXISTS", "EXPLAIN", "FILTER",    "FOLLOWING", "FROM",
-          "FULL",  "GROUP",   "GROUPING",  "HAVING",  "ILIKE",  "IN",      "INNER",     "INTERSECT", "INTERVAL",
-          "IS",    "JOIN",    "LATERAL",   "LEFT",    "LIKE",   "LIMIT",   "NATURAL",   "NOT",       "NULL",
-          "NULLS", "OFFSET",  "ON",        "OR",      "ORDER",  "OVER",    "PARTITION", "PRECEDING", "QUALIFY",
-          "RANGE", "REPLACE", "RIGHT",     "ROLLUP",  "ROWS",   "SELECT",  "SEMI",      "SET",       "TABLE",
-          "THEN",  "TO",      "UNBOUNDED", "UNION",   "UNNEST", "USING",   "VALUES",    "VIEW",      "WATERMARK",
-          "WHEN",  "WHERE",   "WINDOW",    "WITH"};
+  return {"ALL",       "AND",   "ANTI",    "ANY",       "AS",      "ASC",    "ASOF",    "BETWEEN",   "BY",
+          "CASE",      "CAST",  "COPY",    "CREATE",    "CROSS",   "CUBE",   "CURRENT", "DESC",      "DESCRIBE",
+          "DISTINCT",  "ELSE",  "END",     "EXCEPT",    "EXCLUDE", "EXISTS", "EXPLAIN", "FILTER",    "FOLLOWING",
+          "FROM",      "FULL",  "GROUP",   "GROUPING",  "HAVING",  "ILIKE",  "IN",      "INNER",     "INTERSECT",
+          "INTERVAL",  "IS",    "JOIN",    "LATERAL",   "LEFT",    "LIKE",   "LIMIT",   "NATURAL",   "NOT",
+          "NULL",      "NULLS", "OFFSET",  "ON",        "OR",      "ORDER",  "OVER",    "PARTITION", "PRECEDING",
+          "QUALIFY",   "RANGE", "REPLACE", "RIGHT",     "ROLLUP",  "ROWS",   "SELECT",  "SEMI",      "SET",
+          "TABLE",     "THEN",  "TO",      "UNBOUNDED", "UNION",   "UNNEST", "USING",   "VALUES",    "VIEW",
+          "WATERMARK", "WHEN",  "WHERE",   "WINDOW",    "WITH"};
 }
 }  // namespace rs::sql

@@ -44,6 +44,11 @@ def same_value(ours: Any, theirs: Any) -> bool:
     return type(ours) is type(theirs) and bool(ours == theirs)
 
 
+def same_type(written: str, theirs: str) -> bool:
+    """Parquet has no HUGEINT. A sum of integers is written as BIGINT or DECIMAL(38,0), as the manual says."""
+    return written == theirs or any(written == theirs.replace("HUGEINT", name) for name in ("BIGINT", "DECIMAL(38,0)"))
+
+
 def same_row(ours: Any, theirs: Any) -> bool:
     return len(ours) == len(theirs) and all(map(same_value, ours, theirs))
 
@@ -89,6 +94,6 @@ class Comparison:
                 ours = [list(json.loads(line, parse_float=Decimal).values()) for line in done.stdout.splitlines()]
                 return difference_of_rows(ours, theirs, query.is_ordered)
             written = [row[1] for row in database.execute(f"DESCRIBE FROM '{sink}'").fetchall()]
-            if written != types:
+            if not all(map(same_type, written, types)):
                 return f"the types are {written}, and in DuckDB {types}"
             return difference_of_rows(database.execute(f"FROM '{sink}'").fetchall(), theirs, query.is_ordered)

@@ -187,7 +187,7 @@ class Generator:
                 self.use(f"ORDER BY {items[place].kind}", items[place])
             keys = ", ".join(f"{place + 1}{self.draw.choice(['', ' DESC', ' NULLS FIRST'])}" for place in places)
             query.text, query.is_ordered = f"{query.text} ORDER BY {keys}{self.draw.choice(['', ' LIMIT 4'])}", True
-        if self.draw.random() < 0.1:
+        if self.draw.random() < 0.25:
             query.checks_types = True
             self.use("COPY TO parquet", *items)
         return query

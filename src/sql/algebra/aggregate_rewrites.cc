@@ -27,12 +27,13 @@ struct GroupedCalls {
 void remove_duplicates(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
   std::vector<Output> distinct;
   for (Output& key : group->keys) key.value = builder->define(key.value, &distinct);
-  const Expr argument = group->calls[0].arguments[0], value = builder->define(group_key(argument), &distinct);
+  const Expr argument = group->calls[0].arguments[0],
+             value = builder->define(builder->keys().group_key(argument), &distinct);
   for (Call& call : group->calls) {
     for (SortKey& key : call.order) {
-      if (key.value != by_bytes(argument))
+      if (key.value != builder->keys().collated(argument))
         builder->fail(key.value.at, "with DISTINCT, an aggregate can only be ordered by its argument", "");
-      key.value = by_bytes(value);
+      key.value = builder->keys().collated(value);
     }
     call.arguments[0] = value;
     call.is_distinct = false;
@@ -42,18 +43,18 @@ void remove_duplicates(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
 
 void number_values(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
   const Expr value = group->calls[0].arguments[0];
-  const Expr number = builder->new_column("row_number", Type::kInteger);
-  const Expr count = builder->new_column("count", Type::kInteger), one = integer_expr(1);
+  const Expr number = builder->new_column("row_number", types::kBigint);
+  const Expr count = builder->new_column("count", types::kBigint), one = integer_expr(1);
   const std::string all = "rows between unbounded preceding and unbounded following";
   Relation over{.kind = Relation::Kind::kOver,
                 .at = at,
                 .inputs = {group->input},
                 .calls = {{.id = number.column, .function = "row_number"},
                           {.id = count.column, .function = "count", .arguments = {value}, .frame = all}},
-                .order = {{by_bytes(value)}}};
+                .order = {{builder->keys().collated(value)}}};
   for (const Output& key : group->keys) over.partition.push_back(key.value);
   const auto apply = [](const char* function, std::vector<Expr> arguments) {
-    return call_expr(function, Type::kDecimal, std::move(arguments));
+    return call_expr(function, types::kNumeric, std::move(arguments));
   };
   for (Call& call : group->calls) {
     const Expr fraction = call.arguments.at(1), between = apply("*", {fraction, apply("-", {count, one})});
@@ -82,7 +83,7 @@ std::vector<Call> in_one_piece(std::vector<Call> calls, std::optional<TimeWindow
                                PlanBuilder* builder) {
   for (Call& call : calls) {
     if (call.is_distinct && call.function == "count")
-      call = {.id = call.id, .function = "count_distinct", .arguments = {group_key(call.arguments[0])}};
+      call = {.id = call.id, .function = "count_distinct", .arguments = {builder->keys().group_key(call.arguments[0])}};
     if (kind == TimeWindow::Kind::kSession && (call.is_distinct || is_quantile(call) || !call.order.empty()))
       builder->fail(at, "in sessions, exact quantiles and aggregates with DISTINCT or ORDER BY are not supported",
                     "count(DISTINCT x) and approx_quantile(x, 0.5) work, and first(x) and list(x) follow the time");

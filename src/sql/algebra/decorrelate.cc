@@ -28,7 +28,7 @@ bool own_values_use(Relation relation, const ColumnSet& columns) {
 // Over no rows, a count is 0 where a left join gives null.
 Expr result_or_default(const Call& call, Expr result) {
   if (!call.function.starts_with("count") && call.function != "approx_distinct") return result;
-  return call_expr("coalesce", Type::kInteger, {std::move(result), integer_expr(0)});
+  return call_expr("coalesce", types::kBigint, {std::move(result), integer_expr(0)});
 }
 
 // Succeeds if the subquery uses the outer columns only in equalities of its last filters. Those become the keys.
@@ -79,10 +79,11 @@ class DomainPusher {
     return columns;
   }
 
-  static std::vector<Expr> same_values(const Substitution& first, const Substitution& second) {
+  std::vector<Expr> same_values(const Substitution& first, const Substitution& second) const {
     std::vector<Expr> conditions;
     for (const auto& [id, value] : first)
-      conditions.push_back(test_expr("=", {identity_key(value), identity_key(second.at(id))}));
+      conditions.push_back(
+          test_expr("=", {builder_.keys().identity_key(value), builder_.keys().identity_key(second.at(id))}));
     return conditions;
   }
 
@@ -187,7 +188,7 @@ RelationPtr attach_aggregate(const RelationPtr& outer, const RelationPtr& aggreg
     (*results)[call.id] = result_or_default(call, builder->column(call.id));
   }
   Decorrelated rows = decorrelate(outer, builder->project(aggregate->input(), arguments), aggregate->at, builder);
-  for (auto& [of_outer, of_inner] : rows.keys) of_inner = builder->define(match_key(of_inner), &keys);
+  for (auto& [of_outer, of_inner] : rows.keys) of_inner = builder->define_match_key(of_inner, &keys);
   return builder->join(JoinKind::kLeft, outer,
                        builder->aggregate(rows.relation, std::move(keys), std::move(calls), aggregate->at),
                        rows.conditions(), aggregate->at);

@@ -60,30 +60,40 @@ std::strong_ordering Expr::operator<=>(const Expr& other) const {
   return std::tie(text, type, arguments) <=> std::tie(other.text, other.type, other.arguments);
 }
 
-Expr column_expr(ColumnId column, Type type) {
-  return {.kind = Expr::Kind::kColumn, .type = type, .text = "", .column = column};
+Expr column_expr(ColumnId column, DataType type) {
+  return {.kind = Expr::Kind::kColumn, .type = std::move(type), .text = "", .column = column};
 }
-Expr literal_expr(Type type, std::string text) { return {.type = type, .text = std::move(text)}; }
-Expr integer_expr(int64_t value) { return literal_expr(Type::kInteger, std::to_string(value)); }
-Expr boolean_expr(bool value) { return literal_expr(Type::kBoolean, value ? "true" : "false"); }
-Expr interval_expr(int64_t micros) { return literal_expr(Type::kInterval, duration_text(micros)); }
+Expr literal_expr(DataType type, std::string text) { return {.type = std::move(type), .text = std::move(text)}; }
+Expr text_expr(std::string content) { return literal_expr(types::kText, std::move(content)); }
+Expr integer_expr(int64_t value) {
+  return literal_expr(value == static_cast<int32_t>(value) ? types::kInteger : types::kBigint, std::to_string(value));
+}
+Expr boolean_expr(bool value) { return literal_expr(types::kBoolean, value ? "true" : "false"); }
+Expr interval_expr(int64_t micros) { return literal_expr(types::kDuration, duration_text(micros)); }
 
-Expr call_expr(std::string function, Type type, std::vector<Expr> arguments) {
+Expr call_expr(std::string function, DataType type, std::vector<Expr> arguments) {
   const uint32_t at = arguments.empty() ? 0 : arguments[0].at;
-  return {Expr::Kind::kCall, type, std::move(function), 0, std::move(arguments), at};
+  return {Expr::Kind::kCall, std::move(type), std::move(function), 0, std::move(arguments), at};
 }
 Expr test_expr(std::string function, std::vector<Expr> arguments) {
-  return call_expr(std::move(function), Type::kBoolean, std::move(arguments));
+  return call_expr(std::move(function), types::kBoolean, std::move(arguments));
+}
+Expr wrapped(const char* function, Expr value) {
+  DataType type = value.type;
+  return call_expr(function, std::move(type), {std::move(value)});
+}
+Expr conversion_expr(const char* function, Expr value, const DataType& type) {
+  return call_expr(function, type, {std::move(value), text_expr(data_type_text(type))});
 }
 Expr is_not_null(Expr value) { return test_expr("not", {test_expr("is_null", {std::move(value)})}); }
 Expr only_if(Expr condition, Expr value) {
-  const Type type = value.type;
+  const DataType type = value.type;
   return call_expr("case", type, {std::move(condition), std::move(value)});
 }
 Expr numbers_below(int64_t count) {
   std::string array = "[";
   for (int64_t number = 0; number < count; ++number) absl::StrAppend(&array, number > 0 ? "," : "", number);
-  return call_expr("cast_json", Type::kAny, {literal_expr(Type::kText, array + "]")});
+  return call_expr("cast_json", types::kAny, {text_expr(array + "]")});
 }
 Expr all_of(std::vector<Expr> conditions) { return junction_of("and", std::move(conditions), true); }
 Expr any_of(std::vector<Expr> conditions) { return junction_of("or", std::move(conditions), false); }
@@ -136,7 +146,7 @@ Expr substituted(Expr value, const Substitution& substitution) {
 std::string expr_text(const Expr& value, const ColumnSpeller& spell) {
   if (value.is_column()) return spell(value);
   if (value.is_literal()) {
-    if (value.type == Type::kText) return text_literal(value.text);
+    if (value.has_type(TypeKind::kText)) return text_literal(value.text);
     return value.text.starts_with('-') ? "(" + value.text + ")" : value.text;
   }
   std::vector<std::string> parts;

@@ -10,22 +10,17 @@
 #include <string_view>
 #include <vector>
 
+#include "format/data_type.h"
+
 namespace rs::sql {
-// What is known about a value before the job runs.
-enum class Type : uint8_t {
-  kAny,  // An undeclared column, which follows the rules of the verbs (docs/using/values.md).
-  kNull,
-  kBoolean,
-  kInteger,
-  kFixedPoint,  // A decimal whose values all have the same number of places.
-  kDecimal,
-  kFloat,
-  kText,
-  kDate,
-  kTimestamp,
-  kInterval,
-};
-constexpr bool is_number(Type type) { return type >= Type::kInteger && type <= Type::kFloat; }
+using TypeKind = DataType::Kind;
+
+namespace types {
+inline const DataType kAny{}, kNull{TypeKind::kNull}, kBoolean{TypeKind::kBoolean}, kInteger{TypeKind::kInt32},
+    kBigint{TypeKind::kInt64}, kNumeric{TypeKind::kDecimal}, kDouble{TypeKind::kDouble}, kText{TypeKind::kText},
+    kDate{TypeKind::kDate}, kTimestamp{TypeKind::kTimestamp}, kTimestampUtc{TypeKind::kTimestampUtc},
+    kInterval{TypeKind::kInterval}, kDuration{TypeKind::kDuration};
+}  // namespace types
 
 // An index into PlanBuilder::columns. Within one relation, no two columns have the same.
 using ColumnId = uint32_t;
@@ -34,7 +29,7 @@ using ColumnSet = std::set<ColumnId>;
 struct Expr {
   enum class Kind : uint8_t { kColumn, kLiteral, kCall };
   Kind kind = Kind::kLiteral;
-  Type type = Type::kNull;
+  DataType type = {TypeKind::kNull};  // It has no name.
   // The content of a text, the spelling of another literal, or a function. That may be and, or, case or coalesce.
   std::string text = "null";
   ColumnId column = 0;
@@ -45,17 +40,22 @@ struct Expr {
   std::strong_ordering operator<=>(const Expr& other) const;  // An arbitrary order, for maps.
   bool is_column() const { return kind == Kind::kColumn; }
   bool is_literal() const { return kind == Kind::kLiteral; }
+  bool has_type(TypeKind wanted) const { return type.kind == wanted; }
   bool is_call(std::string_view function) const { return kind == Kind::kCall && text == function; }
 };
 using Substitution = std::map<ColumnId, Expr>;
 
-Expr column_expr(ColumnId column, Type type);
-Expr literal_expr(Type type, std::string text);
+Expr column_expr(ColumnId column, DataType type);
+Expr literal_expr(DataType type, std::string text);
+Expr text_expr(std::string content);
 Expr integer_expr(int64_t value);
 Expr boolean_expr(bool value);
 Expr interval_expr(int64_t micros);
-Expr call_expr(std::string function, Type type, std::vector<Expr> arguments);
+Expr call_expr(std::string function, DataType type, std::vector<Expr> arguments);
 Expr test_expr(std::string function, std::vector<Expr> arguments);  // A call that gives a boolean.
+Expr wrapped(const char* function, Expr value);                     // A call that has the type of its only argument.
+// Calls cast_to, conform or another function of rows/functions/typed_functions.cc that takes a value and a type.
+Expr conversion_expr(const char* function, Expr value, const DataType& type);
 Expr is_not_null(Expr value);
 Expr only_if(Expr condition, Expr value);  // Null unless the condition is true.
 Expr numbers_below(int64_t count);         // The array [0, 1, ...].

@@ -11,7 +11,7 @@ struct UnionSides {
   std::vector<Output> first, second;
 
   Expr add(Expr of_first, Expr of_second, PlanBuilder* builder) {
-    const bool is_second = of_first.type == Type::kNull;
+    const bool is_second = of_first.has_type(TypeKind::kNull);
     Expr column = builder->define(is_second ? of_second : of_first, is_second ? &second : &first);
     (is_second ? first : second).push_back({column.column, is_second ? std::move(of_first) : std::move(of_second)});
     return column;
@@ -61,8 +61,9 @@ RelationPtr asof_join(JoinKind kind, const RelationPtr& left, const RelationPtr&
   Relation over{.kind = Relation::Kind::kOver, .at = at};
   std::vector<Expr> known = {is_not_null(times->right)};
   for (const auto& [left_key, right_key] : split.keys) {
-    over.partition.push_back(sides.add(match_key(left_key), match_key(right_key), builder));
-    known.push_back(is_not_null(key_or_null(right_key)));
+    over.partition.push_back(
+        sides.add(builder->keys().match_key(left_key), builder->keys().match_key(right_key), builder));
+    known.push_back(is_not_null(builder->keys().key_or_null(right_key)));
   }
   const Expr time = sides.add(times->left, times->right, builder);
   const Expr side = sides.add(integer_expr(times->is_strict ? 0 : 2), integer_expr(1), builder);

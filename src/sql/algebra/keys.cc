@@ -2,54 +2,97 @@
 
 #include <utility>
 
+#include "base/rules.h"
+#include "rows/value/convert.h"
+#include "rows/value/reading.h"
+#include "sql/released/prefixed_keys.h"
+
 namespace rs::sql {
 namespace {
-Expr prefixed(Expr value) {
-  if (value.is_literal() && value.type == Type::kText) return literal_expr(Type::kText, "_" + value.text);
-  return call_expr("||", Type::kText, {literal_expr(Type::kText, "_"), std::move(value)});
+Expr with_collation(Expr value, const char* name) {
+  DataType type = value.type;
+  return call_expr("collate", std::move(type), {std::move(value), text_expr(name)});
 }
 
-Expr wrapped(const char* function, Expr value) {
-  const Type type = value.type;
-  return call_expr(function, type, {std::move(value)});
+Expr conformed(Expr value, const DataType& form) {
+  DataType type = value.type;
+  type.spelling = DataType::Spelling::kCanonical;
+  value = conversion_expr("conform", std::move(value), form);
+  value.type = std::move(type);
+  return value;
 }
 }  // namespace
 
-Expr by_bytes(Expr value) { return value.type == Type::kText ? prefixed(std::move(value)) : std::move(value); }
-
-Expr from_bytes(Expr value) {
-  if (value.type != Type::kText) return value;
-  return call_expr("substring", Type::kText, {std::move(value), integer_expr(2)});
+bool has_collation(const DataType& type) {
+  return type.kind == TypeKind::kText || type.kind == TypeKind::kUuid || type.kind == TypeKind::kBlob ||
+         type.is_nested();
 }
 
-Expr key_or_null(Expr value) {
-  if (value.type != Type::kAny) return value;
-  return call_expr("cast_text", Type::kText, {std::move(value)});
+bool equals_only_itself(const Expr& value) {
+  return value.is_literal() && value.text.find('/') == std::string::npos &&
+         !rows::may_equal_other_text(rows::read_value(rows::Value::of_text(value.text))) &&
+         !rows::is_missing_text(value.text);
 }
 
-Expr group_key(Expr value) {
-  const bool has_spellings = value.type == Type::kAny || value.type == Type::kDecimal;
-  if (!has_spellings || value.is_literal() || value.is_call("canonical")) return value;
-  return wrapped("canonical", std::move(value));
+Keys::Keys(const Rules& rules) : has_types_(rules.has_column_types) {}
+
+Expr Keys::collated(Expr value) const {
+  if (!has_types_) return released::with_prefix(std::move(value));
+  if (!has_collation(value.type) || value.is_call("collate")) return value;
+  if (value.type.is_nested()) return with_collation(group_key(std::move(value)), "bytes");
+  const bool has_versions = value.type.collation == DataType::Collation::kVersions;
+  const char* const name = value.has_type(TypeKind::kBlob) ? "base64" : has_versions ? "versions" : "bytes";
+  return with_collation(std::move(value), name);
 }
 
-Expr match_key(Expr value) {
-  const bool is_word = value.is_call("||") && value.arguments[0] == literal_expr(Type::kText, "_");
-  if (is_word || value.is_literal() || value.type == Type::kInteger) return value;
-  return wrapped("canonical_key", std::move(value));
+Expr Keys::uncollated(Expr value) const {
+  if (!has_types_) return released::without_prefix(std::move(value));
+  if (!has_collation(value.type)) return value;
+  return wrapped("uncollate", std::move(value));
 }
 
-Expr identity_key(Expr value) {
-  return call_expr("coalesce", Type::kText, {prefixed(std::move(value)), literal_expr(Type::kText, "none")});
+Expr Keys::key_or_null(Expr value) const {
+  if (!value.has_type(TypeKind::kAny)) return value;
+  return call_expr("cast_text", types::kText, {std::move(value)});
 }
 
-// The length before each value keeps ('ab', 'c') apart from ('a', 'bc').
-Expr row_key(std::vector<Expr> values) {
-  std::vector<Expr> parts = {literal_expr(Type::kText, "_")};
-  for (Expr& value : values) {
-    const Expr key = identity_key(group_key(std::move(value)));
-    parts.insert(parts.end(), {call_expr("strlen", Type::kInteger, {key}), key});
-  }
-  return call_expr("concat", Type::kText, std::move(parts));
+Expr Keys::missing_as_null(Expr value) const {
+  const DataType& type = value.type;
+  const bool may_be_cell = type.is_inferred && (type.is_number() || type.kind == TypeKind::kDate ||
+                                                (type.is_timestamp() && type.spelling == DataType::Spelling::kVarious));
+  const bool is_computed = !value.is_column() && !value.is_call("case") && !value.is_call("nullif");
+  return may_be_cell && !is_computed ? wrapped("coalesce", std::move(value)) : std::move(value);
+}
+
+Expr Keys::group_key(Expr value) const {
+  if (!has_types_) return released::group_key(std::move(value));
+  const DataType type = value.type;
+  if (value.is_literal() || value.is_call("canonical")) return value;
+  if (type.kind == TypeKind::kInterval) return conformed(std::move(value), types::kDuration);
+  const bool has_spellings = type.spelling == DataType::Spelling::kVarious;
+  if (type.kind == TypeKind::kAny || type.is_numeric() || (type.is_number() && has_spellings))
+    return wrapped("canonical", missing_as_null(std::move(value)));
+  if (type.is_floating())
+    return value.is_call("conform") ? std::move(value) : conformed(std::move(value), types::kDouble);
+  return has_spellings ? conformed(std::move(value), type) : missing_as_null(std::move(value));
+}
+
+Expr Keys::match_key(Expr value) const {
+  if (!has_types_) return released::match_key(std::move(value));
+  const bool is_exact =
+      value.is_call("collate") || value.is_call("spelling_key") || (value.type.is_integer() && value.type.is_final());
+  return is_exact || value.is_literal() ? std::move(value)
+                                        : wrapped("canonical_key", missing_as_null(std::move(value)));
+}
+
+Expr Keys::identity_key(Expr value) const {
+  if (!has_types_) return released::identity_key(std::move(value));
+  return call_expr("spelling_key", types::kText, {missing_as_null(std::move(value))});
+}
+
+Expr Keys::row_key(std::vector<Expr> values) const {
+  if (!has_types_) return released::row_key(std::move(values));
+  for (Expr& value : values) value = group_key(std::move(value));
+  return call_expr("spelling_key", types::kText, std::move(values));
 }
 }  // namespace rs::sql

@@ -67,8 +67,8 @@ bool PlanBuilder::spend(size_t steps, uint32_t at) {
   return !failed();
 }
 
-Expr PlanBuilder::new_column(std::string name, Type type) {
-  columns_.push_back({std::move(name), type});
+Expr PlanBuilder::new_column(std::string name, DataType type) {
+  columns_.push_back({std::move(name), std::move(type)});
   return column(static_cast<ColumnId>(columns_.size() - 1));
 }
 
@@ -82,6 +82,11 @@ Expr PlanBuilder::define(Expr value, std::vector<Output>* outputs, const std::st
   columns_.push_back(std::move(inherited));
   outputs->push_back({static_cast<ColumnId>(columns_.size() - 1), std::move(value)});
   return column(outputs->back().id);
+}
+
+Expr PlanBuilder::define_match_key(const Expr& value, std::vector<Output>* outputs) {
+  const Expr key = define(keys().match_key(value), outputs);
+  return value.is_call("collate") ? call_expr("collate", value.type, {key, value.arguments[1]}) : key;
 }
 
 RelationPtr PlanBuilder::make(Relation relation) {
@@ -142,6 +147,12 @@ RelationPtr PlanBuilder::extend(RelationPtr input, std::vector<Output> outputs) 
 }
 
 RelationPtr PlanBuilder::aggregate(RelationPtr input, std::vector<Output> keys, std::vector<Call> calls, uint32_t at) {
+  // A month equals 30 days, so the key of such intervals is their length, and the group shows one of them.
+  for (Output& key : keys) {
+    if (!key.value.is_call("conform") || key.value.arguments[1].text != "duration") continue;
+    const ColumnId shown = std::exchange(key.id, new_column("length", types::kDuration).column);
+    calls.push_back({.id = shown, .function = "max", .arguments = {key.value.arguments[0]}});
+  }
   return make({.kind = Relation::Kind::kAggregate,
                .at = at,
                .inputs = {std::move(input)},
@@ -165,7 +176,7 @@ RelationPtr PlanBuilder::unite(RelationPtr left, RelationPtr right, uint32_t at)
 }
 
 RelationPtr PlanBuilder::slice(Relation over, uint64_t offset, std::optional<uint64_t> limit) {
-  const Expr number = new_column("row_number", Type::kInteger);
+  const Expr number = new_column("row_number", types::kBigint);
   over.kind = Relation::Kind::kOver;
   over.limit.reset();
   over.offset = 0;
@@ -180,9 +191,9 @@ RelationPtr PlanBuilder::range(uint64_t count, Expr* value) {
   const Source source{.job = absl::StrCat("range:", count), .names = {"line"}, .rows = static_cast<double>(count)};
   const auto scan = std::make_shared<Scan>(Scan{std::make_shared<const Source>(source)});
   if (value != nullptr) {
-    const Expr line = new_column("range", Type::kAny);
+    const Expr line = new_column("range", types::kAny);
     scan->paths[line.column] = {"line"};
-    *value = call_expr("cast_integer", Type::kInteger, {line});
+    *value = call_expr("cast_integer", types::kBigint, {line});
   }
   return make({.scan = scan});
 }
@@ -199,7 +210,8 @@ Domain PlanBuilder::domain(RelationPtr input, const ColumnSet& columns, uint32_t
   Substitution copies;
   for (const ColumnId id : columns) {
     const Expr value = column(id);
-    copies[id] = define(value.type == Type::kAny ? only_if(is_not_null(key_or_null(value)), value) : value, &keys);
+    copies[id] =
+        define(value.type.is_final() ? value : only_if(is_not_null(this->keys().key_or_null(value)), value), &keys);
   }
   if (keys.empty()) define(integer_expr(1), &keys);
   return {aggregate(std::move(input), std::move(keys), {}, at), std::move(copies)};
@@ -208,7 +220,7 @@ Domain PlanBuilder::domain(RelationPtr input, const ColumnSet& columns, uint32_t
 std::vector<Expr> PlanBuilder::match_domain(const Substitution& columns) const {
   std::vector<Expr> conditions;
   for (const auto& [id, copy] : columns)
-    conditions.push_back(test_expr("=", {identity_key(column(id)), identity_key(copy)}));
+    conditions.push_back(test_expr("=", {keys().identity_key(column(id)), keys().identity_key(copy)}));
   return conditions;
 }
 }  // namespace rs::sql

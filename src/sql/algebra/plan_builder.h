@@ -8,12 +8,13 @@
 
 #include "base/released/revision.h"
 #include "base/status.h"
+#include "sql/algebra/keys.h"
 #include "sql/algebra/relation.h"
 
 namespace rs::sql {
 struct ColumnFacts {
   std::string name;
-  Type type = Type::kAny;
+  DataType type = types::kAny;
   std::string delay = {};  // Of a declared watermark, as the verbs spell it.
   bool is_processing_time = false;
   std::optional<TimeWindow::Kind> bounds = {};  // It is the start or the end of such windows.
@@ -47,12 +48,18 @@ class PlanBuilder {
   bool emits_changes = false, has_live_source = false;
   const Rules* rules = &current_rules();  // Those of CompileOptions::revision.
 
+  std::string time_zone;  // The setting TimeZone at the current statement. It is empty for UTC.
+  Keys keys() const { return Keys(*rules); }
+
   const ColumnFacts& facts(ColumnId id) const { return columns_.at(id); }
   ColumnFacts& facts(ColumnId id) { return columns_.at(id); }
   Expr column(ColumnId id) const { return column_expr(id, facts(id).type); }
-  Expr new_column(std::string name, Type type);
+  Expr new_column(std::string name, DataType type);
   // Appends a new column with this value, and returns that. A copy of a column inherits its facts.
   Expr define(Expr value, std::vector<Output>* outputs, const std::string& name = {});
+
+  // Appends the Keys::match_key() of a value, and returns what a join compares with the other side.
+  Expr define_match_key(const Expr& value, std::vector<Output>* outputs);
 
   RelationPtr make(Relation relation);
   RelationPtr with_inputs(const Relation& relation, std::vector<RelationPtr> inputs);

@@ -13,6 +13,16 @@ void add_in_order(const RelationPtr& relation, std::set<const Relation*>* seen, 
 }
 }  // namespace
 
+Expr in_form_of_type(Expr value, bool is_cell) {
+  const DataType type = value.type;
+  const bool is_spelled = is_cell ? type.kind == TypeKind::kText || type.kind == TypeKind::kBoolean
+                                  : type.is_final() && (type.is_floating() || type.kind == TypeKind::kInterval);
+  if (!is_spelled) return value;
+  value = conversion_expr("conform", std::move(value), {type.is_floating() ? TypeKind::kDouble : type.kind});
+  value.type = type;
+  return value;
+}
+
 ColumnSet columns_of(const Relation& relation) {
   using enum Relation::Kind;
   ColumnSet columns;

@@ -14,11 +14,18 @@
 #include "sql/syntax/ast.h"
 
 namespace rs::sql {
+struct LookupKey {
+  std::string name;
+  bool is_text = false;      // The join compares it by bytes.
+  bool is_inferred = false;  // A cell such as NA is null, unless the column is text.
+};
+
 // A string after FROM, with what is known about its rows.
 struct Source {
   std::string job;                 // A one-liner without a sink.
   std::vector<std::string> names;  // Of its columns, or of the members that its sampled records have.
-  std::map<std::string, Type> types = {};
+  DataType columns = {};           // A kStruct with the types that are known, by the same names.
+  bool has_cells = false;          // It is CSV, whose values are all spelled as text.
   // For each name that the header repeats or that was made for a repetition: the number of its column, from 1.
   std::map<std::string, size_t> repeated_names = {};
   size_t once_sorted_names = 0;                 // Release 0.4.0 had so many of the first names in alphabetical order.
@@ -34,7 +41,7 @@ struct Source {
   double rows = 1;
   // It is set for a small CSV file. It returns the size of the table that `lookup` would make with these keys, or
   // nothing if that verb would not give the result of a join.
-  std::function<std::optional<size_t>(const std::vector<std::string>& keys)> lookup_bytes = {};
+  std::function<std::optional<size_t>(const std::vector<LookupKey>& keys)> lookup_bytes = {};
   std::string file_name = {};  // Of that file, without its directory.
 };
 
@@ -43,6 +50,9 @@ struct Scan {
   std::shared_ptr<const Source> source;
   std::map<ColumnId, std::vector<std::string>> paths = {};
 };
+
+// Returns the expression that gives a column of a source, or a part of its value, the form that its type promises.
+Expr in_form_of_type(Expr value, bool is_cell);
 
 struct Output {
   ColumnId id = 0;

@@ -5,12 +5,15 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
+#include "operators/stats/aggregate_type.h"
 #include "operators/stats/specs.h"
 #include "rows/expr/syntax.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/rewrites.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/functions.h"
+#include "sql/released/untyped_functions.h"
 
 namespace rs::sql {
 namespace {
@@ -50,22 +53,24 @@ bool is_aggregate_call(const Syntax& tree) {
   return function.kind == Syntax::Kind::kCall && rows::is_aggregate_name(verb_function(function.text));
 }
 
-Type aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder) {
+DataType aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder) {
   const std::string& name = call.function;
   const bool takes_two = takes_fraction(name) || name.starts_with("arg_") || name == "string_agg";
   const bool has_limit = call.arguments.size() == size_t{2} + takes_two && (name == "list" || name == "string_agg");
   if (call.arguments.size() != size_t{1} + takes_two && !has_limit && !(name == "count" && call.arguments.empty())) {
     builder->fail(at, "`" + name + (takes_two ? "` takes two arguments" : "` takes one argument"),
                   name == "min" || name == "max" ? "for the values of one row, use least() or greatest()" : "");
-    return Type::kAny;
+    return types::kAny;
   }
-  if (name.starts_with("count") || name == "approx_distinct") return Type::kInteger;
-  if (name == "string_agg") return Type::kText;
-  const Type argument = call.arguments[0].type;
-  if (name == "list" || name == "median" || takes_fraction(name)) return Type::kAny;
-  if (name == "sum") return is_number(argument) || argument == Type::kInterval ? argument : Type::kAny;
-  const bool is_statistic = name == "avg" || name.starts_with("stddev") || name.starts_with("var");
-  return !is_statistic ? argument : is_number(argument) ? Type::kFloat : Type::kAny;
+  if (!builder->rules->has_column_types) return released::aggregate_type(name, call.arguments);
+  std::vector<DataType> arguments;
+  for (const Expr& argument : call.arguments) arguments.push_back(argument.type);
+  DataType type = aggregate_result_type(name, arguments);
+  const bool is_exact =
+      type.is_floating() && !arguments.empty() && arguments[0].spelling == DataType::Spelling::kVarious;
+  if (is_exact || type.is_nested() || (type.is_number() && type.is_inferred))
+    type.spelling = DataType::Spelling::kVarious;
+  return type;
 }
 
 // The result has the name and the arguments that the verbs expect.
@@ -79,7 +84,7 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
     if (is_row && call.function == "count" && call.is_distinct) {
       std::vector<Expr> values;
       for (const Syntax& member : argument.arguments) values.push_back(value(member, block));
-      call.arguments.push_back(row_key(std::move(values)));
+      call.arguments.push_back(builder_.keys().row_key(std::move(values)));
     } else if (!counts_rows) {
       call.arguments.push_back(value(argument, block));
     }
@@ -95,14 +100,21 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
   if (call.function == "count_distinct")
     call = {.function = "count", .arguments = call.arguments, .is_distinct = true, .filter = call.filter};
   if (call.arguments.empty()) return call;
-  if (call.function == "string_agg" && call.arguments.size() == 1)
-    call.arguments.push_back(literal_expr(Type::kText, ","));
+  if (call.function == "string_agg" && call.arguments.size() == 1) call.arguments.push_back(text_expr(","));
   const bool tests_values = function.text.starts_with("bool_") || function.text == "every";
   if (tests_values) call.arguments[0] = test_expr("cast_boolean", {call.arguments[0]});
-  if (call.function == "sum" && call.arguments[0].type == Type::kBoolean)
-    call.arguments[0] = call_expr("cast_integer", Type::kInteger, {call.arguments[0]});
+  if (call.function == "sum" && call.arguments[0].has_type(TypeKind::kBoolean))
+    call.arguments[0] = call_expr("cast_integer", types::kBigint, {call.arguments[0]});
+  // Months differ in length, so these refuse an interval that has some.
+  if ((call.function == "sum" || call.function == "avg") && call.arguments[0].has_type(TypeKind::kInterval))
+    call.arguments[0] =
+        call_expr("cast_duration", types::kDuration, {call_expr("cast_text", types::kText, {call.arguments[0]})});
+  if (call.function == "list" || call.function == "string_agg")
+    call.arguments[0] = builder_.keys().missing_as_null(call.arguments[0]);
+  if (call.function == "approx_distinct" && builder_.rules->has_column_types)
+    call.arguments[0] = builder_.keys().group_key(call.arguments[0]);
   if (call.function == "min" || call.function == "max" || call.function.starts_with("arg_")) {
-    call.arguments.back() = by_bytes(call.arguments.back());
+    call.arguments.back() = builder_.keys().collated(call.arguments.back());
     call.is_distinct = false;
   }
   const bool takes_constant = call.function == "string_agg" || takes_fraction(call.function);
@@ -114,7 +126,7 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
 std::vector<SortKey> Binder::order_of(const std::vector<rows::OrderKey>& keys, Block* block) {
   std::vector<SortKey> order;
   for (const rows::OrderKey& key : keys) {
-    Expr bound = by_bytes(value(*key.value, block));
+    Expr bound = builder_.keys().collated(value(*key.value, block));
     if (!uses_only(bound, {})) order.push_back({std::move(bound), key.descending, key.nulls_first});
   }
   return order;
@@ -124,7 +136,7 @@ std::vector<SortKey> Binder::order_of(const std::vector<rows::OrderKey>& keys, B
 Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block* block) {
   Call call = call_with_arguments(rows::clauses_of(tree), block);
   if (call.is_distinct && call.arguments.empty()) builder_.fail(tree.at, "DISTINCT needs a value", "name a column");
-  const Type type = aggregate_type(call, tree.at, &builder_);
+  const DataType type = aggregate_type(call, tree.at, &builder_);
   if (builder_.failed()) return {};
   const Expr arguments = all_of(call.arguments);
   if (block->outer != nullptr && !uses_only(arguments, {}) && !uses_any(arguments, columns_of(*block->table.relation)))
@@ -136,13 +148,22 @@ Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block*
     counted = only_if(condition, counted);
   }
   const std::string name = call.function;
-  if (name == "median" || name.starts_with("quantile_")) return quantile_call(std::move(call), calls, tree.at);
+  if (name == "median" || name.starts_with("quantile_")) return quantile_call(std::move(call), type, calls, tree.at);
   if (name == "list" || name == "string_agg") return list_call(std::move(call), calls, tree.at);
   const Expr result = add_call(std::move(call), type, calls);
-  return name == "min" || name == "max" ? from_bytes(result) : result;
+  return finished_aggregate(name, result, &builder_);
 }
 
-Expr Binder::add_call(Call call, Type type, std::vector<Call>* calls) {
+Expr finished_aggregate(const std::string& function, Expr result, PlanBuilder* builder) {
+  if (function == "min" || function == "max") return builder->keys().uncollated(std::move(result));
+  const bool interpolates = function == "median" || function == "quantile_cont" || function == "approx_quantile";
+  if (!interpolates || !result.type.is_final() || result.type.is_numeric() || result.type.is_interval()) return result;
+  const DataType type = result.type;
+  return type.is_floating() ? call_expr("cast_float", type, {std::move(result)})
+                            : conversion_expr("cast_to", std::move(result), type);
+}
+
+Expr Binder::add_call(Call call, DataType type, std::vector<Call>* calls) {
   for (auto [known, end] = call_ids_.equal_range(call.arguments); known != end; ++known) {
     const auto other = std::ranges::lower_bound(*calls, known->second, {}, &Call::id);
     if (other != calls->end() && other->id == known->second && other->function == call.function &&
@@ -157,49 +178,57 @@ Expr Binder::add_call(Call call, Type type, std::vector<Call>* calls) {
 }
 
 // The quantiles of the verbs are approximate, so these are picked from the sorted values.
-Expr Binder::quantile_call(Call call, std::vector<Call>* calls, uint32_t at) {
-  if (call.function == "median") call.arguments.push_back(literal_expr(Type::kFixedPoint, "0.5"));
+Expr Binder::quantile_call(Call call, const DataType& result_type, std::vector<Call>* calls, uint32_t at) {
+  if (call.function == "median") call.arguments.push_back(literal_expr(DataType::decimal(2, 1), "0.5"));
   const Expr fraction = call.arguments[1];
   double number = -1;
-  if (!is_number(fraction.type) || !absl::SimpleAtod(fraction.text, &number) || number > 1)
+  if (!fraction.type.is_number() || !absl::SimpleAtod(fraction.text, &number) || number > 1)
     builder_.fail(fraction.at, "expected a number from 0 to 1", "write quantile_cont(x, 0.95)");
-  const Type type = call.arguments[0].type;
+  const DataType type = call.arguments[0].type;
   const auto pick = [&](std::string_view function) {
     return add_call({.function = std::string(function), .arguments = call.arguments, .is_distinct = call.is_distinct},
                     type, calls);
   };
-  if (call.function == "quantile_disc" || type == Type::kText) return pick(kValueReaching);
+  const bool is_discrete = type.kind == TypeKind::kText ||
+                           (type.is_final() && result_type.kind == TypeKind::kAny && builder_.rules->has_column_types);
+  if (call.function == "quantile_disc" || is_discrete) return pick(kValueReaching);
   const auto apply = [&](const char* function, std::vector<Expr> arguments) {
     return bind_function(function, std::move(arguments), at, &builder_);
   };
   const Expr below = pick(kValueBelow), above = pick(kValueAbove);
   const Expr count = add_call({.function = "count", .arguments = {call.arguments[0]}, .is_distinct = call.is_distinct},
-                              Type::kInteger, calls);
+                              types::kBigint, calls);
   const Expr place = apply("*", {fraction, apply("-", {count, integer_expr(1)})});
-  const Expr weight = apply("cast_float", {apply("-", {place, apply("floor", {place})})});
-  if (type == Type::kDate)
-    return apply("+", {below, apply("*", {call_expr("-", Type::kInterval, {above, below}), weight})});
-  return apply("+", {below, apply("*", {apply("-", {above, below}), weight})});
+  const Expr share = apply("-", {place, apply("floor", {place})}),
+             weight = call_expr("cast_float", types::kDouble, {share});
+  if (result_type.is_final()) {
+    const Expr distance = call_expr("-", types::kAny, {above, below});
+    const Expr step = call_expr("*", types::kAny, {distance, result_type.kind == TypeKind::kDecimal ? share : weight});
+    Expr value = call_expr("+", result_type, {below, step});
+    return finished_aggregate("median", std::move(value), &builder_);
+  }
+  const Expr distance =
+      type.kind == TypeKind::kDate ? call_expr("-", types::kDuration, {above, below}) : apply("-", {above, below});
+  return apply("+", {below, apply("*", {distance, weight})});
 }
 
 // The verbs cut a long list. In SQL, that is an error.
 Expr Binder::list_call(Call call, std::vector<Call>* calls, uint32_t at) {
   constexpr int64_t kMostBytes = 500'000;  // A list that the verbs have cut by its size is longer than this.
   const std::string name = call.function;
-  const Type type = name == "list" ? Type::kAny : Type::kText;
+  const DataType type = aggregate_type(call, at, &builder_);
   if (call.arguments.size() > (name == "list" ? 1 : 2)) builder_.fail(at, "`" + name + "` has too many arguments", "");
   Call count = call;
   count.function = "count";
   count.arguments.resize(1);
   const auto limit = [&](Expr list, Expr size, int64_t most, const char* unit) {
-    const Expr problem =
-        literal_expr(Type::kText, absl::StrCat(unit, " are more than the ", most, " that ", name, " can hold"));
+    const Expr problem = text_expr(absl::StrCat(unit, " are more than the ", most, " that ", name, " can hold"));
     return call_expr("limited", type, {std::move(list), std::move(size), integer_expr(most), problem});
   };
   call.arguments.push_back(integer_expr(Aggregation::kMostValues));
   const Expr list = add_call(std::move(call), type, calls);
-  const Expr values = add_call(std::move(count), Type::kInteger, calls);
-  return limit(limit(list, values, Aggregation::kMostValues, "values"), call_expr("strlen", Type::kInteger, {list}),
+  const Expr values = add_call(std::move(count), types::kBigint, calls);
+  return limit(limit(list, values, Aggregation::kMostValues, "values"), call_expr("strlen", types::kBigint, {list}),
                kMostBytes, "bytes");
 }
 }  // namespace rs::sql

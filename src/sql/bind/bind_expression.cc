@@ -8,7 +8,9 @@
 #include "base/check.h"
 #include "rows/expr/spellings.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
+#include "sql/bind/result_types.h"
 
 namespace rs::sql {
 namespace {
@@ -72,7 +74,7 @@ Expr Binder::expression(const Syntax& tree, Block* block) {
                            : is_coalesce ? "coalesce"
                                          : tree.text,
                            std::move(arguments), tree.at, &builder_);
-    if (!is_case && !is_coalesce) result.type = Type::kBoolean;
+    if (!is_case && !is_coalesce) result.type = types::kBoolean;
   }
   --depth_;
   result.at = tree.at;
@@ -83,8 +85,8 @@ Expr Binder::value(const Syntax& tree, Block* block) { return regrouped(expressi
 
 Expr Binder::condition(const Syntax& tree, Block* block) {
   Expr result = expression(tree, block);
-  if (result.type == Type::kBoolean || result.type == Type::kNull) return result;
-  if (result.type != Type::kAny)
+  if (result.has_type(TypeKind::kBoolean) || result.has_type(TypeKind::kNull)) return result;
+  if (result.type.is_final())
     builder_.fail(tree.at, "expected a condition", "compare the value with something: = <> < > IN LIKE");
   return test_expr("cast_boolean", {std::move(result)});
 }
@@ -197,7 +199,7 @@ Expr Binder::call(const Syntax& tree, Block* block) {
                                  row_of(tree.arguments[i], block), tree.at));
     return any_of(std::move(tests));
   }
-  if (name == "proctime" && tree.arguments.empty()) return call_expr(name, Type::kTimestamp, {});
+  if (name == "proctime" && tree.arguments.empty()) return call_expr(name, types::kTimestampUtc, {});
   if (const std::optional<size_t> bound = window_bound_named(name); bound && !block->window_bounds.empty())
     return block->window_bounds[*bound];
   const bool is_series = name == "generate_series";  // As in PostgreSQL, it gives rows in a select list.
@@ -211,7 +213,15 @@ Expr Binder::call(const Syntax& tree, Block* block) {
   std::vector<Expr> arguments;
   for (const Syntax& argument : tree.arguments)
     arguments.push_back(name == "not" ? condition(argument, block) : expression(argument, block));
-  const auto may_be_integer = [](const Expr& value) { return value.type <= Type::kInteger; };
+  if (tree.target != nullptr) return bind_cast(tree, std::move(arguments), false, &builder_);
+  if (name == "cast_duration" && arguments.size() == 1) {  // This is INTERVAL '...'.
+    Syntax cast{.text = name, .at = tree.at, .target = std::make_shared<const DataType>(types::kInterval)};
+    return bind_cast(cast, std::move(arguments), false, &builder_);
+  }
+  const auto may_be_integer = [](const Expr& value) {
+    return !value.type.is_final() || value.type.is_integer() || value.has_type(TypeKind::kNull) ||
+           value.has_type(TypeKind::kBoolean);
+  };
   const bool truncates = name == "/" && integer_division_ && std::ranges::all_of(arguments, may_be_integer);
   return bind_function(truncates ? "//" : name, std::move(arguments), tree.at, &builder_);
 }
@@ -260,13 +270,20 @@ Expr Binder::unnest(const Syntax& array, uint32_t at, Block* block) {
   std::vector<Expr> bounds;
   for (size_t i = 0; is_series && i < array.arguments.size(); ++i) bounds.push_back(value(array.arguments[i], block));
   const Expr elements = is_series ? bind_function(array.text, std::move(bounds), at, &builder_) : value(array, block);
-  const Type type = is_series ? Type::kInteger : elements.is_call("string_split") ? Type::kText : Type::kAny;
-  Expr element = builder_.new_column("element", type);
+  const bool is_split = elements.is_call("string_split");  // Without column types, no list has a type.
+  Expr element = builder_.new_column("element", is_series  ? types::kBigint
+                                                : is_split ? types::kText
+                                                           : element_type(elements.type));
   RS_CHECK(block->table.relation != nullptr, "the clause has rows");
   block->table.relation = builder_.make({.kind = Relation::Kind::kUnnest,
                                          .at = at,
                                          .inputs = {block->table.relation},
                                          .outputs = {{element.column, elements}}});
+  const Expr value = in_form_of_type(element, false);
+  if (value.is_column()) return value;
+  std::vector<Output> outputs;
+  element = builder_.define(value, &outputs);
+  block->table.relation = builder_.extend(block->table.relation, std::move(outputs));
   return element;
 }
 }  // namespace rs::sql

@@ -14,6 +14,7 @@
 #include "sql/bind/binder.h"
 #include "sql/bind/ends.h"
 #include "sql/bind/functions.h"
+#include "sql/bind/result_types.h"
 
 namespace rs::sql {
 namespace {
@@ -88,20 +89,25 @@ Table Binder::from(const TableReference& reference, Block* outer) {
 Table Binder::source(const SourceString& string, uint32_t at) {
   std::shared_ptr<const Source>& described = sources_[string];
   if (described == nullptr) {
-    StatusOr<Source> found = describe_source(string, access_);
+    StatusOr<Source> found = describe_source(string, access_, *builder_.rules);
     if (!found.ok()) builder_.fail(at, found.status());
     described = std::make_shared<const Source>(std::move(found).value_or(Source{.names = {"error"}}));
   }
   Table table;
   const auto scan = std::make_shared<Scan>(Scan{described});
+  std::map<std::string, const DataType*> known_types;
+  for (const DataType& column : described->columns.children) known_types.emplace(column.name, &column);
   const auto column_of = [&](const std::vector<std::string>& path, Visibility visibility) {
-    const auto declared = path.size() == 1 ? described->types.find(path[0]) : described->types.end();
-    const Expr column =
-        builder_.new_column(path.back(), declared != described->types.end() ? declared->second : Type::kAny);
+    std::string warning;
+    const std::vector<std::string> read =
+        visibility == Visibility::kMember ? as_sampled(path, *described, &warning) : path;
+    DataType type = known_types.contains(read[0]) ? known_types.at(read[0])->named("") : types::kAny;
+    for (size_t step = 1; step < read.size(); ++step) type = member_type(type, read[step]);
+    const Expr column = builder_.new_column(path.back(), std::move(type));
     ColumnFacts& facts = builder_.facts(column.column);
-    facts.has_mark = described->names_with_marks.contains(path[0]);
-    scan->paths[column.column] =
-        visibility == Visibility::kMember ? as_sampled(path, *described, &facts.warning) : path;
+    facts.has_mark = described->names_with_marks.contains(path[0]) && !column.has_type(TypeKind::kText);
+    facts.warning = warning;
+    scan->paths[column.column] = read;
     if (const auto repeated = described->repeated_names.find(path[0] + "_1");
         repeated != described->repeated_names.end() && described->repeated_names.contains(path[0]))
       facts.warning =
@@ -201,10 +207,11 @@ std::vector<Expr> Binder::match_using(const TableReference& reference, const Tab
     const auto place = std::ranges::find(joined->columns, a, &NamedColumn::value) - joined->columns.begin();
     for (NamedColumn& column : joined->columns)
       if (column.value == a || column.value == b) column.visibility = Visibility::kQualified;
-    const Expr shared = reference.join == JoinKind::kFull
-                            ? bind_function("case", {is_not_null(key_or_null(a)), a, b}, name.at, &builder_)
-                        : reference.join == JoinKind::kRight ? b
-                                                             : a;
+    const Expr shared =
+        reference.join == JoinKind::kFull
+            ? bind_function("case", {is_not_null(builder_.keys().key_or_null(a)), a, b}, name.at, &builder_)
+        : reference.join == JoinKind::kRight ? b
+                                             : a;
     joined->columns.insert(joined->columns.begin() + place, {"", {name.text}, shared});
   }
   return conditions;

@@ -160,13 +160,13 @@ Binder::GroupingSet Binder::group_keys(const Syntax& element, Block* block) {
 void Binder::aggregate_sets(const std::vector<GroupingSet>& sets, const std::vector<Call>& calls,
                             const std::vector<const Syntax*>& groupings, uint32_t at, Block* block) {
   std::vector<Output> keys;
-  for (GroupKey& key : block->keys) key.column = builder_.define(group_key(key.value), &keys);
+  for (GroupKey& key : block->keys) key.column = builder_.define(builder_.keys().group_key(key.value), &keys);
   const RelationPtr input = block->table.relation;
   if (sets.size() == 1 && groupings.empty()) {
     block->table.relation = grouped(input, keys, calls, at, &builder_);
     return;
   }
-  for (const Syntax* call : groupings) block->computed[call] = builder_.new_column("grouping", Type::kInteger);
+  for (const Syntax* call : groupings) block->computed[call] = builder_.new_column("grouping", types::kBigint);
   for (const GroupingSet& set : sets) {
     std::vector<Output> own_keys, outputs;
     for (size_t i = 0; i < keys.size(); ++i)

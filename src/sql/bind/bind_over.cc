@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
 
 namespace rs::sql {
@@ -13,15 +14,21 @@ namespace {
 struct WindowFunction {
   std::string_view name;
   size_t least_arguments, most_arguments;
-  std::optional<Type> type;  // Without it, the result has that of the first argument.
+  std::optional<TypeKind> type;  // Without it, the result has that of the first argument.
 };
-constexpr WindowFunction kWindowFunctions[] = {
-    {"row_number", 0, 0, Type::kInteger}, {"rank", 0, 0, Type::kInteger},    {"dense_rank", 0, 0, Type::kInteger},
-    {"percent_rank", 0, 0, Type::kFloat}, {"cume_dist", 0, 0, Type::kFloat}, {"ntile", 1, 1, Type::kInteger},
-    {"lag", 1, 3, std::nullopt},          {"lead", 1, 3, std::nullopt},      {"first_value", 1, 1, std::nullopt},
-    {"last_value", 1, 1, std::nullopt},   {"nth_value", 2, 2, std::nullopt}};
+constexpr WindowFunction kWindowFunctions[] = {{"row_number", 0, 0, TypeKind::kInt64},
+                                               {"rank", 0, 0, TypeKind::kInt64},
+                                               {"dense_rank", 0, 0, TypeKind::kInt64},
+                                               {"percent_rank", 0, 0, TypeKind::kDouble},
+                                               {"cume_dist", 0, 0, TypeKind::kDouble},
+                                               {"ntile", 1, 1, TypeKind::kInt64},
+                                               {"lag", 1, 3, std::nullopt},
+                                               {"lead", 1, 3, std::nullopt},
+                                               {"first_value", 1, 1, std::nullopt},
+                                               {"last_value", 1, 1, std::nullopt},
+                                               {"nth_value", 2, 2, std::nullopt}};
 
-Type window_type(Call* call, uint32_t at, PlanBuilder* builder) {
+DataType window_type(Call* call, uint32_t at, PlanBuilder* builder) {
   const auto* found = std::ranges::find(kWindowFunctions, std::string_view(call->function), &WindowFunction::name);
   if (found == std::end(kWindowFunctions)) {
     if (rows::is_aggregate_name(call->function)) return aggregate_type(*call, at, builder);
@@ -30,18 +37,18 @@ Type window_type(Call* call, uint32_t at, PlanBuilder* builder) {
     const std::string near = nearest_name(call->function, names);
     builder->fail(at, "there is no window function `" + call->function + "`",
                   near.empty() ? "" : "did you mean " + near + "?");
-    return Type::kAny;
+    return types::kAny;
   }
   std::vector<Expr>& arguments = call->arguments;
   if (arguments.size() < found->least_arguments || arguments.size() > found->most_arguments) {
     builder->fail(at, "`" + call->function + "` has the wrong number of arguments", "");
-    return Type::kAny;
+    return types::kAny;
   }
   const size_t count = found->name == "ntile" ? 0 : 1;  // The index of an offset or a number of groups.
   if (count < arguments.size() && !uses_only(arguments[count], {}))
     builder->fail(arguments[count].at, "this argument of `" + call->function + "` must be a constant", "");
-  if (found->type) return *found->type;
-  return arguments.size() == 3 ? unify({&arguments[0], &arguments[2]}) : arguments[0].type;
+  if (found->type) return {*found->type};
+  return arguments.size() == 3 ? unify({&arguments[0], &arguments[2]}, builder) : arguments[0].type;
 }
 }  // namespace
 
@@ -57,14 +64,14 @@ void Binder::window_functions(const Query& query, Block* block) {
   for (const Syntax* tree : calls_in(query, is_window_call)) {
     const rows::CallClauses clauses = with_named_window(*tree, *block);
     Relation over{.kind = Relation::Kind::kOver, .at = tree->at, .order = order_of(clauses.order, block)};
-    for (const Syntax& key : clauses.partition) over.partition.push_back(group_key(value(key, block)));
+    for (const Syntax& key : clauses.partition) over.partition.push_back(builder_.keys().group_key(value(key, block)));
     Call call = call_with_arguments(clauses, block);
     if (!call.order.empty())
       builder_.fail(tree->at, "ORDER BY among the arguments of a window function is not supported", "put it in OVER");
-    if (call.is_distinct && !call.arguments.empty()) call.arguments[0] = group_key(call.arguments[0]);
+    if (call.is_distinct && !call.arguments.empty()) call.arguments[0] = builder_.keys().group_key(call.arguments[0]);
     call.ignores_nulls = clauses.ignores_nulls;
     if (clauses.frame) call.frame = frame_text(*clauses.frame);
-    const Type type = window_type(&call, tree->at, &builder_);
+    const DataType type = window_type(&call, tree->at, &builder_);
     if (builder_.failed()) return;
     auto stage = std::ranges::find_if(
         stages, [&](const Relation& each) { return each.partition == over.partition && each.order == over.order; });
@@ -72,7 +79,7 @@ void Binder::window_functions(const Query& query, Block* block) {
     const std::string name = call.function;
     const Expr result = name == "list" || name == "string_agg" ? list_call(std::move(call), &stage->calls, tree->at)
                                                                : add_call(std::move(call), type, &stage->calls);
-    results[tree] = name == "min" || name == "max" ? from_bytes(result) : result;
+    results[tree] = finished_aggregate(name, result, &builder_);
   }
   for (Relation& stage : stages) {
     stage.inputs = {block->table.relation};
@@ -107,7 +114,7 @@ std::string Binder::frame_text(const rows::Frame& frame) {
     if (bound.offset == nullptr) return word;
     const Expr offset = constant(*bound.offset);
     const std::optional<int64_t> micros = constant_micros(offset);
-    if (micros.value_or(0) < 0 || (!micros && (!offset.is_literal() || !is_number(offset.type))))
+    if (micros.value_or(0) < 0 || (!micros && (!offset.is_literal() || !offset.type.is_number())))
       builder_.fail(bound.offset->begin, "expected a number or an interval that is not negative", "");
     return (micros ? duration_text(*micros) : offset.text) + word;
   };

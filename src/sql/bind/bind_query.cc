@@ -6,8 +6,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "rows/value/convert.h"
 #include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
 
 namespace rs::sql {
@@ -30,12 +32,12 @@ void align_by_name(std::vector<NamedColumn>* first, std::vector<NamedColumn>* se
 
 // Numbers the copies of each row, so that INTERSECT ALL and EXCEPT ALL can treat them as different rows.
 void number_copies(RelationPtr* rows, std::vector<NamedColumn>* columns, uint32_t at, PlanBuilder* builder) {
-  const Expr number = builder->new_column("copy", Type::kInteger);
+  const Expr number = builder->new_column("copy", types::kBigint);
   Relation over{.kind = Relation::Kind::kOver,
                 .at = at,
                 .inputs = {*rows},
                 .calls = {{.id = number.column, .function = "row_number"}}};
-  for (const NamedColumn& column : *columns) over.partition.push_back(group_key(column.value));
+  for (const NamedColumn& column : *columns) over.partition.push_back(builder->keys().group_key(column.value));
   *rows = builder->make(std::move(over));
   columns->push_back({.path = {"copy"}, .value = number});
 }
@@ -43,11 +45,12 @@ void number_copies(RelationPtr* rows, std::vector<NamedColumn>* columns, uint32_
 // `table` is the union of both inputs, and `side` is 0 or 1.
 void keep_by_set_rule(const Query& query, const Expr& side, Table* table, PlanBuilder* builder) {
   std::vector<Output> keys;
-  for (NamedColumn& column : table->columns) column.value = builder->define(group_key(column.value), &keys);
+  for (NamedColumn& column : table->columns)
+    column.value = builder->define(builder->keys().group_key(column.value), &keys);
   std::vector<Call> calls;
   std::vector<Expr> conditions;
   const auto require = [&](const char* function, int64_t wanted) {
-    const Expr result = builder->new_column("side", Type::kInteger);
+    const Expr result = builder->new_column("side", types::kBigint);
     calls.push_back({.id = result.column, .function = function, .arguments = {side}});
     conditions.push_back(test_expr("=", {result, integer_expr(wanted)}));
   };
@@ -64,10 +67,11 @@ Table Binder::query(const Query& query, Block* outer) {
     Table table = renamed(this->query(*named.query, outer), named.columns);
     definitions_.push_back({named.name.text, std::move(table)});
   }
-  Table table = query.kind == Query::Kind::kSelect   ? select(query, outer)
-                : query.kind == Query::Kind::kValues ? ordered(values(query, outer), query, outer)
-                : query.kind == Query::Kind::kNested ? ordered(this->query(*query.left, outer), query, outer)
-                                                     : ordered(set_operation(query, outer), query, outer);
+  Table table = query.kind == Query::Kind::kSelect     ? select(query, outer)
+                : query.kind == Query::Kind::kValues   ? ordered(values(query, outer), query, outer)
+                : query.kind == Query::Kind::kDescribe ? description(*query.left)
+                : query.kind == Query::Kind::kNested   ? ordered(this->query(*query.left, outer), query, outer)
+                                                       : ordered(set_operation(query, outer), query, outer);
   definitions_.resize(defined);
   return table;
 }
@@ -100,6 +104,34 @@ Table Binder::values(const Query& query, Block* outer) {
   return table;
 }
 
+// The columns are those of DuckDB. The rows are the elements of one constant, so the query itself is not run.
+Table Binder::description(const Query& query) {
+  const std::vector<Definition> unused = definitions_;
+  std::string rows;
+  for (const NamedColumn& column : fixed_columns(this->query(query, nullptr), query.at)) {
+    rows += rows.empty() ? "[[" : ",[";
+    rows::put_json_string(column.name(), &rows);
+    rows::put_json_string(sql_type_name(column.value.type), &rows.append(","));
+    rows += ']';
+  }
+  definitions_ = unused;
+  const Expr row = builder_.new_column("row", types::kAny);
+  const Expr all = call_expr("cast_json", types::kAny, {text_expr(rows + "]")});
+  const RelationPtr listed = builder_.make(
+      {.kind = Relation::Kind::kUnnest, .at = query.at, .inputs = {builder_.range(1)}, .outputs = {{row.column, all}}});
+  Table table;
+  std::vector<Output> outputs;
+  const auto add = [&](const char* name, Expr value) {
+    table.columns.push_back({"", {name}, builder_.define(std::move(value), &outputs, name)});
+  };
+  add("column_name", call_expr("list_extract", types::kText, {row, integer_expr(1)}));
+  add("column_type", call_expr("list_extract", types::kText, {row, integer_expr(2)}));
+  add("null", text_expr("YES"));
+  for (const char* name : {"key", "default", "extra"}) add(name, call_expr("cast_text", types::kText, {Expr()}));
+  table.relation = builder_.project(listed, std::move(outputs));
+  return table;
+}
+
 Table Binder::set_operation(const Query& query, Block* outer) {
   Table left = this->query(*query.left, outer), right = this->query(*query.right, outer);
   std::vector<NamedColumn> first = fixed_columns(left, query.at), second = fixed_columns(right, query.at);
@@ -117,7 +149,7 @@ Table Binder::set_operation(const Query& query, Block* outer) {
   Table table;
   std::vector<Output> of_left, of_right;
   const auto add = [&](const std::string& name, Expr a, Expr b) {
-    Expr column = builder_.new_column(name, unify({&a, &b}));
+    Expr column = builder_.new_column(name, unify({&a, &b}, &builder_));
     if (a.is_column()) builder_.facts(column.column).delay = builder_.facts(a.column).delay;
     of_left.push_back({column.column, std::move(a)});
     of_right.push_back({column.column, std::move(b)});

@@ -176,7 +176,7 @@ std::vector<SortKey> Binder::sort_keys(const Query& query, Block* block) {
   block->clause = "ORDER BY";
   for (const rows::OrderKey& key : query.order ? rows::order_keys_of(*query.order) : std::vector<rows::OrderKey>()) {
     const auto add = [&](Expr value) {
-      order.push_back({by_bytes(std::move(value)), key.descending, key.nulls_first});
+      order.push_back({builder_.keys().collated(std::move(value)), key.descending, key.nulls_first});
     };
     if (key.value->kind == Syntax::Kind::kColumn && !key.value->quoted && same_name(key.value->text, "all")) {
       for (const Item& item : block->items) add(item.value);
@@ -194,7 +194,7 @@ void Binder::keep_distinct(std::vector<SortKey>* order, Block* block) {
     Relation first{.at = at, .order = *order};
     for (const Syntax& key : block->select->distinct_on) {
       const Item* item = item_named_by(key, *block, false);
-      first.partition.push_back(group_key(item != nullptr ? item->value : value(key, block)));
+      first.partition.push_back(builder_.keys().group_key(item != nullptr ? item->value : value(key, block)));
     }
     first.inputs = {block->table.relation};
     block->table.relation = builder_.slice(std::move(first), 0, 1);
@@ -203,7 +203,7 @@ void Binder::keep_distinct(std::vector<SortKey>* order, Block* block) {
   Block distinct{.ungrouped = columns_of(*block->table.relation), .clause = "DISTINCT"};
   std::vector<Output> keys;
   for (Item& item : block->items) {
-    distinct.add_key({item.value, builder_.define(group_key(item.value), &keys)});
+    distinct.add_key({item.value, builder_.define(builder_.keys().group_key(item.value), &keys)});
     item.value = distinct.keys.back().column;
   }
   for (SortKey& key : *order) key.value = regrouped(key.value, distinct);

@@ -5,19 +5,27 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "plan/job.h"
 #include "rows/expr/lexer.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/casts.h"
 #include "sql/bind/ends.h"
+#include "sql/bind/time_functions.h"
 
 namespace rs::sql {
 namespace {
-// True if the relation only chooses and orders the rows of one source.
-bool passes_whole_rows(const Relation& relation) {
+// True if the relation only chooses and orders the rows of one source, and those can be written as they were read. The
+// cells of CSV lack their types, unless there are too many for one stage.
+bool passes_whole_rows(const Relation& relation, bool needs_types) {
   using enum Relation::Kind;
-  if (relation.kind == kScan) return relation.scan->source->has_records || relation.scan->source->names.size() > 1;
-  return (relation.kind == kFilter || relation.kind == kSort || relation.kind == kLimit) &&
-         passes_whole_rows(*relation.input());
+  constexpr size_t kMostTypedColumns = 400;
+  if (relation.kind != kScan)
+    return (relation.kind == kFilter || relation.kind == kSort || relation.kind == kLimit) &&
+           passes_whole_rows(*relation.input(), needs_types);
+  const Source& source = *relation.scan->source;
+  if (needs_types && source.has_cells && source.names.size() <= kMostTypedColumns) return false;
+  return source.has_records || source.names.size() > 1;
 }
 
 bool boolean_setting(const Statement& statement, PlanBuilder* builder) {
@@ -64,23 +72,29 @@ BoundScript Binder::bind() {
 
 void Binder::statement(const Statement& statement) {
   result_.explains = statement.explains;
-  const Name& name = statement.definition.name;
   switch (statement.kind) {
     case Statement::Kind::kTable:
       return define(statement, declared_table(statement));
     case Statement::Kind::kView:
       return define(statement, renamed(query(*statement.definition.query, nullptr), statement.definition.columns));
     case Statement::Kind::kSet:
-      if (same_name(name.text, "integer_division"))
-        integer_division_ = boolean_setting(statement, &builder_);
-      else if (same_name(name.text, "enable_optimizer"))
-        builder_.optimizes = boolean_setting(statement, &builder_);
-      else if (!same_name(name.text, "default_null_order"))  // The parser has applied that one.
-        builder_.fail(name.at, "the setting `" + name.text + "` is not supported",
-                      "the settings are integer_division, default_null_order and enable_optimizer");
-      return;
+      return apply_setting(statement);
     default:
       return add_sink(statement);
+  }
+}
+
+void Binder::apply_setting(const Statement& statement) {
+  const Name& name = statement.definition.name;
+  if (same_name(name.text, "integer_division")) {
+    integer_division_ = boolean_setting(statement, &builder_);
+  } else if (same_name(name.text, "enable_optimizer")) {
+    builder_.optimizes = boolean_setting(statement, &builder_);
+  } else if (same_name(name.text, "timezone")) {
+    set_time_zone(statement.text, &builder_);
+  } else if (!same_name(name.text, "default_null_order")) {  // The parser has applied that one.
+    builder_.fail(name.at, "the setting `" + name.text + "` is not supported",
+                  "the settings are TimeZone, integer_division, default_null_order and enable_optimizer");
   }
 }
 
@@ -98,8 +112,13 @@ Table Binder::declared_table(const Statement& statement) {
   if (statement.columns.empty() && !statement.watermark) return block.table;
   Table table;
   std::vector<Output> outputs;
-  for (const ColumnDefinition& column : statement.columns)
-    table.columns.push_back({"", {column.name.text}, builder_.define(expression(column.value, &block), &outputs)});
+  for (const auto& [name, definition] : statement.columns) {
+    std::vector<Expr> arguments;
+    for (const Syntax& argument : definition.arguments) arguments.push_back(expression(argument, &block));
+    const Expr value = definition.target != nullptr ? bind_cast(definition, std::move(arguments), true, &builder_)
+                                                    : expression(definition, &block);
+    table.columns.push_back({"", {name.text}, builder_.define(value, &outputs)});
+  }
   table.relation = builder_.project(block.table.relation, std::move(outputs));
   if (!statement.watermark) return table;
   const auto& [name, formula] = *statement.watermark;
@@ -125,20 +144,23 @@ void Binder::add_sink(const Statement& statement) {
   definitions_ = unused;
   Sink sink{.relation = table.relation,
             .at = statement.kind == Statement::Kind::kCopy ? statement.text.at : statement.at};
+  if (statement.kind == Statement::Kind::kCopy) {
+    const StatusOr<std::string> text = sink_text(statement.text.text, statement.options);
+    if (!text.ok()) return builder_.fail(statement.text.at, text.status());
+    sink.text = *text;
+    const SinkSpec spec = text->empty() ? SinkSpec() : parse_job("stdin: > " + *text)->sink;
+    sink.is_stdout = text->empty() || spec.is_stdout();
+    sink.keeps_types = spec.json && builder_.rules->has_column_types;
+  }
   std::set<std::string> taken;
-  for (const NamedColumn& column :
-       passes_whole_rows(*table.relation) ? std::vector<NamedColumn>() : fixed_columns(table, statement.at)) {
+  for (const NamedColumn& column : passes_whole_rows(*table.relation, sink.keeps_types)
+                                       ? std::vector<NamedColumn>()
+                                       : fixed_columns(table, statement.at)) {
     std::string name = column.name();
     for (int copy = 1; !taken.insert(absl::AsciiStrToLower(name)).second; ++copy)
       name = absl::StrCat(column.name(), "_", copy);
     RS_CHECK(column.value.is_column() || builder_.failed(), "a query has computed its results");
     sink.columns.emplace_back(name, column.value.column);
-  }
-  if (statement.kind == Statement::Kind::kCopy) {
-    const StatusOr<std::string> text = sink_text(statement.text.text, statement.options);
-    if (!text.ok()) return builder_.fail(statement.text.at, text.status());
-    sink.text = *text;
-    sink.is_stdout = text->empty() || parse_job("stdin: > " + *text)->sink.is_stdout();
   }
   if (sink.is_stdout && std::ranges::any_of(result_.sinks, &Sink::is_stdout))
     builder_.fail(statement.at, "only one result can go to standard output", "COPY the others to files");

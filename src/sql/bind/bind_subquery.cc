@@ -97,7 +97,7 @@ Expr Binder::scalar_subquery(const Syntax& tree, Block* block) {
   const std::vector<Expr> results = attach_calls(
       rows.relation, {{.function = "arg_max", .arguments = {only, integer_expr(1)}}, {.function = "count"}}, tree.at,
       block);
-  const Expr problem = literal_expr(Type::kText, "rows came from a subquery that may give only one");
+  const Expr problem = text_expr("rows came from a subquery that may give only one");
   return call_expr("limited", only.type, {results[0], results[1], integer_expr(1), problem});
 }
 
@@ -133,8 +133,10 @@ Expr Binder::membership(const Expr& wanted, const Table& rows, uint32_t at, Bloc
   const RelationPtr equal = builder_.filter(rows.relation, {bind_function("=", {wanted, listed}, at, &builder_)});
   const Expr matches = attach_calls(equal, {{.function = "count"}}, at, block)[0];
   const std::vector<Expr> counts = attach_calls(
-      rows.relation, {{.function = "count"}, {.function = "count", .arguments = {key_or_null(listed)}}}, at, block);
-  const Expr is_unknown = any_of({test_expr("is_null", {key_or_null(wanted)}), test_expr("<", {counts[1], counts[0]})});
+      rows.relation, {{.function = "count"}, {.function = "count", .arguments = {builder_.keys().key_or_null(listed)}}},
+      at, block);
+  const Expr is_unknown =
+      any_of({test_expr("is_null", {builder_.keys().key_or_null(wanted)}), test_expr("<", {counts[1], counts[0]})});
   return test_expr("case", {is_positive(matches),
                             boolean_expr(true),
                             all_of({is_positive(counts[0]), is_unknown}),

@@ -6,22 +6,18 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "rows/expr/spellings.h"
+#include "rows/value/times.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/ends.h"
+#include "sql/bind/result_types.h"
+#include "sql/bind/time_functions.h"
 
 namespace rs::sql {
 namespace {
 constexpr std::string_view kWindowForms =
     "write tumble(t, time, INTERVAL '1 minute'), hop(t, time, STEP, SIZE) or session(t, time, GAP)";
-
-std::optional<int64_t> integer_of(const Expr& value) {
-  const bool is_negative = value.is_call("negate");
-  const Expr& digits = is_negative ? value.arguments[0] : value;
-  int64_t number = 0;
-  if (!digits.is_literal() || !absl::SimpleAtoi(digits.text, &number) || number >> 60 != 0) return std::nullopt;
-  return is_negative ? -number : number;
-}
 
 // The value of an option becomes a word of the verb `window`.
 bool is_option_word(const std::string& value) {
@@ -88,8 +84,8 @@ Table Binder::range(const TableReference& function) {
   const int64_t span = (step > 0 ? numbers[1] - start : start - numbers[1]) - (function.name.text == "range" ? 1 : 0);
   Expr number;
   const RelationPtr rows = builder_.range(span < 0 ? 0 : static_cast<uint64_t>(span / std::abs(step) + 1), &number);
-  if (step != 1) number = call_expr("*", Type::kInteger, {number, integer_expr(step)});
-  if (start != 0) number = call_expr("+", Type::kInteger, {number, integer_expr(start)});
+  if (step != 1) number = call_expr("*", types::kBigint, {number, integer_expr(step)});
+  if (start != 0) number = call_expr("+", types::kBigint, {number, integer_expr(start)});
   std::vector<Output> outputs;
   number = builder_.define(number, &outputs, function.name.text);
   return {builder_.project(rows, std::move(outputs)), {{function.name.text, {function.name.text}, number}}};
@@ -102,8 +98,8 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
   Relation windows{.kind = Relation::Kind::kTimeWindow, .at = function.name.at};
   TimeWindow& window = windows.window;
   window.kind = name == "tumble" ? kTumble : name == "hop" ? kHop : kSession;
-  std::vector<Expr> bounds = {builder_.new_column("window_start", Type::kTimestamp),
-                              builder_.new_column("window_end", Type::kTimestamp)};
+  std::vector<Expr> bounds = {builder_.new_column("window_start", types::kTimestampUtc),
+                              builder_.new_column("window_end", types::kTimestampUtc)};
   for (const Expr& bound : bounds) builder_.facts(bound.column).bounds = window.kind;
   window.start = bounds[0].column;
   window.end = bounds[1].column;
@@ -121,16 +117,23 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
   if (window.kind == kHop && window.step_micros > window.size_micros && window.size_micros > 0)
     builder_.fail(function.arguments[1].begin, "the step is longer than the size, so rows would be left out",
                   "the step comes first: hop(t, time, STEP, SIZE)");
-  for (const Syntax& key : function.partition) windows.partition.push_back(group_key(expression(key, block)));
+  for (const Syntax& key : function.partition)
+    windows.partition.push_back(builder_.keys().group_key(expression(key, block)));
   for (const auto& [option, given] : function.options) {
-    const Expr value = given.kind == Syntax::Kind::kColumn ? literal_expr(Type::kText, given.text) : constant(given);
-    const std::optional<int64_t> micros = constant_micros(call_expr("cast_duration", Type::kInterval, {value}));
+    const Expr value = given.kind == Syntax::Kind::kColumn ? text_expr(given.text) : constant(given);
+    const std::optional<int64_t> micros = constant_micros(call_expr("cast_duration", types::kDuration, {value}));
     window.options[option.text] = micros ? duration_text(*micros) : value.text;
     constexpr std::string_view kOptions[] = {"delay", "idle", "zone", "offset", "fill", "for", "late"};
     if (std::ranges::count(kOptions, std::string_view(option.text)) == 0 ||
         !is_option_word(window.options[option.text]))
       builder_.fail(option.at, "this is not an option of a window",
                     "the options are delay, idle, zone, offset, fill, for and late, as in delay => '5s'");
+  }
+  if (builder_.rules->has_column_types) {
+    for (Expr& bound : bounds) bound.type = builder_.facts(bound.column).type = computed_timestamp(time.type);
+    const bool has_days = window.kind != kSession && window.step_micros % rows::kDayMicros == 0;
+    if (has_days && is_instant(time.type) && !builder_.time_zone.empty())
+      window.options.try_emplace("zone", builder_.time_zone);
   }
   windows.inputs = {block->table.relation};
   block->table.relation = builder_.make(std::move(windows));
@@ -144,8 +147,9 @@ std::string Binder::window_length(const Syntax& length, int64_t* micros) {
     if (count && *count > 0 && *count <= 120) return absl::StrCat(*count * *integer_of(product.arguments[1]), "mo");
   } else {
     const Expr given = constant(length);
-    *micros = constant_micros(given.type == Type::kText ? call_expr("cast_duration", Type::kInterval, {given}) : given)
-                  .value_or(0);
+    *micros =
+        constant_micros(given.has_type(TypeKind::kText) ? call_expr("cast_duration", types::kDuration, {given}) : given)
+            .value_or(0);
   }
   if (*micros <= 0) builder_.fail(length.begin, "expected a positive interval", kWindowForms);
   return duration_text(*micros);

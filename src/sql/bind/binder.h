@@ -18,7 +18,8 @@ struct Sink {
   std::vector<std::pair<std::string, ColumnId>> columns = {};
   std::string text = {};  // What follows `>` in the job. It is empty for plain standard output.
   bool is_stdout = true;
-  uint32_t at = 0;  // The offset of the sink in the script, or else of its statement.
+  bool keeps_types = false;  // Its format tells numbers from text, so it is given the types of the columns.
+  uint32_t at = 0;           // The offset of the sink in the script, or else of its statement.
 };
 
 struct BoundScript {
@@ -77,6 +78,7 @@ class Binder {
   // These are defined in bind_statement.cc.
   void statement(const Statement& statement);
   void define(const Statement& statement, Table table);
+  void apply_setting(const Statement& statement);
   Table declared_table(const Statement& statement);
   void add_sink(const Statement& statement);
   void warn(const std::string& warning);
@@ -84,6 +86,7 @@ class Binder {
   // These are defined in bind_query.cc.
   Table query(const Query& query, Block* outer);
   Table values(const Query& query, Block* outer);
+  Table description(const Query& query);
   Table set_operation(const Query& query, Block* outer);
   Table ordered(Table table, const Query& query, Block* outer);
   RelationPtr sort_and_limit(RelationPtr rows, std::vector<SortKey> order, const Query& query);
@@ -148,8 +151,8 @@ class Binder {
   void aggregate_sets(const std::vector<GroupingSet>& sets, const std::vector<Call>& calls,
                       const std::vector<const Syntax*>& groupings, uint32_t at, Block* block);
   Expr aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block* block);
-  Expr add_call(Call call, Type type, std::vector<Call>* calls);
-  Expr quantile_call(Call call, std::vector<Call>* calls, uint32_t at);
+  Expr add_call(Call call, DataType type, std::vector<Call>* calls);
+  Expr quantile_call(Call call, const DataType& result_type, std::vector<Call>* calls, uint32_t at);
   Expr list_call(Call call, std::vector<Call>* calls, uint32_t at);
   Call call_with_arguments(const rows::CallClauses& clauses, Block* block);
   std::vector<SortKey> order_of(const std::vector<rows::OrderKey>& keys, Block* block);
@@ -179,5 +182,7 @@ bool is_window_call(const Syntax& tree);
 bool is_ranking_or_offset(std::string_view function);  // It exists only as a window function.
 bool contains_call(const Syntax& tree, bool (*wanted)(const Syntax&));
 // Checks the number of arguments, and returns the type of the result. The function has the name that the verbs use.
-Type aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder);
+DataType aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder);
+// Gives the result of an aggregate or a window function the form that its type promises.
+Expr finished_aggregate(const std::string& function, Expr result, PlanBuilder* builder);
 }  // namespace rs::sql

@@ -9,7 +9,9 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "base/rules.h"
 #include "format/data_type.h"
+#include "format/text/scan.h"
 #include "io/local_path.h"
 #include "operators/lookup/lookup.h"
 #include "operators/table/named_columns.h"
@@ -19,6 +21,9 @@
 #include "plan/syntax/parse_job.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/caret.h"
+#include "rows/program/lookup_table.h"
+#include "rows/value/convert.h"
+#include "sql/released/untyped_functions.h"
 
 namespace rs::sql {
 namespace {
@@ -111,14 +116,6 @@ Status with_advice_on_stages(const Status& error, const SourceString& string) {
                                   string.format + "PATH | STAGE'"}});
 }
 
-Type type_of_declared(const DataType& declared) {
-  using enum DataType::Kind;
-  if (declared.kind >= kInt8 && declared.kind <= kUint64) return Type::kInteger;
-  if (declared.kind == kDecimal) return Type::kFixedPoint;
-  if (declared.kind == kBoolean) return Type::kBoolean;
-  return declared.kind == kText ? Type::kText : declared.kind == kDate ? Type::kDate : Type::kAny;
-}
-
 // A sample lists objects and their members, so a name with a dot is a key of its own unless it extends another.
 std::vector<std::string> top_level_names(std::vector<std::string> paths) {
   const std::set<std::string> all(paths.begin(), paths.end());
@@ -183,22 +180,76 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, bool was_sort
   for (size_t i = 0; i < std::min(table->decimals.size(), table->names.size()); ++i)
     if (table->decimals[i] == DecimalMark::kPoint || table->decimals[i] == DecimalMark::kComma)
       source->names_with_marks.insert(distinct.size() == table->names.size() ? distinct[i] : table->names[i]);
-  for (const DataType& column : parse_schema(table->schema).value_or(DataType()).children)
-    source->types[column.name] = type_of_declared(column);
+}
+
+// Equal values have one spelling in a binary source, but not in a sample.
+DataType with_spelling(DataType type) {
+  for (DataType& child : type.children) child = with_spelling(std::move(child));
+  if (type.is_timestamp() || type.is_time_of_day()) type.spelling = DataType::Spelling::kOfSource;
+  if ((type.is_inferred && (type.is_number() || type.is_timestamp())) || type.is_nested())
+    type.spelling = DataType::Spelling::kVarious;
+  return type;
+}
+
+void keep_stored_types(DataType* sampled, DataType* stored) {
+  stored->kind = TypeKind::kStruct;
+  std::set<std::string> known;
+  for (const DataType& column : stored->children) known.insert(column.name);
+  for (DataType& column : sampled->children)
+    if (!known.contains(column.name)) stored->children.push_back(std::move(column));
+  *sampled = *stored;
+}
+
+void describe_types(const JobSpec& job, const SourceAccess& access, const Rules& rules, Source* source) {
+  const auto keeps_columns = [](const StageSpec& stage) { return stage.type() && selects_rows(*stage.type()); };
+  const std::optional<SourceTable>& table = job.source.table;
+  if (!table || !(rules.has_column_types ? std::ranges::all_of(job.stages, keeps_columns) : job.stages.empty())) return;
+  source->columns = parse_schema(table->schema).value_or(DataType());
+  if (!rules.has_column_types) {
+    for (DataType& column : source->columns.children) column = released::column_type(column).named(column.name);
+    return;
+  }
+  if (source->columns.children.empty()) {
+    source->has_cells = table->format == TableFormat::kCsv;
+    source->columns = table->sampled_types;
+    const std::vector<std::string> names = distinct_names(table->names);
+    for (size_t i = 0; source->has_cells && i < source->columns.children.size(); ++i)
+      source->columns.children[i].name = names.at(i);
+    if (access.sampled_types != nullptr) keep_stored_types(&source->columns, &(*access.sampled_types)[source->job]);
+  }
+  source->columns = with_spelling(std::move(source->columns));
+}
+
+// The verb would match a number or a time by value, and a word such as NA by its text.
+bool matches_as_in_sql(const LookupTable& table, const std::vector<LookupKey>& keys) {
+  bool matches = true;
+  rows::Arena arena;
+  for_each_line(table.rows, [&](std::string_view line) {
+    for (const LookupKey& key : keys) {
+      const size_t end = std::min(line.find('\t'), line.size());
+      const rows::Value value = rows::read_typed(line.substr(0, end), &arena).value_or(rows::Value());
+      line.remove_prefix(std::min(end + 1, line.size()));
+      if (value.is_null()) continue;
+      matches &= !(key.is_inferred && rows::is_missing(value)) &&
+                 !(key.is_text && rows::lookup_value(value, &arena).type < rows::Type::kText);
+    }
+  });
+  return matches;
 }
 
 // Reads the whole table, to see that its keys are unique and that the verb finds the same header.
 std::optional<size_t> lookup_bytes(const std::string& table, const std::vector<std::string>& names,
-                                   const std::vector<std::string>& keys, const InspectSource& inspect) {
-  StatusOr<JobSpec> job =
-      parse_job(absl::StrCat("range:1 | lookup ", table, " add=all on line=", absl::StrJoin(keys, ",line=")));
+                                   const std::vector<LookupKey>& keys, const InspectSource& inspect) {
+  std::string pairs;
+  for (const LookupKey& key : keys) absl::StrAppend(&pairs, pairs.empty() ? "line=" : ",line=", key.name);
+  StatusOr<JobSpec> job = parse_job(absl::StrCat("range:1 | lookup ", table, " add=all on ", pairs));
   if (!job.ok() || !inspect(&*job).ok() || job->stages.at(0).table == nullptr) return std::nullopt;
   const LookupTable& read = *job->stages[0].table;
   std::set<std::string> lower;  // The verb takes names that differ only in case for one.
   for (const std::string& name : names) lower.insert(absl::AsciiStrToLower(name));
   if (lower.size() < names.size() || !std::ranges::equal(read.columns, names, {}, &LookupTable::Column::name))
     return std::nullopt;
-  return encode_lookup_table(read).size();
+  return matches_as_in_sql(read, keys) ? std::optional(encode_lookup_table(read).size()) : std::nullopt;
 }
 }  // namespace
 
@@ -207,7 +258,7 @@ std::string format_of_reader(const std::string& function) {
   return format.starts_with("read_") ? format_of_path("." + format.substr(format.find('_') + 1)) : "";
 }
 
-StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access) {
+StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access, const Rules& rules) {
   const InspectSource& inspect = access.inspect;
   const std::vector<std::string>& primary_key = string.primary_key;
   RS_ASSIGN_OR_RETURN(job, job_of_string(string, access.files));
@@ -217,6 +268,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
     job.source.settings.try_emplace("key", absl::StrJoin(primary_key, ","));
   Source source{.job = one_line(job), .is_live = job.unbounded()};
   job.sink.csv = true;  // For such a sink, the names of JSON are listed in the order of the records.
+  job.source.samples_types = rules.has_column_types;
   const StatusOr<SourceSize> inspected = inspect(&job);
   if (!inspected.ok()) return with_advice_on_stages(inspected.status(), string);
   const SourceSize size = *inspected;
@@ -227,6 +279,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
     return make_error(ErrorId::kIgnoredStage, "the key of a `by` does not pass into a query",
                       {{"next", "write GROUP BY"}});
   describe_columns(job, plan, size.was_sorted, &source);
+  describe_types(job, access, rules, &source);
   source.has_windows = plan.sink().output.windowed;
   source.has_changes =
       !plan.sink().output.only_appends() || has_changes(job.source) || std::ranges::any_of(job.joined, has_changes);
@@ -241,7 +294,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
       !source.has_changes && job.source.paths.size() == 1 && !job.source.paths[0].glob && size.bytes > 1 &&
       size.bytes <= kLargestLookupFileBytes) {
     source.file_name = job.source.paths[0].text.substr(job.source.paths[0].text.rfind('/') + 1);
-    source.lookup_bytes = [table = source.job, names = source.names, inspect](const std::vector<std::string>& keys) {
+    source.lookup_bytes = [table = source.job, names = source.names, inspect](const std::vector<LookupKey>& keys) {
       return lookup_bytes(table, names, keys, inspect);
     };
   }

@@ -1,5 +1,6 @@
 // The strings after FROM and TO.
 #pragma once
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,9 +10,14 @@
 #include "sql/compile.h"
 
 namespace rs::sql {
+// A kStruct for the one-liner of each source whose types come from a sample.
+using SampledTypes = std::map<std::string, DataType>;
+
 struct SourceAccess {
   const InspectSource& inspect;
   io::Directory* files = nullptr;  // See CompileOptions.
+  // The columns that it has keep their types, whatever the sample says now. The other sampled columns are added.
+  SampledTypes* sampled_types = nullptr;
 };
 
 struct SourceString {
@@ -23,7 +29,7 @@ struct SourceString {
 };
 
 // Errors are those of the job's parser, of `inspect` and of its binder.
-StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access);
+StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access, const Rules& rules);
 // Returns the format of DuckDB's read_csv(path) and its kin, or nothing for any other function.
 std::string format_of_reader(const std::string& function);
 // Returns what follows `>` in a job. `options` are those of COPY.

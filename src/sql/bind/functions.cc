@@ -6,12 +6,18 @@
 
 #include "absl/strings/ascii.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
+#include "rows/expr/spellings.h"
 #include "rows/functions/function.h"
+#include "rows/value/address.h"
 #include "rows/value/convert.h"
 #include "rows/value/reading.h"
-#include "sql/algebra/keys.h"
+#include "sql/bind/casts.h"
+#include "sql/bind/result_types.h"
+#include "sql/bind/time_functions.h"
+#include "sql/released/untyped_functions.h"
 
 namespace rs::sql {
 namespace {
@@ -19,85 +25,133 @@ bool is_one_of(const std::string& name, std::initializer_list<std::string_view> 
   return std::ranges::count(names, std::string_view(name)) > 0;
 }
 
-void check_call(Expr call, PlanBuilder* builder) {
-  for (Expr& argument : call.arguments)
-    if (!uses_only(argument, {}) || uses_now(argument)) argument = column_expr(0, Type::kAny);
-  const std::string text = expr_text(call, [](const Expr&) { return "x"; });
-  const StatusOr<rows::Syntax> tree = rows::parse_expression(text);
-  const rows::Scope scope{.column = [](const rows::Syntax&) { return rows::BoundColumn(); }};
-  const Status status = tree.ok() ? rows::bind_expression(*tree, text, scope).status() : tree.status();
-  if (const std::optional<rows::PlacedError> error = rows::placed_error(status))
-    builder->fail(call.at, error->message, error->next);
-  builder->spend(text.size() / 16, call.at);
+// True for a literal that the values are compared with as IP addresses, or as dates.
+bool asks_for_value(const std::string& sign, const Expr& literal, const DataType& other) {
+  if (!literal.is_literal() || !other.is_inferred) return false;
+  return rows::address_test(sign, literal.text) != rows::AddressTest::kNone ||
+         (other.collation == DataType::Collation::kAmbiguousDates && rows::parse_time(literal.text));
 }
 
-// The verbs find such a text equal to itself alone.
-bool is_plain_word(const Expr& value) {
-  return value.is_literal() && value.text.find('/') == value.text.npos &&
-         !rows::may_equal_other_text(rows::read_value(rows::Value::of_text(value.text))) &&
-         !rows::is_missing_text(value.text);
+// A text literal takes the type of what it is compared with. Times with and without a zone meet in the session's.
+void adapt_operands(std::vector<Expr>* operands, const PlanBuilder& builder) {
+  const auto typed = std::ranges::find_if(*operands, [](const Expr& value) { return !value.is_literal(); });
+  const DataType type = typed != operands->end() ? typed->type : types::kAny;
+  const bool has_zone = std::ranges::any_of(
+      *operands, [](const Expr& value) { return value.type.is_timestamp() && value.type.has_zone(); });
+  const bool parses_literals =
+      type.is_final() && (type.kind == TypeKind::kUuid || type.kind == TypeKind::kInterval || type.is_nested());
+  for (Expr& value : *operands) {
+    const bool is_text = value.is_literal() && value.has_type(TypeKind::kText);
+    if (is_text && parses_literals) value = conversion_expr("cast_to", value, type);
+    if (has_zone && (is_text ? rows::parse_time(value.text).has_value() : !value.has_type(TypeKind::kText)))
+      value = from_local_time(value, value, builder);
+  }
 }
 
-// True if the call compares only texts, and the verbs would not do so by bytes.
-bool needs_bytes(const std::string& name, const std::vector<Expr>& arguments) {
+// Gives the operands of a comparison the collation of their type, and returns true if it did.
+bool collate_operands(const std::string& name, std::vector<Expr>* operands, const PlanBuilder& builder) {
   const bool tests_equality = is_one_of(name, {"=", "!=", "in", "is_distinct_from", "nullif"});
-  if (!tests_equality && !is_one_of(name, {"<", "<=", ">", ">=", "greatest", "least"})) return false;
-  const auto is_text = [](const Expr& value) { return value.type == Type::kText || value.type == Type::kNull; };
-  if (arguments.size() < 2 || !std::ranges::all_of(arguments, is_text)) return false;
-  return !tests_equality || !std::all_of(arguments.begin() + 1, arguments.end(), is_plain_word);
-}
-
-Type arithmetic_type(const std::string& name, Type a, Type b) {
-  using enum Type;
-  if (a == kNull || b == kNull) return kNull;
-  if (is_number(a) && is_number(b)) {
-    if (name == "/" || (name == "//" && std::max(a, b) != kInteger)) return kFloat;
-    return std::max(a, b);
+  DataType type = common_type(*operands);
+  const auto is_nested = [](const Expr& value) { return value.type.is_nested() || value.has_type(TypeKind::kNull); };
+  if (type.kind == TypeKind::kAny && std::ranges::all_of(*operands, is_nested)) type = operands->front().type;
+  if (operands->size() < 2 || !has_collation(type)) return false;
+  if (std::ranges::any_of(*operands, [&](const Expr& value) { return asks_for_value(name, value, type); }))
+    return false;
+  if (tests_equality && !type.is_nested() && std::all_of(operands->begin() + 1, operands->end(), equals_only_itself))
+    return false;
+  for (Expr& value : *operands) {
+    if (value.has_type(TypeKind::kText))
+      value.type.collation = tests_equality ? DataType::Collation::kBytes : type.collation;
+    value = builder.keys().collated(std::move(value));
   }
-  const auto is_time = [](Type type) { return type == kDate || type == kTimestamp; };
-  if (is_time(a) && is_time(b)) return kInterval;
-  if ((is_time(a) && b == kInterval) || (a == kInterval && is_time(b))) return kTimestamp;
-  if (name != "/" && name != "//" && a == kInterval && b == kInterval) return kInterval;
-  return (a == kInterval && is_number(b)) || (is_number(a) && b == kInterval) ? kInterval : kAny;
+  return true;
 }
 
-Type declared_result(const std::string& name, const std::vector<Expr>& arguments) {
-  if (name.ends_with("cast_integer")) return Type::kInteger;
-  if (name.ends_with("cast_decimal")) return arguments.size() > 1 ? Type::kFixedPoint : Type::kDecimal;
-  if (name.ends_with("cast_date") || name == "date") return Type::kDate;
-  const rows::Function* function = rows::find_function(name);
-  switch (function != nullptr ? function->result.value_or(rows::Type::kJson) : rows::Type::kJson) {
-    case rows::Type::kBoolean:
-      return Type::kBoolean;
-    case rows::Type::kInteger:
-      return Type::kInteger;
-    case rows::Type::kFloat:
-      return Type::kFloat;
-    case rows::Type::kText:
-      return Type::kText;
-    case rows::Type::kTime:
-      return Type::kTimestamp;
-    case rows::Type::kDuration:
-      return Type::kInterval;
-    default:
-      return Type::kAny;
+Expr comparing_call(const std::string& name, std::vector<Expr> operands, PlanBuilder* builder) {
+  const bool picks_one = is_one_of(name, {"greatest", "least", "nullif"});
+  DataType type = picks_one ? operands[0].type : types::kBoolean;
+  if (picks_one && name != "nullif") {
+    std::vector<Expr*> all;
+    for (Expr& value : operands) all.push_back(&value);
+    type = unify(all, builder);
   }
+  adapt_operands(&operands, *builder);
+  const bool is_collated = collate_operands(name, &operands, *builder);
+  Expr call = call_expr(name, std::move(type), std::move(operands));
+  return is_collated && picks_one ? builder->keys().uncollated(std::move(call)) : std::move(call);
 }
 
-Type result_type(const std::string& name, std::vector<Expr>* arguments) {
-  if (arguments->empty()) return declared_result(name, *arguments);
-  const Type first = arguments->front().type;
-  if (arguments->size() == 2 && is_one_of(name, {"+", "-", "*", "/", "//", "%"}))
-    return arithmetic_type(name, first, arguments->back().type);
-  if (is_one_of(name, {"negate", "abs"})) return first == Type::kText ? Type::kAny : first;
-  if (name == "nullif") return first;
-  if (is_one_of(name, {"round", "floor", "ceil", "trunc"}) && is_number(first))
-    return first == Type::kFixedPoint ? Type::kDecimal : first;
-  if (!is_one_of(name, {"greatest", "least", "coalesce", "case"})) return declared_result(name, *arguments);
+Expr conditional_call(const std::string& name, std::vector<Expr> arguments, PlanBuilder* builder) {
   std::vector<Expr*> results;
-  for (size_t i = 0; i < arguments->size(); ++i)
-    if (name != "case" || i % 2 == 1 || i + 1 == arguments->size()) results.push_back(&(*arguments)[i]);
-  return unify(results);
+  for (size_t i = 0; i < arguments.size(); ++i)
+    if (name != "case" || i % 2 == 1 || i + 1 == arguments.size()) results.push_back(&arguments[i]);
+  DataType type = unify(results, builder);
+  return call_expr(name, std::move(type), std::move(arguments));
+}
+
+Expr arithmetic_call(const std::string& sign, std::vector<Expr> operands) {
+  if (operands[0].has_type(TypeKind::kNull) || operands[1].has_type(TypeKind::kNull))
+    return call_expr(sign, types::kNull, std::move(operands));
+  if (!operands[0].type.is_number() || !operands[1].type.is_number())
+    return call_expr(sign, types::kAny, std::move(operands));
+  DataType type = arithmetic_type(sign, operands[0], operands[1]);
+  // The verbs truncate the quotient of two numbers without a fraction, whatever their types are.
+  if (sign == "//" && !type.is_integer()) operands[0] = conversion_expr("conform", operands[0], types::kDouble);
+  return call_expr(sign, std::move(type), std::move(operands));
+}
+
+std::optional<Expr> call_on_lists(const std::string& name, std::vector<Expr> arguments, PlanBuilder* builder) {
+  if (name == "list_value") {
+    std::vector<Expr*> elements;
+    for (Expr& element : arguments) {
+      element = builder->keys().missing_as_null(element);
+      elements.push_back(&element);
+    }
+    DataType type = function_type(name, arguments);
+    unify(elements, builder);
+    return call_expr(name, std::move(type), std::move(arguments));
+  }
+  if (name == "list_extract") return element_of(arguments[0], arguments[1]);
+  if (arguments.size() != 2 || !arguments[0].has_type(TypeKind::kList)) return std::nullopt;
+  const Expr list = arguments[0], other = arguments[1];
+  if (name == "||" && other.has_type(TypeKind::kList)) {
+    DataType type = unify({arguments.data(), &arguments[1]}, builder);
+    return call_expr("concat_lists", std::move(type), std::move(arguments));
+  }
+  if (name == "array_to_string")
+    return only_if(test_expr("not", {test_expr("has_only_nulls", {list})}),
+                   call_expr(name, types::kText, std::move(arguments)));
+  if (!is_one_of(name, {"list_contains", "array_contains", "list_has", "contains"})) return std::nullopt;
+  const bool has_texts = element_type(list.type).kind == TypeKind::kText && other.has_type(TypeKind::kText);
+  const Expr is_empty = test_expr("=", {call_expr("length", types::kBigint, {list}), integer_expr(0)});
+  const Expr found = test_expr(has_texts ? "list_contains_text" : name, std::move(arguments));
+  return other.is_literal() && !other.has_type(TypeKind::kNull)
+             ? found
+             : test_expr("case", {is_empty, boolean_expr(false), found});
+}
+
+Expr typed_call(const std::string& name, std::vector<Expr> arguments, PlanBuilder* builder) {
+  if (std::optional<Expr> call = time_call(name, arguments, *builder)) return *std::move(call);
+  if (std::optional<Expr> call = call_on_lists(name, arguments, builder)) return *std::move(call);
+  if (name == "case" || name == "coalesce") return conditional_call(name, std::move(arguments), builder);
+  if (is_one_of(name, {"+", "-", "*", "/", "//", "%"})) return arithmetic_call(name, std::move(arguments));
+  if (is_one_of(name, {"=", "!=", "<", "<=", ">", ">=", "in", "is_distinct_from", "nullif", "greatest", "least"}))
+    return comparing_call(name, std::move(arguments), builder);
+  if (is_one_of(name, {"||", "concat", "concat_ws"}))
+    for (Expr& part : arguments) part = builder->keys().missing_as_null(std::move(part));
+  DataType type = function_type(name, arguments);
+  return call_expr(name, std::move(type), std::move(arguments));
+}
+
+DataType type_of_literal(const std::string& digits, const rows::Value& number, const PlanBuilder& builder) {
+  const bool has_exponent = digits.find_first_of("eE") != std::string::npos;
+  if (number.type == rows::Type::kFloat) return types::kDouble;
+  if (has_exponent && builder.rules->has_column_types)
+    return {.kind = TypeKind::kDouble, .spelling = DataType::Spelling::kVarious};
+  if (!has_exponent && digits.find('.') == std::string::npos)
+    return number.type == rows::Type::kInteger ? integer_expr(number.integer).type : DataType{TypeKind::kInt128};
+  const auto count = static_cast<int>(std::ranges::count_if(digits, rows::is_ascii_digit));
+  return DataType::decimal(std::min(count, kDecimalTypeDigits), number.scale);
 }
 
 // Turns the pattern of PostgreSQL's to_timestamp(text, pattern) into a format of strptime().
@@ -106,7 +160,7 @@ Expr strptime_format(const Expr& pattern, PlanBuilder* builder) {
       {"YYYY", "%Y"}, {"MONTH", "%B"}, {"MON", "%b"}, {"MM", "%m"}, {"DDD", "%j"}, {"DD", "%d"}, {"HH24", "%H"},
       {"HH12", "%I"}, {"HH", "%I"},    {"MI", "%M"},  {"SS", "%S"}, {"AM", "%p"},  {"PM", "%p"}, {"%", "%%"}};
   const std::string text = absl::AsciiStrToUpper(pattern.text);
-  bool is_known = pattern.is_literal() && pattern.type == Type::kText && text.find("SSSS") == text.npos;
+  bool is_known = pattern.is_literal() && pattern.has_type(TypeKind::kText) && text.find("SSSS") == text.npos;
   std::string format;
   for (std::string_view rest = text; is_known && !rest.empty();) {
     const auto field = std::ranges::find_if(kFields, [&](const auto& each) { return rest.starts_with(each.first); });
@@ -118,38 +172,15 @@ Expr strptime_format(const Expr& pattern, PlanBuilder* builder) {
   if (!is_known)
     builder->fail(pattern.at, "this pattern of to_timestamp is not supported",
                   "use a constant of YYYY, MM, Mon, Month, DD, HH24, HH12, AM, MI and SS, or call strptime");
-  return literal_expr(Type::kText, format);
-}
-
-// A date counts in days. The difference of columns without a type does so in the rows in which both spell dates.
-std::optional<Expr> date_arithmetic(const std::string& name, std::vector<Expr> operands) {
-  if (operands.size() != 2 || (name != "+" && name != "-")) return std::nullopt;
-  if (name == "+" && operands[1].type == Type::kDate) std::swap(operands[0], operands[1]);
-  const auto is_untyped = [](const Expr& value) { return value.type == Type::kAny && value.is_column(); };
-  const auto may_be_date = [&](const Expr& value) { return value.type == Type::kDate || is_untyped(value); };
-  if (name == "-" && std::ranges::all_of(operands, may_be_date) && std::ranges::any_of(operands, is_untyped)) {
-    std::vector<Expr> tests;
-    for (const Expr& value : operands)
-      if (is_untyped(value))
-        tests.push_back(test_expr("like", {key_or_null(value), literal_expr(Type::kText, "____-__-__")}));
-    const Expr days =
-        call_expr("date_diff", Type::kInteger, {literal_expr(Type::kText, "day"), operands[1], operands[0]});
-    return call_expr("case", Type::kAny, {all_of(std::move(tests)), days, call_expr(name, Type::kAny, operands)});
-  }
-  if (operands[0].type != Type::kDate) return std::nullopt;
-  if (name == "-" && operands[1].type == Type::kDate)
-    return call_expr("date_diff", Type::kInteger, {literal_expr(Type::kText, "day"), operands[1], operands[0]});
-  if (operands[1].type != Type::kInteger) return std::nullopt;
-  const Expr days = call_expr("*", Type::kInterval, {operands[1], literal_expr(Type::kInterval, "1d")});
-  return call_expr("cast_date", Type::kDate, {call_expr(name, Type::kTimestamp, {operands[0], days})});
+  return text_expr(format);
 }
 }  // namespace
 
 Expr bind_literal(const Syntax& literal, PlanBuilder* builder) {
   if (literal.type == rows::Type::kNull) return {};
   if (literal.type == rows::Type::kBoolean) return boolean_expr(literal.text == "true");
-  if (literal.type == rows::Type::kText) return literal_expr(Type::kText, literal.text);
-  if (literal.type == rows::Type::kDuration) return literal_expr(Type::kInterval, literal.text);
+  if (literal.type == rows::Type::kText) return text_expr(literal.text);
+  if (literal.type == rows::Type::kDuration) return literal_expr(types::kDuration, literal.text);
   // The amount of an interval is any text in quotes.
   std::string digits = literal.text;
   const std::optional<rows::Value> number = rows::as_number(rows::Value::of_text(literal.text));
@@ -160,15 +191,32 @@ Expr bind_literal(const Syntax& literal, PlanBuilder* builder) {
   }
   const size_t sign = digits.starts_with('-') ? 1 : 0;
   while (digits.size() > sign + 1 && digits[sign] == '0' && std::isdigit(digits[sign + 1]) != 0) digits.erase(sign, 1);
-  if (number->type == rows::Type::kFloat) return literal_expr(Type::kFloat, digits);
-  return literal_expr(digits.find_first_of(".eE") == digits.npos ? Type::kInteger : Type::kFixedPoint, digits);
+  return literal_expr(type_of_literal(digits, *number, *builder), digits);
+}
+
+void check_call(Expr call, PlanBuilder* builder) {
+  if (builder->failed()) return;
+  for (Expr& argument : call.arguments)
+    if (!uses_only(argument, {}) || uses_now(argument)) argument = column_expr(0, types::kAny);
+  const std::string text = expr_text(call, [](const Expr&) { return "x"; });
+  const StatusOr<rows::Syntax> tree = rows::parse_expression(text);
+  const rows::Scope scope{.column = [](const rows::Syntax&) { return rows::BoundColumn(); }};
+  const Status status = tree.ok() ? rows::bind_expression(*tree, text, scope).status() : tree.status();
+  if (const std::optional<rows::PlacedError> error = rows::placed_error(status))
+    builder->fail(call.at, error->message, error->next);
+  builder->spend(text.size() / 16, call.at);
+}
+
+void fail_without_types(uint32_t at, const std::string& feature, PlanBuilder* builder) {
+  builder->fail(at, feature + " is not supported in a job that an earlier release began",
+                "start the script as a new job");
 }
 
 Expr bind_function(std::string name, std::vector<Expr> arguments, uint32_t at, PlanBuilder* builder) {
   if (name == "field")
     builder->fail(at, "`field` is not supported in SQL", "name the field in the source: 'file:a | set x = field(3)'");
   if ((name == "now" || name == "current_timestamp") && arguments.empty()) {
-    Expr now = call_expr("now", Type::kTimestamp, {});
+    Expr now = call_expr("now", types::kTimestampUtc, {});
     now.at = at;
     return now;
   }
@@ -178,30 +226,19 @@ Expr bind_function(std::string name, std::vector<Expr> arguments, uint32_t at, P
     name = "strptime";
     arguments[1] = strptime_format(arguments[1], builder);
   }
-  if (std::optional<Expr> result = date_arithmetic(name, arguments)) return *std::move(result);
-
-  const bool compares_bytes = needs_bytes(name, arguments);
-  if (compares_bytes) std::ranges::transform(arguments, arguments.begin(), by_bytes);
-  const Type type = result_type(name, &arguments);
-  Expr call = call_expr(std::move(name), type, std::move(arguments));
-  call.at = at;
-  if (!builder->failed()) check_call(call, builder);
-  return compares_bytes ? from_bytes(std::move(call)) : std::move(call);
-}
-
-Type unify(const std::vector<Expr*>& values) {
-  std::set<Type> types;
-  for (const Expr* value : values)
-    if (value->type != Type::kNull) types.insert(value->type);
-  if (types.empty()) return Type::kNull;
-  const Type least = *types.begin(), most = *types.rbegin();
-  if (least == most) return least == Type::kFixedPoint ? Type::kDecimal : least;
-  const bool are_numbers = is_number(least) && is_number(most);
-  if (are_numbers && most != Type::kFloat) return Type::kDecimal;
-  if (!are_numbers && (least != Type::kDate || most != Type::kTimestamp)) return Type::kAny;
-  for (Expr* value : values)
-    if (value->type != most) *value = call_expr(are_numbers ? "cast_float" : "cast_time", most, {std::move(*value)});
-  RS_CHECK(values.front()->type == most, "all values have one type");
-  return most;
+  const auto check = [&](Expr* call) {
+    call->at = at;
+    check_call(*call, builder);
+  };
+  if (!builder->rules->has_column_types) return released::bind_call(std::move(name), std::move(arguments), check);
+  // With the wrong number of arguments, the call has no type. Any other mistake depends on what the types make of it.
+  const rows::Function* const function = rows::find_function(name);
+  const bool is_special = is_one_of(name, {"case", "coalesce", "and", "or", rows::kMonthsCall}) && !arguments.empty();
+  const bool is_callable = is_special || (function != nullptr && arguments.size() >= function->least_arguments &&
+                                          arguments.size() <= function->most_arguments);
+  Expr call = is_callable && !builder->failed() ? typed_call(name, std::move(arguments), builder)
+                                                : call_expr(name, types::kAny, std::move(arguments));
+  check(&call);
+  return call;
 }
 }  // namespace rs::sql

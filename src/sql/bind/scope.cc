@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "base/check.h"
 #include "base/suggest.h"
+#include "sql/bind/result_types.h"
 
 namespace rs::sql {
 namespace {
@@ -72,7 +73,7 @@ std::optional<Expr> find_column(const Table& table, const Syntax& name, bool uns
   }
   Expr value = best->column->value;
   for (size_t step = best->steps; step < name.path.size(); ++step)
-    value = call_expr("list_extract", Type::kAny, {std::move(value), literal_expr(Type::kText, name.path[step].name)});
+    value = element_of(std::move(value), text_expr(name.path[step].name));
   value.at = name.at;
   return value;
 }

@@ -60,10 +60,17 @@ void Emitter::find_needed_columns(const std::vector<RelationPtr>& roots) {
 
 std::string Emitter::job() { return result(sinks_.back()); }
 
+// A word such as NA among sampled numbers or times is null.
+Expr Emitter::result_value(Expr value, const Sink& sink) const {
+  const DataType type = stored_type(value.type);
+  if (!sink.keeps_types || type.kind == TypeKind::kAny) return value;
+  return conversion_expr("as_type", builder_.keys().missing_as_null(std::move(value)), type);
+}
+
 std::string Emitter::result(const Sink& sink) {
   Pipeline rows = emit(sink.relation);
   std::vector<Selected> columns;
-  for (const auto& [name, id] : sink.columns) columns.push_back({builder_.column(id), id, name});
+  for (const auto& [name, id] : sink.columns) columns.push_back({result_value(builder_.column(id), sink), id, name});
   if (!columns.empty()) rows.select(&columns, sink.relation->at);
   const std::string text = rows.changes ? sink_of_changes(sink) : sink.text;
   return text.empty() ? rows.text() : rows.text() + " > " + text;
@@ -138,10 +145,17 @@ Pipeline Emitter::scan(const Relation& relation) {
       *out += quoted_name(step, source.has_records);
     };
     const auto repeated = source.repeated_names.find(path.at(0));
-    rows.read_as(id, repeated != source.repeated_names.end() ? quoted_name(absl::StrCat("csv:", repeated->second))
-                                                             : absl::StrJoin(path, ".", quote));
+    read_column(id,
+                repeated != source.repeated_names.end() ? quoted_name(absl::StrCat("csv:", repeated->second))
+                                                        : absl::StrJoin(path, ".", quote),
+                source, &rows);
   }
   return rows;
+}
+
+void Emitter::read_column(ColumnId id, const std::string& name, const Source& source, Pipeline* rows) const {
+  const Expr value = in_form_of_type(builder_.column(id), source.has_cells);
+  rows->read_as(id, expr_text(value, [&name](const Expr&) { return name; }));
 }
 
 Pipeline Emitter::project(const Relation& relation) {

@@ -19,8 +19,12 @@ using UniqueKey = std::optional<ColumnSet>;
 // Returns the column whose different values stay different in `value`. The sink checks the rare cast that merges two.
 std::optional<ColumnId> identified_column(const Expr& value) {
   if (value.is_column()) return value.column;
+  const bool converts =
+      value.is_call("conform") || value.is_call("constrain") || value.is_call("cast_to") || value.is_call("collate");
   const bool keeps_values =
-      value.arguments.size() == 1 && (value.text.starts_with("cast_") || value.text.starts_with("canonical"));
+      converts || (value.arguments.size() == 1 &&
+                   (value.text.starts_with("cast_") || value.text.starts_with("canonical") ||
+                    value.is_call("coalesce") || value.is_call("untrimmed") || value.is_call("spelling_key")));
   if (keeps_values) return identified_column(value.arguments[0]);
   return value.is_call("||") && value.arguments[0].is_literal() ? identified_column(value.arguments[1]) : std::nullopt;
 }
@@ -135,7 +139,8 @@ std::vector<DisplayKey> Emitter::display_order() const {
   }
   std::vector<DisplayKey> keys;
   for (const SortKey& key : ordered->partition.empty() ? ordered->order : std::vector<SortKey>()) {
-    const auto column = std::ranges::find_if(shown, [&](const Expr& value) { return by_bytes(value) == key.value; });
+    const auto column =
+        std::ranges::find_if(shown, [&](const Expr& value) { return builder_.keys().collated(value) == key.value; });
     if (column == shown.end()) break;
     keys.push_back({static_cast<size_t>(column - shown.begin()), key.descending});
   }

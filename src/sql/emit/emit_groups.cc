@@ -152,7 +152,7 @@ Pipeline Emitter::aggregate(const Relation& relation) {
     items.push_back(rows.add_column(call.call->id) + " = " + text);
   }
   if (items.empty())
-    items.push_back(rows.add_column(builder_.new_column("count", Type::kInteger).column) + " = count()");
+    items.push_back(rows.add_column(builder_.new_column("count", types::kBigint).column) + " = count()");
   rows.add("builtin stats " + absl::StrJoin(items, ", "), relation.at);
   for (const Output& key : relation.outputs)
     if (const std::optional<std::string> name = bound_name(key.value, windows))

@@ -24,9 +24,13 @@ bool has_one_row(const Relation& relation) {
   return (relation.kind == kProject || relation.kind == kFilter) && has_one_row(*relation.input());
 }
 
+// Its values may be of several types.
+bool is_loose(const Expr& value) { return !value.type.is_final() && !value.is_call("collate"); }
+
 Expr later_by(Expr time, int64_t micros) {
   if (micros <= 0) return time;
-  return call_expr("+", Type::kTimestamp, {call_expr("cast_time", Type::kTimestamp, {time}), interval_expr(micros)});
+  return call_expr("+", types::kTimestampUtc,
+                   {call_expr("cast_time", types::kTimestampUtc, {time}), interval_expr(micros)});
 }
 }  // namespace
 
@@ -61,21 +65,22 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
   const Relation &spread = *join.inputs[large], &repeated = *join.inputs[1 - large];
   if (spread.rows < kLargestCrossJoinSide || needed(spread).empty()) return {integer_expr(1), integer_expr(1)};
   Pipeline& copies = large == 0 ? *right : *left;
-  const Expr part = builder_.new_column("part", Type::kInteger);
+  const Expr part = builder_.new_column("part", types::kBigint);
   std::vector<Selected> columns = copies.keep(needed(repeated));
   columns.push_back({numbers_below(kCrossJoinParts), part.column});
   copies.select(&columns, join.at);
   copies.add("builtin unnest " + columns.back().name, join.at);
   std::vector<Expr> values;
   for (const ColumnId id : needed(spread)) values.push_back(builder_.column(id));
-  const Expr hash = call_expr("%", Type::kInteger,
-                              {call_expr("hash", Type::kInteger, std::move(values)), integer_expr(kCrossJoinParts)});
+  const Expr hash = call_expr("%", types::kBigint,
+                              {call_expr("hash", types::kBigint, std::move(values)), integer_expr(kCrossJoinParts)});
   return large == 0 ? std::pair(hash, part) : std::pair(part, hash);
 }
 
-// The verbs would take a number whose thousands are separated for text.
+// The verbs would take a number whose thousands are separated for text, and pair two cells that say NA.
 Expr Emitter::join_key(const Expr& value) const {
-  return value.is_column() && builder_.facts(value.column).has_mark ? match_key(value) : value;
+  const Expr key = builder_.keys().missing_as_null(value);
+  return value.is_column() && builder_.facts(value.column).has_mark ? builder_.keys().match_key(key) : key;
 }
 
 Pipeline Emitter::join(const Relation& relation) {
@@ -95,8 +100,7 @@ Pipeline Emitter::join(const Relation& relation) {
   for (auto& [a, b] : split.keys) std::tie(a, b) = std::pair(join_key(a), join_key(b));
   // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.
   if (!is_left && !bound && (has_one_row(*relation.inputs[0]) || has_one_row(*relation.inputs[1])) &&
-      std::ranges::any_of(split.keys,
-                          [](auto& key) { return key.first.type == Type::kAny || key.second.type == Type::kAny; }))
+      std::ranges::any_of(split.keys, [](auto& key) { return is_loose(key.first) || is_loose(key.second); }))
     split = {.others = relation.conditions};
   if (split.keys.empty()) split.keys = {key_of_cross_join(relation, &left, &right)};
   if (bound) split.keys.emplace_back(bound->left, bound->right);

@@ -62,11 +62,17 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   if (std::ranges::any_of(sinks_, needs_source)) return std::nullopt;
   JoinConditions split = split_conditions(join.conditions, columns_of(left), columns_of(right));
   RS_CHECK(join.join == JoinKind::kInner || split.others.empty(), "lowering has left a finite table only equalities");
-  std::vector<std::string> keys;
-  for (const auto& [of_left, of_table] : split.keys) {
-    if (!of_table.is_column() || join_key(of_table) != of_table || !is_plain_column(table->paths.at(of_table.column)))
+  std::vector<LookupKey> keys;
+  for (auto& [of_left, of_table] : split.keys) {
+    // The verb compares by value. That is the same as by bytes if all keys of the table are words.
+    const bool is_text =
+        of_table.is_call("collate") && of_table.has_type(TypeKind::kText) && of_left.is_call("collate");
+    if (is_text) std::tie(of_left, of_table) = std::pair(of_left.arguments[0], of_table.arguments[0]);
+    if (!of_table.is_column() || builder_.facts(of_table.column).has_mark || of_table.has_type(TypeKind::kBoolean) ||
+        !is_plain_column(table->paths.at(of_table.column)))
       return std::nullopt;
-    keys.push_back(table->paths.at(of_table.column)[0]);
+    keys.push_back({table->paths.at(of_table.column)[0], is_text,
+                    of_table.type.is_inferred && !of_table.has_type(TypeKind::kText)});
   }
   const auto is_flat = [&](ColumnId id) { return table->paths.at(id).size() == 1; };
   if (keys.empty() || !std::ranges::all_of(needed(right), is_flat)) return std::nullopt;
@@ -77,16 +83,21 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   Pipeline rows = emit(join.inputs[0]);
   std::vector<Selected> columns = rows.keep(needed(left));
   std::vector<size_t> places;
-  for (const auto& [of_left, of_table] : split.keys) places.push_back(Pipeline::include(join_key(of_left), &columns));
+  for (const auto& [of_left, of_table] : split.keys)
+    places.push_back(Pipeline::include(
+        of_left.is_column() && builder_.facts(of_left.column).has_mark ? join_key(of_left) : of_left, &columns));
   rows.select(&columns, join.at);
-  for (size_t i = 0; i < keys.size(); ++i) keys[i] = columns[places[i]].name + "=" + keys[i];
+  std::vector<std::string> pairs;
+  for (size_t i = 0; i < keys.size(); ++i) pairs.push_back(columns[places[i]].name + "=" + keys[i].name);
   const std::string prefix = unused_prefix(rows.names());
-  rows.add(absl::StrCat("lookup ", table->source->job, " add=all prefix=", prefix, " on ", absl::StrJoin(keys, ",")),
+  rows.add(absl::StrCat("lookup ", table->source->job, " add=all prefix=", prefix, " on ", absl::StrJoin(pairs, ",")),
            join.at);
-  for (const ColumnId id : needed(right)) rows.read_as(id, quoted_name(prefix + table->paths.at(id)[0]));
+  for (const ColumnId id : needed(right))
+    read_column(id, quoted_name(prefix + table->paths.at(id)[0]), *table->source, &rows);
   rows.forget_names();
   // The other conditions could fail on the nulls of a row without a match, so they come in a later stage.
-  if (join.join == JoinKind::kInner) rows.filter(is_not_null(key_or_null(split.keys[0].second)), join.at);
+  if (join.join == JoinKind::kInner)
+    rows.filter(is_not_null(builder_.keys().key_or_null(split.keys[0].second)), join.at);
   if (!split.others.empty()) rows.filter(all_of(split.others), join.at);
   states_[&join] = "the second input, in each task";
   return rows;

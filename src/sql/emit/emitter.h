@@ -28,6 +28,8 @@ class Emitter {
   const ColumnSet& needed(const Relation& relation) const { return needed_.at(&relation); }
   void narrow(const Relation& relation, Pipeline* rows);
   std::string result(const Sink& sink);
+  Expr result_value(Expr value, const Sink& sink) const;
+  void read_column(ColumnId id, const std::string& name, const Source& source, Pipeline* rows) const;
   Pipeline emit(const RelationPtr& relation);
   Pipeline emit_once(const Relation& relation);
   std::string share(Pipeline* rows, uint32_t at);

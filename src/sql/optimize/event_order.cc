@@ -99,7 +99,8 @@ bool follows_event_order(const Relation& over, const PlanBuilder& builder) {
   RS_CHECK(over.kind == Relation::Kind::kOver, "the relation has window functions");
   if (!over.order.empty()) {
     const Expr& first = over.order[0].value;
-    const bool is_like_time = first.type == Type::kAny || first.type == Type::kDate || first.type == Type::kTimestamp;
+    const bool is_like_time = first.has_type(TypeKind::kAny) || first.has_type(TypeKind::kDate) ||
+                              first.type.is_timestamp() || (first.type.is_inferred && first.type.is_number());
     // Without a declared watermark, a file need not be in any order.
     const bool may_be_time =
         (is_like_time && builder.has_live_source) || (first.is_column() && !builder.facts(first.column).delay.empty());

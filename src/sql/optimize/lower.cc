@@ -109,7 +109,7 @@ class Lowering {
     std::vector<Output> keys;
     std::vector<Expr> conditions;
     for (auto& [of_left, of_right] : split.keys) {
-      if (join.join != JoinKind::kLeft) of_right = builder_.define(match_key(of_right), &keys);
+      if (join.join != JoinKind::kLeft) of_right = builder_.define_match_key(of_right, &keys);
       conditions.push_back(test_expr("=", {of_left, of_right}));
     }
     if (join.join == JoinKind::kLeft) return builder_.join(JoinKind::kLeft, left, right, conditions, join.at);
@@ -162,17 +162,17 @@ class Lowering {
       return windows.input();
     }
     const auto time_call = [](const char* function, std::vector<Expr> arguments) {
-      return call_expr(function, Type::kTimestamp, std::move(arguments));
+      return call_expr(function, types::kTimestampUtc, std::move(arguments));
     };
     const Expr time = time_call("cast_time", {windows.order[0].value}), step = interval_expr(window.step_micros);
     const char* const origin = window.step_micros % kWeekMicros == 0 ? "1970-01-05" : "1970-01-01";
-    Expr start = time_call("time_bucket", {step, time, time_call("cast_time", {literal_expr(Type::kText, origin)})});
+    Expr start = time_call("time_bucket", {step, time, time_call("cast_time", {text_expr(origin)})});
     RelationPtr rows = windows.input();
     if (window.size_micros > window.step_micros) {
-      const Expr hop = builder_.new_column("hop", Type::kInteger);
+      const Expr hop = builder_.new_column("hop", types::kBigint);
       const Expr hops = numbers_below((window.size_micros - 1) / window.step_micros + 1);
       rows = builder_.make({.kind = Relation::Kind::kUnnest, .inputs = {rows}, .outputs = {{hop.column, hops}}});
-      start = time_call("-", {start, call_expr("*", Type::kInterval, {hop, step})});
+      start = time_call("-", {start, call_expr("*", types::kDuration, {hop, step})});
     }
     const Expr end = time_call("+", {start, interval_expr(window.size_micros)});
     if (window.size_micros % window.step_micros != 0) rows = builder_.filter(rows, {test_expr("<", {time, end})});

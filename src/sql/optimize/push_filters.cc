@@ -61,7 +61,7 @@ bool is_stateless_scan(const Relation& relation) {
 
 // Returns N if the condition keeps exactly the numbers from 1 to N.
 std::optional<uint64_t> highest_number(const Expr& condition, ColumnId number) {
-  if (condition.arguments.size() != 2 || condition.arguments[0] != column_expr(number, Type::kInteger))
+  if (condition.arguments.size() != 2 || condition.arguments[0] != column_expr(number, types::kBigint))
     return std::nullopt;
   uint64_t bound = 0;
   if (!condition.arguments[1].is_literal() || !absl::SimpleAtoi(condition.arguments[1].text, &bound))
@@ -156,7 +156,10 @@ class FilterPusher {
     Conditions earlier = filter->conditions;
     Expr last = std::move(earlier.back());
     earlier.pop_back();
-    Expr& operand = last.arguments[0].is_call("||") ? last.arguments[0].arguments[1] : last.arguments[0];
+    Expr& tested = last.arguments[0];
+    Expr& operand = tested.is_call("||")        ? tested.arguments[1]
+                    : tested.is_call("collate") ? tested.arguments[0]
+                                                : tested;
     const auto same = std::ranges::find(projection->outputs, operand, &Output::value);
     if (same == projection->outputs.end() || size_of(operand) < kCostlyExpression) return;
     std::vector<Output> computed;

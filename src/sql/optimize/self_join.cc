@@ -66,7 +66,7 @@ class SelfJoin {
   std::optional<Expr> left_column(const Expr& value, bool is_key) const {
     const Expr wanted = substituted(value, grouped_.columns);
     for (const auto& [id, definition] : left_.columns)
-      if ((is_key ? group_key(definition) : definition) == wanted) return builder_.column(id);
+      if ((is_key ? builder_.keys().group_key(definition) : definition) == wanted) return builder_.column(id);
     return std::nullopt;
   }
 
@@ -117,8 +117,8 @@ class SelfJoin {
       const bool is_bound = key.value.is_column() && bounds_.contains(key.value.column);
       const std::optional<Expr> column = is_bound ? key.value : left_column(key.value, true);
       if (!column || (!is_bound && !take("=", *column, builder_.column(key.id)))) return false;
-      if (!is_bound) conditions_.push_back(is_not_null(key_or_null(*column)));
-      top->partition.push_back(group_key(*column));
+      if (!is_bound) conditions_.push_back(is_not_null(builder_.keys().key_or_null(*column)));
+      top->partition.push_back(builder_.keys().group_key(*column));
       copies_[key.id] = top->partition.back();
       ranks_windows |=
           builder_.facts(column->column).bounds.value_or(TimeWindow::Kind::kSession) != TimeWindow::Kind::kSession;

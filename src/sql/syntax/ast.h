@@ -77,13 +77,13 @@ struct NamedQuery {
 };
 
 struct Query {
-  enum class Kind : uint8_t { kSelect, kValues, kNested, kUnion, kIntersect, kExcept };
+  enum class Kind : uint8_t { kSelect, kValues, kNested, kUnion, kIntersect, kExcept, kDescribe };
   Kind kind = Kind::kSelect;
   uint32_t at = 0;
   std::vector<NamedQuery> with = {};
   Select select = {};
   std::vector<std::vector<Syntax>> values = {};
-  QueryPtr left = nullptr, right = nullptr;  // kNested, a query in parentheses, has only the first.
+  QueryPtr left = nullptr, right = nullptr;  // kNested, a query in parentheses, and kDescribe have only the first.
   bool keeps_duplicates = false, matches_by_name = false;
   std::optional<Syntax> order = {};  // See rows::order_keys_of().
   std::optional<Syntax> limit = {}, offset = {};

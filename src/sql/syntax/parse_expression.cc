@@ -33,6 +33,7 @@ Syntax ScriptParser::operand() {
   }
   if (at("array") && peek().keyword == "[") advance();
   if (at("[")) return list_literal();
+  if (at_typed_literal()) return typed_literal();
   if (is_reserved_word(token_.keyword)) {
     fail_expected("a value", absl::StrCat("if this is the name of a column, write \"", token_.text, "\""));
     return {};

@@ -9,6 +9,13 @@ namespace rs::sql {
 namespace {
 using TableKind = TableReference::Kind;
 TablePtr shared_table(TableReference table) { return std::make_shared<const TableReference>(std::move(table)); }
+
+// A table may be named `describe` too.
+bool follows_table_name(const rows::Lexeme& word) {
+  const bool begins_query = word.keyword == "select" || word.keyword == "from" || word.keyword == "with";
+  return word.keyword == "left" || word.keyword == "right" || word.keyword == ")" ||
+         (is_reserved_word(word.keyword) && !begins_query);
+}
 }  // namespace
 
 TablePtr ScriptParser::from_clause() {
@@ -106,8 +113,9 @@ TableReference ScriptParser::table_in_parentheses() {
   size_t nested = 0;
   for (; ahead.keyword == "(" && nested <= rows::kMaxExpressionDepth; ++nested)
     ahead = rows::next_lexeme(text_, ahead.end, rows::Dialect::kSql);
-  bool is_query =
-      ahead.keyword == "select" || ahead.keyword == "with" || ahead.keyword == "values" || ahead.keyword == "from";
+  bool is_query = ahead.keyword == "select" || ahead.keyword == "with" || ahead.keyword == "values" ||
+                  ahead.keyword == "from" ||
+                  (ahead.keyword == "describe" && nested == 0 && !follows_table_name(peek()));
   while (is_query && nested > 0 && ahead.kind != rows::Lexeme::Kind::kEnd) {
     nested += (ahead.keyword == "(") - (ahead.keyword == ")");
     ahead = rows::next_lexeme(text_, ahead.end, rows::Dialect::kSql);

@@ -62,6 +62,8 @@ Query ScriptParser::simple_query() {
     result.kind = Query::Kind::kNested;
     result.left = query();
     close(result.at);
+  } else if (accept("describe")) {
+    result = description();
   } else if (accept("values")) {
     result.kind = Query::Kind::kValues;
     do {
@@ -73,6 +75,20 @@ Query ScriptParser::simple_query() {
     result.select = select();
   }
   return result;
+}
+
+Query ScriptParser::description() {
+  Query result{.kind = Query::Kind::kDescribe, .at = token_.begin};
+  if (at("table") && peek().keyword != "(") advance();
+  result.left = at_query() || at("(") ? query() : std::make_shared<const Query>(all_columns_of_table());
+  return result;
+}
+
+Query ScriptParser::all_columns_of_table() {
+  Query all{.at = token_.begin};
+  all.select.items.push_back({node(Syntax::Kind::kStar, "*", all.at)});
+  all.select.from = std::make_shared<const TableReference>(unaliased_table());
+  return all;
 }
 
 void ScriptParser::ordering_and_limit(Query* query) {

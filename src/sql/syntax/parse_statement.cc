@@ -36,7 +36,7 @@ Statement ScriptParser::statement() {
   Statement result{.at = token_.begin};
   result.explains = accept("explain");
   if (result.explains && at("analyze")) refuse("EXPLAIN ANALYZE", "run the query with --profile");
-  if (at_query() || at("(")) {
+  if (at_query() || at("(") || at("describe")) {
     result.definition.query = query();
   } else if (accept("copy")) {
     copy(&result);
@@ -46,13 +46,13 @@ Statement ScriptParser::statement() {
     setting(&result);
   } else if (at_any({"insert", "update", "delete", "merge", "truncate", "drop", "alter"})) {
     refuse(absl::AsciiStrToUpper(token_.text), "a job only reads its tables; write results with COPY ... TO 'SINK'");
-  } else if (at_any({"describe", "show", "summarize", "pivot", "unpivot", "begin", "commit", "pragma", "prepare"})) {
+  } else if (at_any({"show", "summarize", "pivot", "unpivot", "begin", "commit", "pragma", "prepare"})) {
     refuse(absl::AsciiStrToUpper(token_.text));
   } else {
-    constexpr std::string_view kFirstWords[] = {"select", "with", "values", "create", "copy", "explain"};
+    constexpr std::string_view kFirstWords[] = {"select", "with", "values", "create", "copy", "explain", "describe"};
     const std::string meant = absl::AsciiStrToUpper(std::string(nearest(token_.keyword, kFirstWords)));
-    fail_expected("a statement",
-                  meant.empty() ? "begin with SELECT, WITH, CREATE, COPY or EXPLAIN" : "did you mean " + meant + "?");
+    fail_expected("a statement", meant.empty() ? "begin with SELECT, WITH, CREATE, COPY, DESCRIBE or EXPLAIN"
+                                               : "did you mean " + meant + "?");
   }
   return result;
 }
@@ -108,21 +108,18 @@ void ScriptParser::table_element(Statement* table) {
     for (const Name& name : is_key ? names : std::vector<Name>()) table->primary_key.push_back(name.text);
     if (is_key && names.empty() && !table->columns.empty()) table->primary_key = {table->columns.back().name.text};
   }
-  if (at_any({"default", "check", "references", "generated", "["}))
-    refuse(at("[") ? "an array type" : absl::AsciiStrToUpper(token_.text), "declare only a name, or a name and a type");
+  if (at_any({"default", "check", "references", "generated"}))
+    refuse(absl::AsciiStrToUpper(token_.text), "declare only a name, or a name and a type");
 }
 
 void ScriptParser::copy(Statement* statement) {
   constexpr std::string_view kForm = "write COPY (SELECT ...) TO 'out.csv', or COPY name TO 'SINK'";
   statement->kind = Statement::Kind::kCopy;
-  Query all{.at = token_.begin};
-  if (accept("(")) {
+  if (const uint32_t opened = token_.begin; accept("(")) {
     statement->definition.query = query();
-    close(all.at);
+    close(opened);
   } else {
-    all.select.items.push_back({node(Syntax::Kind::kStar, "*", all.at)});
-    all.select.from = std::make_shared<const TableReference>(unaliased_table());
-    statement->definition.query = std::make_shared<const Query>(std::move(all));
+    statement->definition.query = std::make_shared<const Query>(all_columns_of_table());
   }
   if (at("from")) refuse("COPY FROM", "write CREATE TABLE name FROM 'SOURCE'");
   expect("to", kForm);
@@ -147,11 +144,16 @@ void ScriptParser::copy(Statement* statement) {
 
 void ScriptParser::setting(Statement* statement) {
   statement->kind = Statement::Kind::kSet;
-  statement->definition.name = identifier("the name of a setting");
-  if (!accept("to")) expect("=", "write SET integer_division = true");
-  statement->text = {absl::AsciiStrToLower(token_.text), token_.begin};
+  Name& name = statement->definition.name = identifier("the name of a setting");
+  if (absl::AsciiStrToLower(name.text) == "time" && accept("zone")) {
+    name.text = "TimeZone";
+  } else if (!accept("to")) {
+    expect("=", "write SET integer_division = true");
+  }
+  const bool keeps_case = absl::AsciiStrToLower(name.text) == "timezone";
+  statement->text = {keeps_case ? token_.text : absl::AsciiStrToLower(token_.text), token_.begin};
   advance();
-  if (absl::AsciiStrToLower(statement->definition.name.text) != "default_null_order") return;
+  if (absl::AsciiStrToLower(name.text) != "default_null_order") return;
   const std::string& order = statement->text.text;
   nulls_first_ascending_ = order == "nulls_first" || order == "nulls_first_on_asc_last_on_desc";
   nulls_first_descending_ = order == "nulls_first" || order == "nulls_last_on_asc_first_on_desc";

@@ -27,6 +27,8 @@ class ScriptParser final : public rows::SyntaxParser {
   std::vector<NamedQuery> with_clause();
   Query set_operations(bool only_intersections);
   Query simple_query();
+  Query description();
+  Query all_columns_of_table();
   void ordering_and_limit(Query* query);
   Select select();
   SelectItem select_item();
@@ -41,6 +43,13 @@ class ScriptParser final : public rows::SyntaxParser {
   TableReference table_in_parentheses();
   TableReference unaliased_table();
   void function_arguments(TableReference* function);
+
+  // These are defined in parse_type.cc.
+  Syntax cast(std::string_view verb, Syntax value, uint32_t sign) override;
+  bool at_typed_literal() const;
+  Syntax typed_literal();
+  DataType data_type(std::vector<Syntax>* digits);
+  DataType type_arguments(DataType type, std::vector<Syntax>* digits);
 
   // These are defined in parse_expression.cc.
   Syntax operand() override;
@@ -61,7 +70,7 @@ class ScriptParser final : public rows::SyntaxParser {
   void count_table();
 
   std::vector<QueryPtr> subqueries_;
-  size_t tables_ = 0;
+  size_t tables_ = 0, type_depth_ = 0;
   bool nulls_first_ascending_ = false, nulls_first_descending_ = false;
 };
 }  // namespace rs::sql

@@ -1,0 +1,125 @@
+#include "sql/bind/casts.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/rules.h"
+#include "rows/value/interval.h"
+#include "rows/value/times.h"
+#include "sql/bind/functions.h"
+#include "sql/bind/result_types.h"
+#include "sql/bind/time_functions.h"
+#include "sql/released/untyped_functions.h"
+
+namespace rs::sql {
+namespace {
+// What a cast does with a value that does not fit.
+enum class CastKind : uint8_t { kRefusing, kTrying, kConstraint };
+
+bool is_dated(const DataType& type) { return type.is_timestamp() || type.kind == TypeKind::kDate; }
+
+// Returns the T of the function cast_T if that of the verbs does all that is needed, and otherwise nothing.
+std::string cast_of_verbs(const Expr& value, const DataType& target) {
+  using enum DataType::Kind;
+  if (target.kind == kText || target.kind == kJson) return target.kind == kText ? "text" : "json";
+  if (target.kind == kDouble || target.kind == kDecimal) return target.kind == kDouble ? "float" : "decimal";
+  if (target.kind == kBoolean || target.kind == kDuration) return target.kind == kBoolean ? "boolean" : "duration";
+  // A number must be checked, because it may be a date such as 20260302.
+  const bool is_time = is_dated(value.type) || (value.is_literal() && rows::parse_time(value.text));
+  if (!is_time || !is_dated(target) || target.kind >= kTimestampNanos) return "";
+  return target.kind == kDate ? "date" : "time";
+}
+
+// A literal interval without months is an exact length, as the bounds of windows and joins need.
+DataType target_for(const Expr& value, DataType target) {
+  if (target.kind != TypeKind::kInterval || !value.is_literal()) return target;
+  return rows::parse_calendar_interval(value.text).value_or(rows::CalendarInterval()).months == 0 ? types::kDuration
+                                                                                                  : target;
+}
+
+Expr cast_expr(Expr value, const DataType& written, CastKind kind) {
+  const DataType target = target_for(value, written);
+  if (target.is_integer()) value = as_float_if_double(std::move(value));
+  if (target.kind == TypeKind::kBoolean && value.type.is_inferred && value.type.is_number())
+    value = conversion_expr("conform", std::move(value), types::kDouble);
+  const std::string prefix = kind == CastKind::kTrying ? "try_cast_" : "cast_";
+  const std::string family = cast_of_verbs(value, target);
+  if (family.empty()) {
+    const bool is_strict = kind == CastKind::kConstraint && (target.is_integer() || target.is_nested());
+    return conversion_expr(is_strict ? "constrain" : (prefix + "to").c_str(), std::move(value), target);
+  }
+  std::vector<Expr> arguments = {std::move(value)};
+  if (target.precision > 0)
+    arguments.insert(arguments.end(), {integer_expr(target.precision), integer_expr(target.scale)});
+  return call_expr(prefix + family, target, std::move(arguments));
+}
+
+// True if values of the first type must change to become those of the second.
+bool changes_form(const DataType& from, const DataType& to) {
+  if (from.kind == TypeKind::kNull || to.kind == TypeKind::kAny || from.kind == TypeKind::kAny) return false;
+  if (to.is_nested())
+    return from.is_nested() && !std::ranges::equal(from.children, to.children, std::not_fn(changes_form));
+  if (to.kind == TypeKind::kDecimal) return !to.is_numeric() && from.scale != to.scale;
+  return to.is_floating() ? !from.is_floating() : to.is_timestamp() && from.kind == TypeKind::kDate;
+}
+
+// A text that spells a date or a time in ISO form takes the type of the values beside it.
+void adapt_literals(const std::vector<Expr*>& values) {
+  const auto dated = std::ranges::find_if(values, [](const Expr* value) { return is_dated(value->type); });
+  if (dated == values.end()) return;
+  const DataType type = (*dated)->type;
+  for (Expr* value : values) {
+    if (!value->is_literal() || !value->has_type(TypeKind::kText) || !rows::parse_time(value->text)) continue;
+    const bool is_day = value->text.size() == std::string_view("2026-03-01").size();
+    if (type.is_timestamp() || is_day) *value = cast_expr(*value, {type.kind}, CastKind::kRefusing);
+  }
+}
+}  // namespace
+
+Expr as_float_if_double(Expr value) {
+  if (!value.type.is_floating() || value.type.spelling == DataType::Spelling::kCanonical) return value;
+  const bool is_inferred = value.type.is_inferred;
+  value = conversion_expr("conform", std::move(value), types::kDouble);
+  value.type.is_inferred = is_inferred;
+  return value;
+}
+
+Expr bind_cast(const Syntax& cast, std::vector<Expr> arguments, bool is_declaration, PlanBuilder* builder) {
+  const DataType& target = *cast.target;
+  if (!builder->rules->has_column_types) {
+    if (cast.text.ends_with("_to")) fail_without_types(cast.at, "the type " + sql_type_name(target), builder);
+    return bind_function(cast.text, std::move(arguments), cast.at, builder);
+  }
+  Expr value = std::move(arguments.at(0));
+  const CastKind kind = is_declaration                  ? CastKind::kConstraint
+                        : cast.text.starts_with("try_") ? CastKind::kTrying
+                                                        : CastKind::kRefusing;
+  if (target.kind == TypeKind::kText)
+    value = is_declaration ? wrapped("untrimmed", std::move(value)) : builder->keys().missing_as_null(std::move(value));
+  const Expr source = value;
+  if (!target.has_zone() && (is_dated(target) || target.is_time_of_day()) && !is_declaration)
+    value = in_local_time(std::move(value), false, *builder);
+  Expr result = cast_expr(std::move(value), target, kind);
+  if (target.is_timestamp() && target.has_zone()) result = from_local_time(source, std::move(result), *builder);
+  result.at = cast.at;
+  check_call(result, builder);
+  return result;
+}
+
+DataType unify(const std::vector<Expr*>& values, PlanBuilder* builder) {
+  if (!builder->rules->has_column_types) return released::unify(values);
+  adapt_literals(values);
+  std::vector<Expr> copies;
+  for (const Expr* value : values)
+    copies.push_back(value->is_literal() || integer_of(*value) ? *value : column_expr(0, value->type));
+  const DataType type = common_type(copies);
+  for (Expr* value : values) {
+    const Expr source = *value;
+    if (changes_form(value->type, type) && !(type.is_inferred && type.is_number()))
+      *value = type.is_final() && !type.is_nested() ? cast_expr(source, stored_type(type), CastKind::kRefusing)
+                                                    : conversion_expr("conform", source, type);
+    if (type.is_timestamp() && type.has_zone()) *value = from_local_time(source, std::move(*value), *builder);
+  }
+  return type;
+}
+}  // namespace rs::sql
