@@ -1,4 +1,4 @@
-// Counts, extremes, and the removal of repeated values.
+// Extremes, and the removal of repeated values.
 #include "operators/over/frame_aggregate.h"
 
 #include <unordered_map>
@@ -10,34 +10,15 @@
 
 namespace rs::over {
 namespace {
-class FrameCount final : public FrameAggregate {
- public:
-  explicit FrameCount(const WindowCall& call) : needs_truth_(call.kind == WindowCall::Kind::kCountIf) {}
-  void add(const FrameRow& row) override { count_ += !needs_truth_ || row.value.is_true(); }
-  void remove(const FrameRow& row) override { count_ -= !needs_truth_ || row.value.is_true(); }
-  std::optional<rows::Value> result(rows::Arena*) override {
-    return rows::Value::of_integer(static_cast<int64_t>(count_));
-  }
-  size_t bytes() const override { return sizeof *this; }
-  void write(std::string* out) const override { put_varint(out, count_); }
-  bool read(ByteReader& in) override {
-    count_ = in.varint();
-    return in.ok();
-  }
-
- private:
-  const bool needs_truth_;
-  uint64_t count_ = 0;
-};
-
 // Keeps the rows that no later row beats, so the first of them is the best. As in `stats`, the least value wins a tie.
 class FrameExtreme final : public FrameAggregate {
  public:
-  explicit FrameExtreme(const WindowCall& call) : call_(call) {}
+  explicit FrameExtreme(const WindowCall& call)
+      : call_(call), is_greatest_(call.aggregate()->kind == Aggregation::Kind::kMax) {}
 
   void add(const FrameRow& row) override {
     Candidate next{.index = row.index};
-    rows::put_order_key(call_.rank ? row.rank : row.value, call_.kind == WindowCall::Kind::kMax, &next.text);
+    rows::put_order_key(call_.rank ? row.rank : row.value, is_greatest_, &next.text);
     if (call_.rank) rows::put_order_key(row.value, false, &next.text);
     next.value_at = next.text.size();
     rows::put_typed(row.value, &next.text);
@@ -81,6 +62,7 @@ class FrameExtreme final : public FrameAggregate {
   }
 
   const WindowCall& call_;
+  const bool is_greatest_;
   Fifo<Candidate> candidates_;
   size_t text_bytes_ = 0;
 };
@@ -90,7 +72,7 @@ class FrameExtreme final : public FrameAggregate {
 class DistinctValues final : public FrameAggregate {
  public:
   DistinctValues(const WindowCall& call, std::unique_ptr<FrameAggregate> inner)
-      : counts_(call.kind == WindowCall::Kind::kCount), inner_(std::move(inner)) {}
+      : counts_(call.aggregate()->kind == Aggregation::Kind::kCountRows), inner_(std::move(inner)) {}
 
   void add(const FrameRow& row) override {
     Seen& seen = find_or_add(identity(row));
@@ -143,20 +125,15 @@ class DistinctValues final : public FrameAggregate {
   std::unordered_map<std::string, Seen> seen_;
   size_t bytes_ = 0;
 };
-
-std::unique_ptr<FrameAggregate> make_plain_aggregate(const WindowCall& call) {
-  using enum WindowCall::Kind;
-  if (call.kind <= kJoinedText) return make_frame_values(call);
-  if (call.kind <= kCountIf) return std::make_unique<FrameCount>(call);
-  if (call.kind <= kPopulationVariance) return make_frame_sum(call);
-  if (call.kind <= kMax) return std::make_unique<FrameExtreme>(call);
-  return make_frame_quantile(call);
-}
 }  // namespace
+
+std::unique_ptr<FrameAggregate> make_frame_extreme(const WindowCall& call) {
+  return std::make_unique<FrameExtreme>(call);
+}
 
 std::unique_ptr<FrameAggregate> make_frame_aggregate(const WindowCall& call) {
   RS_CHECK(call.has_aggregate(), "a ranking function has no frame");
-  std::unique_ptr<FrameAggregate> aggregate = make_plain_aggregate(call);
+  std::unique_ptr<FrameAggregate> aggregate = call.aggregate()->method.for_frames(call);
   if (call.is_distinct) return std::make_unique<DistinctValues>(call, std::move(aggregate));
   return aggregate;
 }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "operators/over/spec.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
@@ -40,8 +41,28 @@ class FrameAggregate {
 // The call must outlive the result.
 std::unique_ptr<FrameAggregate> make_frame_aggregate(const WindowCall& call);
 
-// Each serves some kinds of call for make_frame_aggregate().
-std::unique_ptr<FrameAggregate> make_frame_sum(const WindowCall& call);
+// Serves a state such as stats::RemovableSum.
+template <class Removable>
+class RemovingFrame final : public FrameAggregate {
+ public:
+  explicit RemovingFrame(Aggregation::Kind kind) : state_(kind) {}
+  static std::unique_ptr<FrameAggregate> make(const WindowCall& call) {
+    return std::make_unique<RemovingFrame>(call.aggregate()->kind);
+  }
+
+  void add(const FrameRow& row) override { state_.add(row.value, 1); }
+  void remove(const FrameRow& row) override { RS_CHECK(state_.add(row.value, -1), "the row has been added"); }
+  std::optional<rows::Value> result(rows::Arena*) override { return state_.result(); }
+  size_t bytes() const override { return sizeof *this + state_.heap_bytes(); }
+  void write(std::string* out) const override { state_.write(out); }
+  bool read(ByteReader& in) override { return state_.read(in); }
+
+ private:
+  Removable state_;
+};
+
+// See AggregateMethod::for_frames.
+std::unique_ptr<FrameAggregate> make_frame_extreme(const WindowCall& call);
 std::unique_ptr<FrameAggregate> make_frame_quantile(const WindowCall& call);
 std::unique_ptr<FrameAggregate> make_frame_values(const WindowCall& call);
 

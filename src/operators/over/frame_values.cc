@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "operators/over/fifo.h"
 #include "operators/over/frame_aggregate.h"
+#include "operators/stats/aggregates.h"
 #include "rows/value/convert.h"
 
 namespace rs::over {
@@ -25,27 +26,15 @@ class FrameValues final : public FrameAggregate {
     if (values_.size() > --count_) drop_oldest();
   }
   bool is_full() const override {
-    return call_.kind != Kind::kFromEnd && (count_ >= wanted_ || (is_list() && text_bytes_ >= kListBytes));
+    return call_.kind != Kind::kFromEnd && (count_ >= wanted_ || (is_list() && text_bytes_ >= stats::kListBytes));
   }
   bool lacks_row() const override { return count_ < (is_list() ? 1 : wanted_); }
 
   std::optional<rows::Value> result(rows::Arena* arena) override {
     if (lacks_row()) return rows::Value();
-    const auto read = [arena](const std::string& typed) {
-      return rows::read_typed(typed, arena).value_or(rows::Value());
-    };
-    if (!is_list()) return read(values_.front());
-    const bool is_array = call_.kind == Kind::kList;
-    std::string text = is_array ? "[" : "";
-    for (const std::string& typed : values_.items()) {
-      if (&typed != &values_.front()) text += is_array ? std::string_view(",") : std::string_view(call_.separator);
-      if (is_array)
-        rows::put_json(read(typed), &text);
-      else
-        text += rows::to_text(read(typed), arena);
-    }
-    if (is_array) text += ']';
-    return is_array ? rows::Value::of_json(arena->copy(text)) : rows::Value::of_text(arena->copy(text));
+    if (!is_list()) return rows::read_typed(values_.front(), arena).value_or(rows::Value());
+    const auto typed_at = [this](size_t i) -> std::string_view { return values_.items()[i]; };
+    return stats::list_result(call_.aggregate()->kind, call_.separator, values_.size(), typed_at, arena);
   }
   size_t bytes() const override { return sizeof *this + values_.bytes() + text_bytes_; }
 
@@ -62,9 +51,8 @@ class FrameValues final : public FrameAggregate {
 
  private:
   using Kind = WindowCall::Kind;
-  static constexpr size_t kListBytes = size_t{1} << 20;  // As in `stats`.
 
-  bool is_list() const { return call_.kind >= Kind::kList; }
+  bool is_list() const { return call_.kind > Kind::kFromEnd; }
   void keep(std::string typed) {
     text_bytes_ += typed.size();
     values_.push_back(std::move(typed));

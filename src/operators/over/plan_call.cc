@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
 #include "rows/expr/caret.h"
@@ -15,74 +16,50 @@
 namespace rs::over {
 using rows::expression_error;
 using rows::Syntax;
+using Result = AggregateMethod::Result;
+using Second = AggregateArguments::Second;
 
 struct CallPlanner::Form {
   std::string_view name;
   WindowCall::Kind kind;
-  const char* conversion = nullptr;  // The function that its value goes through, as in `stats`.
   const char* parameters = "x";
-  size_t least = 1, most = 1;  // Of arguments.
+  size_t least = 1, most = 1;                    // Of arguments.
+  const AggregateFunction* aggregate = nullptr;  // Null for a function that `stats` does not have.
 
+  bool is(Aggregation::Kind other) const { return aggregate != nullptr && aggregate->kind == other; }
+  bool gives(Result result) const { return aggregate != nullptr && aggregate->gives(result); }
+  bool takes(Second second) const { return aggregate != nullptr && aggregate->takes(second); }
   bool is_shift() const { return name == "lag" || name == "lead"; }
   bool is_fill() const { return name.starts_with("fill_"); }
   bool takes_frame() const { return kind >= WindowCall::Kind::kFromStart && !is_shift(); }
   bool picks_row() const { return kind == WindowCall::Kind::kFromStart || kind == WindowCall::Kind::kFromEnd; }
 };
 
-const CallPlanner::Form* CallPlanner::form_of(std::string_view name) {
+std::optional<CallPlanner::Form> CallPlanner::form_of(std::string_view name) {
   using enum WindowCall::Kind;
   static constexpr Form kForms[] = {
-      {"row_number", kRowNumber, nullptr, "", 0, 0},
-      {"rank", kRank, nullptr, "", 0, 0},
-      {"dense_rank", kDenseRank, nullptr, "", 0, 0},
-      {"percent_rank", kPercentRank, nullptr, "", 0, 0},
-      {"cume_dist", kCumeDist, nullptr, "", 0, 0},
-      {"ntile", kNtile, nullptr, "4"},
-      {"lag", kFromEnd, nullptr, "x[, OFFSET[, DEFAULT]]", 1, 3},
-      {"lead", kFromStart, nullptr, "x[, OFFSET[, DEFAULT]]", 1, 3},
+      {"row_number", kRowNumber, "", 0, 0},
+      {"rank", kRank, "", 0, 0},
+      {"dense_rank", kDenseRank, "", 0, 0},
+      {"percent_rank", kPercentRank, "", 0, 0},
+      {"cume_dist", kCumeDist, "", 0, 0},
+      {"ntile", kNtile, "4"},
+      {"lag", kFromEnd, "x[, OFFSET[, DEFAULT]]", 1, 3},
+      {"lead", kFromStart, "x[, OFFSET[, DEFAULT]]", 1, 3},
       {"first_value", kFromStart},
       {"last_value", kFromEnd},
-      {"nth_value", kFromStart, nullptr, "x, 2", 2, 2},
+      {"nth_value", kFromStart, "x, 2", 2, 2},
       {"fill_down", kFromEnd},
       {"fill_up", kFromStart},
-      {"count", kCount, nullptr, "[x]", 0, 1},
-      {"count_if", kCountIf, "cast_boolean", "x > 0"},
-      {"count_distinct", kCount},
-      {"sum", kSum, "summand"},
-      {"avg", kAverage, "summand"},
-      {"stddev", kStddev, "summand"},
-      {"stddev_pop", kPopulationStddev, "summand"},
-      {"variance", kVariance, "number"},
-      {"var_pop", kPopulationVariance, "number"},
-      {"min", kMin, "sortable"},
-      {"max", kMax, "sortable"},
-      {"arg_min", kMin, nullptr, "a, x", 2, 2},
-      {"arg_max", kMax, nullptr, "a, x", 2, 2},
-      {"quantile", kQuantile, "summand", "x, 0.95", 2, 2},
-      {"quantile_cont", kContinuousQuantile, "summand", "x, 0.95", 2, 2},
-      {"median", kContinuousQuantile, "summand"},
-      {"list", kList, nullptr, "x[, LIMIT]", 1, 2},
-      {"string_agg", kJoinedText, nullptr, "x, ','[, LIMIT]", 2, 3},
   };
-  static constexpr std::pair<std::string_view, std::string_view> kAliases[] = {
-      {"first", "first_value"},
-      {"last", "last_value"},
-      {"countif", "count_if"},
-      {"mean", "avg"},
-      {"stddev_samp", "stddev"},
-      {"var_samp", "variance"},
-      {"argmin", "arg_min"},
-      {"min_by", "arg_min"},
-      {"argmax", "arg_max"},
-      {"max_by", "arg_max"},
-      {"quantile_disc", "quantile"},
-      {"approx_quantile", "quantile"},
-      {"approx_distinct", "count_distinct"},
-      {"approx_count_distinct", "count_distinct"}};
-  for (const auto& [alias, meant] : kAliases)
-    if (alias == name) name = meant;
-  const auto* const form = std::ranges::find(kForms, name, &Form::name);
-  return form == std::end(kForms) ? nullptr : form;
+  if (const auto* const form = std::ranges::find(kForms, name, &Form::name); form != std::end(kForms)) return *form;
+  const AggregateFunction* const function = aggregate_named(name);
+  if (function == nullptr || function->frame_kind == 0) return std::nullopt;
+  const auto kind = static_cast<WindowCall::Kind>(function->frame_kind);
+  if (function->kind == Aggregation::Kind::kCount) return Form{name, kind, "[x]", 0, 1, function};
+  const AggregateArguments& arguments = function->arguments;
+  const size_t most = arguments.least() + (arguments.has_limit() ? 1 : 0);
+  return Form{name, kind, arguments.usage, arguments.least(), most, function};
 }
 
 bool is_window_call(const Syntax& tree) {
@@ -96,8 +73,8 @@ StatusOr<PlannedCall> CallPlanner::plan(const Syntax& tree) {
   clauses_ = rows::clauses_of(tree);
   const Syntax& function = *clauses_.function;
   const std::string_view base = rows::aggregate_in_window_name(function.text);
-  const Form* const form = form_of(base.empty() ? function.text : base);
-  if (form == nullptr || function.kind != Syntax::Kind::kCall)
+  const std::optional<Form> form = form_of(base.empty() ? function.text : base);
+  if (!form || function.kind != Syntax::Kind::kCall)
     return expression_error(function.begin, "`" + function.text + "` is not a window function",
                             "`rainstorm help expressions` lists them");
   const size_t sizes = function.text.starts_with(rows::kMovingPrefix) ? 1 : 0;
@@ -137,11 +114,13 @@ Status CallPlanner::check_clauses(const Form& form, WindowCall* call) const {
     return refuse("takes no filter", "remove the rows with a `where` before this stage");
   if (clauses_.ignores_nulls && !form.picks_row())
     return refuse("does not take `ignore nulls`", "remove it; aggregates skip nulls anyway");
-  if (function.distinct && form.kind < kCount)
+  if (function.distinct && call->follows_order())
     return refuse("does not take `distinct`", "remove the repeated rows first: dedup COLUMN");
   if (!clauses_.has_over && form.kind >= kRank && form.kind <= kCumeDist)
     return refuse("needs an order", "write: " + function.text + "() over (order by x desc)");
-  call->is_distinct = (function.distinct && form.kind != kMin && form.kind != kMax) || form.name == "count_distinct";
+  const bool counts_distinct =
+      form.is(Aggregation::Kind::kCountDistinct) || form.is(Aggregation::Kind::kApproxDistinct);
+  call->is_distinct = (function.distinct && !form.gives(Result::kOneValue)) || counts_distinct;
   call->skips_nulls = !form.picks_row() || clauses_.ignores_nulls || form.is_fill();
   return Ok();
 }
@@ -153,17 +132,21 @@ Status CallPlanner::read_arguments(const Form& form, std::span<const Syntax> arg
     RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(*clauses_.filter, text_, rows_.scope()));
     call.filter = input_of(rows_.compute(rows::call_expression("cast_boolean", {condition})));
   }
-  if (!call.has_aggregate() || call.kind == kCount || call.kind == kCountIf)
+  if (!call.has_aggregate() || form.gives(Result::kCount))
     planned->result.type =
         call.kind == kPercentRank || call.kind == kCumeDist ? rows::Type::kFloat : rows::Type::kInteger;
-  const bool counts_rows =
-      call.kind == kCount && !call.is_distinct && (arguments.empty() || arguments[0].kind == Syntax::Kind::kStar);
+  const bool counts_rows = form.is(Aggregation::Kind::kCount) && !call.is_distinct &&
+                           (arguments.empty() || arguments[0].kind == Syntax::Kind::kStar);
   if (counts_rows) call.skips_nulls = false;
   if (call.has_aggregate() && !counts_rows) {
     if (arguments.empty()) return expression_error(clauses_.function->begin, "expected a value to count", usage_);
-    RS_ASSIGN_OR_RETURN(value, argument(arguments[0], form.conversion));
+    const char* const conversion = form.aggregate != nullptr ? form.aggregate->arguments.conversion : nullptr;
+    RS_ASSIGN_OR_RETURN(value, argument(arguments[0], conversion));
     call.value = input_of(value.slot);
-    if (form.picks_row() || call.kind == kMin || call.kind == kMax) planned->result = value;
+    if (form.picks_row() || form.gives(Result::kOneValue))
+      planned->result = value;
+    else if (rows_.rules->has_final_types)
+      planned->result.declared = stats::declared_result(*form.aggregate, value.declared, *rows_.rules);
   }
   return form.is_shift() ? read_shift(form.name == "lead", arguments, planned) : read_parameter(form, arguments, &call);
 }
@@ -189,8 +172,8 @@ Status CallPlanner::read_shift(bool is_lead, std::span<const Syntax> arguments, 
 // Reads what the call has besides its value.
 Status CallPlanner::read_parameter(const Form& form, std::span<const Syntax> arguments, WindowCall* call) {
   using enum WindowCall::Kind;
-  const bool is_list = call->kind == kList || call->kind == kJoinedText;
-  if (call->kind == kJoinedText) {
+  const bool is_list = form.gives(Result::kAllValues);
+  if (form.takes(Second::kSeparatorAndLimit)) {
     if (arguments[1].kind != Syntax::Kind::kLiteral || arguments[1].type != rows::Type::kText)
       return expression_error(arguments[1].begin, "expected a separator in quotes", usage_);
     call->separator = arguments[1].text;
@@ -205,13 +188,13 @@ Status CallPlanner::read_parameter(const Form& form, std::span<const Syntax> arg
   } else if (is_list || call->kind == kNtile || form.name == "nth_value") {
     RS_ASSIGN_OR_RETURN(number, whole_number(arguments.back(), 1, is_list ? Aggregation::kMostValues : kMostOffset));
     call->number = number;
-  } else if (call->kind >= kQuantile) {
+  } else if (form.gives(Result::kQuantile)) {
     RS_ASSIGN_OR_RETURN(value, arguments.size() > 1 ? constant(arguments[1]) : rows::Value::of_float(0.5));
     const double fraction = value.is_number() ? rows::to_double(value) : -1;
     if (!(fraction >= 0 && fraction <= 1))
       return expression_error(arguments[1].begin, "expected a number from 0 to 1", usage_);
     call->number = std::llround(fraction * Aggregation::kWhole);
-  } else if (arguments.size() == 2) {
+  } else if (form.takes(Second::kOrder)) {
     RS_ASSIGN_OR_RETURN(rank, argument(arguments[1], "sortable"));
     call->rank = input_of(rank.slot);
   }

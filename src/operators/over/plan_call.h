@@ -1,6 +1,7 @@
 // Turns the syntax of one window function into a WindowCall, and adds the steps that compute its arguments.
 #pragma once
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -27,7 +28,7 @@ class CallPlanner {
 
  private:
   struct Form;
-  static const Form* form_of(std::string_view name);
+  static std::optional<Form> form_of(std::string_view name);
 
   Status read_arguments(const Form& form, std::span<const rows::Syntax> arguments, PlannedCall* planned);
   Status read_shift(bool is_lead, std::span<const rows::Syntax> arguments, PlannedCall* planned);

@@ -41,7 +41,7 @@ bool has_window_call(const Syntax& tree) {
 }
 
 bool ignores_order(const WindowCall& call) {
-  return call.kind >= WindowCall::Kind::kCount && !call.start.is_bounded() && !call.end.is_bounded();
+  return !call.follows_order() && !call.start.is_bounded() && !call.end.is_bounded();
 }
 
 // True if the result of a row is known as soon as the row has come.

@@ -16,7 +16,8 @@ bool is_valid_bound(const Bound& bound, const OverSpec& spec) {
 
 bool is_valid_call(const WindowCall& call, const OverSpec& spec) {
   const auto exists = [&](const Input& input) { return !input || *input < spec.inputs.size(); };
-  const bool is_fraction = call.kind >= WindowCall::Kind::kQuantile;
+  if (call.has_aggregate() && call.aggregate() == nullptr) return false;
+  const bool is_fraction = call.is_quantile();
   return std::ranges::all_of(std::vector{call.value, call.rank, call.fallback, call.filter, spec.range}, exists) &&
          call.number >= (is_fraction ? 0 : 1) && call.number <= (is_fraction ? Aggregation::kWhole : kMostOffset) &&
          is_valid_bound(call.start, spec) && is_valid_bound(call.end, spec);
@@ -24,7 +25,7 @@ bool is_valid_call(const WindowCall& call, const OverSpec& spec) {
 
 // True if the state of the call holds something for each different value that the key has ever had.
 bool keeps_all_values(const WindowCall& call) {
-  return !call.start.is_bounded() && (call.is_distinct || call.kind >= WindowCall::Kind::kQuantile);
+  return !call.start.is_bounded() && (call.is_distinct || call.is_quantile());
 }
 }  // namespace
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "operators/descriptor.h"
+#include "operators/stats/aggregate_table.h"
 #include "operators/verb.h"
 #include "rows/program/program.h"
 
@@ -43,34 +44,25 @@ struct WindowCall {
     kNtile,
     kFromStart,  // The n-th value of the frame. This kind and the later ones aggregate a frame.
     kFromEnd,
-    kList,
-    kJoinedText,
-    kCount,  // This kind and the later ones do not depend on the order within the frame.
-    kCountIf,
-    kSum,
-    kAverage,
-    kStddev,
-    kPopulationStddev,
-    kVariance,
-    kPopulationVariance,
-    kMin,
-    kMax,
-    kQuantile,
-    kContinuousQuantile,
+    kGreatest = UINT8_MAX,  // The numbers up to here are those of AggregateFunction::frame_kind.
   };
   Kind kind = Kind::kRowNumber;
   Input value = {};
-  Input rank = {};      // Of arg_min and arg_max, which are a kMin and a kMax: what they compare.
+  Input rank = {};      // Of arg_min and arg_max, which run as min and max: what they compare.
   Input fallback = {};  // Of lag and lead: the result if there is no such row.
   Input filter = {};
   // The n of kNtile, kFromStart and kFromEnd, the most values of a list, or a fraction in parts of Aggregation::kWhole.
   int64_t number = 1;
   bool skips_nulls = false, is_distinct = false;
-  std::string separator = {};  // Of kJoinedText.
+  std::string separator = {};  // Of string_agg.
   Bound start = {}, end = {};
 
   bool operator==(const WindowCall&) const = default;
   bool has_aggregate() const { return kind >= Kind::kFromStart; }
+  // It is null unless has_aggregate().
+  const AggregateFunction* aggregate() const { return aggregate_of_frame(static_cast<uint8_t>(kind)); }
+  bool is_quantile() const { return aggregate() != nullptr && aggregate()->gives(AggregateMethod::Result::kQuantile); }
+  bool follows_order() const { return aggregate() == nullptr || aggregate()->method.follows_order; }
   bool needs_row_count() const { return kind >= Kind::kPercentRank && kind <= Kind::kNtile; }
 };
 
@@ -127,8 +119,8 @@ void fields_of(Bound& bound, Fields& f) {
 }
 template <class Fields>
 void fields_of(WindowCall& call, Fields& f) {
-  f(choice(call.kind, WindowCall::Kind::kContinuousQuantile), call.value, call.rank, call.fallback, call.filter,
-    call.number, call.skips_nulls, call.is_distinct, call.separator, call.start, call.end);
+  f(choice(call.kind, WindowCall::Kind::kGreatest), call.value, call.rank, call.fallback, call.filter, call.number,
+    call.skips_nulls, call.is_distinct, call.separator, call.start, call.end);
 }
 template <class Fields>
 void fields_of(OrderColumn& column, Fields& f) {

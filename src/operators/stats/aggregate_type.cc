@@ -1,63 +1,34 @@
 #include "operators/stats/aggregate_type.h"
 
-#include <algorithm>
-#include <initializer_list>
+#include <utility>
+
+#include "base/rules.h"
+#include "operators/stats/aggregate_table.h"
+#include "operators/stats/plan.h"
 
 namespace rs {
-namespace {
-using ResultKind = DataType::Kind;
-
-// A result that depends on the kind of an inferred argument is inferred too.
-DataType following(const DataType& x, DataType result) {
-  result.is_inferred = x.is_inferred && result.kind != ResultKind::kAny;
-  return result;
-}
-
-DataType sum_type(const DataType& x) {
-  const bool is_wide = x.kind == ResultKind::kInt64 || x.kind == ResultKind::kUint64 || x.kind == ResultKind::kInt128;
-  if (is_wide && !x.is_inferred) return {ResultKind::kInt128};
-  if (x.is_integer() || x.kind == ResultKind::kBoolean) return following(x, {ResultKind::kInt64});
-  if (x.kind == ResultKind::kDecimal)
-    return following(x, DataType::decimal(x.is_numeric() ? 0 : kDecimalTypeDigits, x.scale));
-  if (x.is_floating()) return following(x, {ResultKind::kDouble});
-  return following(x, {x.is_interval() ? x.kind : ResultKind::kAny});
-}
-
-DataType mean_type(const DataType& x) {
-  if (x.is_number()) return following(x, {ResultKind::kDouble});
-  return following(x, {x.is_interval() ? x.kind : ResultKind::kAny});
-}
-
-// The deviation of durations is a duration, and values of an unknown type may be durations.
-DataType deviation_type(const DataType& x) {
-  if (x.is_interval()) return following(x, {x.kind});
-  return {.kind = ResultKind::kDouble, .is_inferred = !x.is_final() || !x.is_number()};
-}
-
-DataType interpolated_type(const DataType& x) {
-  if (x.is_integer() || x.is_floating()) return following(x, {ResultKind::kDouble});
-  if (x.kind == ResultKind::kDate) return following(x, {ResultKind::kTimestamp});
-  const bool is_kept = x.kind == ResultKind::kDecimal || x.is_timestamp() || x.is_time_of_day() || x.is_interval();
-  return is_kept ? following(x, {x.kind, "", x.precision, x.scale}) : DataType();
-}
-}  // namespace
-
 DataType aggregate_result_type(std::string_view function, std::span<const DataType> arguments) {
-  const auto is = [&](std::initializer_list<std::string_view> names) {
-    return std::ranges::count(names, function) > 0;
-  };
-  const DataType x = arguments.empty() ? DataType() : arguments[0].named("");
-  if (is({"count", "count_if", "countif", "count_distinct", "approx_distinct", "approx_count_distinct"}))
-    return {ResultKind::kInt64};
-  if (is({"sum"})) return sum_type(x);
-  if (is({"avg", "mean"})) return mean_type(x);
-  if (is({"stddev", "stddev_samp", "stddev_pop"})) return deviation_type(x);
-  if (is({"variance", "var_samp", "var_pop"})) return {ResultKind::kDouble};
-  if (is({"min", "max", "first", "last", "arg_min", "argmin", "min_by", "arg_max", "argmax", "max_by", "quantile",
-          "quantile_disc"}))
-    return x;
-  if (is({"median", "quantile_cont", "approx_quantile"})) return interpolated_type(x);
-  if (is({"list"})) return DataType::list(x);
-  return {is({"string_agg"}) ? ResultKind::kText : ResultKind::kAny};
+  const AggregateFunction* const row = aggregate_named(function);
+  return row == nullptr ? DataType() : row->result_type(arguments.empty() ? DataType() : arguments[0]);
+}
+
+DeclaredType stats::declared_result(const AggregateFunction& function, const DeclaredType& argument,
+                                    const Rules& rules) {
+  using enum AggregateMethod::Result;
+  using Kind = DataType::Kind;
+  if (argument == nullptr || function.gives(kOneValue)) return argument;
+  if (!rules.has_final_types && function.kind != Aggregation::Kind::kList) return nullptr;
+  // A text may spell numbers or durations, so only its values tell what arithmetic makes of it.
+  const bool computes = function.gives(kArithmetic) || function.gives(kQuantile);
+  if (computes && !argument->is_number() && !argument->is_interval()) return nullptr;
+  DataType type = function.result_type(*argument);
+  // Quantiles are computed in doubles, which hold neither every decimal nor every integer of 64 bits.
+  if (function.gives(kQuantile) && (type.kind == Kind::kDecimal || type.is_floating()))
+    type = {.kind = Kind::kDouble, .is_inferred = type.is_inferred};
+  if (function.gives(kQuantile) && (type.kind == Kind::kInt64 || type.kind == Kind::kUint64)) type.is_inferred = true;
+  // Few sums need more than 64 bits, and not every sink has `numeric`.
+  if (type.kind == Kind::kInt128) type = {.kind = Kind::kInt64, .is_inferred = true};
+  if (type.is_numeric()) type.is_inferred = true;
+  return type.kind == Kind::kAny ? nullptr : std::make_shared<const DataType>(stored_type(std::move(type)));
 }
 }  // namespace rs

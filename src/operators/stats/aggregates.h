@@ -1,16 +1,19 @@
-// The aggregates of `stats`.
+// The accumulators of groups and windows, and the parts that those of frames and weighted rows share with them.
 #pragma once
+#include <bit>
+#include <cmath>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "operators/stats/accumulator.h"
+#include "operators/stats/exact_sum.h"
 #include "operators/stats/specs.h"
 
 namespace rs::stats {
-std::unique_ptr<Aggregate> make_aggregate(const Aggregation& aggregation);
-
-// Each serves some kinds of aggregation for make_aggregate().
+// See AggregateMethod::for_groups.
 std::unique_ptr<Aggregate> make_count(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_sum(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_variance(const Aggregation& aggregation);
@@ -19,6 +22,32 @@ std::unique_ptr<Aggregate> make_exact_distinct(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_approximate_distinct(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_quantile(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_ordered_values(const Aggregation& aggregation);
+
+// A sum or a mean of `count` terms, which is not 0.
+rows::Value sum_result(Aggregation::Kind kind, const ExactSum& sum, uint64_t count);
+// A variance or a standard deviation. The sum of the squares is `squares` / 10^`scale`.
+rows::Value spread_result(Aggregation::Kind kind, const ExactSum& sum, const BigNumber& squares, int scale,
+                          uint64_t count);
+// True if there are enough values for spread_result().
+bool has_spread(Aggregation::Kind kind, uint64_t count);
+
+// `value_at` returns the value that has so many of the `total` values before it. The fraction is in parts of
+// Aggregation::kWhole.
+rows::Value quantile_result(Aggregation::Kind kind, int64_t fraction, uint64_t total,
+                            const std::function<double(uint64_t)>& value_at);
+// The integer that has the order of the double. NaN is the greatest.
+constexpr int64_t kNanCode = 0x7ff8'0000'0000'0000;
+inline int64_t code_of(double real) {
+  if (std::isnan(real)) return kNanCode;
+  const auto size = std::bit_cast<int64_t>(std::abs(real));
+  return real < 0 ? -size : size;
+}
+inline double real_of(int64_t code) { return code < 0 ? -std::bit_cast<double>(-code) : std::bit_cast<double>(code); }
+
+// The result of list or string_agg. `typed_at` returns each of the `count` values as rows::put_typed() has written it.
+rows::Value list_result(Aggregation::Kind kind, std::string_view separator, size_t count,
+                        const std::function<std::string_view(size_t)>& typed_at, rows::Arena* arena);
+constexpr size_t kListBytes = size_t{1} << 20;  // A list ends with the value that reaches this size.
 
 // The value that min and max would return for this one. It is null if they skip it.
 rows::Value extreme_candidate(const rows::Value& value);

@@ -87,19 +87,10 @@ class Sum final : public PerGroup<Total> {
   bool merge(GroupId group, ByteReader& in) override { return states_[group].merge(in); }
   std::optional<Value> result(GroupId group, rows::Arena*) const override {
     const Total& total = states_[group];
-    return total.count == 0 ? Value() : total.units.apply(number(total));
+    return total.count == 0 ? Value() : total.units.apply(sum_result(spec_.kind, total.sum, total.count));
   }
 
  private:
-  Value number(const Total& total) const {
-    const bool is_sum = spec_.kind == Aggregation::Kind::kSum;
-    if (spec_.kind != Aggregation::Kind::kAverage) {
-      if (const std::optional<aggregate::Decimal> sum = total.sum.decimal())
-        return rows::exact_value(is_sum ? *sum : aggregate::quotient(*sum, total.count));
-    }
-    return Value::of_float(total.sum.mean(is_sum ? 1 : total.count));
-  }
-
   const Aggregation spec_;
 };
 
@@ -108,14 +99,9 @@ struct Moments {
   ExactSum squares;
 };
 
-// The textbook formula cancels badly in floats. Here its terms are exact, and only the result is rounded.
 class Variance final : public PerGroup<Moments> {
  public:
-  explicit Variance(const Aggregation& aggregation)
-      : argument_(aggregation.argument),
-        of_sample_(aggregation.kind == Aggregation::Kind::kStddev || aggregation.kind == Aggregation::Kind::kVariance),
-        takes_root_(aggregation.kind == Aggregation::Kind::kStddev ||
-                    aggregation.kind == Aggregation::Kind::kPopulationStddev) {}
+  explicit Variance(const Aggregation& aggregation) : argument_(aggregation.argument), kind_(aggregation.kind) {}
 
   void add(const GroupedRows& in) override {
     for_each_value(in, argument_, [](Moments& moments, const Value& value) {
@@ -137,22 +123,41 @@ class Variance final : public PerGroup<Moments> {
 
   std::optional<Value> result(GroupId group, rows::Arena*) const override {
     const auto& [total, squares] = states_[group];
-    if (total.count <= (of_sample_ ? 1 : 0)) return Value();
+    if (!has_spread(kind_, total.count)) return Value();
     if (!total.sum.is_finite() || !squares.is_finite())
       return Value::of_float(std::numeric_limits<double>::quiet_NaN());
     RS_CHECK(squares.scale() == 2 * total.sum.scale(), "a square has twice the scale of its root");
-    const BigNumber sum = total.sum.numerator();
-    BigNumber spread = squares.numerator().times(BigNumber(total.count));
-    spread.add(sum.times(sum).times(BigNumber(-1)));
-    spread = spread.over(total.count).over(total.count - (of_sample_ ? 1 : 0)).over_power_of_ten(squares.scale());
-    return total.units.apply(Value::of_float(takes_root_ ? spread.square_root() : spread.to_double()));
+    return total.units.apply(spread_result(kind_, total.sum, squares.numerator(), squares.scale(), total.count));
   }
 
  private:
   const rows::Slot argument_;
-  const bool of_sample_, takes_root_;
+  const Aggregation::Kind kind_;
 };
+
+uint64_t divisor_of_spread(Aggregation::Kind kind, uint64_t count) {
+  return count - (kind == Aggregation::Kind::kStddev || kind == Aggregation::Kind::kVariance ? 1 : 0);
+}
 }  // namespace
+
+Value sum_result(Aggregation::Kind kind, const ExactSum& sum, uint64_t count) {
+  const bool is_sum = kind == Aggregation::Kind::kSum;
+  if (const auto exact = kind == Aggregation::Kind::kAverage ? std::nullopt : sum.decimal())
+    return rows::exact_value(is_sum ? *exact : aggregate::quotient(*exact, count));
+  return Value::of_float(sum.mean(is_sum ? 1 : count));
+}
+
+bool has_spread(Aggregation::Kind kind, uint64_t count) { return count > 0 && divisor_of_spread(kind, count) > 0; }
+
+// The textbook formula cancels badly in floats. Here its terms are exact, and only the result is rounded.
+Value spread_result(Aggregation::Kind kind, const ExactSum& sum, const BigNumber& squares, int scale, uint64_t count) {
+  const BigNumber total = sum.numerator();
+  BigNumber spread = squares.times(BigNumber(count));
+  spread.add(total.times(total).times(BigNumber(-1)));
+  spread = spread.over(count).over(divisor_of_spread(kind, count)).over_power_of_ten(scale);
+  const bool takes_root = kind == Aggregation::Kind::kStddev || kind == Aggregation::Kind::kPopulationStddev;
+  return Value::of_float(takes_root ? spread.square_root() : spread.to_double());
+}
 
 std::unique_ptr<Aggregate> make_count(const Aggregation& aggregation) { return std::make_unique<Count>(aggregation); }
 std::unique_ptr<Aggregate> make_sum(const Aggregation& aggregation) { return std::make_unique<Sum>(aggregation); }

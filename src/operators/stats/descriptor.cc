@@ -8,6 +8,7 @@
 #include "operators/join/dedup_within.h"
 #include "operators/parse_words.h"
 #include "operators/second_version.h"
+#include "operators/stats/aggregate_table.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
 #include "operators/window/plan_groups.h"
@@ -107,7 +108,8 @@ StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows) 
   if (takes_number) {
     spec.aggregations = {simple_aggregation(verb, named->front(), rows)};
     columns.push_back({.name = verb + "_" + named->front().name});
-    if (verb == "min" || verb == "max") columns.back().declared = named->front().declared;
+    columns.back().declared =
+        stats::declared_result(aggregate_of(spec.aggregations[0].kind), named->front().declared, *rows->rules);
   } else if (verb == "count") {
     spec.aggregations.emplace_back();
     columns.push_back({.name = verb, .type = rows::Type::kInteger});

@@ -111,7 +111,8 @@ class Extreme final : public PerGroup<Best> {
     if (value.data == nullptr) return offer(best, value, value);
     // Neighbouring rows often have the same text, such as a date, whose candidate need not be made again.
     const bool repeats = value.type == previous_.type && value.mark == previous_.mark &&
-                         value.text() == previous_text_ && (value.type >= rows::Type::kText || is_same_time(value));
+                         value.collation() == previous_.collation() && value.text() == previous_text_ &&
+                         (value.type >= rows::Type::kText || is_same_time(value));
     if (repeats && !has_repeated_) {
       repeated_.rank.clear();
       rows::put_order_key(value, greatest_, &repeated_.rank);

@@ -15,8 +15,6 @@
 
 namespace rs::stats {
 namespace {
-constexpr size_t kListBytes = size_t{1} << 20;
-
 // Two rows have the same place only if a union has joined copies of one row. Both count, and their values order them.
 struct PlacedValue {
   RowPlace place = {};
@@ -71,27 +69,12 @@ class OrderedValues final : public PerGroup<KeptValues> {
   std::optional<rows::Value> result(GroupId group, rows::Arena* arena) const override {
     const std::vector<PlacedValue>& values = states_[group].values;
     if (values.empty()) return rows::Value();
-    if (spec_.kind < Aggregation::Kind::kList) return read(values[0], arena);
-    const bool is_array = spec_.kind == Aggregation::Kind::kList;
-    std::string text = is_array ? "[" : "";
-    for (const PlacedValue& value : values) {
-      if (&value != values.data()) text += is_array ? std::string_view(",") : std::string_view(spec_.separator);
-      if (is_array)
-        rows::put_json(read(value, arena), &text);
-      else
-        text += rows::to_text(read(value, arena), arena);
-    }
-    if (is_array) text += ']';
-    return is_array ? rows::Value::of_json(arena->copy(text)) : rows::Value::of_text(arena->copy(text));
+    if (spec_.kind < Aggregation::Kind::kList) return rows::read_typed(values[0].typed, arena).value_or(rows::Value());
+    const auto typed_at = [&](size_t i) -> std::string_view { return values[i].typed; };
+    return list_result(spec_.kind, spec_.separator, values.size(), typed_at, arena);
   }
 
  private:
-  static rows::Value read(const PlacedValue& value, rows::Arena* arena) {
-    const std::optional<rows::Value> read = rows::read_typed(value.typed, arena);
-    RS_CHECK(read.has_value(), "merge() has checked the value");
-    return *read;
-  }
-
   bool is_beyond(const KeptValues& kept, const RowPlace& place) const {
     if (kept.values.size() < spec_.limit && kept.bytes < kListBytes) return false;
     return is_reversed_ ? place < kept.values.back().place : place > kept.values.back().place;
@@ -116,6 +99,22 @@ class OrderedValues final : public PerGroup<KeptValues> {
   rows::Arena scratch_;
 };
 }  // namespace
+
+rows::Value list_result(Aggregation::Kind kind, std::string_view separator, size_t count,
+                        const std::function<std::string_view(size_t)>& typed_at, rows::Arena* arena) {
+  const bool is_array = kind == Aggregation::Kind::kList;
+  std::string text = is_array ? "[" : "";
+  for (size_t i = 0; i < count; ++i) {
+    if (i > 0) text += is_array ? "," : separator;
+    const rows::Value value = rows::read_typed(typed_at(i), arena).value_or(rows::Value());
+    if (is_array)
+      rows::put_json(value, &text);
+    else
+      text += rows::to_text(value, arena);
+  }
+  if (is_array) text += ']';
+  return is_array ? rows::Value::of_json(arena->copy(text)) : rows::Value::of_text(arena->copy(text));
+}
 
 std::unique_ptr<Aggregate> make_ordered_values(const Aggregation& aggregation) {
   RS_CHECK(aggregation.follows_order() && aggregation.is_valid(), "it keeps at least one value");

@@ -7,6 +7,8 @@
 #include "operators/table/row_builder.h"
 
 namespace rs {
+struct AggregateFunction;
+
 // True if these arguments of `stats` have an aggregate that depends on the order of the rows.
 bool has_ordered_aggregate(std::string_view arguments);
 StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows);
@@ -22,5 +24,7 @@ std::vector<rows::Slot> slots_of(const std::vector<RowColumn>& columns);
 bool is_numeric(std::optional<rows::Type> type);
 // Passes a column through a function that converts or refuses its values. Numbers need no such step.
 rows::Slot converted(const RowColumn& column, const char* function, RowBuilder* rows);
+// The type that a sink gets for the result of an aggregate. It is null unless the argument's type determines it.
+DeclaredType declared_result(const AggregateFunction& function, const DeclaredType& argument, const Rules& rules);
 }  // namespace stats
 }  // namespace rs

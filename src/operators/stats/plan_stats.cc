@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "operators/parse_words.h"
+#include "operators/stats/aggregate_table.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
 #include "operators/table/passed_times.h"
@@ -23,48 +24,9 @@ namespace {
 using rows::expression_error;
 using rows::Syntax;
 using Kind = Aggregation::Kind;
-
-struct AggregateForm {
-  std::string_view name;
-  Kind kind;
-  const char* conversion;  // The function that its value goes through, or null.
-  const char* parameters = "x";
-};
-constexpr const char *kSummand = "summand", *kSortable = "sortable", *kWithFraction = "x, 0.95", *kWithOrder = "a, x";
-constexpr AggregateForm kForms[] = {
-    {"count", Kind::kCount, nullptr},
-    {"count_if", Kind::kCountIf, "cast_boolean", "x > 0"},
-    {"countif", Kind::kCountIf, "cast_boolean", "x > 0"},
-    {"sum", Kind::kSum, kSummand},
-    {"avg", Kind::kAverage, kSummand},
-    {"mean", Kind::kAverage, kSummand},
-    {"min", Kind::kMin, kSortable},
-    {"max", Kind::kMax, kSortable},
-    {"stddev", Kind::kStddev, kSummand},
-    {"stddev_samp", Kind::kStddev, kSummand},
-    {"stddev_pop", Kind::kPopulationStddev, kSummand},
-    {"variance", Kind::kVariance, "number"},
-    {"var_samp", Kind::kVariance, "number"},
-    {"var_pop", Kind::kPopulationVariance, "number"},
-    {"count_distinct", Kind::kCountDistinct, nullptr},
-    {"approx_distinct", Kind::kApproxDistinct, nullptr},
-    {"approx_count_distinct", Kind::kApproxDistinct, nullptr},
-    {"quantile", Kind::kQuantile, kSummand, kWithFraction},
-    {"quantile_disc", Kind::kQuantile, kSummand, kWithFraction},
-    {"approx_quantile", Kind::kQuantile, kSummand, kWithFraction},
-    {"quantile_cont", Kind::kContinuousQuantile, kSummand, kWithFraction},
-    {"median", Kind::kContinuousQuantile, kSummand},
-    {"arg_min", Kind::kArgMin, nullptr, kWithOrder},
-    {"argmin", Kind::kArgMin, nullptr, kWithOrder},
-    {"min_by", Kind::kArgMin, nullptr, kWithOrder},
-    {"arg_max", Kind::kArgMax, nullptr, kWithOrder},
-    {"argmax", Kind::kArgMax, nullptr, kWithOrder},
-    {"max_by", Kind::kArgMax, nullptr, kWithOrder},
-    {"first", Kind::kFirst, nullptr},
-    {"last", Kind::kLast, nullptr},
-    {"list", Kind::kList, nullptr, "x[, LIMIT]"},
-    {"string_agg", Kind::kJoinedText, nullptr, "x, ','[, LIMIT]"},
-};
+using Result = AggregateMethod::Result;
+using Second = AggregateArguments::Second;
+constexpr const char *kSummand = "summand", *kSortable = "sortable";
 
 bool counts_rows(const Syntax& call) {
   return call.text == "count" && !call.distinct &&
@@ -87,10 +49,6 @@ Status check_name(const Syntax& value) {
   if (name == "average") meant = "avg(x)";
   if (meant.empty()) return Ok();
   return expression_error(value.begin, "there is no aggregate `" + name + "`", "use " + meant);
-}
-
-bool gives_count(Kind kind) {
-  return kind <= Kind::kCountIf || kind == Kind::kCountDistinct || kind == Kind::kApproxDistinct;
 }
 
 class StatsPlanner {
@@ -127,53 +85,53 @@ class StatsPlanner {
     if (!numbers_.emplace(typed(call), spec_.aggregations.size()).second) return Ok();
     if (counts_rows(call)) {
       spec_.aggregations.emplace_back();
+      aggregates_.push_back({.type = rows::Type::kInteger});
       return Ok();
     }
-    const auto* const form = std::ranges::find(kForms, std::string_view(call.text), &AggregateForm::name);
-    RS_CHECK(form != std::end(kForms), "each aggregate that the parser knows has a form");
-    const bool has_fraction = form->parameters == std::string_view(kWithFraction);
-    const bool has_order = form->parameters == std::string_view(kWithOrder);
-    const size_t wanted = has_fraction || has_order || form->kind == Kind::kJoinedText ? 2 : 1;
-    const bool has_limit = form->kind >= Kind::kList && call.arguments.size() == wanted + 1;
-    const std::string usage = absl::StrCat("write: ", call.text, "(", form->parameters, ")");
+    const AggregateFunction* const function = aggregate_named(call.text);
+    RS_CHECK(function != nullptr, "each aggregate that the parser knows has a row");
+    const size_t wanted = function->arguments.least();
+    const bool has_limit = function->arguments.has_limit() && call.arguments.size() == wanted + 1;
+    const std::string usage = absl::StrCat("write: ", call.text, "(", function->arguments.usage, ")");
     if (call.arguments.size() != wanted && !has_limit)
       return expression_error(call.begin, call.text + (wanted == 1 ? " takes one argument" : " takes two arguments"),
                               usage);
-    if (call.distinct && form->kind != Kind::kCount)
+    if (call.distinct && function->kind != Kind::kCount)
       return expression_error(call.begin, "only count takes distinct", "remove the repeated rows first: dedup COLUMN");
 
-    Aggregation aggregation{.kind = call.distinct ? Kind::kCountDistinct : form->kind};
+    Aggregation aggregation{.kind = call.distinct ? Kind::kCountDistinct : function->kind};
     RS_RETURN_IF_ERROR(check_not_literal(call, call.arguments[0]));
-    RS_ASSIGN_OR_RETURN(value, argument(call.arguments[0], form->conversion));
+    RS_ASSIGN_OR_RETURN(value, argument(call.arguments[0], function->arguments.conversion));
     aggregation.argument = value;
-    if (has_order) {
+    if (function->takes(Second::kOrder)) {
       RS_RETURN_IF_ERROR(check_not_literal(call, call.arguments[1]));
       RS_ASSIGN_OR_RETURN(order, argument(call.arguments[1], kSortable));
       aggregation.order = order;
     }
-    if (has_fraction) {
+    if (function->gives(Result::kQuantile)) aggregation.fraction = Aggregation::kWhole / 2;
+    if (function->takes(Second::kFraction)) {
       RS_ASSIGN_OR_RETURN(parts, fraction(call.arguments[1], usage));
       aggregation.fraction = parts;
     }
-    if (form->kind >= Kind::kList) RS_RETURN_IF_ERROR(read_list_options(call, has_limit, usage, &aggregation));
-    if (call.text == "median") aggregation.fraction = Aggregation::kWhole / 2;
-    if (picks_event_time(form->kind, columns_[typed(call.arguments[0])]))
-      event_times_.push_back(spec_.aggregations.size());
+    if (function->arguments.has_limit()) RS_RETURN_IF_ERROR(read_list_options(call, has_limit, usage, &aggregation));
+    const RowColumn& input = columns_[typed(call.arguments[0])];
+    if (function->gives(Result::kOneValue) && is_event_time(input)) event_times_.push_back(spec_.aggregations.size());
+    aggregates_.push_back({.declared = stats::declared_result(*function, input.declared, *rows_.rules)});
+    if (function->gives(Result::kCount)) aggregates_.back().type = rows::Type::kInteger;
     spec_.aggregations.push_back(aggregation);
     return Ok();
   }
 
-  // True if the result is the time of one of the rows in its window (T7).
-  bool picks_event_time(Kind kind, const RowColumn& argument) const {
-    constexpr Kind kPicking[] = {Kind::kMin, Kind::kMax, Kind::kArgMin, Kind::kArgMax, Kind::kFirst, Kind::kLast};
+  // True if each of its values is the time of one of the rows in their window (T7).
+  bool is_event_time(const RowColumn& argument) const {
     const std::optional<PendingWindow>& window = rows_.window();
     return rows_.rules->has_times_within_windows && window && window->time == argument.slot && window->row_count == 0 &&
-           !window->fill.is_on() && std::ranges::count(kPicking, kind) > 0;
+           !window->fill.is_on();
   }
 
   Status read_list_options(const Syntax& call, bool has_limit, const std::string& usage, Aggregation* list) {
     constexpr size_t kLongestSeparator = 100;
-    if (list->kind == Kind::kJoinedText) {
+    if (aggregate_of(list->kind).takes(Second::kSeparatorAndLimit)) {
       const Syntax& separator = call.arguments[1];
       if (separator.kind != Syntax::Kind::kLiteral || separator.type != rows::Type::kText ||
           separator.text.size() > kLongestSeparator)
@@ -252,10 +210,7 @@ class StatsPlanner {
 
   StatusOr<VerbPtr> read_aggregates() {
     std::vector<RowColumn> columns = results_;
-    for (const Aggregation& aggregation : spec_.aggregations) {
-      columns.emplace_back();
-      if (gives_count(aggregation.kind)) columns.back().type = rows::Type::kInteger;
-    }
+    columns.insert(columns.end(), aggregates_.begin(), aggregates_.end());
     const std::ptrdiff_t count = std::ssize(spec_.aggregations);
     RS_ASSIGN_OR_RETURN(verb, finish_stats(std::move(spec_), std::move(columns), &rows_));
     const auto first_aggregate = rows_.columns().end() - count;
@@ -304,22 +259,10 @@ class StatsPlanner {
       return expression_error(item.begin, "the result already has a column `" + name + "`",
                               "remove this one, or give it another name: NAME = " + typed(item.value));
     results_.push_back({name, rows_.compute(std::move(bound.expression)), bound.type});
-    results_.back().declared = declared_result(item.value);
+    const auto number = numbers_.find(typed(item.value));
+    if (item.value.kind == Syntax::Kind::kCall && number != numbers_.end())
+      results_.back().declared = aggregates_[number->second].declared;
     return Ok();
-  }
-
-  // An aggregate that picks or lists values of its argument keeps their type.
-  DeclaredType declared_result(const Syntax& call) const {
-    constexpr Kind kPicking[] = {Kind::kMin, Kind::kMax, Kind::kArgMin, Kind::kArgMax, Kind::kFirst, Kind::kLast};
-    const auto* const form = std::ranges::find(kForms, std::string_view(call.text), &AggregateForm::name);
-    if (call.kind != Syntax::Kind::kCall || form == std::end(kForms) || call.arguments.empty()) return nullptr;
-    const auto argument = columns_.find(typed(call.arguments[0]));
-    if (argument == columns_.end() || argument->second.declared == nullptr) return nullptr;
-    if (form->kind != Kind::kList)
-      return std::ranges::count(kPicking, form->kind) > 0 ? argument->second.declared : nullptr;
-    DataType list{.kind = DataType::Kind::kList, .children = {*argument->second.declared}};
-    list.children[0].name.clear();
-    return std::make_shared<const DataType>(std::move(list));
   }
 
   const std::string_view text_;
@@ -328,8 +271,8 @@ class StatsPlanner {
   std::map<std::string, size_t> numbers_;     // Of the aggregations, by the text of their calls.
   std::map<std::string, RowColumn> columns_;  // The arguments, by their text.
   std::map<std::pair<std::string, rows::Slot>, rows::Slot> conversions_;  // By function and input.
-  std::vector<RowColumn> aggregates_;
-  std::vector<size_t> event_times_;  // The aggregations for which picks_event_time() holds.
+  std::vector<RowColumn> aggregates_;                                     // One for each aggregation.
+  std::vector<size_t> event_times_;  // The aggregations that pick a time of their window.
   std::vector<RowColumn> results_;   // The keys, and the results so far.
 };
 }  // namespace
@@ -342,8 +285,8 @@ StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows) {
 
 bool has_ordered_aggregate(std::string_view arguments) {
   const auto follows_order = [](const Syntax* call) {
-    const auto* const form = std::ranges::find(kForms, std::string_view(call->text), &AggregateForm::name);
-    return form != std::end(kForms) && Aggregation{.kind = form->kind}.follows_order();
+    const AggregateFunction* const function = aggregate_named(call->text);
+    return function != nullptr && function->method.follows_order;
   };
   return std::ranges::any_of(
       rows::parse_list(arguments).value_or(std::vector<rows::ListItem>()),

@@ -5,7 +5,6 @@
 // each power of two, and 2^18 in all. They are never collapsed, so the error bound holds for every quantile.
 // A group with few different values counts the values themselves, and its quantiles are exact.
 #include <algorithm>
-#include <bit>
 #include <charconv>
 #include <cmath>
 #include <limits>
@@ -20,17 +19,8 @@ namespace rs::stats {
 namespace {
 using rows::Value;
 constexpr int kBucketShift = 52 - 6;
-constexpr int64_t kNanCode = 0x7ff8'0000'0000'0000;
 constexpr size_t kBucketsInPart = 2048;
 constexpr size_t kMostExactValues = 100;
-
-// The integer that has the order of the double. NaN is the greatest.
-int64_t code_of(double real) {
-  if (std::isnan(real)) return kNanCode;
-  const auto size = std::bit_cast<int64_t>(std::abs(real));
-  return real < 0 ? -size : size;
-}
-double real_of(int64_t code) { return code < 0 ? -std::bit_cast<double>(-code) : std::bit_cast<double>(code); }
 
 // Zero has the bucket 0 to itself.
 constexpr int64_t bucket_of(int64_t code) {
@@ -225,33 +215,33 @@ class Quantile final : public PerGroup<Histogram> {
   std::optional<Value> result(GroupId group, rows::Arena*) const override {
     const Histogram& histogram = states_[group];
     if (histogram.total == 0) return Value();
-    return histogram.units.apply(spec_.kind == Aggregation::Kind::kQuantile ? discrete(histogram)
-                                                                            : continuous(histogram));
+    const Tallies compacted = histogram.tallies.compacted();
+    const auto estimate = [&](uint64_t rank) { return value_at(histogram, compacted, rank); };
+    const Value number = quantile_result(spec_.kind, spec_.fraction, histogram.total, std::cref(estimate));
+    return histogram.units.apply(histogram.has_fractions ? Value::of_float(rows::to_double(number)) : number);
   }
 
  private:
-  // The least value that is not exceeded by the given fraction of all values.
-  Value discrete(const Histogram& histogram) const {
-    const unsigned __int128 scaled = static_cast<unsigned __int128>(histogram.total) * spec_.fraction;
-    const auto rank = static_cast<uint64_t>(scaled == 0 ? 0 : (scaled - 1) / Aggregation::kWhole);
-    const double real = value_at(histogram, histogram.tallies.compacted(), rank);
-    if (histogram.has_fractions || !(std::abs(real) <= 0x1p53)) return Value::of_float(real);
-    return Value::of_integer(static_cast<int64_t>(real));
-  }
-
-  Value continuous(const Histogram& histogram) const {
-    const unsigned __int128 scaled = static_cast<unsigned __int128>(histogram.total - 1) * spec_.fraction;
-    const auto rank = static_cast<uint64_t>(scaled / Aggregation::kWhole);
-    const double weight = static_cast<double>(scaled % Aggregation::kWhole) / Aggregation::kWhole;
-    const Tallies compacted = histogram.tallies.compacted();
-    const double low = value_at(histogram, compacted, rank);
-    const double high = weight == 0 ? low : value_at(histogram, compacted, rank + 1);
-    return Value::of_float(low == high ? low : low * (1 - weight) + high * weight);
-  }
-
   const Aggregation spec_;
 };
 }  // namespace
+
+// The discrete quantile is the least value that is not exceeded by the given fraction of all values.
+Value quantile_result(Aggregation::Kind kind, int64_t fraction, uint64_t total,
+                      const std::function<double(uint64_t)>& value_at) {
+  RS_CHECK(total > 0, "a quantile has values");
+  const bool is_discrete = kind == Aggregation::Kind::kQuantile;
+  const __int128 scaled = static_cast<__int128>(is_discrete ? total : total - 1) * fraction;
+  if (is_discrete) {
+    const double real = value_at(static_cast<uint64_t>(scaled == 0 ? 0 : (scaled - 1) / Aggregation::kWhole));
+    const bool is_whole = real == std::floor(real) && std::abs(real) <= 0x1p53;
+    return is_whole ? Value::of_integer(static_cast<int64_t>(real)) : Value::of_float(real);
+  }
+  const auto rank = static_cast<uint64_t>(scaled / Aggregation::kWhole);
+  const double weight = static_cast<double>(scaled % Aggregation::kWhole) / Aggregation::kWhole;
+  const double low = value_at(rank), high = weight == 0 ? low : value_at(rank + 1);
+  return Value::of_float(low == high ? low : low * (1 - weight) + high * weight);
+}
 
 std::unique_ptr<Aggregate> make_quantile(const Aggregation& aggregation) {
   return std::make_unique<Quantile>(aggregation);

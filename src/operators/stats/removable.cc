@@ -130,42 +130,14 @@ bool RemovableSum::read(ByteReader& in) {
 
 std::optional<Value> RemovableSum::result_of(const Terms& terms) const {
   RS_CHECK(terms.count > 0, "an empty class has been removed");
-  if (has_squares()) return spread_of(terms);
-  const bool is_sum = kind_ == Aggregation::Kind::kSum;
-  if (const auto sum = kind_ == Aggregation::Kind::kAverage ? std::nullopt : terms.sum.decimal())
-    return units_.apply(rows::exact_value(is_sum ? *sum : aggregate::quotient(*sum, terms.count)));
-  return units_.apply(Value::of_float(terms.sum.mean(is_sum ? 1 : terms.count)));
-}
-
-std::optional<Value> RemovableSum::spread_of(const Terms& terms) const {
-  using enum Aggregation::Kind;
-  const uint64_t divisor = terms.count - (kind_ == kStddev || kind_ == kVariance ? 1 : 0);
-  if (divisor == 0) return Value();
+  if (!has_squares()) return units_.apply(sum_result(kind_, terms.sum, terms.count));
+  if (!has_spread(kind_, terms.count)) return Value();
   if (!terms.sum.is_finite() || !terms.squares.is_finite())
     return Value::of_float(std::numeric_limits<double>::quiet_NaN());
   const int scale = terms.squares.scale();
-  const BigNumber sum = terms.sum.numerator(), minus_one(-1);
-  BigNumber spread = terms.squares.numerator();
-  spread.add(
-      terms.removed_squares.numerator().times_power_of_ten(scale - terms.removed_squares.scale()).times(minus_one));
-  spread = spread.times(BigNumber(terms.count));
-  spread.add(sum.times(sum).times(minus_one));
-  spread = spread.over(terms.count).over(divisor).over_power_of_ten(scale);
-  return units_.apply(Value::of_float(kind_ < kVariance ? spread.square_root() : spread.to_double()));
-}
-
-Value exact_quantile(bool is_discrete, int64_t fraction, uint64_t total,
-                     const std::function<double(uint64_t)>& value_at) {
-  RS_CHECK(total > 0, "a quantile has values");
-  const __int128 scaled = static_cast<__int128>(is_discrete ? total : total - 1) * fraction;
-  if (is_discrete) {
-    const double real = value_at(static_cast<uint64_t>(scaled == 0 ? 0 : (scaled - 1) / Aggregation::kWhole));
-    const bool is_whole = real == std::floor(real) && std::abs(real) <= 0x1p53;
-    return is_whole ? Value::of_integer(static_cast<int64_t>(real)) : Value::of_float(real);
-  }
-  const auto rank = static_cast<uint64_t>(scaled / Aggregation::kWhole);
-  const double weight = static_cast<double>(scaled % Aggregation::kWhole) / Aggregation::kWhole;
-  const double low = value_at(rank), high = weight == 0 ? low : value_at(rank + 1);
-  return Value::of_float(low == high ? low : low * (1 - weight) + high * weight);
+  const BigNumber removed = terms.removed_squares.numerator().times_power_of_ten(scale - terms.removed_squares.scale());
+  BigNumber squares = terms.squares.numerator();
+  squares.add(removed.times(BigNumber(-1)));
+  return units_.apply(spread_result(kind_, terms.sum, squares, scale, terms.count));
 }
 }  // namespace rs::stats

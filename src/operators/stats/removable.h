@@ -1,7 +1,6 @@
 // Parts of aggregates from which values can be removed again. Window functions and weighted rows need these.
 #pragma once
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +8,7 @@
 #include "base/bytes.h"
 #include "operators/stats/exact_sum.h"
 #include "operators/stats/specs.h"
+#include "rows/value/convert.h"
 
 namespace rs::stats {
 // The counterpart of Units from which values can leave.
@@ -22,6 +22,30 @@ class UnitCounts {
 
  private:
   uint64_t durations_ = 0, numbers_ = 0;
+};
+
+// It has the interface of RemovableSum.
+class RemovableCount {
+ public:
+  explicit RemovableCount(Aggregation::Kind kind) : kind_(kind) {}
+
+  bool add(const rows::Value& value, int64_t times) {
+    using enum Aggregation::Kind;
+    if (kind_ == kCountRows || (kind_ == kCountIf ? value.is_true() : !rows::is_missing(value)))
+      count_ += static_cast<uint64_t>(times);
+    return static_cast<int64_t>(count_) >= 0;
+  }
+  std::optional<rows::Value> result() const { return rows::Value::of_integer(static_cast<int64_t>(count_)); }
+  static size_t heap_bytes() { return 0; }
+  void write(std::string* out) const { put_varint(out, count_); }
+  bool read(ByteReader& in) {
+    count_ = in.varint();
+    return in.ok();
+  }
+
+ private:
+  const Aggregation::Kind kind_;
+  uint64_t count_ = 0;
 };
 
 // A sum, a mean, a variance or a standard deviation. Exact sums can subtract a term without error, but would keep its
@@ -50,15 +74,9 @@ class RemovableSum {
 
   bool has_squares() const { return kind_ >= Aggregation::Kind::kStddev; }
   std::optional<rows::Value> result_of(const Terms& terms) const;
-  std::optional<rows::Value> spread_of(const Terms& terms) const;
 
   const Aggregation::Kind kind_;
   UnitCounts units_;
   std::vector<Terms> classes_;
 };
-
-// `value_at` returns the value that has so many of the `total` values before it. The fraction is in parts of
-// Aggregation::kWhole.
-rows::Value exact_quantile(bool is_discrete, int64_t fraction, uint64_t total,
-                           const std::function<double(uint64_t)>& value_at);
 }  // namespace rs::stats

@@ -12,7 +12,7 @@
 
 namespace rs {
 struct Aggregation {
-  // The numbers are stored in plans, so new kinds go to the end.
+  // Each has a row in aggregate_table.cc. The numbers are stored in plans, so new kinds go to the end.
   enum class Kind : uint8_t {
     kCountRows,  // It has no argument.
     kCount,
@@ -32,11 +32,12 @@ struct Aggregation {
     kContinuousQuantile,  // Interpolates between two values, as a median does.
     kArgMin,
     kArgMax,
-    kFirst,  // This kind and the later ones depend on the order of the rows.
+    kFirst,
     kLast,
     kList,
     kJoinedText,  // Of string_agg().
   };
+  static constexpr Kind kNewestKind = Kind::kJoinedText;
   static constexpr uint32_t kWhole = 1'000'000'000;
   static constexpr uint32_t kDefaultValues = 1000, kMostValues = 10'000;
 
@@ -51,10 +52,8 @@ struct Aggregation {
   uint32_t limit = 1;                  // It keeps at most so many values.
   std::string separator = {};          // Of kJoinedText.
 
-  bool follows_order() const { return kind >= Kind::kFirst; }
-  bool is_valid() const {
-    return fraction <= kWhole && place.size() <= 3 && limit >= 1 && limit <= (kind >= Kind::kList ? kMostValues : 1);
-  }
+  bool follows_order() const;
+  bool is_valid() const;
 };
 
 // Emits one line of InputFormat::Kind::kTyped for each key: the key's columns, and then one for each aggregation.
@@ -116,8 +115,7 @@ VerbDecoder dedup_decoder();
 
 template <class Fields>
 void fields_of(Aggregation& aggregation, Fields& f) {
-  f(choice(aggregation.kind, Aggregation::Kind::kJoinedText), aggregation.argument, aggregation.order,
-    aggregation.fraction);
+  f(choice(aggregation.kind, Aggregation::kNewestKind), aggregation.argument, aggregation.order, aggregation.fraction);
   if (aggregation.follows_order()) f(aggregation.place, aggregation.limit, aggregation.separator);
 }
 template <class Fields>

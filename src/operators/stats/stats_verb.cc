@@ -7,7 +7,7 @@
 #include "format/text/buffer.h"
 #include "format/text/field.h"
 #include "operators/second_version.h"
-#include "operators/stats/aggregates.h"
+#include "operators/stats/aggregate_table.h"
 #include "operators/stats/group_key.h"
 #include "operators/stats/groups.h"
 #include "operators/stats/results.h"
@@ -23,7 +23,7 @@ class StatsResults final : public GroupResults {
   StatsResults(const StatsSpec& spec, Accumulators* to) {
     for (const rows::Slot slot : spec.keys) keys_.push_back(to->append(std::make_unique<KeyType>(slot)));
     for (const Aggregation& aggregation : spec.aggregations)
-      aggregates_.push_back(to->append(make_aggregate(aggregation)));
+      aggregates_.push_back(to->append(aggregate_of(aggregation.kind).method.for_groups(aggregation)));
   }
 
   Status print(std::string_view key, GroupId group, std::vector<std::string_view>* rows) override {
@@ -140,9 +140,8 @@ std::optional<rows::Slot> required_slot(const StatsSpec& spec) {
 std::vector<rows::Slot> used_slots(const StatsSpec& spec) {
   std::vector<rows::Slot> slots = spec.keys;
   for (const Aggregation& aggregation : spec.aggregations) {
-    using enum Aggregation::Kind;
-    if (aggregation.kind != kCountRows) slots.push_back(aggregation.argument);
-    if (aggregation.kind == kArgMin || aggregation.kind == kArgMax) slots.push_back(aggregation.order);
+    if (aggregation.kind != Aggregation::Kind::kCountRows) slots.push_back(aggregation.argument);
+    if (aggregate_of(aggregation.kind).takes(AggregateArguments::Second::kOrder)) slots.push_back(aggregation.order);
     slots.insert(slots.end(), aggregation.place.begin(), aggregation.place.end());
   }
   return slots;

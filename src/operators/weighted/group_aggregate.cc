@@ -1,11 +1,8 @@
 #include "operators/weighted/group_aggregate.h"
 
-#include <bit>
-#include <cmath>
 #include <utility>
 
 #include "base/check.h"
-
 #include "operators/stats/aggregates.h"
 #include "operators/stats/big_number.h"
 #include "operators/stats/removable.h"
@@ -16,35 +13,6 @@ namespace rs::weighted {
 namespace {
 using rows::Value;
 using AggregateKind = Aggregation::Kind;
-
-class GroupCount final : public GroupAggregate {
- public:
-  explicit GroupCount(AggregateKind kind) : kind_(kind) {}
-  void read(ByteReader& in) override { count_ = in.varint(); }
-  void write(std::string* out) const override { put_varint(out, count_); }
-  bool add(const Value& value, const Value&, int64_t weight, rows::Arena*) override {
-    const bool counts = kind_ == AggregateKind::kCountIf ? value.is_true() : !rows::is_missing(value);
-    if (counts || kind_ == AggregateKind::kCountRows) count_ += static_cast<uint64_t>(weight);
-    return static_cast<int64_t>(count_) >= 0;
-  }
-  std::optional<Value> result(rows::Arena*) override { return Value::of_integer(static_cast<int64_t>(count_)); }
-
- private:
-  const AggregateKind kind_;
-  uint64_t count_ = 0;
-};
-
-class GroupSum final : public GroupAggregate {
- public:
-  explicit GroupSum(AggregateKind kind) : sum_(kind) {}
-  void read(ByteReader& in) override { sum_.read(in); }
-  void write(std::string* out) const override { sum_.write(out); }
-  bool add(const Value& value, const Value&, int64_t weight, rows::Arena*) override { return sum_.add(value, weight); }
-  std::optional<Value> result(rows::Arena*) override { return sum_.result(); }
-
- private:
-  stats::RemovableSum sum_;
-};
 
 // The base of the aggregates that keep each value.
 class AggregateWithRows : public GroupAggregate {
@@ -92,7 +60,6 @@ class GroupExtreme final : public AggregateWithRows {
   const bool is_greatest_, has_order_;
 };
 
-// A sketch cannot delete, so the count is exact even for approx_distinct().
 class GroupDistinct final : public AggregateWithRows {
  public:
   using AggregateWithRows::AggregateWithRows;
@@ -129,7 +96,7 @@ class GroupQuantile final : public AggregateWithRows {
   bool add(const Value& value, const Value&, int64_t weight, rows::Arena*) override {
     const Value number = units_.count(value, weight);
     if (number.is_null()) return true;
-    const int64_t code = code_of(rows::to_double(number));
+    const int64_t code = stats::code_of(rows::to_double(number));
     total_ += static_cast<uint64_t>(weight);
     if (code < place_) below_ += static_cast<uint64_t>(weight);
     put_sortable(code, &new_row());
@@ -137,17 +104,11 @@ class GroupQuantile final : public AggregateWithRows {
   }
   std::optional<Value> result(rows::Arena*) override {
     if (total_ == 0) return Value();
-    return units_.apply(stats::exact_quantile(spec_.kind == AggregateKind::kQuantile, spec_.fraction, total_,
-                                              [this](uint64_t rank) { return value_at(rank); }));
+    return units_.apply(
+        stats::quantile_result(spec_.kind, spec_.fraction, total_, [this](uint64_t rank) { return value_at(rank); }));
   }
 
  private:
-  // The integer that has the order of the double. NaN is the greatest.
-  static int64_t code_of(double real) {
-    const auto size = std::bit_cast<int64_t>(std::abs(real));
-    return real < 0 ? -size : size;
-  }
-
   double value_at(uint64_t rank) {
     RS_CHECK(rank < total_, "the rank is that of a value");
     put_sortable(place_, &new_row());
@@ -160,7 +121,7 @@ class GroupQuantile final : public AggregateWithRows {
     for (; cursor.row().starts_with(prefix_) && rank >= below_ + static_cast<uint64_t>(cursor.count()); cursor.next())
       below_ += static_cast<uint64_t>(cursor.count());
     if (cursor.row().starts_with(prefix_)) place_ = read_sortable(cursor.row().substr(prefix_.size()));
-    return place_ < 0 ? -std::bit_cast<double>(-place_) : std::bit_cast<double>(place_);
+    return stats::real_of(place_);
   }
 
   const Aggregation& spec_;
@@ -170,14 +131,13 @@ class GroupQuantile final : public AggregateWithRows {
 };
 }  // namespace
 
-std::unique_ptr<GroupAggregate> make_group_aggregate(const Aggregation& aggregation, size_t number, GroupRows* rows) {
-  using enum Aggregation::Kind;
-  const AggregateKind kind = aggregation.kind;
-  RS_CHECK(!aggregation.follows_order(), "changing rows have no order");
-  if (kind <= kCountIf) return std::make_unique<GroupCount>(kind);
-  if (kind == kMin || kind == kMax || kind >= kArgMin) return std::make_unique<GroupExtreme>(kind, number, rows);
-  if (kind <= kPopulationVariance) return std::make_unique<GroupSum>(kind);
-  if (kind <= kApproxDistinct) return std::make_unique<GroupDistinct>(number, rows);
+std::unique_ptr<GroupAggregate> make_group_extreme(const Aggregation& aggregation, size_t number, GroupRows* rows) {
+  return std::make_unique<GroupExtreme>(aggregation.kind, number, rows);
+}
+std::unique_ptr<GroupAggregate> make_group_distinct(const Aggregation&, size_t number, GroupRows* rows) {
+  return std::make_unique<GroupDistinct>(number, rows);
+}
+std::unique_ptr<GroupAggregate> make_group_quantile(const Aggregation& aggregation, size_t number, GroupRows* rows) {
   return std::make_unique<GroupQuantile>(aggregation, number, rows);
 }
 }  // namespace rs::weighted

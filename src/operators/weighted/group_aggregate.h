@@ -31,6 +31,28 @@ class GroupAggregate {
   virtual std::optional<rows::Value> result(rows::Arena* arena) = 0;  // See stats::Aggregate.
 };
 
-// `number` is unique within the stage. REQUIRES: the aggregation does not follow the order of its rows.
-std::unique_ptr<GroupAggregate> make_group_aggregate(const Aggregation& aggregation, size_t number, GroupRows* rows);
+// Serves a state such as stats::RemovableSum.
+template <class Removable>
+class RemovingGroup final : public GroupAggregate {
+ public:
+  explicit RemovingGroup(Aggregation::Kind kind) : state_(kind) {}
+  static std::unique_ptr<GroupAggregate> make(const Aggregation& aggregation, size_t, GroupRows*) {
+    return std::make_unique<RemovingGroup>(aggregation.kind);
+  }
+
+  void read(ByteReader& in) override { state_.read(in); }
+  void write(std::string* out) const override { state_.write(out); }
+  bool add(const rows::Value& value, const rows::Value&, int64_t weight, rows::Arena*) override {
+    return state_.add(value, weight);
+  }
+  std::optional<rows::Value> result(rows::Arena*) override { return state_.result(); }
+
+ private:
+  Removable state_;
+};
+
+// See AggregateMethod::for_weights.
+std::unique_ptr<GroupAggregate> make_group_extreme(const Aggregation& aggregation, size_t number, GroupRows* rows);
+std::unique_ptr<GroupAggregate> make_group_distinct(const Aggregation& aggregation, size_t number, GroupRows* rows);
+std::unique_ptr<GroupAggregate> make_group_quantile(const Aggregation& aggregation, size_t number, GroupRows* rows);
 }  // namespace rs::weighted

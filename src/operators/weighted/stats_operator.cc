@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/variants.h"
+#include "operators/stats/aggregate_table.h"
 #include "operators/stats/results.h"
 #include "operators/weighted/group_aggregate.h"
 #include "operators/weighted/operators.h"
@@ -54,9 +55,11 @@ class StatsOperator final : public WeightedOperator, private GroupRows {
     const std::vector<rows::Slot> slots = argument_slots(spec_);
     values_.resize(slots.size() + 1);  // The last one stays null.
     const auto value_in = [&](rows::Slot slot) { return &values_[std::ranges::find(slots, slot) - slots.begin()]; };
-    for (const Aggregation& each : spec_.aggregations)
-      aggregates_.push_back(
-          {make_group_aggregate(each, aggregates_.size(), this), value_in(each.argument), value_in(each.order)});
+    for (const Aggregation& each : spec_.aggregations) {
+      const auto make = aggregate_of(each.kind).method.for_weights;
+      RS_CHECK(make != nullptr, "changing rows have no order");
+      aggregates_.push_back({make(each, aggregates_.size(), this), value_in(each.argument), value_in(each.order)});
+    }
   }
 
  private:

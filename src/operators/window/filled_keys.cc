@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "operators/aggregate/faults.h"
+#include "operators/stats/aggregate_table.h"
 #include "rows/value/convert.h"
 
 namespace rs::window {
@@ -13,7 +14,10 @@ constexpr std::string_view kFillMark = "\xff\xff\xff\xff\x0f";  // A varint that
 size_t columns_in(std::string_view parts) { return static_cast<size_t>(std::ranges::count(parts, '\t')); }
 
 // The others pick or collect values that need not be numbers.
-bool has_zero(const Aggregation& aggregation) { return aggregation.kind < Aggregation::Kind::kArgMin; }
+bool has_zero(const Aggregation& aggregation) {
+  const AggregateFunction& function = aggregate_of(aggregation.kind);
+  return !function.method.follows_order && !function.takes(AggregateArguments::Second::kOrder);
+}
 
 // Returns the zero that later stages can use in place of the typed value `last`. Times and texts have none.
 rows::Value zero_like(std::string_view last) {

@@ -167,6 +167,10 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
   if (!bounds.empty() && std::ranges::any_of(columns, is_bound_name))
     return make_error(ErrorId::kVerbUse, "the new window has its own window_start and window_end",
                       {{"next", "give the key another name, as in: by minute = window_start"}});
+  // A zero that follows a null has no unit.
+  for (RowColumn& result : std::span(columns).subspan(keys))
+    if (timed->timing.fill.kind == WindowFill::Kind::kZero && result.declared && result.declared->is_interval())
+      result.declared = nullptr;
   columns.insert(columns.begin(), bounds.begin(), bounds.end());
   for (Aggregation& aggregation : spec.aggregations)
     if (aggregation.follows_order()) aggregation.place = timed->order;

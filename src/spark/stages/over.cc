@@ -52,16 +52,11 @@ Value with_code(Value value, std::string code) {
 
 std::optional<Aggregation::Kind> aggregation_of(const WindowCall& call) {
   using Kind = Aggregation::Kind;
-  if (call.is_distinct) return call.kind == CallKind::kCount ? std::optional(Kind::kCountDistinct) : std::nullopt;
-  if (call.rank) return call.kind == CallKind::kMin ? Kind::kArgMin : Kind::kArgMax;
-  constexpr std::pair<CallKind, Kind> kKinds[] = {
-      {CallKind::kCount, Kind::kCount},       {CallKind::kCountIf, Kind::kCountIf},
-      {CallKind::kSum, Kind::kSum},           {CallKind::kAverage, Kind::kAverage},
-      {CallKind::kStddev, Kind::kStddev},     {CallKind::kPopulationStddev, Kind::kPopulationStddev},
-      {CallKind::kVariance, Kind::kVariance}, {CallKind::kPopulationVariance, Kind::kPopulationVariance},
-      {CallKind::kMin, Kind::kMin},           {CallKind::kMax, Kind::kMax}};
-  const auto* const found = std::ranges::find(kKinds, call.kind, &std::pair<CallKind, Kind>::first);
-  return found == std::end(kKinds) ? std::nullopt : std::optional(found->second);
+  const Kind kind = call.aggregate()->kind;
+  if (kind == Kind::kCountRows) return call.is_distinct ? Kind::kCountDistinct : Kind::kCount;
+  if (call.is_distinct || kind > Kind::kPopulationVariance) return std::nullopt;
+  if (call.rank) return kind == Kind::kMin ? Kind::kArgMin : Kind::kArgMax;
+  return kind;
 }
 
 class OverTranslator {

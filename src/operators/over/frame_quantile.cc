@@ -1,11 +1,11 @@
-// Sums, means, variances and quantiles of a frame.
-#include <array>
+// The quantiles of a frame.
 #include <cmath>
 #include <iterator>
 #include <map>
 
 #include "base/check.h"
 #include "operators/over/frame_aggregate.h"
+#include "operators/stats/aggregates.h"
 #include "operators/stats/removable.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
@@ -14,31 +14,10 @@ namespace rs::over {
 namespace {
 using rows::Value;
 
-class FrameSum final : public FrameAggregate {
- public:
-  explicit FrameSum(const WindowCall& call) : sum_(kind_of(call)) {}
-
-  void add(const FrameRow& row) override { sum_.add(row.value, 1); }
-  void remove(const FrameRow& row) override { RS_CHECK(sum_.add(row.value, -1), "the row has been added"); }
-  std::optional<Value> result(rows::Arena*) override { return sum_.result(); }
-  size_t bytes() const override { return sizeof *this + sum_.heap_bytes(); }
-  void write(std::string* out) const override { sum_.write(out); }
-  bool read(ByteReader& in) override { return sum_.read(in); }
-
- private:
-  static Aggregation::Kind kind_of(const WindowCall& call) {
-    using enum Aggregation::Kind;
-    constexpr std::array kKinds = {kSum, kAverage, kStddev, kPopulationStddev, kVariance, kPopulationVariance};
-    return kKinds.at(static_cast<size_t>(call.kind) - static_cast<size_t>(WindowCall::Kind::kSum));
-  }
-
-  stats::RemovableSum sum_;
-};
-
 // Counts each different value, and keeps a cursor at the last result. A row moves the result by at most one place.
 class FrameQuantile final : public FrameAggregate {
  public:
-  explicit FrameQuantile(const WindowCall& call) : call_(call) {}
+  explicit FrameQuantile(const WindowCall& call) : call_(call), kind_(call.aggregate()->kind) {}
 
   void add(const FrameRow& row) override {
     if (const Value number = units_.count(row.value, 1); !number.is_null()) insert(real_of(number), 1);
@@ -62,8 +41,8 @@ class FrameQuantile final : public FrameAggregate {
 
   std::optional<Value> result(rows::Arena*) override {
     if (total_ == 0) return Value();
-    return units_.apply(stats::exact_quantile(call_.kind == WindowCall::Kind::kQuantile, call_.number, total_,
-                                              [this](uint64_t rank) { return value_at(rank); }));
+    return units_.apply(
+        stats::quantile_result(kind_, call_.number, total_, [this](uint64_t rank) { return value_at(rank); }));
   }
   size_t bytes() const override { return sizeof *this + counts_.size() * kNodeBytes; }
 
@@ -109,6 +88,7 @@ class FrameQuantile final : public FrameAggregate {
   }
 
   const WindowCall& call_;
+  const Aggregation::Kind kind_;
   stats::UnitCounts units_;
   Counts counts_;
   Counts::iterator cursor_;         // It is valid unless there are no values.
@@ -116,7 +96,6 @@ class FrameQuantile final : public FrameAggregate {
 };
 }  // namespace
 
-std::unique_ptr<FrameAggregate> make_frame_sum(const WindowCall& call) { return std::make_unique<FrameSum>(call); }
 std::unique_ptr<FrameAggregate> make_frame_quantile(const WindowCall& call) {
   return std::make_unique<FrameQuantile>(call);
 }
