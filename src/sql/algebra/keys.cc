@@ -34,7 +34,7 @@ bool equals_only_itself(const Expr& value) {
          !rows::is_missing_text(value.text);
 }
 
-Keys::Keys(const Rules& rules) : has_types_(rules.has_column_types) {}
+Keys::Keys(const Rules& rules, bool has_cells) : has_types_(rules.has_column_types), has_cells_(has_cells) {}
 
 Expr Keys::collated(Expr value) const {
   if (!has_types_) return released::with_prefix(std::move(value));
@@ -58,8 +58,8 @@ Expr Keys::key_or_null(Expr value) const {
 
 Expr Keys::missing_as_null(Expr value) const {
   const DataType& type = value.type;
-  const bool may_be_cell = type.is_inferred && (type.is_number() || type.kind == TypeKind::kDate ||
-                                                (type.is_timestamp() && type.spelling == DataType::Spelling::kVarious));
+  const bool may_be_cell =
+      has_cells_ && type.is_inferred && type.spelling == DataType::Spelling::kVarious && !has_collation(type);
   const bool is_computed = !value.is_column() && !value.is_call("case") && !value.is_call("nullif");
   return may_be_cell && !is_computed ? wrapped("coalesce", std::move(value)) : std::move(value);
 }
@@ -70,11 +70,20 @@ Expr Keys::group_key(Expr value) const {
   if (value.is_literal() || value.is_call("canonical")) return value;
   if (type.kind == TypeKind::kInterval) return conformed(std::move(value), types::kDuration);
   const bool has_spellings = type.spelling == DataType::Spelling::kVarious;
-  if (type.kind == TypeKind::kAny || type.is_numeric() || (type.is_number() && has_spellings))
-    return wrapped("canonical", missing_as_null(std::move(value)));
-  if (type.is_floating())
-    return value.is_call("conform") ? std::move(value) : conformed(std::move(value), types::kDouble);
-  return has_spellings ? conformed(std::move(value), type) : missing_as_null(std::move(value));
+  if (type.kind == TypeKind::kAny || type.is_numeric() || (type.is_number() && has_spellings)) {
+    value = wrapped("canonical", missing_as_null(std::move(value)));
+    // Such a key may be held as an integer, although its type is a float.
+    value.type.spelling = type.is_floating() ? DataType::Spelling::kOfSource : DataType::Spelling::kCanonical;
+    return value;
+  }
+  const bool is_key = value.is_call("conform") || type.spelling == DataType::Spelling::kOfSource;
+  if (type.is_floating() && !is_key) return conformed(std::move(value), types::kDouble);
+  if (!has_spellings) return value;
+  if (type.kind != TypeKind::kDate) return conformed(std::move(value), type);
+  // A date has one spelling, so only a word such as NA has to change.
+  value = missing_as_null(std::move(value));
+  if (!value.is_column()) value.type.spelling = DataType::Spelling::kCanonical;
+  return value;
 }
 
 Expr Keys::match_key(Expr value) const {

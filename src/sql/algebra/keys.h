@@ -8,7 +8,7 @@
 namespace rs::sql {
 class Keys {
  public:
-  explicit Keys(const Rules& rules);
+  Keys(const Rules& rules, bool has_cells);  // `has_cells`: the script reads CSV.
 
   // Without a collation, texts are compared by what they spell, so that '9' < '10', and lists by their text. Values of
   // other types pass unchanged.
@@ -26,7 +26,7 @@ class Keys {
   Expr row_key(std::vector<Expr> values) const;  // A text that is the same exactly if GROUP BY finds all values equal.
 
  private:
-  bool has_types_;
+  bool has_types_, has_cells_;
 };
 
 bool has_collation(const DataType& type);

@@ -48,8 +48,9 @@ class PlanBuilder {
   bool emits_changes = false, has_live_source = false;
   const Rules* rules = &current_rules();  // Those of CompileOptions::revision.
 
-  std::string time_zone;  // The setting TimeZone at the current statement. It is empty for UTC.
-  Keys keys() const { return Keys(*rules); }
+  std::string time_zone;   // The setting TimeZone at the current statement. It is empty for UTC.
+  bool has_cells = false;  // A source so far is CSV with sampled types.
+  Keys keys() const { return {*rules, has_cells}; }
 
   const ColumnFacts& facts(ColumnId id) const { return columns_.at(id); }
   ColumnFacts& facts(ColumnId id) { return columns_.at(id); }

@@ -67,7 +67,7 @@ DataType aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder) {
   for (const Expr& argument : call.arguments) arguments.push_back(argument.type);
   DataType type = aggregate_result_type(name, arguments);
   const bool is_exact =
-      type.is_floating() && !arguments.empty() && arguments[0].spelling == DataType::Spelling::kVarious;
+      type.is_floating() && !arguments.empty() && arguments[0].spelling != DataType::Spelling::kCanonical;
   if (is_exact || type.is_nested() || (type.is_number() && type.is_inferred))
     type.spelling = DataType::Spelling::kVarious;
   return type;

@@ -93,6 +93,7 @@ Table Binder::source(const SourceString& string, uint32_t at) {
     if (!found.ok()) builder_.fail(at, found.status());
     described = std::make_shared<const Source>(std::move(found).value_or(Source{.names = {"error"}}));
   }
+  builder_.has_cells |= described->has_cells;
   Table table;
   const auto scan = std::make_shared<Scan>(Scan{described});
   std::map<std::string, const DataType*> known_types;

@@ -151,6 +151,7 @@ void Binder::add_sink(const Statement& statement) {
     const SinkSpec spec = text->empty() ? SinkSpec() : parse_job("stdin: > " + *text)->sink;
     sink.is_stdout = text->empty() || spec.is_stdout();
     sink.keeps_types = spec.json && builder_.rules->has_column_types;
+    sink.has_schema = sink.keeps_types && (spec.codec != nullptr || spec.is_external());
   }
   std::set<std::string> taken;
   for (const NamedColumn& column : passes_whole_rows(*table.relation, sink.keeps_types)

@@ -18,7 +18,8 @@ struct Sink {
   std::vector<std::pair<std::string, ColumnId>> columns = {};
   std::string text = {};  // What follows `>` in the job. It is empty for plain standard output.
   bool is_stdout = true;
-  bool keeps_types = false;  // Its format tells numbers from text, so it is given the types of the columns.
+  bool keeps_types = false;  // Its format tells numbers from text, as JSON does.
+  bool has_schema = false;   // It also stores the types of the columns.
   uint32_t at = 0;           // The offset of the sink in the script, or else of its statement.
 };
 

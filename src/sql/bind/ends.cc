@@ -186,7 +186,8 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, bool was_sort
 DataType with_spelling(DataType type) {
   for (DataType& child : type.children) child = with_spelling(std::move(child));
   if (type.is_timestamp() || type.is_time_of_day()) type.spelling = DataType::Spelling::kOfSource;
-  if ((type.is_inferred && (type.is_number() || type.is_timestamp())) || type.is_nested())
+  if ((type.is_inferred && (type.is_number() || type.is_timestamp() || type.kind == TypeKind::kDate)) ||
+      type.is_nested())
     type.spelling = DataType::Spelling::kVarious;
   return type;
 }

@@ -106,7 +106,8 @@ DataType common_of_two(const DataType& a, const DataType& b) {
   if (result.kind == TypeKind::kAny) return result;
   result.is_inferred = a.is_inferred || b.is_inferred;
   const bool is_converted = !result.is_inferred && !result.is_nested();  // See unify().
-  if (a.spelling != Spelling::kCanonical || b.spelling != Spelling::kCanonical || (!is_converted && a.kind != b.kind))
+  const bool has_other_forms = !is_converted && (a.kind != b.kind || result.is_number());
+  if (a.spelling != Spelling::kCanonical || b.spelling != Spelling::kCanonical || has_other_forms)
     result.spelling = Spelling::kVarious;
   return result;
 }
@@ -114,6 +115,7 @@ DataType common_of_two(const DataType& a, const DataType& b) {
 DataType rounded_type(const std::string& name, std::span<const Expr> arguments) {
   DataType type = arguments[0].type;
   if (!type.is_number()) return types::kAny;
+  if (type.spelling == Spelling::kOfSource) type.spelling = Spelling::kVarious;
   if (type.kind != TypeKind::kDecimal || type.is_numeric()) return type;
   const std::optional<int64_t> places = name == "round" && arguments.size() > 1 ? integer_of(arguments[1]) : 0;
   if (!places) return derived_from(types::kNumeric, arguments.first(1));
@@ -180,8 +182,9 @@ DataType arithmetic_type(const std::string& sign, const Expr& left, const Expr& 
   } else if (sign == "*" && result.kind == TypeKind::kDecimal && !result.is_numeric()) {
     result = product_type(as_decimal(a), as_decimal(b));
   }
-  if (a.spelling == Spelling::kVarious || b.spelling == Spelling::kVarious) result.spelling = Spelling::kVarious;
   result.is_inferred = a.is_inferred || b.is_inferred;
+  if (result.is_inferred || a.spelling != Spelling::kCanonical || b.spelling != Spelling::kCanonical)
+    result.spelling = Spelling::kVarious;
   return result;
 }
 

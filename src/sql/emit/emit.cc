@@ -63,8 +63,8 @@ std::string Emitter::job() { return result(sinks_.back()); }
 // A word such as NA among sampled numbers or times is null.
 Expr Emitter::result_value(Expr value, const Sink& sink) const {
   const DataType type = stored_type(value.type);
-  if (!sink.keeps_types || type.kind == TypeKind::kAny) return value;
-  return conversion_expr("as_type", builder_.keys().missing_as_null(std::move(value)), type);
+  if (sink.keeps_types) value = builder_.keys().missing_as_null(std::move(value));
+  return sink.has_schema && type.kind != TypeKind::kAny ? conversion_expr("as_type", std::move(value), type) : value;
 }
 
 std::string Emitter::result(const Sink& sink) {
