@@ -56,7 +56,9 @@ paths:
               schema:
                 type: object
                 required: [nodes]
-                properties: { nodes: { type: array, items: { $ref: "#/components/schemas/Node" } } }
+                properties:
+                  nodes: { type: array, items: { $ref: "#/components/schemas/Node" } }
+                  same_release: { type: boolean, description: "false while a node is known to run an earlier release than this one" }
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/nodes/events:
     get:

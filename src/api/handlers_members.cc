@@ -1,4 +1,5 @@
 #include "api/handlers.h"
+#include "api/job_service.h"
 #include "api/json.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -46,7 +47,9 @@ StatusOr<ApiReply> get_self(const ApiRequest&, const NodeService& node) {
 StatusOr<ApiReply> get_nodes(const ApiRequest&, const NodeService& node) {
   Json nodes = Json::array();
   for (const NodeInfo& info : node.members.nodes()) nodes.push_back(json_of(info));
-  return json_reply({{"nodes", nodes}});
+  Json reply = {{"nodes", nodes}};
+  if (node.jobs != nullptr) reply["same_release"] = !node.jobs->has_older_nodes();
+  return json_reply(reply);
 }
 
 StatusOr<ApiReply> get_suspects(const ApiRequest& request, const NodeService& node) {

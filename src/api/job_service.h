@@ -190,5 +190,6 @@ class JobService {
   virtual bool has_live_jobs() const { return false; }  // True if a job that has not ended may be reading a stream.
   // The failed jobs that this node knows of, oldest first. It needs no leader.
   virtual std::vector<JobInfo> failed_jobs() const { return {}; }
+  virtual bool has_older_nodes() const { return false; }  // True if some node is known to run an earlier release.
 };
 }  // namespace rs

@@ -68,7 +68,9 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> 
     if (StatusOr<SourceTable> table = table_of(TableFormat::kCsv, words); table.ok()) return table;
   }
   if (job.source.is_external()) {  // The node has the connection.
-    const JobSpec question{.source = job.source, .stages = std::move(filters), .sink = {.csv = job.sink.csv}};
+    JobSpec question{.source = job.source, .stages = std::move(filters), .sink = {.csv = job.sink.csv}};
+    if (job.source.samples_types)
+      question.source.options["sampled"] = "asked:any";  // The text of a job has no such flag.
     const StatusOr<JobSpec> found = check_connections(one_line(question), client, kOnlySample);
     if (found.ok()) return table_sampled_by_node(found->source);
     // A job that exists can be resumed or attached to while its server is away.

@@ -69,6 +69,12 @@ std::optional<uint32_t> revision_of_job(const std::string& id, ApiClient client)
   return std::nullopt;
 }
 
+// A job that is submitted meanwhile gets the rules of the earlier release, whose nodes do not answer this question.
+bool is_being_upgraded(ApiClient* client) {
+  const StatusOr<Json> nodes = ask_json({.target = "/api/v1/nodes"}, client);
+  return nodes.ok() && !flag_in(*nodes, "same_release");
+}
+
 Status has_another_query(const Json& job, const Query& query) {
   const std::string name = text_in(job, "name");
   const std::string argument = query.path.empty() ? "\"QUERY\"" : query.path;
@@ -88,6 +94,8 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
   Query to_compile = query;
   if (const std::string id = text_in(job, "job"); !id.empty())
     to_compile.revision = revision_of_job(id, *client).value_or(query.revision);
+  else if (is_being_upgraded(client))
+    to_compile.revision = std::min(query.revision, kRevision040);
   RS_ASSIGN_OR_RETURN(compiled,
                       compile_query(to_compile, sources_of_submit(console, client), client->backend().directory));
   // While an update is pending, the node also accepts the job that it leads to.

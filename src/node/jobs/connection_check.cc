@@ -40,6 +40,7 @@ StatusOr<std::string> try_connections(const std::string& text, const std::string
   for (size_t input = 0; input < job.inputs(); ++input) {
     SourceSpec& source = job.source_of(input);
     if (!source.is_external()) continue;
+    source.samples_types = source.options.erase("sampled") > 0;
     RS_ASSIGN_OR_RETURN(found, resolve_external_table(job, input, shared));
     if (!found.table) continue;
     source.options = words_of(*found.table);

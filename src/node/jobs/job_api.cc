@@ -10,6 +10,8 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "control/job_life.h"
+#include "control/node_releases.h"
+#include "control/release_level.h"
 #include "node/jobs/admission.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/job_removal.h"
@@ -227,6 +229,15 @@ std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& asked) {
       host_.ask({.kind = NodeQuestion::Kind::kTasks, .job = order.job}, "", done);
   }
   return std::make_unique<Operation>(host_, answer, [] {});
+}
+
+// A node that has just started has no level until it has announced its release.
+bool JobApi::has_older_nodes() const {
+  const int64_t now_ns = host_.deps().clock.now_ns();
+  return std::ranges::any_of(host_.nodes(), [now_ns](const ClusterNode& node) {
+    const bool is_known = node.level > 0 || now_ns - node.since_ns >= kAnnounceNs;
+    return node.level < kReleaseLevel && node.state != ClusterNode::State::kLost && is_known;
+  });
 }
 
 std::vector<JobInfo> JobApi::failed_jobs() const {

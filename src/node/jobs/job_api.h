@@ -11,6 +11,7 @@ class JobApi final : public JobService {
   std::unique_ptr<JobOperation> begin(const JobOrder& asked) override;
   bool has_live_jobs() const override;
   std::vector<JobInfo> failed_jobs() const override;
+  bool has_older_nodes() const override;
 
  private:
   JobHost& host_;

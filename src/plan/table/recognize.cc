@@ -25,6 +25,7 @@
 #include "format/text/regex.h"
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
+#include "operators/table/named_columns.h"
 #include "plan/table/change_rows.h"
 #include "plan/table/columns.h"
 #include "plan/table/csv_shape.h"
@@ -357,8 +358,9 @@ class CsvRecognizer {
     table_.decimals = marks_of_columns();
     const bool doubts_commas = options_.decimals.empty() && table_.dialect.separator == ',';
     table_.sampled_types.kind = DataType::Kind::kStruct;
+    const std::vector<std::string> names = types_.empty() ? table_.names : distinct_names(table_.names);
     for (size_t i = 0; i < types_.size(); ++i)
-      table_.sampled_types.children.push_back(types_[i].type(doubts_commas).named(table_.names[i]));
+      table_.sampled_types.children.push_back(types_[i].type(doubts_commas).named(names[i]));
     std::vector<std::string> with_comma;
     for (size_t i = 0; i < seen_.size(); ++i)
       if (table_.decimals[i] == DecimalMark::kComma) with_comma.push_back(table_.names[i]);

@@ -53,8 +53,9 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
 }
 
 // The options that only words_of() writes. Messages do not offer them.
-constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields", "notes"},
-                           kWrittenJsonOptions[] = {"columns", "glued", "schema", "complete", "notes", "unique"};
+constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields", "notes", "sampled"},
+                           kWrittenJsonOptions[] = {"columns", "glued",   "schema", "complete",
+                                                    "notes",   "sampled", "unique"};
 
 bool read_comment(const std::string& value, TableOptions* to) {
   to->syntax.guessed_comment = value == "auto";
@@ -110,6 +111,7 @@ std::string read_option(const std::string& name, const std::string& value, Table
   if (name == "escape") return unless(choose(kEscapeNames, value, &to->backslashes.emplace()), "backslash or none");
   if (name == "comment") return unless(read_comment(value, to), "none, or one of the characters # ; % ! / * - @ $ & ~");
   if (name == "glued") return unless(choose(kTruthNames, value, &to->syntax.glued), "true or false");
+  if (name == "sampled") return unless(parse_schema(value).ok(), "the types of a sample");
   if (name == "notes") return "";  // The warnings of a node that has sampled the table for `submit`, one in each line.
   if (name == "complete") return unless(choose(kTruthNames, value, &to->has_all_names), "true or false");
   if (name == "records") return unless(choose(kRecordNames, value, &to->multiline.emplace()), "multiline or lines");
@@ -208,6 +210,7 @@ TableWords words_of(const SourceTable& table) {
   if (syntax.comment != '\0') words["comment"] = syntax.guessed_comment ? "auto" : std::string(1, syntax.comment);
   if (syntax.glued) words["glued"] = "true";
   if (!table.schema.empty()) words["schema"] = table.schema;
+  if (!table.sampled_types.children.empty()) words["sampled"] = schema_text(table.sampled_types);
   if (!table.unique.empty()) words["unique"] = cells_text(table.unique);
   if (!syntax.directories.empty()) words["directories"] = syntax.directories;
   if (table.multiline) words["records"] = name_in(kRecordNames, *table.multiline);
@@ -236,6 +239,7 @@ TableWords words_of(const SourceTable& table) {
 
 StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
   RS_ASSIGN_OR_RETURN(options, parse_table_options(words, false, format));
+  RS_ASSIGN_OR_RETURN(sampled, parse_schema(words.contains("sampled") ? words.at("sampled") : ""));
   if (format == TableFormat::kJson)
     return SourceTable{.format = format,
                        .names = options.columns,
@@ -243,7 +247,8 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
                        .syntax = options.syntax,
                        .schema = options.schema,
                        .multiline = options.multiline,
-                       .unique = options.unique};
+                       .unique = options.unique,
+                       .sampled_types = sampled};
   if (!options.separator || options.columns.empty() || options.offsets.empty())
     return make_error(ErrorId::kBadSource,
                       "a node does not inspect a table, so separator=, columns= and offset= are required",
@@ -266,6 +271,7 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
                     .syntax = options.syntax,
                     .guards_formulas = options.guards_formulas,
                     .multiline = options.multiline};
+  table.sampled_types = std::move(sampled);
   table.decimals.resize(table.names.size(), options.decimals.size() == 1 ? options.decimals[0] : DecimalMark::kAuto);
   for (const uint64_t offset : options.offsets) table.files.push_back({.offset = offset});
   return table;

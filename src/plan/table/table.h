@@ -62,7 +62,7 @@ struct SourceTable {
   std::optional<bool> multiline = {};
   std::vector<std::string> partial_names = {};  // Of JSON: the names that some sampled file lacks. It is not recorded.
   std::vector<std::string> unique = {};         // The columns that the source has declared as its key.
-  // Of CSV and JSON, if SourceSpec::samples_types is set: a kStruct with the inferred types. It is not recorded.
+  // Of CSV and JSON, if SourceSpec::samples_types is set: a kStruct with the inferred types, by distinct names.
   DataType sampled_types = {};
 };
 

@@ -213,9 +213,6 @@ void describe_types(const JobSpec& job, const SourceAccess& access, const Rules&
   if (source->columns.children.empty()) {
     source->has_cells = table->format == TableFormat::kCsv;
     source->columns = table->sampled_types;
-    const std::vector<std::string> names = distinct_names(table->names);
-    for (size_t i = 0; source->has_cells && i < source->columns.children.size(); ++i)
-      source->columns.children[i].name = names.at(i);
     if (access.sampled_types != nullptr) keep_stored_types(&source->columns, &(*access.sampled_types)[source->job]);
   }
   source->columns = with_spelling(std::move(source->columns));
