@@ -21,9 +21,12 @@ class ChangeRefusals final : public rs::Emitter {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text = std::string(reinterpret_cast<const char*>(data), size) + '\n';
   const std::vector<std::string> key = {"id"};
+  using Debezium = rs::weighted::MessageFormat::Debezium;
   const rs::Run all{0, static_cast<uint32_t>(text.size())};
-  for (const rs::weighted::MessageFormat& format :
-       {rs::weighted::MessageFormat{true, false}, {true, true}, {true, true, key}, {false, true, key}}) {
+  for (const rs::weighted::MessageFormat& format : {rs::weighted::MessageFormat{true, Debezium::kNo},
+                                                    {true, Debezium::kFirstTypes},
+                                                    {true, Debezium::kAllTypes, key},
+                                                    {false, Debezium::kAllTypes, key}}) {
     const rs::weighted::KeyedRows input{.messages = format};
     ChangeRefusals refusals;
     RS_CHECK(rs::weighted::make_message_sender(input, true)->add({text, {&all, 1}}, refusals).ok(),

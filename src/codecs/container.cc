@@ -14,10 +14,12 @@ namespace rs {
 namespace {
 class ContainerText final : public FileView {
  public:
-  ContainerText(const Codec& codec, std::unique_ptr<io::File> file, std::string name, std::string* schema)
+  ContainerText(const Codec& codec, std::unique_ptr<io::File> file, std::string name, std::string* schema,
+                std::string reading)
       : FileView(std::move(file)),
         codec_(codec),
         name_(std::move(name)),
+        reading_(std::move(reading)),
         schema_(schema),
         needs_copy_(codec.files->open_columns != nullptr && file_->size().value_or(0) == 0) {}
 
@@ -43,7 +45,10 @@ class ContainerText final : public FileView {
   }
 
   StatusOr<Kind> decode_more() {
-    if (!decoder_) decoder_ = codec_.files->open_decoder(copy_ ? copy_.get() : file_.get());
+    if (!decoder_) {
+      decoder_ = codec_.files->open_decoder(copy_ ? copy_.get() : file_.get());
+      decoder_->set_reading(reading_);
+    }
     if (schema_ != nullptr) {
       RS_ASSIGN_OR_RETURN(schema, decoder_->schema());
       if (!schema) return Kind::kWait;
@@ -85,7 +90,7 @@ class ContainerText final : public FileView {
   }
 
   const Codec& codec_;
-  const std::string name_;
+  const std::string name_, reading_;
   std::string* schema_;  // It is null once the schema has been stored.
   bool needs_copy_;      // The file is a pipe, and has not been copied to its end yet.
   uint64_t copied_ = 0;
@@ -99,19 +104,21 @@ class ContainerText final : public FileView {
 }  // namespace
 
 std::unique_ptr<io::File> container_text(const Codec& codec, std::unique_ptr<io::File> file, std::string name,
-                                         std::string* schema) {
+                                         std::string* schema, std::string reading) {
   RS_CHECK(codec.files != nullptr, "the format has files");
-  return std::make_unique<ContainerText>(codec, std::move(file), std::move(name), schema);
+  return std::make_unique<ContainerText>(codec, std::move(file), std::move(name), schema, std::move(reading));
 }
 
-StatusOr<std::optional<DataType>> container_schema(io::File& file, const std::string& name) {
+StatusOr<std::optional<DataType>> container_schema(io::File& file, const std::string& name, std::string* definition) {
   char head[kSignatureBytes];
   RS_ASSIGN_OR_RETURN(got, file.read(0, head));
   const Codec* const codec = codec_of_file({head, got.size});
   if (codec == nullptr) return std::nullopt;
-  StatusOr<std::optional<DataType>> schema = codec->files->open_decoder(&file)->schema();
+  const std::unique_ptr<FileDecoder> decoder = codec->files->open_decoder(&file);
+  StatusOr<std::optional<DataType>> schema = decoder->schema();
   if (!schema.ok()) return container_error(schema.status(), *codec, name);
   RS_CHECK(schema->has_value(), "the reads of the file do not wait");
+  if (definition != nullptr) *definition = decoder->definition();
   return schema;
 }
 

@@ -14,12 +14,15 @@ namespace rs {
 inline StatusOr<std::unique_ptr<io::File>> (*open_spool_file)() = nullptr;
 
 // Returns the rows as JSON Lines. The text is read from the front, and going back by more than a line starts over.
-// Unless `schema` is null, it receives the text of the columns by the first successful read.
+// Unless `schema` is null, it receives the text of the columns by the first successful read. For `reading`, see
+// container_reading.h.
 std::unique_ptr<io::File> container_text(const Codec& codec, std::unique_ptr<io::File> file, std::string name,
-                                         std::string* schema = nullptr);
+                                         std::string* schema = nullptr, std::string reading = "");
 
 // Returns the columns, or nothing if the file is no container. REQUIRES: the file has a size, and its reads never wait.
-StatusOr<std::optional<DataType>> container_schema(io::File& file, const std::string& name);
+// Unless `definition` is null, it receives FileDecoder::definition().
+StatusOr<std::optional<DataType>> container_schema(io::File& file, const std::string& name,
+                                                   std::string* definition = nullptr);
 
 // Turns a decoder's plain kDataLoss into kInputDamaged, and returns any other status unchanged.
 Status container_error(const Status& status, const Codec& codec, const std::string& name);

@@ -21,9 +21,11 @@ class ColumnarFile;  // See columnar_file.h.
 class FileDecoder {
  public:
   virtual ~FileDecoder() = default;
-  virtual StatusOr<std::optional<DataType>> schema() = 0;  // Returns a kStruct, or nothing while it has to wait.
+  virtual void set_reading(const std::string& /*word*/) {}  // See container_reading.h. It precedes all other calls.
+  virtual std::string definition() const { return ""; }     // After schema(): the file's own text of it, if it has one.
+  virtual StatusOr<std::optional<DataType>> schema() = 0;   // Returns a kStruct, or nothing while it has to wait.
   // Appends about 256 KiB of whole JSON lines and returns kData, or returns kWait or kEof. States hold offsets into
-  // this text, so it depends on the file alone and never changes with a release. No line exceeds
+  // this text, so it depends on the file and the reading alone and never changes with a release. No line exceeds
   // kLargestLineLimitBytes.
   virtual StatusOr<io::ReadResult::Kind> read(std::string* lines) = 0;
 };

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "codecs/spelling.h"
+#include "format/json/json_null.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
 #include "rows/value/convert.h"
@@ -86,11 +87,12 @@ char* JsonOutput::blob(std::string_view bytes, char* to) {
   return to == nullptr ? nullptr : spell_blob(bytes, to);
 }
 
-char* JsonOutput::json(std::string_view text, char* to) {
+char* JsonOutput::json(std::string_view text, bool keeps_null, char* to) {
   to = reserve(text.size(), to);
   if (to == nullptr) return nullptr;
   if (scanner_ == nullptr) scanner_ = std::make_unique<JsonScanner>(std::vector<JsonPath>());
   if (!scanner_->scan(text)) return escaped_string(text, to);
+  if (keeps_null && scanner_->whole().kind == JsonSpan::Kind::kNull) return raw(kJsonNull, to);
   scratch_.clear();
   put_strict_json(scanner_->whole().in(text), &scratch_);
   return raw(scratch_, to);

@@ -53,6 +53,9 @@ class JsonOutput {
 
   // The caller is going to write at least `bytes` more.
   char* reserve(size_t bytes, char* to) { return static_cast<ptrdiff_t>(bytes) <= limit_ - to ? to : grow(bytes, to); }
+  // The buffer may move with each call, but an offset into it stays valid.
+  size_t offset_of(const char* to) const { return static_cast<size_t>(to - buffer_.get()); }
+  char* at_offset(size_t offset) { return buffer_.get() + offset; }
   char* raw(std::string_view json, char* to);
   char* literal(const Literal& literal, char* to) {
     const std::string_view text = literal.text();
@@ -75,7 +78,8 @@ class JsonOutput {
     }
   }
   char* blob(std::string_view bytes, char* to);
-  char* json(std::string_view text, char* to);                        // Text that is not JSON becomes a string.
+  // Text that is not JSON becomes a string. With `keeps_null`, the text `null` becomes kJsonNull.
+  char* json(std::string_view text, bool keeps_null, char* to);
   char* decimal(std::string_view unscaled, int64_t scale, char* to);  // Big-endian, in two's complement.
   char* interval(std::string_view bytes, char* to);
 

@@ -10,6 +10,21 @@
 #include "format/data_type.h"
 
 namespace rs {
+// How a job maps the values of a schema to rows. The defaults are those of release 0.4.0.
+struct SchemaOptions {
+  bool has_all_types = false;      // Intervals, durations and decimals of any size have types of their own.
+  bool keeps_branches = false;     // See message_unions.h.
+  bool tags_all_branches = false;  // unions=tagged.
+  bool omits_tags = false;         // Unions have their type, but no value has a tag.
+  bool decodes_debezium = false;   // See format/debezium_types.h.
+  bool needs_branches = false;     // An encoder refuses a value without a tag if several branches hold it.
+};
+template <class Fields>
+void fields_of(SchemaOptions& options, Fields& f) {
+  f(options.has_all_types, options.keeps_branches, options.tags_all_branches, options.omits_tags,
+    options.decodes_debezium, options.needs_branches);
+}
+
 // A schema as a registry or a file has it.
 struct SchemaText {
   struct Import {
@@ -18,6 +33,7 @@ struct SchemaText {
   std::string text;
   std::vector<Import> imports = {};  // All schemas to which it refers, directly or not, in any order.
   std::string message = {};          // Chooses one of several types of messages. The default is the first.
+  SchemaOptions options = {};
 };
 
 // A compiled schema, which serves one thread at a time. Its errors are plain kInvalidArgument with a phrase that says
@@ -31,8 +47,14 @@ class MessageSchema {
   virtual const DataType& row_type() const = 0;  // A kStruct.
   // The row type of one message with kRegistry, whose indexes may choose another type in Protobuf.
   virtual DataType row_type_of(std::string_view /*message*/) { return row_type(); }
+  // The full name of the record or message type of one message. It is empty for a schema of another type.
+  virtual std::string_view name_of(std::string_view message, Framing framing) const = 0;
+  virtual bool is_record() const { return true; }  // Otherwise a row has the only column `value`.
+  // From now on, rows have the names, defaults and types of the reader's schema, if the format has such rules. Fields
+  // that only the writer has are kept. encode() must not be called afterwards.
+  virtual Status resolve(const SchemaText& /*reader*/) { return Ok(); }
   // Appends one JSON object of at most `most_bytes`, without a line feed. Replays compare this text, so it depends on
-  // the schema and the message alone and never changes with a release.
+  // the schemas, their options and the message alone and never changes with a release.
   virtual Status decode(std::string_view message, Framing framing, size_t most_bytes, std::string* json_object) = 0;
   // Appends the message. A member that is not null and has no field in the schema is an error.
   virtual Status encode(std::string_view json_object, Framing framing, std::string* message) = 0;

@@ -33,7 +33,7 @@ struct Generator : io::SimRandom {
     DataType made{depth == 0
                       ? Kind::kStruct
                       : static_cast<Kind>(depth < 4 && chance(0.3) ? between(int(Kind::kList), int(Kind::kStruct))
-                                                                   : between(1, int(Kind::kList) - 1))};
+                                                                   : between(1, int(Kind::kDuration)))};
     if (made.kind == Kind::kDecimal) made.precision = static_cast<int>(between(1, 38));
     made.scale = static_cast<int>(between(0, made.precision));
     if (made.kind == Kind::kMap) made.children.push_back({coin() ? Kind::kText : Kind::kInt32});
@@ -61,6 +61,10 @@ struct Generator : io::SimRandom {
     if (kind == Kind::kDecimal) return decimal(type);
     if (kind == Kind::kText) return quoted_json(text());
     if (kind == Kind::kJson) return coin() ? quoted_json(text()) : R"({"a":[1.50,null]})";
+    if (kind == Kind::kTimeUtc) return R"("10:00:00+05:30")";
+    if (kind == Kind::kTimeNanos) return R"("23:59:59.000000001")";
+    if (kind == Kind::kInterval) return absl::StrCat("\"P", between(1, 99), "M", between(1, 99), "DT3.500S\"");
+    if (kind == Kind::kDuration) return absl::StrCat("\"-PT", between(1, 999'999), ".000001S\"");
     if (kind == Kind::kFloat) print_real(std::bit_cast<float>(static_cast<uint32_t>(next())), &json);
     if (kind == Kind::kDouble) print_real(coin() ? std::bit_cast<double>(next()) : double(number(40)) / 100, &json);
     if (kind == Kind::kBlob) print_blob(bytes(below(200)), &json);
@@ -125,6 +129,53 @@ TEST(MessageCodecs, CastButLoseNoDigits) {
     EXPECT_EQ(encoded(*schema, R"({"s":{"x":1}})"), "the column s.x is not in the schema");
     EXPECT_EQ(encoded(*schema, "[1]"), "the row is not a JSON object");
   }
+}
+
+std::unique_ptr<MessageSchema> derived(const Codec& codec, std::string_view columns, bool tags_all = false) {
+  const SchemaOptions options{
+      .has_all_types = true, .keeps_branches = true, .tags_all_branches = tags_all, .needs_branches = true};
+  return codec.messages
+      ->compile({.text = codec.messages->schema_for(parse_schema(columns).value()).value(), .options = options})
+      .value();
+}
+
+TEST(MessageCodecs, KeepTheBranchesOfUnions) {
+  constexpr char kColumns[] =
+      "u:list(union(Deposit:struct(n:integer),Withdrawal:struct(n:integer),map:map(text,integer),int:integer,long:"
+      "bigint,string:text))";
+  for (const Codec* codec : {&kAvroCodec, &kProtobufCodec}) {
+    const auto schema = derived(*codec, kColumns), tagged = derived(*codec, kColumns, true);
+    EXPECT_EQ(schema_text(schema->row_type()), kColumns);
+    const std::string row =
+        R"({"u":[{"_branch":"Withdrawal","n":7},{"_branch":"Deposit","n":7},{"n":7},null,"7",4294967296]})";
+    EXPECT_EQ(decoded(*schema, encoded(*schema, row)), row);
+    EXPECT_EQ(decoded(*schema, encoded(*schema, R"({"u":[{"n":7,"_branch":"Withdrawal"}]})")),
+              R"({"u":[{"_branch":"Withdrawal","n":7}]})");
+    const std::string wrapped =
+        R"({"u":[{"_branch":"long","value":1},{"_branch":"int","value":1},{"_branch":"map","value":{}}]})";
+    EXPECT_EQ(decoded(*tagged, encoded(*schema, wrapped)), wrapped);
+    EXPECT_NE(encoded(*schema, R"({"u":[1]})").find("does not tell the branch int from long"), std::string::npos);
+    EXPECT_EQ(
+        encoded(*derived(*codec, "u:union(A:struct(n:integer),B:struct(n:integer))"), R"({"u":{"_branch":"C","n":1}})"),
+        "the column u is a union that has no branch C");
+  }
+}
+
+TEST(MessageCodecs, KeepAwkwardValuesOrRefuseThem) {
+  for (const Codec* codec : {&kAvroCodec, &kProtobufCodec}) {
+    constexpr char kColumns[] = "n:list(numeric),j:list(json),k:json,d:double";
+    const auto schema = derived(*codec, kColumns);
+    EXPECT_EQ(schema_text(schema->row_type()), kColumns);
+    const std::string row =
+        "{\"n\":[19.99,100,0,-0.00000000000000000000000000000000000001],\"j\":[null,null\t ,\"null\"],\"k\":null\t "
+        ",\"d\":NaN}";
+    EXPECT_EQ(decoded(*schema, encoded(*schema, row)), row);
+    EXPECT_NE(encoded(*schema, R"({"n":[NaN]})").find("cannot hold NaN"), std::string::npos);
+  }
+  const auto avro = derived(kAvroCodec, "i:interval,n:numeric");
+  EXPECT_EQ(decoded(*avro, encoded(*avro, R"({"i":"1 day"})")), R"({"i":"P1DT0S","n":null})");
+  for (const char* row : {R"({"i":"-1 days"})", R"({"i":"00:00:00.000001"})", R"({"n":1e-39})"})
+    EXPECT_NE(encoded(*avro, row).find("which cannot hold"), std::string::npos) << row;
 }
 
 TEST(AvroFiles, KeepRowsInEachCodecHoweverTheyArriveAndShowTruncation) {

@@ -18,7 +18,7 @@ std::optional<DataType> attribute_type(std::string_view text) {
 }
 
 std::vector<std::string> identifiers_for(const DataType& type, bool ignore_style) {
-  RS_CHECK(type.kind == DataType::Kind::kStruct, "only a struct has members");
+  RS_CHECK(type.kind >= DataType::Kind::kStruct, "only a struct or a union has members");
   std::set<std::string> taken;
   const auto take = [&](std::string name) {
     if (ignore_style) std::erase(name, '_');
@@ -46,6 +46,12 @@ DataType TypeExpansion::nested(const void* definition, const std::function<DataT
   open_.pop_back();
   for (const DataType& child : type.children) bytes_ += kMemberBytes + child.name.size();
   if (type.children.empty() && !open_.empty()) return {DataType::Kind::kJson};  // Parquet has no empty struct.
+  return type;
+}
+
+DataType final_type(DataType type) {
+  type.is_inferred = false;
+  for (DataType& child : type.children) child = final_type(std::move(child));
   return type;
 }
 

@@ -37,6 +37,7 @@ class TypeExpansion {
   std::vector<const void*> open_;
   size_t bytes_ = 0;
 };
+DataType final_type(DataType type);               // Returns it without the marks of inferred types, at any depth.
 DataType decimal_type(int precision, int scale);  // Returns kJson if kDecimal cannot hold such numbers.
 
 std::string quoted_json(std::string_view text);

@@ -116,8 +116,13 @@ class PackedFile final : public FileView {
 // Takes off one layer of packing after the other, as far as the first bytes of each have come.
 class TextFile final : public FileView {
  public:
-  TextFile(std::unique_ptr<io::File> file, std::string name, std::string argument, std::string* schema)
-      : FileView(std::move(file)), name_(std::move(name)), argument_(std::move(argument)), schema_(schema) {}
+  TextFile(std::unique_ptr<io::File> file, std::string name, std::string argument, std::string* schema,
+           std::string reading)
+      : FileView(std::move(file)),
+        name_(std::move(name)),
+        argument_(std::move(argument)),
+        reading_(std::move(reading)),
+        schema_(schema) {}
 
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
     while (!is_text_) {
@@ -142,7 +147,7 @@ class TextFile final : public FileView {
     const Codec* const codec = codec_of_file(head_);
     if (codec == nullptr || file_->size().value_or(0) == 0)  // A file with a size can be read again at any offset.
       file_ = std::make_unique<RewoundFile>(std::move(file_), std::exchange(head_, {}), ended);
-    if (codec != nullptr) file_ = container_text(*codec, std::move(file_), name_, schema_);
+    if (codec != nullptr) file_ = container_text(*codec, std::move(file_), name_, schema_, reading_);
     is_text_ = packing == Packing::kNone || packing == Packing::kContainer;
     if (is_text_) return Ok();
     if (++layers_ > kMostLayers)
@@ -152,7 +157,7 @@ class TextFile final : public FileView {
     return Ok();
   }
 
-  const std::string name_, argument_;
+  const std::string name_, argument_, reading_;
   std::string* const schema_;
   std::string head_;  // The first bytes of the present layer.
   int layers_ = 0;
@@ -162,12 +167,13 @@ class TextFile final : public FileView {
 }  // namespace
 
 std::unique_ptr<io::File> as_text(std::unique_ptr<io::File> file, std::string name, std::string argument,
-                                  std::string* schema) {
-  return std::make_unique<TextFile>(std::move(file), std::move(name), std::move(argument), schema);
+                                  std::string* schema, std::string reading) {
+  return std::make_unique<TextFile>(std::move(file), std::move(name), std::move(argument), schema, std::move(reading));
 }
 
-std::unique_ptr<io::File> unpacked(std::unique_ptr<io::File> packed, Packing packing, std::string path) {
+std::unique_ptr<io::File> unpacked(std::unique_ptr<io::File> packed, Packing packing, std::string path,
+                                   std::string reading) {
   if (packing == Packing::kNone) return packed;
-  return as_text(std::move(packed), std::move(path));
+  return as_text(std::move(packed), std::move(path), "FILE", nullptr, std::move(reading));
 }
 }  // namespace rs

@@ -12,10 +12,11 @@
 
 namespace rs {
 // `path` is for errors (kInputDamaged), which name the byte of the packed file. An error stays.
-std::unique_ptr<io::File> unpacked(std::unique_ptr<io::File> packed, Packing packing, std::string path);
+std::unique_ptr<io::File> unpacked(std::unique_ptr<io::File> packed, Packing packing, std::string path,
+                                   std::string reading = "");
 
 // The same for a file or stream of any kind, which the first read finds out. Reading an archive fails as not_text()
-// says, also if it is compressed. See container_text() for `schema`.
+// says, also if it is compressed. See container_text() for `schema` and `reading`.
 std::unique_ptr<io::File> as_text(std::unique_ptr<io::File> file, std::string name, std::string argument = "FILE",
-                                  std::string* schema = nullptr);
+                                  std::string* schema = nullptr, std::string reading = "");
 }  // namespace rs

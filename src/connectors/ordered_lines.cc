@@ -14,8 +14,11 @@
 
 namespace rs {
 OrderedLines::OrderedLines(std::unique_ptr<io::File> file, std::string name, uint64_t offset, LineRules rules)
-    : name_(std::move(name)), rules_(std::move(rules)), text_(as_text(std::move(file), name_)), offset_(offset) {
-  if (rules_.table)
+    : name_(std::move(name)),
+      rules_(std::move(rules)),
+      text_(as_text(std::move(file), name_, "FILE", nullptr, rules_.table ? rules_.table->reading : "")),
+      offset_(offset) {
+  if (rules_.table && rules_.table->reading.empty())
     text_ = table_view(std::move(text_), *rules_.table, name_);
   else if (rules_.csv)
     scanner_.emplace(*rules_.csv);

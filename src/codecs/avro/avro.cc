@@ -3,6 +3,7 @@
 #include "codecs/avro/container.h"
 #include "codecs/avro/decoder.h"
 #include "codecs/avro/encoder.h"
+#include "codecs/avro/resolve.h"
 #include "codecs/avro/row_type.h"
 #include "codecs/codec.h"
 
@@ -14,6 +15,17 @@ class CompiledSchema final : public MessageSchema {
       : schema_(std::move(schema)), row_type_(row_type_for(*schema_)) {}
 
   const DataType& row_type() const override { return row_type_; }
+
+  bool is_record() const override { return schema_->chosen->base == Base::kRecord && schema_->chosen->is_object(); }
+  std::string_view name_of(std::string_view, Framing) const override {
+    return is_record() ? std::string_view(schema_->chosen->name) : "";
+  }
+
+  Status resolve(const SchemaText& reader) override {
+    RS_RETURN_IF_ERROR(resolve_schema(reader, schema_.get()));
+    row_type_ = row_type_for(*schema_);
+    return Ok();
+  }
 
   Status decode(std::string_view message, Framing framing, size_t most_bytes, std::string* json_object) override {
     if (is_wrong_choice(framing)) return wrong_choice();
@@ -34,7 +46,8 @@ class CompiledSchema final : public MessageSchema {
 
   Status encode(std::string_view json_object, Framing framing, std::string* message) override {
     if (is_wrong_choice(framing)) return wrong_choice();
-    if (encoder_ == nullptr) encoder_ = std::make_unique<Encoder>(Rounding::kRefused);
+    RS_CHECK(schema_->reader == nullptr, "a resolved schema only decodes");
+    if (encoder_ == nullptr) encoder_ = std::make_unique<Encoder>(Rounding::kRefused, schema_->options.needs_branches);
     const size_t begin = message->size();
     RS_RETURN_IF_ERROR(encoder_->encode(*schema_->row, json_object, message));
     if (!omits_length(framing)) return Ok();
@@ -59,7 +72,7 @@ class CompiledSchema final : public MessageSchema {
   }
 
   const std::unique_ptr<Schema> schema_;
-  const DataType row_type_;
+  DataType row_type_;
   PaddedText padded_;
   Decoder decoder_;
   std::unique_ptr<Encoder> encoder_;

@@ -113,6 +113,68 @@ TEST(Avro, ChoosesTheBranchThatFitsBest) {
   EXPECT_EQ(encoded(*schema, json("{'value':7}")), from_hex("00 0237"));
 }
 
+std::string resolved(const std::string& writer, const std::string& reader, const std::string& hex) {
+  const auto schema = kAvroCodec.messages->compile({.text = json(writer), .options = {.keeps_branches = true}}).value();
+  EXPECT_EQ(schema->resolve({json(reader)}), Ok());
+  return absl::StrReplaceAll(decoded(*schema, from_hex(hex)), {{"\"", "'"}}) + " " + schema_text(schema->row_type());
+}
+
+// Replays compare this text too.
+TEST(Avro, ResolvesAgainstTheReadersSchema) {
+  const std::string a = field("a", "'int'"), b = field("b", "'int'"), price = field("price", "'long','aliases':['a']");
+  const std::string x = record("X", a), y = record("Y", a), list = record("L", a + "," + field("next", "['null','L']"));
+  const std::array<std::string, 4> cases[] = {
+      {record("R", a + "," + b), record("R", b + "," + price), "02 04", "{'b':2,'price':1} b:integer,price:bigint"},
+      {record("R", price), record("R", field("a", "'long','default':9")), "02", "{'a':1} a:bigint"},
+      {record("R", a), record("R", field("d", logical("int", "date") + ",'default':1") + "," + b), "02",
+       "{'d':'1970-01-02','a':1} d:date,a:integer"},
+      {record("R", ""), record("R", field("u", "[" + x + "," + y + "],'default':{'a':3}")), "",
+       "{'u':{'_branch':'X','a':3}} u:union(X:struct(a:integer),Y:struct(a:integer))"},
+      {record("R", a), record("Other", price), "02", "{'a':1} a:integer"},
+      {list, record("L", field("next", "['null','L']") + "," + price), "02 02 04 00",
+       "{'next':{'next':null,'price':2},'price':1} next:json,price:bigint"},
+      {record("R", field("u", y)), record("R", field("u", "[" + x + "," + y + "]")), "02",
+       "{'u':{'_branch':'Y','a':1}} u:struct(a:integer)"},
+      {"'int'", "'double'", "02", "{'value':1.0} value:double"},
+      {"'long'", "['null','float']", "82808010", "{'value':16777216.0} value:float"},
+      {"'float'", "'double'", "cdcccc3d", "{'value':0.10000000149011612} value:double"},
+      {"'string'", "'bytes'", "02 61", "{'value':'YQ=='} value:blob"},
+      {"{'type':'array','items':'bytes'}", "{'type':'array','items':'string'}", "02 0261 00",
+       "{'value':['a']} value:list(text)"},
+      {"'string'", "'int'", "02 61", "{'value':'a'} value:text"},
+      {kSuit, "{'type':'enum','name':'S','symbols':['A','Z'],'default':'Z'}", "02", "{'value':'Z'} value:text"}};
+  for (const auto& [writer, reader, hex, expected] : cases)
+    EXPECT_EQ(resolved(writer, reader, hex), expected) << writer;
+}
+
+TEST(Avro, AnEmptyRecordKeepsItsBranchAndReleasedJobsSeeNone) {
+  const std::string text = "[" + record("On", "") + "," + record("Off", "") + "]",
+                    row = json("{'value':{'_branch':'Off'}}");
+  const auto schema = kAvroCodec.messages->compile({.text = json(text), .options = {.keeps_branches = true}}).value();
+  EXPECT_EQ(decoded(*schema, "\2"), row);
+  EXPECT_EQ(encoded(*schema, row), "\2");
+  EXPECT_EQ(decoded(*compiled(text), "\2"), json("{'value':{}}"));
+}
+
+TEST(Avro, DecodesAndEncodesDebeziumsTypes) {
+  const auto named = [](const char* base, const char* name) {
+    return absl::StrCat("{'type':'", base, "','connect.name':'io.debezium.time.", name, "'}");
+  };
+  const std::string scaled = "{'connect.name':'io.debezium.data.VariableScaleDecimal'," +
+                             record("V", field("scale", "'int'") + "," + field("value", "'bytes'")).substr(1);
+  const std::string text =
+      record("R", field("d", named("int", "Date")) + "," + field("t", named("long", "MicroTime")) + "," +
+                      field("n", named("long", "NanoTimestamp")) + "," + field("v", "['null'," + scaled + "]"));
+  const auto schema = kAvroCodec.messages->compile({.text = json(text), .options = {.decodes_debezium = true}}).value();
+  const std::string bytes = from_hex("02 02 01 02 02 027d");
+  const std::string row =
+      json("{'d':'1970-01-02','t':'00:00:00.000001','n':'1969-12-31T23:59:59.999999999Z','v':12.5}");
+  EXPECT_EQ(decoded(*schema, bytes), row);
+  EXPECT_EQ(encoded(*schema, row), bytes);
+  EXPECT_EQ(schema_text(schema->row_type()), "d:date,t:time,n:timestamptz_ns,v:numeric");
+  EXPECT_EQ(decoded(*compiled(text), bytes), json("{'d':1,'t':1,'n':-1,'v':{'scale':1,'value':'fQ=='}}"));
+}
+
 TEST(Avro, ResolvesNames) {
   SchemaText text{json(record("a.R", field("x", "'b.X'") + "," + field("next", "['null','R']"))),
                   {{"1", json(record("b.X", field("s", "'S'")))}, {"2", json(kSuit)}}};

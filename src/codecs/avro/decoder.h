@@ -2,6 +2,7 @@
 #pragma once
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "codecs/avro/schema.h"
 
@@ -21,9 +22,12 @@ class Decoder {
   };
   Cursor value(const Type* type, Cursor at, size_t depth);
   Cursor record(const Type& type, Cursor at, size_t depth);
+  Cursor resolved_record(const Type& type, Cursor at, size_t depth);
+  Cursor scaled_decimal(Cursor at);
+  Cursor nested(const Type& type, Cursor at, size_t depth);
   Cursor blocks(const Type& type, Cursor at, size_t depth);
   Cursor map_key(Cursor at);
-  template <class Real>
+  template <class Real, class Spelled = Real>
   Cursor real(Cursor at);
   char* binary(const Type& type, std::string_view bytes, char* to);
   bool read_long(Cursor* at, int64_t* number);
@@ -32,5 +36,7 @@ class Decoder {
 
   JsonOutput out_;
   const char* end_ = nullptr;
+  std::vector<size_t> borders_;  // The offsets in out_ between the values of all open resolved records.
+  std::string values_;
 };
 }  // namespace rs::codecs::avro

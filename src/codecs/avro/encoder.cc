@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "codecs/message_values.h"
 #include "rows/value/times.h"
 
 namespace rs::codecs::avro {
@@ -45,9 +46,14 @@ std::optional<std::string_view> duration_of(std::string text, std::string* bytes
 
 std::optional<std::string_view> Encoder::binary(const Type& type, const JsonValue& json) {
   if (type.logical == Logical::kNone || type.logical == Logical::kUuid) return in_.bytes(type.plain.kind, json);
+  if (type.plain.kind == Kind::kInterval) return in_.bytes(Kind::kInterval, json);
   if (type.logical == Logical::kDuration) return duration_of(std::string(in_.text(json)), &scratch_);
   const bool is_big = type.logical == Logical::kBigDecimal;
   RS_CHECK(is_big || type.logical == Logical::kDecimal, "the other logical types are not stored as bytes");
+  if (type.trims_zeros) {  // `numeric` is never rounded.
+    const auto written = in_.decimal(json, kLongestDecimalDigits, std::nullopt);
+    if (!written || written->scale > type.scale) return std::nullopt;
+  }
   const auto decimal =
       is_big ? in_.decimal(json, kLongestDecimalDigits, std::nullopt) : in_.decimal(json, type.precision, type.scale);
   if (!decimal || type.size > kLongestRowBytes) return std::nullopt;
@@ -74,6 +80,7 @@ bool Encoder::scalar(const Type& type, const JsonValue& json, Mode mode) {
   if (type.base == Base::kInt || type.base == Base::kLong) return number(type, json, mode);
   if (type.base == Base::kString) {
     if (type.plain.kind == Kind::kUuid && mode != Mode::kDefault && !in_.bytes(Kind::kUuid, json)) return false;
+    if (mode != Mode::kDefault && !is_spelling_of(type.plain.kind, json, &in_)) return false;
     put_bytes(type.logical == Logical::kJson && mode != Mode::kDefault ? in_.json(json) : in_.text(json), out_);
     return true;
   }
@@ -103,6 +110,7 @@ bool Encoder::scalar(const Type& type, const JsonValue& json, Mode mode) {
 }
 
 bool Encoder::is_exact(const Type& type, const JsonValue& json) {
+  if (type.trims_zeros) return json.is_number();
   if (type.logical == Logical::kDecimal || type.logical == Logical::kBigDecimal) {
     const auto written = json.is_number() ? in_.decimal(json, kLongestDecimalDigits, std::nullopt) : std::nullopt;
     return written && (type.logical == Logical::kBigDecimal || written->scale == type.scale);
@@ -113,6 +121,51 @@ bool Encoder::is_exact(const Type& type, const JsonValue& json) {
     return false;
   if ((type.base == Base::kFloat || type.base == Base::kDouble) && json.kind == JsonValue::Kind::kInteger) return false;
   return in_.fits_exactly(type.plain.kind, json);
+}
+
+bool Encoder::scaled_decimal(const Type& type, const JsonValue& json) {
+  const auto decimal = in_.decimal(json, kLongestDecimalDigits, std::nullopt);
+  if (!decimal) return in_.misfit(type.title, json);
+  put_long(decimal->scale, out_);
+  put_bytes(decimal->unscaled, out_);
+  return true;
+}
+
+// `type` is a union or a record. Returns nothing unless the value has a tag that decides the outcome.
+std::optional<bool> Encoder::tagged(const Type& type, const JsonValue& json, Mode mode, size_t depth) {
+  const std::optional<TaggedValue> found = mode == Mode::kDefault ? std::nullopt : split_tag(json);
+  if (!found) return std::nullopt;
+  const std::vector<const Type*> only = {&type};
+  const std::vector<const Type*>& branches = type.base == Base::kUnion ? type.children : only;
+  auto chosen = std::ranges::find(branches, found->tag, &Type::name);
+  if (chosen == branches.end())
+    chosen = std::ranges::find_if(branches, [&](const Type* branch) {
+      return branch->short_name() == found->tag || std::ranges::count(branch->aliases, found->tag) > 0;
+    });
+  if (chosen == branches.end()) {
+    const auto is_value = [](const Type* branch) { return !is_null_type(branch); };
+    const auto is_map = [](const Type* branch) { return branch->base == Base::kMap; };
+    if (std::ranges::count_if(branches, is_value) < 2 || std::ranges::any_of(branches, is_map)) return std::nullopt;
+    return in_.fail("is a union that has no branch " + found->tag.substr(0, 80));
+  }
+  if (!(*chosen)->holds_its_tag() && is_absent(found->value)) return std::nullopt;
+  if (type.base == Base::kUnion) put_long(chosen - branches.begin(), out_);
+  if ((*chosen)->holds_its_tag()) return record(**chosen, found->record(), mode, depth);
+  if ((*chosen)->base == Base::kRecord && found->value.is_object())
+    return record(**chosen, found->value, mode, depth + 1);
+  return value(**chosen, found->value, mode, depth + 1);
+}
+
+bool Encoder::is_unambiguous(const Type& type, const JsonValue& json, size_t depth) {
+  const size_t begin = out_->size();
+  const Type* first = nullptr;
+  for (const Type* const child : type.children) {
+    const bool holds = value(*child, json, Mode::kExact, depth);
+    out_->resize(begin);
+    if (holds && first != nullptr) return in_.fail(ambiguous_branch(tag_of(type, *first), tag_of(type, *child)));
+    if (holds) first = child;
+  }
+  return true;
 }
 
 // A string can hold the text of any value, so it is the last resort.
@@ -130,6 +183,15 @@ bool Encoder::branch(const Type& type, const JsonValue& json, Mode mode, size_t 
     return false;
   };
   if (std::ranges::count_if(type.children, is_candidate) == 1) return attempt(mode, true, true);
+  if (needs_branches_ && mode == Mode::kCast) {
+    // Beside a map, a record would have a tag.
+    const auto map = std::ranges::find(type.children, Base::kMap, &Type::base);
+    if (json.is_object() && map != type.children.end()) {
+      put_long(map - type.children.begin(), out_);
+      return value(**map, json, mode, depth);
+    }
+    if (!is_unambiguous(type, json, depth)) return false;
+  }
   if (attempt(mode == Mode::kCast ? Mode::kExact : mode, true, true)) return true;
   if (mode == Mode::kCast && (attempt(mode, false, true) || attempt(mode, true, false))) return true;
   return work_left_ >= 0 && in_.misfit(type.title, json);
@@ -172,6 +234,18 @@ bool Encoder::spend(size_t work) {
 
 bool Encoder::value(const Type& type, const JsonValue& json, Mode mode, size_t depth) {
   if (!spend(json.text.size() + type.children.size() + type.fields.size() + type.size)) return false;
+  if (is_json_null(json)) {
+    const auto branch = std::ranges::find(type.children, Logical::kJson, &Type::logical);
+    const bool has_branch = type.base == Base::kUnion && branch != type.children.end();
+    if (has_branch) put_long(branch - type.children.begin(), out_);
+    if (has_branch || type.logical == Logical::kJson) {
+      put_bytes("null", out_);
+      return true;
+    }
+  }
+  if (json.is_object() && (type.base == Base::kUnion || type.base == Base::kRecord))
+    if (const std::optional<bool> fits = tagged(type, json, mode, depth)) return *fits;
+  if (type.logical == Logical::kScaledDecimal && json.is_number()) return scaled_decimal(type, json);
   if (type.base == Base::kUnion) return branch(type, json, mode, depth);
   if (type.base == Base::kRecord && json.is_object()) return record(type, json, mode, depth);
   if ((type.base == Base::kArray && json.is_array()) || (type.base == Base::kMap && json.is_object()))

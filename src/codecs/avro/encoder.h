@@ -16,7 +16,7 @@ inline void put_bytes(std::string_view bytes, std::string* out) {
 
 class Encoder {
  public:
-  explicit Encoder(Rounding rounding) : in_(rounding) {}
+  explicit Encoder(Rounding rounding, bool needs_branches = false) : in_(rounding), needs_branches_(needs_branches) {}
   // Appends the record. Errors: plain kInvalidArgument, after which `out` is as it was.
   Status encode(const Type& row, std::string_view json_object, std::string* out);
 
@@ -30,6 +30,9 @@ class Encoder {
   bool record(const Type& type, const JsonValue& json, Mode mode, size_t depth);
   bool items(const Type& type, const JsonValue& json, Mode mode, size_t depth);
   bool branch(const Type& type, const JsonValue& json, Mode mode, size_t depth);
+  std::optional<bool> tagged(const Type& type, const JsonValue& json, Mode mode, size_t depth);
+  bool is_unambiguous(const Type& type, const JsonValue& json, size_t depth);
+  bool scaled_decimal(const Type& type, const JsonValue& json);
   bool is_exact(const Type& type, const JsonValue& json);
   bool scalar(const Type& type, const JsonValue& json, Mode mode);
   bool number(const Type& type, const JsonValue& json, Mode mode);
@@ -37,6 +40,7 @@ class Encoder {
   bool spend(size_t work);
 
   JsonInput in_;
+  const bool needs_branches_;  // See SchemaOptions.
   std::string* out_ = nullptr;
   std::string scratch_;
   int64_t work_left_ = 0;  // Without this limit, recursive unions and defaults could take exponential time.

@@ -4,7 +4,9 @@
 #include "base/bytes.h"
 #include "codecs/avro/container.h"
 #include "codecs/avro/decoder.h"
+#include "codecs/avro/resolve.h"
 #include "codecs/avro/row_type.h"
+#include "codecs/container_reading.h"
 #include "format/line_limit.h"
 
 namespace rs::codecs::avro {
@@ -44,6 +46,9 @@ class PartReader {
 class ContainerDecoder final : public FileDecoder {
  public:
   explicit ContainerDecoder(io::File* file) : file_(*file) {}
+
+  void set_reading(const std::string& word) override { reading_ = decode_container_reading(word); }
+  std::string definition() const override { return schema_text_; }
 
   StatusOr<std::optional<DataType>> schema() override {
     while (next_ != Part::kBlock) {
@@ -137,9 +142,13 @@ class ContainerDecoder final : public FileDecoder {
       return absl::DataLossError("its codec is " + quoted_json(codec_name_) +
                                  ", and only null, deflate, snappy and zstandard are supported");
     if (schema_text_.empty()) return absl::DataLossError("its header has no schema");
-    StatusOr<std::unique_ptr<Schema>> parsed = parse({schema_text_});
+    if (!reading_) return absl::DataLossError("the job's record of the reader's schema is damaged");
+    StatusOr<std::unique_ptr<Schema>> parsed = parse({.text = schema_text_, .options = reading_->options});
     if (!parsed.ok()) return absl::DataLossError(parsed.status().message());
     schema_ = *std::move(parsed);
+    if (!reading_->reader.empty() && reading_->reader != schema_text_)
+      if (const Status resolved = resolve_schema({reading_->reader}, schema_.get()); !resolved.ok())
+        return absl::DataLossError(resolved.message());
     compression_ = codec->compression;
     next_ = Part::kBlock;
     return Ok();
@@ -190,6 +199,7 @@ class ContainerDecoder final : public FileDecoder {
   Part next_ = Part::kSignature;
   uint64_t entries_left_ = 0;
   std::string schema_text_, codec_name_ = "null", marker_;
+  std::optional<ContainerReading> reading_ = ContainerReading();
   std::unique_ptr<Schema> schema_;
   Compression compression_ = Compression::kNone;
 

@@ -1,25 +1,44 @@
 #include "codecs/avro/row_type.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 
 namespace rs::codecs::avro {
 namespace {
 using Kind = DataType::Kind;
 
-DataType type_for(const Type& type, TypeExpansion* expansion) {
-  if (type.base < Base::kUnion) return type.plain;
-  if (type.base == Base::kUnion) {
-    if (type.children.size() > 2) return {Kind::kJson};
-    std::vector<const Type*> branches = type.children;
-    std::erase_if(branches, [](const Type* branch) { return branch->base == Base::kNull; });
-    return branches.size() == 1 ? type_for(*branches[0], expansion)
-                                : DataType{branches.empty() ? Kind::kAny : Kind::kJson};
-  }
+struct Expansion : TypeExpansion {
+  bool keeps_branches = false;
+};
+DataType type_for(const Type& type, Expansion* expansion);
+
+DataType union_for(const Type& type, Expansion* expansion) {
+  if (type.children.size() > 2 && !expansion->keeps_branches) return {Kind::kJson};
+  std::vector<const Type*> branches = type.children;
+  std::erase_if(branches, [](const Type* branch) { return branch->base == Base::kNull; });
+  if (branches.size() <= 1) return branches.empty() ? DataType() : type_for(*branches[0], expansion);
+  if (!expansion->keeps_branches) return {Kind::kJson};
+  return expansion->nested(&type, [&] {
+    DataType all{Kind::kUnion};
+    for (const Type* const branch : branches)
+      if (const std::string tag(tag_of(type, *branch)); all.member(tag) == nullptr)
+        all.children.push_back(type_for(*branch, expansion).named(tag));
+    return all;
+  });
+}
+
+DataType type_for(const Type& type, Expansion* expansion) {
+  if (type.base < Base::kUnion || type.logical == Logical::kScaledDecimal) return type.plain;
+  if (type.base == Base::kTagged) return type_for(*type.children[0], expansion);
+  if (type.base == Base::kUnion) return union_for(type, expansion);
   return expansion->nested(&type, [&] {
     DataType nested{type.base == Base::kRecord ? Kind::kStruct : type.base == Base::kMap ? Kind::kMap : Kind::kList};
     if (type.base == Base::kMap) nested.children.push_back(type.plain);
     if (type.base != Base::kRecord) nested.children.push_back(type_for(*type.children[0], expansion));
-    for (size_t i = 0; i < type.fields.size(); ++i)
+    for (size_t i = 0; type.members && i < type.members->size(); ++i)
+      nested.children.emplace_back(type_for(*(*type.members)[i].type, expansion)).name = (*type.members)[i].name;
+    for (size_t i = 0; !type.members && i < type.fields.size(); ++i)
       nested.children.emplace_back(type_for(*type.fields[i].type, expansion)).name = type.names.names()[i];
     return nested;
   });
@@ -35,7 +54,7 @@ std::string logical(const char* base, const char* name, const std::string& more 
   return annotated(base, attribute("logicalType", name) + more);
 }
 
-std::string plain_schema(const DataType& type) {
+std::string plain_schema(const DataType& type, const std::string& name) {
   RS_CHECK(!type.is_nested(), "the type has no children");
   const std::string own = attribute(kTypeAttribute, data_type_text(type));
   switch (type.kind) {
@@ -59,7 +78,13 @@ std::string plain_schema(const DataType& type) {
     case Kind::kDouble:
       return R"("double")";
     case Kind::kDecimal:
+      if (type.is_numeric()) return logical("bytes", "decimal", R"(,"precision":76,"scale":38)" + own);
       return logical("bytes", "decimal", absl::StrCat(R"(,"precision":)", type.precision, R"(,"scale":)", type.scale));
+    case Kind::kInterval:
+      return logical("fixed", "duration", attribute("name", name) + R"(,"size":12)" + own);
+    case Kind::kDuration:  // Avro's duration has neither microseconds nor a sign.
+    case Kind::kTimeUtc:
+    case Kind::kTimeNanos:
     case Kind::kJson:
       return annotated("string", own);
     case Kind::kBlob:
@@ -83,11 +108,32 @@ std::string plain_schema(const DataType& type) {
   }
 }
 
+std::string schema_named(const DataType& type, const std::string& name);
+
+// Avro tells the branches of a union apart by the name of a record, and otherwise by their types. A union whose tags
+// it cannot express, such as one that came from an enum and a string, is written as JSON.
+std::string nullable_union(const DataType& type, const std::string& name) {
+  const std::vector<std::string> identifiers = identifiers_for(type, false);
+  std::string text = R"(["null")";
+  for (size_t i = 0; i < identifiers.size(); ++i) {
+    const DataType& branch = type.children[i];
+    const std::string schema = schema_named(branch, name + "." + branch.name), tag = quoted_json(branch.name);
+    const bool keeps_tag = branch.kind == Kind::kStruct || branch.kind == Kind::kInterval
+                               ? identifiers[i] == branch.name
+                               : schema == tag || schema.starts_with(R"({"type":)" + tag);
+    if (!keeps_tag) return R"(["null",)" + plain_schema({Kind::kJson}, name) + "]";
+    text += "," + schema;
+  }
+  return text + "]";
+}
+
 // A record is named after its position, such as Row_2_1, so that its name survives when columns are appended.
 std::string schema_named(const DataType& type, const std::string& name) {
-  if (!type.is_nested()) return plain_schema(type);
+  if (!type.is_nested()) return plain_schema(type, name);
+  if (type.kind == Kind::kUnion) return nullable_union(type, name);
   const auto nullable = [](const DataType& child, const std::string& child_name) {
-    return R"(["null",)" + schema_named(child, child_name) + "]";
+    const std::string schema = schema_named(child, child_name);
+    return child.kind == Kind::kUnion ? schema : R"(["null",)" + schema + "]";
   };
   if (type.kind != Kind::kStruct) {
     RS_CHECK(type.children.size() == (type.kind == Kind::kMap ? 2u : 1u), "a list or a map has its types");
@@ -110,7 +156,8 @@ std::string schema_named(const DataType& type, const std::string& name) {
 }  // namespace
 
 DataType row_type_for(const Schema& schema) {
-  TypeExpansion expansion;
+  Expansion expansion;
+  expansion.keeps_branches = schema.options.keeps_branches;
   DataType row = type_for(*schema.row, &expansion);
   RS_CHECK(row.kind == Kind::kStruct, "the top level is never cut off");
   return row;
@@ -118,6 +165,6 @@ DataType row_type_for(const Schema& schema) {
 
 StatusOr<std::string> schema_for(const DataType& row_type) {
   RS_CHECK(row_type.kind == Kind::kStruct, "columns are the members of a struct");
-  return schema_named(row_type, "Row");
+  return schema_named(final_type(stored_type(row_type)), "Row");
 }
 }  // namespace rs::codecs::avro

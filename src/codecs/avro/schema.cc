@@ -7,10 +7,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "codecs/json_input.h"
+#include "format/debezium_types.h"
 
 namespace rs::codecs::avro {
 namespace {
 using Kind = DataType::Kind;
+
+constexpr size_t kMostBranches = 1000;  // Choosing their tags takes quadratic time.
 
 struct Spelled {
   std::string_view name;
@@ -83,6 +86,32 @@ void add_logical_type(const Attributes& attributes, Type* type) {
   }
 }
 
+void add_debezium_type(const Attributes& attributes, Type* type) {
+  using enum DebeziumType::Kind;
+  const DebeziumType* const known = find_debezium_type(attributes.text("connect.name"));
+  if (known == nullptr || type->logical != Logical::kNone) return;  // A kDecimal has Avro's logical type too.
+  const bool is_number = type->base == Base::kInt || type->base == Base::kLong, has_nanos = known->digits == 9;
+  const auto set = [&](Logical logical, Kind kind) {
+    type->logical = logical;
+    type->scale = known->digits;
+    type->plain = {kind};
+    type->title = known->name;
+  };
+  if (known->kind == kDate && type->base == Base::kInt) set(Logical::kDate, Kind::kDate);
+  if (known->kind == kTime && is_number) set(Logical::kTime, has_nanos ? Kind::kTimeNanos : Kind::kTime);
+  if (known->kind == kTimestamp && type->base == Base::kLong)
+    set(Logical::kTimestamp, has_nanos ? Kind::kTimestampNanosUtc : Kind::kTimestampUtc);
+  if (known->kind == kScaledDecimal && type->names.names() == std::vector<std::string>{"scale", "value"})
+    set(Logical::kScaledDecimal, Kind::kDecimal);
+}
+
+void add_later_type(Type* type) {
+  type->keeps_null = true;
+  if (type->logical == Logical::kDuration) type->plain = {Kind::kInterval};
+  if (type->plain.kind == Kind::kJson && (type->logical == Logical::kDecimal || type->logical == Logical::kBigDecimal))
+    type->plain = {Kind::kDecimal};
+}
+
 void add_own_type(const Attributes& attributes, Type* type) {
   const std::optional<DataType> own =
       attribute_type(attributes.text(type->base == Base::kMap ? kKeysAttribute : kTypeAttribute));
@@ -91,6 +120,13 @@ void add_own_type(const Attributes& attributes, Type* type) {
   const bool is_narrower = own->kind >= Kind::kInt8 && own->kind <= Kind::kUint32 &&
                            (type->plain.kind == Kind::kInt32 || type->plain.kind == Kind::kInt64);
   const bool is_unsigned = own->kind == Kind::kUint64 && type->plain == decimal_type(20, 0);
+  const bool is_spelled = type->base == Base::kString && (own->kind == Kind::kDuration || own->is_time_of_day());
+  if (is_spelled || (own->is_numeric() && type->logical == Logical::kDecimal)) {
+    type->plain = *own;
+    type->trims_zeros = !is_spelled;
+    if (is_spelled) type->title = data_type_text(*own);
+  }
+  if (own->kind == Kind::kInterval && type->logical == Logical::kDuration) type->plain = *own;
   if (is_json) type->logical = Logical::kJson;
   if (is_narrower) type->title = data_type_text(*own);
   if (is_json || is_narrower || is_unsigned || type->base == Base::kMap) type->plain = *own;
@@ -116,6 +152,14 @@ class Parser {
       if (found == named_.end()) found = named_.find(reference.name);
       if (found == named_.end()) return schema_error("does not define the type " + reference.name);
       *reference.to = found->second;
+    }
+    for (size_t i = 0, count = schema_.types.size(); i < count; ++i) {
+      Type& type = schema_.types[i];
+      if (type.logical == Logical::kScaledDecimal &&
+          (type.fields[0].type->base != Base::kInt || type.fields[1].type->base != Base::kBytes))
+        return schema_error("has other fields in " + type.title + " than Debezium gives it");
+      if (type.base != Base::kUnion) continue;
+      for (const Type* const branch : type.children) type.decoded.push_back(with_tag(type, *branch, branch, &schema_));
     }
     return Ok();
   }
@@ -146,8 +190,20 @@ class Parser {
   }
 
   Type* add(const Spelled& spelled) {
-    return &schema_.types.emplace_back(
-        Type{.base = spelled.base, .title = std::string(spelled.name), .plain = {spelled.kind}});
+    return &schema_.types.emplace_back(Type{.base = spelled.base,
+                                            .title = std::string(spelled.name),
+                                            .plain = {spelled.kind},
+                                            .name = std::string(spelled.name)});
+  }
+
+  std::vector<std::string> aliases_in(const Attributes& attributes) {
+    std::vector<std::string> aliases;
+    if (!attributes["aliases"].is_array()) return aliases;
+    for (const JsonValue& alias : list(attributes["aliases"])) {
+      const std::string name = content_of(alias);
+      aliases.push_back(name.substr(name.rfind('.') + 1));
+    }
+    return aliases;
   }
 
   Status read(const JsonValue& json, std::string_view space, size_t depth, const Type** to) {
@@ -171,6 +227,8 @@ class Parser {
     *to = type;
     if (!is_primitive) RS_RETURN_IF_ERROR(read_complex(attributes, space, depth, type));
     add_logical_type(attributes, type);
+    if (schema_.options.decodes_debezium) add_debezium_type(attributes, type);
+    if (schema_.options.has_all_types) add_later_type(type);
     add_own_type(attributes, type);
     return Ok();
   }
@@ -178,6 +236,8 @@ class Parser {
   Status read_union(const std::vector<JsonValue>& branches, std::string_view space, size_t depth, const Type** to) {
     Type* const type = add({"union", Base::kUnion});
     *to = type;
+    if (schema_.options.keeps_branches && branches.size() > kMostBranches)
+      return schema_error("has a union of more than 1000 branches");
     type->children.resize(branches.size());
     for (size_t i = 0; i < branches.size(); ++i) {
       RS_RETURN_IF_ERROR(read(branches[i], space, depth + 1, &type->children[i]));
@@ -194,6 +254,8 @@ class Parser {
       return read(attributes[key], space, depth + 1, &type->children.emplace_back());
     }
     RS_ASSIGN_OR_RETURN(inner_space, define(attributes, space, type));
+    type->aliases = aliases_in(attributes);
+    if (type->base == Base::kEnum) type->default_symbol = attributes.text("default");
     if (type->base == Base::kRecord) return read_fields(attributes["fields"], inner_space, depth, type);
     if (type->base == Base::kEnum) return read_symbols(attributes["symbols"], type);
     RS_CHECK(type->base == Base::kFixed, "three kinds of types have names");
@@ -212,6 +274,7 @@ class Parser {
     if (name.size() > kLongestNameBytes) return schema_error("has too long a name: " + name);
     const std::string_view kept = named_.emplace(name, type).first->first;
     if (!defined_.insert(kept).second) return schema_error("has two types named " + name);
+    type->name = name;
     const size_t dot = kept.rfind('.');
     absl::StrAppend(&type->title, " ", name.substr(dot + 1));
     return kept.substr(0, dot == kept.npos ? 0 : dot);
@@ -230,8 +293,8 @@ class Parser {
       const std::string name = attributes.text(attributes[kNameAttribute].is_string() ? kNameAttribute : "name");
       if (type->names.find(name, 0)) return schema_error("has two fields named " + name + " in " + type->title);
       const JsonValue initial = attributes["default"];
-      type->fields.push_back(
-          {nullptr, Literal::of_key(name, type->names.add(name) == 0), initial.kind, std::string(initial.text)});
+      type->fields.push_back({nullptr, Literal::of_key(name, type->names.add(name) == 0), initial.kind,
+                              std::string(initial.text), aliases_in(attributes)});
       RS_RETURN_IF_ERROR(read(attributes["type"], space, depth + 1, &type->fields.back().type));
     }
     return Ok();
@@ -257,12 +320,31 @@ class Parser {
 };
 }  // namespace
 
+std::string_view tag_of(const Type& branches, const Type& branch) {
+  const auto has_its_name = [&](const Type* other) { return other->short_name() == branch.short_name(); };
+  return std::ranges::count_if(branches.children, has_its_name) > 1 ? branch.name : branch.short_name();
+}
+
+// Unless the job asks for all tags, only those that leave each path into the value intact are written.
+const Type* with_tag(const Type& branches, const Type& branch, const Type* value, Schema* schema) {
+  const auto is_value = [](const Type* each) { return each->base != Base::kNull; };
+  if (!schema->options.keeps_branches || schema->options.omits_tags || !is_value(&branch)) return value;
+  const bool is_needed = schema->options.tags_all_branches
+                             ? std::ranges::count_if(branches.children, is_value) > 1
+                             : branch.base == Base::kRecord && branch.is_object() &&
+                                   std::ranges::count_if(branches.children, &Type::is_object) > 1;
+  if (!is_needed) return value;
+  return &schema->types.emplace_back(Type{
+      .base = Base::kTagged, .children = {value}, .tag = BranchTag(tag_of(branches, branch), !value->holds_its_tag())});
+}
+
 StatusOr<std::unique_ptr<Schema>> parse(const SchemaText& text) {
   std::multimap<std::string_view, std::string_view> imports;  // Sorted, so that their order has no effect.
   size_t bytes = text.text.size();
   for (const SchemaText::Import& other : text.imports) bytes += imports.emplace(other.name, other.text)->second.size();
   if (bytes > kSchemaLimitBytes) return schema_error("has more than 8 MiB");
   auto schema = std::make_unique<Schema>();
+  schema->options = text.options;
   Parser parser(schema.get());
   RS_RETURN_IF_ERROR(parser.read_text(text.text, &schema->declared));
   const Type* imported = nullptr;
@@ -275,7 +357,7 @@ StatusOr<std::unique_ptr<Schema>> parse(const SchemaText& text) {
   RS_ASSIGN_OR_RETURN(chosen,
                       text.message.empty() ? StatusOr<const Type*>(schema->declared) : parser.choose(text.message));
   schema->row = schema->chosen = chosen;
-  if (chosen->base == Base::kRecord) return schema;
+  if (chosen->base == Base::kRecord && chosen->is_object()) return schema;
   Type& row =
       schema->types.emplace_back(Type{.base = Base::kRecord, .fields = {{chosen, Literal::of_key("value", true)}}});
   row.names.add("value");

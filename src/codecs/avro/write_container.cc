@@ -75,7 +75,7 @@ class ContainerEncoder final : public FileEncoder {
   std::string unwritten_, marker_, rows_;
   const std::optional<size_t> more_columns_;
   int64_t row_count_ = 0;
-  Encoder encoder_{Rounding::kAllowed};  // It must take each row that the check of types= has accepted.
+  Encoder encoder_{Rounding::kAllowed, true};  // It must take each row that the check of types= has accepted.
   JsonLevels json_;
 };
 }  // namespace

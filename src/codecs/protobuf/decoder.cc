@@ -4,6 +4,7 @@
 
 #include "codecs/protobuf/well_known.h"
 #include "codecs/spelling.h"
+#include "format/json/json_null.h"
 
 namespace rs::codecs::protobuf {
 inline const char* Decoder::read_tag(const char* in, const char* end, uint64_t* tag) {
@@ -108,7 +109,8 @@ char* Decoder::scalar(const Field& field, const Occurrence& value, char* to) {
     case Base::kDouble:
       return spell_real(std::bit_cast<double>(value.bits), to);
     case Base::kString:
-      return field.plain.kind == DataType::Kind::kJson ? out_.json(value.bytes(), to) : out_.string(value.bytes(), to);
+      return field.plain.kind == DataType::Kind::kJson ? out_.json(value.bytes(), field.keeps_null, to)
+                                                       : out_.string(value.bytes(), to);
     case Base::kBytes:
       return out_.blob(value.bytes(), to);
     default:
@@ -185,10 +187,15 @@ char* Decoder::shaped(const Field& field, size_t slots, size_t depth, char* to) 
   if (field.is_map()) return entry(type, slots, depth, to);
   if (type.shape == Shape::kWrapper) return member(type.fields[0], slots_[slots].first, depth, to);
   if (type.shape == Shape::kDecimal) return out_.decimal(part(0).bytes(), static_cast<int32_t>(part(2).bits), to);
-  if (type.shape == Shape::kValue) {
-    for (size_t i = 1; i < type.fields.size(); ++i)
-      if (slots_[slots + i].first != 0) return member(type.fields[i], slots_[slots + i].first, depth, to);
-    return put_null(to);
+  if (type.shape == Shape::kValue || type.shape == Shape::kUnion) {
+    for (size_t i = type.shape == Shape::kValue ? 1 : 0; i < type.fields.size(); ++i) {
+      const Field& chosen = type.fields[i];
+      const uint32_t first = slots_[slots + i].first;
+      const auto put_value = [&](char* at) { return member(chosen, first, depth, at); };
+      if (first != 0) return chosen.tag.is_set() ? chosen.tag.put(&out_, to, put_value) : put_value(to);
+    }
+    return type.shape == Shape::kValue && field.keeps_null && slots_[slots].first != 0 ? out_.raw(kJsonNull, to)
+                                                                                       : put_null(to);
   }
   if (type.shape >= Shape::kTimestamp) {
     TimeFields parts = {};

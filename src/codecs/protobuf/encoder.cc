@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "base/bytes.h"
+#include "codecs/message_values.h"
 #include "codecs/protobuf/well_known.h"
 
 namespace rs::codecs::protobuf {
@@ -50,7 +51,12 @@ std::optional<uint64_t> Encoder::bits_for(const Field& field, const JsonValue& j
 
 bool Encoder::scalar(const Field& field, const JsonValue& json) {
   const DataType::Kind kind = field.plain.kind;
-  if (is_missing(json) || (kind == DataType::Kind::kUuid && !in_.bytes(kind, json)))
+  if (is_json_null(json) && kind == DataType::Kind::kJson) {
+    put_string(out_, "null");
+    return true;
+  }
+  if (is_missing(json) || (kind == DataType::Kind::kUuid && !in_.bytes(kind, json)) ||
+      !is_spelling_of(kind, json, &in_))
     return in_.misfit(field.title, json);
   if (field.wire == Wire::kSized) {
     const std::optional<std::string_view> bytes = field.base == Base::kBytes      ? in_.bytes(kind, json)
@@ -67,8 +73,40 @@ bool Encoder::scalar(const Field& field, const JsonValue& json) {
   return true;
 }
 
+bool Encoder::holds_exactly(const Field& field, const JsonValue& json, size_t depth) {
+  const Shape shape = field.message == nullptr ? Shape::kValue : field.message->shape;
+  if (shape == Shape::kPlain) return json.is_object() && in_.members(json, field.message->names, depth + 1, true);
+  if (shape == Shape::kWrapper) return field.message->fields[0].is_map() ? json.is_object() : json.is_array();
+  if (field.plain.kind == DataType::Kind::kJson) return json.is_object();
+  if (shape == Shape::kUnion || (field.plain.is_floating() && json.kind == JsonValue::Kind::kInteger)) return false;
+  return shape == Shape::kDecimal ? json.is_number() : in_.fits_exactly(field.plain.kind, json);
+}
+
+// Beside a map, a record would have a tag.
+bool Encoder::branch(const Message& type, const JsonValue& json, size_t depth) {
+  if (is_missing(json)) return true;
+  const std::vector<std::string>& names = type.names.names();
+  if (const std::optional<TaggedValue> tagged = split_tag(json)) {
+    const std::optional<size_t> named = type.names.find(tagged->tag, 0);
+    if (!named) return in_.fail("is a union that has no branch " + tagged->tag.substr(0, 80));
+    const Field& field = type.fields[*named];
+    if (field.plain.kind == DataType::Kind::kJson) return occurrence(field, json, depth + 1);
+    return occurrence(field, field.holds_its_tag() ? tagged->record() : tagged->value, depth + 1);
+  }
+  std::vector<size_t> fitting;
+  for (size_t i = 0; i < type.fields.size(); ++i) {
+    const Field& field = type.fields[i];
+    if (!holds_exactly(field, json, depth)) continue;
+    if (field.message != nullptr && field.message->shape == Shape::kWrapper) return occurrence(field, json, depth + 1);
+    fitting.push_back(i);
+  }
+  if (fitting.size() > 1) return in_.fail(ambiguous_branch(names[fitting[0]], names[fitting[1]]));
+  return fitting.empty() ? in_.misfit("union", json) : occurrence(type.fields[fitting[0]], json, depth + 1);
+}
+
 bool Encoder::shaped(const Field& field, const JsonValue& json, size_t depth) {
   const Message& type = *field.message;
+  if (type.shape == Shape::kUnion) return branch(type, json, depth);
   if (type.shape == Shape::kWrapper) {
     const Field& inner = type.fields[0];
     if (is_missing(json) && (inner.is_repeated || !inner.has_presence)) return in_.misfit(field.title, json);
@@ -138,7 +176,8 @@ bool Encoder::repeated(const Field& field, const JsonValue& json, size_t depth) 
 
 // A field without presence omits its zero, all of whose bytes are zero in each wire type.
 bool Encoder::member(const Field& field, const JsonValue& json, size_t depth) {
-  if (is_missing(json)) return !field.is_required || in_.misfit("required " + field.title, json);
+  const bool is_value = is_json_null(json) && !field.is_repeated && field.plain.kind == DataType::Kind::kJson;
+  if (is_missing(json) && !is_value) return !field.is_required || in_.misfit("required " + field.title, json);
   if (field.is_repeated) return repeated(field, json, depth + 1);
   if (field.has_presence) return occurrence(field, json, depth + 1);
   RS_CHECK(field.message == nullptr, "a message has presence");

@@ -18,6 +18,8 @@ class Encoder {
   bool repeated(const Field& field, const JsonValue& json, size_t depth);
   bool occurrence(const Field& field, const JsonValue& json, size_t depth);  // Writes a tag and one value.
   bool shaped(const Field& field, const JsonValue& json, size_t depth);
+  bool branch(const Message& type, const JsonValue& json, size_t depth);
+  bool holds_exactly(const Field& field, const JsonValue& json, size_t depth);
   bool scalar(const Field& field, const JsonValue& json);
   std::optional<uint64_t> bits_for(const Field& field, const JsonValue& json);
   void put_tag(uint32_t number, Wire wire);

@@ -19,6 +19,11 @@ class CompiledSchema final : public MessageSchema {
     return type == nullptr ? row_type_ : row_type_for(*type);
   }
 
+  std::string_view name_of(std::string_view message, Framing framing) const override {
+    const Message* const type = framing == Framing::kBare ? schema_->row : take_indexes(&message);
+    return type == nullptr ? std::string_view() : type->name;
+  }
+
   Status decode(std::string_view message, Framing framing, size_t most_bytes, std::string* json_object) override {
     const Message* const type = framing == Framing::kBare ? schema_->row : take_indexes(&message);
     if (type == nullptr)

@@ -11,9 +11,9 @@ using Kind = DataType::Kind;
 
 DataType type_for(const Field& field, TypeExpansion* expansion, int wrappers = 0);
 
-DataType struct_for(const Message& message, TypeExpansion* expansion) {
+DataType struct_for(const Message& message, TypeExpansion* expansion, Kind kind = Kind::kStruct) {
   return expansion->nested(&message, [&] {
-    DataType members{Kind::kStruct};
+    DataType members{kind};
     for (size_t i = 0; i < message.fields.size(); ++i)
       members.children.emplace_back(type_for(message.fields[i], expansion)).name = message.names.names()[i];
     return members;
@@ -24,6 +24,7 @@ DataType struct_for(const Message& message, TypeExpansion* expansion) {
 DataType element_for(const Field& field, TypeExpansion* expansion, int wrappers) {
   constexpr int kMostWrappers = 4;
   if (field.message == nullptr || field.message->shape > Shape::kWrapper) return field.plain;
+  if (field.message->shape == Shape::kUnion) return struct_for(*field.message, expansion, Kind::kUnion);
   if (field.message->shape != Shape::kWrapper) return struct_for(*field.message, expansion);
   return wrappers < kMostWrappers ? type_for(field.message->fields[0], expansion, wrappers + 1) : DataType{Kind::kJson};
 }
@@ -61,18 +62,22 @@ class SchemaWriter {
     messages_.push_back("\nmessage " + name + " {\n" + fields + "}\n");
   }
 
+  // A union is a message with one oneof.
   void add_struct(const DataType& type, const std::string& name) {
+    const bool is_union = type.kind == Kind::kUnion;
     constexpr size_t kFirstReserved = 19'000, kReservedNumbers = 1000;
     const std::vector<std::string> identifiers = identifiers_for(type, true);
     std::string fields;
     for (size_t i = 0; i < identifiers.size(); ++i) {
       const DataType& member = type.children[i];
       std::string parameters = identifiers[i] == member.name ? "" : parameter(kNameAttribute, member.name);
-      const std::string spelled = nullable(member, absl::StrCat(name, "_", i + 1), &parameters);
+      if (is_union && i == 0) parameters += parameter(kUnionAttribute, "true");
+      std::string spelled = nullable(member, absl::StrCat(name, "_", i + 1), &parameters);
+      if (is_union && spelled.starts_with("optional ")) spelled.erase(0, spelled.find(' ') + 1);
       fields +=
           field(spelled + " " + identifiers[i], i + 1 + (i + 1 < kFirstReserved ? 0 : kReservedNumbers), parameters);
     }
-    add_message(name, fields);
+    add_message(name, is_union ? "  oneof _branch {\n" + fields + "  }\n" : fields);
   }
 
   // Neither a repeated field nor its elements can be null, so both are wrapped in messages.
@@ -96,7 +101,7 @@ class SchemaWriter {
 
   std::string nullable(const DataType& type, const std::string& name, std::string* parameters) {
     if (!type.is_nested()) return plain(type, parameters);
-    type.kind == Kind::kStruct ? add_struct(type, name) : add_collection(type, name);
+    type.kind >= Kind::kStruct ? add_struct(type, name) : add_collection(type, name);
     return name;
   }
 
@@ -108,34 +113,39 @@ class SchemaWriter {
       const char* file = nullptr;
     };
     static constexpr char kTimestamp[] = "google.protobuf.Timestamp", kTimestampFile[] = "google/protobuf/timestamp";
-    static constexpr Plain kPlainTypes[] = {{Kind::kAny, "optional string"},
-                                            {Kind::kBoolean, "optional bool"},
-                                            {Kind::kInt8, "optional int32", true},
-                                            {Kind::kInt16, "optional int32", true},
-                                            {Kind::kInt32, "optional int32"},
-                                            {Kind::kInt64, "optional int64"},
-                                            {Kind::kUint8, "optional uint32", true},
-                                            {Kind::kUint16, "optional uint32", true},
-                                            {Kind::kUint32, "optional uint32"},
-                                            {Kind::kUint64, "optional uint64"},
-                                            {Kind::kFloat, "optional float"},
-                                            {Kind::kDouble, "optional double"},
-                                            {Kind::kDecimal, "confluent.type.Decimal", false, "confluent/type/decimal"},
-                                            {Kind::kText, "optional string"},
-                                            {Kind::kJson, "optional string", true},
-                                            {Kind::kBlob, "optional bytes"},
-                                            {Kind::kUuid, "optional string", true},
-                                            {Kind::kDate, "google.type.Date", false, "google/type/date"},
-                                            {Kind::kTime, "google.type.TimeOfDay", false, "google/type/timeofday"},
-                                            {Kind::kTimestamp, kTimestamp, true, kTimestampFile},
-                                            {Kind::kTimestampUtc, kTimestamp, false, kTimestampFile},
-                                            {Kind::kTimestampNanos, kTimestamp, true, kTimestampFile},
-                                            {Kind::kTimestampNanosUtc, kTimestamp, true, kTimestampFile}};
+    static constexpr Plain kPlainTypes[] = {
+        {Kind::kAny, "optional string"},
+        {Kind::kBoolean, "optional bool"},
+        {Kind::kInt8, "optional int32", true},
+        {Kind::kInt16, "optional int32", true},
+        {Kind::kInt32, "optional int32"},
+        {Kind::kInt64, "optional int64"},
+        {Kind::kUint8, "optional uint32", true},
+        {Kind::kUint16, "optional uint32", true},
+        {Kind::kUint32, "optional uint32"},
+        {Kind::kUint64, "optional uint64"},
+        {Kind::kFloat, "optional float"},
+        {Kind::kDouble, "optional double"},
+        {Kind::kDecimal, "confluent.type.Decimal", false, "confluent/type/decimal"},
+        {Kind::kText, "optional string"},
+        {Kind::kJson, "optional string", true},
+        {Kind::kBlob, "optional bytes"},
+        {Kind::kUuid, "optional string", true},
+        {Kind::kDate, "google.type.Date", false, "google/type/date"},
+        {Kind::kTime, "google.type.TimeOfDay", false, "google/type/timeofday"},
+        {Kind::kTimeNanos, "google.type.TimeOfDay", true, "google/type/timeofday"},
+        {Kind::kTimeUtc, "optional string", true},
+        {Kind::kInterval, "optional string", true},
+        {Kind::kDuration, "google.protobuf.Duration", true, "google/protobuf/duration"},
+        {Kind::kTimestamp, kTimestamp, true, kTimestampFile},
+        {Kind::kTimestampUtc, kTimestamp, false, kTimestampFile},
+        {Kind::kTimestampNanos, kTimestamp, true, kTimestampFile},
+        {Kind::kTimestampNanosUtc, kTimestamp, true, kTimestampFile}};
     const Plain* found = std::ranges::find(kPlainTypes, type.kind, &Plain::kind);
     RS_CHECK(found != std::end(kPlainTypes), "each plain type has a counterpart");
     if (found->file != nullptr) imports_.insert(found->file);
-    if (found->needs_attribute) *parameters += parameter(kTypeAttribute, data_type_text(type));
-    if (type.kind == Kind::kDecimal)
+    if (found->needs_attribute || type.is_numeric()) *parameters += parameter(kTypeAttribute, data_type_text(type));
+    if (type.kind == Kind::kDecimal && !type.is_numeric())
       *parameters +=
           parameter("precision", absl::StrCat(type.precision)) + parameter("scale", absl::StrCat(type.scale));
     return found->spelled;
@@ -155,6 +165,6 @@ DataType row_type_for(const Message& row) {
 
 StatusOr<std::string> schema_for(const DataType& row_type) {
   RS_CHECK(row_type.kind == Kind::kStruct, "columns are the members of a struct");
-  return SchemaWriter().write(row_type);
+  return SchemaWriter().write(final_type(stored_type(row_type)));
 }
 }  // namespace rs::codecs::protobuf

@@ -53,6 +53,12 @@ constexpr std::pair<std::string_view, Shape> kWellKnown[] = {
     {".google.type.TimeOfDay int32 int32 int32 int32", Shape::kTimeOfDay}};
 
 Shape shape_of(const std::string& name, const pb::DescriptorProto& proto) {
+  const auto is_branch = [](const FieldProto& field) {
+    return field.has_oneof_index() && field.oneof_index() == 0 && field.label() == FieldProto::LABEL_OPTIONAL;
+  };
+  if (proto.field_size() > 0 && std::ranges::all_of(proto.field(), is_branch) &&
+      parameters_of(proto.field(0)).contains(kUnionAttribute))
+    return Shape::kUnion;
   if (proto.field_size() == 1) {
     const bool is_known =
         name.starts_with(".google.protobuf.") && (name.ends_with("Value") || name.ends_with(".Struct"));
@@ -68,7 +74,32 @@ Shape shape_of(const std::string& name, const pb::DescriptorProto& proto) {
   return found == std::end(kWellKnown) || name.find(' ') != name.npos ? Shape::kPlain : found->second;
 }
 
-void add_parameters(std::map<std::string, std::string> parameters, Field* field) {
+// The types of times are not final, because a value may have nanoseconds.
+void add_later_type(Shape shape, Field* field) {
+  if (shape == Shape::kDecimal && field->plain.kind == Kind::kJson) field->plain = {Kind::kDecimal};
+  if (shape == Shape::kDuration) field->plain = {Kind::kDuration};
+  field->plain.is_inferred = shape == Shape::kTimestamp || shape == Shape::kTimeOfDay || shape == Shape::kDuration;
+  field->keeps_null = true;
+}
+
+// Unless the job asks for all tags, only those that leave each path into the value intact are written. A field of JSON
+// has its tag within its text.
+void add_tags(const SchemaOptions& options, Message* branches) {
+  const auto is_object = [](const Field& field) {
+    if (field.message == nullptr) return field.plain.kind == Kind::kJson;
+    return field.message->shape == Shape::kPlain ||
+           (field.message->shape == Shape::kWrapper && field.message->fields[0].is_map());
+  };
+  const bool has_several = std::ranges::count_if(branches->fields, is_object) > 1;
+  for (size_t i = 0; i < branches->fields.size(); ++i) {
+    Field& field = branches->fields[i];
+    const bool is_record = field.message != nullptr && field.message->shape == Shape::kPlain;
+    if (field.plain.kind != Kind::kJson && (options.tags_all_branches || (is_record && has_several)))
+      field.tag = BranchTag(branches->names.names()[i], !field.holds_its_tag());
+  }
+}
+
+void add_parameters(std::map<std::string, std::string> parameters, const SchemaOptions& options, Field* field) {
   const Shape shape = field->message == nullptr ? Shape::kPlain : field->message->shape;
   if (shape == Shape::kDecimal) {
     if (int precision = 0; absl::SimpleAtoi(parameters["precision"], &precision) && precision > 0)
@@ -81,13 +112,16 @@ void add_parameters(std::map<std::string, std::string> parameters, Field* field)
   if (shape == Shape::kTimestamp) field->plain = {Kind::kTimestampUtc};
   if (shape == Shape::kDate) field->plain = {Kind::kDate};
   if (shape == Shape::kTimeOfDay) field->plain = {Kind::kTime};
+  if (options.has_all_types) add_later_type(shape, field);
   const std::optional<DataType> own = attribute_type(parameters[field->is_map() ? kKeysAttribute : kTypeAttribute]);
   if (!own) return;
   const Kind kind = own->kind;
   if (field->is_map() || (field->base == Base::kInt32 && (kind == Kind::kInt8 || kind == Kind::kInt16)) ||
       (field->base == Base::kUint32 && (kind == Kind::kUint8 || kind == Kind::kUint16)) ||
-      (field->base == Base::kString && (kind == Kind::kJson || kind == Kind::kUuid)) ||
-      (shape == Shape::kTimestamp && kind >= Kind::kTimestamp)) {
+      (field->base == Base::kString &&
+       (kind == Kind::kJson || kind == Kind::kUuid || kind == Kind::kInterval || kind == Kind::kTimeUtc)) ||
+      (shape == Shape::kTimestamp && own->is_timestamp()) || (shape == Shape::kTimeOfDay && kind == Kind::kTimeNanos) ||
+      (shape == Shape::kDuration && kind == Kind::kDuration) || (shape == Shape::kDecimal && own->is_numeric())) {
     field->plain = *own;
     if (!field->is_map()) field->title = data_type_text(*own);
   }
@@ -141,6 +175,8 @@ class Linker {
     }
     for (const auto& [name, definition] : definitions_)
       if (definition.message != nullptr) RS_RETURN_IF_ERROR(add_fields(name, definition));
+    for (Message& message : schema_.messages)
+      if (message.shape == Shape::kUnion) add_tags(schema_.options, &message);
     return choose(text.message);
   }
 
@@ -194,6 +230,7 @@ class Linker {
     const std::string name = scope + "." + proto.name();
     Message& message = schema_.messages.emplace_back();
     RS_RETURN_IF_ERROR(define(name, {&files_.back(), nullptr, &message, &proto}));
+    message.name = name.substr(1);
     message.shape = shape_of(name, proto);
     if (files_.size() == 1) {
       message.indexes = outer->indexes;
@@ -268,7 +305,7 @@ class Linker {
         return invalid("an invalid type of keys");
       if (proto.has_oneof_index() && !proto.proto3_optional())
         field.oneof = oneofs.emplace(proto.oneof_index(), oneofs.size()).first->second;
-      if (!is_entry || field.number == 2) add_parameters(std::move(parameters), &field);
+      if (!is_entry || field.number == 2) add_parameters(std::move(parameters), schema_.options, &field);
       const bool has_default =
           is_entry ? field.message == nullptr : !field.has_presence || (proto.has_default_value() && !field.oneof);
       field.absent = Literal(field.is_map()      ? "{}"
@@ -308,6 +345,7 @@ class Linker {
 
 StatusOr<std::unique_ptr<Schema>> parse(const SchemaText& text) {
   auto schema = std::make_unique<Schema>();
+  schema->options = text.options;
   RS_RETURN_IF_ERROR(Linker(schema.get()).link(text));
   RS_CHECK(schema->row != nullptr, "a message was chosen");
   return schema;

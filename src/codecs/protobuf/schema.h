@@ -9,6 +9,7 @@
 #include "codecs/json_output.h"
 #include "codecs/member_index.h"
 #include "codecs/message_codec.h"
+#include "codecs/message_unions.h"
 
 namespace rs::codecs::protobuf {
 enum class Wire : uint8_t { kVarint, kFixed64, kSized, kGroup, kGroupEnd, kFixed32 };
@@ -32,6 +33,7 @@ enum class Base : uint8_t {
 enum class Shape : uint8_t {
   kPlain,
   kEntry,    // The key and the value of a map.
+  kUnion,    // It stands for the one field that is set, which is named by the tag of its branch.
   kWrapper,  // It stands for its only field.
   kValue,    // It stands for the one field that is set.
   kDecimal,
@@ -41,6 +43,7 @@ enum class Shape : uint8_t {
   kTimeOfDay,
 };
 constexpr char kWrappedAttribute[] = "rainstorm.wrapped";  // Makes the message of a single field a kWrapper.
+constexpr char kUnionAttribute[] = "rainstorm.union";      // On its first field, it makes a message a kUnion.
 constexpr int64_t kSecondNanos = 1'000'000'000;
 
 struct Enum {
@@ -56,6 +59,7 @@ struct Field {
   Wire wire = Wire::kSized;
   bool is_repeated = false, is_packed = false, is_required = false;
   bool has_presence = false;  // A zero differs from an absent value.
+  bool keeps_null = false;    // Of JSON: its null differs from a missing value.
   uint32_t number = 0;
   std::optional<uint32_t> oneof = {};
   const Message* message = nullptr;
@@ -65,13 +69,16 @@ struct Field {
   std::optional<int> scale = {};
   DataType plain = {};  // The type of a value without children, or of a map's keys.
   std::string title = {};
+  BranchTag tag = {};  // In a kUnion.
 
   bool is_packable() const { return is_repeated && base < Base::kString; }
   bool is_map() const;
+  bool holds_its_tag() const;  // See message_unions.h.
 };
 
 struct Message {
   Shape shape = Shape::kPlain;
+  std::string name;  // With its package.
   std::vector<Field> fields;
   MemberIndex names;
   absl::flat_hash_map<uint32_t, uint32_t> positions;  // Of the fields, by their numbers.
@@ -81,8 +88,12 @@ struct Message {
 };
 
 inline bool Field::is_map() const { return is_repeated && message != nullptr && message->shape == Shape::kEntry; }
+inline bool Field::holds_its_tag() const {
+  return message != nullptr && message->shape == Shape::kPlain && !message->names.find(kBranchMember, 0);
+}
 
 struct Schema {
+  SchemaOptions options;
   std::deque<Message> messages;
   std::deque<Enum> enums;
   Message file;  // Its nested messages are those at the top of the main file.

@@ -15,7 +15,12 @@ constexpr uint64_t kProbeBytes = 16u << 10, kProbeLines = 64;  // See FileCursor
 
 SplitReader reader_of(const Graph& graph, io::Directory* directory) {
   const auto kind = graph.source.packed ? SplitReader::Kind::kPacked : SplitReader::Kind::kWhole;
-  return {&graph.files, directory, kind, graph.read_line_bytes, graph.source.multiline};
+  return {&graph.files,
+          directory,
+          kind,
+          graph.read_line_bytes,
+          graph.source.multiline,
+          decode_table_layout(graph.source.config).value_or(FileLayout()).reading};
 }
 }  // namespace
 

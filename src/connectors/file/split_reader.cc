@@ -21,12 +21,13 @@ Status changed(const InputFile& input, const char* how) {
 }  // namespace
 
 SplitReader::SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind,
-                         size_t max_line_bytes, std::string_view multiline)
+                         size_t max_line_bytes, std::string_view multiline, std::string reading)
     : files_(files),
       directory_(directory),
       kind_(kind),
       max_line_bytes_(max_line_bytes),
-      multiline_(Multiline::of(multiline)) {}
+      multiline_(Multiline::of(multiline)),
+      reading_(std::move(reading)) {}
 
 Status SplitReader::open(uint32_t file) {
   if (const auto known = std::ranges::find(open_, file, &OpenFile::index); known != open_.end()) {
@@ -39,7 +40,7 @@ Status SplitReader::open(uint32_t file) {
   if (absl::IsNotFound(opened.status())) return changed(input, "was removed");
   if (!opened.ok()) return opened.status();
   RS_ASSIGN_OR_RETURN(packing, kind_ == Kind::kPacked ? packing_of(**opened) : Packing::kNone);
-  std::unique_ptr<io::File> text = unpacked(*std::move(opened), packing, input.path);
+  std::unique_ptr<io::File> text = unpacked(*std::move(opened), packing, input.path, reading_);
   if (!counts_lines_) text = record_view(std::move(text), input.records);
   if (!counts_lines_ && multiline_)
     text = joined_file(std::move(text), multiline_.get(), packing == Packing::kNone ? input.at_start.size : kUnknown);

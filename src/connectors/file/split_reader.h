@@ -21,7 +21,8 @@ class SplitReader {
     kPacked,  // so do these, and some are compressed: all that follows speaks of their text
   };
   SplitReader(const std::vector<InputFile>* files, io::Directory* directory, Kind kind = Kind::kWhole,
-              size_t max_line_bytes = kDefaultLineLimitBytes, std::string_view multiline = {});
+              size_t max_line_bytes = kDefaultLineLimitBytes, std::string_view multiline = {},
+              std::string reading = {});
   void keep_open(size_t files) { most_open_ = files; }  // So many of the files that were read last. The default is 1.
   // Calls `lines` with blocks of complete lines, valid during the call.
   Status read(const Split& split, const std::function<Status(std::string_view lines)>& lines);
@@ -55,6 +56,7 @@ class SplitReader {
   const Kind kind_;
   const size_t max_line_bytes_;
   std::unique_ptr<const Multiline> multiline_;  // If it is set, each record is read as one line.
+  std::string reading_;                         // See codecs/container_reading.h.
   uint64_t block_offset_ = 0;
   std::vector<OpenFile> open_;  // The one that is being read is last.
   size_t most_open_ = 1;

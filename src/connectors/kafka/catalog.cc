@@ -7,11 +7,14 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "connectors/kafka/schemas/reader_schemas.h"
 #include "connectors/kafka/selection.h"
 
 namespace rs {
 namespace {
 KafkaExtents decode_kafka_extents(const Url& url, std::string_view config) {
+  const std::optional<ReaderSchemas> outer = decode_kafka<ReaderSchemas>(config);
+  if (outer) config = outer->extents;
   if (KafkaSelection(url.path).is_several()) return decode_kafka<KafkaExtents>(config).value_or(KafkaExtents{});
   return {.topics = {{url.path, decode_kafka<KafkaExtent>(config).value_or(KafkaExtent{})}}};
 }

@@ -88,14 +88,17 @@ bool is_unicode_text(std::string_view text) {
   return true;
 }
 
-void put_envelope(const KafkaMessage& message, std::string* out, std::string_view decoded) {
+void put_envelope(const KafkaMessage& message, std::string* out, const DecodedParts& decoded) {
   out->push_back('{');
-  put_bytes_member("key", message.key, out);
+  if (decoded.key.empty())
+    put_bytes_member("key", message.key, out);
+  else
+    out->append("\"key\":").append(decoded.key);
   out->push_back(',');
-  if (decoded.empty())
+  if (decoded.value.empty())
     put_bytes_member("value", message.value, out);
   else
-    out->append("\"value\":").append(decoded);
+    out->append("\"value\":").append(decoded.value);
   out->append(",\"headers\":[");
   for (const KafkaHeader& header : message.headers) {
     out->append(out->back() == '[' ? "{" : ",{");
@@ -113,7 +116,9 @@ void put_envelope(const KafkaMessage& message, std::string* out, std::string_vie
   else
     absl::StrAppend(out, ms);
   if (!message.topic.empty()) put_bytes_member("topic", message.topic, &out->append(","));
-  absl::StrAppend(out, ",\"partition\":", message.partition, ",\"offset\":", message.offset, "}");
+  absl::StrAppend(out, ",\"partition\":", message.partition, ",\"offset\":", message.offset);
+  if (!decoded.record.empty()) out->append(",\"record\":").append(decoded.record);
+  out->push_back('}');
 }
 
 // The key is percent-encoded, so that it needs no escapes. Each of several topics has keys of its own.

@@ -11,8 +11,12 @@
 
 namespace rs {
 bool is_unicode_text(std::string_view text);  // True if it is well-formed UTF-8.
-// It adds no line end. Unless `decoded` is empty, that JSON object stands for the value.
-void put_envelope(const KafkaMessage& message, std::string* out, std::string_view decoded = {});
+// The JSON that stands for parts of a message. A part that is empty here is written as its bytes, or is left out.
+struct DecodedParts {
+  std::string_view key = {}, value = {}, record = {};
+};
+void put_envelope(const KafkaMessage& message, std::string* out,
+                  const DecodedParts& decoded = {});  // It adds no line end.
 // Writes a change (connectors/changes.h) without a line end. `value` is valid JSON, and may have several lines.
 void put_change(const KafkaMessage& message, std::string_view value, std::string* out);
 

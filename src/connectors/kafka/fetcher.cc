@@ -68,13 +68,13 @@ StatusOr<KafkaFetched> KafkaFetcher::fetch(bool seeks_topics) {
     if (is_new || partition.next > known->second) known->second = fetched_.offsets[number] = partition.next;
   }
   warns_ &= fetched_.warning.empty();
-  if (maker_.decoder() != nullptr) fetched_.warning = maker_.decoder()->take_warning();
+  fetched_.warning = maker_.take_warning();
   return std::move(fetched_);
 }
 
 Status KafkaFetcher::read(bool seeks_topics) {
   // No consumer starts while the registry is away, because an empty poll would look like the end of the outage.
-  if (maker_.decoder() != nullptr) RS_RETURN_IF_ERROR(maker_.decoder()->refresh());
+  RS_RETURN_IF_ERROR(maker_.refresh());
   const bool is_first = consumer_ == nullptr;
   RS_RETURN_IF_ERROR(start_partitions());
   if (const Status polled = consumer_->poll(this); !polled.ok()) return explain_failed_poll(polled);
@@ -219,7 +219,8 @@ void KafkaFetcher::message(uint32_t number, const KafkaMessage& message) {
   KafkaRun& run = runs[partition.run];
   const size_t schemas = run.schemas.size();
   run.add(message.offset, made);
-  fetched_bytes_ += bytes + (run.schemas.size() > schemas ? run.schemas.back()->bytes() : 0);
+  fetched_bytes_ += bytes;
+  for (size_t added = schemas; added < run.schemas.size(); ++added) fetched_bytes_ += run.schemas[added]->bytes();
   if (is_refused) partition.run = SIZE_MAX;
 }
 

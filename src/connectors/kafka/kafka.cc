@@ -57,6 +57,18 @@ constexpr Setting kMessageSetting = {
     "message", "NAME", "the type in the schema (default: the first)", [](std::string_view value) {
       return check_kafka_setting(is_one_word(value), "message", value, "name a type of the schema");
     }};
+constexpr Setting kKeyFormatSetting = {
+    "key_format", "avro|protobuf|bytes", "the format of the keys", [](std::string_view value) {
+      const Codec* const codec = find_codec(value);
+      return check_kafka_setting(value == kPlainKeys || (codec != nullptr && codec->messages != nullptr), "key_format",
+                                 value, "use avro, protobuf or bytes");
+    }};
+constexpr Setting kKeySubjectSetting = {
+    "key_subject", "NAME", "the subject of the keys (default: TOPIC-key)",
+    [](std::string_view value) { return check_kafka_setting(!value.empty(), "key_subject", value, "name a subject"); }};
+constexpr Setting kKeySchemaSetting = {"key_schema", "FILE", "the schema of the keys", [](std::string_view value) {
+                                         return check_kafka_setting(!value.empty(), "key_schema", value, "name a file");
+                                       }};
 constexpr Setting kPinnedSetting = {
     kPinnedSchema, "TEXT", "the content of schema=, which submit adds", [](std::string_view value) {
       return check_kafka_setting(is_one_word(value), kPinnedSchema, value, "use schema=FILE");
@@ -85,6 +97,11 @@ constexpr Setting kKafkaSourceSettings[] = {
     kSubjectSetting,
     kSchemaSetting,
     kMessageSetting,
+    kKeyFormatSetting,
+    kKeySubjectSetting,
+    kKeySchemaSetting,
+    {"unions", "tagged", "name the branch of every value of a union",
+     [](std::string_view value) { return check_kafka_setting(value == "tagged", "unions", value, "use tagged"); }},
     kPinnedSetting,
 };
 
@@ -113,6 +130,9 @@ constexpr Setting kKafkaSinkSettings[] = {
     kSubjectSetting,
     kSchemaSetting,
     kMessageSetting,
+    kKeyFormatSetting,
+    kKeySubjectSetting,
+    kKeySchemaSetting,
     kPinnedSetting,
 };
 

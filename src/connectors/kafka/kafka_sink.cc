@@ -30,14 +30,13 @@ KafkaSink::KafkaSink(const ExternalSinkContext& context) : context_(context), ba
   const std::optional<KafkaOutput> output = decode_kafka<KafkaOutput>(end.config);
   auto maker = output ? KafkaMessageMaker::for_sink(end.settings, context.content, output->is_compacted)
                       : make_error(ErrorId::kStateDamaged, "could not read the settings of " + end.url.text());
-  auto encoder = maker.ok() ? ValueEncoder::for_sink(end, context.content, context.access) : maker.status();
-  if (!encoder.ok()) {
-    status_ = encoder.status();
+  if (Status opened = maker.ok() ? (*maker)->open_encoders(end, context.content, context.access) : maker.status();
+      !opened.ok()) {
+    status_ = std::move(opened);
     phase_ = Phase::kFailed;
     return;
   }
-  has_registry_ = lacks_schema_ = *encoder && !(*encoder)->has_schema();
-  (*maker)->set_encoder(*std::move(encoder));
+  has_registry_ = lacks_schema_ = !(*maker)->has_schemas();
   auto writer =
       std::make_unique<KafkaWriter>(KafkaCluster(end.url, context.access), *output, context.writer, *std::move(maker));
   queue_.emplace(context.access.threads, "kafka-sink", std::move(writer), context.woken);
@@ -237,10 +236,10 @@ Status KafkaSink::observe_next() {
   phase_ = is_last ? Phase::kRegistering : Phase::kObserving;
   call_ = queue_->call([pieces = std::move(pieces), is_last](KafkaWriter& writer) {
     for (const NumberedPiece& piece : pieces) writer.maker().observe(*piece.lines);
-    ValueEncoder& encoder = *writer.maker().encoder();
-    const StatusOr<bool> changed = is_last ? encoder.choose_schema() : false;
-    return Outcome{
-        .status = changed.status(), .has_schema = encoder.has_schema(), .has_new_schema = changed.value_or(false)};
+    const StatusOr<bool> changed = is_last ? writer.maker().choose_schemas() : false;
+    return Outcome{.status = changed.status(),
+                   .has_schema = writer.maker().has_schemas(),
+                   .has_new_schema = changed.value_or(false)};
   });
   return Ok();
 }

@@ -60,12 +60,13 @@ KafkaLineFormat kafka_line_format(const Settings& settings) {
 // The dialect of CSV is not known yet when a sample is taken, so that has the values as they are.
 KafkaLineFormat kafka_line_format(const ExternalEnd& end, const Rules& rules) {
   KafkaLineFormat format = kafka_line_format(end.settings);
+  format.settings = end.settings;
+  format.topic = end.url.path;
+  format.has_ids_by_topic = rules.has_schema_ids_by_topic;
+  format.schemas = decode_kafka<ReaderSchemas>(end.config).value_or(ReaderSchemas());
   if (!end.codec.empty()) {
     format.codec = find_codec(end.codec);
     RS_CHECK(format.codec != nullptr, "a job runs only on releases that have its formats");
-    format.settings = end.settings;
-    format.topic = end.url.path;
-    format.has_ids_by_topic = rules.has_schema_ids_by_topic;
   } else if (rules.has_message_formats && end.is_json) {
     format.records = RecordLayout{.kind = RecordLayout::Kind::kJson};
     format.drops_prefix = end.settings.contains("registry") || (!format.envelope && format.copy == Copy::kNone);

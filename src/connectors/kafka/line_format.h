@@ -8,6 +8,7 @@
 #include "codecs/codec.h"
 #include "connectors/external/external.h"
 #include "connectors/kafka/client.h"
+#include "connectors/kafka/schemas/reader_schemas.h"
 #include "format/table/dialect.h"
 
 namespace rs {
@@ -25,10 +26,11 @@ struct KafkaLineFormat {
   std::optional<RecordLayout> records = {};  // If it is set, a value is read like a file of JSON or CSV.
   bool drops_prefix = false;                 // The id of a schema may stand before JSON.
   const Codec* codec = nullptr;
-  Settings settings = {};  // With a codec, they say where its schemas are.
-  std::string topic = {};  // With a codec: the topic of the messages that name none.
+  Settings settings = {};  // They say where the schemas of a codec are.
+  std::string topic = {};  // The topic of the messages that name none.
   // Topics may belong to different contexts of the registry, in which one id means different schemas.
   bool has_ids_by_topic = false;
+  ReaderSchemas schemas = {};
 
   bool skips(const KafkaMessage& message) const { return skips_tombstones && !message.value; }
   // See KafkaConsumerOptions::details. A refused message is set aside as an envelope.

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/message_types.h"
 #include "connectors/kafka/envelope.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "format/table/json_records.h"
@@ -34,23 +35,34 @@ std::string_view without_json_prefix(std::string_view value) {
 
 KafkaLineMaker::KafkaLineMaker(const KafkaLineFormat& format, const WriterSchemas& known,
                                std::unique_ptr<SchemaRegistry> registry)
-    : format_(format) {
-  if (format.codec != nullptr) decoder_.emplace(format, known, std::move(registry));
+    : format_(format),
+      names_records_(format.envelope && format.codec != nullptr && format.settings.contains(kHasKeyFormats)) {
+  const std::shared_ptr<SchemaRegistry> shared = std::move(registry);
+  if (format.codec != nullptr) decoder_.emplace(format, ValueDecoder::Part::kValue, known, shared);
+  if (find_codec(format.schemas.key_format) != nullptr)
+    key_decoder_.emplace(format, ValueDecoder::Part::kKey, known, shared);
+}
+
+Status KafkaLineMaker::refresh() {
+  if (key_decoder_) RS_RETURN_IF_ERROR(key_decoder_->refresh());
+  return decoder_ ? decoder_->refresh() : Ok();
+}
+
+std::string KafkaLineMaker::take_warning() {
+  std::string warning = decoder_ ? decoder_->take_warning() : "";
+  return warning.empty() && key_decoder_ ? key_decoder_->take_warning() : warning;
 }
 
 Status KafkaLineMaker::make(const KafkaMessage& message, MessageLines* lines) {
   text_.clear();
   if (format_.skips(message)) {
     *lines = {.count = 0};
-  } else if (decoder_ && message.value) {
-    return decode(message, lines);
+  } else if ((decoder_ && message.value) || (format_.envelope && !format_.has_changes)) {
+    Status made = make_decoded(message, lines);
+    if (made.ok() || error_id(made) != ErrorId::kBadMessage) return made;
+    *lines = refuse(message, KafkaRefusal::kBadMessage, report_of(made).message);
   } else if (format_.has_changes) {
     *lines = change_line(message);
-  } else if (format_.envelope) {
-    KafkaMessage shown = message;
-    if (format_.drops_prefix && message.value) shown.value = without_json_prefix(*message.value);
-    put_envelope(shown, &text_);
-    *lines = {text_};
   } else {
     *lines = message.value ? text_lines(message) : refuse(message, KafkaRefusal::kNull);
   }
@@ -65,17 +77,40 @@ MessageLines KafkaLineMaker::refuse(const KafkaMessage& message, KafkaRefusal re
   return {.text = text_, .refusal = refusal, .reason = std::string_view(reason_).substr(0, kMostRefusalReasonBytes)};
 }
 
-Status KafkaLineMaker::decode(const KafkaMessage& message, MessageLines* lines) {
-  scratch_.clear();
-  if (Status decoded = decoder_->decode(message, &scratch_); !decoded.ok()) {
+// key_ stays empty unless the key is decoded. One that is no record stands without the name `value`.
+Status KafkaLineMaker::decode_key(const KafkaMessage& message) {
+  constexpr std::string_view kOnlyColumn = R"({"value":)";
+  key_.clear();
+  KafkaHeader header;
+  const KafkaMessage key = key_as_value(message, &header);
+  if (!key_decoder_ || !key_decoder_->applies_to(key)) return Ok();
+  if (Status decoded = key_decoder_->decode(key, &key_); !decoded.ok()) {
     if (error_id(decoded) != ErrorId::kBadMessage) return decoded;
-    *lines = refuse(message, KafkaRefusal::kBadMessage, report_of(decoded).message);
-    return Ok();
+    return make_error(ErrorId::kBadMessage,
+                      "the key cannot be decoded (key_format=bytes leaves it as it is): " + report_of(decoded).message);
   }
-  RS_CHECK(scratch_.ends_with('}'), "a row is an object");
-  if (format_.envelope) put_envelope(message, &text_, scratch_);
+  if (!key_decoder_->is_record()) key_ = key_.substr(kOnlyColumn.size(), key_.size() - kOnlyColumn.size() - 1);
+  return Ok();
+}
+
+// It also makes the envelopes in which nothing is decoded.
+Status KafkaLineMaker::make_decoded(const KafkaMessage& message, MessageLines* lines) {
+  const bool has_row = decoder_ && message.value;
+  scratch_.clear();
+  if (has_row) RS_RETURN_IF_ERROR(decoder_->decode(message, &scratch_));
+  RS_CHECK(!has_row || scratch_.ends_with('}'), "a row is an object");
+  if (format_.envelope) {
+    RS_RETURN_IF_ERROR(decode_key(message));
+    KafkaMessage shown = message;
+    if (format_.drops_prefix && message.value) shown.value = without_json_prefix(*message.value);
+    const std::string_view name = has_row && names_records_ ? decoder_->record_name(message) : "";
+    const std::string record = !names_records_ ? "" : name.empty() ? "null" : codecs::quoted_json(name);
+    put_envelope(shown, &text_, {key_, scratch_, record});
+  }
   if (format_.has_changes) put_change(message, scratch_, &text_);
-  *lines = {.text = text_.empty() ? scratch_ : text_, .schema = &decoder_->schema()};
+  *lines = {.text = text_.empty() ? scratch_ : text_,
+            .schema = has_row ? &decoder_->schema() : nullptr,
+            .key_schema = key_.empty() ? nullptr : &key_decoder_->schema()};
   return Ok();
 }
 

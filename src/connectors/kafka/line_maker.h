@@ -14,24 +14,28 @@
 namespace rs {
 class KafkaLineMaker {
  public:
-  // The last two are as for ValueDecoder, and are ignored unless the format has a codec.
+  // The last two are as for ValueDecoder, and are ignored unless the values or the keys have a codec.
   KafkaLineMaker(const KafkaLineFormat& format, const WriterSchemas& known, std::unique_ptr<SchemaRegistry> registry);
 
   // *lines borrows from the message and from this object, until the next call. An error is not the message's fault.
   Status make(const KafkaMessage& message, MessageLines* lines);
   MessageLines refuse(const KafkaMessage& message, KafkaRefusal refusal, std::string reason = "");
   ValueDecoder* decoder() { return decoder_ ? &*decoder_ : nullptr; }
+  Status refresh();  // See ValueDecoder for both.
+  std::string take_warning();
 
  private:
-  Status decode(const KafkaMessage& message, MessageLines* lines);
+  Status make_decoded(const KafkaMessage& message, MessageLines* lines);
+  Status decode_key(const KafkaMessage& message);
   MessageLines change_line(const KafkaMessage& message);
   MessageLines text_lines(const KafkaMessage& message);
   std::optional<MessageLines> split_records(std::string_view value);
 
   const KafkaLineFormat format_;
-  std::optional<ValueDecoder> decoder_;
+  std::optional<ValueDecoder> decoder_, key_decoder_;
+  const bool names_records_;
   JsonScanner scanner_{{}};
-  std::string text_, scratch_, reason_;
+  std::string text_, scratch_, key_, reason_;
   std::vector<std::string_view> objects_;
 };
 }  // namespace rs

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/message_types.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/stored.h"
 #include "format/table/cells.h"
@@ -156,35 +158,97 @@ Status KafkaMessageMaker::add(std::string_view line) {
   const bool is_deletion = has_signs_ && line[0] == '-';
   if (has_signs_) line.remove_prefix(1);
   RS_ASSIGN_OR_RETURN(message, envelopes_ ? envelopes_->read(line, &store_) : KafkaMessage{.value = line});
-  if (!envelopes_ && writes_keys()) {
+  if (const std::optional<std::string> row = key_encoder_ ? key_row(line) : std::nullopt) {
+    RS_RETURN_IF_ERROR(encode(key_encoder_.get(), *row, &message.key));
+    remove_header(kKeySchemaIdHeader, &message);
+  } else if (!envelopes_ && writes_keys()) {
     RS_ASSIGN_OR_RETURN(key, key_of(line));
     message.key = key;
   }
   if (is_deletion) message.value.reset();
-  if (encoder_ && message.value) RS_RETURN_IF_ERROR(encode(&message));
+  if (encoder_ && message.value) {
+    RS_RETURN_IF_ERROR(encode(encoder_.get(), *message.value, &message.value));
+    remove_header(kSchemaIdHeader, &message);
+  }
   messages_.push_back(message);
   return Ok();
 }
 
-// A header that was copied from the input would name the wrong schema.
-Status KafkaMessageMaker::encode(KafkaMessage* message) {
+Status KafkaMessageMaker::encode(ValueEncoder* encoder, std::string_view row, std::optional<std::string_view>* to) {
   value_.clear();
-  RS_RETURN_IF_ERROR(encoder_->encode(*message->value, &value_));
-  message->value = store_.texts.emplace_back(value_);
-  if (message->headers.empty()) return Ok();
-  std::vector<KafkaHeader>& headers = store_.headers.back();
-  RS_CHECK(headers.data() == message->headers.data(), "the store has the headers of the last envelope");
-  std::erase_if(headers, [](const KafkaHeader& header) { return header.name == kSchemaIdHeader; });
-  message->headers = headers;
+  RS_RETURN_IF_ERROR(encoder->encode(row, &value_));
+  *to = store_.texts.emplace_back(value_);
   return Ok();
 }
 
+// A header that was copied from the input would name the wrong schema.
+void KafkaMessageMaker::remove_header(std::string_view name, KafkaMessage* message) {
+  if (message->headers.empty()) return;
+  std::vector<KafkaHeader>& headers = store_.headers.back();
+  RS_CHECK(headers.data() == message->headers.data(), "the store has the headers of the last envelope");
+  std::erase_if(headers, [name](const KafkaHeader& header) { return header.name == name; });
+  message->headers = headers;
+}
+
+// Returns the key as an object, or nothing if the line has no key to encode.
+std::optional<std::string> KafkaMessageMaker::key_row(std::string_view line) {
+  if (json_ && !json_->scan(line)) return std::nullopt;
+  if (envelopes_) {
+    const JsonSpan& key = json_.value().found(0);
+    if (key.kind == JsonSpan::Kind::kObject) return std::string(key.in(line));
+    if (key.kind <= JsonSpan::Kind::kNull || !encodes_all_keys_) return std::nullopt;
+    return R"({"value":)" + std::string(key.in(line)) + "}";
+  }
+  std::string row = "{";
+  for (const size_t part : parts_) {
+    const JsonSpan& value = json_.value().found(part);
+    row.append(row.size() == 1 ? "" : ",").append(codecs::quoted_json(key_columns_[part])).append(":");
+    row.append(value.kind == JsonSpan::Kind::kAbsent ? "null" : value.in(line));
+  }
+  return row + "}";
+}
+
+// The schema of a key cannot gain the window later, so an encoded key has it from the start.
+Status KafkaMessageMaker::open_encoders(const ExternalEnd& end, const SinkContent& content,
+                                        const ExternalAccess& access) {
+  RS_ASSIGN_OR_RETURN(values, ValueEncoder::for_sink(end, content, access));
+  encoder_ = std::move(values);
+  RS_ASSIGN_OR_RETURN(keys, ValueEncoder::for_keys(end, content, access, key_columns_));
+  key_encoder_ = std::move(keys);
+  if (!key_encoder_) return Ok();
+  include_window();
+  if (!writes_keys())
+    return make_error(ErrorId::kBadValue, "the keys have a format, but the results have no key",
+                      {{"next", "add key=COLUMN,... after the sink"}});
+  encodes_all_keys_ = names_key_format(end.settings);
+  if (envelopes_) json_.emplace(std::vector<JsonPath>{{{.name = "key"}}});
+  return Ok();
+}
+
+std::vector<ValueEncoder*> KafkaMessageMaker::encoders() const {
+  std::vector<ValueEncoder*> all = {encoder_.get(), key_encoder_.get()};
+  std::erase(all, nullptr);
+  return all;
+}
+
+bool KafkaMessageMaker::has_schemas() const { return std::ranges::all_of(encoders(), &ValueEncoder::has_schema); }
+
+StatusOr<bool> KafkaMessageMaker::choose_schemas() {
+  for (ValueEncoder* const encoder : encoders()) {
+    RS_ASSIGN_OR_RETURN(is_new, encoder->choose_schema());
+    has_new_schema_ |= is_new;
+  }
+  return std::exchange(has_new_schema_, false);
+}
+
 void KafkaMessageMaker::observe(std::string_view lines) {
-  RS_CHECK(encoder_ != nullptr, "only a schema depends on the rows");
+  RS_CHECK(encoder_ || key_encoder_, "only a schema depends on the rows");
   MessageStore store;
   for_each_line(lines, [&](std::string_view line) {
-    if (has_signs_ && line.starts_with('-')) return;
+    const bool is_deletion = has_signs_ && line.starts_with('-');
     if (has_signs_) line = line.substr(1);
+    if (const std::optional<std::string> row = key_encoder_ ? key_row(line) : std::nullopt) key_encoder_->observe(*row);
+    if (is_deletion || !encoder_) return;
     const StatusOr<KafkaMessage> message = envelopes_ ? envelopes_->read(line, &store) : KafkaMessage{.value = line};
     if (message.ok() && message->value) encoder_->observe(*message->value);
   });

@@ -32,14 +32,19 @@ class KafkaMessageMaker {
   // One message for each line. They are valid until the next call, and borrow from the lines. Errors: kKafkaRejected.
   StatusOr<std::span<const KafkaMessage>> make(std::string_view lines);
 
-  void set_encoder(std::unique_ptr<ValueEncoder> encoder) { encoder_ = std::move(encoder); }
-  ValueEncoder* encoder() const { return encoder_.get(); }  // Null if the values are written as they are.
-  void observe(std::string_view lines);                     // Shows their values to the encoder.
+  // Without this call, values and keys are written as text. See ValueEncoder for the errors and the other functions.
+  Status open_encoders(const ExternalEnd& end, const SinkContent& content, const ExternalAccess& access);
+  std::vector<ValueEncoder*> encoders() const;
+  bool has_schemas() const;
+  StatusOr<bool> choose_schemas();
+  void observe(std::string_view lines);
 
  private:
   static StatusOr<std::unique_ptr<KafkaMessageMaker>> for_table(const Settings& settings, const TableShape& shape);
   Status add(std::string_view line);
-  Status encode(KafkaMessage* message);
+  Status encode(ValueEncoder* encoder, std::string_view row, std::optional<std::string_view>* to);
+  void remove_header(std::string_view name, KafkaMessage* message);
+  std::optional<std::string> key_row(std::string_view line);
   StatusOr<std::optional<std::string_view>> key_of(std::string_view line);
   std::optional<std::string_view> key_part(std::string_view line, size_t index);
 
@@ -51,8 +56,10 @@ class KafkaMessageMaker {
   bool is_csv_ = false;
   bool has_signs_ = false;
   char separator_ = ',';
-  std::unique_ptr<ValueEncoder> encoder_;
-  std::string value_;  // The one that is being encoded.
+  std::unique_ptr<ValueEncoder> encoder_, key_encoder_;
+  bool encodes_all_keys_ = false;  // Otherwise an envelope's key is encoded only if it is an object.
+  bool has_new_schema_ = false;    // choose_schemas() has not reported it yet.
+  std::string value_;              // The one that is being encoded.
   MessageStore store_;
   std::vector<KafkaMessage> messages_;
 };

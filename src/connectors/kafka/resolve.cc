@@ -143,10 +143,14 @@ StatusOr<ExternalInput> resolve_kafka_source(const ExternalRequest& request) {
   }
   if (request.only_checks)
     RS_RETURN_IF_ERROR(check_lag_group(cluster, setting_or(request.end, "group", "none"), *names.begin()));
-  RS_RETURN_IF_ERROR(sample_kafka_source(request, extents, &input));
+  ReaderSchemas schemas;
+  RS_RETURN_IF_ERROR(sample_kafka_source(request, extents, &input, &schemas));
   if (!request.end.settings.contains("until"))
     for (auto& [name, extent] : extents.topics) extent.end.clear();
   input.config = encode_kafka_extents(request.end.url, std::move(extents));
+  if (schemas.readers.empty() && schemas.key_format.empty() && schemas.columns.empty()) return input;
+  schemas.extents = std::move(input.config);
+  input.config = encode_kafka(std::move(schemas));
   return input;
 }
 
@@ -154,8 +158,8 @@ StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {
   const ExternalEnd& end = request.end;
   KafkaCluster cluster(end.url, request.access);
   RS_ASSIGN_OR_RETURN(maker, KafkaMessageMaker::for_sink(end.settings, request.content, true));
-  RS_ASSIGN_OR_RETURN(encoder, ValueEncoder::for_sink(end, request.content, request.access));
-  if (encoder) RS_RETURN_IF_ERROR(encoder->check(!request.only_checks));
+  RS_RETURN_IF_ERROR(maker->open_encoders(end, request.content, request.access));
+  for (ValueEncoder* const encoder : maker->encoders()) RS_RETURN_IF_ERROR(encoder->check(!request.only_checks));
   const bool names_progress = end.settings.contains("progress");
   const std::string name = setting_or(end, "progress", std::string(kProgressPrefix) + uuid_text(end.job));
   if (name == cluster.topic()) return unfit_for_progress(cluster, name);

@@ -17,8 +17,9 @@ void KafkaRun::add(int64_t offset, const MessageLines& made) {
   count += made.count;
   lines.append(made.text);
   if (!made.text.ends_with('\n')) lines.push_back('\n');
-  if (made.schema != nullptr && *made.schema != nullptr && std::ranges::find(schemas, *made.schema) == schemas.end())
-    schemas.push_back(*made.schema);
+  for (const WriterSchemaPtr* const schema : {made.key_schema, made.schema})
+    if (schema != nullptr && *schema != nullptr && std::ranges::find(schemas, *schema) == schemas.end())
+      schemas.push_back(*schema);
 }
 
 uint32_t KafkaRun::whole_messages(uint64_t wanted) const {

@@ -16,6 +16,7 @@ struct MessageLines {
   KafkaRefusal refusal = KafkaRefusal::kNone;
   std::string_view reason = {};
   const WriterSchemaPtr* schema = nullptr;  // If it was decoded. See ValueDecoder::schema().
+  const WriterSchemaPtr* key_schema = nullptr;
 };
 
 struct KafkaRun {

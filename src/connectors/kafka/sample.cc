@@ -76,26 +76,90 @@ class KafkaSampler final : KafkaConsumer::Events {
   Status failure_;
 };
 
-// The latest schemas only tell which columns to expect. A subject that cannot be used matters only once a message
-// names its schema.
-StatusOr<DataType> expected_row_type(const ExternalRequest& request, const Codec& codec, const KafkaExtents& extents,
-                                     const KafkaSampler& sample) {
-  if (request.end.settings.contains("schema")) {
-    RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(codec, request.end.settings));
-    return compiled->row_type();
-  }
-  SchemaRegistry registry(request.end, request.access);
-  DataType row_type{DataType::Kind::kStruct};
+struct LatestSchema {
+  std::string topic, subject;
+  RegisteredSchema version;
+};
+
+// A subject that cannot be used matters only once a message names its schema.
+StatusOr<std::vector<LatestSchema>> latest_schemas(const ExternalRequest& request, const KafkaExtents& extents,
+                                                   ValueDecoder::Part part) {
+  ExternalEnd end = request.end;
+  if (part == ValueDecoder::Part::kKey) end.settings = settings_of_keys(end.settings);
+  std::vector<LatestSchema> all;
+  if (end.settings.contains("schema")) return all;
+  SchemaRegistry registry(end, request.access);
   for (const auto& [topic, extent] : extents.topics) {
-    const std::string subject = value_subject(request.end.settings, topic);
-    const SchemaRegistry::Found latest = registry.latest(subject);
+    const std::string subject = (part == ValueDecoder::Part::kKey ? key_subject : value_subject)(end.settings, topic);
+    SchemaRegistry::Found latest = registry.latest(subject);
     if (error_id(latest.status()) == ErrorId::kBadSchema) continue;
     RS_RETURN_IF_ERROR(latest.status());
     if (!*latest) continue;
-    if ((*latest)->type != codec.messages->registry_type && request.wants_sample && sample.lines.empty())
-      return make_error(ErrorId::kBadSchema,
-                        "the subject " + subject + " is " + describe_other_format((*latest)->type));
-    const StatusOr<std::unique_ptr<MessageSchema>> compiled = codec.messages->compile((*latest)->schema);
+    (*latest)->schema.options = schema_options(end.settings);
+    all.push_back({topic, subject, **std::move(latest)});
+  }
+  return all;
+}
+
+// Protobuf's messages are not resolved, since their fields have numbers and no declared aliases.
+std::vector<ReaderSchema> readers_among(const std::vector<LatestSchema>& latest) {
+  std::vector<ReaderSchema> readers;
+  for (const LatestSchema& each : latest) {
+    SchemaText schema = each.version.schema;
+    schema.message.clear();
+    if (each.version.type != kAvroCodec.messages->registry_type || !kAvroCodec.messages->compile(schema).ok()) continue;
+    const auto is_same = [&](const ReaderSchema& other) { return write_fields(other.schema) == write_fields(schema); };
+    const auto same = std::ranges::find_if(readers, is_same);
+    (same != readers.end() ? *same : readers.emplace_back(ReaderSchema{{}, schema})).topics.push_back(each.topic);
+  }
+  return readers;
+}
+
+// Without key_format=, the keys have the format of their subject, if there is one. Returns their type.
+StatusOr<DataType> find_key_format(const ExternalRequest& request, const KafkaExtents& extents,
+                                   ReaderSchemas* schemas) {
+  const Settings& settings = request.end.settings;
+  std::string format = setting_of(settings, "key_format");
+  const bool is_named = names_key_format(settings);
+  const bool has_registry = !request.end.codec.empty() && !settings.contains("schema");
+  const DataType bytes{DataType::Kind::kText};
+  if (!settings.contains(kHasKeyFormats) || setting_of(settings, "format") != "envelope" || format == kPlainKeys ||
+      (!is_named && !has_registry))
+    return bytes;
+  StatusOr<std::vector<LatestSchema>> latest = latest_schemas(request, extents, ValueDecoder::Part::kKey);
+  if (!is_named && error_id(latest.status()) == ErrorId::kServerDenied) return bytes;
+  RS_RETURN_IF_ERROR(latest.status());
+  for (const Codec* const codec : all_codecs())
+    if (format.empty() && !latest->empty() && codec->messages != nullptr &&
+        codec->messages->registry_type == latest->front().version.type)
+      format = codec->name;
+  if (format.empty() && !is_named) return bytes;
+  schemas->key_format = format.empty() ? request.end.codec : format;
+  schemas->key_readers = readers_among(*latest);
+  const Codec& codec = *find_codec(schemas->key_format);
+  std::unique_ptr<MessageSchema> compiled;
+  if (settings.contains("key_schema")) {
+    RS_ASSIGN_OR_RETURN(pinned, compile_pinned_schema(codec, settings_of_keys(settings), schema_options(settings)));
+    compiled = std::move(pinned);
+  } else if (latest->size() == 1) {
+    compiled = codec.messages->compile(latest->front().version.schema).value_or(nullptr);
+  }
+  if (compiled == nullptr || compiled->row_type().children.empty()) return DataType();
+  return compiled->is_record() ? compiled->row_type() : compiled->row_type().children[0];
+}
+
+StatusOr<DataType> expected_row_type(const ExternalRequest& request, const Codec& codec,
+                                     const std::vector<LatestSchema>& latest, const KafkaSampler& sample) {
+  if (request.end.settings.contains("schema")) {
+    RS_ASSIGN_OR_RETURN(compiled,
+                        compile_pinned_schema(codec, request.end.settings, schema_options(request.end.settings)));
+    return compiled->row_type();
+  }
+  DataType row_type{DataType::Kind::kStruct};
+  for (const auto& [topic, subject, version] : latest) {
+    if (version.type != codec.messages->registry_type && request.wants_sample && sample.lines.empty())
+      return make_error(ErrorId::kBadSchema, "the subject " + subject + " is " + describe_other_format(version.type));
+    const StatusOr<std::unique_ptr<MessageSchema>> compiled = codec.messages->compile(version.schema);
     const bool is_chosen = request.end.settings.contains("message");
     if (compiled.ok())
       widen_type(is_chosen ? (*compiled)->row_type() : (*compiled)->row_type_of(sample.first_payload), &row_type);
@@ -107,12 +171,12 @@ StatusOr<DataType> expected_row_type(const ExternalRequest& request, const Codec
   return row_type;
 }
 
-DataType envelope_type(DataType value, bool names_topic) {
+DataType envelope_type(const DataType& key, DataType value, bool names_topic, bool names_record) {
   RS_CHECK(value.kind == DataType::Kind::kStruct, "a value is a row");
   using Kind = DataType::Kind;
   value.name = "value";
   DataType envelope{.kind = Kind::kStruct,
-                    .children = {{Kind::kText, "key"},
+                    .children = {key.named("key"),
                                  {Kind::kText, "key_base64"},
                                  std::move(value),
                                  {Kind::kJson, "headers"},
@@ -121,14 +185,24 @@ DataType envelope_type(DataType value, bool names_topic) {
                                  {Kind::kInt32, "partition"},
                                  {Kind::kInt64, "offset"}}};
   if (!names_topic) std::erase_if(envelope.children, [](const DataType& column) { return column.name == "topic"; });
+  if (names_record) envelope.children.push_back({Kind::kText, "record"});
   return envelope;
 }
 }  // namespace
 
-Status sample_kafka_source(const ExternalRequest& request, const KafkaExtents& extents, ExternalInput* input) {
+Status sample_kafka_source(const ExternalRequest& request, const KafkaExtents& extents, ExternalInput* input,
+                           ReaderSchemas* schemas) {
   const ExternalEnd& end = request.end;
-  const KafkaReading reading{{end.url, encode_kafka_extents(end.url, extents), 0, 1},
-                             kafka_line_format(end, current_rules())};
+  std::vector<LatestSchema> latest;
+  if (!end.codec.empty()) {
+    RS_ASSIGN_OR_RETURN(found, latest_schemas(request, extents, ValueDecoder::Part::kValue));
+    latest = std::move(found);
+  }
+  if (end.settings.contains(kResolvesSchemas)) schemas->readers = readers_among(latest);
+  RS_ASSIGN_OR_RETURN(key_type, find_key_format(request, extents, schemas));
+  KafkaReading reading{{end.url, encode_kafka_extents(end.url, extents), 0, 1},
+                       kafka_line_format(end, current_rules())};
+  reading.format.schemas = *schemas;
   RS_CHECK(reading.catalog.is_finite(), "a sample never waits for new messages");
   KafkaSampler sample(request, reading);
   if (request.wants_sample) RS_RETURN_IF_ERROR(sample.read());
@@ -136,10 +210,14 @@ Status sample_kafka_source(const ExternalRequest& request, const KafkaExtents& e
     return make_error(ErrorId::kBadMessage, sample.first_reason);
   input->sample = sample.lines;
   if (reading.format.codec == nullptr) return Ok();
-  RS_ASSIGN_OR_RETURN(row_type, expected_row_type(request, *reading.format.codec, extents, sample));
+  RS_ASSIGN_OR_RETURN(row_type, expected_row_type(request, *reading.format.codec, latest, sample));
+  schemas->columns = setting_of(end.settings, kCopiedColumns);
   if (!request.wants_sample || row_type.children.empty()) return Ok();
-  input->schema =
-      schema_text(reading.format.envelope ? envelope_type(row_type, reading.catalog.is_several()) : row_type);
+  if (end.settings.contains(kCopiedTypes)) schemas->columns = schema_text(row_type);
+  const bool names_record = end.settings.contains(kHasKeyFormats);
+  input->schema = schema_text(reading.format.envelope
+                                  ? envelope_type(key_type, row_type, reading.catalog.is_several(), names_record)
+                                  : row_type);
   return Ok();
 }
 }  // namespace rs

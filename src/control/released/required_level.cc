@@ -1,6 +1,7 @@
 #include "control/released/required_level.h"
 
 #include <algorithm>
+#include <array>
 
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
@@ -31,6 +32,12 @@ bool is_revised_stage(const StageSpec& stage) { return is_revised_verb(stage) ||
 // A node of release 0.4.0 would ignore these settings.
 bool has_schema_settings(const JobSpec& job) {
   const auto names_subject = [](const SourceSpec& source) { return source.settings.contains("subject"); };
+  const auto has_new_setting = [](const auto& end) {
+    return std::ranges::any_of(std::array{"key_format", "key_subject", "key_schema", "unions"},
+                               [&end](const char* name) { return end.settings.contains(name); });
+  };
+  if (has_new_setting(job.source) || std::ranges::any_of(job.joined, has_new_setting) || job.any_sink(has_new_setting))
+    return true;
   return names_subject(job.source) || std::ranges::any_of(job.joined, names_subject) ||
          job.any_sink([](const SinkSpec& sink) { return sink.settings.contains("expect"); });
 }

@@ -203,6 +203,7 @@ void fields_of(FileLayout& layout, Fields& f) {
   RecordLayout& records = layout.records;
   f(choice(records.kind, RecordLayout::Kind::kGluedJson), records.dialect, records.comment, records.backslashes,
     layout.names, choice(layout.encoding, Encoding::kWindows1252), layout.ragged);
+  f.tail(layout, &FileLayout::reading);
 }
 
 std::string encode_table_layout(FileLayout layout) { return write_fields(std::move(layout)); }

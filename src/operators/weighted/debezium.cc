@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "rows/value/convert.h"
@@ -87,47 +88,58 @@ std::string_view json_in_line(std::string_view line, rows::Arena* arena) {
 }  // namespace
 
 void DebeziumTypes::read_schema(std::string_view schema) {
-  using enum Column::Kind;
-  constexpr std::pair<std::string_view, Column::Kind> kTypes[] = {
-      {"org.apache.kafka.connect.data.Decimal", kDecimal},  {"io.debezium.data.VariableScaleDecimal", kScaledDecimal},
-      {"org.apache.kafka.connect.data.Date", kDate},        {"io.debezium.time.Date", kDate},
-      {"org.apache.kafka.connect.data.Timestamp", kMillis}, {"io.debezium.time.Timestamp", kMillis},
-      {"io.debezium.time.MicroTimestamp", kMicros},         {"io.debezium.time.NanoTimestamp", kNanos}};
   schema_.assign(schema);
   columns_.clear();
   for (const std::string_view part : children_of(member_in(children_of(schema), R"("fields")"))) {
     if (member_in(children_of(part), R"("field")") != R"("after")") continue;
     for (const std::string_view field : children_of(member_in(children_of(part), R"("fields")"))) {
       const std::vector<std::string_view> members = children_of(field);
-      const auto* const type = std::ranges::find(kTypes, unquoted(member_in(members, R"("name")")),
-                                                 &std::pair<std::string_view, Column::Kind>::first);
-      if (type == std::end(kTypes)) continue;
+      const DebeziumType* const type = find_debezium_type(unquoted(member_in(members, R"("name")")));
+      if (type == nullptr || (type->kind == DebeziumType::Kind::kTime && !has_all_types_)) continue;
       const std::string_view scale = member_in(children_of(member_in(members, R"("parameters")")), R"("scale")");
       columns_.push_back(
-          {std::string(member_in(members, R"("field")")), type->second, integer_in(unquoted(scale)).value_or(0)});
+          {std::string(member_in(members, R"("field")")), *type, integer_in(unquoted(scale)).value_or(0)});
     }
   }
 }
 
-bool DebeziumTypes::put_value(const Column& column, std::string_view value, std::string* out) {
-  using enum Column::Kind;
+bool DebeziumTypes::put_value(const Column& column, std::string_view value, std::string* out) const {
+  using enum DebeziumType::Kind;
   RS_CHECK(!value.empty(), "a member has a value");
-  if (column.kind == kDecimal && value[0] == '"') return put_base64_decimal(unquoted(value), column.scale, out);
-  if (column.kind == kScaledDecimal && value[0] == '{') {
+  if (column.type.kind == kDecimal && value[0] == '"') return put_base64_decimal(unquoted(value), column.scale, out);
+  if (column.type.kind == kScaledDecimal && value[0] == '{') {
     const std::vector<std::string_view> members = children_of(value);
     const std::optional<int64_t> scale = integer_in(member_in(members, R"("scale")"));
     return scale && put_base64_decimal(unquoted(member_in(members, R"("value")")), *scale, out);
   }
-  const std::optional<int64_t> number = column.kind >= kDate ? integer_in(value) : std::nullopt;
-  int64_t micros = column.kind == kNanos ? number.value_or(0) / 1000 : number.value_or(0);
-  const int64_t unit = column.kind == kDate ? rows::kDayMicros : column.kind == kMillis ? 1000 : 1;
-  if (!number || __builtin_mul_overflow(micros, unit, &micros) || !rows::is_valid_time(micros)) {
-    out->append(value);  // It is null, or stands for infinity.
-    return true;
+  const std::optional<int64_t> number = column.type.kind >= kDate ? integer_in(value) : std::nullopt;
+  if (!number || !put_time(column.type, *number, out)) out->append(value);  // It is null, or stands for infinity.
+  return true;
+}
+
+// The text is that of Avro's logical types. Returns false if the value is out of range.
+bool DebeziumTypes::put_time(const DebeziumType& type, int64_t ticks, std::string* out) const {
+  using enum DebeziumType::Kind;
+  const bool has_nanos = type.digits == 9 && has_all_types_ && ticks % 1000 != 0;
+  int64_t micros = has_nanos ? rows::floor_divide(ticks, 1000) : type.digits == 9 ? ticks / 1000 : ticks;
+  const int64_t unit = type.kind == kDate ? rows::kDayMicros : type.digits == 3 ? 1000 : 1;
+  if (__builtin_mul_overflow(micros, unit, &micros) || !rows::is_valid_time(micros)) return false;
+  if (type.kind == kTime && micros < 0) return false;
+  char printed[rows::kMaxTimeText];
+  std::string text(printed, rows::print_time(micros, printed));
+  const size_t clock = text.find('T');
+  if (has_nanos) {
+    const int64_t fraction =
+        (micros - rows::floor_to(micros, rows::kSecondMicros)) * 1000 + (ticks % 1000 + 1000) % 1000;
+    text = absl::StrCat(text.substr(0, clock + sizeof "00:00:00"), ".", absl::Dec(fraction, absl::kZeroPad9), "Z");
   }
-  rows::Arena arena;
-  const std::string_view text = rows::to_text(rows::Value::of_time(micros), &arena);
-  rows::put_json_string(column.kind == kDate ? text.substr(0, text.find('T')) : text, out);
+  if (type.kind == kDate) text.resize(clock);
+  if (type.kind == kTime) {  // The hours may be 24 or more.
+    const size_t minutes = clock + sizeof "00";
+    text = absl::StrCat(absl::Dec(micros / rows::kHourMicros, absl::kZeroPad2),
+                        text.substr(minutes, text.size() - minutes - 1));
+  }
+  rows::put_json_string(text, out);
   return true;
 }
 

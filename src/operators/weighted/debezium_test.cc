@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <random>
 #include <string>
 
@@ -31,6 +32,24 @@ TEST(Debezium, DecimalsOfAnySignAndScaleKeepTheirDigits) {
                             absl::StrCat(R"({"x":")", absl::Base64Escape(bytes), R"(","y":1})"), &row)
                     .ok());
     ASSERT_EQ(row, absl::StrCat(R"({"x":)", number < 0 ? "-" : "", digits, R"(,"y":1})"));
+  }
+}
+
+TEST(Debezium, TimesAreSpelledAsInAvroExceptInReleasedJobs) {
+  const std::array<std::string, 4> cases[] = {
+      {"MicroTime", "1", R"("00:00:00.000001")", "1"},
+      {"Time", "86400000", R"("24:00:00")", "86400000"},
+      {"NanoTime", "3600000000001", R"("01:00:00.000000001")", "3600000000001"},
+      {"NanoTimestamp", "-1", R"("1969-12-31T23:59:59.999999999Z")", R"("1970-01-01T00:00:00Z")"},
+      {"Date", "1", R"("1970-01-02")", R"("1970-01-02")"}};
+  for (const auto& [type, stored, now, released] : cases) {
+    for (const bool has_all_types : {true, false}) {
+      std::string row;
+      ASSERT_EQ(DebeziumTypes(has_all_types)
+                    .decode(schema_of_column("io.debezium.time." + type, 0), "{\"x\":" + stored + "}", &row),
+                Ok());
+      EXPECT_EQ(row, "{\"x\":" + (has_all_types ? now : released) + "}");
+    }
   }
 }
 

@@ -41,7 +41,7 @@ class MessagePaths {
       control = add({}, "control");
       value = add({}, "value");
     }
-    if (!format.is_debezium) return;
+    if (!format.is_debezium()) return;
     schema = add(root, "schema");
     payloads = {payload_at(root, format), payload_at(below(root, "payload"), format)};
   }
@@ -76,8 +76,9 @@ class MessageSender final : public joins::RowSender {
         format_(input.messages.value()),
         uses_keys_(uses_keys),
         paths_(format_),
-        scanner_(paths_.all) {
-    RS_CHECK(format_.has_envelope || (format_.is_debezium && !format_.key.empty()), "a message has a key");
+        scanner_(paths_.all),
+        types_(format_.debezium == MessageFormat::Debezium::kAllTypes) {
+    RS_CHECK(format_.has_envelope || (format_.is_debezium() && !format_.key.empty()), "a message has a key");
   }
 
   void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override {
@@ -115,8 +116,8 @@ class MessageSender final : public joins::RowSender {
     const bool is_tombstone = value.kind <= SpanKind::kNull;
     if (!is_tombstone && value.kind != SpanKind::kObject)
       return bad_change("the value of a change is not a JSON object", "read rows of JSON, Avro or Protobuf");
-    if (is_tombstone && format_.is_debezium) return Ok();  // The deletion has come before it.
-    if (format_.is_debezium) return read_debezium();
+    if (is_tombstone && format_.is_debezium()) return Ok();  // The deletion has come before it.
+    if (format_.is_debezium()) return read_debezium();
     RS_RETURN_IF_ERROR(take_message_key());
     send_change(is_tombstone ? "" : value.in(line_));
     return Ok();
@@ -126,7 +127,7 @@ class MessageSender final : public joins::RowSender {
     key_.assign(uses_keys_ ? text_at(paths_.key) : "");
     if (!uses_keys_ || kind_at(paths_.key) > SpanKind::kNull) return Ok();
     return bad_change("a message has no key, so it cannot replace a row",
-                      format_.is_debezium ? "name the columns of the key with key=" : "give each message a key");
+                      format_.is_debezium() ? "name the columns of the key with key=" : "give each message a key");
   }
 
   // Returns false if the row lacks a column of the key.

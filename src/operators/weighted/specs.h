@@ -52,9 +52,11 @@ struct WeightedJoinInput {
 
 // The lines of a source that are JSON messages instead of rows (docs/formats/changes.md).
 struct MessageFormat {
-  bool has_envelope = false;          // See has_change_messages().
-  bool is_debezium = false;           // The value is Debezium's envelope.
+  enum class Debezium : uint8_t { kNo, kFirstTypes, kAllTypes };  // See DebeziumTypes. The numbers are stored.
+  bool has_envelope = false;                                      // See has_change_messages().
+  Debezium debezium = Debezium::kNo;                              // Whether the value is Debezium's envelope.
   std::vector<std::string> key = {};  // Members of the row. Without any, the key is that of the message.
+  bool is_debezium() const { return debezium != Debezium::kNo; }
 };
 
 // What the converters between weights and upserts take from each row.
@@ -127,7 +129,7 @@ void fields_of(WeightedJoinInput& spec, Fields& f) {
 }
 template <class Fields>
 void fields_of(MessageFormat& format, Fields& f) {
-  f(format.has_envelope, format.is_debezium, format.key);
+  f(format.has_envelope, choice(format.debezium, MessageFormat::Debezium::kAllTypes), format.key);
 }
 template <class Fields>
 void fields_of(KeyedRows& input, Fields& f) {

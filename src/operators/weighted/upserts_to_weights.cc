@@ -34,7 +34,7 @@ class UpsertsOperator final : public WeightedOperator {
   UpsertsOperator(const UpsertsToWeights& spec, const StatefulContext& context)
       : WeightedOperator(EpochInput::Order::kArrival, context),
         spec_(spec),
-        is_debezium_(spec.input.messages && spec.input.messages->is_debezium),
+        is_debezium_(spec.input.messages && spec.input.messages->is_debezium()),
         current_(state_.values(Values::kCurrent)),
         held_(state_.values(Values::kHeld)) {}
 

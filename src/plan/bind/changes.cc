@@ -61,8 +61,11 @@ StatusOr<VerbPtr> plan_source_upserts(const SourceSpec& source, bool emits_chang
     RS_ASSIGN_OR_RETURN(column, rows->find(name));
     if (!has_envelope && !is_debezium) spec.input.keys.push_back(column.slot);
   }
+  using Debezium = weighted::MessageFormat::Debezium;
+  const Debezium types = rows->rules->resolves_avro_schemas ? Debezium::kAllTypes : Debezium::kFirstTypes;
   if (has_envelope || is_debezium)
-    spec.input.messages = {has_envelope, is_debezium, is_debezium ? key : std::vector<std::string>()};
+    spec.input.messages = {has_envelope, is_debezium ? types : Debezium::kNo,
+                           is_debezium ? key : std::vector<std::string>()};
   return weighted::plan_upserts(std::move(spec), rows);
 }
 

@@ -5,12 +5,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/rules.h"
+#include "connectors/changes.h"
+#include "connectors/kafka/schemas/settings.h"
 #include "connectors/kafka/stored.h"
 #include "connectors/stream/keyed_sink.h"
 #include "format/packer.h"
 #include "operators/program_traits.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/output_names.h"
+#include "plan/table/columns.h"
 
 namespace rs {
 namespace {
@@ -36,13 +39,70 @@ bool copies_topic(const JobSpec& job) {
 
 template <class End>
 bool has_message_schema(const End& end) {
-  return end.connector().has_messages && (end.codec != nullptr || end.settings.contains("registry"));
+  return end.connector().has_messages &&
+         (end.codec != nullptr || end.settings.contains("registry") || names_key_format(end.settings));
+}
+
+void add_schema_rules(const Rules& rules, bool reads_debezium, Settings* settings) {
+  if (rules.has_final_types) settings->emplace(kHasFinalTypes, "on");
+  if (rules.keeps_union_branches) settings->emplace(kKeepsBranches, "on");
+  if (rules.has_key_formats) settings->emplace(kHasKeyFormats, "on");
+  if (rules.resolves_avro_schemas) settings->emplace(kResolvesSchemas, "on");
+  if (rules.resolves_avro_schemas && reads_debezium) settings->emplace(kDecodesDebezium, "on");
+}
+
+bool reads_debezium(const SourceSpec& source) { return change_format_of(source.settings) == ChangeFormat::kDebezium; }
+
+// True if the sink gets the rows of a topic with all fields that its schemas have or will have.
+bool copies_rows_of_topic(const JobSpec& job) {
+  return job.rules().has_final_types && job.inputs() == 1 && job.source.scheme == "kafka" &&
+         job.source.codec != nullptr && !job.source.settings.contains("schema") && !reads_debezium(job.source) &&
+         std::ranges::all_of(job.stages, only_selects_lines);
+}
+
+// Between envelopes, a key keeps its bytes and thus its partition, unless the job looks into it.
+bool passes_keys_on(const JobSpec& job) {
+  const auto takes_bytes = [](const SinkSpec& sink) {
+    return sink.scheme == "kafka" && has_kafka_setting(sink.settings, "format", "envelope") &&
+           !names_key_format(sink.settings);
+  };
+  return job.any_sink(takes_bytes) &&
+         std::ranges::none_of(names_in_job(job), [](const std::string& name) { return name.starts_with("key."); }) &&
+         std::ranges::none_of(job.stages,
+                              [](const StageSpec& stage) { return stage.arguments.find("key.") != std::string::npos; });
+}
+
+void add_source_rules(const JobSpec& job, SourceSpec* source) {
+  add_schema_rules(job.rules(), reads_debezium(*source), &source->settings);
+  if (job.rules().has_key_formats && !names_key_format(source->settings) && passes_keys_on(job))
+    source->settings.emplace("key_format", kPlainKeys);
+  // With `submit`, the rows for a local file go to a json: sink that has types=.
+  const TableWords& options = job.sink.options;
+  if (!copies_rows_of_topic(job) || (!job.sink.is_container() && !options.contains("types")) ||
+      has_kafka_setting(source->settings, "format", "envelope"))
+    return;
+  source->settings[kCopiedTypes] = options.contains("types") ? options.at("types") : "";
+  if (source->table) source->settings[kCopiedColumns] = source->table->schema;
+}
+
+void add_sink_rules(const JobSpec& job, SinkAddress* sink) {
+  add_schema_rules(job.rules(), reads_debezium(job.source) || std::ranges::any_of(job.joined, reads_debezium),
+                   &sink->settings);
+  const Settings& origin = job.source.settings;
+  if (!copies_rows_of_topic(job) ||
+      has_kafka_setting(origin, "format", "envelope") != has_kafka_setting(sink->settings, "format", "envelope"))
+    return;
+  sink->settings[kOriginUrl] = job.source.paths.at(0).text;
+  sink->settings[kOriginFormat] = job.source.codec->name;
+  if (origin.contains("registry")) sink->settings[kOriginRegistry] = origin.at("registry");
+  if (origin.contains("subject")) sink->settings[kOriginSubject] = origin.at("subject");
 }
 }  // namespace
 
 // CSV, messages with a schema, and lines that are written as a table, are converted and not copied.
 SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
   SourceSpec source = job.source_of(input);
+  if (has_message_schema(source)) add_source_rules(job, &source);
   const bool reads_json = source.format == TableFormat::kJson;
   if (!job.rules().copies_messages || !copies_topic(job) || source.format == TableFormat::kCsv || job.sink.csv ||
       (job.sink.json && !reads_json) || has_message_schema(source) || has_message_schema(job.sink))
@@ -54,6 +114,7 @@ SourceSpec source_to_resolve(const JobSpec& job, size_t input) {
 
 SinkAddress sink_to_resolve(const JobSpec& job, uint32_t branch) {
   SinkAddress sink = job.sink_of(branch);
+  if (has_message_schema(job.sink_of(branch))) add_sink_rules(job, &sink);
   if (const Packing packing = output_packing(job.sink_of(branch), job.rules()); packing != Packing::kNone)
     sink.settings.emplace("compress", program_of(packing));
   if (sink.scheme == "stream")

@@ -38,23 +38,8 @@ std::optional<std::string> path_of_import(const std::string& schema_path, const 
   }
 }
 
-template <class Visit>
-void visit_ends(JobSpec* job, const Visit& visit) {
-  for (size_t input = 0; input < job->inputs(); ++input) visit(job->source_of(input));
-  visit(job->sink);
-  for (Branch& branch : job->branches) visit(branch.sink);
-}
-}  // namespace
-
-bool has_schema_file(const JobSpec& job) {
-  const auto names_file = [](const auto& end) { return end.settings.contains("schema"); };
-  return names_file(job.source) || std::ranges::any_of(job.joined, names_file) || job.any_sink(names_file);
-}
-
-Status pin_schema_file(const Codec* codec, io::Directory* files, Settings* settings) {
-  if (!settings->contains("schema") || settings->contains(kPinnedSchema)) return Ok();
+StatusOr<std::string> pinned_file(const Codec* codec, const std::string& path, io::Directory* files) {
   RS_CHECK(codec == nullptr || codec->messages != nullptr, "the parser has checked that the format has messages");
-  const std::string& path = settings->at("schema");
   size_t bytes_left = kMostSchemaFileBytes;
   RS_ASSIGN_OR_RETURN(text, read_schema_file(path, files, &bytes_left));
   SchemaText schema{std::move(text)};
@@ -72,7 +57,37 @@ Status pin_schema_file(const Codec* codec, io::Directory* files, Settings* setti
       schema.imports.push_back({name, std::move(imported)});
     }
   }
-  (*settings)[kPinnedSchema] = encode_pinned_schema(std::move(schema));
+  return encode_pinned_schema(std::move(schema));
+}
+
+template <class Visit>
+void visit_ends(JobSpec* job, const Visit& visit) {
+  for (size_t input = 0; input < job->inputs(); ++input) visit(job->source_of(input));
+  visit(job->sink);
+  for (Branch& branch : job->branches) visit(branch.sink);
+}
+}  // namespace
+
+bool has_schema_file(const JobSpec& job) {
+  const auto names_file = [](const auto& end) {
+    return end.settings.contains("schema") || end.settings.contains("key_schema");
+  };
+  return names_file(job.source) || std::ranges::any_of(job.joined, names_file) || job.any_sink(names_file);
+}
+
+Status pin_schema_file(const Codec* codec, io::Directory* files, Settings* settings) {
+  if (settings->contains(kPinnedSchema)) return Ok();
+  std::string pinned;
+  if (settings->contains("schema")) {
+    RS_ASSIGN_OR_RETURN(values, pinned_file(codec, settings->at("schema"), files));
+    pinned = std::move(values);
+  }
+  if (settings->contains("key_schema")) {
+    const Codec* const own = settings->contains("key_format") ? find_codec(settings->at("key_format")) : codec;
+    RS_ASSIGN_OR_RETURN(keys, pinned_file(own, settings->at("key_schema"), files));
+    pinned += "." + keys;
+  }
+  if (!pinned.empty()) (*settings)[kPinnedSchema] = std::move(pinned);
   return Ok();
 }
 

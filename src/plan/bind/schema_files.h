@@ -1,5 +1,5 @@
-// Reads the files that schema= names. Only the command does so, and never a node: the content travels as a setting of
-// its end, which is stored when the job first starts.
+// Reads the files that schema= and key_schema= name. Only the command does so, and never a node: the content travels as
+// a setting of its end, which is stored when the job first starts.
 #pragma once
 #include <string>
 

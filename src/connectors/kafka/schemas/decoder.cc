@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "connectors/kafka/schemas/framing.h"
+#include "connectors/kafka/schemas/widen.h"
 #include "format/line_limit.h"
 
 namespace rs {
@@ -31,13 +32,27 @@ std::string describe_other_format(const std::string& registry_type) {
   return registry_type == "JSON" ? "JSON, which needs json: before the topic" : "in an unknown format";
 }
 
-ValueDecoder::ValueDecoder(const KafkaLineFormat& format, const WriterSchemas& known,
-                           std::unique_ptr<SchemaRegistry> registry)
-    : codec_(*format.codec),
-      settings_(format.settings),
+KafkaMessage key_as_value(const KafkaMessage& message, KafkaHeader* scratch) {
+  KafkaMessage key{.value = message.key};
+  key.topic = message.topic;
+  for (const KafkaHeader& header : message.headers) {
+    if (header.name != kKeySchemaIdHeader) continue;
+    *scratch = {kSchemaIdHeader, header.value};
+    key.headers = {scratch, 1};
+  }
+  return key;
+}
+
+ValueDecoder::ValueDecoder(const KafkaLineFormat& format, Part part, const WriterSchemas& known,
+                           std::shared_ptr<SchemaRegistry> registry)
+    : part_(part),
+      codec_(part == Part::kKey ? *find_codec(format.schemas.key_format) : *format.codec),
+      settings_(part == Part::kKey ? settings_of_keys(format.settings) : format.settings),
       topic_(format.topic),
       has_file_(settings_.contains("schema")),
       has_ids_by_topic_(format.has_ids_by_topic),
+      readers_(part == Part::kKey ? ReaderSchemas{.readers = format.schemas.key_readers} : format.schemas),
+      checks_copy_(!readers_.columns.empty()),
       registry_(std::move(registry)) {
   RS_CHECK(codec_.messages != nullptr, "the parser has checked that the format has messages");
   for (const WriterSchemaPtr& writer : known) entries_[writer->id].writer = writer;
@@ -52,7 +67,7 @@ Status ValueDecoder::decode(const KafkaMessage& message, std::string* json) {
     RS_RETURN_IF_ERROR(select(framed->id, message.topic));
   const Status decoded =
       last_->compiled->decode(framed->payload, MessageSchema::Framing::kRegistry, kLargestLineLimitBytes / 2, json);
-  if (decoded.ok()) return Ok();
+  if (decoded.ok()) return checks_copy_ ? check_copy(message) : Ok();
   return make_error(ErrorId::kBadMessage,
                     absl::StrCat("a message does not match its ", std::string(codec_.title), " schema ",
                                  schema_id_text(framed->id), ": ", decoded.message()));
@@ -60,7 +75,7 @@ Status ValueDecoder::decode(const KafkaMessage& message, std::string* json) {
 
 Status ValueDecoder::decode_bare(std::string_view value, std::string* json) {
   if (last_ == nullptr) {
-    RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(codec_, settings_));
+    RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(codec_, settings_, schema_options(settings_)));
     last_ = &entries_[""];
     last_->compiled = std::move(compiled);
   }
@@ -76,6 +91,40 @@ DataType ValueDecoder::row_type(const KafkaMessage& message) {
   RS_CHECK(last_ != nullptr, "the message has been decoded");
   if (has_file_) return last_->compiled->row_type();
   return last_->compiled->row_type_of(unframe(message, &scratch_).value().payload);
+}
+
+std::string_view ValueDecoder::record_name(const KafkaMessage& message) {
+  RS_CHECK(last_ != nullptr, "the message has been decoded");
+  if (has_file_) return last_->compiled->name_of(*message.value, MessageSchema::Framing::kBare);
+  return last_->compiled->name_of(unframe(message, &scratch_).value().payload, MessageSchema::Framing::kRegistry);
+}
+
+// A sink of files knows only the types of the plan, and guesses all others from their spelling.
+Status ValueDecoder::check_copy(const KafkaMessage& message) {
+  const std::string_view name = record_name(message);
+  if (last_->copied.contains(name)) return Ok();
+  RS_ASSIGN_OR_RETURN(planned, parse_schema(readers_.columns));
+  const DataType declared = parse_schema(setting_of(settings_, kCopiedTypes)).value_or(DataType());
+  const DataType own = row_type(message);
+  for (const DataType& column : own.children) {
+    if (declared.member(column.name) != nullptr || is_planned_or_guessed(column, planned.member(column.name))) continue;
+    return make_error(ErrorId::kBadMessage,
+                      absl::StrCat("a message has the field `", column.name, "` of the type ", data_type_text(column),
+                                   ", which the copy was not planned with and would change; start over with --fresh, "
+                                   "and declare it with types= after the sink"));
+  }
+  last_->copied.emplace(name);
+  return Ok();
+}
+
+StatusOr<std::unique_ptr<MessageSchema>> ValueDecoder::compile(const SchemaText& writer, std::string_view topic) const {
+  SchemaText text = writer;
+  text.options = schema_options(settings_);
+  RS_ASSIGN_OR_RETURN(compiled, codec_.messages->compile(text));
+  const SchemaText* const reader = readers_.reader_of(topic.empty() ? topic_ : topic);
+  if (reader != nullptr && (reader->text != writer.text || !writer.imports.empty()))
+    RS_RETURN_IF_ERROR(compiled->resolve(*reader));
+  return std::move(compiled);
 }
 
 Status ValueDecoder::select(std::string_view id, std::string_view topic) {
@@ -94,7 +143,7 @@ Status ValueDecoder::select(std::string_view id, std::string_view topic) {
   Entry& entry = found->second;
   if (!entry.compiled && entry.fault.empty()) {
     RS_CHECK(entry.writer != nullptr, "an entry has a schema or a fault");
-    StatusOr<std::unique_ptr<MessageSchema>> compiled = codec_.messages->compile(entry.writer->schema);
+    StatusOr<std::unique_ptr<MessageSchema>> compiled = compile(entry.writer->schema, topic);
     if (compiled.ok())
       entry.compiled = *std::move(compiled);
     else
@@ -110,7 +159,8 @@ Status ValueDecoder::select(std::string_view id, std::string_view topic) {
 StatusOr<ValueDecoder::Entry> ValueDecoder::look_up(std::string_view id, std::string_view topic) {
   const bool can_exist = id.size() != kSchemaIdBytes || static_cast<uint8_t>(id[1]) < 0x80;
   awaited_.clear();
-  const std::string subject = value_subject(settings_, topic.empty() ? topic_ : topic);
+  const std::string subject =
+      (part_ == Part::kKey ? key_subject : value_subject)(settings_, topic.empty() ? topic_ : topic);
   SchemaRegistry::Found found =
       registry_ && can_exist ? registry_->by_id(id, subject) : std::optional<RegisteredSchema>();
   if (error_id(found.status()) == ErrorId::kBadSchema || (!found.ok() && broken(Variant::kKafkaOutageIsUnknownId)))

@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "codecs/message_unions.h"
+#include "connectors/external/backoff.h"
 #include "connectors/kafka/schemas/decoder.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/schemas/widen.h"
@@ -13,6 +16,24 @@
 #include "rows/value/convert.h"
 
 namespace rs {
+namespace {
+bool is_wholly_final(const DataType& type) {
+  return type.is_final() && std::ranges::all_of(type.children, is_wholly_final);
+}
+
+bool covers(const DataType& type, DataType observed) {
+  remove_unknown_members(&observed);
+  DataType wider = type;
+  widen_type(observed, &wider);
+  return type.kind == observed.kind && wider == type;
+}
+
+void make_unknown_json(DataType* type) {
+  if (type->kind == DataType::Kind::kAny) type->kind = DataType::Kind::kJson;
+  for (DataType& child : type->children) make_unknown_json(&child);
+}
+}  // namespace
+
 struct ValueEncoder::Version {
   uint32_t id = 0;  // It is 0 if the subject has no version.
   std::unique_ptr<MessageSchema> compiled = nullptr;
@@ -26,19 +47,65 @@ StatusOr<std::unique_ptr<ValueEncoder>> ValueEncoder::for_sink(const ExternalEnd
   const Settings& settings = end.settings;
   if (end.codec.empty() && !settings.contains("registry")) return std::unique_ptr<ValueEncoder>();
   auto encoder = std::make_unique<ValueEncoder>();
-  encoder->codec_ = find_codec(end.codec);
-  RS_CHECK(end.codec.empty() || encoder->codec_ != nullptr, "a job runs only on releases that have its formats");
   encoder->settings_ = settings;
   encoder->subject_ = value_subject(settings, end.url.path);
-  if (settings.contains("registry") || !settings.contains("schema")) encoder->registry_.emplace(end, access);
   RS_RETURN_IF_ERROR(encoder->read_columns(content));
-  if (!settings.contains("schema")) return encoder;
-  RS_ASSIGN_OR_RETURN(file, pinned_schema(settings));
-  encoder->file_ = std::move(file);
-  if (encoder->codec_ == nullptr) return encoder;
-  RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(*encoder->codec_, settings));
-  encoder->compiled_ = std::move(compiled);
+  RS_RETURN_IF_ERROR(encoder->open(end, access));
+  if (!settings.contains(kOriginUrl)) return encoder;
+  RS_ASSIGN_OR_RETURN(url, parse_url("kafka", settings.at(kOriginUrl)));
+  if (settings.contains(kOriginRegistry)) encoder->origin_settings_["registry"] = settings.at(kOriginRegistry);
+  if (settings.contains(kOriginSubject)) encoder->origin_settings_["subject"] = settings.at(kOriginSubject);
+  encoder->origin_topics_ = url.path;
+  encoder->origin_.emplace(ExternalEnd{.url = url, .settings = encoder->origin_settings_}, access);
   return encoder;
+}
+
+// A key that a source has decoded into an object is encoded again, even if the sink names no format for it.
+StatusOr<std::unique_ptr<ValueEncoder>> ValueEncoder::for_keys(const ExternalEnd& end, const SinkContent& content,
+                                                               const ExternalAccess& access,
+                                                               const std::vector<std::string>& columns) {
+  const Settings& settings = end.settings;
+  if (!names_key_format(settings) && (!settings.contains(kHasKeyFormats) || settings.contains("key_format")))
+    return std::unique_ptr<ValueEncoder>();
+  RS_ASSIGN_OR_RETURN(shape, decode_table_shape(content.table_shape));
+  RS_ASSIGN_OR_RETURN(planned, parse_schema(shape.schema));
+  RS_ASSIGN_OR_RETURN(declared, parse_schema(setting_of(settings, "types")));
+  const DataType* const whole = setting_of(settings, "format") == "envelope" ? planned.member("key") : nullptr;
+  const bool is_object = whole != nullptr && whole->kind == DataType::Kind::kStruct;
+  const bool has_registry = !end.codec.empty() && (settings.contains("registry") || !settings.contains("schema"));
+  if (!names_key_format(settings) && (!is_object || !has_registry)) return std::unique_ptr<ValueEncoder>();
+  ExternalEnd keys = end;
+  keys.settings = settings_of_keys(settings);
+  if (settings.contains("key_format")) keys.codec = settings.at("key_format");
+  if (has_registry) keys.settings.emplace("registry", kConnectionRegistry);
+  auto encoder = std::make_unique<ValueEncoder>();
+  encoder->is_key_ = true;
+  encoder->settings_ = keys.settings;
+  encoder->subject_ = key_subject(keys.settings, end.url.path);
+  std::vector<DataType>& types = encoder->hints_.planned.children;
+  if (whole != nullptr) types = is_object ? whole->children : std::vector{whole->named("value")};
+  for (const std::string& column : columns) {
+    const DataType* const type = declared.member(column) != nullptr ? declared.member(column) : planned.member(column);
+    if (encoder->hints_.planned.member(column) == nullptr)
+      types.push_back((type != nullptr ? *type : DataType()).named(column));
+  }
+  RS_RETURN_IF_ERROR(encoder->open(keys, access));
+  return encoder;
+}
+
+Status ValueEncoder::open(const ExternalEnd& end, const ExternalAccess& access) {
+  codec_ = find_codec(end.codec);
+  RS_CHECK(end.codec.empty() || codec_ != nullptr, "a job runs only on releases that have its formats");
+  options_ = schema_options(settings_);
+  options_.needs_branches = codecs::has_union(hints_.planned) || codecs::has_union(hints_.fixed);
+  if (settings_.contains("registry") || !settings_.contains("schema")) registry_.emplace(end, access);
+  if (!settings_.contains("schema")) return Ok();
+  RS_ASSIGN_OR_RETURN(file, pinned_schema(settings_));
+  file_ = std::move(file);
+  if (codec_ == nullptr) return Ok();
+  RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(*codec_, settings_, options_));
+  compiled_ = std::move(compiled);
+  return Ok();
 }
 
 Status ValueEncoder::read_columns(const SinkContent& content) {
@@ -46,11 +113,12 @@ Status ValueEncoder::read_columns(const SinkContent& content) {
   RS_ASSIGN_OR_RETURN(planned, parse_schema(shape.schema));
   RS_ASSIGN_OR_RETURN(declared, parse_schema(setting_of(settings_, "types")));
   hints_.fixed = std::move(declared);
+  DataType& known = settings_.contains(kHasFinalTypes) ? hints_.planned : hints_.preferred;
   if (setting_of(settings_, "format") != "envelope") {
     shape_ = std::move(shape);
-    hints_.preferred = std::move(planned);
+    known = std::move(planned);
   } else if (const DataType* value = planned.member("value"); value != nullptr && value->kind == planned.kind) {
-    hints_.preferred.children = value->children;
+    known.children = value->children;
   }
   return Ok();
 }
@@ -64,7 +132,8 @@ Status ValueEncoder::check_columns(const DataType& row_type, const std::string& 
            {"next",
             "add the field to the schema, or start over with --fresh and rename or drop the column with `select`"}});
   for (const DataType& column : hints_.fixed.children)
-    if (const DataType* const field = row_type.member(column.name); field == nullptr || *field != column)
+    if (const DataType* const field = row_type.member(column.name);
+        field == nullptr || codecs::final_type(*field) != column)
       return make_error(id, absl::StrCat(owner, " does not have `", column.name, "` as types= declares it"),
                         {{"fields", schema_text(row_type)},
                          {"next", "start over with --fresh, and omit types= or name another subject="}});
@@ -83,7 +152,12 @@ Status ValueEncoder::check(bool may_register) {
   if (version.id == 0 && settings_.contains("message"))
     return make_error(ErrorId::kBadSchema, "message= chooses a type, but the subject " + subject_ + " has no schema",
                       {{"next", "add schema=FILE, or omit message="}});
-  if (version.is_derived) return Ok();
+  // Open rows have all their columns in the plan only if their source has declared those.
+  const bool has_all = !shape_.open || hints_.planned.children.size() > shape_.columns.size();
+  const bool is_known =
+      codec_ != nullptr && has_all && !hints_.planned.children.empty() && is_wholly_final(hints_.planned);
+  if (version.is_derived)
+    return may_register && is_known ? register_rows(codecs::TypeInference(hints_).columns()) : Ok();
   return check_columns(version.compiled->row_type(), "the subject " + subject_, ErrorId::kSchemaRefused);
 }
 
@@ -101,6 +175,7 @@ StatusOr<ValueEncoder::Version> ValueEncoder::latest_version() {
     return make_error(ErrorId::kSchemaRefused,
                       "the subject " + subject_ + " is " + describe_other_format(latest->type));
   if (codec_ == nullptr) return Version{latest->id};
+  latest->schema.options = options_;
   StatusOr<std::unique_ptr<MessageSchema>> compiled = codec_->messages->compile(latest->schema);
   if (!compiled.ok())
     return make_error(ErrorId::kBadSchema, absl::StrCat("cannot use the schema of the subject ", subject_, ": ",
@@ -181,12 +256,31 @@ Status ValueEncoder::register_json() {
   return Ok();
 }
 
+// The schema of a copied topic may have gained fields since the job was planned. They keep the types that they have in
+// its latest version. Without one that can be read, they are guessed.
+Status ValueEncoder::adopt_origin(DataType* observed) {
+  const Codec* const codec = find_codec(setting_of(settings_, kOriginFormat));
+  if (!origin_ || codec == nullptr) return Ok();
+  for (const absl::string_view topic : absl::StrSplit(origin_topics_, ',')) {
+    SchemaRegistry::Found latest = origin_->latest(value_subject(origin_settings_, std::string(topic)));
+    if (is_outage(latest.status())) return latest.status();
+    if (!latest.ok() || !*latest) continue;
+    (*latest)->schema.options = options_;
+    if (const auto compiled = codec->messages->compile((*latest)->schema); compiled.ok())
+      adopt_types((*compiled)->row_type(), &hints_.planned, observed);
+  }
+  return Ok();
+}
+
 // If the subject cannot be extended, its schema still serves the rows that fit it, unless none can.
 Status ValueEncoder::register_rows(DataType observed) {
   std::erase_if(observed.children, [](const DataType& column) { return column.name == codecs::kMoreColumns; });
   if (exact_) exact_->set_decimals(&observed);
-  remove_unknown_members(&observed);
   RS_ASSIGN_OR_RETURN(version, latest_version());
+  // A restart does not depend on the registry of the source.
+  if (version.is_derived && (has_schema() || !covers(version.type, observed)))
+    RS_RETURN_IF_ERROR(adopt_origin(&observed));
+  is_key_ ? make_unknown_json(&observed) : remove_unknown_members(&observed);
   Status extended = extend(observed, &version);
   while (error_id(extended) == ErrorId::kSchemaRefused) {
     RS_ASSIGN_OR_RETURN(again, latest_version());  // Another task may have been faster.
@@ -205,13 +299,13 @@ Status ValueEncoder::register_rows(DataType observed) {
   id_ = version.id;
   compiled_ = std::move(version.compiled);
   exact_.reset();
-  if (version.is_derived) exact_.emplace(version.type, hints_.fixed, hints_.preferred);
+  if (version.is_derived) exact_.emplace(version.type, hints_);
   return Ok();
 }
 
 Status ValueEncoder::extend(const DataType& observed, Version* version) {
   RS_CHECK(observed.kind == DataType::Kind::kStruct, "rows have columns");
-  if (!version->is_derived) return Ok();
+  if (!version->is_derived || (is_key_ && version->compiled)) return Ok();
   DataType wanted = version->compiled ? version->type : observed;
   widen_type(observed, &wanted);
   for (DataType& column : wanted.children)
@@ -219,7 +313,8 @@ Status ValueEncoder::extend(const DataType& observed, Version* version) {
   if (version->compiled && wanted == version->type) return Ok();
   StatusOr<std::string> text = codec_->messages->schema_for(wanted);
   if (text.ok() && text->size() > kMostRegisteredBytes / 2) text = absl::InvalidArgumentError("there are too many");
-  StatusOr<std::unique_ptr<MessageSchema>> compiled = text.ok() ? codec_->messages->compile({*text}) : text.status();
+  StatusOr<std::unique_ptr<MessageSchema>> compiled =
+      text.ok() ? codec_->messages->compile({.text = *text, .options = options_}) : text.status();
   if (!compiled.ok())
     return make_error(ErrorId::kBadSchema,
                       absl::StrCat("the columns of the result have no ", std::string(codec_->title),
@@ -231,6 +326,15 @@ Status ValueEncoder::extend(const DataType& observed, Version* version) {
   return Ok();
 }
 
+// A key of one column may have a schema that is no record.
+std::string_view ValueEncoder::named_value(std::string_view row) {
+  if (!is_key_ || compiled_->is_record()) return row;
+  codecs::JsonLevels json;
+  const std::vector<codecs::JsonValue>* const members = json.members_of_row(row);
+  if (members == nullptr || members->size() != 2) return row;
+  return value_row_.assign(R"({"value":)").append((*members)[1].text).append("}");
+}
+
 Status ValueEncoder::encode(std::string_view row, std::string* value) {
   using Framing = MessageSchema::Framing;
   if (!has_schema()) return make_error(ErrorId::kKafkaRejected, "the value of a result is not a JSON object");
@@ -240,15 +344,15 @@ Status ValueEncoder::encode(std::string_view row, std::string* value) {
     return Ok();
   }
   RS_CHECK(compiled_ != nullptr, "the schema in use is compiled");
-  Status encoded = compiled_->encode(row, registry_ ? Framing::kRegistry : Framing::kBare, value);
+  Status encoded = compiled_->encode(named_value(row), registry_ ? Framing::kRegistry : Framing::kBare, value);
   if (encoded.ok() && exact_) encoded = exact_->check(row);
   if (encoded.ok()) return Ok();
   const std::string schema =
       file_ ? settings_.at("schema") : absl::StrCat("schema ", id_, " of the subject ", subject_);
-  return make_error(
-      ErrorId::kKafkaRejected,
-      absl::StrCat("a result does not fit ", schema, ": ", encoded.message(), refusal_.empty() ? "" : "; ", refusal_),
-      {{"next", absl::StrCat("start over with --fresh and convert the value in a stage",
-                             file_ ? "" : ", or declare its column with types= and another subject=")}});
+  return make_error(ErrorId::kKafkaRejected,
+                    absl::StrCat(is_key_ ? "the key of " : "", "a result does not fit ", schema, ": ",
+                                 encoded.message(), refusal_.empty() ? "" : "; ", refusal_),
+                    {{"next", absl::StrCat("start over with --fresh and convert the value in a stage",
+                                           file_ ? "" : ", or declare its column with types= and another subject=")}});
 }
 }  // namespace rs

@@ -23,21 +23,27 @@ bool is_long_spelling_of_double(std::string_view number) {
 }
 }  // namespace
 
-ExactValues::ExactValues(const DataType& row_type, const DataType& declared, const DataType& planned)
-    : row_(field_of(row_type, &planned)) {
+ExactValues::ExactValues(const DataType& row_type, const codecs::TypeHints& hints)
+    : row_(hints.planned.children.empty() ? field_of(row_type, &hints.preferred, false)
+                                          : field_of(row_type, &hints.planned, true)) {
   RS_CHECK(row_type.kind == DataType::Kind::kStruct, "rows have columns");
-  for (const DataType& column : declared.children) row_.positions.erase(column.name);
+  for (const DataType& column : hints.fixed.children) row_.positions.erase(column.name);
 }
 
-ExactValues::Field ExactValues::field_of(const DataType& type, const DataType* planned) {
+ExactValues::Field ExactValues::field_of(const DataType& type, const DataType* planned, bool has_final_types) {
   const DataType own{type.kind, type.name, type.precision, type.scale};
   Field field{own, own, planned != nullptr && planned->kind == type.kind};
+  if (field.is_planned && has_final_types) {
+    field.is_final = planned->is_final() && planned->precision == type.precision && planned->scale == type.scale;
+    field.type.is_inferred = planned->is_inferred;
+    field.is_planned = type.is_nested() || !planned->is_inferred;  // A sampled double may have any spelling.
+  }
   for (const DataType& child : type.children) {
     const DataType* within = nullptr;
     if (field.is_planned)
-      within = type.kind == DataType::Kind::kStruct ? planned->member(child.name) : &planned->children.back();
+      within = type.kind >= DataType::Kind::kStruct ? planned->member(child.name) : &planned->children.back();
     field.positions.emplace(child.name, field.children.size());
-    field.children.push_back(field_of(child, within));
+    field.children.push_back(field_of(child, within, has_final_types));
   }
   return field;
 }
@@ -61,8 +67,9 @@ void ExactValues::set_decimals(const Field& field, DataType* observed) {
 }
 
 bool ExactValues::keeps(Field* field, const codecs::JsonValue& value, size_t depth, bool may_widen) {
-  if (value.is_null()) return true;
-  if (!field->type.is_nested()) return keeps_scalar(*field, value) || (may_widen && can_widen(field, value));
+  if (value.is_null() || field->type.kind == DataType::Kind::kUnion) return true;
+  if (!field->type.is_nested())
+    return keeps_scalar(*field, value) || (may_widen && !field->is_final && can_widen(field, value));
   if (field->type.kind == DataType::Kind::kList ? !value.is_array() : !value.is_object()) return false;
   const std::span<const codecs::JsonValue> children = json_.children(value, depth);
   const size_t step = value.is_object() ? 2 : 1;
@@ -83,6 +90,11 @@ bool ExactValues::keeps(Field* field, const codecs::JsonValue& value, size_t dep
 
 bool ExactValues::keeps_scalar(const Field& field, const codecs::JsonValue& value) {
   using Kind = DataType::Kind;
+  if (field.is_final) {  // The encoders refuse all other losses.
+    scratch_.clear();
+    return (!field.type.is_timestamp() && field.type.kind != Kind::kTime) ||
+           codecs::parse_unchanged(field.type, value, &scratch_);
+  }
   if (codecs::fits_exactly(field.type, value, &scratch_)) return true;
   const Kind kind = field.type.kind;
   // Text is also the type of a column of mixed scalars, such as the codes A1 and 12 in CSV.

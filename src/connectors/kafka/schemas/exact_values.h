@@ -6,14 +6,15 @@
 #include <string_view>
 #include <vector>
 
+#include "codecs/infer_types.h"
 #include "format/data_type.h"
 #include "rows/parquet/parse_value.h"
 
 namespace rs {
 class ExactValues {
  public:
-  // The declared columns are not checked. `planned` has the types that the source and the stages have given.
-  ExactValues(const DataType& row_type, const DataType& declared, const DataType& planned);
+  // The columns of types= are not checked, and a field with the final type of the plan is never widened.
+  ExactValues(const DataType& row_type, const codecs::TypeHints& hints);
   Status check(std::string_view row);  // Errors: as those of MessageSchema. REQUIRES: the row has been encoded.
   // Returns false if neither new members nor wider numbers can make the row fit. It notes the digits of decimals.
   bool could_fit(std::string_view row);
@@ -23,11 +24,11 @@ class ExactValues {
  private:
   struct Field {
     DataType type, needed;  // They have no children, and differ only in the digits of a decimal.
-    bool is_planned = false;
+    bool is_planned = false, is_final = false;
     std::vector<Field> children = {};
     std::map<std::string, size_t, std::less<>> positions = {};  // Of the members of a struct among its children.
   };
-  static Field field_of(const DataType& type, const DataType* planned);
+  static Field field_of(const DataType& type, const DataType* planned, bool has_final_types);
   static void set_decimals(const Field& field, DataType* observed);
   bool keeps(Field* field, const codecs::JsonValue& value, size_t depth, bool may_widen);
   bool keeps_scalar(const Field& field, const codecs::JsonValue& value);

@@ -8,7 +8,7 @@
 #include "connectors/kafka/client.h"
 
 namespace rs {
-constexpr std::string_view kSchemaIdHeader = "__value_schema_id";
+constexpr std::string_view kSchemaIdHeader = "__value_schema_id", kKeySchemaIdHeader = "__key_schema_id";
 constexpr size_t kSchemaIdBytes = 5, kSchemaGuidBytes = 17;
 
 struct FramedValue {

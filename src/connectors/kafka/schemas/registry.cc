@@ -87,6 +87,11 @@ std::string value_subject(const Settings& settings, std::string_view topic) {
   return named == context_of(named) ? named + std::string(topic) + "-value" : named;
 }
 
+std::string key_subject(const Settings& key_settings, std::string_view topic) {
+  const std::string named = setting_of(key_settings, "subject");
+  return named == context_of(named) ? named + std::string(topic) + "-key" : named;
+}
+
 Status check_writable(const std::string& subject, const RegisteredSchema& version) {
   if (version.write_rule.empty()) return Ok();
   return make_error(ErrorId::kSchemaRefused,

@@ -33,6 +33,7 @@ struct ProposedSchema {
 
 // Returns the subject of a topic's values. subject= may name it, or only its context, as `:.NAME:`.
 std::string value_subject(const Settings& settings, std::string_view topic);
+std::string key_subject(const Settings& key_settings, std::string_view topic);  // See settings_of_keys().
 
 // No rule is ever applied, so this fails with kSchemaRefused if the version has one for producers.
 Status check_writable(const std::string& subject, const RegisteredSchema& version);

@@ -93,6 +93,26 @@ TEST_F(KafkaSchemasTest, AReplayNeedsNoRegistryAndStillRefusesAnIdThatWasUnknown
   }
 }
 
+TEST_F(KafkaSchemasTest, AReplayUsesTheReadersSchemaOfTheFirstStartAndDecodesKeys) {
+  const auto with_default = [](const char* value) {
+    return std::string(R"({"type":"record","name":"Row","fields":[{"name":"c","type":"int","default":)") + value +
+           "}]}";
+  };
+  end_.settings.insert({{kResolvesSchemas, "on"}, {kHasKeyFormats, "on"}, {"format", "envelope"}});
+  const std::string value = registry_.encode(registry_.add("t-value", avro_schema_of("n:bigint")), R"({"n":1})");
+  const std::string key = registry_.encode(registry_.add("t-key", R"("long")"), R"({"value":42})");
+  registry_.add("t-value", with_default("7"));
+  open_source();
+  registry_.add("t-value", with_default("8"));
+  server_.append("t", 0, value);
+  server_.topics.at("t").partitions[0].records.back().key = key;
+  const std::string line = rest();
+  EXPECT_TRUE(line.starts_with(R"({"key":42,"value":{"c":7,"n":1},)") && line.ends_with(",\"record\":\"Row\"}\n"))
+      << line;
+  registry_.is_down = true;
+  expect_same_replays();
+}
+
 TEST_F(KafkaSchemasTest, TheRecordsOfOneMessageStayInOneSplit) {
   end_.codec.clear();
   for (const char* value : {"{}", "[{},\n{},{}]", "[]", "{\n}"}) server_.append("t", 0, value);
@@ -221,6 +241,23 @@ TEST_F(KafkaSchemasTest, TheTypeOfASourceRoundsNothing) {
   EXPECT_FALSE(takes(R"({"d":1234567890123456789012345678901234567890.5})"));
 }
 
+TEST_F(KafkaSchemasTest, FinalTypesAreRegisteredWithoutARowAndNeverWidened) {
+  end_.settings[kHasFinalTypes] = "on";
+  const std::string shape = encode_table_shape({.schema = "n:integer,d:decimal(4,2),t:timestamp"});
+  const auto encoder = ValueEncoder::for_sink(end_, {.table_shape = shape}, external_).value();
+  ASSERT_EQ(encoder->check(true), Ok());
+  registry_.add("other", R"("int")");
+  EXPECT_EQ(registry_.add("t-value", avro_schema_of("n:integer,d:decimal(4,2),t:timestamp")), 1u);
+  const auto takes = [&](const char* row) {
+    std::string value;
+    encoder->observe(row);
+    return encoder->choose_schema().ok() && encoder->encode(row, &value).ok();
+  };
+  EXPECT_TRUE(takes(R"({"n":1,"d":3,"t":"2026-03-01T12:00:00Z"})"));
+  for (const char* row : {R"({"n":4294967296})", R"({"d":1.125})", R"({"t":"2026-03-01T12:00:00.000000001"})"})
+    EXPECT_FALSE(takes(row)) << row;
+}
+
 TEST(KafkaSchemas, ATypeGainsMembersAndDigitsButNeverAnotherKind) {
   DataType type = parse_schema("a:bigint,b:bigint,c:list(struct(x:date)),d:decimal(9,2)").value();
   widen_type(parse_schema("e:text,d:decimal(38,1),c:list(struct(y:blob,x:text)),b:text,a:double").value(), &type);
@@ -242,6 +279,7 @@ TEST(KafkaSchemas, TheStoredFormsNeverChange) {
   const KafkaRun run{.end = 1, .count = 1, .refusal = KafkaRefusal::kBadMessage, .reason = "r"};
   EXPECT_EQ(encode_kafka(KafkaPosition{{}, {{5, 6, run}}}), "KFP1\0\1\0\5\0\2\1\6\3\0\0\1r"s);
   EXPECT_EQ(encode_kafka(KafkaSchemasPosition{"p", {{"i", {"t", {{"n", "u"}}}}}}), "KFP3\1p\1\1i\1t\1\1n\1u");
+  EXPECT_EQ(encode_kafka(ReaderSchemas{"x", {{{"t"}, {"s"}}}, {}, "k", "c"}), "KFX3\1x\1\1\1t\1s\0\0\1k\1c"s);
 }
 }  // namespace
 }  // namespace rs

@@ -37,7 +37,7 @@ void restore_empty_structs(MessageSchema* schema, const std::string& before, con
     restore_empty_structs(schema, before + "[", "]" + after, &type->children.back());
   } else if (type->kind == Kind::kMap) {
     restore_empty_structs(schema, before + R"({"0":)", "}" + after, &type->children.back());
-  } else {
+  } else if (type->kind == Kind::kStruct) {
     for (DataType& member : type->children)
       restore_empty_structs(schema, before + "{" + codecs::quoted_json(member.name) + ":", "}" + after, &member);
   }
@@ -45,10 +45,13 @@ void restore_empty_structs(MessageSchema* schema, const std::string& before, con
 }  // namespace
 
 void widen_type(const DataType& more, DataType* type) {
-  if (more.kind == DataType::Kind::kDecimal && type->kind == more.kind) return widen_decimal_field(more, type);
+  if (more.kind == DataType::Kind::kDecimal && type->kind == more.kind) {
+    if (!more.is_numeric() && !type->is_numeric()) widen_decimal_field(more, type);
+    return;
+  }
   if (is_wider_number(more, *type)) *type = {more.kind, type->name, more.precision, more.scale};
   if (more.kind != type->kind || !type->is_nested()) return;
-  if (type->kind != DataType::Kind::kStruct) {
+  if (type->kind < DataType::Kind::kStruct) {
     RS_CHECK(!more.children.empty() && !type->children.empty(), "a list or a map has a type of values");
     return widen_type(more.children.back(), &type->children.back());
   }
@@ -63,6 +66,37 @@ void widen_type(const DataType& more, DataType* type) {
   }
 }
 
+bool is_planned_or_guessed(const DataType& type, const DataType* planned) {
+  using Kind = DataType::Kind;
+  if (planned != nullptr && planned->kind == Kind::kAny) planned = nullptr;
+  if (planned != nullptr && (planned->kind != type.kind || !type.is_nested() || type.kind == Kind::kUnion))
+    return true;  // The sink checks the values.
+  if (type.kind == Kind::kStruct)
+    return std::ranges::all_of(type.children, [&](const DataType& member) {
+      return is_planned_or_guessed(member, planned == nullptr ? nullptr : planned->member(member.name));
+    });
+  if (type.kind == Kind::kList || (type.kind == Kind::kMap && planned != nullptr))
+    return is_planned_or_guessed(type.children.back(), planned == nullptr ? nullptr : &planned->children.back());
+  return type.kind <= Kind::kUint32 || type.is_floating() || type.kind == Kind::kText || type.kind == Kind::kDate ||
+         type.kind == Kind::kTimestamp || type.kind == Kind::kTimestampUtc;
+}
+
+void adopt_types(const DataType& origin, const DataType* planned, DataType* observed) {
+  using Kind = DataType::Kind;
+  if (planned == nullptr || planned->kind == Kind::kAny) {
+    *observed = codecs::final_type(origin).named(observed->name);
+  } else if (origin.kind != observed->kind || origin.kind != planned->kind || !origin.is_nested() ||
+             origin.kind == Kind::kUnion) {
+    widen_type(codecs::final_type(origin), observed);
+  } else if (origin.kind != Kind::kStruct) {
+    adopt_types(origin.children.back(), &planned->children.back(), &observed->children.back());
+  } else {
+    for (DataType& member : observed->children)
+      if (const DataType* const own = origin.member(member.name))
+        adopt_types(*own, planned->member(member.name), &member);
+  }
+}
+
 void remove_unknown_members(DataType* type) {
   using Kind = DataType::Kind;
   if (type->kind == Kind::kAny) type->kind = Kind::kJson;
@@ -72,7 +106,7 @@ void remove_unknown_members(DataType* type) {
 }
 
 DataType derived_row_type(MessageSchema* schema) {
-  DataType type = schema->row_type();
+  DataType type = codecs::final_type(schema->row_type());
   RS_CHECK(type.kind == DataType::Kind::kStruct, "rows have columns");
   restore_empty_structs(schema, "", "", &type);
   return type;

@@ -9,6 +9,13 @@ namespace rs {
 // no column.
 void widen_type(const DataType& more, DataType* type);
 
+// True if all parts of the type are either those of `planned`, which may be null, or are guessed from their values as
+// the same kind or as a wider number.
+bool is_planned_or_guessed(const DataType& type, const DataType* planned);
+
+// Gives the members of *observed that `planned` lacks the types that they have in `origin`, and widens the others.
+void adopt_types(const DataType& origin, const DataType* planned, DataType* observed);
+
 // Removes the members, at any depth, whose type is not known yet, which may leave a struct empty. The elements of a
 // list and the values of a map cannot be left out, so they become JSON.
 void remove_unknown_members(DataType* type);
