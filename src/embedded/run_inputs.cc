@@ -20,6 +20,7 @@
 #include "plan/bind/inputs.h"
 #include "plan/bind/pending_time.h"
 #include "plan/syntax/job_text.h"
+#include "plan/table/avro_tables.h"
 
 namespace rs {
 RunInputs::RunInputs(const Deps& deps, StateJob* record)
@@ -40,6 +41,9 @@ Status RunInputs::sample_stdin() {
     const bool is_piped = source(input).is_stdin() && deps_.site.listed[input].files.empty();
     if (source(input).format == TableFormat::kNone || !is_piped) continue;
     RS_CHECK(!stdin_sample_, "a job reads standard input once");
+    const std::string reading =
+        deps_.options.state ? avro_reading_of_resent_pipe(source(input)) : avro_reading(source(input), job.rules());
+    if (!reading.empty()) stdin_ = as_text(io::std_in(), "standard input", "FILE", &stdin_schema_, reading);
     RS_ASSIGN_OR_RETURN(sample, take_sample(*stdin_, "standard input", UINT64_MAX, patient));
     stdin_ = std::make_unique<RewoundFile>(std::move(stdin_), sample.text, sample.whole);
     sample.schema = stdin_schema_;

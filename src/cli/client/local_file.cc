@@ -48,9 +48,9 @@ StatusOr<LocalInput> LocalInput::open(const std::string& path, const Console& co
 }
 
 StatusOr<LocalInput> LocalInput::open_text(const std::string& path, const Console& console,
-                                           const ClientBackend& backend) {
+                                           const ClientBackend& backend, const std::string& reading) {
   auto input = open(path, console, backend);
-  if (input.ok()) input->file_ = as_text(std::move(input->file_), input->name_);
+  if (input.ok()) input->file_ = as_text(std::move(input->file_), input->name_, "FILE", nullptr, reading);
   return input;
 }
 

@@ -15,7 +15,8 @@ class LocalInput {
   // "-" is standard input. kNoInput, kInputKind, kInputDenied, kInputUnread.
   static StatusOr<LocalInput> open(const std::string& path, const Console& console, const ClientBackend& backend);
   // The same as text (codecs/packed_file.h). size() stays that of the packed file.
-  static StatusOr<LocalInput> open_text(const std::string& path, const Console& console, const ClientBackend& backend);
+  static StatusOr<LocalInput> open_text(const std::string& path, const Console& console, const ClientBackend& backend,
+                                        const std::string& reading = "");
   static LocalInput of(std::string content) { return LocalInput("", nullptr, 0, std::move(content)); }
   static LocalInput of(std::string name, std::unique_ptr<io::File> file) {
     return LocalInput(std::move(name), std::move(file), 0);

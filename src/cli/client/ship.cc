@@ -148,8 +148,9 @@ class Shipping {
                          (paths[i] == "-" ? "stdin" : name_of(paths[i]));
       const StatusOr<io::FileStat> file = backend_.directory->stat(paths[i] == "-" ? "/dev/stdin" : paths[i]);
       if (with_dates && file.ok()) name += upload_date_suffix(*file);
-      auto input =
-          source.is_stdin() && *stream ? std::move(**stream) : LocalInput::open_text(paths[i], console_, backend_);
+      auto input = source.is_stdin() && *stream
+                       ? std::move(**stream)
+                       : LocalInput::open_text(paths[i], console_, backend_, source.table ? source.table->reading : "");
       if (!input.ok()) return input.status();
       RS_ASSIGN_OR_RETURN(head, input->read(kSignatureBytes, cancelled_));
       if (const std::string warning = binary_warning(head, paths[i]); !warning.empty())

@@ -17,6 +17,7 @@
 #include "plan/bind/inputs.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
+#include "plan/table/avro_tables.h"
 #include "plan/table/ends.h"
 #include "plan/table/external_table.h"
 #include "plan/table/input_files.h"
@@ -84,7 +85,8 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> 
 StatusOr<SourceTable> recognize_in_stream(const JobSpec& job, const ClientBackend& backend,
                                           const std::function<bool()>& cancelled, SubmittedTable* found) {
   found->stream =
-      LocalInput::of("standard input", as_text(backend.std_in(), "standard input", "FILE", found->stream_schema.get()));
+      LocalInput::of("standard input", as_text(backend.std_in(), "standard input", "FILE", found->stream_schema.get(),
+                                               avro_reading(job.source, job.rules())));
   const StatusOr<std::string> head = found->stream->read(kSampleBytes, cancelled);
   if (!head.ok()) return head.status();
   found->stream->rewind(*head);

@@ -15,7 +15,8 @@
 namespace rs {
 namespace {
 FileLayout layout_of_table(const SourceTable& table) {
-  FileLayout layout{.records = csv_layout(table), .encoding = table.encoding, .ragged = table.ragged};
+  FileLayout layout{
+      .records = csv_layout(table), .encoding = table.encoding, .ragged = table.ragged, .reading = table.reading};
   if (table.format == TableFormat::kJson)
     layout.records.kind = table.syntax.glued ? RecordLayout::Kind::kGluedJson : RecordLayout::Kind::kJson;
   return layout;
@@ -27,6 +28,7 @@ std::optional<FileLayout> layout_of_objects(const SourceSpec& source) {
   const bool by_lines =
       source.table->multiline == false || (read != source.settings.end() && read->second != "in-order");
   FileLayout layout = layout_of_table(*source.table);
+  if (!layout.reading.empty()) return layout;
   if (source.format == TableFormat::kJson)
     return by_lines || source.codec != nullptr ? std::nullopt : std::optional(layout);
   if (by_lines) layout.records.kind = RecordLayout::Kind::kLines;
@@ -77,6 +79,9 @@ void bind_table_records(const JobSpec& job, size_t input, std::span<const InputF
     bound->config = encode_table_layout(layout_of_table(table));
   } else if (in_order || (source.unbounded() && table.multiline == true)) {
     bound->multiline = Multiline::rule_of_table(layout_of_table(table).records);
+  } else if (!table.reading.empty() && !source.on_cluster() && !files.empty() &&
+             !files[0].path.starts_with(".jobs/uploads/")) {
+    bound->config = encode_table_layout(layout_of_table(table));
   }
 }
 }  // namespace rs

@@ -26,6 +26,7 @@
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
 #include "operators/table/named_columns.h"
+#include "plan/table/avro_tables.h"
 #include "plan/table/change_rows.h"
 #include "plan/table/columns.h"
 #include "plan/table/csv_shape.h"
@@ -570,12 +571,13 @@ StatusOr<TableSample> sample_file(std::unique_ptr<io::File> file, const std::str
   RS_ASSIGN_OR_RETURN(got, file->read(0, first));
   const Packing packing = packing_of({first, got.size});
   const Codec* const codec = codec_of_file({first, got.size});
-  std::string schema;
+  std::string schema, definition;
   if (codec != nullptr) {
-    RS_ASSIGN_OR_RETURN(columns, container_schema(*file, name));
+    RS_ASSIGN_OR_RETURN(columns, container_schema(*file, name, &definition));
     RS_CHECK(columns.has_value(), "a container has columns");
     schema = schema_text(*columns);
-    if (!decodes_rows && lists_all_names(*columns)) return TableSample{.name = name, .schema = schema, .codec = codec};
+    if (!decodes_rows && lists_all_names(*columns))
+      return TableSample{.name = name, .schema = schema, .codec = codec, .definition = definition};
   }
   const bool plain = packing == Packing::kNone;
   const std::unique_ptr<io::File> text = plain ? std::move(file) : as_text(std::move(file), name, "FILE", &schema);
@@ -584,6 +586,7 @@ StatusOr<TableSample> sample_file(std::unique_ptr<io::File> file, const std::str
   sample->utf16 = packing == Packing::kUtf16;
   sample->schema = schema;
   sample->codec = codec;
+  sample->definition = std::move(definition);
   if (char end[4096]; plain && !sample->whole) {
     RS_CHECK(size > sizeof end, "the file is longer than its sample");
     sample->end.assign(end, text->read(size - sizeof end, end).value_or(io::ReadResult{}).size);
@@ -613,10 +616,16 @@ bool awaits_header(const JobSpec& job, const std::vector<TableSample>& samples) 
 
 StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Samples& whole_sample) {
   RS_CHECK(job.source.format != TableFormat::kNone, "the source is a table");
-  const Samples sample = [&](size_t file) -> StatusOr<TableSample> {
-    RS_ASSIGN_OR_RETURN(taken, whole_sample(file));
-    return with_rows_of_changes(job.source, std::move(taken));
+  const auto with_rows = [&job](const Samples& samples) -> Samples {
+    return [&job, &samples](size_t file) -> StatusOr<TableSample> {
+      RS_ASSIGN_OR_RETURN(taken, samples(file));
+      return with_rows_of_changes(job.source, std::move(taken));
+    };
   };
+  if (!avro_reading(job.source, job.rules()).empty())
+    return recognize_avro_files(job, files, whole_sample,
+                                [&](const Samples& typed) { return recognize_binary(job, files, with_rows(typed)); });
+  const Samples sample = with_rows(whole_sample);
   if (job.source.codec != nullptr) return recognize_binary(job, files, sample);
   std::string warning;
   const auto noted = [&](size_t file) {

@@ -20,6 +20,7 @@ struct TableSample {
   std::string end = {};                    // The last bytes of a longer file, if they are cheap to get.
   std::optional<std::string> schema = {};  // See SourceTable. It is empty for text, and missing if it is not known.
   const Codec* codec = nullptr;            // Of a container file, if it is known.
+  std::string definition = {};  // See FileDecoder::definition(). It is empty for a pipe or a compressed file.
 };
 
 // Reads up to kSampleBytes of a text that ends at `size` at the latest. Unless `patient`, a stream that pauses for

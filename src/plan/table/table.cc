@@ -55,7 +55,7 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
 // The options that only words_of() writes. Messages do not offer them.
 constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields", "notes", "sampled"},
                            kWrittenJsonOptions[] = {"columns", "glued",   "schema", "complete",
-                                                    "notes",   "sampled", "unique"};
+                                                    "notes",   "sampled", "unique", "reading"};
 
 bool read_comment(const std::string& value, TableOptions* to) {
   to->syntax.guessed_comment = value == "auto";
@@ -119,8 +119,8 @@ std::string read_option(const std::string& name, const std::string& value, Table
     return unless(read_directories(value, to), "none, or columns of these types: day:date,hour:bigint,zip:text");
   if (name == "order") return unless(read_orders(value, &to->syntax.orders), "the positions of each file's columns");
   if (name == "types") return unless(parse_schema(value).ok(), "the types of a parquet: sink");
-  if (name == "schema") {
-    to->schema = value;
+  if (name == "schema" || name == "reading") {
+    (name == "schema" ? to->schema : to->reading) = value;
     return "";
   }
   if (name == "unique") {
@@ -211,6 +211,7 @@ TableWords words_of(const SourceTable& table) {
   if (syntax.glued) words["glued"] = "true";
   if (!table.schema.empty()) words["schema"] = table.schema;
   if (!table.sampled_types.children.empty()) words["sampled"] = schema_text(table.sampled_types);
+  if (!table.reading.empty()) words["reading"] = table.reading;
   if (!table.unique.empty()) words["unique"] = cells_text(table.unique);
   if (!syntax.directories.empty()) words["directories"] = syntax.directories;
   if (table.multiline) words["records"] = name_in(kRecordNames, *table.multiline);
@@ -248,6 +249,7 @@ StatusOr<SourceTable> table_of(TableFormat format, const TableWords& words) {
                        .schema = options.schema,
                        .multiline = options.multiline,
                        .unique = options.unique,
+                       .reading = options.reading,
                        .sampled_types = sampled};
   if (!options.separator || options.columns.empty() || options.offsets.empty())
     return make_error(ErrorId::kBadSource,

@@ -34,6 +34,7 @@ struct TableOptions {
   std::string schema;
   std::optional<bool> multiline;    // See SourceTable.
   std::vector<std::string> unique;  // See SourceTable.
+  std::string reading;              // See SourceTable.
   bool ignores_directories = false, has_all_names = false;
 };
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format = TableFormat::kCsv);
@@ -62,6 +63,7 @@ struct SourceTable {
   std::optional<bool> multiline = {};
   std::vector<std::string> partial_names = {};  // Of JSON: the names that some sampled file lacks. It is not recorded.
   std::vector<std::string> unique = {};         // The columns that the source has declared as its key.
+  std::string reading = {};                     // Of Avro files. See codecs/container_reading.h.
   // Of CSV and JSON, if SourceSpec::samples_types is set: a kStruct with the inferred types, by distinct names.
   DataType sampled_types = {};
 };

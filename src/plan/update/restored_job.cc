@@ -12,6 +12,7 @@
 #include "connectors/external/source_ends.h"
 #include "engine/framed/operator_work.h"
 #include "engine/graph_check.h"
+#include "format/table/table_view.h"
 #include "operators/rows/rows.h"
 #include "operators/verb.h"
 #include "plan/bind/dates.h"
@@ -67,7 +68,12 @@ Status check_same_reading(const SourceBinding& before, const SourceBinding& now)
       before.packed || now.packed || !before.columnar.empty() || !before.config.empty() || !now.config.empty();
   const bool has_moved =
       reads_fixed_files(now.connector) && (before.connector == "hydfs") != (now.connector == "hydfs");
-  if (before.multiline == now.multiline && before.columnar == now.columnar && !(is_decoded && has_moved)) return Ok();
+  const auto reading = [](const SourceBinding& source) {
+    return decode_table_layout(source.config).value_or(FileLayout()).reading;
+  };
+  if (before.multiline == now.multiline && before.columnar == now.columnar && reading(before) == reading(now) &&
+      !(is_decoded && has_moved))
+    return Ok();
   return snapshot_refused("this job would read its input in another way than the snapshot's job",
                           "keep the source as it was; only plain files can move between a machine and a cluster");
 }
