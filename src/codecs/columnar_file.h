@@ -28,6 +28,8 @@ class ColumnarFile {
   };
   virtual ~ColumnarFile() = default;
 
+  // JSON's null then differs from SQL's (format/json/json_null.h). REQUIRES: the file is not open yet.
+  void keep_json_nulls() { keeps_json_nulls_ = true; }
   // Reads the metadata, which all other functions need. Returns false if a read has to wait, and is then called again.
   virtual StatusOr<bool> open() = 0;
   virtual DataType schema() const = 0;
@@ -51,6 +53,7 @@ class ColumnarFile {
 
  protected:
   std::vector<Group> groups_;
+  bool keeps_json_nulls_ = false;
 };
 
 // Reads all rows of a columnar file. Unless the file is on a disk, the bytes of one group are held in memory.

@@ -38,6 +38,7 @@ struct SchemaNode {
   int precision = 0;  // The digits of a decimal, or the bits of an integer.
   int scale = 0;      // The digits after the point of a decimal, or of the seconds of a time.
   bool is_unsigned = false, is_utc = false;
+  bool keeps_json_null = false;  // See ColumnarFile::keep_json_nulls().
   std::vector<SchemaNode> children = {};
 };
 }  // namespace rs::codecs

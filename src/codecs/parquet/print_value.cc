@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "codecs/spelling.h"
+#include "format/json/json_null.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
 #include "rows/value/convert.h"
@@ -44,15 +45,18 @@ void print_int96(std::string_view bytes, std::string* out) {
   out->push_back('"');
 }
 
-void print_json(std::string_view text, std::string* out) {
+void print_json(std::string_view text, bool keeps_null, std::string* out) {
   thread_local JsonScanner scanner({});
   if (!scanner.scan(text)) return rows::put_json_string(text, out);
-  put_strict_json(scanner.whole().in(text), out);
+  if (keeps_null && scanner.whole().kind == JsonSpan::Kind::kNull)
+    out->append(kJsonNull);
+  else
+    put_strict_json(scanner.whole().in(text), out);
 }
 
 void print_bytes(const SchemaNode& leaf, std::string_view bytes, std::string* out) {
   if (leaf.logical == Logical::kText) return rows::put_json_string(bytes, out);
-  if (leaf.logical == Logical::kJson) return print_json(bytes, out);
+  if (leaf.logical == Logical::kJson) return print_json(bytes, leaf.keeps_json_null, out);
   if (leaf.logical == Logical::kUuid) return print_uuid(bytes, out);
   if (leaf.logical == Logical::kInterval) return print_interval(bytes, out);
   if (leaf.logical == Logical::kFloat16) return print_real(half_float(bytes), out);

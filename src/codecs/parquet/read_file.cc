@@ -54,6 +54,11 @@ rows::Value bound_of(const SchemaNode& leaf, std::optional<std::string_view> byt
   return value.type == rows::Type::kFloat && std::isnan(value.real) ? rows::Value() : value;
 }
 
+void keep_json_nulls_in(SchemaNode* node) {
+  node->keeps_json_null = true;
+  for (SchemaNode& child : node->children) keep_json_nulls_in(&child);
+}
+
 class ParquetFile final : public ColumnarFile {
  public:
   explicit ParquetFile(io::File* file) : pages_{.file = file} {}
@@ -65,6 +70,7 @@ class ParquetFile final : public ColumnarFile {
     if (!has_footer) return false;
     RS_ASSIGN_OR_RETURN(metadata, read_file_metadata(footer_, size));
     metadata_ = std::move(metadata);
+    if (keeps_json_nulls_) keep_json_nulls_in(&metadata_.schema);
     RS_ASSIGN_OR_RETURN(row, fields_of(metadata_.schema));
     row_ = std::move(row);
     for (const Field& column : row_.children) by_name_.emplace(column.type.name, &column);

@@ -34,13 +34,16 @@ FileScan::FileScan(const ScanPlan& plan, const Codec& codec, std::string path, s
       path_(std::move(path)),
       bytes_(std::move(bytes)),
       file_(codec.files->open_columns(bytes_.get())),
-      columns_(plan.paths ? plan.paths->size() : 0) {}
+      columns_(plan.paths ? plan.paths->size() : 0) {
+  if (plan.keeps_json_nulls) file_->keep_json_nulls();
+}
 
 StatusOr<bool> FileScan::open() {
   if (is_open_.value_or(true)) return is_open_;
   is_open_ = file_->open();
   if (is_open_.value_or(false) && plan_.paths && plan_.has_quarantine) {
     whole_ = codec_.files->open_columns(bytes_.get());
+    if (plan_.keeps_json_nulls) whole_->keep_json_nulls();
     is_open_ = whole_->open();
   }
   if (!is_open_.ok()) is_open_ = container_error(is_open_.status(), codec_, path_);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/check.h"
+#include "base/rules.h"
 
 namespace rs::columnar {
 namespace {
@@ -44,10 +45,11 @@ bool ScanPlan::may_select(const rows::RangeOfPath& range_of) const {
   });
 }
 
-ScanPlan plan_scan(const TaskSpec& task) {
+ScanPlan plan_scan(const TaskSpec& task, const Rules& rules) {
   RS_CHECK(task.kind == TaskKind::kSource, "only a source reads files");
   ScanPlan plan;
   plan.paths.emplace();
+  plan.keeps_json_nulls = rules.has_all_parquet_types;
   plan.has_quarantine = std::ranges::any_of(task.outputs, &OutputSpec::refused) || !task.repairs.empty();
   add_readers(task, 0, &plan);
   return plan;

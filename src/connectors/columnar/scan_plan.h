@@ -17,10 +17,11 @@ struct ScanPlan {
   // Refused rows are then read whole. Nothing else may depend on this, because a job can gain a quarantine before a
   // replay.
   bool has_quarantine = false;
+  bool keeps_json_nulls = false;
 
   bool may_select(const rows::RangeOfPath& range_of) const;
 };
 
 // The result refers to the task's operators. `task` has the chain, forks and outputs of this input as those of input 0.
-ScanPlan plan_scan(const TaskSpec& task);
+ScanPlan plan_scan(const TaskSpec& task, const Rules& rules);
 }  // namespace rs::columnar

@@ -1,19 +1,31 @@
-// The last operator before a parquet: sink with types=. The converter sees a row only after it has been committed, when
+// The last operator before a sink of container files. The converter sees a row only after it has been committed, when
 // it can no longer be refused, so the same casts are tried here.
+#include <unordered_map>
+
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/quote.h"
 #include "engine/selection.h"
 #include "format/text/field.h"
-#include "operators/rows/rows.h"
+#include "operators/rows/check_final_types.h"
+#include "rows/parquet/interval_text.h"
 #include "rows/parquet/parse_value.h"
+#include "rows/value/times.h"
 
 namespace rs {
 namespace {
 class CheckParquetTypesOperator final : public Operator {
  public:
-  explicit CheckParquetTypesOperator(const CheckParquetTypes& spec)
-      : columns_(parse_schema(spec.types).value()), partitioned_(spec.partitioned) {}
+  CheckParquetTypesOperator(const CheckFinalTypes& spec, bool reads_all_years)
+      : casts_(parse_schema(spec.casts.types).value()),
+        planned_(parse_schema(spec.planned).value()),
+        partitioned_(spec.casts.partitioned),
+        reads_all_years_(reads_all_years),
+        is_avro_(spec.is_avro) {
+    for (const DataType& column : casts_.children) columns_.emplace(column.name, Column{&column, true});
+    for (const DataType& column : planned_.children) columns_.emplace(column.name, Column{&column, false});
+  }
 
   Status process(const Batch& in, Emitter& out) override {
     Status status;
@@ -22,7 +34,7 @@ class CheckParquetTypesOperator final : public Operator {
       const std::string_view row = partitioned_ ? line.substr(line.find('\t') + 1) : line;
       const std::vector<JsonValue>* const members = json_.members_of_row(row);
       RS_CHECK(members != nullptr, "the stage before writes one object for each row");
-      if (members_fit(columns_, *members, 0)) return true;
+      if (columns_fit(*members)) return true;
       status = out.refuse(row, refusal(row));
       return false;
     });
@@ -33,13 +45,29 @@ class CheckParquetTypesOperator final : public Operator {
  private:
   using JsonValue = codecs::JsonValue;
 
-  // A row may have further columns, but a struct has only its declared members. Of equal keys the last one counts.
+  struct Column {
+    const DataType* type = nullptr;
+    bool is_cast = false;  // Its type is that of types=, and not that of the plan.
+  };
+
+  // A row may have further columns. Of equal keys the last one counts.
+  bool columns_fit(std::span<const JsonValue> members) {
+    for (size_t i = 0; i < members.size(); i += 2) {
+      const auto found = columns_.find(members[i].content(&key_));
+      if (found == columns_.end()) continue;
+      column_ = found->second;
+      if (!fits(*column_.type, members[i + 1], 1) && !is_repeated(members, i)) return false;
+    }
+    return true;
+  }
+
+  // A struct of the plan may gain members, but one of types= may not.
   bool members_fit(const DataType& type, std::span<const JsonValue> members, size_t depth) {
     for (size_t i = 0; i < members.size(); i += 2) {
       const DataType* const member = type.member(members[i].content(&key_));
-      if (member == nullptr && depth > 0) return misfit(type, "the member " + std::string(members[i].text));
+      if (member == nullptr && column_.is_cast) return misfit(type, "the member " + std::string(members[i].text));
       if (member == nullptr || fits(*member, members[i + 1], depth + 1) || is_repeated(members, i)) continue;
-      path_.insert(0, (depth > 0 ? "." : "") + member->name);
+      path_.insert(0, "." + member->name);
       return false;
     }
     return true;
@@ -52,10 +80,33 @@ class CheckParquetTypesOperator final : public Operator {
     return false;
   }
 
-  bool fits(const DataType& type, const JsonValue& value, size_t depth) {
-    if (value.is_null()) return true;
+  bool leaf_fits(const DataType& type, const JsonValue& value, size_t depth) {
     scratch_.clear();
-    if (!type.is_nested()) return codecs::parse_value(type, value, &scratch_) || misfit(type, value.text);
+    if (type.is_numeric()) {
+      const std::optional<codecs::NumberWidth> width = codecs::width_of_number(value.content(&key_));
+      return width && std::max(width->whole, width->places) <= kDecimalTypeDigits &&
+             (is_avro_ || width->whole + width->places <= kDecimalTypeDigits);
+    }
+    if (is_avro_ && type.kind == DataType::Kind::kTimeUtc) return codecs::parse_clock(value.content(&key_)).has_value();
+    if (is_avro_ && type.kind == DataType::Kind::kDuration) {
+      const std::optional<codecs::IntervalParts> parts = codecs::parse_interval(value.content(&key_));
+      return parts && parts->months == 0;
+    }
+    if (!column_.is_cast) {
+      const bool has_more_dimensions = depth > 1 && type.kind == DataType::Kind::kText && value.is_array();
+      return !has_more_dimensions && codecs::parse_unchanged(type, value, &scratch_);
+    }
+    // A replay must refuse what the job refused at first.
+    if (!reads_all_years_ && (type.kind == DataType::Kind::kDate || type.is_timestamp()) && value.is_string()) {
+      const std::string_view text = value.content(&key_);
+      if (!text.ends_with("infinity") && !rows::parse_time(text)) return false;
+    }
+    return codecs::parse_value(type, value, &scratch_);
+  }
+
+  bool fits(const DataType& type, const JsonValue& value, size_t depth) {
+    if (value.is_null() || type.kind == DataType::Kind::kUnion || (!column_.is_cast && !type.is_final())) return true;
+    if (!type.is_nested()) return leaf_fits(type, value, depth) || misfit(type, value.text);
     if (type.kind == DataType::Kind::kList ? !value.is_array() : !value.is_object()) return misfit(type, value.text);
     const std::span<const JsonValue> children = json_.children(value, depth);
     if (type.kind == DataType::Kind::kStruct) return members_fit(type, children, depth);
@@ -73,17 +124,26 @@ class CheckParquetTypesOperator final : public Operator {
     path_.clear();
     problem_ = absl::StrCat(" has the type ", data_type_text(type), ", which cannot hold ",
                             std::string(value.substr(0, kShownBytes)));
+    if (type.kind == DataType::Kind::kInterval || (type.is_interval() && !is_avro_))
+      problem_ += " in this format, whose intervals have whole milliseconds and no negative part";
+    if (type.kind == DataType::Kind::kTimeUtc && !is_avro_) problem_ += " in this format, whose times are in UTC";
     return false;
   }
 
   Status refusal(std::string_view row) const {
-    return make_error(ErrorId::kParquetType, absl::StrCat("the column ", path_, problem_),
-                      {{"tuple", shown_line(row)},
-                       {"next", "change or omit types=, or convert the column in a stage before the sink"}});
+    const DataType as_text{.kind = DataType::Kind::kStruct, .children = {{DataType::Kind::kText, column_.type->name}}};
+    const std::string next = column_.is_cast
+                                 ? "change or omit types="
+                                 : "give the sink another type, as in " + quote_word("types=" + schema_text(as_text));
+    return make_error(
+        ErrorId::kParquetType, absl::StrCat("the column ", column_.type->name, path_, problem_),
+        {{"tuple", shown_line(row)}, {"next", next + ", or convert the column in a stage before the sink"}});
   }
 
-  const DataType columns_;
-  const bool partitioned_;
+  const DataType casts_, planned_;
+  const bool partitioned_, reads_all_years_, is_avro_;
+  std::unordered_map<std::string_view, Column> columns_;
+  Column column_;  // The one that is being checked.
   Selection selection_;
   codecs::JsonLevels json_;
   codecs::ColumnBatch scratch_;
@@ -92,6 +152,9 @@ class CheckParquetTypesOperator final : public Operator {
 }  // namespace
 
 std::unique_ptr<Operator> make_check_parquet_types(const CheckParquetTypes& spec) {
-  return std::make_unique<CheckParquetTypesOperator>(spec);
+  return std::make_unique<CheckParquetTypesOperator>(CheckFinalTypes{spec, ""}, false);
+}
+std::unique_ptr<Operator> make_check_final_types(const CheckFinalTypes& spec) {
+  return std::make_unique<CheckParquetTypesOperator>(spec, true);
 }
 }  // namespace rs

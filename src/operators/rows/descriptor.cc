@@ -4,6 +4,7 @@
 
 #include "format/data_type.h"
 #include "operators/descriptor.h"
+#include "operators/rows/check_final_types.h"
 #include "operators/rows/rows.h"
 
 namespace rs {
@@ -55,6 +56,16 @@ class CheckParquetTypesVerb final : public VerbOf<CheckParquetTypes> {
   Status check() const override { return parse_schema(options().types).status(); }
   std::unique_ptr<Operator> make() const override { return make_check_parquet_types(options()); }
 };
+
+class CheckFinalTypesVerb final : public VerbOf<CheckFinalTypes> {
+ public:
+  using VerbOf::VerbOf;
+  Status check() const override {
+    RS_RETURN_IF_ERROR(parse_schema(options().casts.types).status());
+    return parse_schema(options().planned).status();
+  }
+  std::unique_ptr<Operator> make() const override { return make_check_final_types(options()); }
+};
 }  // namespace
 
 const ReadTable* read_table_of(const OperatorSpec& spec) {
@@ -97,6 +108,7 @@ VerbPtr read_table_verb(ReadTable table) {
 }
 VerbPtr write_table_verb(WriteTable table) { return make_verb<WriteTableVerb>(std::move(table)); }
 VerbPtr check_parquet_types_verb(CheckParquetTypes check) { return make_verb<CheckParquetTypesVerb>(std::move(check)); }
+VerbPtr check_final_types_verb(CheckFinalTypes check) { return make_verb<CheckFinalTypesVerb>(std::move(check)); }
 VerbPtr write_stream_rows_verb(WriteStreamRows stream) { return make_verb<WriteStreamRowsVerb>(stream); }
 VerbPtr read_rows_verb(ReadRows rows) { return make_verb<ReadRowsVerb>(std::move(rows)); }
 VerbPtr write_rows_verb(WriteRows rows) { return make_verb<WriteRowsVerb>(rows); }
@@ -105,6 +117,7 @@ OperatorDescriptor describe_rows() {
   return {.decoders = {decoder_of<ReadRowsVerb>(), decoder_of<WriteRowsVerb>(), decoder_of<ReadTableVerb<ReadTable>>(),
                        decoder_of<ReadTableVerb<ReadMarkedTable>>(), decoder_of<ReadTableVerb<ReadLogTable>>(),
                        decoder_of<ReadTableVerb<ReadUnitedTable>>(), decoder_of<WriteTableVerb>(),
-                       decoder_of<CheckParquetTypesVerb>(), decoder_of<WriteStreamRowsVerb>()}};
+                       decoder_of<CheckParquetTypesVerb>(), decoder_of<CheckFinalTypesVerb>(),
+                       decoder_of<WriteStreamRowsVerb>()}};
 }
 }  // namespace rs

@@ -15,6 +15,8 @@
 #include "plan/bind/stream_key.h"
 #include "plan/table/columns.h"
 #include "plan/table/ends.h"
+#include "plan/table/file_types.h"
+#include "plan/table/output_mark.h"
 #include "plan/table/parquet_ends.h"
 
 namespace rs {
@@ -101,11 +103,15 @@ class SinkBinder {
       RS_ASSIGN_OR_RETURN(options, plan_parquet_sink(job_, builder()));
       layout_.parquet = std::move(options);
     }
+    // With `submit`, the rows for a local file go to a json: sink that has types=.
+    const auto types = job_.sink.options.find("types");
+    if (job_.rules().has_final_types && (job_.sink.is_container() || types != job_.sink.options.end()))
+      writer_ = final_types_check(job_, builder(), partition_.has_value());
     const rows::Slot json = builder().json(keeps_nan(job_));
     RS_ASSIGN_OR_RETURN(line, rows_.has_signs ? signed_line(*key, json, last_.output, &builder(), sink_) : json);
     flush_result(line);
-    const auto types = job_.sink.options.find("types");
-    if (types == job_.sink.options.end() || !job_.rules().checks_parquet_types) return Ok();
+    if (types == job_.sink.options.end() || !job_.rules().checks_parquet_types || job_.rules().has_final_types)
+      return Ok();
     if (!types->second.empty() || !job_.rules().keeps_declared_types)
       writer_ = check_parquet_types_verb({types->second, partition_.has_value()});
     return Ok();
@@ -139,7 +145,7 @@ class SinkBinder {
                                                    : "after `" + rows_.lost_at + "` the columns have no names"),
                         {{"next", "use > file:PATH to write the lines unchanged, or name columns with `parse`"}});
     RS_ASSIGN_OR_RETURN(options, parse_table_options(job_.sink.options, true));
-    // Rows of CSV keep their separator, as their cells keep their decimal marks. Computed numbers have a point.
+    // Rows of CSV keep their separator, as their cells keep their decimal marks.
     const bool keeps_separator = job_.source.format == TableFormat::kCsv && !builder().facts.aggregated;
     char kept = keeps_separator ? builder().dialect().separator : ',';
     // A join has the dialect of its left input, and that of an aggregate's results is not the source's.
@@ -148,12 +154,12 @@ class SinkBinder {
     if (job_.source.table && job_.source.table->syntax.spaces) kept = ',';
     const char separator = options.separator.value_or(kept);
     layout_.separator = separator;
-    const bool is_record = builder().is_csv() && builder().is_input() && !partition_;
+    const bool is_copy = builder().is_csv() && builder().is_input(), is_record = is_copy && !partition_;
     const CsvDialect dialect = is_record ? builder().dialect() : CsvDialect{.separator = separator};
     layout_.columns = builder().known_names();
     const WriteRows writer{dialect, separator, options.guards_formulas};
     layout_.header = csv_header_of(job_, writer, layout_.columns);
-    std::vector<RowColumn> columns = builder().columns();
+    std::vector<RowColumn> columns = is_copy ? builder().columns() : with_one_decimal_mark(job_, &builder());
     if (partition_) {
       columns.insert(columns.begin(), *partition_);
       layout_.partitioning = partitioning_of(job_, std::exchange(layout_.header, {}));

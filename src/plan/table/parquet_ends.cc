@@ -15,6 +15,7 @@
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/columns.h"
+#include "plan/table/file_types.h"
 #include "storage/start.h"
 
 namespace rs {
@@ -53,9 +54,20 @@ Status read_parquet_option(const std::string& name, const std::string& value, Pa
                     {{"next", "its options are types, compression, size and age"}});
 }
 
-DataType source_columns(const SourceSpec& source) {
-  const std::string text = source.table ? source.table->schema : "";
-  return parse_schema(text).value_or(DataType{DataType::Kind::kStruct});
+// Gives the columns of a Parquet file the types that they had without Rules::has_all_parquet_types.
+void use_released_types(DataType* type) {
+  if (type->is_interval() || (type->is_time_of_day() && type->kind != DataType::Kind::kTime))
+    type->kind = DataType::Kind::kText;
+  if (type->is_numeric()) type->kind = DataType::Kind::kDouble;
+  type->is_inferred = false;
+  for (DataType& child : type->children) use_released_types(&child);
+}
+
+DataType source_columns(const JobSpec& job) {
+  const std::string text = job.source.table ? job.source.table->schema : "";
+  DataType columns = parse_schema(text).value_or(DataType{DataType::Kind::kStruct});
+  if (!job.rules().has_all_parquet_types) use_released_types(&columns);
+  return columns;
 }
 
 DataType::Kind parquet_kind_of(std::optional<rows::Type> type) {
@@ -72,10 +84,10 @@ std::map<std::string, size_t> places_of_members(const DataType& type) {
   return places;
 }
 
-// A column that has the name of one in the source probably still has its type, unless more is known. The sink checks
-// that.
+// Without Rules::has_final_types, a column that has the name of one in the source is expected to have its type, unless
+// more is known.
 DataType preferred_columns(const JobSpec& job, const RowBuilder& rows) {
-  const DataType source = source_columns(job.source);
+  const DataType source = source_columns(job);
   DataType all{DataType::Kind::kStruct};
   for (const DataType& column : source.children)
     if (rows.is_open() && rows.has_column(column.name)) all.children.push_back(column);
@@ -160,7 +172,7 @@ Status check_parquet_sink(const SinkSpec& sink) {
 }
 
 Status select_parquet_columns(const JobSpec& job, RowBuilder* rows) {
-  DataType source = source_columns(job.source);
+  DataType source = source_columns(job);
   if (!rows->is_open() || source.children.empty() || std::ranges::any_of(job.stages, &StageSpec::has_second_input))
     return Ok();
   // These verbs may have removed or renamed columns of the source.
@@ -188,9 +200,13 @@ DataType known_columns(const RowBuilder& rows) {
     if (rows.is_open() && column.name.find_first_of(".[") != std::string::npos) continue;
     const auto [place, is_new] = places.try_emplace(column.name, all.children.size());
     DataType& type = is_new ? all.children.emplace_back() : all.children[place->second];
-    if (type.kind == DataType::Kind::kAny) type = {parquet_kind_of(column.type), column.name};
+    if (type.kind != DataType::Kind::kAny) continue;
+    type = {parquet_kind_of(column.type), column.name};
+    // A time keeps the spelling of its input, which may have nanoseconds or lack a year.
+    type.is_inferred = column.type == rows::Type::kTime && rows.rules->has_final_types;
   }
-  return all;
+  if (!rows.rules->has_all_parquet_types) use_released_types(&all);
+  return stored_type(std::move(all));
 }
 
 bool keeps_nan(const JobSpec& job) {
@@ -198,7 +214,9 @@ bool keeps_nan(const JobSpec& job) {
     return source.codec != nullptr || (source.table && !source.table->schema.empty());
   };
   // With `submit`, the rows for a local file go to a json: sink that has types=.
-  return job.rules().keeps_declared_types && (job.sink.codec != nullptr || job.sink.options.contains("types")) &&
+  const bool is_typed = job.sink.codec != nullptr || job.sink.options.contains("types");
+  if (job.rules().has_final_types) return is_typed || job.sink.connector().takes_rows;
+  return job.rules().keeps_declared_types && is_typed &&
          (is_binary(job.source) || std::ranges::any_of(job.joined, is_binary));
 }
 
@@ -212,7 +230,8 @@ StatusOr<std::string> plan_parquet_sink(const JobSpec& job, const RowBuilder& ro
                                     std::string(job.sink.codec->name) + ":DIRECTORY/"}});
   RS_ASSIGN_OR_RETURN(options, parse_parquet_options(job.sink.options, job.unbounded()));
   RS_ASSIGN_OR_RETURN(fixed, parse_schema(options.types));
-  const DataType preferred = preferred_columns(job, rows);
+  options.has_final_types = job.rules().has_final_types;
+  const DataType preferred = options.has_final_types ? planned_file_types(job, rows) : preferred_columns(job, rows);
   for (const DataType& column : fixed.children) {
     if (!rows.is_open() && rows.named_columns().find(column.name) == nullptr)
       return make_error(ErrorId::kNoColumn, "types= names `" + column.name + "`, but the result has no such column",

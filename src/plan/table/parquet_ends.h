@@ -29,7 +29,7 @@ Status select_parquet_columns(const JobSpec& job, RowBuilder* rows);
 // Returns the columns with the types that a binary source or an expression has given them. The others are kAny.
 DataType known_columns(const RowBuilder& rows);
 
-// True if NaN and the infinities pass from a binary source to a binary sink. In other JSON they become null.
+// True if the sink can hold NaN and the infinities, and gets them. In other JSON they become null.
 bool keeps_nan(const JobSpec& job);
 
 // The value of SinkSpecPhysical::parquet for these rows. Errors: kBadSink, kNoColumn.

@@ -1,9 +1,13 @@
-// The functions with which the planner names the directories of a partitioned output (docs/using/partitions.md).
+// The functions that the planner puts before a sink. They name the directories of a partitioned output
+// (docs/using/partitions.md), and give a CSV output one decimal mark.
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/characters.h"
+#include "rows/value/numbers.h"
 
 namespace rs::rows {
 namespace {
@@ -55,9 +59,35 @@ Value partition_path(Operands& in) {
   return in[0];
 }
 
+// An address such as 192.168.100.200 is never taken for a number with separators of thousands.
+bool has_other_mark(const Value& value, char mark) {
+  const std::string_view text = value.text();
+  const size_t last = text.find_last_of(".,");
+  if (last == text.npos || (text[last] == '.' && std::ranges::count(text, '.') == 3)) return false;
+  if (value.mark == DecimalMark::kComma || value.mark == DecimalMark::kPoint)
+    return (value.mark == DecimalMark::kComma) != (mark == ',');
+  return text[last] != mark && text.find(text[last]) == last;
+}
+
+// Spells a number, or a cell that holds one, with the second argument as its decimal mark.
+Value with_decimal_mark(Operands& in) {
+  const char mark = in.text(1) == "," ? ',' : '.';
+  Value number = in[0];
+  if (!number.is_number() && number.type != Type::kCell) return in[0];
+  if (number.data != nullptr &&
+      (!has_other_mark(in[0], mark) ||
+       parse_number(Value::of_cell(in[0].text(), in[0].mark), &number) != aggregate::NumberFault::kNone))
+    return in[0];
+  std::string& text = in.empty_buffer();
+  text = to_text(without_spelling(number), in.arena());
+  std::ranges::replace(text, '.', mark);
+  return in.buffered();
+}
+
 constexpr Function kPartitionFunctions[] = {
     {"partition_part", 2, 2, "", "", Type::kText, by_row<partition_part, Need::kNullable, Need::kText>},
     {"partition_path", 2, 2, "", "", Type::kText, by_row<partition_path, Need::kText, Need::kInteger>},
+    {"with_decimal_mark", 2, 2, "", "", {}, by_row<with_decimal_mark, Need::kNullable, Need::kText>},
 };
 }  // namespace
 

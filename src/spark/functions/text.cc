@@ -7,6 +7,7 @@
 #include "format/text/utf8_bytes.h"
 #include "spark/functions/arguments.h"
 #include "spark/functions/functions.h"
+#include "spark/values/operations.h"
 
 namespace rs::spark {
 namespace {
@@ -134,6 +135,14 @@ StatusOr<Value> translate_chr(Operands in) {
   return call(Type::kText, "character_of", {code.code});
 }
 
+StatusOr<Value> translate_decimal_mark(Operands in) {
+  const Value& value = in[0];
+  const std::string mark = constant_text(in[1]).value_or(".");
+  if (value.type == Type::kCell) return call_with_mark(Type::kText, "with_decimal_mark", value, {python_str(mark)});
+  if (mark == "." || (!is_numeric(value) && value.type != Type::kJson)) return value;
+  return call(Type::kText, "with_decimal_comma", {as_text(value).argument(), as_json_text(value).argument()});
+}
+
 constexpr Function kTextTranslations[] = {
     {"||", translate_bars},
     {"field", translate_field},
@@ -169,6 +178,7 @@ constexpr Function kTextTranslations[] = {
     {"chr", translate_chr},
     {"url_decode", of_texts<"url_decoded">},
     {"url_encode", of_texts<"url_encoded">},
+    {"with_decimal_mark", translate_decimal_mark},
     {"partition_name"},
     {"partition_part", of_texts<"partition_part">},
     {"partition_path", [](Operands in) -> StatusOr<Value> { return in[0]; }},

@@ -66,6 +66,21 @@ def with_point(value: Operand, decimal: str) -> Column:
                 .when(is_numeral(text, "point"), no_number(value, text, decimal)).otherwise(text), text_of(value))
 
 
+def with_decimal_mark(value: Operand, mark: str, decimal: str = "plain") -> Column:
+    """Spells the numbers of a column with this decimal mark, and leaves other text as it is."""
+    other = "." if mark == "," else ","
+    if decimal == ("comma" if mark == "," else "point"):
+        return text_of(value)
+    has_other_mark = r"^(?!(?:[^.]*\.){3}[^.,]*$).*[.,]" if decimal in ("comma", "point") else f"^[^{other}]*[{other}][^.,]*$"
+    return once(lambda text: F.when(text.rlike(has_other_mark) & is_numeral(text, decimal),
+                                    F.translate(ungrouped(text, decimal), ".", mark)).otherwise(text), text_of(value))
+
+
+def with_decimal_comma(value: Operand, json_text: Operand) -> Column:
+    """Replaces the point of a value that is a number in JSON."""
+    return F.when(text_of(json_text).rlike(r"^-?\d"), F.translate(text_of(value), ".", ",")).otherwise(text_of(value))
+
+
 def to_float(value: Operand, decimal: str = "plain", error: str | None = "number") -> Column:
     return numeral(value, decimal, error).cast("double")
 

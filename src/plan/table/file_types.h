@@ -1,0 +1,13 @@
+// The types that the plan gives to the columns of Parquet and Avro files, in a job with Rules::has_final_types.
+#pragma once
+#include "format/data_type.h"
+#include "operators/table/row_builder.h"
+#include "plan/job.h"
+
+namespace rs {
+DataType planned_file_types(const JobSpec& job, const RowBuilder& rows);  // A kStruct. It ignores types=.
+
+// Returns the operator that refuses the rows which do not fit a final type or types=, or null if every row fits.
+// REQUIRES: the program that makes the rows has not been taken yet.
+VerbPtr final_types_check(const JobSpec& job, const RowBuilder& rows, bool partitioned);
+}  // namespace rs
