@@ -6,15 +6,13 @@
 #include <vector>
 
 #include "base/status.h"
+#include "format/data_type.h"
 
 namespace rs {
-// These numbers are stored, so new ones go to the end. kNumber is an exact decimal.
-enum class ColumnType : uint8_t { kUnknown, kBoolean, kInteger, kNumber, kFloat, kTime, kDuration, kText, kJson };
-
 struct TableShape {
   struct Column {
     std::string name;
-    ColumnType type = ColumnType::kUnknown;  // Known only if every value that is not null has this type.
+    DataType type = {};  // Without `has_final_types`, it is known only for the result of an expression.
   };
   std::vector<Column> columns = {};   // Every row has these members.
   bool open = true;                   // Rows may have further members. Otherwise theirs are in the order of `columns`.
@@ -27,7 +25,11 @@ struct TableShape {
   // Unless it is zero, the sinks with the same number commit together, and the last of them gets the lines of all. Each
   // line then begins with the place of its table among those, in decimal digits from 0.
   uint32_t transaction = 0;
+  bool has_final_types = false;  // See Rules.
 };
+
+// Returns a kStruct with the members of `schema` and the other columns. The type in `columns` wins unless it is kAny.
+DataType column_types_of(const TableShape& shape);
 
 // The stored form is SinkSpecPhysical::table_shape. The empty text stands for a shape about which nothing is known.
 std::string encode_table_shape(const TableShape& shape);

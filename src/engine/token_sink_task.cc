@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/rules.h"
 #include "base/variants.h"
 #include "engine/lost_commits.h"
 #include "engine/pacer.h"
@@ -19,6 +20,12 @@ namespace {
 constexpr size_t kAppendsAtOnce = 8;
 constexpr int64_t kRecordDelayNs = 250 * kMillisecond;
 constexpr uint64_t kPartBytes = 32u << 20;  // A replay must divide an epoch in the same way, so this never changes.
+
+// A table is created by its first append, so it gets one in the last epoch even if the job has had no results.
+bool ends_table(const Graph& graph, const TaskSpec& task, const InboxState& inbox) {
+  return task.sink->connector == "postgres" && graph.rules().has_final_types && !inbox.finals.empty() &&
+         std::ranges::count(inbox.finals, false) == 0;
+}
 }  // namespace
 
 TokenSinkTask::TokenSinkTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
@@ -340,7 +347,8 @@ Status TokenSinkTask::append_closed() {
       RS_RETURN_IF_ERROR(write(rest));
     }
     // The last part is always appended, or the output's token would describe a part of an epoch that is complete.
-    const bool is_empty = written_tuples_ == 0 && (epoch.part.chunks > 0 || part_tuples_ == 0);
+    const bool is_empty = written_tuples_ == 0 && (epoch.part.chunks > 0 || part_tuples_ == 0) &&
+                          !(last_.tuples == 0 && ends_table(graph_, spec(), epoch.inbox));
     unlogged_ = is_empty || !sink_->keeps_tokens();  // Otherwise this append also commits the empty epochs before it.
     epoch.tuples_before = last_.tuples;
     epoch.part_tuples = part_tuples_;

@@ -170,7 +170,10 @@ Status generated_column(const Table& table, const std::string& name) {
 }
 
 void apply_declared_types(const Target& target, Table* table) {
-  const DataType declared = parse_schema(target.shape.schema).value_or(DataType());
+  constexpr int kPlacesOfTimes = 6;
+  const TableShape& shape = target.shape;
+  const DataType declared =
+      shape.has_final_types ? column_types_of(shape) : parse_schema(shape.schema).value_or(DataType());
   for (const DataType& each : declared.children) {
     const std::optional<uint32_t> found = find_column(table->columns, each.name, !target.creates_table);
     if (!found) continue;
@@ -179,6 +182,14 @@ void apply_declared_types(const Target& target, Table* table) {
     while (type->kind == DataType::Kind::kList && column.array_delimiter != '\0') type = &type->children.at(0);
     if (type->kind == DataType::Kind::kBlob && column.is_bytea) column.conversion = Conversion::kBlob;
     column.gets_declared_times = type->kind >= DataType::Kind::kDate && !type->is_nested();
+    if (!shape.has_final_types || !type->is_final()) continue;
+    column.final_kind = type->kind;
+    const bool has_nanos = type->kind == DataType::Kind::kTimestampNanos || type->kind == DataType::Kind::kTimeNanos ||
+                           type->kind == DataType::Kind::kTimestampNanosUtc;
+    if (has_nanos && column.base_type.starts_with("time")) column.most_places = kPlacesOfTimes;
+    if (type->precision > 0 && target.creates_table &&
+        column.type.starts_with(absl::StrCat("numeric(", type->precision, ",", type->scale, ")")))
+      column.most_places = type->scale;
   }
 }
 
@@ -256,10 +267,10 @@ StatusOr<TableMapping> match_table(SqlSession* session, const Target& target, Ta
     const std::optional<uint32_t> column = find_column(mapping.table.columns, name, !mapping.is_own);
     if (!column) return no_such_column(ErrorId::kTableUnfit, mapping.table, name);
     const auto planned = std::ranges::find(target.shape.columns, name, &TableShape::Column::name);
-    const ColumnType type = planned == target.shape.columns.end() ? ColumnType::kUnknown : planned->type;
+    const bool is_time =
+        planned != target.shape.columns.end() && planned->type.is_final() && planned->type.is_timestamp();
     mapping.key.push_back(
-        {.column = *column,
-         .is_window_bound = type == ColumnType::kTime && (name == "window_start" || name == "window_end")});
+        {.column = *column, .is_window_bound = is_time && (name == "window_start" || name == "window_end")});
     names.push_back(mapping.table.columns[*column].name);
     if (mapping.table.columns[*column].is_generated) return generated_column(mapping.table, names.back());
   }

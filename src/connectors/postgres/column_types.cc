@@ -74,66 +74,81 @@ const char* sampled_type(unsigned seen, bool is_key) {
   return has_only(kSeenDate | kSeenTime) ? "timestamptz" : "text";
 }
 
-// Numbers get wide types, because a schema may evolve. Returns null if the sample must decide.
-const char* declared_sql_type(const DataType& type, bool is_key) {
+// An inferred type counts as one more value of the sample. So its column is as wide as one that is guessed, and takes
+// the same later values.
+unsigned kind_of_inferred(const DataType& type) {
+  if (type.kind == DataType::Kind::kAny) return 0;
+  if (type.kind == DataType::Kind::kBoolean) return kSeenBoolean;
+  if (type.is_number()) return type.is_integer() ? kSeenInteger : kSeenNumber;
+  if (type.kind == DataType::Kind::kDate) return kSeenDate;
+  if (type.is_timestamp()) return kSeenTime;
+  return type.is_nested() || type.kind == DataType::Kind::kJson ? kSeenJson : kSeenText;
+}
+
+// The inner lists of a list may differ in length, which the dimensions of an array cannot.
+std::string final_sql_type(const DataType& type) {
   using Kind = DataType::Kind;
-  constexpr struct {
-    Kind first, last;
-    const char* name;
-    bool suits_keys = true;
-  } kTypes[] = {{Kind::kBoolean, Kind::kBoolean, "boolean"},
-                {Kind::kInt8, Kind::kUint32, "bigint"},
-                {Kind::kUint64, Kind::kUint64, "numeric"},
-                {Kind::kFloat, Kind::kDouble, "double precision", false},
-                {Kind::kDecimal, Kind::kDecimal, "numeric"},
-                {Kind::kText, Kind::kText, "text"},
-                {Kind::kJson, Kind::kJson, "jsonb", false},
-                {Kind::kBlob, Kind::kBlob, "bytea"},
-                {Kind::kUuid, Kind::kUuid, "uuid"},
-                {Kind::kDate, Kind::kDate, "date"},
-                {Kind::kTime, Kind::kTime, "time"},
-                {Kind::kTimestamp, Kind::kTimestamp, "timestamp"},
-                {Kind::kTimestampUtc, Kind::kTimestampUtc, "timestamptz"},
-                {Kind::kTimestampNanos, Kind::kTimestampNanos, "timestamp", false},
-                {Kind::kTimestampNanosUtc, Kind::kTimestampNanosUtc, "timestamptz", false},
-                {Kind::kList, Kind::kStruct, "jsonb", false}};
-  for (const auto& each : kTypes)
-    if (type.kind >= each.first && type.kind <= each.last) return each.suits_keys || !is_key ? each.name : nullptr;
-  RS_CHECK(type.kind == Kind::kAny, "each type has a counterpart");
-  return nullptr;
+  if (type.kind == Kind::kDecimal && !type.is_numeric())
+    return absl::StrCat("numeric(", type.precision, ",", type.scale, ")");
+  if (type.kind == Kind::kList && type.children.at(0).is_final() && !type.children[0].is_nested())
+    return final_sql_type(type.children[0]) + "[]";
+  if (type.is_timestamp()) return type.has_zone() ? "timestamptz" : "timestamp";
+  if (type.is_time_of_day()) return type.has_zone() ? "timetz" : "time";
+  if (type.is_interval()) return "interval";
+  constexpr std::pair<Kind, const char*> kNames[] = {{Kind::kBoolean, "boolean"},
+                                                     {Kind::kInt8, "smallint"},
+                                                     {Kind::kInt16, "smallint"},
+                                                     {Kind::kInt32, "integer"},
+                                                     {Kind::kInt64, "bigint"},
+                                                     {Kind::kUint8, "smallint"},
+                                                     {Kind::kUint16, "integer"},
+                                                     {Kind::kUint32, "bigint"},
+                                                     {Kind::kUint64, "numeric(20,0)"},
+                                                     {Kind::kInt128, "numeric"},
+                                                     {Kind::kDecimal, "numeric"},
+                                                     {Kind::kFloat, "real"},
+                                                     {Kind::kText, "text"},
+                                                     {Kind::kDouble, "double precision"},
+                                                     {Kind::kBlob, "bytea"},
+                                                     {Kind::kUuid, "uuid"},
+                                                     {Kind::kDate, "date"}};
+  for (const auto& [kind, name] : kNames)
+    if (kind == type.kind) return name;
+  return "jsonb";
+}
+
+// Without Rules::has_final_types, a source's numbers get wide types, and its nested values are JSON. The sample decides
+// for a key in which the table might take two values for one.
+DataType widened_source_type(const DataType& type, bool is_key) {
+  using Kind = DataType::Kind;
+  const bool is_json = type.is_nested() || type.kind == Kind::kJson;
+  const bool has_nanos = type.kind == Kind::kTimestampNanos || type.kind == Kind::kTimestampNanosUtc;
+  if (is_key && (is_json || has_nanos || type.is_floating())) return {};
+  if (type.kind == Kind::kUint64 || type.kind == Kind::kDecimal) return {Kind::kDecimal};
+  if (type.is_number()) return {type.is_integer() ? Kind::kInt64 : Kind::kDouble};
+  return is_json ? DataType{Kind::kJson} : type;
 }
 
 struct NewColumn {
   std::string name;
-  ColumnType planned = ColumnType::kUnknown;
   unsigned seen = 0;
   size_t rank = SIZE_MAX;  // Its place in the order in which the sample has its first values.
 
-  const char* type(const DataType* declared, bool is_key) const {
-    switch (planned) {
-      case ColumnType::kUnknown:
-        break;
-      case ColumnType::kBoolean:
-        return "boolean";
-      case ColumnType::kInteger:
-        return "bigint";
-      case ColumnType::kNumber:
-        return "numeric";
-      case ColumnType::kFloat:
-        return "double precision";
-      case ColumnType::kTime:
-        return (seen & kSeenTimeWithoutYear) != 0 ? "text" : "timestamptz";
-      case ColumnType::kDuration:
-        return "interval";
-      case ColumnType::kText:
-        return "text";
-      case ColumnType::kJson:
-        return "jsonb";
-    }
-    const char* const name = declared != nullptr ? declared_sql_type(*declared, is_key) : nullptr;
-    return name != nullptr ? name : sampled_type(seen, is_key);
+  std::string sql_type(const TableShape& shape, const DataType& types) const {
+    const bool is_key = std::ranges::count(shape.key, name) > 0;
+    DataType type = types.member(name) != nullptr ? *types.member(name) : DataType();
+    const auto planned = std::ranges::find(shape.columns, name, &TableShape::Column::name);
+    const bool is_computed = planned != shape.columns.end() && planned->type.is_final();
+    if (!shape.has_final_types && !is_computed) type = widened_source_type(type, is_key);
+    if (!type.is_final()) return sampled_type(seen | kind_of_inferred(type), is_key);
+    return type.is_timestamp() && (seen & kSeenTimeWithoutYear) != 0 ? "text" : final_sql_type(type);
   }
 };
+
+// The types of open rows have more than the fixed columns only if a source has declared the members of its records.
+bool has_declared_members(const TableShape& shape, const DataType& types) {
+  return shape.has_final_types && shape.open && types.children.size() > shape.columns.size();
+}
 
 bool is_column_name(std::string_view name) {
   constexpr std::string_view kSystemColumns[] = {"tableoid", "xmin", "cmin", "xmax", "cmax", "ctid"};
@@ -198,21 +213,27 @@ void add_sample(std::string_view sample, bool has_signs, NewColumns* columns) {
 
 Status no_room_for_column(std::string_view name) { return no_column_error(ErrorId::kRowRejected, name); }
 
+bool has_all_types(const TableShape& shape) {
+  const DataType types = column_types_of(shape);
+  return (!shape.open || has_declared_members(shape, types)) &&
+         std::ranges::count(types.children, DataType::Kind::kAny, &DataType::kind) == 0;
+}
+
 StatusOr<TableColumns> missing_columns(const TableColumns& existing, const TableShape& shape, std::string_view sample) {
   NewColumns columns(existing);
-  for (const TableShape::Column& planned : shape.columns) {
-    if (NewColumn* column = columns.find(planned.name)) column->planned = planned.type;
-    if (!columns.has(planned.name)) return no_column_error(ErrorId::kTableUnfit, planned.name);
-  }
+  const DataType types = column_types_of(shape);
+  const bool is_declared = has_declared_members(shape, types);
+  for (const DataType& member : types.children)
+    if (is_declared) columns.find(member.name);
+  for (const TableShape::Column& planned : shape.columns)
+    if (columns.find(planned.name) == nullptr && !columns.has(planned.name))
+      return no_column_error(ErrorId::kTableUnfit, planned.name);
   for (const std::string& name : shape.key)
     if (columns.find(name) == nullptr && !columns.has(name)) return no_column_error(ErrorId::kTableUnfit, name);
   add_sample(sample, shape.has_signs, &columns);
-  if (shape.open) std::ranges::stable_sort(columns.found, {}, &NewColumn::rank);
-  const DataType declared = parse_schema(shape.schema).value_or(DataType());
+  if (shape.open && !is_declared) std::ranges::stable_sort(columns.found, {}, &NewColumn::rank);
   TableColumns missing;
-  for (const NewColumn& column : columns.found)
-    missing.push_back(
-        {column.name, column.type(declared.member(column.name), std::ranges::count(shape.key, column.name) > 0)});
+  for (const NewColumn& column : columns.found) missing.push_back({column.name, column.sql_type(shape, types)});
   return missing;
 }
 }  // namespace rs::postgres

@@ -273,7 +273,8 @@ TEST(PostgresCopy, AnyTextStaysInItsField) {
 }
 
 TEST(PostgresTypes, PlannedTypesWinAndOthersFitTheSample) {
-  const TableShape shape{{{"n", ColumnType::kInteger}, {"sum"}, {"none"}, {"t", ColumnType::kTime}}, false};
+  const TableShape shape{{{"n", {DataType::Kind::kInt64}}, {"sum"}, {"none"}, {"t", {DataType::Kind::kTimestampUtc}}},
+                         false};
   EXPECT_EQ(inferred(shape, "{\"n\":1,\"sum\":2,\"none\":null,\"t\":\"Mar  1 10:00:00\"}\n{\"sum\":\"NA\"}\n"),
             "n bigint, sum numeric, none text, t text");
   EXPECT_EQ(
@@ -281,6 +282,48 @@ TEST(PostgresTypes, PlannedTypesWinAndOthersFitTheSample) {
                "{\"a\":1,\"b\":\"2026-03-01\",\"c\":1,\"d\":1}\n{\"a\":\"x\",\"b\":\"2026-03-01 10:00\",\"c\":{}}\n",
                {{"d"}}),
       "a text, b timestamptz, c jsonb");
+}
+
+TEST(PostgresTypes, FinalTypesStayAndInferredOnesAreWidened) {
+  TableShape shape{.schema = "a:integer,b:decimal(4,2),c:list(date),d:list(list(date)),e:bigint?,f:date?,k:float",
+                   .has_final_types = true};
+  shape.key = {"k"};
+  EXPECT_EQ(inferred(shape, ""), "a integer, b numeric(4,2), c date[], d jsonb, e numeric, f date, k real");
+  EXPECT_EQ(inferred(shape, "{\"e\":\"x\",\"f\":\"2026-03-01 10:00\"}\n", {{"a"}, {"b"}, {"c"}, {"d"}, {"k"}}),
+            "e text, f timestamptz");
+  shape.has_final_types = false;
+  EXPECT_EQ(inferred(shape, "{\"a\":1,\"b\":1,\"c\":[],\"k\":1.5}\n"), "a bigint, b numeric, c jsonb, k text");
+}
+
+TEST(PostgresTypes, TheShapesOfReleasesKeepTheirBytes) {
+  const std::string bytes("\1\11\1a\0\1b\1\1c\2\1d\3\1e\4\1f\5\1g\6\1h\7\1i\10\0\1\1a\6a:uuid\3", 41);
+  TableShape shape = decode_table_shape(bytes).value();
+  EXPECT_EQ(schema_text(column_types_of(shape)),
+            "a:uuid,b:boolean,c:bigint,d:numeric,e:double,f:timestamptz,g:duration,h:text,i:json");
+  EXPECT_TRUE(!shape.open && shape.has_signs && shape.transaction == 1 && !shape.has_final_types);
+  EXPECT_EQ(encode_table_shape(shape), bytes);
+  shape.has_final_types = true;
+  shape.columns[0].type = parse_data_type("list(decimal(4,2)?)").value();
+  const std::string later = encode_table_shape(shape);
+  EXPECT_EQ(decode_table_shape(later).value().columns[0].type, shape.columns[0].type);
+  for (size_t size = 1; size < 30; ++size) EXPECT_FALSE(decode_table_shape(later.substr(0, size)).ok()) << size;
+}
+
+TEST(PostgresTypes, AValueOfAFinalTypeIsKeptOrRejected) {
+  using Kind = DataType::Kind;
+  const TableColumn interval{.conversion = Conversion::kDuration, .final_kind = Kind::kInterval};
+  EXPECT_EQ(field_for(interval, R"("P1DT0S")", false), "P1DT0S");
+  EXPECT_EQ(field_for(interval, R"("-1h30m")", false), "-5400000000 microseconds");
+  const TableColumn json{.conversion = Conversion::kJson, .array_delimiter = ',', .final_kind = Kind::kJson};
+  EXPECT_EQ(field_for(json, "[null,null\t ,\"NaN\"]", false), R"({NULL,"null","\"NaN\""})");
+  EXPECT_EQ(field_for(json, R"([{"a":NaN}])", false), "rejected");
+  EXPECT_EQ(field_for({.conversion = Conversion::kJson}, R"([{"a":NaN}])", false), R"([{"a":null}])");
+  EXPECT_EQ(converted(Conversion::kNumber, "NaN"), "\\N") << "the column has no final type";
+  const TableColumn decimal{.conversion = Conversion::kNumber, .final_kind = Kind::kDecimal, .most_places = 2};
+  EXPECT_EQ(field_for(decimal, "1.230", false, true), "1.230");
+  EXPECT_EQ(field_for(decimal, "1.231", false, true), "rejected");
+  const TableColumn day{.conversion = Conversion::kDate, .gets_declared_times = true, .final_kind = Kind::kDate};
+  EXPECT_EQ(field_for(day, R"("-0043-03-15")", true, true), "0044-03-15 BC");
 }
 
 TEST(PostgresTypes, DifferentKeysStayDifferent) {

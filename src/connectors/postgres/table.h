@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "format/data_type.h"
+
 namespace rs::postgres {
 struct TableName {
   std::string schema, name;
@@ -28,10 +30,12 @@ struct TableColumn {
   bool is_fixed_identity = false;  // It is GENERATED ALWAYS AS IDENTITY, so an update cannot assign it.
   bool is_numbered = false;        // Its default comes from a sequence.
   bool may_insert = true;
-  bool is_text = false;              // It stores any text as it is, and compares by bytes.
-  bool has_exotic_type = false;      // Its type may report a malformed value with any SQLSTATE.
-  bool is_bytea = false;             // It holds bytea, or arrays of that.
-  bool gets_declared_times = false;  // A binary source has declared its values as dates or times.
+  bool is_text = false;                              // It stores any text as it is, and compares by bytes.
+  bool has_exotic_type = false;                      // Its type may report a malformed value with any SQLSTATE.
+  bool is_bytea = false;                             // It holds bytea, or arrays of that.
+  bool gets_declared_times = false;                  // A binary source has declared its values as dates or times.
+  DataType::Kind final_kind = DataType::Kind::kAny;  // Of the job's values or their elements, if their type is final.
+  int most_places = -1;  // Unless it is negative, the column would round a value with more digits after the point.
 };
 using TableColumns = std::vector<TableColumn>;
 

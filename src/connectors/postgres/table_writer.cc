@@ -46,9 +46,14 @@ Status TableWriter::try_write(std::string_view lines) {
 }
 
 // The first commit creates the table even if all its rows have been set aside, because later ones expect the table.
+// With final types, a commit without rows also comes at the end of a job that has had none. Types are not guessed from
+// nothing, because the next job would have to live with them. Of the sinks that commit together, only the last creates.
 Status TableWriter::finish() {
   RS_RETURN_IF_ERROR(write_lines(std::exchange(sample_, {})));
-  if (!reader_ && !has_commits_ && !note_creation_) RS_RETURN_IF_ERROR(adapt_to(""));
+  const TableShape& shape = target_.shape;
+  if (reader_ || has_commits_) return end_statement();
+  const bool is_writer = shape.transaction == 0 || note_creation_;
+  if (shape.has_final_types ? is_writer && has_all_types(shape) : !note_creation_) RS_RETURN_IF_ERROR(adapt_to(""));
   return end_statement();
 }
 

@@ -1,12 +1,15 @@
 #include "connectors/postgres/value_converter.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/rejections.h"
+#include "format/json/json_null.h"
 #include "format/json/text.h"
 #include "rows/value/convert.h"
 #include "rows/value/times.h"
@@ -42,6 +45,34 @@ std::optional<rows::Ticks> complete_time(std::string_view text) {
   }
   const std::optional<rows::Ticks> time = rows::parse_time(text);
   return time && time->form == rows::Ticks::Form::kComplete ? time : std::nullopt;
+}
+
+// Returns the year of an ISO 8601 date or time that complete_time() or the server cannot read, and what follows it.
+std::optional<std::pair<int64_t, std::string_view>> distant_year(std::string_view text) {
+  const size_t end = text.find('-', 1);
+  int32_t year = 0;
+  if (end == text.npos || end < 4 || text.size() < end + 6 || text[end + 3] != '-') return std::nullopt;
+  if (!absl::SimpleAtoi({text.data(), end}, &year) || (year >= 1 && year <= 9999)) return std::nullopt;
+  return std::pair(int64_t{year}, text.substr(end));
+}
+
+bool may_be_non_finite(std::string_view json) {
+  return json.find("NaN") != json.npos || json.find("Infinity") != json.npos;
+}
+
+bool has_clock_without_zone(std::string_view text) {
+  const size_t colon = text.find(':');
+  return colon != text.npos && text.find_first_of("Z+-", colon) == text.npos;
+}
+
+// True for the spellings that keep months, days and the rest apart. The server reads them as they are.
+bool is_calendar_interval(std::string_view text) { return text.starts_with('P') || text.find(' ') != text.npos; }
+
+bool has_more_places(std::string_view text, size_t places) {
+  const size_t point = text.find('.');
+  if (point == text.npos || text.find_first_of("eE", point) != text.npos) return false;
+  const std::string_view fraction = text.substr(point + 1, text.find_first_not_of(kDigits, point + 1) - point - 1);
+  return fraction.find_first_not_of('0', places) != fraction.npos;
 }
 
 // True for 007, +7 and the like, whose first characters a number does not keep.
@@ -112,24 +143,32 @@ void put_array_element(Field element, std::string* out) {
 }
 
 Status ValueConverter::convert(const JsonSpan& value, std::string_view json, const TableColumn& column, Field* field) {
-  has_bad_blob_ = false;
+  misfit_ = {};
+  const std::string_view text = value.in(json);
+  if (types_are_guessed_ && column.final_kind != DataType::Kind::kAny &&
+      without_escaped_zeros(text, &text_).size() != text.size())
+    return rejected_value(text, column, "PostgreSQL cannot store the character U+0000",
+                          "remove it in the job, or create the table yourself, which then gets U+FFFD in its place");
   RS_RETURN_IF_ERROR(convert_value(value, json, column, field));
-  if (!has_bad_blob_) return Ok();
-  return rejected_value(value.in(json), column, "the source has declared a blob, but this is not Base64",
-                        "give the column the same type in all files or schemas of the source");
+  return misfit_.problem == nullptr ? Ok() : rejected_value(text, column, misfit_.problem, misfit_.next);
 }
 
 Status ValueConverter::convert_value(const JsonSpan& value, std::string_view json, const TableColumn& column,
                                      Field* field) {
-  if (column.array_delimiter == '\0' || value.kind <= SpanKind::kNull) {
-    *field = convert_scalar(value, json, column.conversion);
+  if (column.array_delimiter == '\0') {
+    *field = convert_scalar(value, json, column);
     if (!types_are_guessed_ || !is_string(value) || !*field || column.conversion == Conversion::kNone ||
         !alters_value(value.in(json).substr(1, value.in(json).size() - 2), column.conversion))
       return Ok();
     if (column.gets_declared_times && (*field == "infinity" || *field == "-infinity")) return Ok();
+    if (column.gets_declared_times && column.final_kind != DataType::Kind::kAny &&
+        distant_year(value.in(json).substr(1)))
+      return Ok();
     return rejected_value(value.in(json), column, kValueWouldChange,
                           "change the type of the column, for example to text");
   }
+  *field = std::nullopt;
+  if (value.kind <= SpanKind::kNull) return Ok();
   // A text that is not a JSON array may be a literal of PostgreSQL, such as {1,2}.
   const std::string text(text_of(value, json));
   if (is_string(value) && (!scanner_.scan(text) || scanner_.whole().kind != SpanKind::kArray)) {
@@ -155,37 +194,76 @@ Status ValueConverter::convert_key(const JsonSpan& value, std::string_view json,
   if (is_replaced)
     return rejected_value(value.in(json), column, "a key may not contain invalid UTF-8, U+0000 or U+FFFD",
                           "convert the input to UTF-8, or remove these characters from the key");
-  const bool is_altered = column.array_delimiter == '\0' && alters_key(text, column, types_are_guessed_);
+  const bool is_guessed = types_are_guessed_ && column.final_kind != DataType::Kind::kDate;
+  const bool is_altered = column.array_delimiter == '\0' && alters_key(text, column, is_guessed);
   if (!is_altered) RS_RETURN_IF_ERROR(convert(value, json, column, field));
   if (!is_altered && *field) return Ok();
   return rejected_value(value.in(json), column, kKeyWouldChange,
                         "change the type of the column to text, or convert the key in the job");
 }
 
-Field ValueConverter::convert_scalar(const JsonSpan& value, std::string_view json, Conversion conversion) {
+Field ValueConverter::convert_scalar(const JsonSpan& value, std::string_view json, const TableColumn& column) {
+  const Conversion conversion = column.conversion;
+  if (value.kind == SpanKind::kNull && conversion == Conversion::kJson && column.final_kind == DataType::Kind::kJson &&
+      begins_with_json_null(json.substr(value.begin)))
+    return "null";
   if (value.kind <= SpanKind::kNull) return std::nullopt;
-  if (conversion == Conversion::kJson) return without_escaped_zeros(value.in(json), &text_);
+  // Untyped input often has NaN for a missing number, so there it is null, as in all other JSON.
+  if (column.final_kind == DataType::Kind::kAny && !is_string(value) && may_be_non_finite(value.in(json))) {
+    if (value.kind == SpanKind::kNotFinite) return std::nullopt;
+    converted_.clear();
+    put_strict_json(value.in(json), &converted_);
+    return without_escaped_zeros(converted_, &text_);
+  }
+  if (conversion == Conversion::kJson) return convert_json(value, json);
   const std::string_view text = text_of(value, json);
+  if (types_are_guessed_ && column.most_places >= 0 && has_more_places(text, static_cast<size_t>(column.most_places)))
+    misfit_ = {"the column would round it", "round it in the job, or create the table yourself with another type"};
+  if (column.final_kind == DataType::Kind::kTimeUtc && !column.is_text && has_clock_without_zone(text)) {
+    converted_ = std::string(text) + "+00";
+    return converted_;
+  }
   if (conversion == Conversion::kNone) return text;
   if (conversion == Conversion::kBlob) {
     std::string bytes;
-    has_bad_blob_ |= !absl::Base64Unescape({text.data(), text.size()}, &bytes);
+    if (!absl::Base64Unescape({text.data(), text.size()}, &bytes))
+      misfit_ = {"the source has declared a blob, but this is not Base64",
+                 "give the column the same type in all files or schemas of the source"};
     converted_ = "\\x" + absl::BytesToHexString(bytes);
     return converted_;
   }
   if (is_string(value) && rows::is_missing_text(text)) return std::nullopt;
   if (conversion == Conversion::kDuration && is_string(value)) {
+    if (column.final_kind == DataType::Kind::kInterval && is_calendar_interval(text)) return text;
     const std::optional<rows::Ticks> duration = rows::parse_duration(text);
     if (!duration) return text;
     converted_ = absl::StrCat(duration->micros, " microseconds");
     return converted_;
   }
-  if (conversion != Conversion::kDate && conversion != Conversion::kTime) return text;
+  return conversion == Conversion::kDate || conversion == Conversion::kTime ? convert_time(text, column) : text;
+}
+
+Field ValueConverter::convert_json(const JsonSpan& value, std::string_view json) {
+  const std::string_view text = value.in(json);
+  if (may_be_non_finite(text) && scanner_.scan(text) && scanner_.has_non_finite_number())
+    misfit_ = {"JSON has neither NaN nor the infinities",
+               "give such a number a column of its own with `select`, or create the table yourself with a text column"};
+  return without_escaped_zeros(text, &text_);
+}
+
+// The server has no year 0, and calls it 1 BC.
+std::string_view ValueConverter::convert_time(std::string_view text, const TableColumn& column) {
+  if (const auto distant = column.final_kind != DataType::Kind::kAny ? distant_year(text) : std::nullopt) {
+    const auto [year, rest] = *distant;
+    converted_ = absl::StrCat(absl::Dec(year > 0 ? year : 1 - year, absl::kZeroPad4), std::string(rest),
+                              has_clock_without_zone(rest) ? "Z" : "", year > 0 ? "" : " BC");
+    return converted_;
+  }
   const bool is_utc = text.size() > 10 && text[10] == 'T' && text.back() == 'Z';
   const std::optional<rows::Ticks> time = is_utc ? std::nullopt : complete_time(text);
   if (!time) return text;
   converted_.resize(rows::kMaxTimeText);
-  return std::string_view(converted_.data(), rows::print_time(time->micros, converted_.data()));
+  return {converted_.data(), rows::print_time(time->micros, converted_.data())};
 }
 
 // PostgreSQL cannot store the character U+0000, so it becomes U+FFFD, as bytes that are not UTF-8 have before.
@@ -215,7 +293,7 @@ bool ValueConverter::put_array(std::string_view json, const TableColumn& column,
     }
     if (dimensions_ == 0) dimensions_ = depth;
     if (dimensions_ != depth) return false;
-    put_array_element(convert_scalar(element, json, column.conversion), &array_);
+    put_array_element(convert_scalar(element, json, column), &array_);
   }
   array_ += '}';
   return true;

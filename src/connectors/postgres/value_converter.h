@@ -28,13 +28,19 @@ class ValueConverter {
   Status convert_key(const JsonSpan& value, std::string_view json, const TableColumn& column, Field* field);
 
  private:
+  struct Misfit {
+    const char *problem = nullptr, *next = nullptr;
+  };
+
   Status convert_value(const JsonSpan& value, std::string_view json, const TableColumn& column, Field* field);
-  Field convert_scalar(const JsonSpan& value, std::string_view json, Conversion conversion);
+  Field convert_scalar(const JsonSpan& value, std::string_view json, const TableColumn& column);
+  Field convert_json(const JsonSpan& value, std::string_view json);
+  std::string_view convert_time(std::string_view text, const TableColumn& column);
   std::string_view text_of(const JsonSpan& value, std::string_view json);
   bool put_array(std::string_view json, const TableColumn& column, size_t depth);
 
   const bool types_are_guessed_;
-  bool has_bad_blob_ = false;
+  Misfit misfit_;  // Of the value that is being converted, or of one of its elements.
   JsonScanner scanner_{{}};
   std::string text_, converted_, array_;
   std::vector<size_t> lengths_;  // One for each dimension of the array.

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/check.h"
+#include "format/json/json_null.h"
 #include "format/text/byte_vector.h"
 #include "format/text/utf8_bytes.h"
 
@@ -63,7 +64,7 @@ JsonPiece piece_in_string(std::string_view text) {
 }
 JsonPiece piece_between_strings(std::string_view text) {
   if (static_cast<uint8_t>(text[0]) < ' ') return {1, " "};
-  for (const std::string_view word : {"NaN", "Infinity", "-Infinity"})
+  for (const std::string_view word : std::initializer_list<std::string_view>{"NaN", "Infinity", "-Infinity", kJsonNull})
     if (text[0] == word[0] && text.starts_with(word)) return {word.size(), "null"};
   return {};
 }

@@ -8,10 +8,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "connectors/file/inputs.h"
 #include "connectors/file/split_reader.h"
+#include "connectors/postgres/source/planned_settings.h"
 #include "engine/selection.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
@@ -284,13 +287,17 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, const LookupTa
   return table;
 }
 
-StatusOr<LookupTable> read_database_table(const LookupWords& words, const SourceSpec& source,
-                                          const TableServers& servers) {
+StatusOr<LookupTable> read_database_table(const LookupWords& words, SourceSpec source, const TableServers& servers,
+                                          const Rules& rules) {
   if (words.reload_ns > 0)
     return make_error(ErrorId::kLookupTable, "reload= follows only files",
                       {{"next", "to follow the table, use: join left " + words.source[0] + " changes=on on KEY"}});
   if (!servers.database) return lookup_not_local(words);
+  if (rules.has_postgres_types) source.settings[postgres::kWithTypes] = "";
   RS_ASSIGN_OR_RETURN(lines, servers.database(source, kMostLookupBytes));
+  ByteReader in(lines);
+  std::string schema(rules.has_postgres_types ? in.string() : "");
+  lines.erase(0, lines.size() - in.remaining());
   if (lines.empty())
     return make_error(
         ErrorId::kLookupTable, words.source[0] + " has no rows, so lookup would find nothing",
@@ -298,13 +305,15 @@ StatusOr<LookupTable> read_database_table(const LookupWords& words, const Source
   io::MemoryDirectory copy;
   copy.put(std::string(kCopiedRows), std::move(lines));
   std::vector<std::string> notes;
-  return read_lookup_table(words, nullptr, &copy, &notes);
+  RS_ASSIGN_OR_RETURN(table, read_lookup_table(words, nullptr, &copy, &notes));
+  table.schema = std::move(schema);
+  return table;
 }
 
 StatusOr<LookupTable> read_first_version(const LookupWords& words, io::Directory* files, const TableServers& servers,
-                                         std::vector<std::string>* notes) {
+                                         const Rules& rules, std::vector<std::string>* notes) {
   RS_ASSIGN_OR_RETURN(source, lookup_source(words));
-  if (source.connector().gives_rows) return read_database_table(words, source, servers);
+  if (source.connector().gives_rows) return read_database_table(words, std::move(source), servers, rules);
   const StorageCall& cluster = servers.cluster;
   if (cluster) RS_RETURN_IF_ERROR(check_reload_on_cluster(words));
   const std::string name = stored_table_name(words);
@@ -356,7 +365,7 @@ Status read_lookup_tables(io::Directory* files, JobSpec* job, const TableServers
     if (!is_lookup(stage)) continue;
     RS_ASSIGN_OR_RETURN(words, parse_lookup_words(stage.argv));
     if (!words.pin.empty()) stage.argv.pop_back();  // The stage was copied from a job on a cluster.
-    StatusOr<LookupTable> table = read_first_version(words, files, servers, &job->notes);
+    StatusOr<LookupTable> table = read_first_version(words, files, servers, job->rules(), &job->notes);
     first_error.Update(table.status());
     if (!table.ok()) continue;  // A state may have a copy of this one, and still needs to know the others.
     stage.reads = table_pin(encode_lookup_table(*table));

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/bind/unique_key.h"
@@ -15,27 +16,26 @@
 
 namespace rs {
 namespace {
-ColumnType column_type_of(std::optional<rows::Type> type) {
-  switch (type.value_or(rows::Type::kNull)) {
-    case rows::Type::kBoolean:
-      return ColumnType::kBoolean;
-    case rows::Type::kInteger:
-      return ColumnType::kInteger;
-    case rows::Type::kDecimal:
-      return ColumnType::kNumber;
-    case rows::Type::kFloat:
-      return ColumnType::kFloat;
-    case rows::Type::kTime:
-      return ColumnType::kTime;
-    case rows::Type::kDuration:
-      return ColumnType::kDuration;
-    case rows::Type::kText:
-      return ColumnType::kText;
-    case rows::Type::kJson:
-      return ColumnType::kJson;
-    default:
-      return ColumnType::kUnknown;
-  }
+DataType type_of_values(std::optional<rows::Type> type) {
+  using Kind = DataType::Kind;
+  constexpr std::pair<rows::Type, Kind> kKinds[] = {
+      {rows::Type::kBoolean, Kind::kBoolean},   {rows::Type::kInteger, Kind::kInt64},
+      {rows::Type::kDecimal, Kind::kDecimal},   {rows::Type::kFloat, Kind::kDouble},
+      {rows::Type::kTime, Kind::kTimestampUtc}, {rows::Type::kDuration, Kind::kDuration},
+      {rows::Type::kText, Kind::kText},         {rows::Type::kJson, Kind::kJson}};
+  for (const auto& [of_values, kind] : kKinds)
+    if (type == of_values) return {kind};
+  return {};
+}
+
+// What is known of all values says more than a sample does. A text that nobody has declared comes from untyped input,
+// so it is not final, and a sink may repair it.
+DataType type_for_table(const RowColumn& column, bool is_key) {
+  DataType declared = column.declared != nullptr ? stored_type(column.declared->named("")) : DataType();
+  DataType computed = type_of_values(column.type);
+  if (declared.is_final() || computed.kind == DataType::Kind::kAny) return declared;
+  computed.is_inferred = !is_key && (column.type == rows::Type::kText || column.type == rows::Type::kJson);
+  return computed;
 }
 }  // namespace
 
@@ -82,9 +82,13 @@ void spell_non_finite_keys(const std::vector<std::string>& key, RowBuilder* rows
 }
 
 TableShape table_shape_of(const RowBuilder& rows, std::vector<std::string> key) {
-  TableShape shape{.open = rows.is_open(), .key = std::move(key)};
-  for (const RowColumn& column : rows.columns())
-    if (is_result_column(rows, column.name)) shape.columns.push_back({column.name, column_type_of(column.type)});
+  TableShape shape{.open = rows.is_open(), .key = std::move(key), .has_final_types = rows.rules->has_final_types};
+  for (const RowColumn& column : rows.columns()) {
+    if (!is_result_column(rows, column.name)) continue;
+    const bool is_key = std::ranges::count(shape.key, column.name) > 0;
+    shape.columns.push_back(
+        {column.name, shape.has_final_types ? type_for_table(column, is_key) : type_of_values(column.type)});
+  }
   return shape;
 }
 

@@ -65,10 +65,10 @@ TEST(SinkTable, TheShapeHasThePlannedTypes) {
       decode_table_shape(
           stages_into_table("parse json | window 1m on t | by a | count").value().sink().layout.table_shape)
           .value();
-  std::vector<ColumnType> types;
-  for (const TableShape::Column& column : shape.columns) types.push_back(column.type);
-  using enum ColumnType;
-  EXPECT_EQ(types, (std::vector{kTime, kTime, kUnknown, kInteger}));
+  std::vector<DataType::Kind> types;
+  for (const TableShape::Column& column : shape.columns) types.push_back(column.type.kind);
+  using enum DataType::Kind;
+  EXPECT_EQ(types, (std::vector{kTimestampUtc, kTimestampUtc, kAny, kInt64}));
   EXPECT_FALSE(shape.open);
   EXPECT_TRUE(decode_table_shape(stages_into_table("parse json").value().sink().layout.table_shape).value().open);
 }

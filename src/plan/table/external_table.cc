@@ -8,6 +8,7 @@
 #include "base/rules.h"
 #include "connectors/external/table_inspector.h"
 #include "connectors/postgres/source/nested_tables.h"
+#include "connectors/postgres/source/planned_settings.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/table/select_files.h"
@@ -18,6 +19,21 @@ Status external_table_is_empty(const SourceSpec& source) {
   const std::string name = source.scheme + ":" + source.paths.at(0).text;
   return make_error(ErrorId::kTableUnclear, name + " is empty, so its columns are not known",
                     {{"next", "name them: csv:" + name + " columns=a,b,c"}});
+}
+
+// True if the rows of the input reach a sink with types, and no stage on their way has a say in their columns.
+bool copies_whole_rows(const JobSpec& job, size_t input) {
+  for (const StageSpec& stage : job.stages) {
+    if (stage.has_second_input() && stage.other_input == input) return false;
+    if (stage.input != input || stage.is_tee()) continue;
+    const std::optional<VerbType> type = stage.type();
+    if (!type || (!selects_rows(*type) && type != VerbType::kKey && type != VerbType::kAlso)) return false;
+  }
+  return std::ranges::any_of(job.sinks(), [&](uint32_t branch) {
+    const SinkSpec& sink = job.sink_of(branch);
+    return (branch == 0 ? 0 : job.branches[branch - 1].input) == input &&
+           (sink.codec != nullptr || sink.connector().takes_rows);
+  });
 }
 
 class ExternalRecognizer final : public TableInspector {
@@ -86,8 +102,12 @@ class ExternalRecognizer final : public TableInspector {
 }  // namespace
 
 StatusOr<ExternalTable> resolve_external_table(const JobSpec& job, size_t input, const ExternalJob& shared) {
-  const SourceSpec source = source_to_resolve(job, input);
+  SourceSpec source = source_to_resolve(job, input);
   RS_CHECK(source.is_external(), "other sources are resolved elsewhere");
+  if (source.connector().gives_rows && job.rules().has_postgres_types) {
+    source.settings[postgres::kWithTypes] = "";
+    if (copies_whole_rows(job, input)) source.settings[postgres::kCopiedWhole] = "";
+  }
   const bool is_table = source.format != TableFormat::kNone, is_revised = job.rules().has_message_formats;
   ExternalRecognizer recognizer(job, input);
   const SourceContent content{.is_csv = source.format == TableFormat::kCsv,

@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "base/error.h"
+#include "format/json/json_null.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
 #include "format/table/row_errors.h"
@@ -61,6 +62,8 @@ inline int64_t up_to_eight_digits(const char* digits, size_t count) {
   } else if (span.kind == JsonSpan::Kind::kNumber && parse_short_number(text, DecimalMark::kPlain, value)) {
     value->data = text.data();
     value->size = static_cast<uint32_t>(text.size());
+  } else if (span.kind == JsonSpan::Kind::kNull && begins_with_json_null(json.substr(span.begin))) {
+    *value = Value().spelled(kJsonNull.substr(0, 0));  // As a text it is empty, like any null.
   } else {
     *value = uncommon_json_value(span.kind, text, arena);
   }

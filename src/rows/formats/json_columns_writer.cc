@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstring>
 
+#include "format/json/json_null.h"
 #include "format/json/text.h"
 #include "format/text/byte_vector.h"
 #include "rows/value/convert.h"
@@ -127,6 +128,10 @@ std::unique_ptr<FormatStep> make_json_columns_writer(const Write& write) {
 
 void put_json_member(const Value& value, Write::Kind kind, std::string* out) {
   RS_CHECK(kind == Write::Kind::kJson || kind == Write::Kind::kJsonWithNan, "the line is JSON");
+  if (kind == Write::Kind::kJsonWithNan && value.is_null() && value.data == kJsonNullBytes) {
+    out->append(kJsonNull);
+    return;
+  }
   if (kind == Write::Kind::kJson || value.type != Type::kFloat || std::isfinite(value.real))
     return put_json(value, out);
   out->append(std::isnan(value.real) ? "NaN" : value.real < 0 ? "-Infinity" : "Infinity");

@@ -77,5 +77,25 @@ TEST(PgoutputTest, TheSpellingOfLinesNeverChanges) {
                    "\n");
   EXPECT_EQ(source_schema(table), "a:text,b:decimal(10,2),c:boolean,d:json,e:timestamptz,f:blob,g:any");
 }
+
+TEST(PgoutputTest, OnlyATableWithTypesHasListsAndSignedYears) {
+  SourceTable table{.query = "q", .columns = {{"a", 1007}, {"b", 1082}, {"c", 3802}, {"d", 1186}}};
+  Cells row;
+  for (const char* text : {"{1,NULL}", "0044-03-15 BC", "null", "1 day"}) row.push_back({Cell::Kind::kText, text});
+  const auto stored_and_spelled = [&] {
+    const SourceTable stored = decode_source_table(encode_source_table(table)).value();
+    std::string text = source_schema(stored);
+    put_row_object(stored, row, &text);
+    return text;
+  };
+  EXPECT_TRUE(encode_source_table(table).starts_with("PGT1"));
+  EXPECT_EQ(stored_and_spelled(),
+            R"(a:text,b:date,c:json,d:text{"a":"{1,NULL}","b":"0044-03-15 BC","c":null,"d":"1 day"})");
+  table.has_types = true;
+  table.columns[0].element_type = 23;
+  EXPECT_EQ(stored_and_spelled(),
+            "a:list(integer),b:date,c:json,d:interval"
+            "{\"a\":[1,null],\"b\":\"-0043-03-15\",\"c\":null\t ,\"d\":\"1 day\"}");
+}
 }  // namespace
 }  // namespace rs::postgres

@@ -2,15 +2,19 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "codecs/spelling.h"
 #include "format/data_type.h"
+#include "format/json/json_null.h"
 #include "rows/value/convert.h"
 
 namespace rs::postgres {
 namespace {
-constexpr uint32_t kNumericOid = 1700;
+constexpr uint32_t kNumericOid = 1700, kIntervalOid = 1186, kTimeWithZoneOid = 1266;
 
 // The OIDs of built-in types are the same in all versions.
 DataType::Kind kind_of_type(uint32_t oid) {
@@ -26,6 +30,22 @@ DataType::Kind kind_of_type(uint32_t oid) {
   for (const auto& [known, kind] : kKinds)
     if (known == oid) return kind;
   return Kind::kText;
+}
+
+// A numeric without a precision, or with one that a decimal cannot have, is `numeric`. Earlier jobs take it for `any`.
+DataType type_of_source_column(const SourceColumn& column, bool has_types) {
+  constexpr int32_t kModifierBase = 4;
+  const uint32_t oid = column.element_type != 0 ? column.element_type : column.base_type;
+  DataType type{kind_of_type(oid)};
+  if (has_types && oid == kIntervalOid) type.kind = DataType::Kind::kInterval;
+  if (has_types && oid == kTimeWithZoneOid) type.kind = DataType::Kind::kTimeUtc;
+  if (oid == kNumericOid) {
+    const int32_t packed = std::max(column.modifier, kModifierBase) - kModifierBase;
+    const int32_t precision = packed >> 16, scale = packed & 0xffff;
+    const bool is_decimal = precision > 0 && precision <= kDecimalTypeDigits && scale <= precision;
+    type = is_decimal ? DataType::decimal(precision, scale) : has_types ? type : DataType();
+  }
+  return column.element_type != 0 ? DataType::list(std::move(type)) : type;
 }
 
 bool is_spelled_as_number(std::string_view text) {
@@ -64,6 +84,66 @@ void put_cell_value(DataType::Kind kind, std::string_view text, std::string* out
   }
 }
 
+// ISO 8601 calls 1 BC the year 0, and 2 BC the year -1.
+std::string with_signed_year(std::string_view text) {
+  const size_t end = text.find('-');
+  uint32_t year = 0;
+  if (end == text.npos || !absl::SimpleAtoi({text.data(), end}, &year) || year == 0) return std::string(text);
+  return absl::StrCat(year > 1 ? "-" : "", absl::Dec(year - 1, absl::kZeroPad4), std::string(text.substr(end)));
+}
+
+void put_typed_cell(DataType::Kind kind, std::string_view text, std::string* out) {
+  constexpr std::string_view kBeforeChrist = " BC";
+  if (kind == DataType::Kind::kJson && absl::StripAsciiWhitespace({text.data(), text.size()}) == "null") {
+    out->append(kJsonNull);
+  } else if ((kind == DataType::Kind::kDate || kind == DataType::Kind::kTimestamp ||
+              kind == DataType::Kind::kTimestampUtc) &&
+             text.ends_with(kBeforeChrist)) {
+    put_cell_value(kind, with_signed_year(text.substr(0, text.size() - kBeforeChrist.size())), out);
+  } else {
+    put_cell_value(kind, text, out);
+  }
+}
+
+// Removes the element with which the rest of an array begins, and returns it without its quotes and escapes.
+std::string take_array_element(char delimiter, std::string_view* rest) {
+  std::string element;
+  size_t at = 0;
+  for (bool is_quoted = false; at < rest->size(); ++at) {
+    const char c = (*rest)[at];
+    if (!is_quoted && (c == delimiter || c == '}')) break;
+    if (c == '"') {
+      is_quoted = !is_quoted;
+    } else {
+      element.push_back(c == '\\' && at + 1 < rest->size() ? (*rest)[++at] : c);
+    }
+  }
+  rest->remove_prefix(at);
+  return element;
+}
+
+// Further dimensions become inner lists. An array keeps the server's text if a list would lose something: a lower bound
+// other than 1, which precedes the braces, or the difference between an inner list and an element that is JSON.
+void put_array_cell(const SourceColumn& column, std::string_view text, std::string* out) {
+  const DataType::Kind kind = kind_of_type(column.element_type);
+  if (!text.starts_with('{') || (kind == DataType::Kind::kJson && text.starts_with("{{")))
+    return rows::put_json_string(text, out);
+  while (!text.empty()) {
+    const char first = text[0];
+    if (first == '{' || first == '}' || first == column.delimiter) {
+      out->push_back(first == '{' ? '[' : first == '}' ? ']' : ',');
+      text.remove_prefix(1);
+      continue;
+    }
+    const std::string element = take_array_element(column.delimiter, &text);
+    if (first != '"' && element == "NULL") {
+      out->append("null");
+    } else {
+      put_typed_cell(kind, element, out);
+    }
+  }
+}
+
 void put_key_member(const SourceTable& table, const Cells& row, std::string* out) {
   RS_CHECK(!table.key.empty() && row.size() == table.columns.size(), "the row has a key");
   std::string key;
@@ -86,6 +166,10 @@ void put_row_object(const SourceTable& table, const Cells& row, std::string* out
     out->push_back(':');
     if (row[i].kind == Cell::Kind::kNull)
       out->append("null");
+    else if (table.columns[i].element_type != 0)
+      put_array_cell(table.columns[i], row[i].text, out);
+    else if (table.has_types)
+      put_typed_cell(kind_of_type(table.columns[i].base_type), row[i].text, out);
     else
       put_cell_value(kind_of_type(table.columns[i].base_type), row[i].text, out);
   }
@@ -106,21 +190,10 @@ void put_deletion_line(const SourceTable& table, const Cells& row, std::string* 
   out->append("\"value\":null}\n");
 }
 
-// A numeric without a precision, or with one that a decimal cannot have, gets its type from its values.
 std::string source_schema(const SourceTable& table) {
-  constexpr int32_t kModifierBase = 4;
   DataType columns{.kind = DataType::Kind::kStruct};
-  for (const SourceColumn& column : table.columns) {
-    DataType type{.kind = kind_of_type(column.base_type), .name = column.name};
-    if (column.base_type == kNumericOid) {
-      const int32_t packed = std::max(column.modifier, kModifierBase) - kModifierBase;
-      type.precision = packed >> 16;
-      type.scale = packed & 0xffff;
-      if (type.precision == 0 || type.precision > kDecimalTypeDigits || type.scale > type.precision)
-        type = {.name = column.name};
-    }
-    columns.children.push_back(std::move(type));
-  }
+  for (const SourceColumn& column : table.columns)
+    columns.children.push_back(type_of_source_column(column, table.has_types).named(column.name));
   return schema_text(columns);
 }
 }  // namespace rs::postgres

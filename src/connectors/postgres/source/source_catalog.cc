@@ -59,6 +59,15 @@ std::string with_files(uint32_t table, const std::string& query) { return absl::
 constexpr const char* kSourceRelation = R"(SELECT n.nspname, c.relkind FROM pg_class c
 JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = to_regclass($1) AND c.relkind IN ('r', 'p', 'v', 'm', 'f'))";
 
+// For each array type among $1: the delimiter, type and modifier of its elements, and then of each type below a domain.
+constexpr const char* kElementTypes = R"(WITH RECURSIVE chain (array_type, delimiter, type, modifier, depth) AS (
+    SELECT a.oid, e.typdelim::text, e.oid, -1, 0 FROM pg_type a JOIN pg_type e ON e.oid = a.typelem
+    WHERE a.oid = ANY ($1::oid[]) AND a.typinput = 'array_in'::regproc
+    UNION ALL
+    SELECT array_type, delimiter, typbasetype, typtypmod, depth + 1
+    FROM chain JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
+  SELECT array_type, delimiter, type, modifier FROM chain ORDER BY depth)";
+
 struct Obstacle {
   const char *condition, *why, *next;  // The condition is SQL, in which `c` is the table.
 };
@@ -150,6 +159,23 @@ Status take_followed_columns(SqlSession* sql, const TableState& state, SourceTab
   return check_replica_identity(sql, *table, state);
 }
 
+Status take_element_types(SqlSession* sql, SourceTable* table) {
+  const std::string types = absl::StrJoin(
+      table->columns, ",", [](std::string* out, const SourceColumn& each) { absl::StrAppend(out, each.base_type); });
+  RS_ASSIGN_OR_RETURN(rows, sql->query(kElementTypes, {"{" + types + "}"}, 4));
+  for (const std::vector<std::string>& row : rows) {
+    int32_t modifier = -1;
+    if (row[1].size() != 1 || !absl::SimpleAtoi(row[3], &modifier)) return sql->unexpected_response();
+    for (SourceColumn& column : table->columns) {
+      if (column.base_type != catalog_number(row[0])) continue;
+      column.delimiter = row[1][0];
+      column.element_type = catalog_number(row[2]);
+      column.modifier = std::max(column.modifier, modifier);
+    }
+  }
+  return Ok();
+}
+
 Status take_result_columns(SqlSession* sql, SourceTable* table) {
   RS_ASSIGN_OR_RETURN(fields, sql->describe(select_rows(*table, {}) + " LIMIT 0"));
   if (fields.empty()) return not_readable(*table, "has no columns", "select a column");
@@ -162,7 +188,7 @@ Status take_result_columns(SqlSession* sql, SourceTable* table) {
     table->columns[i].base_type = fields[i].type;
     table->columns[i].modifier = fields[i].modifier;
   }
-  return Ok();
+  return table->has_types ? take_element_types(sql, table) : Ok();
 }
 }  // namespace
 

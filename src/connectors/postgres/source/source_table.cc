@@ -17,10 +17,13 @@ template <class Fields>
 void fields_of(SourceTable& table, Fields& f) {
   f(table.database, table.name.schema, table.name.name, table.query, table.columns);
   f(table.oid, table.key, table.is_partitioned, table.follows_truncate);
+  if (!table.has_types) return;
+  f(table.is_copied_whole);
+  for (SourceColumn& column : table.columns) f(column.element_type, column.delimiter);
 }
 
 namespace {
-constexpr std::string_view kSourceTableTag = "PGT1";
+constexpr std::string_view kSourceTableTag = "PGT1", kTypedTableTag = "PGT2";
 
 bool is_usable(const SourceTable& table) {
   const bool has_name = is_valid_name(table.name.schema) && is_valid_name(table.name.name);
@@ -28,17 +31,29 @@ bool is_usable(const SourceTable& table) {
          std::ranges::all_of(table.columns, is_valid_name, &SourceColumn::name) &&
          std::ranges::all_of(table.key, [&](uint32_t column) { return column < table.columns.size(); });
 }
+
+// The stream does not report the default that the existing rows get, so only a new copy could have their values.
+Status check_no_gained_column(const SourceTable& table, const TableState& now) {
+  if (!table.is_copied_whole) return Ok();
+  for (const TableState::Column& column : now.columns) {
+    if (column.is_generated || std::ranges::count(table.columns, column.name, &SourceColumn::name) > 0) continue;
+    return make_error(ErrorId::kTableChanged,
+                      table.text() + " has gained the column " + column.name + ", which its copy would lack",
+                      {{"note", "a job that names its columns with `select` ignores new ones"}, {"next", kStartOver}});
+  }
+  return Ok();
+}
 }  // namespace
 
 std::string encode_source_table(const SourceTable& table) {
   RS_CHECK(is_usable(table), "the table has been described");
-  return std::string(kSourceTableTag) + write_fields(table);
+  return std::string(table.has_types ? kTypedTableTag : kSourceTableTag) + write_fields(table);
 }
 
 StatusOr<SourceTable> decode_source_table(std::string_view bytes) {
-  SourceTable table;
-  if (bytes.starts_with(kSourceTableTag) && read_fields(bytes.substr(kSourceTableTag.size()), &table) &&
-      is_usable(table))
+  SourceTable table{.has_types = bytes.starts_with(kTypedTableTag)};
+  if ((table.has_types || bytes.starts_with(kSourceTableTag)) &&
+      read_fields(bytes.substr(kSourceTableTag.size()), &table) && is_usable(table))
     return table;
   return make_error(ErrorId::kStateDamaged, "could not decode the stored description of the PostgreSQL source");
 }
@@ -72,6 +87,7 @@ StatusOr<TableVersion> check_unchanged(const SourceTable& table, const TableVers
   const auto others = static_cast<size_t>(std::ranges::count(now.columns, 0U, &TableState::Column::place_in_key));
   if (key_columns != table.key.size() || key_columns + others != now.columns.size())
     return table_changed(table, "has another primary key or replica identity");
+  RS_RETURN_IF_ERROR(check_no_gained_column(table, now));
   if (now.has_heirs) return table_changed(table, "has a table that inherits from it");
   if (!std::ranges::all_of(now.files, &TableState::File::is_logged))
     return table_changed(table, "is unlogged, or has such a partition");

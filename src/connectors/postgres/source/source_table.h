@@ -17,6 +17,9 @@ struct SourceColumn {
   int32_t modifier = -1;   // That of the base type, which holds the precision of a numeric.
   uint32_t type = 0;       // Of a followed table: the OID of its declared type.
   uint32_t number = 0;     // Of a followed table: its attnum.
+  // Of an array, if the table `has_types`: the OID of the base type of its elements, to which `modifier` then belongs.
+  uint32_t element_type = 0;
+  char delimiter = ',';
 };
 
 // What a job finds out when it first starts. It is stored as ExternalEnd::config.
@@ -30,6 +33,9 @@ struct SourceTable {
   std::vector<uint32_t> key = {};  // Indexes into `columns`, in the order of the key.
   bool is_partitioned = false;
   bool follows_truncate = false;
+  bool is_copied_whole = false;  // A sink with types gets all its columns, so it must not gain one.
+
+  bool has_types = false;  // See Rules::has_postgres_types.
 
   std::string text() const { return query.empty() ? "table " + name.text() : "the query"; }  // For messages.
 };

@@ -9,6 +9,7 @@
 #include "connectors/changes.h"
 #include "connectors/postgres/address.h"
 #include "connectors/postgres/database.h"
+#include "connectors/postgres/source/planned_settings.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {
@@ -60,6 +61,8 @@ SourceLibrary& source_library(const ExternalAccess& access) {
 StatusOr<Description> describe_source(const ExternalEnd& end, const ExternalAccess& access) {
   RS_RETURN_IF_ERROR(check_source_settings(end.settings));
   RS_ASSIGN_OR_RETURN(table, wanted_table(end));
+  table.has_types = end.settings.contains(kWithTypes);
+  table.is_copied_whole = end.settings.contains(kCopiedWhole);
   const std::string slot = end.settings.contains("changes") ? slot_name(end, table.database) : "";
   return source_library(access).describe({end.url, access.connections, {std::move(table)}, slot});
 }

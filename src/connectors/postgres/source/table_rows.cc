@@ -1,6 +1,7 @@
 #include "connectors/postgres/source/table_rows.h"
 
 #include "absl/strings/str_cat.h"
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/external/resolve.h"
@@ -22,6 +23,7 @@ StatusOr<std::string> read_table_rows(const SourceAddress& source, const Externa
   RS_RETURN_IF_ERROR(upstream->open_snapshot(Upstream::Snapshot::kPlain).status());
   RS_RETURN_IF_ERROR(upstream->start_copy(0, {}));
   std::string lines, buffer;
+  if (found.table.has_types) put_string(&lines, source_schema(found.table));
   Cells cells;
   while (lines.size() <= most_bytes) {
     RS_ASSIGN_OR_RETURN(row, upstream->receive(true));
