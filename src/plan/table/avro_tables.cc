@@ -37,8 +37,8 @@ std::string avro_reading_of_resent_pipe(const SourceSpec& source) {
   return reads_avro_files(source) ? encode_container_reading({{.keeps_branches = true, .omits_tags = true}}) : "";
 }
 
-StatusOr<SourceTable> recognize_avro_files(const JobSpec& job, size_t files, const TableSamples& samples,
-                                           const std::function<StatusOr<SourceTable>(const TableSamples&)>& recognize) {
+StatusOr<SourceTable> recognize_avro_files(const JobSpec& job, size_t files, const SampleOfFile& samples,
+                                           const std::function<StatusOr<SourceTable>(const SampleOfFile&)>& recognize) {
   ContainerReading reading = decode_container_reading(avro_reading(job.source, job.rules())).value();
   for (size_t left = files; left > files - std::min(files, kMostSamples) && reading.reader.empty(); --left) {
     RS_ASSIGN_OR_RETURN(sample, samples(left - 1));

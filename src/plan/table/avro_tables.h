@@ -12,7 +12,7 @@ std::string avro_reading(const SourceSpec& source, const Rules& rules);
 std::string avro_reading_of_resent_pipe(const SourceSpec& source);
 
 // The reader's schema is that of the last file. `recognize` gets the samples with the types that they are read with.
-using TableSamples = std::function<StatusOr<TableSample>(size_t)>;
-StatusOr<SourceTable> recognize_avro_files(const JobSpec& job, size_t files, const TableSamples& samples,
-                                           const std::function<StatusOr<SourceTable>(const TableSamples&)>& recognize);
+using SampleOfFile = std::function<StatusOr<TableSample>(size_t)>;
+StatusOr<SourceTable> recognize_avro_files(const JobSpec& job, size_t files, const SampleOfFile& samples,
+                                           const std::function<StatusOr<SourceTable>(const SampleOfFile&)>& recognize);
 }  // namespace rs

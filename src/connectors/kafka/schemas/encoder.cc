@@ -21,7 +21,7 @@ bool is_wholly_final(const DataType& type) {
   return type.is_final() && std::ranges::all_of(type.children, is_wholly_final);
 }
 
-bool covers(const DataType& type, DataType observed) {
+bool needs_no_extension(const DataType& type, DataType observed) {
   remove_unknown_members(&observed);
   DataType wider = type;
   widen_type(observed, &wider);
@@ -278,7 +278,7 @@ Status ValueEncoder::register_rows(DataType observed) {
   if (exact_) exact_->set_decimals(&observed);
   RS_ASSIGN_OR_RETURN(version, latest_version());
   // A restart does not depend on the registry of the source.
-  if (version.is_derived && (has_schema() || !covers(version.type, observed)))
+  if (version.is_derived && (has_schema() || !needs_no_extension(version.type, observed)))
     RS_RETURN_IF_ERROR(adopt_origin(&observed));
   is_key_ ? make_unknown_json(&observed) : remove_unknown_members(&observed);
   Status extended = extend(observed, &version);
