@@ -17,6 +17,8 @@ statements in the dialect of DuckDB and PostgreSQL, separated by semicolons:
   CREATE TABLE name (columns) FROM 'SOURCE'
                                name a source, and declare its types
   CREATE VIEW name AS SELECT ...
+  DESCRIBE 'SOURCE'            list the columns and types of a source or a query
+  SET TimeZone = 'Europe/Oslo'
   EXPLAIN SELECT ...           show the plan and its state, and run nothing
 
   -f, --script FILE   read the script from FILE
