@@ -1,7 +1,7 @@
 #include "codecs/protobuf/well_known.h"
 
 #include "codecs/spelling.h"
-#include "rows/parquet/interval_text.h"
+#include "rows/value/interval.h"
 #include "rows/value/times.h"
 
 namespace rs::codecs::protobuf {
@@ -43,7 +43,7 @@ std::optional<rows::Ticks> ticks_of(Shape shape, const JsonValue& json, JsonInpu
   if (shape == Shape::kTimeOfDay && !in->integer(Kind::kTime, json)) return std::nullopt;
   if (shape == Shape::kTimeOfDay || shape == Shape::kDuration) {
     if (const std::optional<rows::Ticks> plain = rows::parse_duration(in->text(json))) return plain;
-    const std::optional<IntervalParts> parts = parse_interval(in->text(json));
+    const std::optional<rows::CalendarInterval> parts = rows::parse_calendar_interval(in->text(json));
     if (!parts || parts->months != 0 || parts->days != 0) return std::nullopt;
     const int64_t borrowed = parts->nanos < 0 ? 1 : 0;
     return rows::Ticks{parts->micros - borrowed, static_cast<int>(parts->nanos + 1000 * borrowed)};

@@ -9,8 +9,9 @@
 #include "engine/selection.h"
 #include "format/text/field.h"
 #include "operators/rows/check_final_types.h"
-#include "rows/parquet/interval_text.h"
+#include "rows/parquet/clock_text.h"
 #include "rows/parquet/parse_value.h"
+#include "rows/value/interval.h"
 #include "rows/value/times.h"
 
 namespace rs {
@@ -89,7 +90,7 @@ class CheckParquetTypesOperator final : public Operator {
     }
     if (is_avro_ && type.kind == DataType::Kind::kTimeUtc) return codecs::parse_clock(value.content(&key_)).has_value();
     if (is_avro_ && type.kind == DataType::Kind::kDuration) {
-      const std::optional<codecs::IntervalParts> parts = codecs::parse_interval(value.content(&key_));
+      const std::optional<rows::CalendarInterval> parts = rows::parse_calendar_interval(value.content(&key_));
       return parts && parts->months == 0;
     }
     if (!column_.is_cast) {

@@ -22,6 +22,7 @@
 #include "format/text/scan.h"
 #include "plan/table/log_shape.h"
 #include "rows/time/ambiguous_times.h"
+#include "rows/value/address.h"
 
 namespace rs {
 namespace {
@@ -116,7 +117,9 @@ class ShapeFinder {
         const bool point = reads_as(row.cells[i], DecimalMark::kPoint),
                    comma = reads_as(row.cells[i], DecimalMark::kComma);
         shape.marks[i].point |= point && !comma;
-        shape.marks[i].comma |= comma && !point;
+        const bool is_address =
+            comma && !point && options_.rules->has_one_decimal_mark && rows::parse_ip_address(row.cells[i]).has_value();
+        shape.marks[i].comma |= comma && !point && !is_address;
       }
     }
     count_rows(*reading, *header, &shape);

@@ -14,7 +14,8 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "format/json/json_null.h"
-#include "rows/parquet/interval_text.h"
+#include "rows/parquet/clock_text.h"
+#include "rows/value/interval.h"
 #include "rows/value/short_number.h"
 #include "rows/value/times.h"
 
@@ -167,7 +168,7 @@ bool add_zoned_clock(Kind kind, std::string_view text, ColumnBatch* batch) {
 // Parquet and Avro have months, days and milliseconds, in 32 bits each and without a sign. A duration has no calendar,
 // so each 24 hours of it are a day.
 bool add_interval(Kind kind, std::string_view text, ColumnBatch* batch) {
-  std::optional<IntervalParts> parts = parse_interval(text);
+  std::optional<rows::CalendarInterval> parts = rows::parse_calendar_interval(text);
   if (!parts || parts->micros < 0 || (kind == Kind::kDuration && parts->months != 0)) return false;
   if (kind == Kind::kDuration) {
     parts->days += parts->micros / rows::kDayMicros;
@@ -238,7 +239,7 @@ bool is_exact_time(Kind kind, std::string_view text) {
 bool is_changed_by_cast(const DataType& type, std::string_view text, bool is_number) {
   if (type.kind == Kind::kDecimal) return !type.is_numeric() && exact_number(text).value().exponent + type.scale < 0;
   if (type.is_interval()) {
-    const IntervalParts parts = parse_interval(text).value();
+    const rows::CalendarInterval parts = rows::parse_calendar_interval(text).value();
     return parts.micros % 1000 != 0 || parts.nanos != 0;
   }
   if (type.is_time_of_day()) {

@@ -28,11 +28,12 @@ struct IntervalSum {
   }
   std::optional<CalendarInterval> total() const {
     const __int128 all_days = days + months % kBillionths * kDaysOfMonth;
-    const __int128 all_micros = (micros + all_days % kBillionths * kDayMicros) / kBillionths;
+    const __int128 nanos = (micros + all_days % kBillionths * kDayMicros) / (kBillionths / 1000);
+    const __int128 all_micros = nanos / 1000 - (nanos % 1000 < 0 ? 1 : 0);
     for (const __int128 part : {months / kBillionths, all_days / kBillionths, all_micros})
       if (part != static_cast<int64_t>(part)) return std::nullopt;
     return CalendarInterval{static_cast<int64_t>(months / kBillionths), static_cast<int64_t>(all_days / kBillionths),
-                            static_cast<int64_t>(all_micros)};
+                            static_cast<int64_t>(all_micros), static_cast<int>(nanos - all_micros * 1000)};
   }
 };
 
@@ -125,7 +126,8 @@ std::optional<CalendarInterval> parse_calendar_interval(std::string_view text) {
       is_negated || in.take('P') ? take_iso_interval(&in, is_negated ? -1 : 1, &sum) : take_counted_interval(&in, &sum);
   if (is_read) return sum.total();
   const std::optional<Ticks> duration = parse_duration(text);  // It also knows nanoseconds.
-  return duration ? std::optional(CalendarInterval{.micros = duration->micros}) : std::nullopt;
+  return duration ? std::optional(CalendarInterval{.micros = duration->micros, .nanos = duration->nanos})
+                  : std::nullopt;
 }
 
 std::optional<CalendarInterval> as_calendar_interval(const Value& value) {

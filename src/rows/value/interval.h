@@ -10,6 +10,7 @@
 namespace rs::rows {
 struct CalendarInterval {
   int64_t months = 0, days = 0, micros = 0;
+  int nanos = 0;  // From 0 to 999, to be added. Only a sink looks at them, to see that it would lose them.
 };
 
 // Reads P1Y2M3DT4H, 1 year 2 mons 3 days 04:00:00, 1d4h and the like. Each part may have a sign.

@@ -108,7 +108,7 @@ void put_typed(const Value& value, std::string* out) {
 
 std::optional<Value> read_typed(std::string_view text, Arena* arena) {
   if (text.empty()) return Value();
-  if (text == kTypedJsonNull) return Value().spelled(kJsonNull);
+  if (text == kTypedJsonNull) return Value().spelled(kJsonNull.substr(0, 0));
   Cursor in(text);
   const size_t type = kTypeLetters.find(in.take_bytes(1)[0], 1);
   int mark = static_cast<int>(DecimalMark::kPlain);
