@@ -1108,6 +1108,7 @@ components:
         typed: { type: string, description: "the text to show in listings: the job as typed, before its local files were uploaded" }
         classic: { type: boolean, default: false, description: "disable chaining, shuffle by key between all stages, emit running values, and write a single output file" }
         exactly_once: { type: boolean, default: true }
+        query: { type: string, format: byte, description: "if the command has compiled `text` from SQL: the script, the places of the stages in it and the sampled types (docs/formats/plan.md). It is ignored while a node runs release 0.4.0" }
         compresses: { type: boolean, description: "ignored; a node of release 0.4.0, which would write plain text to a name in .gz or .zst, refuses a request that has it" }
         emit_changes: { type: boolean, default: false, description: "emit a line for every change of a keyed result" }
         rate:

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "api/job_name.h"
 #include "api/json.h"
 #include "base/check.h"
@@ -30,7 +31,8 @@ std::vector<std::string_view> fields_of(Kind kind) {
                                           "memory_bytes",
                                           "latency_ms"};
   if (kind != Kind::kResume)
-    fields.insert(fields.end(), {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "compresses"});
+    fields.insert(fields.end(),
+                  {"text", "typed", "classic", "exactly_once", "emit_changes", "rate", "compresses", "query"});
   if (kind == Kind::kSubmit)
     fields.insert(fields.end(), {"marks", "dry_run", "name", "request_id", "fresh", "overwrite", "keep_state_ms",
                                  "from_snapshot", "snapshot_every_ms", "snapshot_to", "snapshot_keep", "submitted_by"});
@@ -154,6 +156,13 @@ Status read_retries(const Json& body, JobRequest* job) {
   return Ok();
 }
 
+Status read_query(const Json& body, JobRequest* job) {
+  const auto given = body.find("query");
+  if (given == body.end() || (given->is_string() && absl::Base64Unescape(given->get<std::string>(), &job->query)))
+    return Ok();
+  return bad_field("query", "a string in base64");
+}
+
 Status check_submission(const JobRequest& job) {
   if (job.keep_state_ms > kMaxPeriodMs) return bad_field("keep_state_ms", "up to ten years in milliseconds");
   const auto is_id_character = [](char c) { return absl::ascii_isalnum(c) || c == '-'; };
@@ -181,7 +190,7 @@ StatusOr<JobRequest> read_job_request(const io::HttpRequest& http, Kind kind) {
     RS_ASSIGN_OR_RETURN(text, read_text(body, "text"));
     job.text = text;
   }
-  for (const auto read : {read_scalars, read_rates, read_retries, read_files, read_variables})
+  for (const auto read : {read_scalars, read_rates, read_retries, read_files, read_variables, read_query})
     RS_RETURN_IF_ERROR(read(body, &job));
   RS_RETURN_IF_ERROR(check_submission(job));
   if (job.rate < 0 && kind != Kind::kUpdate) return bad_field("rate", "tuples per second (0 for no limit)");

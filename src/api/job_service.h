@@ -66,6 +66,7 @@ struct JobRequest {
   SnapshotSchedule snapshots;
   bool force = false;        // Resume a job although it was stopped for a snapshot.
   std::string submitted_by;  // The name of the caller's token, or empty.
+  std::string query;         // If `text` was compiled from SQL: the result of encode_query().
 };
 
 // The state of a job that works in event time.

@@ -54,8 +54,8 @@ struct Rules {
 
   // In SQL, sampled columns and all expressions have a DataType. Otherwise the rules of sql/released/ apply.
   bool has_column_types = true;
-  // SQL is lowered to logical nodes, and not to the text of verbs.
-  bool lowers_sql_directly = true;
+  // A plan stores the job from which it was made, and for SQL the script (docs/design/0085-stored-definitions.md).
+  bool stores_definition = true;
   // A sink takes the types of the plan as they are, and guesses only for `any` and for inferred types.
   bool has_final_types = true;
   // All numbers of one CSV output have the same decimal mark.

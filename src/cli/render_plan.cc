@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/render.h"
-#include "rows/value/convert.h"
 
 namespace rs {
 namespace {
@@ -40,12 +39,22 @@ std::string json_names(const std::vector<std::string>& names) {
   return absl::StrJoin(names, ",", [](std::string* out, const std::string& name) { out->append(json_text(name)); });
 }
 
+// The names of docs/using/values.md.
+std::string_view kind_of_values(const DataType& type) {
+  using enum DataType::Kind;
+  if (type.is_number()) return type.is_integer() ? "integer" : type.is_floating() ? "float" : "decimal";
+  if (type.is_timestamp() || type.kind == kDate) return "time";
+  if (type.is_interval()) return "duration";
+  return type.kind == kBoolean ? "boolean" : type.is_nested() || type.kind == kJson ? "json" : "text";
+}
+
 JsonObject edge_json(const Edge& edge) {
   constexpr std::string_view kForms[] = {"lines", "columns", "records"}, kPartitions[] = {"source", "key", "none"};
   const std::string columns = absl::StrJoin(edge.columns, ",", [](std::string* out, const Edge::Column& column) {
     JsonObject object;
     object.text("name", column.name);
-    if (column.type) object.text("type", rows::type_name(*column.type));
+    if (column.type.kind != DataType::Kind::kAny)
+      object.text("type", kind_of_values(column.type)).text("data_type", data_type_text(column.type));
     out->append(object.str());
   });
   JsonObject object;

@@ -141,6 +141,7 @@ StatusOr<SubmittedJob> decode_numbered_job(std::string_view bytes) {
   job.is_numbered = true;
   job.graph = std::move(plan.graph);
   job.stages = std::move(plan.stages);
+  job.definition = std::move(plan.definition);
   for (const InputFile& file : job.graph.files) job.inputs.push_back(file.id);
   return job;
 }
@@ -177,7 +178,7 @@ std::string encode_job(const SubmittedJob& job) {
   stored::Job message;
   JobCopier<true>().message(fields, message);
   for (size_t i = 0; i < job.inputs.size(); ++i) fields.graph.files[i].id = job.inputs[i];
-  message.set_plan(encode_plan({std::move(fields.graph), std::move(fields.stages)}));
+  message.set_plan(encode_plan({std::move(fields.graph), std::move(fields.stages), job.definition}));
   return kNumberedFormat + message.SerializeAsString();
 }
 

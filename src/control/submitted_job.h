@@ -2,6 +2,7 @@
 // HyDFS file of the job (docs/formats/job.md). Names below `.jobs/` belong to jobs: kJobFolder + id + "/".
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,6 +15,8 @@
 #include "plan/bind/stage_output.h"
 
 namespace rs {
+struct JobSpec;
+
 struct ShippedProgram {
   std::string argv0;  // as it stands in the job
   std::string file;   // the HyDFS file with its content
@@ -92,8 +95,9 @@ struct SubmittedJob {
   std::vector<InputReplicas> replicas = {};  // Empty if every node has a replica of every input.
   // For each source task of this layout or the one before, the layout that added it. Empty: all are from the first.
   std::vector<uint32_t> source_layouts = {};
-  SnapshotSchedule snapshots = {};         // It needs kRestLevel too.
-  std::vector<TappableStage> stages = {};  // Empty if they would repeat large tables.
+  SnapshotSchedule snapshots = {};                 // It needs kRestLevel too.
+  std::vector<TappableStage> stages = {};          // Empty if they would repeat large tables.
+  std::shared_ptr<const JobSpec> definition = {};  // See StoredPlan.
 };
 constexpr uint32_t kNewGroup = UINT32_MAX;
 constexpr std::string_view kJobFolder = ".jobs/";

@@ -29,7 +29,8 @@ void fields_of(DlqUpload& upload, Fields& f) {
 }
 
 std::string encode_dlq_record(const DlqRecord& record) {
-  const std::string body = write_fields(record);
+  std::string body = write_fields(record);
+  if (const auto* job = std::get_if<DlqJob>(&record)) body += job->definition;
   std::string bytes;
   put_string(&bytes, body);
   put_fixed<uint32_t>(&bytes, crc32c(body));
@@ -40,7 +41,11 @@ StatusOr<std::vector<DlqRecord>> decode_ledger(std::string_view bytes) {
   std::vector<DlqRecord> records;
   for (ByteReader in(bytes); !in.done();) {
     const std::string_view body = in.string();
-    if (in.fixed<uint32_t>() != crc32c(body) || !in.ok() || !read_fields(body, &records.emplace_back()))
+    ByteReader fields(body);
+    StructReader reader(&fields);
+    reader(records.emplace_back());
+    if (auto* const job = std::get_if<DlqJob>(&records.back())) job->definition = fields.raw(fields.remaining());
+    if (in.fixed<uint32_t>() != crc32c(body) || !in.ok() || !reader.ok() || !fields.done())
       return make_error(ErrorId::kQuarantineDamaged, "the record of replayed and dropped lines is damaged",
                         {{"next", "rainstorm explain RS3212"}});
   }

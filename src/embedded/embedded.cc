@@ -292,9 +292,7 @@ void EmbeddedJob::check_time() {
       all.add(own);
       if (own.late_rows == 0 || cause == LateCause::kFastClock) continue;
       const Graph& graph = segment->graph();
-      for (const TaskSpec& each : graph.tasks)
-        for (const std::string& stage : each.stages)
-          if (inferred_time.empty()) inferred_time = inferred_event_time(stage);
+      inferred_time = inferred_event_time(options_.line);
       if (segment != segments_.front() ||
           (!graph.rules().has_partition_clocks && !graph.tasks[task->id().value].in.empty()))
         cause = LateCause::kMixedInputs;

@@ -31,7 +31,6 @@
 #include "engine/added_quarantine.h"
 #include "engine/repair.h"
 #include "engine/spill/budget.h"
-#include "io/out_of_memory.h"
 #include "io/real/call_threads.h"
 #include "io/real/cgroup.h"
 #include "io/real/guardian.h"
@@ -43,6 +42,7 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/sink_table.h"
 #include "plan/plan.h"
+#include "plan/stored/definition.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/table/parquet_ends.h"
 #include "plan/update/continued_clocks.h"
@@ -50,19 +50,6 @@
 
 namespace rs {
 namespace {
-RunOptions with_memory(RunOptions options) {
-  options.is_memory_default = options.memory_bytes == 0;
-  if (!options.is_memory_default) return options;
-  options.memory_bytes = io::memory_size() / 4;
-  // Address space also holds stacks, and blocks that are mapped but not used. Its limit is therefore as strict as
-  // --memory, which also reduces the number of threads.
-  if (const std::optional<uint64_t> left = io::address_space_left(); left && *left / 4 < options.memory_bytes) {
-    options.memory_bytes = std::max(*left / 4, uint64_t{1} << 20);
-    options.is_memory_default = false;
-  }
-  return options;
-}
-
 // One run, in the order in which things are looked at (run_site.h) and taken. Nothing is written before everything was
 // checked.
 class EmbeddedRun {
@@ -252,6 +239,7 @@ class EmbeddedRun {
       if (!parsed.ok()) return parsed.status();
       recorded = *std::move(parsed);
       keep_recorded_programs(*recorded, &site_.job);
+      inherit_query(definition_in(**record).value_or(JobSpec()), &site_.job);
     }
     if (recorded && !options_.update)
       RS_RETURN_IF_ERROR(use_pinned_tables(*recorded, state_->path(), directory_.get(), watch_.warn, &site_.job));
@@ -331,9 +319,14 @@ class EmbeddedRun {
     finished_ = finished;
     const bool is_stream = inputs_.reads_pipe();
     const bool rescales = !is_stream && has_other_parallelism(recorded, now);
-    updates_ = options_.update && ((now != recorded && !rescales) || !check_same_bound(options_, record_).ok());
+    // The plan names places in the script, so it follows a script that was only reworded, if it can.
+    const auto stored_plan = decode_plan(record_.plan).value_or(StoredPlan());
+    const bool rewords =
+        stored_plan.definition && !is_stream && !finished_ && !has_same_scripts(*stored_plan.definition, site_.job);
+    updates_ =
+        options_.update && ((now != recorded && !rescales) || rewords || !check_same_bound(options_, record_).ok());
     if (updates_) {
-      RS_ASSIGN_OR_RETURN(old, recorded_job(recorded, record_.line, site_.job, options_.working_directory));
+      RS_ASSIGN_OR_RETURN(old, recorded_job(recorded, record_, site_.job, options_.working_directory));
       if (is_stream) return update_refused("a job that reads a pipe cannot be updated");
       fixed_ = std::move(old);
       RS_RETURN_IF_ERROR(use_pinned_tables(recorded, state_->path(), directory_.get(), nullptr, &fixed_));
@@ -342,9 +335,9 @@ class EmbeddedRun {
       if (!same.ok() && !record_.query.empty() && record_.query != options_.query)
         same = with_query_message(same, options_.state_name);
       if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
-      keep_recorded_tasks(recorded, record_.line, &fixed_);
+      keep_recorded_tasks(recorded, record_, &fixed_);
     }
-    const Graph stored = decode_plan(record_.plan).value_or(StoredPlan()).graph;
+    const Graph& stored = stored_plan.graph;
     fixed_.revision = site_.job.revision = revision_of(record_, stored.revision);
     for (JobSpec* job : {&fixed_, &site_.job}) keep_dates(stored, job);
     rescales_ = rescales;
@@ -479,7 +472,7 @@ class EmbeddedRun {
   void begin_repair() {
     RS_CHECK(next_ && next_->repair.graph, "a repair was planned");
     plan_ = {.segments = {*std::exchange(next_->repair.graph, std::nullopt)}};
-    record_.plan = plan_to_record(plan_.segments[0]).value_or(record_.plan);
+    record_.plan = plan_to_record(plan_.segments[0], record_).value_or(record_.plan);
     is_repaired_ = true;
   }
 
@@ -549,8 +542,13 @@ class EmbeddedRun {
   }
 
   Status begin_ledgers(bool finished) {
-    const DlqJob job{record_.job_id, next_ ? record_.line : options_.line, options_.working_directory,
-                     options_.state.value_or(""), site_.last_file()};
+    if (quarantines_.empty()) return Ok();
+    DlqJob job{record_.job_id, next_ ? record_.line : options_.line, options_.working_directory,
+               options_.state.value_or(""), site_.last_file()};
+    const std::shared_ptr<const JobSpec> definition = state_
+                                                          ? decode_plan(record_.plan).value_or(StoredPlan()).definition
+                                                          : definition_of(options_.job, options_.job);
+    if (definition) job.definition = encode_definition(*definition);
     return rs::begin_ledgers(quarantines_, job, finished, directory_.get());
   }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "embedded/run_programs.h"
+#include "io/out_of_memory.h"
 #include "io/real/cgroup.h"
 #include "io/real/signals.h"
 
@@ -62,5 +63,18 @@ StatusOr<std::vector<std::unique_ptr<io::File>>> open_devices(const Graph& graph
     world->devices[task.sink->branch_id] = devices.emplace_back(*std::move(opened)).get();
   }
   return devices;
+}
+
+RunOptions with_memory(RunOptions options) {
+  options.is_memory_default = options.memory_bytes == 0;
+  if (!options.is_memory_default) return options;
+  options.memory_bytes = io::memory_size() / 4;
+  // Address space also holds stacks, and blocks that are mapped but not used. Its limit is therefore as strict as
+  // --memory, which also reduces the number of threads.
+  if (const std::optional<uint64_t> left = io::address_space_left(); left && *left / 4 < options.memory_bytes) {
+    options.memory_bytes = std::max(*left / 4, uint64_t{1} << 20);
+    options.is_memory_default = false;
+  }
+  return options;
 }
 }  // namespace rs

@@ -8,6 +8,8 @@
 #include "embedded/state_record.h"
 
 namespace rs {
+RunOptions with_memory(RunOptions options);  // Replaces a memory_bytes of zero by the default for this machine.
+
 // Fails if the state was started with other options. `quarantine` is this run's, and `updates` allows another line
 // limit.
 Status check_same_options(const RunOptions& options, const StateJob& record, const std::string& quarantine,

@@ -5,6 +5,7 @@
 
 #include "base/rules.h"
 #include "embedded/new_layout.h"
+#include "plan/stored/definition.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/update/identity.h"
 
@@ -73,8 +74,12 @@ std::vector<StateSink> RunSinks::record_plan(Graph graph) {
   }
   graph.files.clear();  // The record has them.
   for (JoinedInput& input : graph.joined) input.files.clear();
+  // Looking at the site has put the content of files into the stages, which the identity of the state records.
+  JobSpec typed = options_.job;
+  typed.revision = site_.job.revision;
+  add_query_facts(query_facts_of(site_.job), &typed);
   // The operators of the first release have options that no stored form holds.
-  record_.plan = graph.rules().stores_plan ? encode_plan({std::move(graph)}) : "";
+  record_.plan = graph.rules().stores_plan ? encode_plan({std::move(graph), {}, definition_of(typed, typed)}) : "";
   return before;
 }
 }  // namespace rs

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "embedded/state_record.h"
 #include "engine/repair.h"
 #include "operators/registry.h"
 #include "plan/bind/stream_key.h"
@@ -49,6 +50,11 @@ StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, uint3
 }
 }  // namespace
 
+StatusOr<JobSpec> definition_in(const StateJob& record) {
+  const std::shared_ptr<const JobSpec> stored = decode_plan(record.plan).value_or(StoredPlan()).definition;
+  return stored ? *stored : parse_job(record.line);
+}
+
 void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job) {
   keep_programs(job, [&](size_t index) {
     return is_revised_verb(job->stages[index]) && std::ranges::any_of(recorded.stages, [&](const StageIdentity& stage) {
@@ -57,9 +63,9 @@ void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job) {
   });
 }
 
-void keep_recorded_tasks(const JobIdentity& recorded, const std::string& line, JobSpec* job) {
+void keep_recorded_tasks(const JobIdentity& recorded, const StateJob& record, JobSpec* job) {
   RS_CHECK(recorded.stages.size() == job->stages.size(), "the jobs differ at most in their numbers of tasks");
-  const StatusOr<JobSpec> typed = parse_job(line);
+  const StatusOr<JobSpec> typed = definition_in(record);
   for (size_t i = 0; i < job->stages.size(); ++i) {
     StageSpec& stage = job->stages[i];
     stage.parallel = recorded.stages[i].parallel;
@@ -67,16 +73,17 @@ void keep_recorded_tasks(const JobIdentity& recorded, const std::string& line, J
   }
 }
 
-StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,
+StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const StateJob& record, const JobSpec& next,
                                const std::string& working_directory) {
   JobSpec job{.source = next.source, .sink = next.sink, .joined = next.joined};
   RS_RETURN_IF_ERROR(check_same_ends(recorded, identity_of(job, working_directory)));
-  StatusOr<JobSpec> typed = parse_job(line);
+  StatusOr<JobSpec> typed = definition_in(record);
   if (!typed.ok() || typed->stages.size() != recorded.stages.size() || typed->inputs() != job.inputs())
-    return update_refused("this version cannot read the job that the state was started with: " + line);
+    return update_refused("this version cannot read the job that the state was started with: " + record.line);
   keep_programs(&*typed, [&](size_t index) { return recorded.stages[index].kind == StageSpec::Kind::kProgram; });
   job.stages = std::move(typed->stages);
   job.branches = std::move(typed->branches);
+  job.query = std::move(typed->query);
   for (size_t i = 0; i < job.stages.size(); ++i) RS_RETURN_IF_ERROR(restore_stage(recorded.stages[i], &job.stages[i]));
   return job;
 }
@@ -103,11 +110,11 @@ void plan_state_repair(const Graph& before, const JobSpec& old_job, bool has_qua
       {before, old_job.stages, update->plan.segments[0], update->job, update->change, has_quarantined, plan_graph});
 }
 
-std::optional<std::string> plan_to_record(Graph repaired) {
+std::optional<std::string> plan_to_record(Graph repaired, const StateJob& record) {
   remove_input_repairs(&repaired);
   if (!has_repairs(repaired)) return std::nullopt;
   repaired.files.clear();  // The record has them.
   for (JoinedInput& input : repaired.joined) input.files.clear();
-  return encode_plan({std::move(repaired)});
+  return encode_plan({std::move(repaired), {}, decode_plan(record.plan).value_or(StoredPlan()).definition});
 }
 }  // namespace rs

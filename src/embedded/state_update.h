@@ -10,16 +10,21 @@
 #include "plan/update/repair_plan.h"
 
 namespace rs {
+struct StateJob;
+
+// The job that the state last ran. The line of a state of an earlier release is parsed again.
+StatusOr<JobSpec> definition_in(const StateJob& record);
+
 // A stage that the state ran as a program stays one, although this version has a verb of that name.
 void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job);
 
 // Rebuilds the job that a state was last run with from its identity and its typed line. `next` supplies the source and
 // the sink. Fails with kUpdateRefused if they differ from the recorded ones.
-StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const std::string& line, const JobSpec& next,
+StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const StateJob& record, const JobSpec& next,
                                const std::string& working_directory);
 
 // Gives the stages their recorded numbers of tasks. The plan of a state also depends on which of those `line` names.
-void keep_recorded_tasks(const JobIdentity& recorded, const std::string& line, JobSpec* job);
+void keep_recorded_tasks(const JobIdentity& recorded, const StateJob& record, JobSpec* job);
 
 struct StateUpdate {
   JobSpec job;  // Each stage has its number of tasks.
@@ -39,5 +44,5 @@ StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec
 void plan_state_repair(const Graph& before, const JobSpec& old_job, bool has_quarantined, const PlanJob& plan,
                        StateUpdate* update);
 // Returns the plan that the state must record before it runs `repaired`, or nothing if no replay depends on it.
-std::optional<std::string> plan_to_record(Graph repaired);
+std::optional<std::string> plan_to_record(Graph repaired, const StateJob& record);
 }  // namespace rs

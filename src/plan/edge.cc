@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "rows/value/convert.h"
 
 namespace rs {
 std::string describe_columns(const Edge& edge) {
@@ -14,7 +13,7 @@ std::string describe_columns(const Edge& edge) {
   const std::span shown = std::span(edge.columns).first(std::min(edge.columns.size(), kMostDescribedColumns));
   std::string text = absl::StrJoin(shown, ", ", [](std::string* out, const Edge::Column& column) {
     out->append(column.name);
-    if (column.type) out->append(" (").append(rows::type_name(*column.type)).append(")");
+    if (column.type.kind != DataType::Kind::kAny) absl::StrAppend(out, " (", data_type_text(column.type), ")");
   });
   if (shown.size() < edge.columns.size()) absl::StrAppend(&text, " and ", edge.columns.size() - shown.size(), " more");
   if (edge.form == Edge::Form::kColumns) return "columns " + text;

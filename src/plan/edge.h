@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "rows/value/value.h"
+#include "format/data_type.h"
 
 namespace rs {
 struct Edge {
@@ -22,7 +22,7 @@ struct Edge {
   };
   struct Column {
     std::string name;
-    std::optional<rows::Type> type = {};  // It is set only if every value that is not null has this type.
+    DataType type = {};  // It has no name of its own.
   };
 
   Form form = Form::kLines;

@@ -39,7 +39,9 @@ struct SinkSpec : SinkAddress {
   bool is_table() const { return csv || json; }
 };
 
+struct JobQuery;
 struct LookupTable;
+struct StageOrigin;
 
 // The values of `operator --event-time COLUMN --delay D --idle D`, as typed. Those that were not given are empty.
 struct OperatorTime {
@@ -78,6 +80,8 @@ struct StageSpec {
   Link link = Link::kNone;
   uint32_t other_input = 0, other_branch = 0;
   SecondInputSpan second = {};  // The place of that pipeline in `arguments`. `argv` lacks it.
+  // It is set if the stage was compiled from SQL (plan/query.h). `text` then describes it in the words of the query.
+  std::shared_ptr<const StageOrigin> origin = {};
   bool is_join() const { return link == Link::kJoin; }
   bool is_tee() const { return link == Link::kTee; }
   bool has_second_input() const { return link == Link::kJoin || link == Link::kUnion; }
@@ -118,6 +122,7 @@ struct JobSpec {
   std::vector<SourceSpec> joined = {};  // The sources of its joins and unions, in the order of the text.
   bool describes_outputs = false;       // Its plan gets `outputs` (plan/bind/stage_output.h). The tasks are the same.
   std::vector<Branch> branches = {};
+  std::shared_ptr<const JobQuery> query = {};  // Set if all or a part of the job was compiled from SQL.
 
   const Rules& rules() const { return rules_of(revision); }
   size_t inputs() const { return 1 + joined.size(); }

@@ -39,7 +39,8 @@ std::vector<TappableStage> tappable_stages(const JobSpec& job, const ClusterPlan
   std::vector<TappableStage> stages = {{"source", source, plan.outputs[0]}};
   for (size_t i = 0; i < plan.stages.size(); ++i) {
     // The planned text of a second input names the files that were uploaded for it.
-    const bool is_typed = job.stages.size() == plan.stages.size() && job.stages[i].has_second_input();
+    const bool is_typed =
+        job.stages.size() == plan.stages.size() && job.stages[i].has_second_input() && !plan.stages[i].is_compiled;
     stages.push_back({plan.stages[i].id, is_typed ? job.stages[i].text : plan.stages[i].text, plan.outputs[i + 1]});
   }
   return stages;

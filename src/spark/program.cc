@@ -18,6 +18,7 @@
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
 #include "plan/programs/recognize_operators.h"
+#include "plan/query.h"
 #include "spark/ends/live.h"
 #include "spark/ends/sinks.h"
 #include "spark/ends/sources.h"
@@ -34,6 +35,11 @@ class ProgramWriter {
 
   StatusOr<SparkProgram> write() {
     for (StageSpec& stage : job_.stages) stage.parallel_most = 0;  // Spark chooses the number of tasks.
+    for (StageSpec& stage :
+         job_.stages)  // The names in errors also name the columns of DataFrames, so they stay short.
+      if (stage.origin)
+        stage.origin = std::make_shared<const StageOrigin>(
+            StageOrigin{stage.origin->script, stage.origin->offset, stage.origin->text});
     RS_RETURN_IF_ERROR(take_in_patterns(&context_.files, &job_));
     if (std::ranges::any_of(job_.stages, is_reloading_lookup))
       return make_error(ErrorId::kNotInSpark, "Spark cannot follow the table of a lookup with reload=",
@@ -115,6 +121,8 @@ Status check_end(const std::string& scheme, const Settings& settings, const Code
     return not_in_spark(std::string(codec->name) + ":", "it has no translation", "use Parquet, or the embedded engine");
   if (settings.contains("registry"))
     return not_in_spark("registry=", "Spark has no client for a schema registry", "use the embedded engine");
+  if (settings.contains("key_format") && settings.at("key_format") != "bytes")
+    return not_in_spark("key_format=", "it has no translation", "use the embedded engine");
   if (scheme == "postgres")
     return not_in_spark("postgres:", "Spark's JDBC sink cannot write each row exactly once",
                         "write to Parquet or CSV, and load that with the embedded engine");

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "base/status.h"
 #include "io/file.h"
 #include "plan/job.h"
+#include "plan/query.h"
 
 namespace rs::sql {
 constexpr size_t kMaxScriptBytes = size_t{256} << 10;
@@ -33,6 +35,9 @@ struct CompileOptions {
   io::Directory* files = nullptr;
   // A script that updates a job is compiled by the rules of that job, because its stages must continue the old ones.
   uint32_t revision = kCurrentRevision;
+  // The types that its samples gave then (JobQuery). They are used again, so that its keys keep their meaning.
+  std::map<std::string, DataType> sampled_types = {};
+  uint32_t hidden_bytes = 0;  // See QueryScript.
 };
 
 // A key of the last ORDER BY. Rows that change have no order, but a display of them can have one.
@@ -48,16 +53,17 @@ struct CompiledQuery {
   std::vector<std::string> names;          // Of the script's tables and views and of their columns, for completion.
   std::vector<std::string> warnings = {};  // The result may not be what the user means.
   std::vector<DisplayKey> display_order = {};
+  QueryFacts facts = {};  // For the job that parse_job() makes of `job`. Earlier revisions have none.
 };
 
 // Errors have a caret: kQuery, kNeedsRetractions, and those of `inspect`.
 StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSource& inspect,
                                        const CompileOptions& options = {});
 
-// Returns the one-liner in which each stage `sql` of `job` is replaced by the stages of its query.
+// Returns the job in which each stage `sql` of `job` is replaced by the stages of its query.
 bool has_query_stage(const JobSpec& job);
-StatusOr<std::string> expand_query_stages(const JobSpec& job, const InspectSource& inspect,
-                                          const CompileOptions& options = {});
+StatusOr<CompiledQuery> expand_query_stages(const JobSpec& job, const InspectSource& inspect,
+                                            const CompileOptions& options = {});
 
 // True if the text begins like a statement of SQL, and not like a one-liner or a job file.
 bool looks_like_sql(std::string_view text);

@@ -95,6 +95,8 @@ void test("the place of an error counts code points", () => {
 
 void test("steps end at pipes and at the sink, but not inside an expression", () => {
   assert.deepEqual(steps(`grep 'a|b' | where a || b > 1 > stream:out`), ["grep 'a|b'", "where a || b > 1", "stream:out"]);
+  const compiled = ["SELECT k, a || 'it... (query:1:8)", "GROUP BY k (query:2:10)"];
+  assert.deepEqual(steps(compiled.join(" | ")), compiled);
 });
 
 void test("the field names of a job file are marked", () => {

@@ -9,7 +9,7 @@
 namespace rs {
 namespace {
 constexpr void before_revision_3(Rules& r) {
-  r.has_column_types = r.lowers_sql_directly = r.has_final_types = r.has_one_decimal_mark = false;
+  r.has_column_types = r.stores_definition = r.has_final_types = r.has_one_decimal_mark = false;
   r.has_all_parquet_types = r.has_postgres_types = false;
   r.resolves_avro_schemas = r.keeps_union_branches = r.has_key_formats = false;
   r.holds_watermarks = r.has_one_event_time = r.ends_operators_early = r.appends_left_joins = false;

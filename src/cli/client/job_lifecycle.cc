@@ -179,10 +179,13 @@ class LifecycleCommand {
     print_notes(shipped.notes, command_, console_);
     body["text"] = shipped.text;
     if (shipped.text != definition.typed) body["typed"] = definition.typed;
+    add_query_field(definition.job, &body);
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
     if (adds_packed_output(definition.job, before)) body["compresses"] = true;
     const bool needs_new_node = require_time_release(definition.job, &body) || body.contains("compresses");
-    const StatusOr<Json> answer = change("POST", text_in(before, "job"), "/update", dumped(body));
+    StatusOr<Json> answer = change("POST", text_in(before, "job"), "/update", dumped(body));
+    if (error_id(answer.status()) == ErrorId::kApiRequest && body.erase("query") > 0)
+      answer = change("POST", text_in(before, "job"), "/update", dumped(body));
     if (needs_new_node && error_id(answer.status()) == ErrorId::kApiRequest)
       return older_node_error(answer.status(), client_->node());
     if (!answer.ok()) return answer.status();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "api/job_name.h"
@@ -22,6 +23,7 @@
 #include "plan/bind/pending_time.h"
 #include "plan/bind/schema_files.h"
 #include "plan/programs/recognize_operators.h"
+#include "plan/stored/definition.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {
@@ -216,6 +218,18 @@ StatusOr<Json> option_fields(const ClientCommand& command) {
 bool require_time_release(const JobSpec& job, Json* body) {
   if (needs_time_release(job) && !body->contains("memory_bytes")) (*body)["memory_bytes"] = 0;
   return body->contains("memory_bytes");
+}
+
+void add_query_field(const JobSpec& job, Json* body) {
+  constexpr size_t kMostTextBytes = size_t{768} << 10;  // A request has at most 1 MiB, and also lists files.
+  if (!job.query) return;
+  QueryFacts facts = query_facts_of(job);
+  std::string query = absl::Base64Escape(encode_query(facts));
+  if (dumped(*body).size() + query.size() > kMostTextBytes) {  // The types are needed more than the places.
+    std::ranges::fill(facts.origins, nullptr);
+    query = absl::Base64Escape(encode_query(facts));
+  }
+  (*body)["query"] = std::move(query);
 }
 
 ShipOptions ship_options(const ClientCommand& command, const Console& console) {

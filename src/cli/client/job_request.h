@@ -34,6 +34,10 @@ StatusOr<Json> option_fields(const ClientCommand& command);
 // the request therefore gets a field that such a node refuses. Returns true if it has that field.
 bool require_time_release(const JobSpec& job, Json* body);
 
+// Adds the field `query` if the job was compiled from SQL. A request that a node of an earlier release refuses is
+// repeated without it.
+void add_query_field(const JobSpec& job, Json* body);
+
 ShipOptions ship_options(const ClientCommand& command, const Console& console);
 
 // Adds the programs, files and variables. Fails with kBadValue if JSON cannot carry one of them unchanged.

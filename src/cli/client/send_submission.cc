@@ -63,6 +63,10 @@ SentSubmission send_submission(Json body, bool needs_new_node, ApiClient* client
 
   io::HttpCall call = submission_call(body);
   StatusOr<std::string> answer = failover.send(&call);
+  if (error_id(answer.status()) == ErrorId::kApiRequest && body.erase("query") > 0) {
+    call = submission_call(body);
+    answer = failover.send(&call);
+  }
   if (error_id(answer.status()) == ErrorId::kApiRequest) {
     if (needs_new_node) return {older_node_error(answer.status(), client->node()), false};
     return send_to_older_node(std::move(body), client);

@@ -155,7 +155,8 @@ class Submission {
   // It chooses the node, because the sources may lie in the cluster.
   Status compile(Query query) {
     query.emits_changes = !command_.emit.empty();
-    if (command_.snapshot) query.revision = command_.snapshot->job.graph.revision;
+    if (command_.snapshot)
+      query.continue_job(command_.snapshot->job.graph.revision, command_.snapshot->job.definition.get());
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     const StatusOr<Json> named = command_.name.empty() || command_.fresh ? Json() : ask_job(command_.name, client_);
     if (error_id(named.status()) != ErrorId::kNoJob) RS_RETURN_IF_ERROR(named.status());
@@ -337,6 +338,7 @@ class Submission {
     RS_CHECK(!shipped.text.empty() && body_.is_object(), "the job and its options were read");
     body_["text"] = shipped.text;
     if (shipped.text != typed_) body_["typed"] = typed_;
+    add_query_field(job_, &body_);
     if (const Status added = add_shipped_fields(shipped, &body_); !added.ok()) {
       remove_uploads(shipped, client_);
       return added;

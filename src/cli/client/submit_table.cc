@@ -124,7 +124,7 @@ void write_options(size_t input, JobSpec* job) {
     std::erase_if(table.names, [&](const std::string& name) {
       const std::string lower = absl::AsciiStrToLower(name);
       return !has_rows || std::ranges::none_of(job->stages, [&](const StageSpec& stage) {
-        return absl::AsciiStrToLower(stage.text).find(lower) != std::string::npos;
+        return absl::AsciiStrToLower(stage.origin ? stage_line(stage) : stage.text).find(lower) != std::string::npos;
       });
     });
   }

@@ -31,6 +31,7 @@
 #include "io/path.h"
 #include "operators/program_traits.h"
 #include "plan/plan.h"
+#include "plan/stored/definition.h"
 #include "plan/syntax/words.h"
 #include "plan/table/columns.h"
 #include "plan/update/identity.h"
@@ -69,14 +70,20 @@ std::string entry_json(const DlqEntry& entry) {
   return json.str() + "\n";
 }
 
+// The result has no stages if the job is not known.
+JobSpec job_of_ledger(const DlqJob& job) {
+  if (job.line.empty()) return {};
+  return (job.definition.empty() ? parse_job(job.line) : decode_definition(job.definition)).value_or(JobSpec{});
+}
+
 // The texts that the job has had, oldest first.
 std::vector<JobSpec> versions_of(const DlqContents& contents) {
   std::vector<JobSpec> versions;
   for (const DlqRecord& record : contents.ledger) {
     const auto* job = std::get_if<DlqJob>(&record);
-    if (job != nullptr && job->line != contents.job.line) versions.push_back(parse_job(job->line).value_or(JobSpec{}));
+    if (job != nullptr && job->line != contents.job.line) versions.push_back(job_of_ledger(*job));
   }
-  versions.push_back(contents.job.line.empty() ? JobSpec{} : parse_job(contents.job.line).value_or(JobSpec{}));
+  versions.push_back(job_of_ledger(contents.job));
   return versions;
 }
 
@@ -111,7 +118,7 @@ class DlqCommand {
     StatusOr<DlqContents> contents = store_.load();
     if (!contents.ok()) return contents.status();
     output_ = contents->job.output;
-    if (!contents->job.line.empty()) job_ = parse_job(contents->job.line).value_or(JobSpec{});
+    job_ = job_of_ledger(contents->job);
     resolve_local_programs(&job_, console_, files_);
     in_batches_ = contents->in_batches;
     const std::vector<JobSpec> versions = versions_of(*contents);

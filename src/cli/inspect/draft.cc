@@ -142,7 +142,8 @@ class Draft {
   void add(const Status& error, std::string_view near = {}) {
     if (error.ok()) return;
     first_error_.Update(error);
-    errors_.push_back(draft_error(is_compiled_ ? without_place(error) : error, order_.text, near));
+    const bool is_in_script = report_of(error).message.starts_with(kDraftFile);
+    errors_.push_back(draft_error(is_compiled_ && !is_in_script ? without_place(error) : error, order_.text, near));
   }
 
   // A text is not wrong because the token may not ask the server of a source for its columns.

@@ -10,11 +10,13 @@
 #include "cli/inspect/stored_lines.h"
 #include "control/layout.h"
 #include "node/jobs/updated_plan.h"
+#include "node/released/parsed_definition.h"
 #include "operators/lookup/lookup.h"
 #include "operators/verb.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
+#include "plan/query.h"
 #include "plan/table/ends.h"
 
 namespace rs {
@@ -34,6 +36,7 @@ StatusOr<JobSpec> job_of_plan(const SubmittedJob& plan, size_t most_files) {
   StatusOr<JobSpec> job = plan.planned_text.empty() ? stored_job(plan) : parse_job(plan.planned_text);
   if (!job.ok() || job->inputs() != plan.graph.inputs()) return cannot_tap(plan, "this release cannot read its text");
   keep_stored_programs(plan.graph, &*job);
+  if (plan.definition) inherit_query(*plan.definition, &*job);
   for (size_t input = 0; input < job->inputs(); ++input) {
     const std::vector<InputFile>& files = plan.graph.files_of(input);
     SourceSpec& source = job->source_of(input);

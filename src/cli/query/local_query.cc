@@ -22,13 +22,13 @@ std::optional<std::string> line_in_state(const Query& query, const CommandOption
   return std::move(record->line);
 }
 
-uint32_t revision_to_continue(const CommandOptions& options, const RunOptions& run, io::Directory* files) {
-  if (run.snapshot) return run.snapshot->job.graph.revision;
-  if (!run.state || options.fresh) return kCurrentRevision;
+void continue_stored_job(const CommandOptions& options, const RunOptions& run, io::Directory* files, Query* query) {
+  if (run.snapshot) return query->continue_job(run.snapshot->job.graph.revision, run.snapshot->job.definition.get());
+  if (!run.state || options.fresh) return;
   const std::optional<StateJob> record = read_job_record(*run.state, files).value_or(std::nullopt);
-  if (!record) return kCurrentRevision;
+  if (!record) return;
   const StatusOr<StoredPlan> stored = decode_plan(record->plan);
-  return stored.ok() ? stored->graph.revision : kCurrentRevision;
+  if (stored.ok()) query->continue_job(stored->graph.revision, stored->definition.get());
 }
 
 sql::InspectSource sources_of_command(Invocation::Command command, const CommandOptions& options,
@@ -55,7 +55,7 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to->compiled = {.job = *std::move(line)};
   } else {
     Query to_run = query;
-    to_run.revision = revision_to_continue(options, run, backend.directory);
+    continue_stored_job(options, run, backend.directory, &to_run);
     to_run.emits_changes = !options.emit.empty();
     to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&
                          !options.json && options.emit.empty() && !options.engine.starts_with("spark");

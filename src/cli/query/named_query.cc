@@ -56,17 +56,20 @@ StatusOr<std::vector<NamedQuery>> queries_behind(const Json& job, ApiClient* cli
   return std::move(entries);
 }
 
-// All plans of a job have one revision. It is empty if none can be read, as when the job's state has expired.
-std::optional<uint32_t> revision_of_job(const std::string& id, ApiClient client) {
+// Returns the plan that has the text of this job, or else any of its plans, which all have one revision. It is empty if
+// none can be read, as when the job's state has expired.
+std::optional<SubmittedJob> plan_of_job(const Json& job, ApiClient client) {
   const StorageCall call = storage_calls(&client);
-  const auto plans =
-      reply_as<storage::FileChanges>(call(storage::ListFiles{absl::StrCat(std::string(kJobFolder), id, "/spec")}));
+  const auto plans = reply_as<storage::FileChanges>(
+      call(storage::ListFiles{absl::StrCat(std::string(kJobFolder), text_in(job, "job"), "/spec")}));
   if (!plans.ok()) return std::nullopt;
+  std::optional<SubmittedJob> found;
   for (const storage::FileChange& file : plans->files) {
-    const StatusOr<SubmittedJob> plan = decode_job(read_stored_file(file.name, call).value_or(""));
-    if (plan.ok()) return plan->graph.revision;
+    StatusOr<SubmittedJob> plan = decode_job(read_stored_file(file.name, call).value_or(""));
+    if (plan.ok() && (!found || recorded_part(plan->text) == recorded_part(text_in(job, "text"))))
+      found = *std::move(plan);
   }
-  return std::nullopt;
+  return found;
 }
 
 // A job that is submitted meanwhile gets the rules of the earlier release, whose nodes do not answer this question.
@@ -92,10 +95,11 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
   const auto same = std::ranges::find(known.rbegin(), known.rend(), as_utf8(query.identity()), &NamedQuery::query);
   if (same != known.rend()) return sql::CompiledQuery{.job = same->line};
   Query to_compile = query;
-  if (const std::string id = text_in(job, "job"); !id.empty())
-    to_compile.revision = revision_of_job(id, *client).value_or(query.revision);
-  else if (is_being_upgraded(client))
-    to_compile.revision = std::min(query.revision, kRevision040);
+  if (text_in(job, "job").empty()) {
+    if (is_being_upgraded(client)) to_compile.revision = std::min(query.revision, kRevision040);
+  } else if (const std::optional<SubmittedJob> plan = plan_of_job(job, *client)) {
+    to_compile.continue_job(plan->graph.revision, plan->definition.get());
+  }
   RS_ASSIGN_OR_RETURN(compiled,
                       compile_query(to_compile, sources_of_submit(console, client), client->backend().directory));
   // While an update is pending, the node also accepts the job that it leads to.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -16,23 +15,6 @@
 
 namespace rs {
 namespace {
-// The line of an error counts from the start of the script, but the user has typed only what follows `definitions`.
-Status without_definitions(const Status& error, const std::string& definitions) {
-  constexpr std::string_view kName = "query:";
-  RS_CHECK(definitions.ends_with('\n'), "the statement begins on a line of its own");
-  ErrorReport report = report_of(error);
-  if (!report.message.starts_with(kName)) return error;
-  const size_t digits = report.message.find(':', kName.size()) - kName.size();
-  const auto hidden = std::ranges::count(definitions, '\n');
-  int64_t line = 0;
-  if (!absl::SimpleAtoi(report.message.substr(kName.size(), digits), &line)) return error;
-  if (line > hidden)
-    report.message.replace(kName.size(), digits, std::to_string(line - hidden));
-  else
-    report.details.emplace_back("note", "this is an earlier definition; leave the prompt to discard it");
-  return make_error(report.row->id, report.message, report.details);
-}
-
 // Rewrites the job as a user of verbs would type it for a terminal, with ORDER BY as a last `sort`. A named job keeps
 // only this text.
 void leave_weights_to_display(sql::CompiledQuery* compiled) {
@@ -47,6 +29,11 @@ void leave_weights_to_display(sql::CompiledQuery* compiled) {
   absl::StrAppend(&line, " | sort ", keys.empty() ? "1" : keys);
 }
 }  // namespace
+
+void Query::continue_job(uint32_t its_revision, const JobSpec* definition) {
+  revision = its_revision;
+  if (definition != nullptr && definition->query) earlier = *definition->query;
+}
 
 std::string Query::identity() const { return std::string(absl::StripAsciiWhitespace(text)); }
 
@@ -76,13 +63,16 @@ StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, c
 
 StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect,
                                            io::Directory* files) {
-  sql::CompileOptions options{
-      .path = query.path, .emits_changes = query.emits_changes, .files = files, .revision = query.revision};
+  sql::CompileOptions options{.path = query.path,
+                              .emits_changes = query.emits_changes,
+                              .files = files,
+                              .revision = query.revision,
+                              .sampled_types = query.earlier.sampled_types,
+                              .hidden_bytes = static_cast<uint32_t>(query.definitions.size())};
   if (query.job) {
     RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
     options.path = {};
-    RS_ASSIGN_OR_RETURN(line, sql::expand_query_stages(*query.job, inspect, options));
-    return sql::CompiledQuery{.job = std::move(line)};
+    return sql::expand_query_stages(*query.job, inspect, options);
   }
   const std::string script = query.definitions + query.text;
   StatusOr<sql::CompiledQuery> compiled = sql::compile_script(script, inspect, options);
@@ -92,8 +82,7 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
     compiled = sql::compile_script(script, inspect, options);
     if (compiled.ok()) leave_weights_to_display(&*compiled);
   }
-  if (query.definitions.empty() || !error_id(compiled.status())) return compiled;
-  return without_definitions(compiled.status(), query.definitions);
+  return compiled;
 }
 
 StatusOr<JobSpec> parse_compiled(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
@@ -102,6 +91,7 @@ StatusOr<JobSpec> parse_compiled(const sql::CompiledQuery& compiled, const Query
     return make_error(ErrorId::kQuery, "the script has no query, so there is nothing to run",
                       {{"next", "end it with a SELECT, or with COPY ... TO 'SINK'"}});
   RS_ASSIGN_OR_RETURN(job, parse_job(compiled.job));
+  add_query_facts(compiled.facts, &job);
   if (query.is_piped && job.reads_stdin())
     return make_error(ErrorId::kOptionClash, "standard input holds the script, so the query cannot read rows from it",
                       {{"next", "give the script as an argument, or with -f FILE"}});

@@ -18,7 +18,10 @@ struct Query {
   bool emits_changes = false, shows_table = false;  // See sql::CompileOptions.
   std::string definitions = {};                     // The statements that were entered at the prompt before `text`.
   uint32_t revision = kCurrentRevision;             // Of the job that it updates or restores, if any.
+  JobQuery earlier = {};                            // The same job's.
 
+  // The query is compiled by the rules and with the types of a stored plan, whose definition may be null.
+  void continue_job(uint32_t its_revision, const JobSpec* definition);
   bool is_script() const { return !job; }
   // A state or a named job keeps its plan for as long as this stays the same.
   std::string identity() const;

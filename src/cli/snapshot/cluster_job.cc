@@ -126,13 +126,12 @@ Status stop_between_epochs(const SnapshotOrder& order, const std::string& job) {
                                                         : now.status();
 }
 
-Status describe_job(const SubmittedJob& plan, const SnapshotOrder& order, Snapshot* snapshot) {
-  RS_ASSIGN_OR_RETURN(job, stored_job(plan));
+Status describe_job(const SubmittedJob& plan, JobSpec job, const SnapshotOrder& order, Snapshot* snapshot) {
   if (plan.classic || !plan.is_numbered)
     return snapshot_refused("a job of the classic command or of an old release has no snapshots",
                             "submit it again with this release");
   snapshot->text = plan.text;
-  snapshot->job = {.graph = plan.graph, .former_ends = plan.former_ends};
+  snapshot->job = {.graph = plan.graph, .former_ends = plan.former_ends, .definition = plan.definition};
   const bool emits =
       std::ranges::none_of(plan.graph.tasks, [](const TaskSpec& task) { return task.fold && !task.emit_changes; }) &&
       std::ranges::any_of(plan.graph.tasks, &TaskSpec::emit_changes);
@@ -163,12 +162,11 @@ Status copy_programs(const SubmittedJob& plan, const SnapshotOrder& order, Snaps
 
 // The outputs must have the epoch, or a job that continues the snapshot would skip rows. They have nothing later if the
 // pacer has still recorded nothing later after they were measured.
-Status measure_at_epoch(const SnapshotOrder& order, ClusterLogs* logs, Snapshot* snapshot) {
+Status measure_at_epoch(const JobSpec& job, const SnapshotOrder& order, ClusterLogs* logs, Snapshot* snapshot) {
   while (logs->number("committed") < snapshot->job.epoch.value) {
     RS_RETURN_IF_ERROR(logs->pause("its outputs to be written"));
     RS_RETURN_IF_ERROR(logs->list());
   }
-  RS_ASSIGN_OR_RETURN(job, parse_job(snapshot->text));
   RS_ASSIGN_OR_RETURN(outputs, measure_outputs({job, nullptr, order.cluster, false}));
   snapshot->outputs = std::move(outputs);
   LogProgress pacer;
@@ -189,17 +187,17 @@ Status copy_layout(const SnapshotOrder& order, const std::string& job, Snapshot*
   if (logs.number("committed") == UINT64_MAX) return stopped_before("resume --force " + job);
   RS_ASSIGN_OR_RETURN(bytes, read_stored_file(logs.plan(), order.cluster));
   RS_ASSIGN_OR_RETURN(plan, decode_job(bytes));
-  RS_RETURN_IF_ERROR(describe_job(plan, order, snapshot));
+  RS_ASSIGN_OR_RETURN(defined, stored_job(plan));
+  RS_RETURN_IF_ERROR(describe_job(plan, defined, order, snapshot));
   if (order.command.stop) {
-    RS_ASSIGN_OR_RETURN(typed, parse_job(snapshot->text));
     // An output that cannot be measured must be reported before the job is stopped.
-    RS_RETURN_IF_ERROR(measure_outputs({typed, nullptr, order.cluster, false}).status());
+    RS_RETURN_IF_ERROR(measure_outputs({defined, nullptr, order.cluster, false}).status());
     RS_RETURN_IF_ERROR(stop_between_epochs(order, job));
   }
   RS_ASSIGN_OR_RETURN(
       epoch, copy_task_logs(plan.graph, Epoch(logs.number("begins_behind")), &logs, order.writer, &snapshot->job.logs));
   snapshot->job.epoch = epoch;
-  RS_RETURN_IF_ERROR(measure_at_epoch(order, &logs, snapshot));
+  RS_RETURN_IF_ERROR(measure_at_epoch(defined, order, &logs, snapshot));
   return copy_programs(plan, order, snapshot);
 }
 }  // namespace

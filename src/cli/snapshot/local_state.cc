@@ -9,6 +9,7 @@
 #include "cli/snapshot/ends.h"
 #include "cli/snapshot/take.h"
 #include "embedded/new_layout.h"
+#include "embedded/state_update.h"
 #include "engine/spill/scratch.h"
 #include "operators/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
@@ -77,7 +78,10 @@ Status describe_state(StateJob record, const std::string& folder, io::Directory*
                         io::read_whole(folder + "/table" + stage.argv.back(), kMostEncodedLookupBytes, directory));
     snapshot->tables[stage.argv.back()] = std::move(table);
   }
-  snapshot->job = {.identity = std::move(identity), .graph = std::move(plan.graph), .former_ends = record.former_ends};
+  snapshot->job = {.identity = std::move(identity),
+                   .graph = std::move(plan.graph),
+                   .former_ends = record.former_ends,
+                   .definition = std::move(plan.definition)};
   snapshot->state = std::move(record);
   return Ok();
 }
@@ -131,7 +135,7 @@ Status copy_local_state(const SnapshotOrder& order, const std::string& folder, S
     return make_error(ErrorId::kNoInput, "there is no state " + order.command.state, {{"next", "rainstorm state ls"}});
   snapshot->label = "the state " + order.command.state;
   RS_RETURN_IF_ERROR(describe_state(*record, folder, directory, snapshot));
-  RS_ASSIGN_OR_RETURN(job, parse_job(record->line));
+  RS_ASSIGN_OR_RETURN(job, definition_in(*record));
   RS_RETURN_IF_ERROR(copy_local_programs(job, order, snapshot));
   RS_RETURN_IF_ERROR(describe_inputs({job, directory, order.cluster}, order, snapshot));
   if (read_mark(folder, StateMark::kHandedOver, directory)) return stopped_before("run --force");

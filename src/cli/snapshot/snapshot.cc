@@ -106,6 +106,7 @@ Status read_job_files(const Json& contents, const SnapshotPlace& place, Snapshot
   RS_ASSIGN_OR_RETURN(plan, decode_plan(read["plan"]));
   RS_ASSIGN_OR_RETURN(identity, parse_identity(read["identity"]));
   snapshot->job.graph = std::move(plan.graph);
+  snapshot->job.definition = std::move(plan.definition);
   snapshot->job.identity = std::move(identity);
   if (read.contains("state")) snapshot->state = decode_state_job(read["state"]);
   if (read.contains("state") &&
@@ -152,7 +153,7 @@ uint64_t SnapshotWriter::bytes() const {
 Status SnapshotWriter::complete(const Snapshot& snapshot) {
   RS_RETURN_IF_ERROR(put("job", snapshot.text + "\n"));
   RS_RETURN_IF_ERROR(put("identity", snapshot.job.identity.text()));
-  RS_RETURN_IF_ERROR(put("plan", encode_plan({snapshot.job.graph})));
+  RS_RETURN_IF_ERROR(put("plan", encode_plan({snapshot.job.graph, {}, snapshot.job.definition})));
   if (snapshot.state) RS_RETURN_IF_ERROR(put("state", encode(*snapshot.state)));
   if (!snapshot.requirements.empty()) RS_RETURN_IF_ERROR(put("requirements.txt", snapshot.requirements));
   for (const auto& [pin, table] : snapshot.tables) RS_RETURN_IF_ERROR(put("table" + pin, table));

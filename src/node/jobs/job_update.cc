@@ -166,6 +166,7 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   if (fallback) {
     amended.graph = *fallback;
     amended.text = attempt.plan.job.text;
+    amended.definition = definition_of_fallback(job, attempt.plan);
   } else if (attempt.plan.without_removed && cannot_drain(attempt.seen)) {
     amended.graph = *attempt.plan.without_removed;
   }

@@ -9,6 +9,7 @@
 #include "hydfs/entry.h"
 #include "hydfs/placement.h"
 #include "node/jobs/job_host.h"
+#include "plan/job.h"
 
 namespace rs {
 namespace {
@@ -80,6 +81,8 @@ void ProgramSweep::read_plan(const std::string& name, const Uuid& id) {
     // A stage that ends with @HASH has a table, which snapshots and the page read from its upload.
     for (const TaskSpec& task : job->graph.tasks)
       for (const std::string& stage : task.stages) hashes.insert(stage.substr(stage.rfind('@') + 1));
+    for (const StageSpec& stage : job->definition ? std::span(job->definition->stages) : std::span<const StageSpec>())
+      hashes.insert(stage.argv.back().substr(stage.argv.back().rfind('@') + 1));
   });
 }
 }  // namespace rs

@@ -18,6 +18,7 @@
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/task_stores.h"
+#include "node/jobs/updated_plan.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
@@ -267,6 +268,10 @@ void Submission::plan() {
   if (parsed_.any_sink([this](const SinkSpec& sink) { return sink.path == quarantine_name(job_.id); }))
     return finish(make_error(ErrorId::kBadSink, quarantine_name(job_.id) + " is the job's quarantine",
                              {{"next", "choose another file"}}));
+  if (const Status read = read_requested_query(request_, &parsed_); !read.ok()) return finish(read);
+  job_.text = request_.typed.empty() ? request_.text : request_.typed;
+  const StatusOr<JobSpec> typed = parse_job(job_.text);
+  if (typed.ok()) job_.definition = job_to_store(*typed, parsed_);
   if (request_.classic && request_.marks)
     for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
   parsed_.describes_outputs = has_small_tables(shipment_.tables);
@@ -274,9 +279,8 @@ void Submission::plan() {
   if (!plan.ok()) return finish(plan.status());
   io::Random& random = host_.deps().random;
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job_.key, absl::Hex(random.next(), absl::kZeroPad16));
-  job_.text = request_.typed.empty() ? request_.text : request_.typed;
   if (parsed_.pipelines() > 1) job_.planned_text = request_.text;
-  if (parsed_.describes_outputs) job_.stages = tappable_stages(parse_job(job_.text).value_or(parsed_), *plan);
+  if (parsed_.describes_outputs) job_.stages = tappable_stages(typed.value_or(parsed_), *plan);
   job_.former_ends = parsed_.revision.former_ends;
   job_.exactly_once = request_.exactly_once;
   job_.classic = request_.classic;

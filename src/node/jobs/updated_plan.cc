@@ -12,6 +12,7 @@
 #include "control/layout.h"
 #include "control/released/job_formats.h"
 #include "engine/repair.h"
+#include "node/released/parsed_definition.h"
 #include "operators/rows/rows.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
@@ -19,6 +20,7 @@
 #include "plan/bind/output_names.h"
 #include "plan/bind/stream_key.h"
 #include "plan/plan.h"
+#include "plan/stored/definition.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
@@ -37,16 +39,14 @@ JobIdentity identity_as_typed(const JobSpec& typed, const std::vector<StageSpec>
 
 // The client samples a JSON source again, and may see other keys by now. A join decides by them which input a name
 // belongs to, so the names that the old job uses keep their meaning.
-void keep_sampled_names(const std::string& old_text, JobSpec* job) {
-  StatusOr<JobSpec> old = parse_job(old_text);
-  if (!old.ok() || old->inputs() != job->inputs() || !read_table_options(&*old).ok()) return;
+void keep_sampled_names(const JobSpec& old, JobSpec* job) {
   const auto is_used = [&](const std::string& name) {
-    return std::ranges::any_of(old->stages, [&](const StageSpec& stage) {
+    return std::ranges::any_of(old.stages, [&](const StageSpec& stage) {
       return std::ranges::any_of(stage.argv, [&](const std::string& word) { return word.find(name) != word.npos; });
     });
   };
   for (size_t input = 0; input < job->inputs(); ++input) {
-    const std::optional<SourceTable>& before = old->source_of(input).table;
+    const std::optional<SourceTable>& before = old.source_of(input).table;
     std::optional<SourceTable>& table = job->source_of(input).table;
     if (!before || !table || table->format != TableFormat::kJson) continue;
     std::vector<std::string> names = before->names;
@@ -121,16 +121,19 @@ class UpdatePlanner {
     RS_ASSIGN_OR_RETURN(typed, parse_job(typed_text()));
     if (job.inputs() != typed.inputs() || job.branches.size() != typed.branches.size())
       return make_error(ErrorId::kBadValue, "text and typed name different inputs");
+    job.revision = {.number = old_.graph.revision, .former_ends = old_.former_ends};
+    RS_RETURN_IF_ERROR(read_requested_query(request_, &job));
+    inherit_query(old, &job);
     old_identity_ = identity_as_typed(old, old.stages);
     identity_ = identity_as_typed(typed, job.stages);
     RS_RETURN_IF_ERROR(check_same_ends(old_identity_, identity_));
-    retyped_ = one_line(typed) != one_line(parse_job(old_.text).value());
+    retyped_ = one_line(typed) != one_line(parse_job(old_.text).value_or(old)) || !has_same_scripts(old, job);
     old_stages_ = old.stages;
     parsed_ = std::move(job);
     RS_RETURN_IF_ERROR(give_shipped_tables(tables_, &parsed_));
     RS_RETURN_IF_ERROR(check_output_names(parsed_, &old_.graph));
     parsed_.sink = typed.sink;
-    old.revision = parsed_.revision = {.number = old_.graph.revision, .former_ends = old_.former_ends};
+    old.revision = parsed_.revision;
     keep_dates(old_.graph, &parsed_);
     parsed_.describes_outputs = has_small_tables(tables_);
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
@@ -139,7 +142,8 @@ class UpdatePlanner {
       parsed_.source_of(input).settings = old.source_of(input).settings;
     }
     RS_RETURN_IF_ERROR(read_table_options(&parsed_));
-    if (!old_.planned_text.empty()) keep_sampled_names(old_.planned_text, &parsed_);
+    keep_sampled_names(old, &parsed_);
+    definition_ = job_to_store(typed, parsed_);
     for (size_t input = 0; input < parsed_.inputs(); ++input)
       old.source_of(input).table = parsed_.source_of(input).table;
     if (old_.classic && base_scaling().policy == Scaling::Policy::kMarks)
@@ -242,6 +246,7 @@ class UpdatePlanner {
     job.planned_text = parsed_.pipelines() > 1 ? planned_text() : "";
     job.stages =
         parsed_.describes_outputs ? tappable_stages(parse_job(job.text).value(), plan) : std::vector<TappableStage>();
+    job.definition = definition_;
     job.header = header_;
     job.graph = plan.graph;
     job.processes = plan.processes;
@@ -339,44 +344,46 @@ class UpdatePlanner {
   JobIdentity old_identity_, identity_;
   std::vector<StageSpec> old_stages_;
   JobSpec parsed_;
+  std::shared_ptr<const JobSpec> definition_;  // What the next layout stores of it.
   bool same_header_ = true;
   bool retyped_ = false;  // The new text differs by more than spacing and quoting.
 };
 }  // namespace
 
-void keep_stored_programs(const Graph& graph, JobSpec* job) {
-  keep_programs(job, [&](size_t index) {
-    return std::ranges::any_of(graph.tasks, [&](const TaskSpec& task) {
-      return task.program && !task.stages.empty() && task.stages[0] == job->stages[index].text;
-    });
-  });
+StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
+  return job.definition ? *job.definition : parse_definition(job);
 }
 
-// Every release has stored the typed job, and in the graph the text of each stage as it was planned.
-StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
-  StatusOr<JobSpec> typed = parse_job(job.text);
-  if (!typed.ok()) return update_refused("this version cannot read the job as it was submitted: " + job.text);
-  if (!job.planned_text.empty()) {  // The stages of several inputs do not form one line.
-    StatusOr<JobSpec> planned = parse_job(job.planned_text);
-    if (!planned.ok() || planned->inputs() != typed->inputs() || planned->branches.size() != typed->branches.size())
-      return update_refused("this version cannot read the stages of the job: " + job.planned_text);
-    typed->stages = std::move(planned->stages);
-    keep_stored_programs(job.graph, &*typed);
-    return typed;
+std::shared_ptr<const JobSpec> job_to_store(const JobSpec& typed, const JobSpec& planned) {
+  if (typed.inputs() != planned.inputs() || typed.branches.size() != planned.branches.size()) return nullptr;
+  const std::shared_ptr<JobSpec> job = definition_of(typed, planned);
+  for (size_t input = 0; job && job->pipelines() > 1 && input < job->inputs(); ++input)
+    if (job->source_of(input).format == TableFormat::kJson)
+      job->source_of(input).table = planned.source_of(input).table;
+  return job;
+}
+
+// A fallback differs from the old graph in at most one program, which is one of the new job, or `cat`.
+std::shared_ptr<const JobSpec> definition_of_fallback(const SubmittedJob& job, const UpdatedPlan& plan) {
+  if (!job.definition) return nullptr;
+  auto changed = std::make_shared<JobSpec>(*job.definition);
+  const std::vector<std::string> before = stage_texts(job.graph), after = stage_texts(plan.fallback.value());
+  for (size_t i = 0; i < changed->stages.size(); ++i) {
+    if (before.at(i) == after.at(i)) continue;
+    StageSpec& stage = changed->stages[i];
+    const auto found = std::ranges::find(plan.spec.stages, after[i], &StageSpec::text);
+    StageSpec program = found != plan.spec.stages.end() ? *found : StageSpec{.argv = {after[i]}, .text = after[i]};
+    program.input = stage.input;
+    program.branch = stage.branch;
+    stage = std::move(program);
   }
-  std::string line = one_line({.source = typed->source});
-  size_t stages = 0;
-  for (const TaskSpec& task : job.graph.tasks) {
-    if (!begins_group(task)) continue;
-    for (const std::string& stage : task.stages) absl::StrAppend(&line, " | ", stage);
-    stages += task.stages.size();
-  }
-  StatusOr<JobSpec> planned = parse_job(line);
-  if (!planned.ok() || planned->stages.size() != stages)
-    return update_refused("this version cannot read the stages of the job: " + line);
-  typed->stages = std::move(planned->stages);
-  keep_stored_programs(job.graph, &*typed);
-  return typed;
+  return changed;
+}
+
+Status read_requested_query(const JobRequest& request, JobSpec* job) {
+  if (!job->rules().stores_definition || decode_query(request.query, job).ok()) return Ok();
+  return make_error(ErrorId::kBadValue, "query: this node cannot read it, or it belongs to another text",
+                    {{"next", "use the same version of rainstorm as the cluster"}});
 }
 
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,

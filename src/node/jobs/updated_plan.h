@@ -12,9 +12,6 @@
 #include "plan/update/repair_plan.h"
 
 namespace rs {
-// A stage that the graph runs as a program stays one, although this version has a verb of that name.
-void keep_stored_programs(const Graph& graph, JobSpec* job);
-
 struct UpdatedPlan {
   // The next layout. It still has the old job's programs and files, and a new output has no id yet.
   SubmittedJob job;
@@ -30,7 +27,14 @@ struct UpdatedPlan {
 };
 
 // The job with its source and sink as they were typed, and its stages as they were planned. Errors: kUpdateRefused.
+// If it has several pipelines, its sources of JSON have the tables with which it was planned.
 StatusOr<JobSpec> stored_job(const SubmittedJob& job);
+// Returns that job for a new plan, or null if the plan stores none.
+std::shared_ptr<const JobSpec> job_to_store(const JobSpec& typed, const JobSpec& planned);
+// The definition of `job` after its graph has been replaced by plan.fallback.
+std::shared_ptr<const JobSpec> definition_of_fallback(const SubmittedJob& job, const UpdatedPlan& plan);
+// Gives *job, which was parsed from the request and has its revision, the SQL behind it. Errors: kBadValue.
+Status read_requested_query(const JobRequest& request, JobSpec* job);
 
 // `job` is the plan that `record` names, and `nodes` counts the live nodes. An option that the request leaves at its
 // default keeps its value, and a negative rate removes the limit. Fails with kUpdateRefused, or as a submission would.

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/rules.h"
+#include "operators/table/error_names.h"
 #include "operators/table/read_time.h"
 #include "rows/time/pinned_zone.h"
 
@@ -24,6 +25,7 @@ void RowBuilder::add_step(rows::Step step) {
   if (auto* const filter = std::get_if<rows::Filter>(&step); filter != nullptr && weight_)
     rows::pin_zones(&filter->condition);
   if (auto* const each = std::get_if<rows::Compute>(&step); each != nullptr && weight_) rows::pin_zones(&each->value);
+  if (labels != nullptr) step_labels_[program_.steps.size()] = labels;
   program_.steps.push_back(std::move(step));
   has_work_ = true;
 }
@@ -133,6 +135,7 @@ void RowBuilder::read_record(rows::Slot text) {
 
 void RowBuilder::read_source(const rows::InputFormat& format, std::vector<RowColumn> columns, SampledNames sample) {
   program_ = {};
+  step_labels_.clear();
   packed_ = false;
   facts = {};
   objects_.clear();
@@ -298,6 +301,8 @@ void RowBuilder::read_typed(std::span<rows::Slot* const> slots) {
 
 rows::Program RowBuilder::take_program(std::span<const rows::Slot> results) {
   rows::Program program = std::exchange(program_, {});
+  for (const auto& [index, of_step] : std::exchange(step_labels_, {}))
+    rename_in_errors(*of_step, &program.steps.at(index));
   rows::prune(&program, results);
   if (join_) complete_join(&program, results);
   if (std::exchange(reads_checked_, false)) {
@@ -367,6 +372,7 @@ void RowBuilder::read_line_form() {
 void RowBuilder::read_keyed_lines(std::vector<RowColumn> keys) {
   RS_CHECK(is_input() && !has_work_, "no stage has used the lines yet");
   program_ = {};
+  step_labels_.clear();
   for (Object& object : objects_) object.step.reset();
   keys_ = std::move(keys);
   rows::Slot text = 0;

@@ -50,6 +50,9 @@ bool is_sampled(const SampledNames& sample, std::string_view name);
 // The detail in which a kNoColumn error holds the name, so that the planner can put the caret under it.
 constexpr const char* kColumnDetail = "column";
 
+// For the columns that a compiler has named, what errors call them instead.
+using ColumnLabels = std::map<std::string, std::string>;
+
 struct RowJoin;
 
 // A copy is an independent builder, so a verb can try something out on one.
@@ -214,6 +217,7 @@ class RowBuilder {
   bool guesses_columns = false;     // If accepts_any_name(), a word in a condition such as a = b + 1 may be a column.
   std::optional<TimeUse> time_use;  // Set through operators/table/event_time.h, and taken by the planner.
   std::vector<std::string> notes;   // Warnings that the result may not be what the user means.
+  const ColumnLabels* labels = nullptr;  // Those of the current stage. They must outlive the builder.
 
  private:
   struct JoinedInput;
@@ -307,6 +311,8 @@ class RowBuilder {
   bool has_fields() const;
 
   rows::Program program_;
+  // By the index of a step. They are applied when the program is taken, because planning needs the real names.
+  std::map<size_t, const ColumnLabels*> step_labels_;
   std::vector<Object> objects_;  // Later ones win.
   NamedColumns columns_;
   std::vector<RowColumn> keys_;

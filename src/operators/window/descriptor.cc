@@ -86,8 +86,9 @@ class WindowParser {
     if (offset_) RS_RETURN_IF_ERROR(offset(*offset_));
     if (fill_span_) RS_RETURN_IF_ERROR(fill_span(*fill_span_));
     if (window_.update_micros > 0 && (!window_.time || window_.fill.is_on()))
-      return rows::expression_error(typed_.find("late="), "late=update needs `on TIME`, and takes no fill=",
-                                    "write: window 1m on TIME late=update:1h");
+      return rows::expression_error(
+          typed_.find("late="), "late=update needs `on TIME`, and takes no fill=",
+          advice("write: window 1m on TIME late=update:1h", "remove fill, and name a column as the time"));
     if (!window_.time) RS_RETURN_IF_ERROR(check_no_time_options());
     simplify_zone(&window_.fixed);
     RS_CHECK(window_.fixed.is_valid(), "each clause has checked its limits");
@@ -95,6 +96,10 @@ class WindowParser {
   }
 
  private:
+  // Only a stage that was compiled from SQL has labels.
+  const char* advice(const char* for_verbs, const char* for_sql) const {
+    return rows_.labels != nullptr ? for_sql : for_verbs;
+  }
   StageWord take_word() { return std::exchange(word_, next_stage_word(text_, word_.end())); }
 
   StatusOr<WindowLength> length() {
@@ -178,7 +183,7 @@ class WindowParser {
     constexpr std::string_view kUpdate = "update:";
     if (!word.text.starts_with(kUpdate) || !rows_.rules->has_weights)
       return rows::expression_error(word.begin, "expected update: and a duration, in a job of this version",
-                                    "write late=update:1h");
+                                    advice("write late=update:1h", "write late => 'update:1h'"));
     RS_ASSIGN_OR_RETURN(span, parse_span({word.text.substr(kUpdate.size()), word.begin + kUpdate.size()}));
     window_.update_micros = span;
     return Ok();
@@ -193,23 +198,28 @@ class WindowParser {
                                                                 : kNone;
     window_.fill = {kind, WindowFill::kDefaultWindows};
     if (kind != kNone) return Ok();
-    return rows::expression_error(word.begin, "expected zero, null or previous",
-                                  "write fill=zero, fill=null or fill=previous");
+    return rows::expression_error(
+        word.begin, "expected zero, null or previous",
+        advice("write fill=zero, fill=null or fill=previous", "write fill => 'zero', 'null' or 'previous'"));
   }
 
   Status fill_span(const StageWord& word) {
     if (!window_.fill.is_on())
       return rows::expression_error(
-          word.begin, "for= limits how long a key is filled, so it needs fill=", "add fill=zero, or remove for=");
+          word.begin, "for= limits how long a key is filled, so it needs fill=",
+          advice("add fill=zero, or remove for=", "add fill => 'zero', or remove the option for"));
     RS_ASSIGN_OR_RETURN(span, parse_window_length(word, {}));
     if (span.months != window_.fixed.months)
-      return rows::expression_error(word.begin, "the window and for= must both be in months, or neither",
-                                    "write: window 1mo fill=zero for=1y, or window 1d fill=zero for=30d");
+      return rows::expression_error(
+          word.begin, "the window and for= must both be in months, or neither",
+          advice("write: window 1mo fill=zero for=1y, or window 1d fill=zero for=30d",
+                 "write for => '1y' with a window of months, and for => '30d' with any other"));
     window_.fill.windows = span.count / window_.fixed.step;
     if (window_.fill.windows > 0 && window_.fill.windows <= WindowFill::kMostWindows) return Ok();
     return rows::expression_error(word.begin,
                                   absl::StrCat("this must last for 1 to ", WindowFill::kMostWindows, " windows"),
-                                  "write, for example: window 1m fill=zero for=1h");
+                                  advice("write, for example: window 1m fill=zero for=1h",
+                                         "for windows of a minute, write for example for => '1h'"));
   }
 
   Status offset(StageWord word) {
@@ -221,13 +231,16 @@ class WindowParser {
     rows::FixedWindows& fixed = window_.fixed;
     if (length.months && !fixed.months)
       return rows::expression_error(whole.begin, "only windows of months can be moved by months",
-                                    "write: window 1y offset=3mo, or give the offset in days");
+                                    advice("write: window 1y offset=3mo, or give the offset in days",
+                                           "give the offset in days, as in offset => '14d'"));
     (length.months ? fixed.offset_months : fixed.offset_micros) = sign * length.count;
     if (fixed.is_valid()) return Ok();
     return rows::expression_error(whole.begin, "the offset must be shorter than the time from one window to the next",
                                   fixed.months && !length.months
-                                      ? "allow 28 days for each month, as in: window 1mo offset=14d"
-                                      : "write, for example: window 1d offset=5h");
+                                      ? advice("allow 28 days for each month, as in: window 1mo offset=14d",
+                                               "allow 28 days for each month, as in offset => '14d'")
+                                      : advice("write, for example: window 1d offset=5h",
+                                               "for windows of a day, write for example offset => '5h'"));
   }
 
   Status step() {

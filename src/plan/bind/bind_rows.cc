@@ -32,10 +32,24 @@
 #include "plan/bind/bind_sink.h"
 #include "plan/bind/changes.h"
 #include "plan/bind/dates.h"
+#include "plan/query.h"
 #include "plan/table/select_files.h"
 
 namespace rs {
 namespace {
+// A column without a declared type has one if the function that computes it always gives the same kind of value.
+DataType type_of_column(const RowColumn& column) {
+  using enum DataType::Kind;
+  if (column.declared != nullptr && column.declared->kind != kAny) return column.declared->named("");
+  constexpr std::pair<rows::Type, DataType::Kind> kKinds[] = {
+      {rows::Type::kBoolean, kBoolean}, {rows::Type::kInteger, kInt64},     {rows::Type::kDecimal, kDecimal},
+      {rows::Type::kFloat, kDouble},    {rows::Type::kTime, kTimestampUtc}, {rows::Type::kDuration, kDuration},
+      {rows::Type::kText, kText},       {rows::Type::kJson, kJson}};
+  for (const auto& [tag, kind] : kKinds)
+    if (column.type == tag) return {kind};
+  return {};
+}
+
 // Sets the columns, the group key and the event times of an edge.
 void describe_rows(const RowBuilder& rows, const std::vector<RowColumn>& batch_keys, Edge* edge) {
   edge->form = rows.is_plain() ? Edge::Form::kLines : rows.is_open() ? Edge::Form::kRecords : Edge::Form::kColumns;
@@ -43,7 +57,7 @@ void describe_rows(const RowBuilder& rows, const std::vector<RowColumn>& batch_k
   if (rows.window() && rows.window()->time) edge->event_times.push_back(rows.window()->time_text);
   if (rows.is_plain()) return;
   for (const RowColumn& column : rows.columns()) {
-    edge->columns.push_back({column.name, column.type});
+    edge->columns.push_back({column.name, type_of_column(column)});
     if (!rows.window() && rows.lag_of(column.slot)) edge->event_times.push_back(column.name);
   }
 }
@@ -140,13 +154,20 @@ class RowBinder {
     Edge output{.unique_key = from.unique_key, .key_recurs = from.key_recurs, .key_lost_at = from.key_lost_at};
     std::optional<RowBuilder> before;
     if (key_depends_on_input(stage, from)) before = builder();
+    set_labels(stage, stage.origin ? &stage.origin->labels : nullptr);
     if (const Status status = follow(stage); !status.ok()) return at_stage(job_, stage, status);
+    set_labels(stage, nullptr);
     if (!stage.is_tee()) follow_unique_key(stage, before, builder(), &output);
     describe_rows(builder(), pipeline().batch_keys, &output);
     describe_changes(&output);
     node().output = std::move(output);
     note_output();
     return Ok();
+  }
+
+  void set_labels(const StageSpec& stage, const ColumnLabels* labels) {
+    builder().labels = labels;
+    if (stage.link != StageSpec::Link::kNone) pipelines_[job_.other_pipeline(stage)].rows.labels = labels;
   }
 
   void describe_changes(Edge* output) {
@@ -156,7 +177,7 @@ class RowBinder {
     output->has_weights = builder().weight().has_value();
     if (output->has_weights) output->deleted_at = first.deleted_at.empty() ? last.deleted_at : first.deleted_at;
     if (output->deleted_at.empty() && builder().changes.has_deletions)
-      output->deleted_at = stage.is_join() ? stage.argv[0] : stage.text;
+      output->deleted_at = stage.is_join() && !stage.origin ? stage.argv[0] : stage.text;
     if (output->has_weights && stage.is_join()) follow_join_key(first, last, builder(), output);
     node().converter = std::exchange(builder().changes, {}).converter;
   }

@@ -45,15 +45,15 @@ TEST(Bind, EdgesStateColumnsKeysAndTime) {
       {"csv:x | cut -c1", "lines; no key"},
       {"file:x | parse json", "records; no key"},
       {"csv:x | by a", "columns a, b, t; grouped by a"},
-      {"csv:x | stats n = count()", "columns n (integer); one row"},
-      {"csv:x | by a | stats n = count() | select k = a, n", "columns k, n (integer); one row for each k"},
-      {"csv:x | by a | stats n = count() | select n", "columns n (integer); no key"},
+      {"csv:x | stats n = count()", "columns n (bigint); one row"},
+      {"csv:x | by a | stats n = count() | select k = a, n", "columns k, n (bigint); one row for each k"},
+      {"csv:x | by a | stats n = count() | select n", "columns n (bigint); no key"},
       {"file:x | parse json | dedup v | select v, k", "columns v, k; one row for each v"},
       {"file:x | parse json | dedup v | select v = k", "columns v; no key"},
       {"csv:tail:x | expire 1h | dedup a | where b > 1", "columns a, b, t; never ends"},
       {"csv:x | dedup b | head", "columns a, b, t; one row for each b"},
       {"csv:x | window 1m on t | stats n = count()",
-       "columns window_start (time), window_end (time), n (integer); one row for each window_start, "
+       "columns window_start (timestamptz), window_end (timestamptz), n (bigint); one row for each window_start, "
        "window_end; event time window_start, window_end"}};
   for (const auto& [job, expected] : cases) {
     const Edge edge = last_edge(job);

@@ -102,7 +102,7 @@ bool uses_changes(const JobSpec& job) {
   };
   const auto has_new_option = [](const StageSpec& stage) {
     return stage.kind == StageSpec::Kind::kVerb &&
-           (stage.text.find(" late=update") != std::string::npos || is_temporal_filter(stage));
+           (stage_line(stage).find(" late=update") != std::string::npos || is_temporal_filter(stage));
   };
   return is_new(job.source) || std::ranges::any_of(job.joined, is_new) ||
          std::ranges::any_of(job.stages, has_new_option) || std::ranges::any_of(job.stages, is_reloading_lookup) ||

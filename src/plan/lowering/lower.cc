@@ -145,14 +145,15 @@ class Planner {
   Status lower_stage() {
     const StageSpec& spec = node().stage;
     pipeline_ = job_.pipeline_of(spec);
-    plan_.stages.push_back({.text = spec.is_tee() ? spec.argv[0] : spec.text,
+    plan_.stages.push_back({.text = spec.is_tee() && !spec.origin ? spec.argv[0] : spec.text,
                             .input = spec.input,
                             .branch = spec.branch,
                             .other_input = spec.other_input,
                             .other_branch = spec.other_branch,
                             .link = spec.link,
                             .id = node().id,
-                            .output = node().output});
+                            .output = node().output,
+                            .is_compiled = spec.origin != nullptr});
     add_clock_tasks();
     const size_t segments = plan_.segments.size();
     if (has_built_in_sort(node(), job_, options_)) {
@@ -180,8 +181,7 @@ class Planner {
 
   void list_stage(const StageSpec& spec) {
     planned().group = group_number(first_end());
-    const bool is_linked = spec.link != StageSpec::Link::kNone;
-    for (TaskId id : group()) task(id).stages.push_back(is_linked ? absl::StrJoin(spec.argv, " ") : spec.text);
+    for (TaskId id : group()) task(id).stages.push_back(text_without_pipeline(spec));
     if (job_.has_tee_or_union()) {
       graph_.stage_groups.push_back(group_number(first_end()));
     } else if (!graph_.joined.empty() && group() == graph_.sources) {

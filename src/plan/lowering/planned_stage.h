@@ -21,6 +21,7 @@ struct PlannedStage {
   std::vector<std::string> time = {};  // How it follows time, and what it keeps: one sentence each.
   std::string id = {};  // That of its node in the logical plan. It is empty if a terminal applies the stage.
   Edge output = {};
-  uint32_t group = 0;  // The number of its group of tasks. Clocks and converters have groups too.
+  uint32_t group = 0;        // The number of its group of tasks. Clocks and converters have groups too.
+  bool is_compiled = false;  // It comes from SQL, in whose words `text` describes it.
 };
 }  // namespace rs

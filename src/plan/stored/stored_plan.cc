@@ -10,6 +10,7 @@
 #include "engine/graph_check.h"
 #include "engine/repair.h"
 #include "operators/stored_form.h"
+#include "plan/stored/definition.h"
 #include "plan/stored/message_copier.h"
 #include "plan/stored/plan.pb.h"
 
@@ -247,6 +248,12 @@ Status check_repairs(const TaskSpec& task) {
   return check_operators({.tasks = {{.chain = task.input_repair}}});
 }
 
+bool is_planned_from(const JobSpec& definition, const Graph& graph) {
+  size_t stages = 0;
+  for (const TaskId first : group_starts(graph)) stages += graph.tasks[first.value].stages.size();
+  return stages == definition.stages.size() && graph.inputs() == definition.inputs();
+}
+
 bool has_places_in(const TappableStage& stage, size_t groups) {
   const std::vector<ChainPlace>& places = stage.output.places;
   return !places.empty() && std::ranges::all_of(places, [groups](ChainPlace place) { return place.group < groups; });
@@ -258,6 +265,7 @@ std::string encode_plan(StoredPlan plan) {
   graph.joined.insert(graph.joined.begin(), {graph.source, graph.files});
   PlanSaver saver;
   saver.message(plan, saver.plan);
+  if (plan.definition) saver.plan.set_definition(encode_definition(*plan.definition));
   return saver.plan.SerializeAsString();
 }
 
@@ -270,6 +278,11 @@ StatusOr<StoredPlan> decode_plan(std::string_view bytes) {
     if (!read_fields(spec, &loader.operators.emplace_back())) return damaged();
   message.clear_operators();
   StoredPlan plan;
+  if (!message.definition().empty()) {
+    RS_ASSIGN_OR_RETURN(definition, decode_definition(message.definition()));
+    plan.definition = std::make_shared<const JobSpec>(std::move(definition));
+    message.clear_definition();
+  }
   loader.message(plan, message);
   if (loader.has_unknown_fields || !is_known_revision(plan.graph.revision))
     return make_error(ErrorId::kJournalFormat, "the job was planned by a newer version",
@@ -280,7 +293,7 @@ StatusOr<StoredPlan> decode_plan(std::string_view bytes) {
   graph.files = std::move(graph.joined[0].files);
   graph.joined.erase(graph.joined.begin());
   RS_RETURN_IF_ERROR(check_operators(graph));
-  if (!is_sound(graph)) return damaged();
+  if (!is_sound(graph) || (plan.definition && !is_planned_from(*plan.definition, graph))) return damaged();
   for (const TaskSpec& task : graph.tasks) RS_RETURN_IF_ERROR(check_repairs(task));
   const size_t groups = group_starts(graph).size();
   for (const TappableStage& stage : plan.stages) {

@@ -1,6 +1,7 @@
 // The stored form of a planned job (plan.proto, docs/formats/plan.md). A running job keeps this plan, whatever a later
 // planner would make of its text.
 #pragma once
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,9 +11,14 @@
 #include "plan/bind/stage_output.h"
 
 namespace rs {
+struct JobSpec;
+
 struct StoredPlan {
   Graph graph;
   std::vector<TappableStage> stages = {};  // Empty if they were not stored.
+  // The job from which the graph was planned: its ends as they were typed, its stages as they run, and its query. It is
+  // null in the plans of earlier releases, whose text must be parsed again (plan/released/).
+  std::shared_ptr<const JobSpec> definition = {};
 };
 
 std::string encode_plan(StoredPlan plan);

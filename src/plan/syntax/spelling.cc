@@ -9,6 +9,7 @@
 #include "operators/over/over.h"
 #include "operators/registry.h"
 #include "operators/table/row_builder.h"
+#include "plan/query.h"
 #include "plan/syntax/typed_stage.h"
 #include "plan/syntax/words.h"
 #include "plan/table/ends.h"
@@ -173,10 +174,19 @@ std::vector<std::string> stage_words(const StageSpec& stage) {
   return words;
 }
 
+std::string text_without_pipeline(const StageSpec& stage) {
+  return stage.link == StageSpec::Link::kNone || stage.origin ? stage.text : absl::StrJoin(stage.argv, " ");
+}
+
 Status at_stage(const JobSpec& job, const StageSpec& stage, const Status& error) {
   RS_CHECK(!error.ok(), "only an error has a place");
   ErrorReport report = report_of(error);
   if (!detail_of(report, "where").empty()) return error;
+  if (stage.origin) {
+    std::erase_if(report.details, [](const auto& detail) { return detail.first == kColumnDetail; });
+    return stage.origin->script->error_at(stage.origin->offset,
+                                          make_error(report.row->id, report.message, report.details));
+  }
   // A job file, or quotes around a condition, may spell the arguments in another way.
   const bool is_verbatim =
       (stage.place.empty() || stage.arguments.empty()) && stage.text.find(stage.arguments) != std::string::npos;

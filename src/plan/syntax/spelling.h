@@ -22,6 +22,9 @@ bool is_revised_verb(const StageSpec& stage);  // Jobs of revision 0, and the no
 // this turns each such stage back into the program. It asks only about the stages that could be either.
 void keep_programs(JobSpec* job, const std::function<bool(size_t index)>& was_program);
 
-// Adds the job's text and a caret to an error of this stage. See VerbDescriptor::plan_rows for where it points.
+std::string text_without_pipeline(const StageSpec& stage);  // Without its second input or its branch.
+
+// Adds the job's text, or its script, and a caret to an error of this stage. See VerbDescriptor::plan_rows for where it
+// points.
 Status at_stage(const JobSpec& job, const StageSpec& stage, const Status& error);
 }  // namespace rs

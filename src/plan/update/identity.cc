@@ -216,6 +216,8 @@ std::vector<std::string> compare(const std::vector<std::string>& a, const std::v
 }
 }  // namespace
 
+bool StageIdentity::operator==(const StageIdentity& other) const { return line_of(*this) == line_of(other); }
+
 std::string JobIdentity::text() const {
   std::string text = std::string(kHead) + "\n";
   for (const std::string& line : lines_of(*this)) text += line + "\n";
@@ -276,6 +278,7 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
     id.input = stage.input;
     id.branch = stage.branch;
     id.other_branch = stage.other_branch;
+    id.is_compiled = stage.origin != nullptr;
     std::string& key = keys[job.pipeline_of(stage)];
     id.key = key;
     id.argv = stage.argv;

@@ -21,7 +21,8 @@ struct StageIdentity {
   bool rows = false;               // That operator takes rows instead of lines.
   uint32_t input = 0, branch = 0;  // See StageSpec.
   uint32_t other_branch = 0;       // The same. A stage that has one is a tee, or reads a named result.
-  bool operator==(const StageIdentity&) const = default;
+  bool is_compiled = false;        // It comes from SQL. This is neither stored nor compared.
+  bool operator==(const StageIdentity& other) const;
   std::optional<VerbType> type() const { return StageSpec{.kind = kind, .argv = {argv[0]}}.type(); }
   bool is_tee() const { return type() == VerbType::kTee; }
 };

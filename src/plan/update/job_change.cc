@@ -42,7 +42,9 @@ struct Stage {
   std::string_view form;  // The name of its verb's stored form, which decides the layout of its state.
   std::string rows;       // If its state holds whole rows: their form.
   std::string time;       // The `window` or `expire` that it takes, in backquotes, or nothing.
-  uint64_t lineage = 0;   // See lineages_of().
+  // How messages name these two. They differ from them if the stage comes from SQL.
+  std::string shown_key, shown_time;
+  uint64_t lineage = 0;  // See lineages_of().
   uint32_t group = 0, tasks = 0;
   const TaskSpec* head = nullptr;  // The first task of its group. Null if it is chained to an earlier stage.
   bool stateful = false;
@@ -110,6 +112,20 @@ bool keys_whole_rows(const StageIdentity& stage) {
   return stage.type() == VerbType::kDedup && std::all_of(stage.argv.begin() + 1, stage.argv.end(), is_option);
 }
 
+// The compiler writes the key and the window of a stage directly before it.
+void show_keys_and_times(const std::vector<std::optional<size_t>>& previous, Stages* stages) {
+  for (size_t i = 0; i < stages->size(); ++i) {
+    Stage& stage = (*stages)[i];
+    stage.shown_key = stage.key;
+    stage.shown_time = stage.time;
+    for (std::optional<size_t> j = previous[i]; j && stage.identity->is_compiled; j = previous[*j]) {
+      const std::optional<VerbType> type = (*stages)[*j].identity->type();
+      if (type != VerbType::kKey && type != VerbType::kWindow) break;
+      (type == VerbType::kKey ? stage.shown_key : stage.shown_time) = (*stages)[*j].text;
+    }
+  }
+}
+
 // If the whole line is the key, a stage that selects or adds fields decides the key.
 Stages stages_of(const ComparedJob& job) {
   Stages stages = stages_of(job.graph);
@@ -138,6 +154,7 @@ Stages stages_of(const ComparedJob& job) {
         program_traits(identity.argv[0]).selects_fields)
       absl::StrAppend(&fields, " after `", absl::StrJoin(identity.argv, " "), "`");
   }
+  show_keys_and_times(previous, &stages);
   return stages;
 }
 
@@ -257,7 +274,8 @@ Status check_removal(const Stage& lost, const Stage* added, bool keeps_pipeline)
   if (!same_command(lost, *added) && !(is_operator(lost) && is_operator(*added)) && !extends(lost, *added))
     return update_refused(absl::StrCat(lost.text, " has state, so it cannot be replaced by ", added->text));
   if (lost.key == added->key) return update_refused(lost.text + " has state, so it cannot be moved");
-  return update_refused(absl::StrCat("the key of ", lost.text, " cannot change from ", lost.key, " to ", added->key));
+  return update_refused(
+      absl::StrCat("the key of ", lost.text, " cannot change from ", lost.shown_key, " to ", added->shown_key));
 }
 
 Status check_state_is_kept(const Stages& before, const Stages& after, const Matches& matches, const JobIdentity& job) {
@@ -275,7 +293,7 @@ Status check_state_is_kept(const Stages& before, const Stages& after, const Matc
       return update_refused(old.text + " cannot switch between final values and --emit changes");
     if (old.time != after[j].time)
       return update_refused(
-          absl::StrCat(old.text, " has state, so ", old.time.empty() ? after[j].time : old.time,
+          absl::StrCat(old.text, " has state, so ", old.time.empty() ? after[j].shown_time : old.shown_time,
                        old.time.empty() ? " cannot be added" : " cannot change, except for delay= and idle="));
     if (old.lineage != after[j].lineage)
       return update_refused(old.text + " has state, so the sources and results that reach it cannot change");
@@ -451,7 +469,9 @@ Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChang
 }
 
 std::string replacement_text(const Stage& old, const Stage& stage) {
-  if (old.text == stage.text) return "reload " + stage.text;
+  // Two stages from SQL can have one description although the compiler has written them differently.
+  const bool is_rewritten = stage.identity->is_compiled && stage.identity->type() != VerbType::kLookup;
+  if (old.text == stage.text) return (is_rewritten ? "change " : "reload ") + stage.text;
   const std::string text =
       absl::StrCat("replace ", old.text, " with ", stage.text, stage.stateful ? ", which keeps its state" : "");
   const std::vector<std::string> added =
@@ -604,6 +624,12 @@ std::vector<uint32_t> stage_sizes(const Graph& graph) {
   std::vector<uint32_t> sizes;
   for (const Stage& stage : stages_of(graph)) sizes.push_back(stage.tasks);
   return sizes;
+}
+
+std::vector<std::string> stage_texts(const Graph& graph) {
+  std::vector<std::string> texts;
+  for (const Stage& stage : stages_of(graph)) texts.push_back(stage.text.substr(1, stage.text.size() - 2));
+  return texts;
 }
 
 std::optional<Graph> without_removed_programs(const ComparedJob& before, const ComparedJob& after) {

@@ -33,6 +33,7 @@ Status update_refused(const std::string& why);
 
 // For each stage, the number of tasks that run it.
 std::vector<uint32_t> stage_sizes(const Graph& graph);
+std::vector<std::string> stage_texts(const Graph& graph);  // In the order of the job.
 
 // Returns the old graph with its one changed program replaced, or with `cat` in place of its one removed program. That
 // graph treats each line exactly as the new job does, so it can finish the recorded epochs on which the old program

@@ -12,6 +12,7 @@
 #include "engine/repair.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/stored_form.h"
+#include "operators/table/error_names.h"
 #include "operators/window/timed_spec.h"
 #include "plan/update/input_repair.h"
 
@@ -72,8 +73,7 @@ Repair stateless_work(const TaskSpec& task) {
 
 bool is_same_work(const Repair& a, const Repair& b) {
   const auto is_same = [](const std::vector<OperatorSpecPtr>& x, const std::vector<OperatorSpecPtr>& y) {
-    const auto bytes = [](const OperatorSpecPtr& spec) { return write_fields(spec); };
-    return std::ranges::equal(x, y, {}, bytes, bytes);
+    return std::ranges::equal(x, y, {}, work_of, work_of);
   };
   return std::ranges::equal(a.chains, b.chains, is_same) && is_same(a.combiners, b.combiners);
 }
@@ -136,7 +136,7 @@ class RepairPlanner {
     if (old.sink && task.sink) return column_names(*old.sink) == column_names(*task.sink);
     if (old.program && task.program) return old.stages[0] == task.stages[0] || old.program->argv == task.program->argv;
     if (!old.fold) return true;
-    if (!request_.change.groups.at(new_.number(group))) return write_fields(old.fold) == write_fields(task.fold);
+    if (!request_.change.groups.at(new_.number(group))) return work_of(old.fold) == work_of(task.fold);
     const StatsSpec *const before = measures_of(old), *const after = measures_of(task);
     if (before == nullptr || after == nullptr) return before == after;
     const auto measure = [](const Aggregation& each) { return std::pair(each.kind, each.fraction); };

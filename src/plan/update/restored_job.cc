@@ -16,6 +16,7 @@
 #include "operators/rows/rows.h"
 #include "operators/verb.h"
 #include "plan/bind/dates.h"
+#include "plan/query.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/update/continued_clocks.h"
 
@@ -132,7 +133,8 @@ Status snapshot_refused(const std::string& why, const std::string& next) {
 }
 
 std::string encode_restored_job(const RestoredJob& job) {
-  std::string bytes(1, kRestoredFormat), identity = job.identity.text(), plan = encode_plan({job.graph});
+  std::string bytes(1, kRestoredFormat), identity = job.identity.text(),
+                                         plan = encode_plan({job.graph, {}, job.definition});
   RestoredJob fields{
       .epoch = job.epoch, .logs = job.logs, .former_ends = job.former_ends, .restarts_input = job.restarts_input};
   StructWriter writer(&bytes);
@@ -153,6 +155,7 @@ StatusOr<RestoredJob> decode_restored_job(std::string_view bytes) {
     return make_error(ErrorId::kBadSnapshot, "the node cannot read the plan of this snapshot");
   job.identity = *std::move(parsed);
   job.graph = std::move(stored->graph);
+  job.definition = std::move(stored->definition);
   RS_RETURN_IF_ERROR(check_restored_job(job));
   return job;
 }
@@ -172,6 +175,7 @@ Status keep_rules(const RestoredJob& old, JobSpec* job) {
   job->revision.number = old.graph.revision;
   job->revision.former_ends = old.former_ends;
   if (!old.restarts_input) keep_dates(old.graph, job);
+  if (old.definition) inherit_query(*old.definition, job);
   return Ok();
 }
 
@@ -206,6 +210,8 @@ StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob
   for (size_t input = 0; input < graph->inputs(); ++input)
     RS_RETURN_IF_ERROR(check_same_reading(old.graph.source_of(input), graph->source_of(input)));
   JobIdentity old_identity = old.identity;
+  for (size_t i = 0; old.definition && i < old_identity.stages.size(); ++i)
+    old_identity.stages[i].is_compiled = old.definition->stages.at(i).origin != nullptr;
   Graph old_graph = old.graph;
   adopt_ends({identity, *graph}, &old_identity, &old_graph);
   StatusOr<JobChange> change = compare_jobs({old_identity, old_graph}, {identity, *graph});

@@ -1,6 +1,7 @@
 // A job as a snapshot holds it, and the rules by which a new job continues it (docs/design/0079-snapshots.md).
 // `submit --from-snapshot` and `run --from-snapshot` share them. Pure.
 #pragma once
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct RestoredJob {
   std::vector<LogPart> logs = {};  // The parts of each task are in order.
   bool former_ends = false;        // See JobRevision.
   bool restarts_input = false;     // The logs of the sources hold no positions, so the inputs are resolved anew.
+  std::shared_ptr<const JobSpec> definition = {};  // See StoredPlan.
 };
 std::string encode_restored_job(const RestoredJob& job);
 StatusOr<RestoredJob> decode_restored_job(std::string_view bytes);  // Errors: kBadSnapshot.

@@ -264,6 +264,7 @@ std::vector<StateTerms> trace_states(const JobIdentity& job, Terms* terms) {
 }
 
 bool has_generated_names(const StageIdentity& stage, const std::string& text) {
+  if (stage.is_compiled) return true;
   const std::optional<VerbType> type = stage.type();
   const std::string& words = stage.argv.back();
   if (type == VerbType::kJoin) return absl::StrContains(words, "as other on ");

@@ -54,7 +54,8 @@ RefusedValues refused_by(const Term& call, size_t argument) {
                                             "variance",    "var_samp",
                                             "var_pop",     "approx_quantile",
                                             "strptime",    kWindowTimeCall});
-  const bool converts = without_try(call.text).starts_with("cast_") && !call.text.ends_with("_text");
+  const bool converts =
+      (without_try(call.text).starts_with("cast_") && !call.text.ends_with("_text")) || call.text == "constrain";
   return {.zero = is_logarithm || (divides && argument == 1),
           .text = divides || is_logarithm || computes || converts,
           .skips_zero = calls_one_of(call, {"sum"})};
@@ -81,7 +82,8 @@ class GuardFinder {
   bool has_guarded_arguments(const Term& guarded, const Term& plain) {
     const std::vector<const Term*>&own = guarded.arguments, &other = plain.arguments;
     if (own.empty() || guarded.kind != plain.kind || own.size() != other.size()) return false;
-    if (guarded.text != plain.text && without_try(guarded.text) != plain.text) return false;
+    const bool relaxes = plain.text == "constrain" && without_try(guarded.text) == "cast_to";
+    if (guarded.text != plain.text && without_try(guarded.text) != plain.text && !relaxes) return false;
     const auto matches = [&](size_t i, size_t j) { return guards(*own[i], *other[j], refused_by(plain, j)); };
     // The precision of a decimal only decides which values are refused.
     if (without_try(plain.text) == "cast_decimal" && own.size() == 3) return matches(0, 0) && matches(2, 2);
@@ -116,7 +118,10 @@ class GuardFinder {
     // A cast to integers or to a number of places would round.
     const bool converts = calls_one_of(
         guarded, {"try_cast_decimal", "try_cast_float", "try_cast_time", "cast_float", "cast_time", "cast_text"});
-    return converts && arguments.size() == 1 && refused.text && guards(first, plain, refused);
+    const bool keeps_value = calls_one_of(guarded, {"conform", "cast_to", "try_cast_to"}) && arguments.size() == 2 &&
+                             (guarded.text == "conform" || arguments[1]->text == "double" ||
+                              arguments[1]->text == "timestamp" || arguments[1]->text == "timestamptz");
+    return ((converts && arguments.size() == 1) || keeps_value) && refused.text && guards(first, plain, refused);
   }
 
   // True if `term` refuses each row in which `value` equals `constant`. It looks only a few levels down.
@@ -137,11 +142,17 @@ class GuardFinder {
 
 constexpr size_t kLongestTermText = 200;
 
+bool is_added_by_compiler(const Term& term) {
+  if (term.arguments.size() == 1 && calls_one_of(term, {"coalesce", "spelling_key"})) return true;
+  return !term.arguments.empty() &&
+         calls_one_of(term, {"as_type", "collate", "conform", "constrain", "uncollate", "untrimmed"});
+}
+
 void append_term(const Term& term, size_t depth, std::string* text) {
   if (text->size() > kLongestTermText || depth > kLongestTermText) return;
   if (term.kind == Term::Kind::kText) return absl::StrAppend(text, "'", term.text, "'");
   if (term.kind == Term::Kind::kColumn || term.kind == Term::Kind::kLiteral) return absl::StrAppend(text, term.text);
-  if (term.kind == Term::Kind::kPassage || term.text.starts_with("canonical"))
+  if (term.kind == Term::Kind::kPassage || term.text.starts_with("canonical") || is_added_by_compiler(term))
     return append_term(*term.arguments.at(0), depth + 1, text);
   const bool is_infix = term.arguments.size() >= 2 &&
                         (calls_one_of(term, {"and", "or"}) || !absl::ascii_isalpha(static_cast<uint8_t>(term.text[0])));

@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "format/text/field.h"
 #include "format/text/scan.h"
 #include "rows/expr/evaluator.h"
 #include "rows/program/event_time_step.h"
@@ -262,9 +263,20 @@ class Runner::State {
 
   // Reports in the order of the input, so that a job that stops at a bad line names the first one.
   Status report_refusals(size_t end) {
-    for (; any_refused_ && reported_ < end; ++reported_)
-      if (!refused_[reported_].ok()) RS_RETURN_IF_ERROR(to_->refuse(refused_text(reported_), refused_[reported_]));
+    for (; any_refused_ && reported_ < end; ++reported_) {
+      if (refused_[reported_].ok()) continue;
+      const std::string_view text = refused_text(reported_);
+      RS_RETURN_IF_ERROR(to_->refuse(text, reads_typed_ ? with_tuple(refused_[reported_], text) : refused_[reported_]));
+    }
     return Ok();
+  }
+
+  static Status with_tuple(const Status& why, std::string_view text) {
+    if (!error_id(why)) return why;
+    ErrorReport report = report_of(why);
+    for (auto& [name, value] : report.details)
+      if (name == "tuple") value = shown_line(text);
+    return make_error(report.row->id, report.message, report.details);
   }
 
   Status report_late_rows(Status status) {

@@ -41,9 +41,6 @@ class PlanBuilder {
   // The setting enable_optimizer. Without it, the passes make only the rewrites that the verbs require.
   bool optimizes = true;
 
-  // For each stage of verbs that has been written, the offset of the clause from which it comes.
-  std::map<std::string, uint32_t> stage_places;
-
   // They are set after binding. With the first, all sources count as live, and with the second, those with changes=.
   bool emits_changes = false, has_live_source = false;
   const Rules* rules = &current_rules();  // Those of CompileOptions::revision.

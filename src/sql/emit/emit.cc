@@ -3,6 +3,7 @@
 #include <ranges>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
@@ -21,14 +22,24 @@ ColumnSet used_columns(Relation relation, const ColumnSet& wanted) {
   for_each_expr(&relation, [&](const Expr* value) { add_columns(*value, &used); });
   return used;
 }
+
+std::vector<RelationPtr> roots_of(const std::vector<Sink>& sinks) {
+  std::vector<RelationPtr> roots;
+  for (const Sink& sink : sinks) roots.push_back(sink.relation);
+  return roots;
+}
 }  // namespace
 
-Emitter::Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOutput output, PlanBuilder* builder)
-    : sinks_(sinks), prefix_(std::move(prefix)), output_(output), builder_(*builder) {
+Emitter::Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOutput output,
+                 std::shared_ptr<const QueryScript> script, PlanBuilder* builder)
+    : sinks_(sinks),
+      prefix_(std::move(prefix)),
+      output_(output),
+      builder_(*builder),
+      wording_(roots_of(sinks), *builder, std::move(script)) {
   RS_CHECK(!sinks.empty(), "a job has a result");
-  std::vector<RelationPtr> roots;
+  std::vector<RelationPtr> roots = roots_of(sinks);
   for (const Sink& sink : sinks) {
-    roots.push_back(sink.relation);
     for (const auto& [name, id] : sink.columns) needed_[sink.relation.get()].insert(id);
     for (const RelationPtr& step :
          sink.columns.empty() ? in_dependency_order({sink.relation}) : std::vector<RelationPtr>())
@@ -58,7 +69,7 @@ void Emitter::find_needed_columns(const std::vector<RelationPtr>& roots) {
   }
 }
 
-std::string Emitter::job() { return result(sinks_.back()); }
+Pipeline Emitter::job() { return result(sinks_.back()); }
 
 // A word such as NA among sampled numbers or times is null.
 Expr Emitter::result_value(Expr value, const Sink& sink) const {
@@ -67,13 +78,13 @@ Expr Emitter::result_value(Expr value, const Sink& sink) const {
   return sink.has_schema && type.kind != TypeKind::kAny ? conversion_expr("as_type", std::move(value), type) : value;
 }
 
-std::string Emitter::result(const Sink& sink) {
+Pipeline Emitter::result(const Sink& sink) {
   Pipeline rows = emit(sink.relation);
   std::vector<Selected> columns;
   for (const auto& [name, id] : sink.columns) columns.push_back({result_value(builder_.column(id), sink), id, name});
   if (!columns.empty()) rows.select(&columns, sink.relation->at);
-  const std::string text = rows.changes ? sink_of_changes(sink) : sink.text;
-  return text.empty() ? rows.text() : rows.text() + " > " + text;
+  rows.add_sink(rows.changes ? sink_of_changes(sink) : sink.text);
+  return rows;
 }
 
 // Drops the columns that the consumers of the relation do not need, before a stage that stores whole rows.
@@ -94,13 +105,16 @@ Pipeline Emitter::emit(const RelationPtr& relation) {
   }
   if (relation.get() != other_sinks_after_) return rows;
   other_sinks_after_ = nullptr;
-  for (size_t i = 0; i + 1 < sinks_.size(); ++i) rows.add("builtin also (" + result(sinks_[i]) + ")", relation->at);
+  for (size_t i = 0; i + 1 < sinks_.size(); ++i) {
+    const Pipeline copy = result(sinks_[i]);
+    rows.add("builtin also (" + copy.text() + ")", relation->at, "COPY", &copy);
+  }
   return rows;
 }
 
 std::string Emitter::share(Pipeline* rows, uint32_t at) {
   std::string name = absl::StrCat("result:", prefix_, ++results_);
-  rows->add("tee (> " + name + ")", at);
+  rows->add("tee (> " + name + ")", at, "share these rows");
   return name;
 }
 
@@ -117,9 +131,9 @@ Pipeline Emitter::emit_once(const Relation& relation) {
     rows.filter(all_of(relation.conditions), relation.at);
   } else if (relation.kind == kLimit) {
     narrow(relation, &rows);
-    rows.add(absl::StrCat("builtin limit ", relation.limit ? absl::StrCat(*relation.limit) : "all",
-                          relation.offset > 0 ? absl::StrCat(" offset ", relation.offset) : ""),
-             relation.at);
+    const std::string limit = absl::StrCat("limit ", relation.limit ? absl::StrCat(*relation.limit) : "all",
+                                           relation.offset > 0 ? absl::StrCat(" offset ", relation.offset) : "");
+    rows.add("builtin " + limit, relation.at, absl::AsciiStrToUpper(limit));
   } else if (relation.kind == kSort) {
     sort(relation, &rows);
   } else if (relation.kind == kOver) {
@@ -134,7 +148,7 @@ Pipeline Emitter::emit_once(const Relation& relation) {
 // A source is read once, so that all its uses see the same rows in each epoch.
 Pipeline Emitter::scan(const Relation& relation) {
   const Source& source = *relation.scan->source;
-  Pipeline rows(source.job, &builder_);
+  Pipeline rows(source.job, &builder_, &wording_);
   rows.changes = relation.is_live && source.has_changes;
   if (const auto found = shared_sources_.find(source.job); found != shared_sources_.end())
     rows.restart(found->second);
@@ -178,7 +192,7 @@ Pipeline Emitter::unite(const Relation& relation) {
   first.select(&columns, relation.at);
   Pipeline second = emit(relation.inputs[1]);
   second.select(&columns, relation.at);
-  first.add("union (" + second.text() + ")", relation.at);
+  first.add("union (" + second.text() + ")", relation.at, "UNION ALL", &second);
   first.changes |= second.changes;
   first.times.clear();
   first.bounds.clear();
@@ -192,6 +206,6 @@ void Emitter::unnest(const Relation& relation, Pipeline* rows) {
   std::vector<Selected> columns = rows->keep(others);
   columns.push_back({element.value, element.id});
   rows->select(&columns, relation.at);
-  rows->add("builtin unnest " + columns.back().name, relation.at);
+  rows->add("builtin unnest " + columns.back().name, relation.at, wording_.of(builder_.column(element.id)));
 }
 }  // namespace rs::sql

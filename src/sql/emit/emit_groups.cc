@@ -24,12 +24,19 @@ std::string order_text(const std::vector<SortKey>& order, const Pipeline& rows) 
   return absl::StrJoin(keys, ", ");
 }
 
-void add_key(const std::vector<size_t>& keys, const std::vector<Selected>& columns, uint32_t at, Pipeline* rows) {
+void add_key(const std::vector<size_t>& keys, const std::vector<Selected>& columns, const Relation& relation,
+             const Wording& wording, Pipeline* rows) {
   std::vector<std::string> names;
+  std::vector<Expr> values;
   std::set<size_t> seen;
-  for (const size_t key : keys)
-    if (seen.insert(key).second) names.push_back(columns[key].name);
-  if (!names.empty()) rows->add("by " + absl::StrJoin(names, ","), at);
+  for (const size_t key : keys) {
+    if (!seen.insert(key).second) continue;
+    names.push_back(columns[key].name);
+    values.push_back(columns[key].value);
+  }
+  if (names.empty()) return;
+  rows->add("by " + absl::StrJoin(names, ","), first_place(values, relation.at),
+            (relation.kind == Relation::Kind::kAggregate ? "GROUP BY " : "PARTITION BY ") + wording.of(values));
 }
 
 // The verbs take the first argument as a column, and refuse a constant there.
@@ -72,6 +79,13 @@ std::vector<PreparedCall> prepare_calls(const Relation& relation, const ColumnSe
   return calls;
 }
 
+std::vector<Expr> results_of(const std::vector<PreparedCall>& calls, const PlanBuilder& builder) {
+  std::vector<Expr> results;
+  results.reserve(calls.size());
+  for (const PreparedCall& each : calls) results.push_back(builder.column(each.call->id));
+  return results;
+}
+
 const Relation* window_before(const Relation& relation) {
   return relation.input()->kind == Relation::Kind::kTimeWindow ? relation.input().get() : nullptr;
 }
@@ -107,7 +121,11 @@ void Emitter::open_window(const Relation& windows, const std::string& time, Pipe
   if (!time.empty())
     stage += " on " + time + (window.options.contains("delay") ? "" : delay_option(windows.order[0].value));
   for (const auto& [name, value] : window.options) absl::StrAppend(&stage, " ", name, "=", value);
-  rows->add(stage, windows.at);
+  constexpr const char* kFunctions[] = {"tumble(", "hop(", "session("};
+  rows->add(stage, windows.at,
+            absl::StrCat(kFunctions[static_cast<size_t>(window.kind)],
+                         time.empty() ? "proctime()" : wording_.of(windows.order), ", ",
+                         window.kind == TimeWindow::Kind::kHop ? window.step + ", " : "", window.size, ")"));
 }
 
 Pipeline Emitter::aggregate(const Relation& relation) {
@@ -130,14 +148,14 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows;
   states_[&relation] = !relation.is_live ? "one row for each group" : ends ? kOpenWindows : "every key, WITHOUT BOUND";
   if (windows != nullptr) open_window(*windows, time ? columns[*time].name : "", &rows);
-  add_key(keys, columns, relation.at, &rows);
+  add_key(keys, columns, relation, wording_, &rows);
   std::vector<Selected> results;
   for (const size_t key : keys)
     results.push_back({builder_.column(*columns[key].id), columns[key].id, columns[key].name});
   if (windows != nullptr || rows.bounds.empty()) rows.times = rows.bounds = {};
   rows.reset(results);
   if (relation.is_live && !ends && is_first_of_key) {
-    rows.add("builtin dedup", relation.at);
+    rows.add("builtin dedup", relation.at, "DISTINCT");
     return rows;
   }
   const bool has_weights = rows.changes;
@@ -153,7 +171,8 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   }
   if (items.empty())
     items.push_back(rows.add_column(builder_.new_column("count", types::kBigint).column) + " = count()");
-  rows.add("builtin stats " + absl::StrJoin(items, ", "), relation.at);
+  rows.add("builtin stats " + absl::StrJoin(items, ", "), relation.at,
+           calls.empty() ? "DISTINCT" : wording_.of(results_of(calls, builder_)));
   for (const Output& key : relation.outputs)
     if (const std::optional<std::string> name = bound_name(key.value, windows))
       add_bound(key.id, *name, *windows, &rows);
@@ -181,10 +200,10 @@ Pipeline Emitter::top(const Relation& relation) {
   const std::optional<size_t> time = include_time(windows, &columns);
   if (!whole_.contains(&relation)) rows.select(&columns, relation.at);
   if (windows != nullptr) open_window(*windows, time ? columns[*time].name : "", &rows);
-  add_key(keys, columns, relation.at, &rows);
+  add_key(keys, columns, relation, wording_, &rows);
   rows.add(
       absl::StrCat("top ", *relation.limit, " ", order_text(relation.order, rows), relation.has_ties ? " ties" : ""),
-      relation.at);
+      relation.at, absl::StrCat("ORDER BY ", wording_.of(relation.order), " LIMIT ", *relation.limit));
   if (windows == nullptr) return rows;
   rows.times = rows.bounds = {};
   add_bound(windows->window.start, "window_start", *windows, &rows);
@@ -202,7 +221,7 @@ void Emitter::sort(const Relation& relation, Pipeline* rows) {
                                     "remove ORDER BY; the results of windows come in the order of their ends"));
   states_[&relation] = "all rows";
   narrow(*relation.input(), rows);
-  rows->add("sort " + order_text(relation.order, *rows), relation.at);
+  rows->add("sort " + order_text(relation.order, *rows), relation.at, "ORDER BY " + wording_.of(relation.order));
   rows->times = rows->bounds = {};
 }
 
@@ -222,7 +241,7 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   for (const Expr& key : relation.partition) keys.push_back(Pipeline::include(key, &columns));
   for (const SortKey& key : relation.order) order.push_back(Pipeline::include(key.value, &columns));
   rows->select(&columns, relation.at);
-  add_key(keys, columns, relation.at, rows);
+  add_key(keys, columns, relation, wording_, rows);
   std::string ordering;
   for (size_t i = 0; i < order.size(); ++i) {
     const bool is_event_time = i == 0 && is_endless && !rows->changes;  // It is never null.
@@ -237,7 +256,9 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   const std::string option = rows->changes                  ? " late=update"
                              : is_endless && !order.empty() ? delay_option(relation.order[0].value)
                                                             : "";
-  rows->add("builtin set " + absl::StrJoin(items, ", ") + option, relation.at);
+  rows->add("builtin set " + absl::StrJoin(items, ", ") + option, relation.at,
+            absl::StrCat(wording_.of(results_of(calls, builder_)), " OVER (", order.empty() ? "" : "ORDER BY ",
+                         wording_.of(relation.order), ")"));
   rows->times = {};
   if (!relation.is_live || is_endless) rows->bounds = {};  // Otherwise each row stays in its time window.
 }

@@ -69,7 +69,7 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
   std::vector<Selected> columns = copies.keep(needed(repeated));
   columns.push_back({numbers_below(kCrossJoinParts), part.column});
   copies.select(&columns, join.at);
-  copies.add("builtin unnest " + columns.back().name, join.at);
+  copies.add("builtin unnest " + columns.back().name, join.at, "repeat the rows for CROSS JOIN");
   std::vector<Expr> values;
   for (const ColumnId id : needed(spread)) values.push_back(builder_.column(id));
   const Expr hash = call_expr("%", types::kBigint,
@@ -81,6 +81,11 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
 Expr Emitter::join_key(const Expr& value) const {
   const Expr key = builder_.keys().missing_as_null(value);
   return value.is_column() && builder_.facts(value.column).has_mark ? builder_.keys().match_key(key) : key;
+}
+
+std::string Emitter::join_words(const Relation& join) const {
+  if (join.conditions.empty() && join.join == JoinKind::kInner) return "CROSS JOIN";
+  return (join.join == JoinKind::kLeft ? "LEFT JOIN ON " : "JOIN ON ") + wording_.of(all_of(join.conditions));
 }
 
 Pipeline Emitter::join(const Relation& relation) {
@@ -122,7 +127,7 @@ Pipeline Emitter::join(const Relation& relation) {
   }
   left.add(absl::StrCat(is_left ? "join left (" : "join (", right.text(), ") as other on ", absl::StrJoin(pairs, ", "),
                         options),
-           relation.at);
+           relation.at, join_words(relation), &right);
   left.append_columns(right);
   if (bound && bound->left.is_column()) left.times = {bound->left.column};
   if (left.changes) left.times = left.bounds = {};

@@ -91,7 +91,7 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   for (size_t i = 0; i < keys.size(); ++i) pairs.push_back(columns[places[i]].name + "=" + keys[i].name);
   const std::string prefix = unused_prefix(rows.names());
   rows.add(absl::StrCat("lookup ", table->source->job, " add=all prefix=", prefix, " on ", absl::StrJoin(pairs, ",")),
-           join.at);
+           join.at, join_words(join));
   for (const ColumnId id : needed(right))
     read_column(id, quoted_name(prefix + table->paths.at(id)[0]), *table->source, &rows);
   rows.forget_names();

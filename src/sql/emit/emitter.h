@@ -16,8 +16,9 @@ class Emitter {
   enum class StandardOutput : uint8_t { kRows, kUpdates, kTerminal };
 
   // The names of shared results begin with `prefix`.
-  Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOutput output, PlanBuilder* builder);
-  std::string job();
+  Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOutput output,
+          std::shared_ptr<const QueryScript> script, PlanBuilder* builder);
+  Pipeline job();
   // The plan as a tree. Call it after job().
   std::string explanation() const;
   std::vector<DisplayKey> display_order() const;  // Call it after job().
@@ -27,7 +28,7 @@ class Emitter {
   void find_needed_columns(const std::vector<RelationPtr>& roots);
   const ColumnSet& needed(const Relation& relation) const { return needed_.at(&relation); }
   void narrow(const Relation& relation, Pipeline* rows);
-  std::string result(const Sink& sink);
+  Pipeline result(const Sink& sink);
   Expr result_value(Expr value, const Sink& sink) const;
   void read_column(ColumnId id, const std::string& name, const Source& source, Pipeline* rows) const;
   Pipeline emit(const RelationPtr& relation);
@@ -53,6 +54,7 @@ class Emitter {
     std::string delay = {};  // The option, if there is one.
   };
   Pipeline join(const Relation& relation);
+  std::string join_words(const Relation& join) const;
   Expr join_key(const Expr& value) const;
   std::optional<TimeBound> time_bound(const Relation& join, const Pipeline& left, const Pipeline& right,
                                       JoinConditions* split);
@@ -73,6 +75,7 @@ class Emitter {
   const std::string prefix_;
   const StandardOutput output_;
   PlanBuilder& builder_;
+  const Wording wording_;
   std::map<const Relation*, int> consumers_;
   std::map<const Relation*, ColumnSet> needed_;
   std::set<const Relation*> whole_;     // Their rows keep all columns of the source.

@@ -1,6 +1,7 @@
 #include "sql/emit/pipeline.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -8,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
+#include "rows/expr/lexer.h"
 
 namespace rs::sql {
 namespace {
@@ -25,6 +27,15 @@ bool is_word_of_verbs(const std::string& name) {
 
 bool is_name_letter(char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_'; }
 
+// The name by which a program knows the column with this spelling, which may also convert it.
+std::string name_in(const std::string& spelling) {
+  rows::Lexeme word = rows::next_lexeme(spelling, 0);
+  for (rows::Lexeme next = rows::next_lexeme(spelling, word.end); next.keyword == "(";
+       next = rows::next_lexeme(spelling, word.end))
+    word = rows::next_lexeme(spelling, next.end);
+  return word.text;
+}
+
 ColumnSet copies_of(const ColumnSet& originals, const std::vector<Selected>& columns) {
   ColumnSet copies;
   for (const Selected& column : columns)
@@ -39,17 +50,58 @@ std::string quoted_name(const std::string& name, bool always) {
   return is_plain && !always ? name : "`" + absl::StrReplaceAll(name, {{"`", "``"}}) + "`";
 }
 
-void Pipeline::add(const std::string& stage, uint32_t at) {
-  const bool has_pipeline =
-      stage.starts_with("join") || stage.starts_with("union") || stage.starts_with("builtin also");
-  if (stage.size() > rows::kMaxExpressionBytes && !has_pipeline)
+void Pipeline::restart(std::string text) {
+  text_ = std::move(text);
+  origins_.clear();
+}
+
+void Pipeline::add_sink(const std::string& sink) {
+  if (!sink.empty()) absl::StrAppend(&text_, " > ", sink);
+}
+
+// A column that the stage computes with in several places gets the place of the stage.
+StageOrigin Pipeline::origin_of(const std::string& stage, uint32_t at, const std::string& words) const {
+  std::map<std::string, Label> used;
+  const std::string text = window_ + " " + stage;
+  for (rows::Lexeme word = rows::next_lexeme(text, 0); word.kind != rows::Lexeme::Kind::kEnd;
+       word = rows::next_lexeme(text, word.end))
+    if (const auto found = labels_.find(word.text); word.kind == rows::Lexeme::Kind::kName && found != labels_.end())
+      used.insert(*found);
+  std::set<size_t> offsets = {at};
+  for (auto& [name, label] : used) {
+    if (const auto found = operands_.find(name); found != operands_.end())
+      label.at = found->second.size() == 1 ? *found->second.begin() : 0;
+    if (label.at == 0) label.at = at;
+    offsets.insert(label.at);
+  }
+  const std::map<size_t, std::string> places = wording_->script()->places_of(offsets);
+  StageOrigin origin{wording_->script(), at, absl::StrCat(words, " (", places.at(at), ")")};
+  for (const auto& [name, label] : used)
+    origin.labels[name] = absl::StrCat(label.words, " (", places.at(label.at), ")");
+  return origin;
+}
+
+void Pipeline::add(const std::string& stage, uint32_t at, const std::string& words, const Pipeline* nested) {
+  if (stage.size() > rows::kMaxExpressionBytes && nested == nullptr)
     builder_->fail(at, absl::StrCat("this clause compiles to more than ", rows::kMaxExpressionBytes, " bytes"),
                    stage.starts_with("select")
                        ? "select fewer columns, or put the verbs `drop`, `rename` and `set` after the source"
                        : "put a long list of values into a file, and write IN (SELECT x FROM 'values.csv')");
   if (!builder_->spend(stage.size() / 16, at)) return;
-  absl::StrAppend(&text_, " | ", stage);
-  if (!has_pipeline) builder_->stage_places.emplace(stage, at);
+  text_ += " | ";
+  std::string own = stage;
+  if (nested != nullptr) {
+    const size_t begin = stage.find('(') + 1;
+    for (const auto& [offset, origin] : nested->origins_) origins_[text_.size() + begin + offset] = origin;
+    own.erase(begin, nested->text_.size());
+    if (stage.starts_with("join"))
+      for (const auto& [name, label] : nested->labels_) labels_[name] = label;
+  }
+  origins_[text_.size()] = std::make_shared<const StageOrigin>(origin_of(own, at, words));
+  text_ += stage;
+  operands_.clear();
+  if (!stage.starts_with("by ")) window_ = stage.starts_with("window ") ? stage : "";
+  for (auto& [name, label] : std::exchange(added_labels_, {})) labels_[name] = std::move(label);
 }
 
 void Pipeline::filter(const Expr& condition, uint32_t at) {
@@ -58,13 +110,21 @@ void Pipeline::filter(const Expr& condition, uint32_t at) {
     changes = true;
     times = {};
   }
-  add(text.starts_with('(') ? "where " + text : "where (" + text + ")", at);
+  add(text.starts_with('(') ? "where " + text : "where (" + text + ")", first_place(conjuncts_of(condition), at),
+      "WHERE " + wording_->of(condition));
 }
 
 std::string Pipeline::spell(const Expr& value) const {
   if (value.is_call("proctime"))
     builder_->fail(value.at, "proctime() can only be the time of a window",
                    "write tumble(t, proctime(), INTERVAL '1 minute')");
+  const std::function<void(const Expr&, uint32_t)> note_operands = [&](const Expr& part, uint32_t outer) {
+    const uint32_t at = part.at > 0 ? part.at : outer;  // The result of an aggregate has the place of its operator.
+    if (const auto found = spellings_.find(part.column); part.is_column() && found != spellings_.end())
+      operands_[name_in(found->second)].insert(at);
+    for (const Expr& argument : part.arguments) note_operands(argument, at);
+  };
+  if (!as_written(value).is_column()) note_operands(value, 0);
   return expr_text(value, [this](const Expr& column) {
     const auto found = spellings_.find(column.column);
     RS_CHECK(found != spellings_.end() || builder_->failed(), "the pipeline has every column that a stage uses");
@@ -120,7 +180,14 @@ void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::ve
   // Without any assignment, the verb would read the list as plain words.
   const bool needs_expressions = !renames && std::ranges::any_of(items, [](auto& item) { return item[0] == '`'; });
   if (needs_expressions) items[0] += " = " + items[0];
-  if (items != names_) add("select " + absl::StrJoin(items, renames || needs_expressions ? ", " : ","), at);
+  std::vector<Expr> values;
+  for (const Selected& column : *columns) values.push_back(column.value);
+  if (items != names_)
+    add("select " + absl::StrJoin(items, renames || needs_expressions ? ", " : ","), first_place(values, at),
+        "SELECT " + wording_->of(values));
+  labels_.clear();
+  for (const Selected& column : *columns)
+    labels_[column.name] = {wording_->of(column.id ? builder_->column(*column.id) : column.value), column.value.at};
   reset(*columns);
 }
 
@@ -134,6 +201,11 @@ void Pipeline::reset(const std::vector<Selected>& columns) {
     if (column.id) spellings_[*column.id] = column.name;
   }
   taken_ = TakenNames(names_);
+}
+
+void Pipeline::read_as(ColumnId id, std::string spelling) {
+  labels_[name_in(spelling)] = {wording_->of(builder_->column(id))};
+  spellings_[id] = std::move(spelling);
 }
 
 void Pipeline::forget_names() {
@@ -156,6 +228,7 @@ void Pipeline::alias(const std::vector<Output>& copies) {
 std::string Pipeline::add_column(ColumnId id) {
   names_.push_back(taken_.add_like(builder_->facts(id).name));
   spellings_[id] = names_.back();
+  added_labels_[names_.back()] = {wording_->of(builder_->column(id))};
   return names_.back();
 }
 

@@ -10,6 +10,8 @@ const TOKEN = /\s+|\|\||\||"(?:\\.|[^"\\])*"|'[^']*'|[^\s|"']+|["']/gs;
 const ADDRESS = /^[a-z]+:/;
 const TASK_COUNT = /^\d+(-\d+)?x$/;
 const JOB_FILE = /^apiVersion:/m;
+// It ends the description of a stage that was compiled from SQL.
+const PLACE_IN_SCRIPT = /:\d+:\d+\)( \| |$)/;
 const FIELD_NAME = /^\{?[A-Za-z_-]+:$/;
 
 export function tokenize(text: string): Token[] {
@@ -32,6 +34,7 @@ export function tokenize(text: string): Token[] {
 
 /** Splits a pipeline into its source, its stages and its sink. */
 export function steps(text: string): string[] {
+  if (PLACE_IN_SCRIPT.test(text)) return text.split(" | ");
   const parts = [""];
   for (const token of tokenize(text)) parts.push(token.kind === "pipe" ? "" : `${parts.pop() ?? ""}${token.text}`);
   return parts.map((part) => part.trim()).filter(Boolean);

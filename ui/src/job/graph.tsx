@@ -114,7 +114,7 @@ function arrowsOf({ edges, rate_out }: JobMetrics, stages: Stage[], isLive: bool
     const isDirect = to === from + 1 && !arrows.some((other) => other.from === from && other.lane === 0);
     // Both inputs of a join may come from the same tasks.
     const parallel = edges.filter((other) => other.from === edge.from && other.to === edge.to);
-    const isJoin = stages[to]?.operator.startsWith("join ");
+    const isJoin = /^(join|(LEFT |CROSS )?JOIN) /.test(stages[to]?.operator ?? "");
     const side = isJoin && parallel.length === 2 ? (parallel[0] === edge ? "left input" : "right input") : "";
     const flow = { tuplesPerSecond: edge.rate, bytesPerSecond: edge.byte_rate, routing: side || ROUTING_NAMES[edge.routing] };
     arrows.push({ from, to, lane: isDirect ? 0 : ++lanes, ...flow, isLive });

@@ -120,13 +120,8 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           <span class="muted summary">{summaryOf(job).join(" · ")}</span>
           {!single_job && <Actions metrics={metrics} text={query ?? job.text} open={action} setOpen={setAction} />}
         </header>
-        {query && (
-          <pre class="job-text" aria-label="Query">
-            <JobText text={query} />
-          </pre>
-        )}
-        <pre class="job-text">
-          <JobText text={job.text} />
+        <pre class="job-text" aria-label={query ? "Query" : undefined}>
+          <JobText text={query ?? job.text} />
         </pre>
       </div>
       <Warnings warnings={notes} />
