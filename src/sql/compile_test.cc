@@ -66,6 +66,22 @@ TEST(CompileSql, KeepsTheEventTimesOfAnEarlierRevision) {
   EXPECT_NE(earlier->job.find("| window "), std::string::npos) << earlier->job;
 }
 
+TEST(CompileSql, KeepsTheStoredTypesWhateverTheSampleSays) {
+  const auto compile = [](const char* sampled, const CompileOptions& options) {
+    const auto inspect = [sampled](JobSpec* job) {
+      SourceTable& table = job->source.table.emplace();
+      table.format = TableFormat::kJson;
+      table.names = {"k"};
+      table.sampled_types = parse_schema(sampled).value();
+      return SourceSize();
+    };
+    return compile_script("SELECT max(k) FROM 'json:t'", inspect, options).value();
+  };
+  const CompiledQuery first = compile("k:text?", {});
+  EXPECT_NE(compile("k:bigint?", {}).job, first.job);
+  EXPECT_EQ(compile("k:bigint?", {.sampled_types = first.facts.query->sampled_types}).job, first.job);
+}
+
 TEST(CompileSql, RefusesWhatExceedsItsLimits) {
   EXPECT_NE(message_of("SELECT 1" + std::string(kMaxScriptBytes, ' ')).find("longer than"), std::string::npos);
   for (const char* opening : {"(", "(SELECT ", "NOT ", "f("})
