@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "codecs/container_reading.h"
 #include "format/file_view.h"
 
 namespace rs {
@@ -51,6 +52,10 @@ class ColumnarDecoder final : public FileDecoder {
  public:
   ColumnarDecoder(const FileCodec& codec, io::File* file)
       : is_on_disk_(file->stat().ok()), bytes_(file), file_(codec.open_columns(&bytes_)) {}
+
+  void set_reading(const std::string& word) override {
+    if (decode_container_reading(word).value_or(ContainerReading()).options.has_all_types) file_->keep_json_nulls();
+  }
 
   StatusOr<std::optional<DataType>> schema() override {
     RS_ASSIGN_OR_RETURN(is_open, file_->open());

@@ -14,6 +14,7 @@
 #include "base/quote.h"
 #include "base/rules.h"
 #include "codecs/container.h"
+#include "codecs/container_reading.h"
 #include "codecs/packed_file.h"
 #include "format/binary_input.h"
 #include "format/table/cells.h"
@@ -192,6 +193,9 @@ StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const S
   }
   RS_ASSIGN_OR_RETURN(table, recognize_json(job, std::min<size_t>(files, 1), [&](size_t) { return first; }));
   table.schema = schema_text(columns);
+  // Only the text of a `json` value depends on the rules, and a type that holds one does not list all names.
+  if (job.source.codec == &kParquetCodec && job.rules().has_all_parquet_types && !lists_all_names(columns))
+    table.reading = encode_container_reading({{.has_all_types = true}});
   if (is_compressed && job.source.is_container()) table.multiline = true;
   table.partial_names = partial_names(counts, seen);
   if (!is_live(job.source)) table.files.assign(files, {});
