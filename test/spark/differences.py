@@ -14,10 +14,11 @@ REFUSALS = ["hydfs:", "stream:", "--on-error", "--emit", "--max-line", "--batch-
             "the order of a finite input", "the function typeof", "round cannot run", "the comparison with",
             "Spark does not infer the year", "Spark does not flatten", "a Spark query has one sink",
             "in a live job", "the function hash", "a window of rows", "offset= needs windows",
-            "fill= has no equivalent", "need an order that a shuffle loses"]
+            "fill= has no equivalent", "need an order that a shuffle loses",
+            "a conversion to", "the time of day", "the interval P", "the function concat_lists"]
 # Messages of a job that stops at a value which the embedded engine can process.
 VALUE_ERRORS = ["Spark reads one object from each line", "has no order on Spark", "a form that Spark does not read",
-                "a time of syslog has no year"]
+                "a time of syslog has no year", "has months, which"]
 # A test whose name holds one of these shows a difference, and is left out.
 TESTS = ["a longer line fails", "a long line in standard input", "a line longer than the bound",  # Lines have no limit.
          "remembers earlier lines", "can tell trials", "if a retry succeeds",  # Spark has no trials, and its own retries.

@@ -17,6 +17,8 @@
 
 namespace rs::spark {
 namespace {
+constexpr int kPreferredScale = 18;  // Of a `numeric`, as in the files of the embedded engine.
+
 // Returns the type in the notation of Spark SQL, or "" if Spark cannot write it.
 std::string sql_type(const DataType& type) {
   using Kind = DataType::Kind;
@@ -26,6 +28,7 @@ std::string sql_type(const DataType& type) {
     if (text.empty()) return "";
     children.push_back(type.kind == Kind::kStruct ? name + text : text);
   }
+  if (type.is_numeric()) return "";
   if (type.kind == Kind::kDecimal) return absl::Substitute("decimal($0,$1)", type.precision, type.scale);
   constexpr std::pair<Kind, const char*> kNames[] = {
       {Kind::kBoolean, "boolean"}, {Kind::kInt8, "tinyint"},  {Kind::kInt16, "smallint"},
@@ -57,6 +60,35 @@ std::vector<DataType> converted_columns(const SourceSpec& source) {
   return all.children;
 }
 
+// True if a cast gives a value this type. Within a VARIANT, Spark would not decode base64 or the keys of a map.
+bool is_final_throughout(const DataType& type) {
+  const auto is_castable = [](const DataType& child) {
+    return child.kind != DataType::Kind::kBlob && is_final_throughout(child);
+  };
+  return type.is_final() && type.kind != DataType::Kind::kMap && std::ranges::all_of(type.children, is_castable);
+}
+
+// Adds the final types of the plan to `fixed`, and its inferred ones to `preferred`. The types of other columns follow
+// from their values.
+void add_planned_types(const Stages& stages, DataType* fixed, std::vector<DataType>* preferred) {
+  DataType planned = parse_schema(stages.planned_types).value_or(DataType());
+  for (DataType& column : planned.children) {
+    if (column.is_numeric()) {
+      column.precision = kDecimalTypeDigits;
+      column.scale = kPreferredScale;
+      column.is_inferred = true;
+    }
+    const auto found = std::ranges::find(stages.columns, column.name, &TypedColumn::name);
+    const bool is_open = found == stages.columns.end() ? stages.form == ResultForm::kRecords : !found->is_nested;
+    if (!is_open || fixed->member(column.name) != nullptr || sql_type(column).empty()) continue;
+    std::erase_if(*preferred, [&](const DataType& other) { return other.name == column.name; });
+    if (is_final_throughout(column))
+      fixed->children.push_back(column);
+    else if (!column.is_nested())
+      preferred->push_back(column);
+  }
+}
+
 StatusOr<std::string> parquet_parts(const JobSpec& job, const Stages& stages) {
   RS_CHECK(stages.form != ResultForm::kLines, "a Parquet sink gets columns or records");
   if (job.sink.settings.contains("compress"))
@@ -71,7 +103,8 @@ StatusOr<std::string> parquet_parts(const JobSpec& job, const Stages& stages) {
   std::vector<std::string> untyped, arguments = {"run"};
   for (const TypedColumn& column : stages.columns)
     if (column.type == Type::kCell || column.type == Type::kNumber) untyped.push_back(column.name);
-  const std::vector<DataType> converted = converted_columns(job.source);
+  std::vector<DataType> converted = converted_columns(job.source);
+  add_planned_types(stages, &declared, &converted);
   if (stages.form == ResultForm::kRecords) arguments.push_back("records=True");
   if (!untyped.empty()) arguments.push_back("untyped=" + python_strs(untyped));
   if (!declared.children.empty()) arguments.push_back("types=" + type_dict(declared.children));

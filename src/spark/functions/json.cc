@@ -66,6 +66,14 @@ StatusOr<Value> translate_list_contains(Operands in) {
   return call(Type::kBoolean, element_search(in[1]), {element_texts(in[0]), as_text(in[1]).code});
 }
 
+StatusOr<Value> translate_list_contains_text(Operands in) {
+  return call(Type::kBoolean, "has_word", {element_texts(in[0]), as_text(in[1]).code});
+}
+
+StatusOr<Value> translate_has_only_nulls(Operands in) {
+  return call(Type::kBoolean, "has_only_nulls", {element_texts(in[0])});
+}
+
 StatusOr<Value> translate_contains(Operands in) {
   if (split_parts(in[0])) return translate_list_contains(in);
   if (in[0].type != Type::kJson) return call(Type::kBoolean, "F.contains", {text_input(in[0]), text_input(in[1])});
@@ -128,6 +136,8 @@ constexpr Function kJsonTranslations[] = {
     {"list_contains", translate_list_contains},
     {"array_contains", translate_list_contains},
     {"list_has", translate_list_contains},
+    {"list_contains_text", translate_list_contains_text},
+    {"has_only_nulls", translate_has_only_nulls},
     {"list_extract", translate_list_extract},
     {"array_to_string", translate_array_to_string},
     {"generate_series", nullptr},

@@ -88,10 +88,14 @@ def split_csv(text: Column, separator: str, quote: str, is_plain: Column | bool 
     return F.when(~F.lit(is_plain) & text.contains(quote), quoted).otherwise(plain)
 
 
-def csv_cell(cells: str, position: int, quote: str = '"') -> Column:
+def csv_cell(cells: str, position: int, quote: str = '"', keeps_spaces: bool = False) -> Column:
+    return cell_content(F.get(cells, position), quote, keeps_spaces)
+
+
+def cell_content(written: Column, quote: str, keeps_spaces: bool = False) -> Column:
     """Returns the content of a cell, or null if it is empty."""
-    cell = F.trim(F.get(cells, position))
-    plain = F.when(cell != "", cell)
+    cell = F.trim(written)
+    plain = F.when(written != "", written) if keeps_spaces else F.when(cell != "", cell)
     if not quote:
         return plain
     content = F.replace(F.substr(cell, F.lit(2), F.length(cell) - 2), F.lit(quote * 2), F.lit(quote))
@@ -215,6 +219,15 @@ def marked_row(names: list[str], separator: str, *cells: str | Column) -> Column
     # A replacement by a pattern would change the bytes that are not UTF-8.
     marked = joined_cells(separator, F.concat(F.lit('"'), first, F.lit('"')), *cells[1:])
     return F.when(first.rlike(suspect) & line.rlike(quoted), marked).otherwise(line)
+
+
+def with_extra_cells(row: Column, line: str | Column, width: int, between: str, guard: bool, separator: str = ",",
+                     quote: str = '"') -> Column:
+    """Appends to a row of a file the cells of `line` that follow the first `width`, with the separator `between`."""
+    cells = split_csv(text_of(line), separator, quote)
+    extra = F.transform(F.slice(cells, width + 1, F.size(cells)),
+                        lambda cell: F.coalesce(file_cell(cell_content(cell, quote), between, guard), F.lit("")))
+    return F.replace(F.concat_ws(between, row, extra), F.lit("\n"), F.lit("\v"))
 
 
 def text_after_last_tab(line: str | Column) -> Column:

@@ -86,6 +86,11 @@ def has_word(texts: Column, word: Column) -> Column:
     return F.when(word.isNotNull(), F.array_position(texts, word) > 0)
 
 
+def has_only_nulls(texts: Column) -> Column:
+    """It is false for an empty array."""
+    return once(lambda texts: (F.size(texts) > 0) & F.forall(texts, lambda text: text.isNull()), texts)
+
+
 def has_equal(texts: Column, wanted: Column) -> Column:
     """Numbers, times and durations are equal however they are spelled."""
     is_found = F.exists(texts, lambda text: F.coalesce(equal_values(text, wanted), F.lit(False)))

@@ -7,7 +7,7 @@ from cells import evaluated, has_text, text_before
 from driver import Run
 from pyspark.sql import Column, DataFrame  # type: ignore
 from pyspark.sql import functions as F  # type: ignore
-from values import fail, text_of
+from values import bound, fail, text_of
 
 JSON_MEMBERS = "MAP<STRING, VARIANT>"
 
@@ -56,15 +56,30 @@ def one_step_into(value: Column, step: str | int) -> Column:
     return F.try_variant_get(value, f"$[{step}]" if isinstance(step, int) else f"$.{step}", "variant")
 
 
+def json_at_any_split(reached: list[Column], path: tuple[str | int, ...]) -> Column:
+    """reached[n] is the array of all values to which the first n steps lead, whichever of them are joined by dots."""
+    def found_from(start: int) -> Column:
+        step = path[start] if start == end - 1 else ".".join(map(str, path[start:end]))
+        return F.transform(reached[start], lambda value: one_step_into(value, step))
+
+    end = len(reached)
+    if end > len(path):
+        return F.get(reached[-1], 0)
+    starts = [end - 1, *(start for start in reversed(range(end - 1)) if all(isinstance(step, str) for step in path[start:end]))]
+    found = F.filter(F.concat(*map(found_from, starts)), lambda value: value.isNotNull())
+    return bound(lambda values: json_at_any_split([*reached, values], path), found)
+
+
 def json_within(value: str | Column, *path: str | int) -> Column:
     """Returns the VARIANT at a path of names and indexes. A key such as "http.method" may stand for several names."""
     parent = F.col(value) if isinstance(value, str) else value
     if not path:
         return parent
+    if len(path) > 5:  # Each further step would double the number of choices.
+        return json_at_any_split([F.array(parent)], path)
     choices = [json_within(one_step_into(parent, path[0]), *path[1:])]
     for end in range(2, len(path) + 1):
-        # Each further step doubles the number of choices, so only the last five are joined.
-        if len(path) <= 5 and all(isinstance(step, str) for step in path[:end]):
+        if all(isinstance(step, str) for step in path[:end]):
             choices.append(json_within(one_step_into(parent, ".".join(map(str, path[:end]))), *path[end:]))
     return F.coalesce(*choices) if len(choices) > 1 else choices[0]
 

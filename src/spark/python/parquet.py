@@ -122,19 +122,36 @@ def record_columns(frame: DataFrame) -> DataFrame:
     return members.select(*(F.try_element_at("line", F.lit(name)).alias(name) for name in names or ["line"]), *others)
 
 
-def value_kinds(text: Column) -> Column:
-    """An aggregate with the kinds of value that a column of text has, and the most digits around a decimal point."""
+def value_kind(text: Column) -> Column:
     number, day, clock = r"^-?(0|[1-9]\d*)", r"^\d{4}-\d\d-\d\d", r"[T ]\d\d:\d\d(:\d\d(\.\d{1,6})?)?"
     is_short, exact = F.octet_length(text) <= 15, "decimal(38,20)"
     fits_double = text.try_cast("double").cast("string").try_cast(exact) == text.try_cast(exact)
-    kind = (F.when(text.rlike(number + r"\z") & text.try_cast("bigint").isNotNull(),
+    return (F.when(text.rlike(number + r"\z") & text.try_cast("bigint").isNotNull(),
                    F.when(is_short | fits_double, "integer").otherwise("long integer"))
             .when(text.rlike(number + r"(\.\d+)?\z"), F.when(is_short | fits_double, "double").otherwise("decimal"))
             .when(text.rlike(number + r"(\.\d+)?[eE][+-]?\d+\z"), "exponent")
             .when(~text.rlike(day + f"({clock}(Z|[+-]\\d\\d(:?\\d\\d)?)?)?\\z") | text.try_cast("timestamp").isNull(), "text")
             .when(is_short, "date").when(text.rlike(day + clock + r"\z"), "local time").otherwise("time"))
-    digits = F.octet_length(F.substring_index(text, ".", 1))
+
+
+def value_kinds(text: Column) -> Column:
+    """An aggregate with the kinds of value that a column of text has, and the most digits around a decimal point."""
+    digits, kind = F.octet_length(F.substring_index(text, ".", 1)), value_kind(text)
     return F.struct(F.collect_set(F.when(text.isNotNull(), kind)), F.max(digits), F.max(F.octet_length(text) - digits - 1))
+
+
+def fits_type(text: Column, data_type: str) -> Column:
+    """True if the type holds the value without a loss. Spark's casts alone would drop a clock, or read 007 as 7."""
+    cast, kind = parquet_cast(text, "string", data_type), value_kind(text)
+    if data_type == "float":
+        return cast.cast("string").cast("double") == text.try_cast("double")
+    if data_type == "double":
+        return kind.isin("integer", "double", "exponent") | text.rlike(r"(?i)^-?(nan|inf|infinity)\z")
+    if scale := re.fullmatch(r"decimal\(\d+,(\d+)\)", data_type):
+        return cast.isNotNull() & text.rlike(rf"^-?(0|[1-9]\d*)(\.\d{{0,{scale[1]}}}0*)?\z")
+    exact = {"boolean": text.isin("true", "false"), "date": kind == "date", "timestamp": kind.isin("date", "local time", "time"),
+             "timestamp_ntz": kind.isin("date", "local time") | ((kind == "time") & text.endswith("Z"))}
+    return cast.isNotNull() & (text.rlike(r"^-?(?!0\d)\d") if data_type.endswith("int") else exact.get(data_type, F.lit(True)))
 
 
 def type_of_values(json_type: str, found: list[str], digits: int, places: int) -> str:
@@ -173,7 +190,7 @@ def parquet_cast(column: Column, old: str, new: str) -> Column:
 class ParquetParts:
     """The `untyped` columns and those of JSON get their types from their values, unless `types` declares them.
 
-    A column gets its `preferred` type back if all values fit. With `records`, the column `line` holds JSON objects.
+    A column gets its `preferred` type if all values fit. With `records`, the column `line` holds JSON objects.
     """
 
     extension = "parquet"
@@ -196,11 +213,10 @@ class ParquetParts:
         for name, kind in frame.dtypes:
             column, preferred = parquet_column(name), self.preferred.get(name)
             is_open = name in self.untyped or kind == "variant"
-            if name in self.types or not is_open and not preferred:
+            if name in self.types or preferred == kind or not is_open and not preferred:
                 continue
             text = (F.when(~F.is_variant_null(column), column) if kind == "variant" else column).cast("string")
-            cast = parquet_cast(text, "string", preferred or "string")
-            fits = cast.cast("string").cast("double") == text.try_cast("double") if preferred == "float" else cast.isNotNull()
+            fits = fits_type(text, preferred or "string")
             found[name] = F.struct(F.bool_and(text.isNull() | F.coalesce(fits, F.lit(False))),
                                    F.schema_of_variant_agg(column) if kind == "variant" else F.lit(""),
                                    value_kinds(text) if is_open else F.lit(None).cast("int"))

@@ -188,10 +188,12 @@ class ParseTranslator {
     }
     std::vector<Value> values;
     for (const rows::ParsedColumn& column : parse_.columns) {
+      const bool keeps_spaces = column.mark == DecimalMark::kText;
       const std::string cell =
-          absl::StrCat("csv_cell(", cells, ", ", column.position, dialect_arguments({.quote = dialect.quote}), ")");
+          absl::StrCat("csv_cell(", cells, ", ", column.position, dialect_arguments({.quote = dialect.quote}),
+                       keeps_spaces ? ", keeps_spaces=True)" : ")");
       Value& value = values.emplace_back(computed(Type::kCell, is_source ? cell : "from_byte_view(" + cell + ")"));
-      value.mark = column.mark;
+      value.mark = keeps_spaces ? DecimalMark::kPlain : column.mark;
       value.name = name_of(column);
     }
     frame_.add_columns(&values, true);

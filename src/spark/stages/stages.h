@@ -58,7 +58,8 @@ struct Stages {
 
   ResultForm form = ResultForm::kLines;
   std::vector<TypedColumn> columns;
-  std::string header;  // Of a csv: sink, with its LF.
+  std::string planned_types;  // Of a Parquet sink: the schema that the plan gives it (format/data_type.h).
+  std::string header;         // Of a csv: sink, with its LF.
   bool has_key = false;
 
   // For each input: a stage depends on the order of its records, so the partitions of its DataFrame must be in the

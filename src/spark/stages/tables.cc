@@ -9,7 +9,9 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "connectors/table_shape.h"
+#include "format/parquet/options.h"
 #include "format/table/cells.h"
 #include "format/table/marks.h"
 #include "format/text/python_text.h"
@@ -37,6 +39,10 @@ class ResultTranslator {
     if (!job_.sink.partitions.empty()) take_partition();
     if (job_.sink.csv) RS_RETURN_IF_ERROR(take_cells());
     if (job_.sink.scheme == "kafka") RS_RETURN_IF_ERROR(add_message_key());
+    if (job_.sink.is_container() && job_.rules().has_final_types) {
+      RS_ASSIGN_OR_RETURN(options, decode_parquet_options(sink_.layout.parquet));
+      stages_.planned_types = options.preferred;
+    }
     if (job_.sink.is_container() && line_.has_known_members()) {
       add_columns();
     } else {
@@ -83,6 +89,7 @@ class ResultTranslator {
       parse.columns.push_back({.position = position, .slot = position + 1});
       options.names[position + 1] = sink_.layout.columns[position];
     }
+    if (job_.source.table && job_.source.table->ragged) ragged_line_ = line_of(line_);
     std::vector<Datum> slots(width + 1, line_);
     RS_RETURN_IF_ERROR(translate_parse(parse, options, &frame_, slots));
     line_ = {.kind = Datum::Kind::kRow, .parts = {slots.begin() + 1, slots.end()}};
@@ -101,7 +108,11 @@ class ResultTranslator {
                               : absl::StrCat("file_cell(", text, dialect_arguments({.separator = writer_.separator}),
                                              writer_.guards_formulas ? ")" : ", guard=False)"));
     }
-    return call(Type::kText, "marked_row", arguments);
+    Value row = call(Type::kText, "marked_row", arguments);
+    if (!ragged_line_) return row;
+    return call(Type::kText, "with_extra_cells",
+                {row.code, ragged_line_->argument(), absl::StrCat(line_.parts.size()), arguments[1],
+                 (writer_.guards_formulas ? "True" : "False") + dialect_arguments(writer_.dialect)});
   }
 
   void add_columns() {
@@ -109,7 +120,9 @@ class ResultTranslator {
     std::vector<std::string> columns;
     for (size_t i = 0; i < line_.parts.size(); ++i) {
       const bool is_nested = line_.parts[i].kind == Datum::Kind::kNested;
-      const Value value = is_nested ? line_.parts[i].value : storable(value_of(line_.parts[i]));
+      Value value = is_nested ? line_.parts[i].value : storable(value_of(line_.parts[i]));
+      if (value.type == Type::kCell && value.mark == DecimalMark::kComma)
+        value = call(Type::kCell, "with_point_in_numbers", {value.argument()});
       stages_.columns.push_back({line_.names[i], value.type, is_nested});
       columns.push_back(aliased(value, line_.names[i]));
     }
@@ -167,6 +180,7 @@ class ResultTranslator {
   Stages& stages_;
   Datum line_;
   WriteRows writer_;
+  std::optional<Value> ragged_line_;  // A whole row of the source, which may have more cells than the header.
   std::vector<std::string> selected_;
 };
 }  // namespace

@@ -17,6 +17,7 @@ Value unite_column(const std::array<Value, 2>& values, const std::string& name, 
   const Value& typed = converted[converted[0].type == Type::kNull ? 1 : 0];
   Value column = column_value(name, typed.type);
   column.mark = typed.mark;
+  column.collation = typed.collation;
   column.may_lack_year = values[0].may_lack_year || values[1].may_lack_year;
   column.may_be_duration = values[0].may_be_duration || values[1].may_be_duration;
   return column;

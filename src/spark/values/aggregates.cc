@@ -80,6 +80,7 @@ StatusOr<Value> of_numbers(const Aggregation& aggregation, const Value& value, c
 
 Value with_traits_of(const Value& value, Value result) {
   result.mark = value.mark;
+  result.collation = value.collation;
   result.may_lack_year = value.may_lack_year;
   result.may_be_duration = value.may_be_duration;
   return result;
@@ -88,12 +89,13 @@ Value with_traits_of(const Value& value, Value result) {
 // An exact number loses its spelling, except that `stats` keeps that of a code such as 007. A window function keeps
 // every spelling.
 Value extreme(bool greatest, const Value& value, const AggregateUse& use) {
-  if (value.type < Type::kText)
+  if (value.type < Type::kText || (value.type == Type::kText && value.collation == rows::Collation::kBytes))
     return with_traits_of(value, in_use(use, call(value.type, greatest ? "F.max" : "F.min", {value.argument()})));
   const bool is_checked = value.accepts != Value::Accepts::kAnything;
   const Value found =
       with_traits_of(value, in_use(use, call(value.type, "extreme",
                                              {greatest ? "F.max_by" : "F.min_by", value.code, order_key(value).code})));
+  if (value.is_collated()) return found;
   if (!use.window.empty() || value.type == Type::kNumber || (value.type != Type::kCell && !is_checked)) return found;
   std::vector<std::string> options;
   if (!is_checked) options.emplace_back("keeps_codes=True");

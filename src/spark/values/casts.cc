@@ -61,6 +61,8 @@ StatusOr<Value> cast_to_decimal(Arguments arguments) {
 template <bool kStrict>
 StatusOr<Value> cast_to_boolean(Arguments arguments) {
   const Value& value = arguments[0];
+  if (value.holds_floats && !kStrict)
+    return call(Type::kBoolean, "json_truth", {"json_variant(json_cell(" + value.code + "))", "strict=False"});
   if (kStrict || !is_untyped(value)) return null_unless_strict<kStrict>(as_boolean(value));
   if (value.type == Type::kJson) return call(Type::kBoolean, "json_truth", {value.code, "strict=False"});
   return call(Type::kBoolean, "to_boolean", {value.argument(), "strict=False"});
@@ -77,14 +79,18 @@ StatusOr<Value> cast_to_time(Arguments arguments) {
   return time;
 }
 
-template <bool kStrict>
-StatusOr<Value> cast_to_date(Arguments arguments) {
-  if (arguments[0].type == Type::kDate) return arguments[0];
-  RS_ASSIGN_OR_RETURN(time, cast_to_time<kStrict>(arguments));
+Value day_of_time(const Value& time) {
   if (!time.may_lack_year) return call(Type::kDate, "F.to_date", {time.code});
   Value day = call(Type::kText, "F.regexp_extract", {as_text(time).code, R"(r"^\d+-\d+-\d+|^.{6}")", "0"});
   day.may_lack_year = true;
   return day;
+}
+
+template <bool kStrict>
+StatusOr<Value> cast_to_date(Arguments arguments) {
+  if (arguments[0].type == Type::kDate) return arguments[0];
+  RS_ASSIGN_OR_RETURN(time, cast_to_time<kStrict>(arguments));
+  return day_of_time(time);
 }
 
 template <bool kStrict>
@@ -96,7 +102,66 @@ StatusOr<Value> cast_to_duration(Arguments arguments) {
 
 StatusOr<Value> cast_to_text(Arguments arguments) { return as_text(arguments[0]); }
 
+// Unless `rounds`, a fraction is an error.
+template <bool kStrict>
+StatusOr<Value> cast_to_width(const Value& value, const DataType& type, bool rounds) {
+  using Kind = DataType::Kind;
+  RS_ASSIGN_OR_RETURN(number, number_to_cast<kStrict>(value));
+  if (number.type == Type::kNull) return number;
+  if (number.type == Type::kInteger && (type.kind == Kind::kInt64 || type.kind == Kind::kInt128)) return number;
+  if (!rounds && number.type != Type::kInteger)
+    number = call(number.type, "without_fraction", {number.code});
+  else if (number.type == Type::kFloat)
+    number = call(Type::kFloat, "F.rint", {number.code});
+  else if (value.holds_floats)
+    number = call(Type::kNumber, "rounded_to_even", {number.code});
+  const bool is_signed = type.kind <= Kind::kInt64 || type.kind == Kind::kInt128;
+  const int width = static_cast<int>(type.kind) - static_cast<int>(is_signed ? Kind::kInt8 : Kind::kUint8);
+  std::vector<std::string> arguments = {number.code, absl::StrCat(type.kind == Kind::kInt128 ? 128 : 8 << width)};
+  if (!is_signed) arguments.emplace_back("signed=False");
+  if (!kStrict) arguments.emplace_back("strict=False");
+  return call(Type::kInteger, "integer_of_width", arguments);
+}
+
+// A number must be a Unix time, and not a date such as 20260302.
+template <bool kStrict>
+StatusOr<Value> cast_to_checked_time(const Value& value, bool is_date) {
+  if (is_date && value.type == Type::kDate) return value;
+  RS_ASSIGN_OR_RETURN(time, cast_to_time<kStrict>({{value}}));
+  if (is_untyped(value) || is_numeric(value)) {
+    std::vector<std::string> arguments = {time.code, text_operand(value)};
+    if (is_date) arguments.emplace_back("recent=True");
+    if (!kStrict) arguments.emplace_back("strict=False");
+    time = call(Type::kTime, "unless_numeric_date", arguments);
+    time.may_lack_year = value.may_lack_year;
+  }
+  return is_date ? day_of_time(time) : time;
+}
+
+template <bool kStrict, bool kRounds = true>
+StatusOr<Value> cast_to_type(Arguments arguments) {
+  using Kind = DataType::Kind;
+  const Value& value = arguments[0];
+  const DataType type = type_argument(arguments[1]);
+  if (type.is_integer()) return cast_to_width<kStrict>(value, type, kRounds);
+  if (type.kind == Kind::kDate || type.kind == Kind::kTimestamp || type.kind == Kind::kTimestampUtc)
+    return cast_to_checked_time<kStrict>(value, type.kind == Kind::kDate);
+  if (type.is_numeric()) return cast_to_decimal<kStrict>({{value}});
+  if (type.kind == Kind::kDecimal)
+    return cast_to_decimal<kStrict>({{value, integer_constant(type.precision), integer_constant(type.scale)}});
+  if (type.is_interval() && is_untyped(value))
+    return cast_to_duration<kStrict>({{call(Type::kText, "without_months", {value.argument()})}});
+  if (type.is_interval()) return cast_to_duration<kStrict>({{value}});
+  if (!type.is_floating()) return refuse_type(type);
+  RS_ASSIGN_OR_RETURN(real, cast_to_float<kStrict>({{value}}));
+  if (type.kind == Kind::kDouble) return real;
+  return call(Type::kFloat, "single_precision", {real.code, kStrict ? "True" : "False"});
+}
+
 constexpr Function kCastFunctions[] = {
+    {"cast_to", cast_to_type<true>},
+    {"try_cast_to", cast_to_type<false>},
+    {"constrain", cast_to_type<true, false>},
     {"cast_integer", cast_to_integer<true>},
     {"try_cast_integer", cast_to_integer<false>},
     {"cast_float", cast_to_float<true>},

@@ -9,6 +9,7 @@
 #include "operators/spark_writer.h"
 #include "re2/re2.h"
 #include "rows/value/address.h"
+#include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
 #include "spark/values/operations.h"
@@ -140,6 +141,27 @@ int precedence(const Value& value) {
   return 3;
 }
 
+// True if a VARIANT is compared with a constant such as 'TRUE' or 1, which a boolean in it may equal.
+bool may_be_booleans(const Value& value, const Value& constant) {
+  const std::optional<std::string> text = constant_text(constant);
+  if (value.type != Type::kJson || !text || constant.type == Type::kBoolean) return false;
+  const std::optional<rows::Value> truth = rows::as_boolean(rows::Value::of_text(*text));
+  return truth && !truth->is_null();
+}
+
+StatusOr<Value> compare_by_type(const Value& left, std::string_view sign, const Value& right, std::string_view error) {
+  if (is_untyped(right) && right.constant)
+    return compare_with_text(left, sign, text_constant(*constant_text(right)), error);
+  if (is_time(right)) return compare_with_time(left, sign, right, error);
+  if (right.type == Type::kDuration) {
+    if (is_numeric(left) && left.constant) return compare_with_number(right, mirrored(sign), left);
+    return compare_with_duration(left, sign, right, error);
+  }
+  if (right.type == Type::kBoolean) return compare_with_boolean(left, sign, right);
+  if (is_numeric(right)) return compare_with_number(left, sign, right);
+  return compare_texts(left, sign, right);
+}
+
 bool fits_wide_decimal(const rows::Value& number) {
   return number.type != rows::Type::kFloat && number.scale <= 18 && std::abs(rows::to_double(number)) < 1e19;
 }
@@ -153,11 +175,13 @@ StatusOr<Value> test_membership(Arguments arguments) {
     rows::Arena arena;
     const rows::Value content = content_of(item, &arena).value_or(rows::Value());
     const bool is_word = content.type == rows::Type::kText && content.size > 0 && is_untyped(value) &&
-                         !rows::may_equal_other_text(rows::read_value(content));
+                         (share_collation({{value, item}}) ||
+                          (!rows::may_equal_other_text(rows::read_value(rows::Value::of_text(content.text()))) &&
+                           !may_be_booleans(value, item)));
     const bool has_numerals = is_untyped(value) || value.type == Type::kNumber;
     if (is_word || (value.type == Type::kInteger && content.type == rows::Type::kInteger)) {
       words.push_back(literal_or_code(item));
-    } else if (has_numerals && content.is_number() && fits_wide_decimal(content)) {
+    } else if (has_numerals && content.is_number() && fits_wide_decimal(content) && !may_be_booleans(value, item)) {
       numbers.push_back(text_operand(item));
     } else {
       RS_ASSIGN_OR_RETURN(is_equal, compare(value, "=", item));
@@ -206,6 +230,7 @@ StatusOr<Value> extreme_argument(bool greatest, Arguments arguments) {
   RS_ASSIGN_OR_RETURN(choices, unified(arguments));
   std::erase_if(choices, [](const Value& choice) { return choice.type == Type::kNull; });
   if (choices.size() < 2) return choices.empty() ? constant_of({}) : without_missing(choices[0]);
+  if (share_collation(choices)) return collated_extreme(greatest, choices);
   const Type type = choices[0].type;
   std::vector<std::string> codes;
   if (type < Type::kText) {
@@ -259,16 +284,15 @@ constexpr Function kComparisonFunctions[] = {
 StatusOr<Value> compare(const Value& left, std::string_view sign, const Value& right, std::string_view error) {
   if (left.type == Type::kNull || right.type == Type::kNull) return as_boolean({});
   if (precedence(left) > precedence(right)) return compare(right, mirrored(sign), left, error);
-  if (is_untyped(right) && right.constant)
-    return compare_with_text(left, sign, text_constant(*constant_text(right)), error);
-  if (is_time(right)) return compare_with_time(left, sign, right, error);
-  if (right.type == Type::kDuration) {
-    if (is_numeric(left) && left.constant) return compare_with_number(right, mirrored(sign), left);
-    return compare_with_duration(left, sign, right, error);
-  }
-  if (right.type == Type::kBoolean) return compare_with_boolean(left, sign, right);
-  if (is_numeric(right)) return compare_with_number(left, sign, right);
-  return compare_texts(left, sign, right);
+  if (share_collation({{left, right}})) return compare_collated(left, sign, right);
+  RS_ASSIGN_OR_RETURN(holds, compare_by_type(left, sign, right, error));
+  if (!tests_equality(sign) || !may_be_booleans(left, right)) return holds;
+  const std::string text = constant_text(right).value_or("");
+  const Value truth =
+      constant_of(rows::without_spelling(rows::as_boolean(rows::Value::of_text(text)).value_or(rows::Value())));
+  const Value of_boolean = native(cast_to(Type::kBoolean, left, "boolean"), sign, truth);
+  return computed(Type::kBoolean, absl::StrCat("F.when(is_json_boolean(", left.code, "), ", of_boolean.code,
+                                               ").otherwise(", holds.code, ")"));
 }
 
 std::span<const Function> comparison_functions() { return kComparisonFunctions; }

@@ -42,6 +42,13 @@ Value converted_to(Type type, DecimalMark mark, const Value& value) {
   return text;
 }
 
+// Texts that were cells keep their mark if all but the constants have the same.
+DecimalMark mark_of_texts(Arguments values) {
+  const auto first = std::ranges::find_if(values, [](const Value& value) { return !value.constant; });
+  const auto fits = [&](const Value& value) { return value.constant || value.mark == first->mark; };
+  return first != values.end() && std::ranges::all_of(values, fits) ? first->mark : DecimalMark::kPlain;
+}
+
 // The mark of the cells is kept unless a number with another mark joins them.
 DecimalMark common_mark(Arguments values) {
   const auto cell = std::ranges::find(values, Type::kCell, &Value::type);
@@ -60,16 +67,21 @@ Value result_of(Arguments choices, std::string code) {
           .code = std::move(code),
           .mark = typed->mark,
           .may_lack_year = std::ranges::any_of(choices, &Value::may_lack_year),
-          .may_be_duration = std::ranges::any_of(choices, &Value::may_be_duration)};
+          .may_be_duration = std::ranges::any_of(choices, &Value::may_be_duration),
+          .collation = typed->collation};
 }
 }  // namespace
 
 StatusOr<std::vector<Value>> unified(Arguments values) {
   const Type type = common_type(values);
-  const DecimalMark mark = type == Type::kCell ? common_mark(values) : DecimalMark::kPlain;
+  const DecimalMark mark = type == Type::kCell   ? common_mark(values)
+                           : type == Type::kText ? mark_of_texts(values)
+                                                 : DecimalMark::kPlain;
+  const bool keeps_collation = share_collation(values);
   std::vector<Value> converted;
   for (const Value& value : values) {
     converted.push_back(converted_to(type, mark, value));
+    converted.back().collation = keeps_collation ? value.collation : rows::Collation::kByValue;
     RS_CHECK(converted.back().type == type || value.type == Type::kNull, "all results have one type");
   }
   return converted;
@@ -94,6 +106,7 @@ StatusOr<Value> translate_case(Arguments arguments) {
 
 StatusOr<Value> translate_coalesce(Arguments arguments) {
   RS_CHECK(!arguments.empty(), "coalesce() has an argument");
+  if (arguments.size() == 1) return without_missing(arguments[0]);
   std::vector<Value> present;
   for (const Value& argument : arguments) present.push_back(without_missing(argument));
   RS_ASSIGN_OR_RETURN(choices, unified(present));

@@ -28,10 +28,10 @@ Value json_text_of_cell(const Value& cell) {
 
 // The text by which a value is joined with one of another type.
 Value join_text(const Value& value) {
+  if (value.is_collated()) return collated_text(value);
   if (value.type == Type::kInteger || value.type == Type::kBoolean || value.type == Type::kDuration)
     return as_text(value);
-  if (value.type == Type::kCell && value.mark == DecimalMark::kComma)
-    return call_with_mark(Type::kText, "join_key", value);
+  if (value.mark == DecimalMark::kComma) return call_with_mark(Type::kText, "join_key", value);
   return call(Type::kText, "join_key", {text_operand(value)});
 }
 }  // namespace
@@ -45,6 +45,8 @@ Value as_text(const Value& value) {
       Value text = value;
       text.type = Type::kText;
       text.mark = DecimalMark::kPlain;
+      text.collation = rows::Collation::kByValue;
+      text.holds_floats = false;
       return text;
     }
     case Type::kFloat:
@@ -81,6 +83,7 @@ std::optional<Value> as_json_member(const Value& value) {
 StatusOr<Value> as_boolean(const Value& value) {
   if (value.type == Type::kBoolean) return value;
   if (value.type == Type::kNull) return cast_to(Type::kBoolean, value, "boolean");
+  if (value.holds_floats) return as_boolean(call(Type::kJson, "json_variant", {json_text_of_cell(value).code}));
   if (value.type == Type::kJson) return call(Type::kBoolean, "json_truth", {value.code});
   if (is_untyped(value)) return call(Type::kBoolean, "to_boolean", {value.argument()});
   if (!is_numeric(value)) return wrong_type(value, "is not true or false");
@@ -161,6 +164,7 @@ Value without_missing(const Value& value) {
 }
 
 Value order_key(const Value& value) {
+  if (value.is_collated()) return collated_order_key(value);
   if (value.type == Type::kNull) return cast_to(Type::kInteger, value, "long");
   if (value.type == Type::kNumber) return call(Type::kNull, "number_key", {value.code});
   if (!is_untyped(value)) return value;

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "format/data_type.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
 #include "spark/values/expression.h"
@@ -13,10 +14,11 @@
 namespace rs::spark {
 using Arguments = std::span<const Value>;
 
-// The functions of these three groups are never called with a kNull.
+// The functions of these four groups are never called with a kNull.
 std::span<const Function> arithmetic_functions();
 std::span<const Function> math_functions();
 std::span<const Function> cast_functions();
+std::span<const Function> typed_functions();
 std::span<const Function> comparison_functions();
 std::span<const Function> verb_functions();
 std::span<const Function> query_functions();
@@ -28,6 +30,9 @@ Value operation(Type type, const Value& left, std::string_view sign, const Value
 Value method(Type type, const Value& value, std::string_view call);  // `call` is such as isNull().
 Value cast_to(Type type, const Value& value, std::string_view spark_type);
 Status wrong_type(const Value& value, std::string_view problem);  // `problem` is such as "is not a number".
+
+DataType type_argument(const Value& constant);  // The second argument of cast_to() or conform().
+Status refuse_type(const DataType& type);
 
 // True if the column's type does not tell what its values mean: kText, kCell and kJson.
 bool is_untyped(const Value& value);
@@ -52,6 +57,14 @@ StatusOr<std::vector<Value>> unified(Arguments values);
 StatusOr<Value> translate_case(Arguments arguments);
 StatusOr<Value> translate_coalesce(Arguments arguments);
 Value without_missing(const Value& value);  // A cell such as NA becomes null.
+
+// True if there is a value that is not a kNull, and all such values have the same collation, other than kByValue.
+bool share_collation(Arguments values);
+// These need values that have a collation. The first two are for the order and for equality.
+Value collated_order_key(const Value& value);
+Value collated_text(const Value& value);
+Value compare_collated(const Value& left, std::string_view sign, const Value& right);
+Value collated_extreme(bool greatest, Arguments choices);  // The choices have one type.
 
 // `sign` is one of = != < <= > >=. A value that has no order with the other is an error of the kind `error`.
 StatusOr<Value> compare(const Value& left, std::string_view sign, const Value& right, std::string_view error = "value");

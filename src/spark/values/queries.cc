@@ -17,6 +17,7 @@ Value respelled(Type type, std::string operand, bool keeps_dates) {
 template <bool kForJoins>
 StatusOr<Value> one_spelling(Arguments arguments) {
   const Value& value = arguments[0];
+  if (value.is_collated()) return value;
   if (kForJoins && value.type == Type::kDate) return as_time(value);
   if (is_numeric(value) && value.type != Type::kInteger) return respelled(Type::kNumber, as_text(value).code, false);
   if (value.type != Type::kCell)
@@ -49,12 +50,16 @@ StatusOr<Value> array_of_values(Arguments arguments) {
   return call(Type::kJson, "json_list", texts);
 }
 
+StatusOr<Value> spellings_as_key(Arguments arguments) {
+  std::vector<std::string> texts;
+  for (const Value& value : arguments) texts.push_back(as_text(value).argument());
+  return call(Type::kText, "spelling_key", texts);
+}
+
 constexpr Function kQueryFunctions[] = {
-    {"canonical", one_spelling<false>},
-    {"canonical_key", one_spelling<true>},
-    {"limited", value_if_few},
-    {"list_value", array_of_values},
-    {"hash", nullptr},  // Spark lacks XXH3, so it would give other numbers.
+    {"spelling_key", spellings_as_key},    {"canonical", one_spelling<false>},
+    {"canonical_key", one_spelling<true>}, {"limited", value_if_few},
+    {"list_value", array_of_values},       {"hash", nullptr},  // Spark lacks XXH3, so it would give other numbers.
 };
 }  // namespace
 

@@ -87,7 +87,9 @@ std::string mark_literal(DecimalMark mark) {
   return python_str(mark == DecimalMark::kAuto ? "auto" : (mark == DecimalMark::kPoint ? "point" : "comma"));
 }
 
-bool has_own_mark(const Value& value) { return value.type == Type::kCell && value.mark != DecimalMark::kPlain; }
+bool has_own_mark(const Value& value) {
+  return (value.type == Type::kCell || value.type == Type::kText) && value.mark != DecimalMark::kPlain;
+}
 }  // namespace
 
 std::string Value::argument() const { return column ? column_literal(*column) : code; }
@@ -119,6 +121,7 @@ Value cast_to(Type type, const Value& value, std::string_view spark_type) {
 Value constant_of(const rows::Value& constant) {
   Value value = literal_of(constant);
   rows::put_typed(constant, &value.constant.emplace());
+  value.collation = constant.collation();
   return value;
 }
 
@@ -224,7 +227,8 @@ Value call_with_mark(Type type, std::string_view function, const Value& value, s
 }
 
 Value call_on_number(Type type, std::string_view function, const Value& value, std::vector<std::string> further) {
-  if (value.type == Type::kText || value.type == Type::kJson) further.emplace_back("decimal=\"text\"");
+  if ((value.type == Type::kText && !has_own_mark(value)) || value.type == Type::kJson)
+    further.emplace_back("decimal=\"text\"");
   return call_with_mark(type, function, value, std::move(further));
 }
 }  // namespace rs::spark

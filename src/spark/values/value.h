@@ -10,6 +10,7 @@
 
 #include "base/status.h"
 #include "format/table/dialect.h"
+#include "rows/value/value.h"
 
 namespace rs::spark {
 enum class Type : uint8_t {
@@ -33,16 +34,20 @@ struct Value {
   bool is_operation = false;         // `code` needs parentheses where it is an operand.
   // Of kDecimal: a Column with the number of decimal places to print. It is empty if the scale of the type is right.
   std::string places = {};
-  DecimalMark mark = DecimalMark::kPlain;    // Of kCell.
+  DecimalMark mark = DecimalMark::kPlain;    // Of kCell, and of a kText that was one.
   std::string name = {};                     // What the job calls it, for error messages.
   std::optional<std::string> column = {};    // Set if it is nothing but this column of the DataFrame.
   std::optional<std::string> constant = {};  // Set if it is a constant, in the form of rows::put_typed().
   // It may be a time of syslog, which has no year. A kTime then lies in the year 2000, and is printed without it.
   bool may_lack_year = false;
   bool may_be_duration = false;  // Of kCell: it is a difference, which is a duration if the operands were times.
+  // Of kText and kJson. It applies only between values that have the same one.
+  rows::Collation collation = rows::Collation::kByValue;
+  bool holds_floats = false;  // Of kCell and kNumber: the numbers in it are floats, and are rounded as such.
   // What the planner's check of an aggregate's argument lets through. See checks_argument().
   enum class Accepts : uint8_t { kAnything, kQuantities, kNumbers } accepts = Accepts::kAnything;
 
+  bool is_collated() const { return collation != rows::Collation::kByValue; }
   std::string operand() const { return is_operation ? "(" + code + ")" : code; }
   std::string argument() const;  // For a function that also accepts the name of a column: "city", or else `code`.
 };

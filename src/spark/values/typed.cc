@@ -1,0 +1,103 @@
+// The functions of rows/functions/typed_functions.cc, except for the casts and those on lists and keys.
+#include <algorithm>
+
+#include "base/check.h"
+#include "format/data_type.h"
+#include "operators/spark_writer.h"
+#include "spark/values/operations.h"
+
+namespace rs::spark {
+namespace {
+Value cell_as_text(Value value) {
+  if (value.type == Type::kCell) value.type = Type::kText;
+  return value;
+}
+
+// A VARIANT can hold both the booleans and a cell that does not fit.
+Value conformed_boolean(const Value& value) {
+  if (value.type != Type::kCell && value.type != Type::kText) return value;
+  return call(Type::kJson, "boolean_or_cell", {value.argument()});
+}
+
+StatusOr<Value> conformed_double(const Value& value) {
+  if (value.type == Type::kFloat) return operation(Type::kFloat, value, "+", constant_of(rows::Value::of_float(0)));
+  if (value.type == Type::kInteger || value.type == Type::kDecimal) return as_float(value);
+  if (value.type != Type::kNumber && !is_untyped(value)) return value;
+  Value text = call_on_number(value.type == Type::kNumber ? value.type : Type::kCell, "spelled_as_float", value);
+  text.holds_floats = true;
+  return text;
+}
+
+StatusOr<Value> conformed_time(const Value& value, bool is_date) {
+  if (value.type == Type::kDate && !is_date) return as_time(value);
+  if (value.type == Type::kTime && is_date) return call(Type::kText, "spelled_as_date", {as_text(value).code});
+  if (!is_untyped(value)) return value;
+  return call(value.type == Type::kCell ? Type::kCell : Type::kText, is_date ? "spelled_as_date" : "spelled_as_time",
+              {value.argument()});
+}
+
+bool has_inferred_struct(const DataType& type) {
+  return (type.kind == DataType::Kind::kStruct && type.is_inferred) ||
+         std::ranges::any_of(type.children, has_inferred_struct);
+}
+
+// Where a value may not fit the type, the result is text or a VARIANT, so that such a value can stay as it is.
+StatusOr<Value> conform_to_type(Arguments in) {
+  const Value& value = in[0];
+  const DataType type = type_argument(in[1]);
+  if (type.kind == DataType::Kind::kText) return cell_as_text(value);
+  if (type.kind == DataType::Kind::kBoolean) return conformed_boolean(value);
+  if (type.is_floating()) return conformed_double(value);
+  if (type.is_timestamp() || type.kind == DataType::Kind::kDate) return conformed_time(value, !type.is_timestamp());
+  if (type.is_interval()) return as_duration(value);
+  if (!type.is_nested()) return refuse_type(type);
+  // A VARIANT already has one order of members, and one spelling of each number.
+  const bool drops_nulls = value.type == Type::kJson && has_inferred_struct(type);
+  return drops_nulls ? call(Type::kJson, "without_null_members", {value.code}) : value;
+}
+
+StatusOr<Value> set_collation(Arguments in) {
+  Value value = cell_as_text(in[0]);
+  if (!is_untyped(value)) return value;
+  const std::string name = in.size() > 1 ? constant_text(in[1]).value_or("") : "";
+  value.collation = name == "bytes"      ? rows::Collation::kBytes
+                    : name == "versions" ? rows::Collation::kVersions
+                    : name == "base64"   ? rows::Collation::kBase64
+                                         : rows::Collation::kByValue;
+  return value;
+}
+
+// Months are refused where an interval is made, so it is a duration.
+StatusOr<Value> apply_to_interval(std::string_view sign, Arguments in, size_t interval) {
+  RS_CHECK(in.size() == 2, "the operator is binary");
+  RS_ASSIGN_OR_RETURN(duration, as_duration(in[interval]));
+  std::vector<Value> operands(in.begin(), in.end());
+  operands[interval] = duration;
+  return find_translation(sign)->translate(operands);
+}
+
+constexpr Function kTypedTranslations[] = {
+    {"conform", conform_to_type},
+    {"collate", set_collation},
+    {"uncollate", set_collation},
+    {"add_interval", [](Arguments in) { return apply_to_interval("+", in, 1); }},
+    {"scale_interval", [](Arguments in) { return apply_to_interval("*", in, 0); }},
+    {"concat_lists", nullptr},
+    // No plan calls these two.
+    {"as_type", nullptr},
+    {"untrimmed", nullptr},
+};
+}  // namespace
+
+DataType type_argument(const Value& constant) {
+  StatusOr<DataType> type = parse_data_type(constant_text(constant).value_or(""));
+  RS_CHECK(type.ok(), "the planner has checked the type");
+  return *std::move(type);
+}
+
+Status refuse_type(const DataType& type) {
+  return not_in_spark("a conversion to " + sql_type_name(type), "it has no translation", "use the embedded engine");
+}
+
+std::span<const Function> typed_functions() { return kTypedTranslations; }
+}  // namespace rs::spark
