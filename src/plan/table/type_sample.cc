@@ -67,7 +67,7 @@ void TypeSample::add_text(const rows::Value& text) {
   are_versions_ = are_versions_ && rows::parse_version(text.text(), 1).has_value();
   const rows::Reading reading = rows::read_value(text);
   if (reading.kind == kNumber && rows::as_number(text)) {
-    classes_ |= has_leading_zero(text.text()) ? TypeSample::kWord : class_of_number(reading.value);
+    classes_ |= has_leading_zero(text.text()) ? kCode : class_of_number(reading.value);
     if (text.mark == DecimalMark::kComma) note_places(text.text());
   } else if (reading.kind == kTime) {
     classes_ |= class_of_time(text.text());
@@ -149,7 +149,10 @@ DataType::Kind TypeSample::kind_of_values() const {
     if ((classes_ & kTimestampWithZone) != 0) return has_nanos_ ? Kind::kTimestampNanosUtc : Kind::kTimestampUtc;
     return has_nanos_ ? Kind::kTimestampNanos : Kind::kTimestamp;
   }
-  const bool is_by_value = has_only(kNumbers | kQuantity | kMissing) || has_only(kTimestamps | kOtherTime | kMissing);
+  // A word such as NA must stay null among codes or versions, which it would not be in a text.
+  const bool has_gaps = (classes_ & kMissing) != 0 && has_only(kNumbers | kCode | kVersion | kMissing);
+  const bool is_by_value =
+      has_gaps || has_only(kNumbers | kQuantity | kMissing) || has_only(kTimestamps | kOtherTime | kMissing);
   return is_by_value || has_other_json_ ? Kind::kAny : Kind::kText;
 }
 

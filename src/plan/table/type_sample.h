@@ -37,6 +37,7 @@ class TypeSample {
     kWord = 1 << 12,
     kList = 1 << 13,
     kObject = 1 << 14,
+    kCode = 1 << 15,  // A number with a leading zero.
   };
 
   void add_json(const rows::Value& value, size_t depth, rows::JsonReader* reader, rows::Arena* arena);

@@ -149,9 +149,11 @@ std::optional<Value> converted_time_of_day(const Value& value, TargetKind kind, 
 std::optional<Value> converted_interval(const Value& value, TargetKind kind, Conversion conversion, Arena* arena) {
   if (has_plain_text(value) && is_missing_text(value.text())) return Value();
   const std::optional<CalendarInterval> parts = as_calendar_interval(value);
-  const std::optional<Value> interval = parts ? interval_value(*parts, arena) : std::nullopt;
+  if (!parts) return std::nullopt;
+  const std::optional<Value> interval = interval_value(*parts, arena);
   if (!interval) return interval;
-  if (kind == TargetKind::kDuration) return without_spelling(*interval);
+  const bool is_length = conversion == Conversion::kCast && parts->months == 0 && has_plain_text(value);
+  if (kind == TargetKind::kDuration || is_length) return without_spelling(*interval);
   return conversion == Conversion::kLossless && value.data != nullptr ? interval->spelled(value.text()) : interval;
 }
 

@@ -150,6 +150,10 @@ RelationPtr PlanBuilder::aggregate(RelationPtr input, std::vector<Output> keys, 
   // A month equals 30 days, so the key of such intervals is their length, and the group shows one of them.
   for (Output& key : keys) {
     if (!key.value.is_call("conform") || key.value.arguments[1].text != "duration") continue;
+    if (input->is_live && calls.empty()) {  // The shown one could change, so here a month stays a key of its own.
+      key.value = Expr(key.value.arguments[0]);
+      continue;
+    }
     const ColumnId shown = std::exchange(key.id, new_column("length", types::kDuration).column);
     calls.push_back({.id = shown, .function = "max", .arguments = {key.value.arguments[0]}});
   }

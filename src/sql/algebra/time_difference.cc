@@ -10,6 +10,8 @@ struct ShiftedTime {
 };
 
 ShiftedTime without_interval(const Expr& value) {
+  // One word among sampled times makes their column text.
+  if (value.is_call("collate") && value.type.is_inferred) return {value.arguments[0]};
   if (!value.is_call("+") && !value.is_call("-")) return {value};
   const std::optional<int64_t> micros = constant_micros(value.arguments[1]);
   constexpr int64_t kLongest = int64_t{1} << 55;

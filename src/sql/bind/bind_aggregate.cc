@@ -114,7 +114,7 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
   if (call.function == "approx_distinct" && builder_.rules->has_column_types)
     call.arguments[0] = builder_.keys().group_key(call.arguments[0]);
   if (call.function == "min" || call.function == "max" || call.function.starts_with("arg_")) {
-    call.arguments.back() = builder_.keys().collated(call.arguments.back());
+    call.arguments.back() = ordered_value(call.arguments.back());
     call.is_distinct = false;
   }
   const bool takes_constant = call.function == "string_agg" || takes_fraction(call.function);
@@ -126,7 +126,7 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
 std::vector<SortKey> Binder::order_of(const std::vector<rows::OrderKey>& keys, Block* block) {
   std::vector<SortKey> order;
   for (const rows::OrderKey& key : keys) {
-    Expr bound = builder_.keys().collated(value(*key.value, block));
+    Expr bound = ordered_value(value(*key.value, block));
     if (!uses_only(bound, {})) order.push_back({std::move(bound), key.descending, key.nulls_first});
   }
   return order;

@@ -168,6 +168,15 @@ void Binder::add_sink(const Statement& statement) {
   result_.sinks.push_back(std::move(sink));
 }
 
+Expr Binder::ordered_value(Expr value) {
+  if (value.type.collation == DataType::Collation::kAmbiguousDates && value.is_column()) {
+    const std::string name = builder_.facts(value.column).name;
+    warn("`" + name + "` has ambiguous dates, so it is ordered as text; for dates, write strptime(" + name +
+         ", '%m/%d/%Y') or the like");
+  }
+  return builder_.keys().collated(std::move(value));
+}
+
 void Binder::warn(const std::string& warning) {
   if (std::ranges::count(result_.warnings, warning) == 0) result_.warnings.push_back(warning);
 }

@@ -83,6 +83,7 @@ class Binder {
   Table declared_table(const Statement& statement);
   void add_sink(const Statement& statement);
   void warn(const std::string& warning);
+  Expr ordered_value(Expr value);  // Keys::collated(), with a warning if that order may not be the one that is meant.
 
   // These are defined in bind_query.cc.
   Table query(const Query& query, Block* outer);

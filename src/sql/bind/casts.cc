@@ -45,7 +45,8 @@ Expr cast_expr(Expr value, const DataType& written, CastKind kind) {
   const std::string prefix = kind == CastKind::kTrying ? "try_cast_" : "cast_";
   const std::string family = cast_of_verbs(value, target);
   if (family.empty()) {
-    const bool is_strict = kind == CastKind::kConstraint && (target.is_integer() || target.is_nested());
+    const bool is_strict =
+        kind == CastKind::kConstraint && (target.is_integer() || target.is_nested() || target.is_interval());
     return conversion_expr(is_strict ? "constrain" : (prefix + "to").c_str(), std::move(value), target);
   }
   std::vector<Expr> arguments = {std::move(value)};
@@ -57,6 +58,9 @@ Expr cast_expr(Expr value, const DataType& written, CastKind kind) {
 // True if values of the first type must change to become those of the second.
 bool changes_form(const DataType& from, const DataType& to) {
   if (from.kind == TypeKind::kNull || to.kind == TypeKind::kAny || from.kind == TypeKind::kAny) return false;
+  if (to.kind == TypeKind::kStruct)
+    return std::ranges::any_of(
+        from.children, [&to](const DataType& member) { return changes_form(member, member_type(to, member.name)); });
   if (to.is_nested())
     return from.is_nested() && !std::ranges::equal(from.children, to.children, std::not_fn(changes_form));
   if (to.kind == TypeKind::kDecimal) return !to.is_numeric() && from.scale != to.scale;
@@ -86,6 +90,7 @@ Expr as_float_if_double(Expr value) {
 
 Expr bind_cast(const Syntax& cast, std::vector<Expr> arguments, bool is_declaration, PlanBuilder* builder) {
   const DataType& target = *cast.target;
+  if (builder->failed()) return {};
   if (!builder->rules->has_column_types) {
     if (cast.text.ends_with("_to")) fail_without_types(cast.at, "the type " + sql_type_name(target), builder);
     return bind_function(cast.text, std::move(arguments), cast.at, builder);
@@ -97,8 +102,12 @@ Expr bind_cast(const Syntax& cast, std::vector<Expr> arguments, bool is_declarat
   if (target.kind == TypeKind::kText)
     value = is_declaration ? wrapped("untrimmed", std::move(value)) : builder->keys().missing_as_null(std::move(value));
   const Expr source = value;
-  if (!target.has_zone() && (is_dated(target) || target.is_time_of_day()) && !is_declaration)
+  if (!target.has_zone() && (is_dated(target) || target.is_time_of_day()) && !is_declaration) {
+    const bool may_be_clock = target.is_time_of_day() && value.has_type(TypeKind::kAny);
+    if (!builder->time_zone.empty() && is_instant(value.type) && !value.type.is_timestamp() && !may_be_clock)
+      value = as_instant(value, cast_expr(value, types::kTimestampUtc, kind), *builder);
     value = in_local_time(std::move(value), false, *builder);
+  }
   Expr result = cast_expr(std::move(value), target, kind);
   if (target.is_timestamp() && target.has_zone()) result = from_local_time(source, std::move(result), *builder);
   result.at = cast.at;
@@ -113,11 +122,14 @@ DataType unify(const std::vector<Expr*>& values, PlanBuilder* builder) {
   for (const Expr* value : values)
     copies.push_back(value->is_literal() || integer_of(*value) ? *value : column_expr(0, value->type));
   const DataType type = common_type(copies);
+  DataType widest_form = stored_type(type);  // Arithmetic may have left the range of its type.
+  if (widest_form.precision > 0) widest_form.precision = kDecimalTypeDigits;
   for (Expr* value : values) {
     const Expr source = *value;
-    if (changes_form(value->type, type) && !(type.is_inferred && type.is_number()))
-      *value = type.is_final() && !type.is_nested() ? cast_expr(source, stored_type(type), CastKind::kRefusing)
-                                                    : conversion_expr("conform", source, type);
+    if (changes_form(value->type, type) && !(type.is_inferred && type.is_number())) {
+      const bool is_cast = type.is_final() && !type.is_nested();
+      *value = is_cast ? cast_expr(source, widest_form, CastKind::kRefusing) : conversion_expr("conform", source, type);
+    }
     if (type.is_timestamp() && type.has_zone()) *value = from_local_time(source, std::move(*value), *builder);
   }
   return type;

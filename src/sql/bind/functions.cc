@@ -28,8 +28,11 @@ bool is_one_of(const std::string& name, std::initializer_list<std::string_view> 
 // True for a literal that the values are compared with as IP addresses, or as dates.
 bool asks_for_value(const std::string& sign, const Expr& literal, const DataType& other) {
   if (!literal.is_literal() || !other.is_inferred) return false;
-  return rows::address_test(sign, literal.text) != rows::AddressTest::kNone ||
-         (other.collation == DataType::Collation::kAmbiguousDates && rows::parse_time(literal.text));
+  if (rows::address_test(sign, literal.text) != rows::AddressTest::kNone) return true;
+  if (other.collation != DataType::Collation::kAmbiguousDates) return false;
+  const rows::Reading::Kind kind = rows::read_value(rows::Value::of_text(literal.text)).kind;
+  const bool orders = sign.starts_with('<') || sign.starts_with('>');
+  return kind == rows::Reading::Kind::kTime || (orders && kind == rows::Reading::Kind::kAmbiguousDate);
 }
 
 // A text literal takes the type of what it is compared with. Times with and without a zone meet in the session's.
@@ -43,7 +46,7 @@ void adapt_operands(std::vector<Expr>* operands, const PlanBuilder& builder) {
   for (Expr& value : *operands) {
     const bool is_text = value.is_literal() && value.has_type(TypeKind::kText);
     if (is_text && parses_literals) value = conversion_expr("cast_to", value, type);
-    if (has_zone && (is_text ? rows::parse_time(value.text).has_value() : !value.has_type(TypeKind::kText)))
+    if (has_zone && (is_text ? rows::parse_time(value.text).has_value() : value.type.is_final()))
       value = from_local_time(value, value, builder);
   }
 }
@@ -62,6 +65,8 @@ bool collate_operands(const std::string& name, std::vector<Expr>* operands, cons
   for (Expr& value : *operands) {
     if (value.has_type(TypeKind::kText))
       value.type.collation = tests_equality ? DataType::Collation::kBytes : type.collation;
+    if (value.type.is_nested() && value.type.kind == type.kind && type.spelling == DataType::Spelling::kVarious)
+      value.type = type;
     value = builder.keys().collated(std::move(value));
   }
   return true;
@@ -195,6 +200,10 @@ Expr bind_literal(const Syntax& literal, PlanBuilder* builder) {
 }
 
 void check_call(Expr call, PlanBuilder* builder) {
+  // Some calls repeat an operand, so nested ones can multiply the size.
+  constexpr size_t kMostNodes = 50'000;
+  if (size_of(call) > kMostNodes)
+    builder->fail(call.at, "the expression is too complex", "compute a part of it in a WITH query");
   if (builder->failed()) return;
   for (Expr& argument : call.arguments)
     if (!uses_only(argument, {}) || uses_now(argument)) argument = column_expr(0, types::kAny);

@@ -75,7 +75,20 @@ DataType adapted_type(const Expr& value, const DataType& other) {
 
 DataType common_of_two(const DataType& a, const DataType& b);
 
+// The members of a struct are matched by name. A sample may have missed some.
+DataType common_struct(const DataType& a, const DataType& b) {
+  DataType result{TypeKind::kStruct};
+  for (const DataType& member : a.children) {
+    const DataType* other = b.member(member.name);
+    result.children.push_back(other != nullptr ? common_of_two(member, *other).named(member.name) : member);
+  }
+  for (const DataType& member : b.children)
+    if (a.member(member.name) == nullptr) result.children.push_back(member);
+  return result;
+}
+
 DataType common_nested(const DataType& a, const DataType& b) {
+  if (a.kind == TypeKind::kStruct && b.kind == TypeKind::kStruct) return common_struct(a, b);
   if (a.kind != b.kind || !std::ranges::equal(a.children, b.children, {}, &DataType::name, &DataType::name))
     return types::kAny;
   DataType result{a.kind};
@@ -145,7 +158,7 @@ bool is_named(const std::string& name, std::initializer_list<std::string_view> n
 }  // namespace
 
 std::optional<int64_t> integer_of(const Expr& value) {
-  const bool is_negative = value.is_call("negate");
+  const bool is_negative = value.is_call("negate") && value.arguments.size() == 1;
   const Expr& digits = is_negative ? value.arguments[0] : value;
   int64_t number = 0;
   if (!digits.is_literal() || !digits.type.is_integer() || !absl::SimpleAtoi(digits.text, &number) || number >> 60 != 0)

@@ -22,14 +22,14 @@ Expr zone_call(const char* function, const std::string& zone, Expr time, DataTyp
 }
 
 // A number must be a Unix time, and not a date such as 20260302. Only a part of the clock may be taken of a duration.
-Expr checked_time(Expr value, bool may_be_duration) {
+Expr checked_time(const Expr& value, bool may_be_duration, const PlanBuilder& builder) {
   const bool is_unknown = value.has_type(TypeKind::kAny) || (value.has_type(TypeKind::kText) && !value.is_literal());
-  if (!value.type.is_number() && (!is_unknown || may_be_duration)) return value;
-  DataType type = value.has_type(TypeKind::kText) ? types::kTimestamp : types::kTimestampUtc;
-  type.is_inferred = true;
-  value = conversion_expr("cast_to", std::move(value), types::kTimestampUtc);
-  value.type = std::move(type);
-  return value;
+  const bool is_shifted = value.has_type(TypeKind::kAny) && !builder.time_zone.empty();
+  if (!value.type.is_number() && !is_shifted && (!is_unknown || may_be_duration)) return value;
+  Expr time = as_instant(value, conversion_expr("cast_to", value, types::kTimestampUtc), builder);
+  time.type = {.kind = value.has_type(TypeKind::kText) ? TypeKind::kTimestamp : TypeKind::kTimestampUtc,
+               .is_inferred = true};
+  return time;
 }
 
 // Returns a part of a time, or a text that is made from it, in the session's zone. The time is at `place`.
@@ -40,7 +40,8 @@ Expr reading_of_clock(const std::string& name, std::vector<Expr> arguments, size
   const bool is_of_clock = part >= rows::DatePart::kHour && part <= rows::DatePart::kMicrosecond;
   Expr& time = arguments[place];
   if (time.type.is_time_of_day()) time = conversion_expr("cast_to", time, {TypeKind::kTime});
-  if (part != rows::DatePart::kEpoch) time = in_local_time(checked_time(time, is_of_clock || is_epoch), true, builder);
+  if (part != rows::DatePart::kEpoch)
+    time = in_local_time(checked_time(time, is_of_clock || is_epoch, builder), true, builder);
   if (is_epoch) type = {.kind = TypeKind::kDouble, .spelling = DataType::Spelling::kVarious};
   return call_expr(name, std::move(type), std::move(arguments));
 }
@@ -49,7 +50,7 @@ Expr reading_of_clock(const std::string& name, std::vector<Expr> arguments, size
 // day keeps its length, so that the result is right in an hour that occurs twice.
 Expr moved_in_calendar(const std::string& name, std::vector<Expr> arguments, size_t place, bool is_short,
                        const PlanBuilder& builder) {
-  const Expr time = checked_time(arguments[place], false);
+  const Expr time = checked_time(arguments[place], false, builder);
   const DataType type = computed_timestamp(time.type);
   const bool is_local = is_instant(time.type) && !builder.time_zone.empty();
   arguments[place] = in_local_time(time, true, builder);
@@ -207,6 +208,13 @@ Expr in_local_time(Expr value, bool takes_any, const PlanBuilder& builder) {
   return zone_call("timezone", builder.time_zone, std::move(value), types::kTimestamp);
 }
 
+Expr as_instant(const Expr& source, Expr converted, const PlanBuilder& builder) {
+  if (builder.time_zone.empty() || !source.has_type(TypeKind::kAny)) return converted;
+  const Expr has_clock = test_expr("regexp_matches", {source, text_expr(R"(:|T\d|^[\d.]+$)")});
+  const Expr midnight = zone_call("to_utc", builder.time_zone, converted, types::kTimestampUtc);
+  return call_expr("case", types::kTimestampUtc, {has_clock, std::move(converted), midnight});
+}
+
 Expr from_local_time(const Expr& source, Expr converted, const PlanBuilder& builder) {
   const bool is_text = source.has_type(TypeKind::kText);
   if (builder.time_zone.empty() || (!is_text && !is_wall_time(source.type))) return converted;
@@ -238,14 +246,16 @@ std::optional<Expr> time_call(const std::string& name, std::vector<Expr> argumen
   }
   if (name == "date_diff" || name == "datediff") {
     const bool is_short = rows::date_part_named(arguments[0].text) >= rows::DatePart::kHour;
+    const bool has_instant = is_instant(arguments[1].type) || is_instant(arguments[2].type);
     for (Expr& time : std::span(arguments).subspan(1)) {
-      time = checked_time(time, false);
+      if (is_short && has_instant) time = from_local_time(time, time, builder);
+      time = checked_time(time, false, builder);
       if (!is_short) time = in_local_time(time, true, builder);
     }
     return call_expr(name, types::kBigint, std::move(arguments));
   }
   if (name == "date") {
-    const Expr time = in_local_time(checked_time(arguments[0], false), true, builder);
+    const Expr time = in_local_time(checked_time(arguments[0], false, builder), true, builder);
     return call_expr(name, types::kDate, {time});
   }
   if (name == "date_part" || name == "datepart")

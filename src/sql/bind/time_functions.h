@@ -20,6 +20,8 @@ DataType computed_timestamp(const DataType& time);  // The type of a timestamp t
 
 // Returns what a clock in the session's zone shows, if the value has a zone. `takes_any` extends that to all instants.
 Expr in_local_time(Expr value, bool takes_any, const PlanBuilder& builder);
+// `converted` is a value without a type as a timestamp. Where that was a mere date, it begins in the session's zone.
+Expr as_instant(const Expr& source, Expr converted, const PlanBuilder& builder);
 // `converted` is `source` as a timestamp. Where that has no zone, it is taken to be in the session's.
 Expr from_local_time(const Expr& source, Expr converted, const PlanBuilder& builder);
 }  // namespace rs::sql
