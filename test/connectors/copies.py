@@ -220,7 +220,8 @@ class AvroFile(Place):
     def __init__(self, site):
         super().__init__(site)
         self.avro = require("fastavro")
-        # Python has no infinite date.
+        # Python has no infinite date, and its timedelta does not keep months, days and hours apart.
+        self.avro.read.LOGICAL_READERS["fixed-duration"] = lambda data, *_: data
         self.avro.read.LOGICAL_READERS["int-date"] = lambda days, *_: (
             days if days == ENDLESS_DAYS else EPOCH.date() + datetime.timedelta(days))
 
@@ -366,7 +367,7 @@ PLACES = (Postgres, Parquet, AvroFile, AvroTopic, Protobuf)
 
 
 def check_copy(origin, target):
-    """Every row must arrive with its value and its type, or be set aside with an error that names its column."""
+    """Every row must arrive with its value and its type, unless the format cannot hold it. Then it is set aside."""
     site, state = origin.site, "./" + fresh_name()
     lacking = {number: column.name for number, (column, value) in origin.rows().items() if target.form in value.lacking}
     site.run("run", "-q", "--state", state, "--on-error", "quarantine", f"{origin.source()} > {target.sink()}",
@@ -376,8 +377,13 @@ def check_copy(origin, target):
               if types.get(column.name) != target.expected_type(column)]
     faults += [f"{column.name} {value.sql} is {'changed' if number in rows else 'missing'}"
                for number, (column, value) in origin.rows().items() if rows.get(number) != (None if number in lacking else True)]
-    reasons = site.run("dlq", "ls", state).stdout if lacking else ""
-    faults += [f"no error names {name}: {reasons}" for name in set(lacking.values()) if name not in reasons]
+    kept = site.run("dlq", "show", "--raw", state).stdout.splitlines() if lacking else []
+    if sorted(json.loads(line)["id"] for line in kept) != sorted(lacking):
+        faults.append(f"the quarantine has {kept}")
+    # One value for each format shows that the error names the column.
+    if lacking and isinstance(origin, Parquet if isinstance(target, Postgres) else Postgres):
+        name = lacking[min(lacking)]
+        site.refused([name], "run", f"{origin.source()} | where id = {min(lacking)} > {type(target)(site).sink()}")
     check(not faults, f"{type(origin).__name__} to {type(target).__name__}: {'; '.join(faults)}")
 
 
