@@ -161,6 +161,15 @@ TEST(MessageCodecs, KeepTheBranchesOfUnions) {
   }
 }
 
+TEST(MessageCodecs, GiveReleasedJobsTheirRowsFromLaterSchemas) {
+  const auto as_released = [](const Codec& codec, std::string_view columns, std::string_view row) {
+    const std::string text = codec.messages->schema_for(parse_schema(columns).value()).value();
+    return decoded(*codec.messages->compile({text}).value(), encoded(*derived(codec, columns), row));
+  };
+  EXPECT_EQ(as_released(kAvroCodec, "n:numeric", R"({"n":1.5})"), R"({"n":1.5)" + std::string(37, '0') + "}");
+  EXPECT_EQ(as_released(kProtobufCodec, "u:union(a:integer,b:text)", R"({"u":1})"), R"({"u":{"a":1,"b":null}})");
+}
+
 TEST(MessageCodecs, KeepAwkwardValuesOrRefuseThem) {
   for (const Codec* codec : {&kAvroCodec, &kProtobufCodec}) {
     constexpr char kColumns[] = "n:list(numeric),j:list(json),k:json,d:double";

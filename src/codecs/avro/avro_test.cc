@@ -142,7 +142,9 @@ TEST(Avro, ResolvesAgainstTheReadersSchema) {
       {"{'type':'array','items':'bytes'}", "{'type':'array','items':'string'}", "02 0261 00",
        "{'value':['a']} value:list(text)"},
       {"'string'", "'int'", "02 61", "{'value':'a'} value:text"},
-      {kSuit, "{'type':'enum','name':'S','symbols':['A','Z'],'default':'Z'}", "02", "{'value':'Z'} value:text"}};
+      {kSuit, "{'type':'enum','name':'S','symbols':['A','Z'],'default':'Z'}", "02", "{'value':'B'} value:text"},
+      {"['null','double','long']", "['null','double']", "04 8280808080808020",
+       "{'value':9007199254740993} value:union(double:double,long:bigint)"}};
   for (const auto& [writer, reader, hex, expected] : cases)
     EXPECT_EQ(resolved(writer, reader, hex), expected) << writer;
 }
@@ -173,6 +175,12 @@ TEST(Avro, DecodesAndEncodesDebeziumsTypes) {
   EXPECT_EQ(encoded(*schema, row), bytes);
   EXPECT_EQ(schema_text(schema->row_type()), "d:date,t:time,n:timestamptz_ns,v:numeric");
   EXPECT_EQ(decoded(*compiled(text), bytes), json("{'d':1,'t':1,'n':-1,'v':{'scale':1,'value':'fQ=='}}"));
+}
+
+TEST(Avro, OnlyARecordIsADecimalOfDebezium) {
+  const std::string text = json(
+      "{'type':'enum','name':'E','symbols':['scale','value'],'connect.name':'io.debezium.data.VariableScaleDecimal'}");
+  EXPECT_EQ(compiled_columns(kAvroCodec, {.text = text, .options = {.decodes_debezium = true}}), "value:text");
 }
 
 TEST(Avro, ResolvesNames) {

@@ -69,7 +69,6 @@ class Resolver {
     if (writer.base != reader.base || writer.logical != Logical::kNone || reader.logical != Logical::kNone)
       return &writer;
     if (writer.base == Base::kRecord) return of_record(writer, reader, depth);
-    if (writer.base == Base::kEnum) return of_enum(writer, reader);
     if (writer.children.empty()) return &writer;
     Type& collection = copy(writer, reader);
     collection.children[0] = resolved(*writer.children[0], *reader.children[0], depth + 1);
@@ -86,7 +85,7 @@ class Resolver {
   }
 
   // A branch that the reader lacks keeps the tag that it has among the writer's, and so do all of a union that the
-  // reader has narrowed to one of its branches.
+  // reader has narrowed to one of its branches. No branch is promoted to one that the writer has too.
   const Type* of_union(const Type& writer, const Type& reader, size_t depth) {
     Type& type = copy(writer, reader);
     const Type only{.base = Base::kUnion, .children = {&reader}};
@@ -94,19 +93,13 @@ class Resolver {
     for (size_t i = 0; i < writer.children.size(); ++i) {
       const Type* const branch = matching_branch(*writer.children[i], branches);
       if (branch == nullptr) continue;
+      const auto is_exact = [&](const Type* other) { return other->base == branch->base; };
+      if (!is_exact(writer.children[i]) && std::ranges::any_of(writer.children, is_exact)) continue;
       const Type* const value = resolved(*writer.children[i], *branch, depth + 1);
       type.children[i] = value;
       type.decoded[i] = with_tag(branches, *branch, value, &schema_);
       if (type.decoded[i] == value) type.decoded[i] = with_tag(writer, *writer.children[i], value, &schema_);
     }
-    return &type;
-  }
-
-  const Type* of_enum(const Type& writer, const Type& reader) {
-    if (!reader.names.find(reader.default_symbol, 0)) return &writer;
-    Type& type = copy(writer, reader);
-    for (size_t i = 0; i < type.symbols.size(); ++i)
-      if (!reader.names.find(writer.names.names()[i], i)) type.symbols[i] = Literal::of_string(reader.default_symbol);
     return &type;
   }
 

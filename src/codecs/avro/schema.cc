@@ -101,7 +101,8 @@ void add_debezium_type(const Attributes& attributes, Type* type) {
   if (known->kind == kTime && is_number) set(Logical::kTime, has_nanos ? Kind::kTimeNanos : Kind::kTime);
   if (known->kind == kTimestamp && type->base == Base::kLong)
     set(Logical::kTimestamp, has_nanos ? Kind::kTimestampNanosUtc : Kind::kTimestampUtc);
-  if (known->kind == kScaledDecimal && type->names.names() == std::vector<std::string>{"scale", "value"})
+  if (known->kind == kScaledDecimal && type->base == Base::kRecord &&
+      type->names.names() == std::vector<std::string>{"scale", "value"})
     set(Logical::kScaledDecimal, Kind::kDecimal);
 }
 
@@ -112,7 +113,8 @@ void add_later_type(Type* type) {
     type->plain = {Kind::kDecimal};
 }
 
-void add_own_type(const Attributes& attributes, Type* type) {
+// Release 0.4.0 read a `numeric` with all its zeros, and so do its jobs, which have neither of the two options.
+void add_own_type(const Attributes& attributes, const SchemaOptions& options, Type* type) {
   const std::optional<DataType> own =
       attribute_type(attributes.text(type->base == Base::kMap ? kKeysAttribute : kTypeAttribute));
   if (!own) return;
@@ -123,7 +125,7 @@ void add_own_type(const Attributes& attributes, Type* type) {
   const bool is_spelled = type->base == Base::kString && (own->kind == Kind::kDuration || own->is_time_of_day());
   if (is_spelled || (own->is_numeric() && type->logical == Logical::kDecimal)) {
     type->plain = *own;
-    type->trims_zeros = !is_spelled;
+    type->trims_zeros = !is_spelled && (options.has_all_types || options.keeps_branches);
     if (is_spelled) type->title = data_type_text(*own);
   }
   if (own->kind == Kind::kInterval && type->logical == Logical::kDuration) type->plain = *own;
@@ -229,7 +231,7 @@ class Parser {
     add_logical_type(attributes, type);
     if (schema_.options.decodes_debezium) add_debezium_type(attributes, type);
     if (schema_.options.has_all_types) add_later_type(type);
-    add_own_type(attributes, type);
+    add_own_type(attributes, schema_.options, type);
     return Ok();
   }
 
@@ -255,7 +257,6 @@ class Parser {
     }
     RS_ASSIGN_OR_RETURN(inner_space, define(attributes, space, type));
     type->aliases = aliases_in(attributes);
-    if (type->base == Base::kEnum) type->default_symbol = attributes.text("default");
     if (type->base == Base::kRecord) return read_fields(attributes["fields"], inner_space, depth, type);
     if (type->base == Base::kEnum) return read_symbols(attributes["symbols"], type);
     RS_CHECK(type->base == Base::kFixed, "three kinds of types have names");

@@ -80,7 +80,6 @@ struct Type {
   std::vector<std::string> aliases = {};  // Without their namespaces.
   bool trims_zeros = false;               // A decimal stands for `numeric`, so its scale is not that of the values.
   bool keeps_null = false;                // Of JSON: its null differs from a missing value.
-  std::string default_symbol = {};        // Of an enum. It may be empty.
   std::vector<const Type*> decoded = {};  // Of a union: for each branch, the branch or a kTagged around it.
   BranchTag tag = {};                     // Of a kTagged.
   std::optional<std::vector<Member>> members = {};  // Of a record: the reader's fields, and then the writer's others.

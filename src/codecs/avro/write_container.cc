@@ -86,7 +86,7 @@ StatusOr<std::unique_ptr<FileEncoder>> open_encoder(const DataType& columns, std
   if (codec == std::end(kBlockCodecs))
     return absl::InvalidArgumentError("Avro has no compression " + std::string(compression));
   RS_ASSIGN_OR_RETURN(text, schema_for(columns));
-  RS_ASSIGN_OR_RETURN(schema, parse({text}));
+  RS_ASSIGN_OR_RETURN(schema, parse({.text = text, .options = {.has_all_types = true}}));
   return std::make_unique<ContainerEncoder>(std::move(schema), text, *codec, std::move(output));
 }
 }  // namespace rs::codecs::avro

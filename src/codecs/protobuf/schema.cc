@@ -52,11 +52,11 @@ constexpr std::pair<std::string_view, Shape> kWellKnown[] = {
     {".google.type.Date int32 int32 int32", Shape::kDate},
     {".google.type.TimeOfDay int32 int32 int32 int32", Shape::kTimeOfDay}};
 
-Shape shape_of(const std::string& name, const pb::DescriptorProto& proto) {
+Shape shape_of(const std::string& name, const pb::DescriptorProto& proto, const SchemaOptions& options) {
   const auto is_branch = [](const FieldProto& field) {
     return field.has_oneof_index() && field.oneof_index() == 0 && field.label() == FieldProto::LABEL_OPTIONAL;
   };
-  if (proto.field_size() > 0 && std::ranges::all_of(proto.field(), is_branch) &&
+  if (options.keeps_branches && proto.field_size() > 0 && std::ranges::all_of(proto.field(), is_branch) &&
       parameters_of(proto.field(0)).contains(kUnionAttribute))
     return Shape::kUnion;
   if (proto.field_size() == 1) {
@@ -231,7 +231,7 @@ class Linker {
     Message& message = schema_.messages.emplace_back();
     RS_RETURN_IF_ERROR(define(name, {&files_.back(), nullptr, &message, &proto}));
     message.name = name.substr(1);
-    message.shape = shape_of(name, proto);
+    message.shape = shape_of(name, proto, schema_.options);
     if (files_.size() == 1) {
       message.indexes = outer->indexes;
       message.indexes.push_back(static_cast<int>(outer->nested.size()));
