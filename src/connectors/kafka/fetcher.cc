@@ -68,7 +68,7 @@ StatusOr<KafkaFetched> KafkaFetcher::fetch(bool seeks_topics) {
     if (is_new || partition.next > known->second) known->second = fetched_.offsets[number] = partition.next;
   }
   warns_ &= fetched_.warning.empty();
-  fetched_.warning = maker_.take_warning();
+  if (fetched_.warning.empty()) fetched_.warning = maker_.take_warning();
   return std::move(fetched_);
 }
 

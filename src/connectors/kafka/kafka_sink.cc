@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/variants.h"
+#include "connectors/kafka/key_schema.h"
 #include "engine/lost_commits.h"
 #include "engine/row_framing.h"
 #include "engine/task_log.h"
@@ -27,7 +28,7 @@ uint64_t results_through(const KafkaMarker& marker) {
 KafkaSink::KafkaSink(const ExternalSinkContext& context) : context_(context), backoff_(context.clock, context.waits) {
   RS_CHECK(context.incarnation > 0 && context.last_token != nullptr, "the sink has an incarnation and a task");
   const ExternalEnd& end = context.end;
-  const std::optional<KafkaOutput> output = decode_kafka<KafkaOutput>(end.config);
+  const std::optional<KafkaOutput> output = decode_kafka_output(end.config);
   auto maker = output ? KafkaMessageMaker::for_sink(end.settings, context.content, output->is_compacted)
                       : make_error(ErrorId::kStateDamaged, "could not read the settings of " + end.url.text());
   if (Status opened = maker.ok() ? (*maker)->open_encoders(end, context.content, context.access) : maker.status();

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "connectors/kafka/catalog.h"
 #include "connectors/kafka/change_topics.h"
+#include "connectors/kafka/key_schema.h"
 #include "connectors/kafka/message_maker.h"
 #include "connectors/kafka/sample.h"
 #include "connectors/kafka/topics.h"
@@ -160,6 +161,7 @@ StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {
   RS_ASSIGN_OR_RETURN(maker, KafkaMessageMaker::for_sink(end.settings, request.content, true));
   RS_RETURN_IF_ERROR(maker->open_encoders(end, request.content, request.access));
   for (ValueEncoder* const encoder : maker->encoders()) RS_RETURN_IF_ERROR(encoder->check(!request.only_checks));
+  RS_ASSIGN_OR_RETURN(key_schema_id, latest_key_schema_id(end, request.content, request.access));
   const bool names_progress = end.settings.contains("progress");
   const std::string name = setting_or(end, "progress", std::string(kProgressPrefix) + uuid_text(end.job));
   if (name == cluster.topic()) return unfit_for_progress(cluster, name);
@@ -178,6 +180,7 @@ StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {
   }
   RS_ASSIGN_OR_RETURN(progress,
                       names_progress ? named_progress_topic(cluster, name, false) : own_progress_topic(cluster, name));
-  return encode_kafka(KafkaOutput{topic.id, name, progress.id, !rules.ok() || rules->compacts});
+  const KafkaOutput output{topic.id, name, progress.id, !rules.ok() || rules->compacts};
+  return key_schema_id == 0 ? encode_kafka(output) : encode_kafka(KafkaKeyedOutput{output, key_schema_id});
 }
 }  // namespace rs

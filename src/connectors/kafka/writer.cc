@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/variants.h"
+#include "connectors/kafka/key_schema.h"
 #include "connectors/kafka/topics.h"
 
 namespace rs {
@@ -118,7 +119,7 @@ StatusOr<KafkaProducer::Committed> KafkaWriter::commit() {
 // A zombie is refused by a marker with a higher incarnation, or because the job's progress topic is gone. If a resumed
 // job is already running, it is fenced too, finds its own marker, and continues.
 Status fence_kafka_writer(const FenceRequest& request) {
-  const std::optional<KafkaOutput> output = decode_kafka<KafkaOutput>(request.end.config);
+  const std::optional<KafkaOutput> output = decode_kafka_output(request.end.config);
   if (!output) return make_error(ErrorId::kStateDamaged, "could not read the settings of " + request.end.url.text());
   KafkaCluster cluster(request.end.url, request.access);
   KafkaWriter writer(KafkaCluster(request.end.url, request.access), *output, request.writer, nullptr);

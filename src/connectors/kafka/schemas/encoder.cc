@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/message_unions.h"
 #include "connectors/external/backoff.h"
+#include "connectors/kafka/key_schema.h"
 #include "connectors/kafka/schemas/decoder.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/schemas/widen.h"
@@ -32,7 +34,52 @@ void make_unknown_json(DataType* type) {
   if (type->kind == DataType::Kind::kAny) type->kind = DataType::Kind::kJson;
   for (DataType& child : type->children) make_unknown_json(&child);
 }
+
+// The settings of a key's encoder have this once its job has been stored: KafkaKeyedOutput::key_schema_id, or else 0.
+constexpr char kKeySchemaId[] = "key_schema_id";
+
+// Returns the end as the encoder of its keys sees it, or nothing if they are not encoded. A key that a source has
+// decoded into an object is encoded again, even if the sink names no format for it.
+StatusOr<std::optional<ExternalEnd>> end_of_keys(const ExternalEnd& end, const SinkContent& content) {
+  const Settings& settings = end.settings;
+  const bool has_registry = !end.codec.empty() && (settings.contains("registry") || !settings.contains("schema"));
+  if (!names_key_format(settings)) {
+    if (!settings.contains(kHasKeyFormats) || settings.contains("key_format")) return std::nullopt;
+    if (!has_registry || setting_of(settings, "format") != "envelope") return std::nullopt;
+    RS_ASSIGN_OR_RETURN(shape, decode_table_shape(content.table_shape));
+    RS_ASSIGN_OR_RETURN(planned, parse_schema(shape.schema));
+    const DataType* const key = planned.member("key");
+    if (key == nullptr || key->kind != DataType::Kind::kStruct) return std::nullopt;
+  }
+  ExternalEnd keys = end;
+  keys.settings = settings_of_keys(settings);
+  if (settings.contains("key_format")) keys.codec = settings.at("key_format");
+  if (has_registry) keys.settings.emplace("registry", kConnectionRegistry);
+  return std::optional(std::move(keys));
+}
+
+// Keys stay with the version that the job found at its first start, or else with the first that a task has derived.
+SchemaRegistry::Found version_of_keys(const std::string& stored_id, const std::string& subject,
+                                      SchemaRegistry* registry) {
+  uint32_t id = 0;
+  if (!absl::SimpleAtoi(stored_id, &id) || id == 0) return registry->by_id(kOldestSchemaId, subject);
+  RS_ASSIGN_OR_RETURN(found, registry->by_id(schema_prefix(id), subject));
+  if (!found)
+    return make_error(ErrorId::kSchemaRefused,
+                      absl::StrCat("the registry no longer has schema ", id, ", with which the job writes its keys"),
+                      {{"next", "restore that schema and resume the job, or start over with --fresh"}});
+  found->id = id;
+  return std::move(found);
+}
 }  // namespace
+
+StatusOr<uint32_t> latest_key_schema_id(const ExternalEnd& end, const SinkContent& content,
+                                        const ExternalAccess& access) {
+  RS_ASSIGN_OR_RETURN(keys, end_of_keys(end, content));
+  if (!keys || keys->settings.contains("schema")) return 0;
+  RS_ASSIGN_OR_RETURN(latest, SchemaRegistry(*keys, access).latest(key_subject(keys->settings, end.url.path)));
+  return latest ? latest->id : 0;
+}
 
 struct ValueEncoder::Version {
   uint32_t id = 0;  // It is 0 if the subject has no version.
@@ -60,28 +107,24 @@ StatusOr<std::unique_ptr<ValueEncoder>> ValueEncoder::for_sink(const ExternalEnd
   return encoder;
 }
 
-// A key that a source has decoded into an object is encoded again, even if the sink names no format for it.
 StatusOr<std::unique_ptr<ValueEncoder>> ValueEncoder::for_keys(const ExternalEnd& end, const SinkContent& content,
                                                                const ExternalAccess& access,
                                                                const std::vector<std::string>& columns) {
   const Settings& settings = end.settings;
-  if (!names_key_format(settings) && (!settings.contains(kHasKeyFormats) || settings.contains("key_format")))
-    return std::unique_ptr<ValueEncoder>();
+  RS_ASSIGN_OR_RETURN(keys, end_of_keys(end, content));
+  if (!keys) return std::unique_ptr<ValueEncoder>();
   RS_ASSIGN_OR_RETURN(shape, decode_table_shape(content.table_shape));
   RS_ASSIGN_OR_RETURN(planned, parse_schema(shape.schema));
   RS_ASSIGN_OR_RETURN(declared, parse_schema(setting_of(settings, "types")));
   const DataType* const whole = setting_of(settings, "format") == "envelope" ? planned.member("key") : nullptr;
   const bool is_object = whole != nullptr && whole->kind == DataType::Kind::kStruct;
-  const bool has_registry = !end.codec.empty() && (settings.contains("registry") || !settings.contains("schema"));
-  if (!names_key_format(settings) && (!is_object || !has_registry)) return std::unique_ptr<ValueEncoder>();
-  ExternalEnd keys = end;
-  keys.settings = settings_of_keys(settings);
-  if (settings.contains("key_format")) keys.codec = settings.at("key_format");
-  if (has_registry) keys.settings.emplace("registry", kConnectionRegistry);
   auto encoder = std::make_unique<ValueEncoder>();
   encoder->is_key_ = true;
-  encoder->settings_ = keys.settings;
-  encoder->subject_ = key_subject(keys.settings, end.url.path);
+  encoder->settings_ = keys->settings;
+  if (!end.config.empty())
+    encoder->settings_[kKeySchemaId] =
+        absl::StrCat(decode_kafka<KafkaKeyedOutput>(end.config).value_or(KafkaKeyedOutput()).key_schema_id);
+  encoder->subject_ = key_subject(keys->settings, end.url.path);
   std::vector<DataType>& types = encoder->hints_.planned.children;
   if (whole != nullptr) types = is_object ? whole->children : std::vector{whole->named("value")};
   for (const std::string& column : columns) {
@@ -89,7 +132,7 @@ StatusOr<std::unique_ptr<ValueEncoder>> ValueEncoder::for_keys(const ExternalEnd
     if (encoder->hints_.planned.member(column) == nullptr)
       types.push_back((type != nullptr ? *type : DataType()).named(column));
   }
-  RS_RETURN_IF_ERROR(encoder->open(keys, access));
+  RS_RETURN_IF_ERROR(encoder->open(*keys, access));
   return encoder;
 }
 
@@ -169,8 +212,12 @@ Status ValueEncoder::check_latest_rules() {
 
 StatusOr<ValueEncoder::Version> ValueEncoder::latest_version() {
   RS_ASSIGN_OR_RETURN(latest, registry_->latest(subject_));
+  if (latest) RS_RETURN_IF_ERROR(check_writable(subject_, *latest));
+  if (settings_.contains(kKeySchemaId)) {
+    RS_ASSIGN_OR_RETURN(kept, version_of_keys(settings_.at(kKeySchemaId), subject_, &*registry_));
+    latest = std::move(kept);
+  }
   if (!latest) return Version();
-  RS_RETURN_IF_ERROR(check_writable(subject_, *latest));
   if (latest->type != registry_type())
     return make_error(ErrorId::kSchemaRefused,
                       "the subject " + subject_ + " is " + describe_other_format(latest->type));
@@ -321,6 +368,13 @@ Status ValueEncoder::extend(const DataType& observed, Version* version) {
                                    " schema: ", compiled.status().message()),
                       {{"next", "start over with --fresh, and rename or drop columns with `select`"}});
   RS_ASSIGN_OR_RETURN(id, registry_->add({subject_, registry_type(), *text}));
+  if (is_key_) {
+    RS_ASSIGN_OR_RETURN(first, latest_version());  // Another task may have been faster.
+    if (first.id != 0) {
+      *version = std::move(first);
+      return Ok();
+    }
+  }
   *version = {id, *std::move(compiled)};
   version->type = derived_row_type(version->compiled.get());
   return Ok();

@@ -15,6 +15,7 @@
 #include "connectors/external/settings_files.h"
 #include "connectors/http/exchange.h"
 #include "connectors/kafka/envelope.h"
+#include "connectors/kafka/key_schema.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/s3/signature.h"
 #include "rows/value/convert.h"
@@ -259,6 +260,14 @@ SchemaRegistry::Found SchemaRegistry::with_imports(const std::string& path, cons
 
 SchemaRegistry::Found SchemaRegistry::by_id(std::string_view id, const std::string& subject) {
   RS_CHECK(!subject.empty(), "without a subject, only the default context is searched");
+  if (id == kOldestSchemaId) {
+    RS_ASSIGN_OR_RETURN(last, latest(subject));
+    for (uint32_t version = 1; last && version < last->version; ++version) {
+      Found found = with_imports(absl::StrCat(subject_path(subject), "/versions/", version), subject);
+      if (!found.ok() || *found) return found;
+    }
+    return std::move(last);
+  }
   if (id.size() != kSchemaIdBytes) return with_imports(kGuidsPath + schema_id_text(id), subject);
   return with_imports("/schemas/ids/" + schema_id_text(id) + "?" + s3::encode_query({{"subject", subject}}), subject);
 }
