@@ -1,4 +1,5 @@
 """Cases of test/connectors/postgres: the types of new tables, and copies from one table to another."""
+from clients import require
 from postgres_client import SERVER, Client, exists, records, same, sql, types
 from real_cluster import check
 
@@ -87,6 +88,23 @@ def a_new_table_refuses_what_it_would_change(cluster):
     check(not exists("unchanged"), "a job that fails leaves no table")
 
 
+def types_that_a_file_may_widen_are_not_guessed(cluster):
+    user = Client(cluster)
+    arrow, parquet = require("pyarrow"), require("pyarrow.parquet")
+
+    def write(name, nanos, real):
+        table = arrow.table({"at": arrow.array([nanos], arrow.timestamp("ns")), "x": arrow.array([float("nan")], real)})
+        parquet.write_table(table, user.home / name, use_deprecated_int96_timestamps=True)
+
+    write("1.parquet", 1000, arrow.float32())
+    write("2.parquet", 2000, arrow.float64())
+    user.run("run", f"parquet:?.parquet > {SERVER.url('widened')} key=at")
+    same(types("widened"), {"at": "timestamp without time zone", "x": "double precision"})
+    same(sql("SELECT count(*) FROM widened WHERE x = 'NaN'")[0][0], 2)
+    write("3.parquet", 1, arrow.float64())
+    user.refused("RS1631", "would round", "run", f"parquet:3.parquet | select t = at > {SERVER.url('rounded')}")
+
+
 def no_type_is_guessed_without_rows(cluster):
     user = Client(cluster)
     user.load([{"k": 1}], "| where k > 1 | by k | count", "unguessed")
@@ -95,4 +113,4 @@ def no_type_is_guessed_without_rows(cluster):
 
 
 TESTS = [a_copy_keeps_all_types_and_values, arrays_are_lists_and_other_types_are_text, a_new_table_refuses_what_it_would_change,
-         no_type_is_guessed_without_rows]
+         types_that_a_file_may_widen_are_not_guessed, no_type_is_guessed_without_rows]

@@ -186,7 +186,8 @@ void apply_declared_types(const Target& target, Table* table) {
     column.final_kind = type->kind;
     const bool has_nanos = type->kind == DataType::Kind::kTimestampNanos || type->kind == DataType::Kind::kTimeNanos ||
                            type->kind == DataType::Kind::kTimestampNanosUtc;
-    if (has_nanos && column.base_type.starts_with("time")) column.most_places = kPlacesOfTimes;
+    const bool is_duration = type->kind == DataType::Kind::kDuration && column.conversion == Conversion::kDuration;
+    if (is_duration || (has_nanos && column.base_type.starts_with("time"))) column.most_places = kPlacesOfTimes;
     if (type->precision > 0 && target.creates_table &&
         column.type.starts_with(absl::StrCat("numeric(", type->precision, ",", type->scale, ")")))
       column.most_places = type->scale;

@@ -9,6 +9,7 @@
 #include "operators/flatten/flatten.h"
 #include "operators/rows/rows.h"
 #include "plan/bind/changes.h"
+#include "plan/bind/declared_table_types.h"
 #include "plan/bind/flat_records.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/bind/sink_table.h"
@@ -97,6 +98,7 @@ class SinkBinder {
       TableShape shape = table_shape_of(builder(), *key);
       shape.has_signs = rows_.has_signs;
       if (has_schema) shape.schema = schema_text(known_columns(builder()));
+      if (sink_takes_rows() && shape.has_final_types) settle_declared_types(job_, &shape);
       layout_.table_shape = encode_table_shape(shape);
     }
     if (job_.sink.is_container()) {

@@ -28,6 +28,7 @@ DataType wider_type(const DataType& low, const DataType& high) {
   if (low.kind < kInt8 || high.kind > kDecimal) return {};
   if (high.kind <= kInt64 || (low.kind >= kUint8 && high.kind <= kUint64)) return high;
   if (high.kind < kUint64) return {kInt64};
+  if (low.is_floating() && high.is_floating()) return high;
   // Where the result cannot hold every value of both types, it is marked as inferred, so that a sink may widen it.
   if (low.is_floating() || high.is_floating()) return {.kind = kDouble, .is_inferred = true};
   if (low.is_numeric() || high.is_numeric()) return {kDecimal};
