@@ -29,6 +29,13 @@ void fix_numeric_scales(DataType* type) {
   for (DataType& child : type->children) fix_numeric_scales(&child);
 }
 
+// Parquet's INTERVAL has neither microseconds nor a sign, and many a difference of two times has one of them. Such a
+// column becomes text, as it did in release 0.4.0.
+void let_durations_widen(DataType* type) {
+  if (type->kind == DataType::Kind::kDuration) type->is_inferred = true;
+  for (DataType& child : type->children) let_durations_widen(&child);
+}
+
 bool may_replace_values(const StageSpec& stage) {
   if (stage.kind == StageSpec::Kind::kProgram && !stage.type())
     return program_traits(stage.argv[0]).columns == ColumnRule::kEdits;
@@ -80,6 +87,7 @@ DataType planned_file_types(const JobSpec& job, const RowBuilder& rows) {
       type = {.kind = DataType::Kind::kDuration, .name = type.name, .is_inferred = true};
   }
   if (has_sampled_schema(job)) mark_all_inferred(&all);
+  if (!writes_avro(job)) let_durations_widen(&all);
   // A live job cannot wait for the values that choose a scale, so it refuses those that need another.
   if (job.unbounded() && !writes_avro(job)) fix_numeric_scales(&all);
   return all;
