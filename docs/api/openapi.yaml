@@ -731,7 +731,7 @@ paths:
               required: [text]
               properties:
                 text: { type: string, description: the job as one line }
-                sink_content: { type: string, description: "the columns of the result, which `rainstorm check` encodes for a job with `lookup`" }
+                sink_content: { type: string, description: "the columns of the result, which `rainstorm check` encodes for a job with `lookup`; or `sample`, with an optional revision, to only sample the source" }
       responses:
         "200":
           description: All servers have accepted the job.

@@ -28,6 +28,17 @@
 #include "plan/table/input_files.h"
 
 namespace rs {
+namespace {
+// A state that cannot be read is reported when it is opened.
+uint32_t revision_of_run(const RunOptions& options, io::Directory* directory) {
+  if (options.snapshot) return options.snapshot->job.graph.revision;
+  if (!options.state || options.fresh || !holds_job(*options.state, directory)) return options.job.revision.number;
+  const StateJob record = read_job_record(*options.state, directory).value_or(std::nullopt).value_or(StateJob());
+  const StatusOr<StoredPlan> stored = decode_plan(record.plan);
+  return stored.ok() ? stored->graph.revision : kRevision030;
+}
+}  // namespace
+
 std::string RunSite::absolute(const std::string& path) const {
   return io::absolute_path(path, options_.working_directory);
 }
@@ -40,7 +51,9 @@ Status RunSite::look(bool is_for_spark) {
   RS_RETURN_IF_ERROR(check_streams());
   RS_RETURN_IF_ERROR(check_temp_folder());
   RS_RETURN_IF_ERROR(take_in_patterns(&directory_, &job));
+  if (std::ranges::any_of(job.stages, is_lookup)) job.revision.number = revision_of_run(options_, &directory_);
   unread_table = read_lookup_tables(&directory_, &job, {read_database_rows});
+  job.revision = options_.job.revision;
   if (!options_.state || options_.update) RS_RETURN_IF_ERROR(unread_table);
   recognize_operators(&job, &directory_);
   listed.assign(job.inputs(), {});

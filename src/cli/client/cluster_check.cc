@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "cli/client/cluster_call.h"
+#include "cli/client/job_revision.h"
 #include "cli/client/submit_table.h"
 #include "cli/notes.h"
 #include "connectors/file/inputs.h"
@@ -30,6 +31,7 @@ Status check_input_exists(const SourceSpec& source, ApiClient* client) {
 StatusOr<JobSpec> planned_job(const RunOptions& run, ApiClient* client) {
   JobSpec job = run.job;
   RS_RETURN_IF_ERROR(check_output_names(job, nullptr));
+  choose_revision(ClientCommand(), client, &job);
   RS_RETURN_IF_ERROR(
       read_lookup_tables(client->backend().directory, &job, {read_database_rows, storage_calls(client)}));
   RS_RETURN_IF_ERROR(pin_schema_files(client->backend().directory, &job));

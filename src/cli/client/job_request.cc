@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/job_render.h"
+#include "cli/client/job_revision.h"
 #include "cli/client/jobs.h"
 #include "cli/client/submit_table.h"
 #include "cli/format.h"
@@ -144,6 +145,7 @@ Status check_encoding(const std::string& text, const std::string& what) {
 Status complete_definition(const ClientCommand& command, io::Directory* files, ApiClient* client,
                            JobDefinition* definition) {
   JobSpec& job = definition->job;
+  choose_revision(command, client, &job);
   const Status tables = read_lookup_tables(files, &job, {read_database_rows, storage_calls(client)});
   RS_RETURN_IF_ERROR(command.snapshot ? command.snapshot->restore_tables(tables, nullptr, &job) : tables);
   if (command.classic) add_classic_keys(&job);

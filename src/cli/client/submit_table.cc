@@ -6,15 +6,19 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "cli/client/cluster_call.h"
 #include "cli/client/download.h"
+#include "cli/client/job_revision.h"
 #include "cli/stream/session.h"
+#include "codecs/codec.h"
 #include "codecs/packed_file.h"
 #include "connectors/file/inputs.h"
 #include "operators/registry.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/flat_records.h"
 #include "plan/bind/inputs.h"
+#include "plan/released/sampling.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/avro_tables.h"
@@ -72,7 +76,10 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> 
     JobSpec question{.source = job.source, .stages = std::move(filters), .sink = {.csv = job.sink.csv}};
     if (job.source.samples_types)
       question.source.options["sampled"] = "asked:any";  // The text of a job has no such flag.
-    const StatusOr<JobSpec> found = check_connections(one_line(question), client, kOnlySample);
+    const bool names_revision = declares_types(job.source) && !is_being_upgraded(client);
+    const StatusOr<JobSpec> found =
+        check_connections(one_line(question), client,
+                          names_revision ? sample_request(sampling_revision(job.revision.number)) : kOnlySample);
     if (found.ok()) return table_sampled_by_node(found->source);
     // A job that exists can be resumed or attached to while its server is away.
     const bool exists = earlier.format == TableFormat::kJson && earlier.paths == job.source.paths;
@@ -115,9 +122,14 @@ void write_options(size_t input, JobSpec* job) {
   SourceSpec& source = job->source_of(input);
   RS_CHECK(source.table.has_value(), "the table was recognized");
   SourceTable table = *source.table;
-  if (!source.on_cluster()) table.multiline.reset();  // An upload has one record in each line.
+  if (!source.on_cluster()) {  // An upload is decoded, and has one record in each line.
+    table.multiline.reset();
+    table.reading.clear();
+  }
   const auto uses_types = [](const SinkSpec& sink) { return sink.csv || sink.codec != nullptr || sink.is_external(); };
-  if (!source.is_external() && !job->any_sink(uses_types)) table.schema.clear();
+  const bool has_reader = source.codec == &kAvroCodec && job->rules().resolves_avro_schemas;  // An update compares it.
+  if (!source.is_external() && !job->any_sink(uses_types) && !has_reader) table.schema.clear();
+  table.schema = schema_for_rules(table.schema, job->rules());
   if (table.format == TableFormat::kJson && table.schema.empty() && table.syntax.directories.empty() &&
       !flattens_records(*job)) {
     const bool has_rows = needs_rows(*job);

@@ -9,9 +9,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/download.h"
-#include "cli/client/submit_table.h"
+#include "cli/client/job_revision.h"
 #include "cli/client/upload.h"
-#include "cli/inspect/stored_lines.h"
 #include "cli/json.h"
 #include "cli/query/sources.h"
 #include "control/job_record.h"
@@ -25,9 +24,6 @@ std::string queries_file(const std::string& name) {
 }
 
 std::string queries_target(const std::string& name) { return "/api/v1/files/" + encode_component(queries_file(name)); }
-
-// A record keeps only the beginning of a text, and may end within a character.
-std::string recorded_part(const std::string& text) { return as_utf8(as_utf8(text).substr(0, kMostRecordText - 8)); }
 
 // The oldest comes first.
 StatusOr<std::vector<NamedQuery>> read_named_queries(const std::string& name, ApiClient client) {
@@ -56,28 +52,6 @@ StatusOr<std::vector<NamedQuery>> queries_behind(const Json& job, ApiClient* cli
   return std::move(entries);
 }
 
-// Returns the plan that has the text of this job, or else any of its plans, which all have one revision. It is empty if
-// none can be read, as when the job's state has expired.
-std::optional<SubmittedJob> plan_of_job(const Json& job, ApiClient client) {
-  const StorageCall call = storage_calls(&client);
-  const auto plans = reply_as<storage::FileChanges>(
-      call(storage::ListFiles{absl::StrCat(std::string(kJobFolder), text_in(job, "job"), "/spec")}));
-  if (!plans.ok()) return std::nullopt;
-  std::optional<SubmittedJob> found;
-  for (const storage::FileChange& file : plans->files) {
-    StatusOr<SubmittedJob> plan = decode_job(read_stored_file(file.name, call).value_or(""));
-    if (plan.ok() && (!found || recorded_part(plan->text) == recorded_part(text_in(job, "text"))))
-      found = *std::move(plan);
-  }
-  return found;
-}
-
-// A job that is submitted meanwhile gets the rules of the earlier release, whose nodes do not answer this question.
-bool is_being_upgraded(ApiClient* client) {
-  const StatusOr<Json> nodes = ask_json({.target = "/api/v1/nodes"}, client);
-  return nodes.ok() && !flag_in(*nodes, "same_release");
-}
-
 Status has_another_query(const Json& job, const Query& query) {
   const std::string name = text_in(job, "name");
   const std::string argument = query.path.empty() ? "\"QUERY\"" : query.path;
@@ -99,6 +73,8 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
     if (is_being_upgraded(client)) to_compile.revision = std::min(query.revision, kRevision040);
   } else if (const std::optional<SubmittedJob> plan = plan_of_job(job, *client)) {
     to_compile.continue_job(plan->graph.revision, plan->definition.get());
+    // A command of 0.4.0 has compiled the job's query, and the keys must keep the form that it gave them.
+    if (!known.empty() && plan->definition && !plan->definition->query) to_compile.revision = kRevision040;
   }
   RS_ASSIGN_OR_RETURN(compiled,
                       compile_query(to_compile, sources_of_submit(console, client), client->backend().directory));

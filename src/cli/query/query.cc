@@ -12,6 +12,7 @@
 #include "cli/local_programs.h"
 #include "cli/result/changing_result.h"
 #include "io/local_path.h"
+#include "plan/released/sampling.h"
 
 namespace rs {
 namespace {
@@ -63,6 +64,12 @@ StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, c
 
 StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect,
                                            io::Directory* files) {
+  const sql::InspectSource inspect_by_rules = [&](JobSpec* job) {
+    const uint32_t own = std::exchange(job->revision.number, sampling_revision(query.revision));
+    StatusOr<sql::SourceSize> size = inspect(job);
+    job->revision.number = own;
+    return size;
+  };
   sql::CompileOptions options{.path = query.path,
                               .emits_changes = query.emits_changes,
                               .files = files,
@@ -72,14 +79,14 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
   if (query.job) {
     RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
     options.path = {};
-    return sql::expand_query_stages(*query.job, inspect, options);
+    return sql::expand_query_stages(*query.job, inspect_by_rules, options);
   }
   const std::string script = query.definitions + query.text;
-  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(script, inspect, options);
+  StatusOr<sql::CompiledQuery> compiled = sql::compile_script(script, inspect_by_rules, options);
   // The second attempt tells the weights that a terminal needs from those that the script has asked for.
   if (query.shows_table && error_id(compiled.status()) == ErrorId::kNeedsRetractions) {
     options.shows_table = true;
-    compiled = sql::compile_script(script, inspect, options);
+    compiled = sql::compile_script(script, inspect_by_rules, options);
     if (compiled.ok()) leave_weights_to_display(&*compiled);
   }
   return compiled;

@@ -71,7 +71,7 @@ StatusOr<InputSize> inspect_through_node(size_t input, ApiClient* client, JobSpe
   RS_CHECK(source.on_cluster(), "a node reads no local file");
   if (source.is_generated()) return inspect_input(input, {}, job);
   if (source.format != TableFormat::kNone) {
-    JobSpec sampled{.source = source};
+    JobSpec sampled{.source = source, .revision = job->revision};
     sampled.source.table.reset();
     sampled.sink.csv = job->sink.csv;  // The names of JSON then have the order of the records.
     if (job->pipelines() == 1) sampled.stages = job->stages;

@@ -77,13 +77,15 @@ StatusOr<std::string> read_head(const JobEnds& ends, const InputFile& file, bool
 }
 
 // `submit` uploads a local file as decoded text, with one record in each line. A job on a cluster has read only that.
-StatusOr<std::string> read_head_of_upload(const JobEnds& ends, size_t input, size_t index, const std::string& path) {
+StatusOr<std::string> read_head_of_upload(const JobEnds& ends, size_t input, size_t index, const std::string& path,
+                                          bool has_reading) {
   JobSpec job = ends.job;
   const SourceSpec& source = job.source_of(input);
   if (source.format != TableFormat::kNone && !source.table)
     RS_RETURN_IF_ERROR(inspect_input(input, {.files = ends.directory}, &job).status());
   RS_ASSIGN_OR_RETURN(opened, ends.directory->open(path, io::OpenMode::kRead));
-  std::unique_ptr<io::File> text = as_text(std::move(opened), path);
+  std::unique_ptr<io::File> text =
+      as_text(std::move(opened), path, "FILE", nullptr, has_reading && source.table ? source.table->reading : "");
   if (source.table && index < source.table->files.size())
     text = record_view(std::move(text), source.table->files[index]);
   return read_start(text.get(), kHeadBytes);
@@ -113,8 +115,9 @@ Status check_same_heads(const Snapshot& snapshot, const JobEnds& ends, size_t in
   for (size_t i = 0; i < files.size() && !wanted.empty(); ++i) {
     RS_ASSIGN_OR_RETURN(head, read_head(ends, files[i], !source.on_cluster()));
     bool is_known = recognize(head);
-    if (!is_known && !source.on_cluster())
-      is_known = recognize(read_head_of_upload(ends, input, i, files[i].path).value_or(""));
+    for (const bool has_reading : {true, false})  // The jobs of 0.4.0 have none.
+      if (!is_known && !source.on_cluster())
+        is_known = recognize(read_head_of_upload(ends, input, i, files[i].path, has_reading).value_or(""));
     if (!is_known && unknown.empty()) unknown = files[i].path;
   }
   if (wanted.empty()) return Ok();

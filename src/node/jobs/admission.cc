@@ -71,7 +71,7 @@ Admission::Admission(JobHost* host, JobRequest request, Done done)
   else if (request_.request_id.size() > kMostRequestIdBytes)
     finish(make_error(ErrorId::kBadValue, "request_id: the maximum is 128 bytes"));
   else if (request_.only_connects)
-    check_.emplace(host_.deps(), request_);
+    check_.emplace(host_.deps(), request_, host_.cluster_level());
   else if (request_.name.empty() && !request_.fresh)
     decide();
   else

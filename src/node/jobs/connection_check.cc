@@ -5,9 +5,11 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "control/released/required_level.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
+#include "plan/released/sampling.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/external_table.h"
 
@@ -28,11 +30,24 @@ StatusOr<SinkContent> content_of_sink(JobSpec job, uint32_t branch, const std::s
   return sink_content(job, branch);
 }
 
+// Returns nothing unless the request only asks for a sample. A command that names no revision is of 0.4.0, which cannot
+// pass on how container files are read, or it has found nodes of that release.
+std::optional<uint32_t> revision_to_sample(const JobSpec& job, const std::string& request, uint32_t level) {
+  for (uint32_t revision = kRevision040; is_known_revision(revision); ++revision)
+    if (request == sample_request(revision)) return revision;
+  if (request != kOnlySample) return std::nullopt;
+  if (!declares_types(job.source)) return kCurrentRevision;
+  return job.source.is_container() ? kRevision040 : sampling_revision(revision_for_level(job, level).number);
+}
+
 // `submit` asks for the columns of a source. That is part of a start, so nothing else is checked. Earlier releases ask
 // by sending a CSV source alone, and do not know the options of later revisions.
-StatusOr<std::string> try_connections(const std::string& text, const std::string& given_content, ExternalJob shared) {
+StatusOr<std::string> try_connections(const std::string& text, const std::string& given_content, uint32_t level,
+                                      ExternalJob shared) {
   RS_ASSIGN_OR_RETURN(job, parse_job(text));
-  const bool only_samples = given_content == kOnlySample;
+  const std::optional<uint32_t> revision = revision_to_sample(job, given_content, level);
+  const bool only_samples = revision.has_value();
+  if (revision) job.revision.number = *revision;
   const bool is_former_request =
       !only_samples && job.source.format == TableFormat::kCsv && text == one_line({.source = job.source});
   shared.only_checks = !only_samples && !is_former_request;
@@ -43,6 +58,8 @@ StatusOr<std::string> try_connections(const std::string& text, const std::string
     source.samples_types = source.options.erase("sampled") > 0;
     RS_ASSIGN_OR_RETURN(found, resolve_external_table(job, input, shared));
     if (!found.table) continue;
+    found.table->schema = schema_for_rules(found.table->schema, job.rules());
+    if (!only_samples) found.table->reading.clear();  // A command of 0.4.0 could not parse the answer.
     source.options = words_of(*found.table);
     if (only_samples && !found.table->notes.empty()) source.options["notes"] = absl::StrJoin(found.table->notes, "\n");
     if (only_samples && source.format == TableFormat::kJson && found.table->has_all_names)
@@ -64,11 +81,11 @@ ExternalJob external_job(const JobHost::Deps& deps, const std::string& name) {
   return {random_uuid(high, deps.random.next()), name, deps.external, deps.clock.wall_ns()};
 }
 
-ConnectionCheck::ConnectionCheck(const JobHost::Deps& deps, const JobRequest& request)
+ConnectionCheck::ConnectionCheck(const JobHost::Deps& deps, const JobRequest& request, uint32_t cluster_level)
     : call_(
           deps.external.threads,
-          [text = request.text, content = request.sink_content, job = external_job(deps, "")] {
-            return try_connections(text, content, job);
+          [text = request.text, content = request.sink_content, cluster_level, job = external_job(deps, "")] {
+            return try_connections(text, content, cluster_level, job);
           },
           deps.wake) {}
 }  // namespace rs

@@ -11,7 +11,7 @@ ExternalJob external_job(const JobHost::Deps& deps, const std::string& name);  /
 
 class ConnectionCheck {
  public:
-  ConnectionCheck(const JobHost::Deps& deps, const JobRequest& request);
+  ConnectionCheck(const JobHost::Deps& deps, const JobRequest& request, uint32_t cluster_level);
   // The result is the job's text with the options of the external tables that were recognized.
   std::optional<StatusOr<std::string>> take() { return call_.take(); }
 

@@ -17,6 +17,7 @@
 #include "node/jobs/input_replicas.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
+#include "node/jobs/sampled_tables.h"
 #include "node/jobs/task_stores.h"
 #include "node/jobs/updated_plan.h"
 #include "plan/bind/bind.h"
@@ -227,6 +228,8 @@ void Submission::choose_rules() {
 void Submission::read_snapshot() {
   snapshot_.emplace(files(), request_.from_snapshot, [this](Status status) {
     if (status.ok()) status = keep_rules(snapshot_->old(), &parsed_);
+    if (status.ok() && snapshot_->old().definition)
+      status = keep_reader_columns(*snapshot_->old().definition, &parsed_);
     if (status.ok()) status = check_output_names(parsed_, &snapshot_->old().graph);
     status.ok() ? begin_source() : finish(status);
     files().news();
@@ -269,6 +272,7 @@ void Submission::plan() {
     return finish(make_error(ErrorId::kBadSink, quarantine_name(job_.id) + " is the job's quarantine",
                              {{"next", "choose another file"}}));
   if (const Status read = read_requested_query(request_, &parsed_); !read.ok()) return finish(read);
+  if (const Status sampled = check_sampled_by_rules(parsed_); !sampled.ok()) return finish(sampled);
   job_.text = request_.typed.empty() ? request_.text : request_.typed;
   const StatusOr<JobSpec> typed = parse_job(job_.text);
   if (typed.ok()) job_.definition = job_to_store(*typed, parsed_);

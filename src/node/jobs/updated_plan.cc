@@ -8,10 +8,12 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
+#include "codecs/codec.h"
 #include "control/job_life.h"
 #include "control/layout.h"
 #include "control/released/job_formats.h"
 #include "engine/repair.h"
+#include "node/jobs/sampled_tables.h"
 #include "node/released/parsed_definition.h"
 #include "operators/rows/rows.h"
 #include "plan/bind/bind.h"
@@ -142,7 +144,9 @@ class UpdatePlanner {
       parsed_.source_of(input).settings = old.source_of(input).settings;
     }
     RS_RETURN_IF_ERROR(read_table_options(&parsed_));
-    keep_sampled_names(old, &parsed_);
+    RS_RETURN_IF_ERROR(check_sampled_by_rules(parsed_));
+    RS_RETURN_IF_ERROR(keep_reader_columns(old, &parsed_));
+    if (old.pipelines() > 1) keep_sampled_names(old, &parsed_);
     definition_ = job_to_store(typed, parsed_);
     for (size_t input = 0; input < parsed_.inputs(); ++input)
       old.source_of(input).table = parsed_.source_of(input).table;
@@ -357,9 +361,11 @@ StatusOr<JobSpec> stored_job(const SubmittedJob& job) {
 std::shared_ptr<const JobSpec> job_to_store(const JobSpec& typed, const JobSpec& planned) {
   if (typed.inputs() != planned.inputs() || typed.branches.size() != planned.branches.size()) return nullptr;
   const std::shared_ptr<JobSpec> job = definition_of(typed, planned);
-  for (size_t input = 0; job && job->pipelines() > 1 && input < job->inputs(); ++input)
-    if (job->source_of(input).format == TableFormat::kJson)
-      job->source_of(input).table = planned.source_of(input).table;
+  for (size_t input = 0; job && input < job->inputs(); ++input) {
+    SourceSpec& source = job->source_of(input);
+    if (source.format == TableFormat::kJson && (job->pipelines() > 1 || source.codec == &kAvroCodec))
+      source.table = planned.source_of(input).table;
+  }
   return job;
 }
 
@@ -381,7 +387,8 @@ std::shared_ptr<const JobSpec> definition_of_fallback(const SubmittedJob& job, c
 }
 
 Status read_requested_query(const JobRequest& request, JobSpec* job) {
-  if (!job->rules().stores_definition || decode_query(request.query, job).ok()) return Ok();
+  if (!job->rules().stores_definition) return request.query.empty() ? Ok() : prepared_for_later_rules();
+  if (decode_query(request.query, job).ok()) return Ok();
   return make_error(ErrorId::kBadValue, "query: this node cannot read it, or it belongs to another text",
                     {{"next", "use the same version of rainstorm as the cluster"}});
 }

@@ -23,6 +23,7 @@
 #include "io/memory_directory.h"
 #include "operators/table/row_builder.h"
 #include "operators/table_columns.h"
+#include "plan/released/sampling.h"
 #include "plan/syntax/words.h"
 #include "plan/table/ends.h"
 #include "plan/table/recognize.h"
@@ -73,9 +74,10 @@ Status check_reload_on_cluster(const LookupWords& words) {
 }
 
 // Returns a job with only this source, and the files of that source.
-StatusOr<JobSpec> recognize_lookup(const LookupWords& words, io::Directory* directory, std::vector<InputFile>* files) {
+StatusOr<JobSpec> recognize_lookup(const LookupWords& words, uint32_t revision, io::Directory* directory,
+                                   std::vector<InputFile>* files) {
   RS_ASSIGN_OR_RETURN(source, lookup_source(words));
-  JobSpec job{.source = std::move(source)};
+  JobSpec job{.source = std::move(source), .revision = {.number = revision}};
   if (job.source.connector().gives_rows) job.source = parse_job("json:" + std::string(kCopiedRows)).value().source;
   if (!stored_table_name(words).empty()) job.source.scheme = "file";  // The directory has a copy.
   if (job.source.scheme != "file" || !job.source.settings.empty()) return lookup_not_local(words);
@@ -104,7 +106,8 @@ StatusOr<std::string> read_lookup_rows(const JobSpec& job, const std::vector<Inp
                                        io::Directory* directory, bool needs_last_break) {
   const VerbPtr verb = table_reader(job, false);
   const std::unique_ptr<Operator> cleaner = verb->make();
-  SplitReader reader(&files, directory, SplitReader::Kind::kPacked, kLargestLineLimitBytes);
+  SplitReader reader(&files, directory, SplitReader::Kind::kPacked, kLargestLineLimitBytes, "",
+                     job.source.table.value().reading);
   CollectedRows rows;
   uint64_t bytes = 0;
   for (uint32_t file = 0; file < files.size(); ++file) {
@@ -254,11 +257,12 @@ StatusOr<std::vector<uint32_t>> later_lookup_order(const LookupWords& words, con
 }
 
 // `first` is null unless this is a later version.
-StatusOr<LookupTable> read_lookup_table(const LookupWords& words, const LookupTable* first, io::Directory* directory,
-                                        std::vector<std::string>* notes) {
+StatusOr<LookupTable> read_lookup_table(const LookupWords& words, uint32_t revision, const LookupTable* first,
+                                        io::Directory* directory, std::vector<std::string>* notes) {
   std::vector<InputFile> files;
-  RS_ASSIGN_OR_RETURN(job, recognize_lookup(words, directory, &files));
-  const SourceTable source = job.source.table.value_or(SourceTable());
+  RS_ASSIGN_OR_RETURN(job, recognize_lookup(words, revision, directory, &files));
+  SourceTable source = job.source.table.value_or(SourceTable());
+  source.schema = schema_for_rules(source.schema, job.rules());
   const bool is_json = source.format == TableFormat::kJson;
   RS_ASSIGN_OR_RETURN(lines, read_lookup_rows(job, files, directory, first != nullptr && !is_json));
   notes->insert(notes->end(), source.notes.begin(), source.notes.end());
@@ -288,7 +292,8 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, const LookupTa
 }
 
 StatusOr<LookupTable> read_database_table(const LookupWords& words, SourceSpec source, const TableServers& servers,
-                                          const Rules& rules) {
+                                          uint32_t revision) {
+  const Rules& rules = rules_of({.number = revision});
   if (words.reload_ns > 0)
     return make_error(ErrorId::kLookupTable, "reload= follows only files",
                       {{"next", "to follow the table, use: join left " + words.source[0] + " changes=on on KEY"}});
@@ -305,19 +310,19 @@ StatusOr<LookupTable> read_database_table(const LookupWords& words, SourceSpec s
   io::MemoryDirectory copy;
   copy.put(std::string(kCopiedRows), std::move(lines));
   std::vector<std::string> notes;
-  RS_ASSIGN_OR_RETURN(table, read_lookup_table(words, nullptr, &copy, &notes));
+  RS_ASSIGN_OR_RETURN(table, read_lookup_table(words, revision, nullptr, &copy, &notes));
   table.schema = std::move(schema);
   return table;
 }
 
 StatusOr<LookupTable> read_first_version(const LookupWords& words, io::Directory* files, const TableServers& servers,
-                                         const Rules& rules, std::vector<std::string>* notes) {
+                                         uint32_t revision, std::vector<std::string>* notes) {
   RS_ASSIGN_OR_RETURN(source, lookup_source(words));
-  if (source.connector().gives_rows) return read_database_table(words, std::move(source), servers, rules);
+  if (source.connector().gives_rows) return read_database_table(words, std::move(source), servers, revision);
   const StorageCall& cluster = servers.cluster;
   if (cluster) RS_RETURN_IF_ERROR(check_reload_on_cluster(words));
   const std::string name = stored_table_name(words);
-  if (name.empty()) return read_lookup_table(words, nullptr, files, notes);
+  if (name.empty()) return read_lookup_table(words, revision, nullptr, files, notes);
   if (!cluster) return lookup_not_local(words);
   storage::Target target{storage::Target::Kind::kFile, name};
   RS_ASSIGN_OR_RETURN(info, reply_as<storage::Info>(cluster(storage::Stat{target})));
@@ -326,7 +331,7 @@ StatusOr<LookupTable> read_first_version(const LookupWords& words, io::Directory
   RS_ASSIGN_OR_RETURN(content, read_stored(target, 0, info.range.end, cluster));
   io::MemoryDirectory copy;
   copy.put(name, std::move(content));
-  return read_lookup_table(words, nullptr, &copy, notes);
+  return read_lookup_table(words, revision, nullptr, &copy, notes);
 }
 }  // namespace
 
@@ -356,7 +361,11 @@ Status check_lookup_file_bytes(const LookupWords& words, uint64_t bytes) {
 StatusOr<LookupTable> read_later_version(const LookupWords& words, const LookupTable& first, io::Directory* files) {
   RS_CHECK(words.keys.size() == first.keys, "the first version was read for these words");
   std::vector<std::string> notes;
-  return read_lookup_table(words, &first, files, &notes);
+  StatusOr<LookupTable> table = read_lookup_table(words, kCurrentRevision, &first, files, &notes);
+  if (table.ok() || first.schema.empty()) return table;
+  // A table does not record its revision, but that of an earlier job has the types of 0.4.0.
+  StatusOr<LookupTable> released = read_lookup_table(words, kRevision040, &first, files, &notes);
+  return released.ok() ? released : table;
 }
 
 Status read_lookup_tables(io::Directory* files, JobSpec* job, const TableServers& servers) {
@@ -365,7 +374,8 @@ Status read_lookup_tables(io::Directory* files, JobSpec* job, const TableServers
     if (!is_lookup(stage)) continue;
     RS_ASSIGN_OR_RETURN(words, parse_lookup_words(stage.argv));
     if (!words.pin.empty()) stage.argv.pop_back();  // The stage was copied from a job on a cluster.
-    StatusOr<LookupTable> table = read_first_version(words, files, servers, job->rules(), &job->notes);
+    StatusOr<LookupTable> table =
+        read_first_version(words, files, servers, sampling_revision(job->revision.number), &job->notes);
     first_error.Update(table.status());
     if (!table.ok()) continue;  // A state may have a copy of this one, and still needs to know the others.
     stage.reads = table_pin(encode_lookup_table(*table));

@@ -12,6 +12,7 @@
 #include "base/rules.h"
 #include "format/data_type.h"
 #include "plan/bind/flat_records.h"
+#include "plan/released/sampling.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/columns.h"
@@ -52,15 +53,6 @@ Status read_parquet_option(const std::string& name, const std::string& value, Pa
   }
   return make_error(ErrorId::kBadValue, "this sink has no option `" + name + "`",
                     {{"next", "its options are types, compression, size and age"}});
-}
-
-// Gives the columns of a Parquet file the types that they had without Rules::has_all_parquet_types.
-void use_released_types(DataType* type) {
-  if (type->is_interval() || (type->is_time_of_day() && type->kind != DataType::Kind::kTime))
-    type->kind = DataType::Kind::kText;
-  if (type->is_numeric()) type->kind = DataType::Kind::kDouble;
-  type->is_inferred = false;
-  for (DataType& child : type->children) use_released_types(&child);
 }
 
 DataType source_columns(const JobSpec& job) {

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "connectors/external/csv_layout.h"
 #include "connectors/external/external.h"
 #include "connectors/external/source_ends.h"
 #include "engine/framed/operator_work.h"
@@ -70,7 +71,8 @@ Status check_same_reading(const SourceBinding& before, const SourceBinding& now)
   const bool has_moved =
       reads_fixed_files(now.connector) && (before.connector == "hydfs") != (now.connector == "hydfs");
   const auto reading = [](const SourceBinding& source) {
-    return decode_table_layout(source.config).value_or(FileLayout()).reading;
+    const StatusOr<ExternalEnd> end = decode_end(source.config);
+    return (end.ok() ? table_layout_of(*end) : decode_table_layout(source.config)).value_or(FileLayout()).reading;
   };
   if (before.multiline == now.multiline && before.columnar == now.columnar && reading(before) == reading(now) &&
       !(is_decoded && has_moved))

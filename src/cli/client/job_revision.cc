@@ -1,0 +1,62 @@
+#include "cli/client/job_revision.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cli/client/jobs.h"
+#include "cli/client/submit_table.h"
+#include "cli/inspect/stored_lines.h"
+#include "cli/json.h"
+#include "cli/snapshot/snapshot.h"
+#include "control/job_record.h"
+#include "plan/bind/lookup_tables.h"
+#include "plan/released/sampling.h"
+
+namespace rs {
+namespace {
+bool looks_up_declared_types(const StageSpec& stage) {
+  if (!is_lookup(stage)) return false;
+  const StatusOr<LookupWords> words = parse_lookup_words(stage.argv);
+  const StatusOr<SourceSpec> source = words.ok() ? lookup_source(*words) : words.status();
+  return source.ok() && declares_types(*source);
+}
+
+uint32_t revision_on_cluster(const ClientCommand& command, ApiClient* client) {
+  if (command.snapshot) return command.snapshot->job.graph.revision;
+  if (client->node().empty() && !client->choose(ApiClient::Whose::kAny).ok()) return kCurrentRevision;
+  if (command.kind == ClientCommand::Kind::kUpdate) {
+    const StatusOr<Json> job = ask_job(command.words.at(0), client);
+    if (const auto plan = job.ok() ? plan_of_job(*job, *client) : std::nullopt) return plan->graph.revision;
+  }
+  return is_being_upgraded(client) ? kRevision040 : kCurrentRevision;
+}
+}  // namespace
+
+std::string recorded_part(const std::string& text) { return as_utf8(as_utf8(text).substr(0, kMostRecordText - 8)); }
+
+std::optional<SubmittedJob> plan_of_job(const Json& job, ApiClient client) {
+  const StorageCall call = storage_calls(&client);
+  const auto plans = reply_as<storage::FileChanges>(
+      call(storage::ListFiles{absl::StrCat(std::string(kJobFolder), text_in(job, "job"), "/spec")}));
+  if (!plans.ok()) return std::nullopt;
+  std::optional<SubmittedJob> found;
+  for (const storage::FileChange& file : plans->files) {
+    StatusOr<SubmittedJob> plan = decode_job(read_stored_file(file.name, call).value_or(""));
+    if (plan.ok() && (!found || recorded_part(plan->text) == recorded_part(text_in(job, "text"))))
+      found = *std::move(plan);
+  }
+  return found;
+}
+
+bool is_being_upgraded(ApiClient* client) {
+  const StatusOr<Json> nodes = ask_json({.target = "/api/v1/nodes"}, client);
+  return nodes.ok() && !flag_in(*nodes, "same_release");
+}
+
+void choose_revision(const ClientCommand& command, ApiClient* client, JobSpec* job) {
+  if (declares_types(job->source) || std::ranges::any_of(job->joined, declares_types) ||
+      std::ranges::any_of(job->stages, looks_up_declared_types))
+    job->revision.number = sampling_revision(revision_on_cluster(command, client));
+}
+}  // namespace rs
