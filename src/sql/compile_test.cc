@@ -45,7 +45,8 @@ TEST(CompileSql, FindsTheKeyThatAllTermsOfAnOrShare) {
                                "small.k AND m = 3 AND s = 4)")
                                ->explanation;
   EXPECT_NE(plan.find("join on (k = k#2), "), std::string::npos) << plan;
-  EXPECT_NE(plan.find("filter ((cast_integer(m) = 1) or (cast_integer(m) = 3))"), std::string::npos) << plan;
+  EXPECT_NE(plan.find("filter ((constrain(m, 'bigint') = 1) or (constrain(m, 'bigint') = 3))"), std::string::npos)
+      << plan;
 }
 
 TEST(CompileSql, ReadsEachSourceOnce) {
