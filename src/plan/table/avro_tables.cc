@@ -1,6 +1,7 @@
 #include "plan/table/avro_tables.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/error.h"
@@ -14,14 +15,33 @@ namespace rs {
 namespace {
 bool reads_avro_files(const SourceSpec& source) { return source.is_container() && source.codec == &kAvroCodec; }
 
+// The columns of several files stand in the order of their first appearance, and not in that of the reader's schema.
+void order_like(const DataType& written, DataType* type) {
+  if (written.kind != DataType::Kind::kStruct || type->kind != DataType::Kind::kStruct) return;
+  std::map<std::string, size_t> positions;
+  for (size_t i = 0; i < written.children.size(); ++i) positions.emplace(written.children[i].name, i);
+  std::multimap<size_t, DataType> members;
+  for (DataType& member : type->children) {
+    const auto found = positions.find(member.name);
+    const size_t position = found != positions.end() ? found->second : written.children.size();
+    if (found != positions.end()) order_like(written.children[position], &member);
+    members.emplace(position, std::move(member));
+  }
+  type->children.clear();
+  for (auto& [position, member] : members) type->children.push_back(std::move(member));
+}
+
 Status set_resolved_types(const ContainerReading& reading, TableSample* sample) {
   const auto compiled = kAvroCodec.messages->compile({.text = sample->definition, .options = reading.options});
   Status status = compiled.status();
+  const DataType written = status.ok() ? (*compiled)->row_type() : DataType();
   if (status.ok() && !reading.reader.empty() && reading.reader != sample->definition)
     status = (*compiled)->resolve({reading.reader});
   if (!status.ok())
     return make_error(ErrorId::kBadSchema, "cannot read " + sample->name + ": " + std::string(status.message()));
-  sample->schema = schema_text((*compiled)->row_type());
+  DataType resolved = (*compiled)->row_type();
+  order_like(written, &resolved);
+  sample->schema = schema_text(resolved);
   return Ok();
 }
 }  // namespace

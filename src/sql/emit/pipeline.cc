@@ -36,6 +36,42 @@ std::string name_in(const std::string& spelling) {
   return word.text;
 }
 
+// Returns the stage `select` with these items, of which each is a column's name or an assignment to it.
+std::string selection_of(const std::vector<Selected>& columns, std::vector<std::string> items) {
+  const bool renames =
+      !std::ranges::equal(items, columns, {}, {}, [](const Selected& column) { return quoted_name(column.name); });
+  // Without any assignment, the verb would read the list as plain words.
+  const bool needs_expressions = !renames && std::ranges::any_of(items, [](auto& item) { return item[0] == '`'; });
+  if (needs_expressions) items[0] += " = " + items[0];
+  return "select " + absl::StrJoin(items, renames || needs_expressions ? ", " : ",");
+}
+
+// Converting every column of a wide table is more than one stage can hold. This returns `set` stages that convert
+// columns in place, and leaves only their names in `items`. It takes only the columns that no other item reads.
+std::vector<std::string> take_conversions(const std::vector<Selected>& columns,
+                                          const std::map<ColumnId, std::string>& spellings,
+                                          std::vector<std::string>* items) {
+  std::map<std::string, std::set<size_t>> readers;  // The items, by the top-level name that they read.
+  for (size_t i = 0; i < columns.size(); ++i) {
+    for (const ColumnId id : columns_of(columns[i].value)) {
+      const std::string path = spellings.contains(id) ? name_in(spellings.at(id)) : "";
+      readers[path.substr(0, path.find_first_of(".["))].insert(i);
+    }
+  }
+  std::vector<std::string> stages;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const std::string& name = columns[i].name;
+    std::string& item = (*items)[i];
+    if (item == name || quoted_name(name) != name || readers[name] != std::set{i}) continue;
+    if (stages.empty() || stages.back().size() + item.size() + 2 > rows::kMaxExpressionBytes)
+      stages.push_back("set " + item);
+    else
+      absl::StrAppend(&stages.back(), ", ", item);
+    item = name;
+  }
+  return stages;
+}
+
 ColumnSet copies_of(const ColumnSet& originals, const std::vector<Selected>& columns) {
   ColumnSet copies;
   for (const Selected& column : columns)
@@ -167,7 +203,7 @@ void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::ve
   if (columns->empty()) columns->push_back({integer_expr(1)});
   TakenNames used(taken);
   std::vector<std::string> items;
-  bool renames = false;
+  std::vector<Expr> values;
   for (Selected& column : *columns) {
     const ColumnSet inputs = columns_of(column.value);
     const std::optional<ColumnId> like = column.id || inputs.size() != 1 ? column.id : *inputs.begin();
@@ -175,16 +211,12 @@ void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::ve
     used.add(column.name);
     const std::string name = quoted_name(column.name), value = spell(column.value);
     items.push_back(name == value ? name : name + " = " + value);
-    renames |= name != value;
+    values.push_back(column.value);
   }
-  // Without any assignment, the verb would read the list as plain words.
-  const bool needs_expressions = !renames && std::ranges::any_of(items, [](auto& item) { return item[0] == '`'; });
-  if (needs_expressions) items[0] += " = " + items[0];
-  std::vector<Expr> values;
-  for (const Selected& column : *columns) values.push_back(column.value);
-  if (items != names_)
-    add("select " + absl::StrJoin(items, renames || needs_expressions ? ", " : ","), first_place(values, at),
-        "SELECT " + wording_->of(values));
+  if (selection_of(*columns, items).size() > rows::kMaxExpressionBytes)
+    for (const std::string& stage : take_conversions(*columns, spellings_, &items))
+      add(stage, first_place(values, at), "SELECT " + wording_->of(values));
+  if (items != names_) add(selection_of(*columns, items), first_place(values, at), "SELECT " + wording_->of(values));
   labels_.clear();
   for (const Selected& column : *columns)
     labels_[column.name] = {wording_->of(column.id ? builder_->column(*column.id) : column.value), column.value.at};
