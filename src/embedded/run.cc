@@ -496,6 +496,7 @@ class EmbeddedRun {
     if (watch_.warn)
       watch_.warn(absl::StrCat("the old job had already recorded the end of the input, so the update affected no lines",
                                is_repaired_ ? " other than those on which the old job failed" : ""));
+    sinks_.record_definition();
     return record_next_job();
   }
 

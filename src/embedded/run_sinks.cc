@@ -74,12 +74,23 @@ std::vector<StateSink> RunSinks::record_plan(Graph graph) {
   }
   graph.files.clear();  // The record has them.
   for (JoinedInput& input : graph.joined) input.files.clear();
+  // The operators of the first release have options that no stored form holds.
+  record_.plan = graph.rules().stores_plan ? encode_plan({std::move(graph), {}, definition()}) : "";
+  return before;
+}
+
+void RunSinks::record_definition() {
+  StatusOr<StoredPlan> stored = decode_plan(record_.plan);
+  if (!stored.ok() || !stored->definition) return;
+  stored->definition = definition();
+  record_.plan = encode_plan(*std::move(stored));
+}
+
+std::shared_ptr<const JobSpec> RunSinks::definition() const {
   // Looking at the site has put the content of files into the stages, which the identity of the state records.
   JobSpec typed = options_.job;
   typed.revision = site_.job.revision;
   add_query_facts(query_facts_of(site_.job), &typed);
-  // The operators of the first release have options that no stored form holds.
-  record_.plan = graph.rules().stores_plan ? encode_plan({std::move(graph), {}, definition_of(typed, typed)}) : "";
-  return before;
+  return definition_of(typed, typed);
 }
 }  // namespace rs

@@ -1,6 +1,7 @@
 // Keeps the sinks of a `rainstorm run` in its record: their ids, what their connectors have resolved, and their logs.
 #pragma once
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -25,8 +26,11 @@ class RunSinks {
   // Writes the sinks and the plan into the record, and returns the sinks that it no longer has. `graph` is planned from
   // the site's job, and record->layout is its layout.
   std::vector<StateSink> record_plan(Graph graph);
+  // Puts the definition of the site's job beside the record's plan, which stays as it is.
+  void record_definition();
 
  private:
+  std::shared_ptr<const JobSpec> definition() const;
   const StateSink* find(const std::string& identity) const;
   std::string identity_of(const JobSpec& job, uint32_t branch) const;
 
