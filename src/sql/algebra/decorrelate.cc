@@ -46,7 +46,11 @@ std::optional<Decorrelated> pull_up_equalities(const RelationPtr& inner, const C
     return found;
   }
   std::vector<Output> outputs = inner->outputs;
-  for (auto& [of_outer, of_inner] : found->keys) of_inner = builder->define(of_inner, &outputs);
+  for (auto& [of_outer, of_inner] : found->keys) {
+    // A column does not show that its text is compared by a collation, so the call stays in the key.
+    Expr& value = of_inner.is_call("collate") ? of_inner.arguments[0] : of_inner;
+    value = builder->define(value, &outputs);
+  }
   found->relation = builder->project(found->relation, std::move(outputs));
   return found;
 }

@@ -1,6 +1,5 @@
 // Joins, and their bounds in time.
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -102,7 +101,21 @@ Pipeline Emitter::join(const Relation& relation) {
   states_[&relation] = bound && !left.changes ? "the rows of the last " + duration_text(bound->within_micros)
                        : may_grow             ? "all rows of both inputs, WITHOUT BOUND"
                                               : "the rows of each input until the other ends";
-  for (auto& [a, b] : split.keys) std::tie(a, b) = std::pair(join_key(a), join_key(b));
+  const auto may_be_missing = [this](const Expr& key) {
+    return key.is_column() && builder_.keys().missing_as_null(key) != key;
+  };
+  ColumnSet converted;  // The columns of which a key is a converted copy.
+  for (auto& [a, b] : split.keys) {
+    // Once NA is null in the smaller input, it matches nothing in the larger one.
+    const Expr* const larger = relation.inputs[0]->rows >= relation.inputs[1]->rows ? &a : &b;
+    const bool converts_one =
+        !relation.is_live && may_be_missing(a) && may_be_missing(b) && !builder_.facts(larger->column).has_mark;
+    for (Expr* const key : {&a, &b}) {
+      if (converts_one && key == larger) continue;
+      if (may_be_missing(*key)) converted.insert(key->column);
+      *key = join_key(*key);
+    }
+  }
   // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.
   if (!is_left && !bound && (has_one_row(*relation.inputs[0]) || has_one_row(*relation.inputs[1])) &&
       std::ranges::any_of(split.keys, [](auto& key) { return is_loose(key.first) || is_loose(key.second); }))
@@ -111,6 +124,14 @@ Pipeline Emitter::join(const Relation& relation) {
   if (bound) split.keys.emplace_back(bound->left, bound->right);
   std::vector<Selected> of_left = left.keep(needed(*relation.inputs[0])),
                         of_right = right.keep(needed(*relation.inputs[1]));
+  // Where only the key reads such a column, the join need not carry both.
+  const ColumnSet compared = split.others.empty() ? ColumnSet() : columns_of(all_of(split.others));
+  const auto is_unused = [&](const Selected& column) {
+    return !relation.is_live && converted.contains(*column.id) && !needed(relation).contains(*column.id) &&
+           !compared.contains(*column.id) && !bound;
+  };
+  std::erase_if(of_left, is_unused);
+  std::erase_if(of_right, is_unused);
   std::vector<std::pair<size_t, size_t>> places;
   for (const auto& [a, b] : split.keys)
     places.emplace_back(Pipeline::include(a, &of_left), Pipeline::include(b, &of_right));
