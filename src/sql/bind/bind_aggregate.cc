@@ -43,6 +43,13 @@ std::string verb_function(const std::string& name) {
 }
 
 bool takes_fraction(const std::string& function) { return function.find("quantile") != function.npos; }
+
+// Cuts a decimal to `places`, towards zero, as DuckDB does with an interpolated quantile.
+Expr truncated(const Expr& value, int places) {
+  const std::string unit = places == 0 ? "1" : "0." + std::string(static_cast<size_t>(places - 1), '0') + "1";
+  const Expr rest = call_expr("%", types::kAny, {value, literal_expr(DataType::decimal(places + 1, places), unit)});
+  return call_expr("-", value.type, {value, rest});
+}
 }  // namespace
 
 bool is_window_call(const Syntax& tree) { return tree.kind == Syntax::Kind::kCall && tree.text == rows::kOverCall; }
@@ -205,6 +212,8 @@ Expr Binder::quantile_call(Call call, const DataType& result_type, std::vector<C
     const Expr distance = call_expr("-", types::kAny, {above, below});
     const Expr step = call_expr("*", types::kAny, {distance, result_type.kind == TypeKind::kDecimal ? share : weight});
     Expr value = call_expr("+", result_type, {below, step});
+    if (result_type.kind == TypeKind::kDecimal && !result_type.is_numeric())
+      value = truncated(value, result_type.scale);
     return finished_aggregate("median", std::move(value), &builder_);
   }
   const Expr distance =
