@@ -10,6 +10,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   rs::sql::looks_like_sql(text);
   rs::sql::split_statements(text);
   const auto compiled = rs::sql::compile_script(text, [](rs::JobSpec*) { return rs::sql::SourceSize(); });
-  RS_CHECK(!compiled.ok() || compiled->job.empty() || rs::parse_job(compiled->job).ok(), "the job can be parsed");
+  RS_CHECK(!compiled.ok() || !compiled->job || rs::parse_job(compiled->line()).ok(), "the job can be parsed");
   return 0;
 }

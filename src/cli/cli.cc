@@ -155,7 +155,7 @@ int Commands::prompt() {
         parse_statement(statement, invocation_.prompt_options, console_, backend_.client, &commands.invocation_);
     commands.end(read.ok() ? commands.perform() : commands.fail(read));
     const sql::CompiledQuery& compiled = commands.invocation_.compiled;
-    return StatementOutcome{read.ok() && compiled.job.empty() && !compiled.explains, compiled.names};
+    return StatementOutcome{read.ok() && !compiled.job && !compiled.explains, compiled.names};
   };
   if (!invocation_.quiet && !invocation_.json)
     console_.err("End each statement with a semicolon. Tab completes, help explains, and Ctrl-D leaves.\n");

@@ -19,7 +19,7 @@ struct DlqJob {  // The job that wrote the quarantine.
   std::string output;                // Empty: a stream.
   uint64_t output_bytes = 0;         // of a local output, when the job finished
   std::string output_identity = {};  // output_fingerprint(), or the file's id in HyDFS. Empty: not known.
-  std::string definition = {};  // Of `line` (plan/stored/definition.h). It is empty in earlier releases, and in HyDFS.
+  std::string definition = {};       // Of `line` (plan/stored/definition.h). It is empty in earlier releases.
   bool operator==(const DlqJob&) const = default;
 };
 

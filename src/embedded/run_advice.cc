@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/program_error.h"
@@ -149,6 +151,13 @@ Status without_update_advice(const Status& changed) {
 
 Status with_query_message(const Status& changed, const std::string& state) {
   ErrorReport report = report_of(changed);
+  for (auto& [name, value] : report.details) {
+    if (name != "changed") continue;
+    std::vector<std::string> lines = absl::StrSplit(value, '\n');
+    std::erase_if(lines,
+                  [](const std::string& line) { return line.starts_with("- stage") || line.starts_with("+ stage"); });
+    value = lines.empty() ? "what the query computes" : absl::StrJoin(lines, "\n");
+  }
   report.details.insert(report.details.end() - 1, {"note", "rainstorm state show " + state + " prints its query"});
   return make_error(report.row->id, "this state belongs to another query", report.details);
 }

@@ -29,6 +29,7 @@ Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
   }
   if (argv == stage->argv) return Ok();
   stage->argv = std::move(argv);
+  stage->operands = nullptr;
   if (stage->kind != StageSpec::Kind::kVerb) return Ok();
   RS_ASSIGN_OR_RETURN(verb, parse_verb(stage->argv));
   stage->stands_in = std::holds_alternative<StandIn>(verb);

@@ -16,6 +16,7 @@ class Directory;
 }
 class RowBuilder;
 struct LookupTable;
+struct Operands;
 struct TableColumns;
 
 struct VerbCall {
@@ -26,6 +27,7 @@ struct VerbCall {
   bool as_typed = false;                  // No release accepts this spelling, and `argv` is the verb and `arguments`.
   const Rules* rules = &current_rules();  // Those of the job; set only for parse and parse_columns.
   const LookupTable* table = nullptr;     // See StageSpec::table.
+  const Operands* operands = nullptr;     // If it is set, the planner reads no words (operators/operands.h).
 };
 
 // When a stage is planned by VerbDescriptor::plan_rows.
@@ -87,6 +89,7 @@ struct VerbDescriptor {
   // If it returns true for the text after the name, the stage is this verb even if it yields to a program otherwise.
   bool (*is_unambiguous)(std::string_view arguments) = nullptr;
   bool Rules::*rule = nullptr;  // Jobs without this rule lack the verb, because their nodes may.
+  bool takes_operands = false;  // plan_rows() knows VerbCall::operands.
 
   bool names_key(VerbWords argv) const { return arguments_are_key && argv.size() > 1; }
   bool takes_columns() const { return columns >= ColumnRule::kNames || parse == nullptr; }

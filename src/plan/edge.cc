@@ -5,8 +5,18 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "plan/query.h"
 
 namespace rs {
+Edge in_words_of_query(Edge edge, const StageOrigin* origin) {
+  if (origin == nullptr) return edge;
+  for (Edge::Column& column : edge.columns) column.name = origin->result_name(column.name);
+  origin->rename_results(&edge.group_key);
+  origin->rename_results(&edge.event_times);
+  if (edge.unique_key) origin->rename_results(&*edge.unique_key);
+  return edge;
+}
+
 std::string describe_columns(const Edge& edge) {
   constexpr size_t kMostDescribedColumns = 16;
   if (edge.form == Edge::Form::kLines) return "lines";

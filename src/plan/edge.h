@@ -45,6 +45,10 @@ struct Edge {
   bool only_appends() const { return updated_at.empty(); }
 };
 
+struct StageOrigin;
+// Gives the columns of a compiled stage the words of its query. `origin` may be null.
+Edge in_words_of_query(Edge edge, const StageOrigin* origin);
+
 // These describe an edge in words, for --plan.
 std::string describe_columns(const Edge& edge);
 std::string describe_properties(const Edge& edge);  // Its keys, its event time, whether it ends and only appends.

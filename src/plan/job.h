@@ -41,6 +41,7 @@ struct SinkSpec : SinkAddress {
 
 struct JobQuery;
 struct LookupTable;
+struct Operands;
 struct StageOrigin;
 
 // The values of `operator --event-time COLUMN --delay D --idle D`, as typed. Those that were not given are empty.
@@ -82,6 +83,8 @@ struct StageSpec {
   SecondInputSpan second = {};  // The place of that pipeline in `arguments`. `argv` lacks it.
   // It is set if the stage was compiled from SQL (plan/query.h). `text` then describes it in the words of the query.
   std::shared_ptr<const StageOrigin> origin = {};
+  // Such a stage is planned from these, and its words are only printed (plan/syntax/compiled_stage.h).
+  std::shared_ptr<const Operands> operands = {};
   bool is_join() const { return link == Link::kJoin; }
   bool is_tee() const { return link == Link::kTee; }
   bool has_second_input() const { return link == Link::kJoin || link == Link::kUnion; }

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/job.h"
+#include "plan/syntax/compiled_stage.h"
 #include "plan/syntax/words.h"
 
 namespace rs {
@@ -15,7 +16,7 @@ constexpr std::string_view kNameOfArgument = "query", kPlaceDetail = "where";
 
 // The table of a lookup may have other content in each version of a job, and the user's own stages other files.
 bool fits_origin(const StageSpec& earlier, const StageSpec& stage) {
-  return !earlier.origin || (is_lookup(earlier) ? is_lookup(stage) : earlier.argv == stage.argv);
+  return (!earlier.origin && !earlier.operands) || (is_lookup(earlier) ? is_lookup(stage) : earlier.argv == stage.argv);
 }
 }  // namespace
 
@@ -51,9 +52,21 @@ Status QueryScript::error_at(size_t offset, const Status& error) const {
   return make_error(id, report.message, report.details);
 }
 
+std::string StageOrigin::result_name(const std::string& name) const {
+  const auto found = results.find(name);
+  return found != results.end() ? found->second : name;
+}
+
+void StageOrigin::rename_results(std::vector<std::string>* names) const {
+  for (std::string& name : *names) name = result_name(name);
+}
+
 QueryFacts query_facts_of(const JobSpec& job) {
   QueryFacts facts{.query = job.query};
-  for (const StageSpec& stage : job.stages) facts.origins.push_back(stage.origin);
+  for (const StageSpec& stage : job.stages) {
+    facts.origins.push_back(stage.origin);
+    facts.operands.push_back(stage.operands);
+  }
   return facts;
 }
 
@@ -61,8 +74,10 @@ void add_query_facts(const QueryFacts& facts, JobSpec* job) {
   if (facts.query == nullptr) return;
   job->query = facts.query;
   for (size_t i = 0; i < std::min(facts.origins.size(), job->stages.size()); ++i) {
-    if (facts.origins[i] == nullptr) continue;
     StageSpec& stage = job->stages[i];
+    if (i < facts.operands.size() && facts.operands[i] != stage.operands && facts.operands[i] != nullptr)
+      set_operands(*facts.operands[i], &stage);
+    if (facts.origins[i] == nullptr) continue;
     stage.origin = facts.origins[i];
     stage.text = stage.origin->text;
   }

@@ -13,6 +13,7 @@
 
 namespace rs {
 struct JobSpec;
+struct Operands;
 
 struct QueryScript {
   std::string text;
@@ -34,6 +35,11 @@ struct StageOrigin {
   // For the columns that the stage uses, by the names that the compiler has given them: what the script computes there,
   // and its place, as in "sum(b) (query:2:14)".
   std::map<std::string, std::string> labels = {};
+  std::map<std::string, std::string> results = {};  // The same for the columns that it emits, without the places.
+
+  // Returns what to call one of those columns.
+  std::string result_name(const std::string& name) const;
+  void rename_results(std::vector<std::string>* names) const;
 };
 
 struct JobQuery {
@@ -45,6 +51,7 @@ struct JobQuery {
 struct QueryFacts {
   std::shared_ptr<const JobQuery> query = {};                    // Null for a job without SQL.
   std::vector<std::shared_ptr<const StageOrigin>> origins = {};  // One for each stage. Null if the user has typed it.
+  std::vector<std::shared_ptr<const Operands>> operands = {};    // The same, or empty.
 };
 QueryFacts query_facts_of(const JobSpec& job);
 // REQUIRES: the facts are those of a job with the same stages, or with the first of them.

@@ -9,25 +9,17 @@
 #include "base/error.h"
 #include "base/rules.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/inputs.h"
 #include "plan/syntax/job_text.h"
+#include "plan/syntax/pipeline_tree.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/caret.h"
-#include "rows/expr/lexer.h"
 #include "sql/bind/binder.h"
 #include "sql/emit/emitter.h"
 #include "sql/optimize/optimize.h"
 
 namespace rs::sql {
 namespace {
-QueryFacts facts_of(const JobSpec& job, const StageOrigins& origins, JobQuery query) {
-  QueryFacts facts{.query = std::make_shared<const JobQuery>(std::move(query))};
-  for (const StageSpec& stage : job.stages) {
-    const auto found = origins.find(stage.offset);
-    facts.origins.push_back(found != origins.end() ? found->second : nullptr);
-  }
-  return facts;
-}
-
 // Errors that have no place are left to whoever plans the job.
 Status error_of_stages(const JobSpec& job) {
   const Status bound = bind_job(job).status();
@@ -48,14 +40,15 @@ Status check_job(JobSpec job, const InspectSource& inspect) {
 }
 
 struct Compilation {
-  CompiledQuery compiled;
-  StageOrigins origins = {};
+  CompiledQuery compiled;  // Without its job.
+  std::optional<PipelineTree> pipeline = {};
   JobQuery query = {};
+  bool reads_pipe = false;
 };
 
-// Each error has its offset in the script.
+// `pipe` is the job before the verb `sql`, or null. Each error has its offset in the script.
 StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, const InspectSource& inspect,
-                              const std::string& pipe, const std::string& prefix, const CompileOptions& options) {
+                              const JobSpec* pipe, const std::string& prefix, const CompileOptions& options) {
   const std::string_view text = source->text;
   JobQuery query{.sampled_types = options.sampled_types};
   RS_ASSIGN_OR_RETURN(script, parse_script(text));
@@ -74,20 +67,19 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   RS_RETURN_IF_ERROR(builder.error());
   for (size_t i = 0; i < roots.size(); ++i) bound.sinks[i].relation = roots[i];
   using enum Emitter::StandardOutput;
-  const Emitter::StandardOutput output = options.shows_table                      ? kTerminal
-                                         : options.emits_changes || !pipe.empty() ? kUpdates
-                                                                                  : kRows;
+  const Emitter::StandardOutput output = options.shows_table                        ? kTerminal
+                                         : options.emits_changes || pipe != nullptr ? kUpdates
+                                                                                    : kRows;
   Emitter emitter(bound.sinks, prefix, output, source, &builder);
   const Pipeline job = emitter.job();
-  compiled.job = job.text();
   compiled.display_order = emitter.display_order();
   RS_RETURN_IF_ERROR(builder.error());
-  compiled.explanation = emitter.explanation() + "\nas verbs: " + compiled.job + "\n";
-  return Compilation{std::move(compiled), job.origins(), std::move(query)};
+  compiled.explanation = emitter.explanation();
+  return Compilation{std::move(compiled), job.tree(), std::move(query),
+                     pipe != nullptr && emitter.reads(one_line(*pipe))};
 }
 
-StatusOr<Compilation> compile_within_limit(std::string_view text, const InspectSource& inspect, const std::string& pipe,
-                                           const std::string& prefix, const CompileOptions& options) {
+StatusOr<std::shared_ptr<const QueryScript>> checked_script(std::string_view text, const CompileOptions& options) {
   if (text.size() > kMaxScriptBytes)
     return make_error(ErrorId::kQuery, absl::StrCat("the script is longer than ", kMaxScriptBytes, " bytes"),
                       {{"next", "put long lists of values into files"}});
@@ -96,31 +88,31 @@ StatusOr<Compilation> compile_within_limit(std::string_view text, const InspectS
   if (text.find('\0') != text.npos)
     return make_error(ErrorId::kQuery, "the script has a zero byte, as text in UTF-16 does",
                       {{"next", "save it as UTF-8"}});
-  const auto script = std::make_shared<const QueryScript>(
+  return std::make_shared<const QueryScript>(
       QueryScript{std::string(text), std::string(options.path), options.hidden_bytes});
-  StatusOr<Compilation> result = compile(script, inspect, pipe, prefix, options);
-  if (!result.ok()) {
-    const std::optional<rows::PlacedError> placed = rows::placed_error(result.status());
-    RS_CHECK(placed.has_value(), "every error of the compiler has a place");
-    return script->error_at(placed->offset, result.status());
-  }
-  if (!pipe.empty() || result->compiled.job.empty()) return result;
-  StatusOr<JobSpec> job = parse_job(result->compiled.job);
-  if (!job.ok())
-    return script->error_at(
-        options.hidden_bytes,
-        rows::expression_error(0, "the query cannot run as one job: " + report_of(job.status()).message,
-                               "write a part of it to a file in a job of its own"));
-  result->compiled.facts = facts_of(*job, result->origins, result->query);
-  add_query_facts(result->compiled.facts, &*job);
-  RS_RETURN_IF_ERROR(check_job(*std::move(job), inspect));
-  return result;
 }
 
-// The plans of earlier revisions cannot store them.
-CompiledQuery with_storable_facts(CompiledQuery compiled, const CompileOptions& options) {
-  if (!rules_of({.number = options.revision}).stores_definition) compiled.facts = {};
-  return compiled;
+Status error_in_script(const QueryScript& script, const Status& error) {
+  const std::optional<rows::PlacedError> placed = rows::placed_error(error);
+  RS_CHECK(placed.has_value(), "every error of the compiler has a place");
+  return script.error_at(placed->offset, error);
+}
+
+StatusOr<JobSpec> whole_job(const PipelineTree& pipeline, JobQuery query, const QueryScript& script) {
+  StatusOr<JobSpec> job = job_of(pipeline);
+  if (const Status whole = job.ok() ? check_inputs(*job) : job.status(); !whole.ok())
+    return script.error_at(script.hidden_bytes,
+                           rows::expression_error(0, "the query cannot run as one job: " + report_of(whole).message,
+                                                  "write a part of it to a file in a job of its own"));
+  job->text = one_line(*job);
+  job->query = std::make_shared<const JobQuery>(std::move(query));
+  return job;
+}
+
+// The plans of earlier revisions store only the text of their stages, so they are made from that.
+StatusOr<JobSpec> in_form_of_revision(JobSpec job, const CompileOptions& options) {
+  if (rules_of({.number = options.revision}).stores_definition) return job;
+  return parse_job(job.text);
 }
 
 bool is_query_stage(const StageSpec& stage) { return stage.type() == VerbType::kQuery; }
@@ -133,36 +125,42 @@ StatusOr<JobSpec> expand_first_query(const JobSpec& job, const InspectSource& in
         job, *stage,
         make_error(ErrorId::kVerbUse, "sql: it can only be a stage of the main pipeline, without a number of tasks",
                    {{"next", "name the other sources in the query, and other sinks with COPY in rainstorm sql"}}));
-  JobSpec before = job, after = job;
-  before.stages.assign(job.stages.begin(), stage);
-  before.sink = {};
-  after.stages.assign(stage + 1, job.stages.end());
-  const std::string prefix = absl::StrCat("sql", job.branches.size(), "_"), pipe = one_line(before);
-  StatusOr<Compilation> compiled = compile_within_limit(stage->argv.at(1), inspect, pipe, prefix, options);
-  if (!compiled.ok()) {  // An error of the stages before the query is shown in the job.
+  const PipelineTree whole = tree_of(job);
+  const auto step = std::ranges::find_if(whole.steps, is_query_stage, &PipelineTree::Step::stage);
+  RS_ASSIGN_OR_RETURN(before, job_of({.source = whole.source, .steps = {whole.steps.begin(), step}}));
+  before.text = job.text;
+  RS_ASSIGN_OR_RETURN(script, checked_script(stage->argv.at(1), options));
+  StatusOr<Compilation> result =
+      compile(script, inspect, &before, absl::StrCat("sql", job.branches.size(), "_"), options);
+  if (!result.ok()) {  // An error of the stages before the query is shown in the job.
     RS_RETURN_IF_ERROR(inspect(&before).status());
     RS_RETURN_IF_ERROR(bind_job(before).status());
-    return compiled.status();
+    return error_in_script(*script, result.status());
   }
-  const std::string& text = compiled->compiled.job;
-  const size_t pipe_at = text.find(pipe);
-  if (pipe_at == std::string::npos)
+  if (!result->reads_pipe)
     return at_stage(job, *stage,
                     make_error(ErrorId::kIgnoredStage, "sql: the query does not read the rows of the pipe",
                                {{"next", "write SELECT ... FROM input, or omit FROM"}}));
-  RS_ASSIGN_OR_RETURN(piped, parse_job(pipe));  // Its stages may come from earlier queries.
-  for (size_t i = 0; i < std::min(piped.stages.size(), before.stages.size()); ++i)
-    if (before.stages[i].origin) compiled->origins[pipe_at + piped.stages[i].offset] = before.stages[i].origin;
-  RS_ASSIGN_OR_RETURN(expanded, parse_job(text + one_line(after).substr(one_line({.source = job.source}).size())));
-  add_query_facts(facts_of(expanded, compiled->origins, std::move(compiled->query)), &expanded);
-  return std::move(expanded);
+  PipelineTree expanded = std::move(result->pipeline).value_or(PipelineTree());
+  expanded.steps.insert(expanded.steps.end(), step + 1, whole.steps.end());
+  expanded.sink = whole.sink;
+  return whole_job(expanded, std::move(result->query), *script);
 }
 }  // namespace
 
-StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSource& inspect,
+StatusOr<CompiledQuery> compile_script(std::string_view text, const InspectSource& inspect,
                                        const CompileOptions& options) {
-  RS_ASSIGN_OR_RETURN(result, compile_within_limit(script, inspect, "", "sql_", options));
-  return with_storable_facts(std::move(result.compiled), options);
+  RS_ASSIGN_OR_RETURN(script, checked_script(text, options));
+  StatusOr<Compilation> result = compile(script, inspect, nullptr, "sql_", options);
+  if (!result.ok()) return error_in_script(*script, result.status());
+  auto& [compiled, pipeline, query, reads_pipe] = *result;
+  if (!pipeline) return std::move(compiled);
+  RS_ASSIGN_OR_RETURN(job, whole_job(*pipeline, std::move(query), *script));
+  RS_RETURN_IF_ERROR(check_job(job, inspect));
+  absl::StrAppend(&compiled.explanation, "\nas verbs: ", job.text, "\n");
+  RS_ASSIGN_OR_RETURN(formed, in_form_of_revision(std::move(job), options));
+  compiled.job = std::move(formed);
+  return std::move(compiled);
 }
 
 bool has_query_stage(const JobSpec& job) { return std::ranges::any_of(job.stages, is_query_stage); }
@@ -177,6 +175,7 @@ StatusOr<CompiledQuery> expand_query_stages(const JobSpec& job, const InspectSou
     RS_ASSIGN_OR_RETURN(next, expand_first_query(expanded, inspect, of_stage));
     expanded = std::move(next);
   }
-  return with_storable_facts({.job = one_line(expanded), .facts = query_facts_of(expanded)}, options);
+  RS_ASSIGN_OR_RETURN(formed, in_form_of_revision(std::move(expanded), options));
+  return CompiledQuery{.job = std::move(formed)};
 }
 }  // namespace rs::sql

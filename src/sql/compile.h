@@ -1,10 +1,11 @@
-// Compiles SQL to a job of verbs, so that both front ends share the logical plan, the engine and its guarantees
+// Compiles SQL to the stages of a job, so that both front ends share the logical plan, the engine and its guarantees
 // (docs/design/0070-sql.md). Compiling is pure: the same text and the same facts about its sources give the same job.
 #pragma once
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,17 +48,19 @@ struct DisplayKey {
 };
 
 struct CompiledQuery {
-  std::string job;          // A one-liner for parse_job(). It is empty if the script only has definitions.
-  bool explains = false;    // The last statement is EXPLAIN, so the job must be described instead of run.
-  std::string explanation;  // The optimized plan, the state that it keeps, and the job. It ends with a line feed.
-  std::vector<std::string> names;          // Of the script's tables and views and of their columns, for completion.
+  std::optional<JobSpec> job =
+      {};                 // It is empty if the script only has definitions. Its `text` is the job as it is printed.
+  bool explains = false;  // The last statement is EXPLAIN, so the job must be described instead of run.
+  std::string explanation = {};  // The optimized plan, the state that it keeps, and the job. It ends with a line feed.
+  std::vector<std::string> names = {};     // Of the script's tables and views and of their columns, for completion.
   std::vector<std::string> warnings = {};  // The result may not be what the user means.
   std::vector<DisplayKey> display_order = {};
-  QueryFacts facts = {};  // For the job that parse_job() makes of `job`. Earlier revisions have none.
+
+  std::string line() const { return job ? job->text : ""; }
 };
 
 // Errors have a caret: kQuery, kNeedsRetractions, and those of `inspect`.
-StatusOr<CompiledQuery> compile_script(std::string_view script, const InspectSource& inspect,
+StatusOr<CompiledQuery> compile_script(std::string_view text, const InspectSource& inspect,
                                        const CompileOptions& options = {});
 
 // Returns the job in which each stage `sql` of `job` is replaced by the stages of its query.

@@ -2,14 +2,21 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <functional>
 #include <random>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
+#include "operators/table/error_names.h"
+#include "plan/bind/bind.h"
+#include "plan/stored/definition.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs::sql {
 namespace {
@@ -17,8 +24,9 @@ constexpr const char* kTestTables =
     "CREATE TABLE big (k bigint, s bigint, t timestamp, w text) FROM 'json:big';"
     "CREATE TABLE small (k bigint, m bigint) FROM 'json:small'; CREATE TABLE tiny (m bigint, w text) FROM 'json:tiny';";
 
-StatusOr<CompiledQuery> compiled(const std::string& query) {
-  return compile_script(kTestTables + query, [](JobSpec* job) {
+StatusOr<CompiledQuery> compiled(const std::string& query, bool is_live = false) {
+  const std::string tables = absl::StrReplaceAll(kTestTables, {{"json:big", is_live ? "json:tail:big" : "json:big"}});
+  return compile_script(tables + query, [](JobSpec* job) {
     const std::string& path = job->source.paths.at(0).text;
     return SourceSize{.rows = path == "big" ? 1'000'000U : path == "small" ? 1000U : 10U};
   });
@@ -50,7 +58,7 @@ TEST(CompileSql, FindsTheKeyThatAllTermsOfAnOrShare) {
 }
 
 TEST(CompileSql, ReadsEachSourceOnce) {
-  const std::string job = compiled("SELECT (SELECT count(*) FROM big b WHERE b.s < a.s) FROM big a")->job;
+  const std::string job = compiled("SELECT (SELECT count(*) FROM big b WHERE b.s < a.s) FROM big a")->line();
   EXPECT_EQ(job.find("json:big"), job.rfind("json:big")) << job;
 }
 
@@ -64,7 +72,7 @@ TEST(CompileSql, KeepsTheEventTimesOfAnEarlierRevision) {
   EXPECT_EQ(error_id(compile(kCurrentRevision).status()), ErrorId::kNeedsRetractions);
   const StatusOr<CompiledQuery> earlier = compile(kRevision040);
   ASSERT_TRUE(earlier.ok()) << earlier.status();
-  EXPECT_NE(earlier->job.find("| window "), std::string::npos) << earlier->job;
+  EXPECT_NE(earlier->line().find("| window "), std::string::npos) << earlier->line();
 }
 
 TEST(CompileSql, KeepsTheStoredTypesWhateverTheSampleSays) {
@@ -79,8 +87,8 @@ TEST(CompileSql, KeepsTheStoredTypesWhateverTheSampleSays) {
     return compile_script("SELECT max(k) FROM 'json:t'", inspect, options).value();
   };
   const CompiledQuery first = compile("k:text?", {});
-  EXPECT_NE(compile("k:bigint?", {}).job, first.job);
-  EXPECT_EQ(compile("k:bigint?", {.sampled_types = first.facts.query->sampled_types}).job, first.job);
+  EXPECT_NE(compile("k:bigint?", {}).line(), first.line());
+  EXPECT_EQ(compile("k:bigint?", {.sampled_types = first.job->query->sampled_types}).line(), first.line());
 }
 
 TEST(CompileSql, RefusesWhatExceedsItsLimits) {
@@ -95,8 +103,8 @@ TEST(CompileSql, RefusesWhatExceedsItsLimits) {
   EXPECT_NE(message_of(doubling + " FROM big").find("too complex"), std::string::npos);
 }
 
-// Words of valid queries are replaced, dropped and repeated. What still compiles must be a job that the verbs accept.
-TEST(CompileSql, DamagedQueriesCompileOrHaveACaret) {
+// Visits valid queries, and then copies in which words are replaced, dropped and repeated.
+void for_damaged_queries(size_t rounds, const std::function<void(const std::string& query, bool is_valid)>& visit) {
   const std::vector<std::string> queries = {
       "SELECT w , count ( DISTINCT k ) FILTER ( WHERE s > 1 ) , median ( s ) FROM big GROUP BY ROLLUP ( w , k ) HAVING "
       "sum ( s ) > 2 ORDER BY 1 DESC LIMIT 3 OFFSET 1",
@@ -105,28 +113,102 @@ TEST(CompileSql, DamagedQueriesCompileOrHaveACaret) {
       "WITH x AS ( SELECT window_end , max ( s ) AS m FROM hop ( big , t , 5s , 1m , delay => '1s' ) GROUP BY ALL ) "
       "SELECT lag ( m , 1 ) OVER w FROM x WINDOW w AS ( ORDER BY window_end ROWS 2 PRECEDING ) QUALIFY m > 0",
       "COPY ( SELECT DISTINCT ON ( a.k ) a.* , u FROM big a ASOF LEFT JOIN big b ON a.k = b.k AND a.t >= b.t , UNNEST "
-      "( [ 1 , 2 ] ) u WHERE EXISTS ( SELECT 1 FROM range ( 3 ) LIMIT 1 ) ) TO 'out.csv'"};
+      "( [ 1 , 2 ] ) u WHERE EXISTS ( SELECT 1 FROM range ( 3 ) LIMIT 1 ) ) TO 'out.csv'",
+      "SELECT k , window_end , min ( w ) FROM tumble ( big , t , 1m ) WHERE s > - 1 AND w LIKE 'a%' GROUP BY ALL",
+      "COPY ( SELECT w FROM tiny ) TO 'a.csv' ; SELECT a.k , CASE WHEN b.s IN ( 1 , 2 ) THEN 1 END FROM big a LEFT "
+      "JOIN big b ON a.k = b.k AND b.t BETWEEN a.t AND a.t + 1m"};
   std::vector<std::string> words = absl::StrSplit(absl::StrJoin(queries, " "), ' ');
   std::mt19937 random(49);
-  size_t accepted = 0;
-  for (size_t round = 0; round < 6000; ++round) {
+  for (size_t round = 0; round < rounds && !testing::Test::HasFailure(); ++round) {
     std::vector<std::string> parts = absl::StrSplit(queries[round % queries.size()], ' ');
     for (size_t edits = round < queries.size() ? 0 : 1 + random() % 2; edits > 0; --edits) {
       std::string& part = parts[random() % parts.size()];
       const std::string& other = words[random() % words.size()];
       part = random() % 3 == 0 ? "" : random() % 2 == 0 ? other : part + " " + other;
     }
-    const std::string query = absl::StrJoin(parts, " ");
-    const StatusOr<CompiledQuery> result = compiled(query);
-    ASSERT_TRUE(result.ok() || round >= queries.size()) << query << result.status();
-    if (!result.ok()) {
-      ASSERT_EQ(report_of(result.status()).details.at(0).first, "where") << query;
-      continue;
-    }
-    ++accepted;
-    ASSERT_TRUE(parse_job(result->job).ok()) << query;
+    visit(absl::StrJoin(parts, " "), round < queries.size());
   }
+}
+
+StatusOr<LogicalPlan> bound(JobSpec job) {
+  for (size_t input = 0; input < job.inputs(); ++input) {
+    if (job.source_of(input).format != TableFormat::kJson) continue;
+    SourceTable& table = job.source_of(input).table.emplace();
+    table.format = TableFormat::kJson;
+    table.names = {"k", "s", "t", "w", "m"};
+  }
+  return bind_job(job);
+}
+
+// What each node computes, and from which nodes.
+std::vector<std::string> work_of_job(const JobSpec& job) {
+  const StatusOr<LogicalPlan> plan = bound(job);
+  if (!plan.ok()) return {"refused"};
+  std::vector<std::string> nodes;
+  for (const LogicalNode& node : plan->nodes) {
+    nodes.push_back(absl::StrCat(node.id, " ", absl::StrJoin(node.inputs, ","), " ", work_of(node.verb)));
+    for (const VerbPtr& verb : node.before) nodes.push_back(work_of(verb));
+  }
+  return nodes;
+}
+
+TEST(CompileSql, DamagedQueriesCompileOrHaveACaret) {
+  size_t accepted = 0;
+  for_damaged_queries(6000, [&accepted](const std::string& query, bool is_valid) {
+    const StatusOr<CompiledQuery> result = compiled(query);
+    ASSERT_TRUE(result.ok() || !is_valid) << query << result.status();
+    accepted += result.ok();
+    ASSERT_TRUE(result.ok() || report_of(result.status()).details.at(0).first == "where") << query;
+  });
   EXPECT_GT(accepted, 100U);
+}
+
+TEST(CompileSql, ThePrintedJobAndTheStoredOneDoTheSame) {
+  size_t planned = 0;
+  for_damaged_queries(1500, [&planned](const std::string& query, bool) {
+    const StatusOr<CompiledQuery> result = compiled(query);
+    if (!result.ok() || !result->job) return;
+    const JobSpec& job = *result->job;
+    const StatusOr<JobSpec> printed = parse_job(job.text), stored = decode_definition(encode_definition(job));
+    ASSERT_TRUE(printed.ok() && stored.ok()) << query << printed.status() << stored.status();
+    EXPECT_TRUE(std::ranges::equal(printed->stages, job.stages, {}, &StageSpec::argv, &StageSpec::argv)) << job.text;
+    EXPECT_EQ(one_line(*stored), job.text);
+    const std::vector<std::string> work = work_of_job(job);
+    planned += work.size() > 1;
+    EXPECT_TRUE(work_of_job(*printed) == work) << job.text;
+    EXPECT_TRUE(work_of_job(*stored) == work) << job.text;
+  });
+  EXPECT_GT(planned, 30U);
+}
+
+TEST(CompileSql, ThePlannerParsesNoPrintedWord) {
+  const auto garble = [](std::string* words) {
+    for (char& c : *words) c = static_cast<char>(static_cast<unsigned char>(c) ^ 0x80U);
+  };
+  for_damaged_queries(6, [&garble](const std::string& query, bool) {
+    JobSpec job = compiled(query).value().job.value();
+    const StatusOr<LogicalPlan> plan = bound(job);
+    for (StageSpec& stage : job.stages) {
+      garble(&stage.arguments);
+      if (stage.argv.size() > 1) garble(&stage.argv[1]);
+    }
+    const StatusOr<LogicalPlan> of_garbled = bound(job);
+    ASSERT_TRUE(plan.ok() && of_garbled.ok()) << query << plan.status() << of_garbled.status();
+    EXPECT_EQ(describe_columns(of_garbled->sink().output), describe_columns(plan->sink().output));
+  });
+}
+
+// The compiler chooses stages by whether their input changes, and the planner finds that out from the stages.
+TEST(CompileSql, WhatItTakesForAppendedRowsOnlyAppends) {
+  size_t checked = 0;
+  for_damaged_queries(3000, [&checked](const std::string& query, bool) {
+    const StatusOr<CompiledQuery> result = compiled(query, true);
+    if (!result.ok() || !result->job || !result->job->unbounded()) return;
+    const StatusOr<LogicalPlan> plan = bound(*result->job);
+    checked += plan.ok();
+    EXPECT_TRUE(!plan.ok() || plan->sink().output.only_appends()) << query;
+  });
+  EXPECT_GT(checked, 10U);
 }
 
 TEST(ScriptText, TellsSqlFromVerbs) {

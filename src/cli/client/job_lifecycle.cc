@@ -91,11 +91,14 @@ class LifecycleCommand {
 
   // If the job has a quarantine, tells `dlq replay` which stages to run and where their programs are. The job is not
   // affected if this fails.
-  void record_for_replays(const Json& job, const std::string& line) {
+  void record_for_replays(const Json& job, const std::string& line, const std::string& definition = "") {
     const std::string quarantine = encode_component(quarantine_name(text_in(job, "job")));
     if (line.empty() || !client_->send({.target = "/api/v1/files/" + quarantine}).ok()) return;
     begin_cluster_ledger(text_in(job, "job"),
-                         {.line = line, .folder = console_.working_directory, .output = text_in(job, "output")},
+                         {.line = line,
+                          .folder = console_.working_directory,
+                          .output = text_in(job, "output"),
+                          .definition = definition},
                          client_, backend_)
         .IgnoreError();
   }
@@ -189,9 +192,10 @@ class LifecycleCommand {
     if (needs_new_node && error_id(answer.status()) == ErrorId::kApiRequest)
       return older_node_error(answer.status(), client_->node());
     if (!answer.ok()) return answer.status();
-    record_for_replays(*answer, definition.line);
+    record_for_replays(*answer, definition.line, definition.encoded);
     if (definition.query && has(before, "name"))  // If this fails, the next submission compiles the query again.
-      keep_named_query(text_in(before, "name"), {definition.query->identity(), compiled.job, definition.typed}, client_)
+      keep_named_query(text_in(before, "name"), {definition.query->identity(), compiled.line(), definition.typed},
+                       client_)
           .IgnoreError();
     return await_update(*answer);
   }

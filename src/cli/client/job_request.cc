@@ -152,6 +152,7 @@ Status complete_definition(const ClientCommand& command, io::Directory* files, A
   // A node must not need this machine's scripts or PATH to read the job as this machine does.
   const bool resolved = !job.notes.empty() || std::ranges::any_of(job.stages, &StageSpec::framed);
   definition->line = resolved ? one_line(job) : definition->typed;
+  if (const auto stored = definition_of(job, job)) definition->encoded = encode_definition(*stored);
   RS_RETURN_IF_ERROR(pin_schema_files(files, &job));
   if (!job.sink.is_local_file() || job.sink.is_table()) return Ok();
   return make_error(
@@ -186,9 +187,9 @@ Status take_compiled_job(const sql::CompiledQuery& compiled, const ClientCommand
                          ApiClient* client, JobDefinition* definition) {
   io::Directory* const files = client->backend().directory;
   RS_CHECK(definition->query.has_value(), "the job was compiled from a query");
-  RS_ASSIGN_OR_RETURN(job, parse_compiled(compiled, *definition->query, console, files));
+  RS_ASSIGN_OR_RETURN(job, compiled_job(compiled, *definition->query, console, files));
   definition->job = std::move(job);
-  definition->typed = compiled.job;
+  definition->typed = compiled.line();
   return complete_definition(command, files, client, definition);
 }
 
@@ -227,7 +228,13 @@ void add_query_field(const JobSpec& job, Json* body) {
   if (!job.query) return;
   QueryFacts facts = query_facts_of(job);
   std::string query = absl::Base64Escape(encode_query(facts));
-  if (dumped(*body).size() + query.size() > kMostTextBytes) {  // The types are needed more than the places.
+  // The text stands in for the operands, and the types are needed more than the places.
+  const size_t text_bytes = dumped(*body).size();
+  if (text_bytes + query.size() > kMostTextBytes) {
+    facts.operands.clear();
+    query = absl::Base64Escape(encode_query(facts));
+  }
+  if (text_bytes + query.size() > kMostTextBytes) {
     std::ranges::fill(facts.origins, nullptr);
     query = absl::Base64Escape(encode_query(facts));
   }

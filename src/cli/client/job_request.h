@@ -12,9 +12,10 @@
 namespace rs {
 struct JobDefinition {
   JobSpec job;
-  std::string typed;  // The job as the user wrote it, on one line. Listings show this.
-  std::string line;   // The same job with its operators marked, because nodes cannot recognize them.
-  std::string name;   // From a job file; may be empty.
+  std::string typed;    // The job as the user wrote it, on one line. Listings show this.
+  std::string line;     // The same job with its operators marked, because nodes cannot recognize them.
+  std::string encoded;  // The definition that `line` prints, for the ledger of a quarantine.
+  std::string name;     // From a job file; may be empty.
   std::vector<std::string> notes;
   std::optional<Query> query;  // If it is set, `job`, `typed` and `line` come from take_compiled_job().
 };

@@ -82,7 +82,7 @@ class Submission {
     RS_ASSIGN_OR_RETURN(continues, continues_named_job());
     // The query is kept first, so that no crash can leave a job without it.
     if (query_ && !command_.name.empty())
-      RS_RETURN_IF_ERROR(keep_named_query(command_.name, {query_->identity(), compiled_.job, typed_}, client_));
+      RS_RETURN_IF_ERROR(keep_named_query(command_.name, {query_->identity(), compiled_.line(), typed_}, client_));
     ShipOptions options = ship_options(command_, console_);
     options.inputs = !continues;
     options.continues_outputs = command_.snapshot != nullptr;
@@ -96,10 +96,12 @@ class Submission {
       console_.err(warning_line("the job keeps the input that was uploaded when it started", false));
     const bool starts = is_new_job(*submitted) || text_in(*submitted, "outcome") == "resumed";
     if (starts && body_.contains("quarantine"))  // The job runs even if this fails.
-      begin_cluster_ledger(
-          text_in(*submitted, "job"),
-          {.line = line_, .folder = console_.working_directory, .output = text_in(*submitted, "output")}, client_,
-          backend_)
+      begin_cluster_ledger(text_in(*submitted, "job"),
+                           {.line = line_,
+                            .folder = console_.working_directory,
+                            .output = text_in(*submitted, "output"),
+                            .definition = encoded_},
+                           client_, backend_)
           .IgnoreError();
     if (command_.detach) return leave(*submitted);
     return follow(*submitted);
@@ -131,6 +133,7 @@ class Submission {
     typed_ = definition.typed;
     line_ = definition.line;
     if (may_show_table && console_.stdout_is_terminal) choose_display();
+    if (line_ == definition.line) encoded_ = std::move(definition.encoded);
     return has_table(job_) ? Ok() : check();
   }
 
@@ -456,6 +459,7 @@ class Submission {
   JobSpec job_;
   std::string typed_, line_;  // See JobDefinition.
   std::optional<Query> query_;
+  std::string encoded_;          // See JobDefinition.
   sql::CompiledQuery compiled_;  // Of query_.
   Json body_;
   SubmittedTable table_;

@@ -18,6 +18,7 @@
 #include "control/submitted_job.h"
 #include "format/file_view.h"
 #include "format/text/scan.h"
+#include "plan/stored/definition.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {
@@ -42,7 +43,7 @@ StatusOr<Json> stat_output(const std::string& output, ApiClient* client) {
 
 // The sink of the job, unless it writes HyDFS files or is not known.
 std::optional<SinkAddress> other_sink(const DlqJob& job) {
-  const StatusOr<JobSpec> parsed = parse_job(job.line);
+  const StatusOr<JobSpec> parsed = job.definition.empty() ? parse_job(job.line) : decode_definition(job.definition);
   if (!parsed.ok() || !parsed->sink.on_cluster() || parsed->sink.scheme == "hydfs") return std::nullopt;
   return parsed->sink;
 }
@@ -79,11 +80,12 @@ class ClusterDlq final : public DlqStore {
     for (const DlqRecord& record : contents.ledger) {  // An update or a resume adds a record with the job's new text.
       const auto* later = std::get_if<DlqJob>(&record);
       if (later == nullptr) continue;
+      if (later->line != job_.line || !later->definition.empty()) job_.definition = later->definition;
       job_.line = later->line;
       job_.folder = later->folder;
     }
     if (job_.line.empty()) RS_RETURN_IF_ERROR(ask_for_job());
-    contents.job = {.line = job_.line};
+    contents.job = {.line = job_.line, .definition = job_.definition};
     if (!job_.output.empty() && !job_.output.starts_with(kJobFolder))
       contents.job.output = other_sink(job_).value_or(SinkAddress{"hydfs"}).scheme + ":" + job_.output;
     return contents;

@@ -207,7 +207,7 @@ class Draft {
     if (compiled->explains)
       return add(make_error(ErrorId::kQuery, "`EXPLAIN` is not a job", {{"next", "remove it, or use rainstorm sql"}}));
     is_compiled_ = true;
-    take_job(parse_compiled(*compiled, query, context_.console, context_.files));
+    take_job(compiled_job(*compiled, query, context_.console, context_.files));
     if (job_ && order_.sample && job_->inputs() > 1 && query.is_script())
       add(make_error(ErrorId::kQuery, "your own lines can replace the source only in a query that has just one",
                      {{"next", "clear the lines to preview the query on its sources"}}));

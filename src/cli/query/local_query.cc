@@ -9,17 +9,18 @@
 #include "cli/result/changing_result.h"
 #include "embedded/run_snapshot.h"
 #include "embedded/state_folder.h"
+#include "embedded/state_update.h"
 #include "plan/stored/stored_plan.h"
 
 namespace rs {
 namespace {
 // A state that cannot be read is reported when the job starts.
-std::optional<std::string> line_in_state(const Query& query, const CommandOptions& options, const RunOptions& run,
-                                         io::Directory* files) {
+std::optional<StateJob> record_of_query(const Query& query, const CommandOptions& options, const RunOptions& run,
+                                        io::Directory* files) {
   if (!run.state || options.fresh) return std::nullopt;
   std::optional<StateJob> record = read_job_record(*run.state, files).value_or(std::nullopt);
   if (!record || record->query.empty() || record->query != query.identity()) return std::nullopt;
-  return std::move(record->line);
+  return record;
 }
 
 void continue_stored_job(const CommandOptions& options, const RunOptions& run, io::Directory* files, Query* query) {
@@ -51,8 +52,10 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
                   const ClientBackend& backend, Invocation* to) {
   RunOptions& run = to->run;
   RS_CHECK(run.query.empty(), "a command has one job");
-  if (std::optional<std::string> line = line_in_state(query, options, run, backend.directory)) {
-    to->compiled = {.job = *std::move(line)};
+  if (const std::optional<StateJob> record = record_of_query(query, options, run, backend.directory)) {
+    RS_ASSIGN_OR_RETURN(stored, definition_in(*record));
+    stored.text = record->line;
+    to->compiled = {.job = std::move(stored)};
   } else {
     Query to_run = query;
     continue_stored_job(options, run, backend.directory, &to_run);
@@ -64,13 +67,13 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to->compiled = std::move(compiled);
   }
   const bool checks = to->command == Invocation::Command::kCheck;
-  if (to->compiled.explains || (to->compiled.job.empty() && (checks || query.is_at_prompt))) {
+  if (to->compiled.explains || (!to->compiled.job && (checks || query.is_at_prompt))) {
     if (!checks) to->command = Invocation::Command::kDescribeQuery;
     return Ok();
   }
-  RS_ASSIGN_OR_RETURN(job, parse_compiled(to->compiled, query, console, backend.directory));
+  RS_ASSIGN_OR_RETURN(job, compiled_job(to->compiled, query, console, backend.directory));
   run.job = std::move(job);
-  run.line = to->compiled.job;
+  run.line = to->compiled.line();
   run.query = query.identity();
   to->is_script = query.is_script();
   return Ok();
@@ -80,6 +83,6 @@ StatusOr<JobSpec> without_query_stages(const JobSpec& job, const Console& consol
   const Query query{.job = job};
   RS_ASSIGN_OR_RETURN(compiled,
                       compile_query(query, sources_of_run({.files = files}, SourceReach::kOffline, console), files));
-  return parse_compiled(compiled, query, console, files);
+  return compiled_job(compiled, query, console, files);
 }
 }  // namespace rs

@@ -15,6 +15,7 @@
 #include "cli/query/sources.h"
 #include "control/job_record.h"
 #include "control/submitted_job.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {
@@ -67,7 +68,10 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
                                                  const Console& console, ApiClient* client) {
   RS_ASSIGN_OR_RETURN(known, queries_behind(job, client));
   const auto same = std::ranges::find(known.rbegin(), known.rend(), as_utf8(query.identity()), &NamedQuery::query);
-  if (same != known.rend()) return sql::CompiledQuery{.job = same->line};
+  if (same != known.rend()) {  // The node gives these stages the operands of the job that it has.
+    RS_ASSIGN_OR_RETURN(known_job, parse_job(same->line));
+    return sql::CompiledQuery{.job = std::move(known_job)};
+  }
   Query to_compile = query;
   if (text_in(job, "job").empty()) {
     if (is_being_upgraded(client)) to_compile.revision = std::min(query.revision, kRevision040);
@@ -80,8 +84,10 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
                       compile_query(to_compile, sources_of_submit(console, client), client->backend().directory));
   // While an update is pending, the node also accepts the job that it leads to.
   const bool must_match = !may_change && !known.empty() && !compiled.explains && !flag_in(job, "changing");
-  if (must_match && std::ranges::count(known, as_utf8(compiled.job), &NamedQuery::line) == 0)
-    return has_another_query(job, query);
+  const auto is_compiled_job = [line = as_utf8(compiled.line())](const NamedQuery& entry) {
+    return one_line(parse_job(entry.line).value_or(JobSpec())) == line;  // Earlier releases printed it in another way.
+  };
+  if (must_match && std::ranges::none_of(known, is_compiled_job)) return has_another_query(job, query);
   return std::move(compiled);
 }
 

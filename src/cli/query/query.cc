@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/local_file.h"
@@ -13,21 +14,22 @@
 #include "cli/result/changing_result.h"
 #include "io/local_path.h"
 #include "plan/released/sampling.h"
+#include "plan/syntax/job_text.h"
 
 namespace rs {
 namespace {
 // Rewrites the job as a user of verbs would type it for a terminal, with ORDER BY as a last `sort`. A named job keeps
 // only this text.
 void leave_weights_to_display(sql::CompiledQuery* compiled) {
-  constexpr std::string_view kSink = " > stdout: changes=weights";
-  std::string& line = compiled->job;
-  if (!line.ends_with(kSink)) return;
-  line.resize(line.size() - kSink.size());
-  std::string keys;
+  if (!compiled->job || !compiled->job->sink.is_stdout() || compiled->job->sink.is_table()) return;
+  JobSpec& job = *compiled->job;
+  if (job.sink.settings.erase("changes") == 0) return;
+  std::vector<std::string> keys;
   for (const sql::DisplayKey& key : compiled->display_order)
-    absl::StrAppend(&keys, keys.empty() ? "" : ", ", key.column + 1, key.descending ? " desc" : "");
-  if (keys.empty() && needs_weights_on_terminal(parse_job(line).value_or(JobSpec()))) return;
-  absl::StrAppend(&line, " | sort ", keys.empty() ? "1" : keys);
+    keys.push_back(absl::StrCat(key.column + 1, key.descending ? " desc" : ""));
+  if (!keys.empty() || !needs_weights_on_terminal(job))
+    job.stages.push_back(parse_job("sort " + (keys.empty() ? "1" : absl::StrJoin(keys, ", "))).value().stages.at(0));
+  job.text = one_line(job);
 }
 }  // namespace
 
@@ -92,25 +94,24 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
   return compiled;
 }
 
-StatusOr<JobSpec> parse_compiled(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
-                                 io::Directory* files) {
-  if (compiled.job.empty())
+StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
+                               io::Directory* files) {
+  if (!compiled.job)
     return make_error(ErrorId::kQuery, "the script has no query, so there is nothing to run",
                       {{"next", "end it with a SELECT, or with COPY ... TO 'SINK'"}});
-  RS_ASSIGN_OR_RETURN(job, parse_job(compiled.job));
-  add_query_facts(compiled.facts, &job);
+  JobSpec job = *compiled.job;
   if (query.is_piped && job.reads_stdin())
     return make_error(ErrorId::kOptionClash, "standard input holds the script, so the query cannot read rows from it",
                       {{"next", "give the script as an argument, or with -f FILE"}});
   if (query.job) job.notes.insert(job.notes.begin(), query.job->notes.begin(), query.job->notes.end());
   job.notes.insert(job.notes.end(), compiled.warnings.begin(), compiled.warnings.end());
   resolve_local_programs(&job, console, files);
-  return std::move(job);
+  return job;
 }
 
 std::string explanation_text(const sql::CompiledQuery& compiled, bool json) {
   RS_CHECK(compiled.explains, "the script ends with EXPLAIN");
   if (!json) return compiled.explanation;
-  return JsonObject().text("explanation", compiled.explanation).text("job", compiled.job).str() + "\n";
+  return JsonObject().text("explanation", compiled.explanation).text("job", compiled.line()).str() + "\n";
 }
 }  // namespace rs

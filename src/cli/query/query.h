@@ -37,10 +37,10 @@ StatusOr<std::optional<Query>> script_in_argument(const std::string& argument, c
 // `files` is null where a query cannot read local files.
 StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::InspectSource& inspect,
                                            io::Directory* files = nullptr);
-// Parses the one-liner that `query` was compiled to, and resolves its programs. The compiler's warnings become its
+// Returns the job that `query` was compiled to, with its programs resolved. The compiler's warnings become its
 // notes. Fails with kQuery for a script of definitions.
-StatusOr<JobSpec> parse_compiled(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
-                                 io::Directory* files);
+StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
+                               io::Directory* files);
 
 std::string explanation_text(const sql::CompiledQuery& compiled, bool json);  // What EXPLAIN prints.
 }  // namespace rs

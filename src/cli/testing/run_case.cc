@@ -98,7 +98,7 @@ class CaseRun {
     if (query_) {
       RS_ASSIGN_OR_RETURN(compiled, compile_query(
                                         *query_, [this](JobSpec* job) { return inspect(job); }, files_));
-      RS_ASSIGN_OR_RETURN(job, parse_compiled(compiled, *query_, console_, files_));
+      RS_ASSIGN_OR_RETURN(job, compiled_job(compiled, *query_, console_, files_));
       run_.job = std::move(job);
     }
     RS_ASSIGN_OR_RETURN(script, make_script());

@@ -108,7 +108,8 @@ OperatorDescriptor describe_by() {
                      .parse_columns = parse_by_columns,
                      .plan_rows = plan_by,
                      .reads_text = true,
-                     .is_new_spelling = is_expression_list}},
+                     .is_new_spelling = is_expression_list,
+                     .takes_operands = true}},
           .help = {{"by F,...", "sets the key: 3 is awk's $3; csv:4, tsv:2, json:.user.id;\na column, or NAME=EXPR"}},
           .decoders = {decoder_of<ByVerb>()}};
 }

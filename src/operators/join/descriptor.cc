@@ -21,7 +21,8 @@ OperatorDescriptor describe_join() {
                  .traits = JoinSpec::kTraits,
                  .columns = ColumnRule::kNames,
                  .plan_rows = refuse_join_without_input,
-                 .reads_text = true}},
+                 .reads_text = true,
+                 .takes_operands = true}},
       .help =
           {{"join SOURCE on a=b",
             "pairs rows with those of a second input; `join left` also\nkeeps the unmatched ones. It takes `as NAME`, "

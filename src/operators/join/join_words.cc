@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "base/check.h"
+#include "operators/operands.h"
 #include "operators/table/row_join.h"
 #include "rows/expr/caret.h"
 
@@ -114,6 +115,23 @@ StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) 
   if (!tokens.done())
     return expression_error(tokens.peek().begin, "expected a comma, `within` or the end of the stage",
                             std::string(kJoinUsage) + "; other conditions go into a later `where`");
+  return words;
+}
+
+StatusOr<JoinWords> join_words_of(const Operands& operands) {
+  RS_RETURN_IF_ERROR(check_span(std::max(operands.within_micros, operands.delay_micros)));
+  JoinWords words{.is_left = operands.is_left,
+                  .name = kCompiledInputName,
+                  .within_micros = operands.within_micros,
+                  .options = {operands.delay_micros},
+                  .stores_right = operands.stores_right};
+  const auto column = [&](size_t index) {
+    return StageWord{operands.items.at(index).value.text, operands.items[index].begin};
+  };
+  for (size_t i = 0; i < operands.items.size(); i += 2) words.keys.push_back({column(i), column(i + 1)});
+  if (!words.within_micros) return words;
+  words.time = words.keys.back();
+  words.keys.pop_back();
   return words;
 }
 }  // namespace rs::joins

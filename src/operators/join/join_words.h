@@ -27,4 +27,5 @@ struct JoinWords {
 
 // Blanks out the options and the second input in *text, to which the result refers.
 StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second);
+StatusOr<JoinWords> join_words_of(const Operands& operands);  // The result refers to them.
 }  // namespace rs::joins

@@ -272,7 +272,8 @@ const JoinVerb& planned_join(const Verb& verb) {
 
 StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBuilder* left, RowBuilder* right) {
   std::string text(call.arguments);
-  RS_ASSIGN_OR_RETURN(words, joins::parse_join_words(&text, second));
+  RS_ASSIGN_OR_RETURN(
+      words, call.operands != nullptr ? joins::join_words_of(*call.operands) : joins::parse_join_words(&text, second));
   return joins::JoinPlanner(std::move(words), left, right).plan();
 }
 

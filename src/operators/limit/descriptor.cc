@@ -1,11 +1,14 @@
 // The words of `limit`.
+#include <algorithm>
 #include <charconv>
+#include <limits>
 #include <utility>
 
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
 #include "operators/limit/limit.h"
+#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/table/event_time.h"
 #include "operators/table/row_builder.h"
@@ -45,8 +48,17 @@ StatusOr<LimitSpec> read_limit(std::string_view text) {
   return spec;
 }
 
+StatusOr<LimitSpec> limit_of(const Operands& operands) {
+  if (std::max(operands.limit.value_or(0), operands.offset) > std::numeric_limits<int64_t>::max())
+    return wrong_limit({}, "expected a number of rows");
+  LimitSpec spec;
+  spec.begin = operands.offset;
+  spec.end = operands.limit ? spec.begin + *operands.limit : LimitSpec::kNoEnd;
+  return spec;
+}
+
 StatusOr<VerbPtr> plan_limit(const VerbCall& call, RowBuilder* rows) {
-  RS_ASSIGN_OR_RETURN(spec, read_limit(call.arguments));
+  RS_ASSIGN_OR_RETURN(spec, call.operands != nullptr ? limit_of(*call.operands) : read_limit(call.arguments));
   if (!rows->keys().empty())
     return make_error(ErrorId::kVerbUse, "`limit` counts all rows together, but `by` has set a key",
                       {{"next", "move `by` after this stage, or use `top` or `dedup` for the rows of each key"}});
@@ -68,7 +80,8 @@ OperatorDescriptor describe_limit() {
                      .plan_rows = plan_limit,
                      .reads_text = true,
                      .yields_to_program = true,
-                     .rule = &Rules::has_reshaping_verbs}},
+                     .rule = &Rules::has_reshaping_verbs,
+                     .takes_operands = true}},
           .help = {{"limit N [offset M]", "the first N rows, after skipping M; N may be `all`"}},
           .decoders = {limit_decoder()}};
 }

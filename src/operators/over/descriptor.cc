@@ -3,10 +3,12 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "operators/operands.h"
 #include "operators/over/operators.h"
 #include "operators/over/over.h"
 #include "operators/second_version.h"
 #include "operators/table/event_time.h"
+#include "rows/expr/over.h"
 #include "rows/expr/window_names.h"
 
 namespace rs {
@@ -31,9 +33,8 @@ bool has_bare_word(std::string_view text, Matches matches) {
 }
 
 StatusOr<VerbPtr> plan_on_finite_input(const VerbCall& call, RowBuilder* rows) { return plan_over(call, false, rows); }
-}  // namespace
 
-const VerbDescriptor* over_verb_of(VerbWords argv) {
+const VerbDescriptor* over_descriptor() {
   // Never destroyed, like the other descriptors.
   static const auto* const kOver = new VerbDescriptor{.name = "set",
                                                       .type = VerbType::kOver,
@@ -42,14 +43,25 @@ const VerbDescriptor* over_verb_of(VerbWords argv) {
                                                       .plan_rows = plan_on_finite_input,
                                                       .reads_text = true,
                                                       .yields_to_program = true};
+  return kOver;
+}
+}  // namespace
+
+const VerbDescriptor* over_verb_of(VerbWords argv) {
+  const VerbDescriptor* const over = over_descriptor();
   const auto begins_call = [](const std::string& word, std::string_view rest) {
     return rest.starts_with('(') && (word == "over" || rows::is_window_name(word));
   };
-  return argv.size() == 2 && argv[0] == kOver->name && has_bare_word(argv[1], begins_call) ? kOver : nullptr;
+  return argv.size() == 2 && argv[0] == over->name && has_bare_word(argv[1], begins_call) ? over : nullptr;
 }
 
-bool has_window_order(std::string_view arguments) {
-  return has_bare_word(arguments, [](const std::string& word, std::string_view rest) {
+const VerbDescriptor* over_verb_of(const Operands& operands) {
+  return !operands.items.empty() && rows::clauses_of(operands.items[0].value).has_over ? over_descriptor() : nullptr;
+}
+
+bool has_window_order(const VerbCall& call) {
+  if (call.operands != nullptr) return !rows::clauses_of(call.operands->items.at(0).value).order.empty();
+  return has_bare_word(call.arguments, [](const std::string& word, std::string_view rest) {
     return word == "order" && absl::AsciiStrToLower(std::string(rest.substr(0, 2))) == "by";
   });
 }

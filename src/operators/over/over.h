@@ -8,7 +8,8 @@
 namespace rs {
 // Returns null unless the words are those of such a `set`. It does not parse them, so it is cheap.
 const VerbDescriptor* over_verb_of(VerbWords argv);
-bool has_window_order(std::string_view arguments);  // One of its calls has `order by`.
+const VerbDescriptor* over_verb_of(const Operands& operands);  // The same for those of any `set`.
+bool has_window_order(const VerbCall& call);                   // One of its calls has `order by`.
 // Returns the first order of a window function that may have been taken for event time without the user's saying so,
 // or nothing. The text is that of a stage or of a whole job.
 std::string inferred_event_time(std::string_view text);

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
+#include "operators/operands.h"
 #include "operators/over/operators.h"
 #include "operators/over/over.h"
 #include "operators/over/plan_call.h"
@@ -65,8 +66,9 @@ class OverPlanner {
   OverPlanner(std::string_view text, bool is_live, RowBuilder* rows)
       : text_(text), is_live_(is_live), rows_(*rows), call_planner_(text, rows, &spec_) {}
 
-  StatusOr<VerbPtr> plan() {
-    RS_ASSIGN_OR_RETURN(items, read_items());
+  StatusOr<VerbPtr> plan(const Operands* operands) {
+    RS_ASSIGN_OR_RETURN(items, operands != nullptr ? take_items(*operands) : read_items());
+    RS_RETURN_IF_ERROR(check_items(items));
     auto item = items.begin();
     for (; item != items.end() && !has_window_call(item->value); ++item) RS_RETURN_IF_ERROR(assign_before(*item));
     const std::span<rows::ListItem> later(item, items.end());
@@ -98,18 +100,30 @@ class OverPlanner {
     StageWord extra = next_stage_word(rest, 0);
     takes_any_order_ = extra.text == "late=update";
     if (takes_any_order_) extra = next_stage_word(rest, extra.end());
-    if (takes_any_order_ && (has_time_options() || !rows_.rules->has_weights))
-      return expression_error(end, "late=update takes neither delay= nor idle=, and needs a job of this version",
-                              "remove those options, and start a new job");
     if (!extra.text.empty())
       return expression_error(extra.begin, "expected a comma, delay=, idle=, late=update or the end of the stage",
                               "write: set previous = lag(x) over (order by time)");
+    return std::move(items);
+  }
+
+  StatusOr<std::vector<rows::ListItem>> take_items(const Operands& operands) {
+    RS_RETURN_IF_ERROR(check_span(operands.delay_micros));
+    options_.delay_micros = operands.delay_micros;
+    takes_any_order_ = operands.takes_any_order;
+    return operands.items;
+  }
+
+  Status check_items(const std::vector<rows::ListItem>& items) const {
+    if (takes_any_order_ && (has_time_options() || !rows_.rules->has_weights))
+      return expression_error(options_at_,
+                              "late=update takes neither delay= nor idle=, and needs a job of this version",
+                              "remove those options, and start a new job");
     RS_RETURN_IF_ERROR(refuse_directions(items));
     for (const rows::ListItem& item : items)
       if (!item.name)
         return expression_error(item.begin, "this expression has no column to go into",
                                 "write NAME = EXPRESSION, as in set previous = lag(x)");
-    return std::move(items);
+    return Ok();
   }
 
   Status assign_before(const rows::ListItem& item) {
@@ -376,6 +390,6 @@ StatusOr<VerbPtr> plan_over(const VerbCall& call, bool is_live, RowBuilder* rows
   if (!rows->rules->has_window_functions)
     return rows::expression_error(0, "a job under the rules of an older version has no window functions",
                                   "upgrade all nodes and start a new job");
-  return over::OverPlanner(call.arguments, is_live, rows).plan();
+  return over::OverPlanner(call.arguments, is_live, rows).plan(call.operands);
 }
 }  // namespace rs

@@ -78,7 +78,8 @@ OperatorDescriptor describe_select() {
                      .parse_columns = parse_select_columns,
                      .plan_rows = plan_select,
                      .reads_text = true,
-                     .is_new_spelling = is_expression_list}},
+                     .is_new_spelling = is_expression_list,
+                     .takes_operands = true}},
           .help = {{"select A, B = EXPR", "keeps, renames or computes columns (rainstorm help rows)"}},
           .decoders = {decoder_of<SelectVerb>()}};
 }

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/rules.h"
+#include "operators/operands.h"
 #include "operators/options.h"
 #include "operators/parse_words.h"
 #include "operators/registry.h"
@@ -66,7 +67,7 @@ StatusOr<VerbPtr> check_sort_keys(const VerbCall& call, RowBuilder* builder) {
 // The line is the keys, a tab and the row. Rows with equal keys are therefore ordered by their text, which makes the
 // result independent of the number of tasks before the sort.
 StatusOr<rows::Slot> plan_sort_keys(const VerbCall& call, RowBuilder* builder) {
-  RS_ASSIGN_OR_RETURN(items, rows::parse_list(call.arguments));
+  RS_ASSIGN_OR_RETURN(items, items_of(call));
   RS_CHECK(!items.empty(), "a list has an element");
   std::vector<rows::Expression> parts;
   for (const rows::ListItem& item : items) {
@@ -142,7 +143,8 @@ OperatorDescriptor describe_sort() {
                      .columns = ColumnRule::kKeeps,
                      .plan_rows = check_sort_keys,
                      .row_use = sort_row_use,
-                     .reads_text = true}},
+                     .reads_text = true,
+                     .takes_operands = true}},
           .help = {{"sort [OPTIONS]", "like LC_ALL=C sort; the input must end"},
                    {"sort A [desc], ...", "orders rows by the values of columns or expressions"}},
           .decoders = {sort_decoder()}};

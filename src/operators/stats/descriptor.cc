@@ -1,4 +1,5 @@
 // The words of dedup, top and the simple aggregates. Those of stats are in plan_stats.cc.
+#include <limits>
 #include <string>
 #include <utility>
 
@@ -6,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "operators/join/dedup_within.h"
+#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/second_version.h"
 #include "operators/stats/aggregate_table.h"
@@ -64,6 +66,22 @@ StatusOr<std::vector<rows::ListItem>> parse_columns_of(const std::string& text, 
   return items;
 }
 
+Status lacks_top_limit() { return wrong_use("top", "expected the number of rows to keep", kTopExamples); }
+
+StatusOr<Operands> parse_top_operands(std::string text, const RowBuilder& rows) {
+  const size_t begin = std::min(text.find_first_not_of(kSpaces), text.size());
+  const size_t digits = std::min(text.find_first_of(kSpaces, begin), text.size()) - begin;
+  uint32_t limit = 0;
+  if (!parse_column(text.substr(begin, digits), &limit)) return lacks_top_limit();
+  text.replace(begin, digits, digits, ' ');  // Offsets stay those of the stage's arguments.
+  std::string word, without_ties = text;
+  const bool ends_in_ties = cut_option("(?:with\\s+)?(ties)", &without_ties, &word).has_value();
+  const bool needs_column = is_blank_text(without_ties) ? rows.has_column(word) : without_ties.ends_with(',');
+  const bool has_ties = ends_in_ties && !needs_column;
+  RS_ASSIGN_OR_RETURN(items, parse_columns_of(has_ties ? without_ties : text, kTopExamples));
+  return Operands{.items = std::move(items), .limit = limit, .has_ties = has_ties};
+}
+
 // What `top N` ranks by if it names no column.
 StatusOr<rows::Slot> default_rank(RowBuilder* rows) {
   if (rows->is_plain()) {
@@ -119,26 +137,19 @@ StatusOr<VerbPtr> plan_simple_aggregate(const VerbCall& call, RowBuilder* rows) 
 }
 
 StatusOr<VerbPtr> plan_top(const VerbCall& call, RowBuilder* rows) {
-  std::string text(call.as_typed ? call.arguments : call.argv.size() == 2 ? std::string_view(call.argv[1]) : "");
-  const size_t begin = std::min(text.find_first_not_of(kSpaces), text.size());
-  const size_t digits = std::min(text.find_first_of(kSpaces, begin), text.size()) - begin;
-  uint32_t limit = 0;
-  if (!parse_column(text.substr(begin, digits), &limit))
-    return wrong_use("top", "expected the number of rows to keep", kTopExamples);
-  text.replace(begin, digits, digits, ' ');  // Offsets stay those of the stage's arguments.
-
-  TopSpec spec{.limit = limit};
-  std::string word, without_ties = text;
-  const bool ends_in_ties = cut_option("(?:with\\s+)?(ties)", &without_ties, &word).has_value();
-  const bool needs_column = is_blank_text(without_ties) ? rows->has_column(word) : without_ties.ends_with(',');
-  spec.with_ties = ends_in_ties && !needs_column;
-  if (spec.with_ties) text = without_ties;
-  RS_ASSIGN_OR_RETURN(items, parse_columns_of(text, kTopExamples));
-  for (const rows::ListItem& item : items) {
+  const std::string_view text = call.as_typed           ? call.arguments
+                                : call.argv.size() == 2 ? std::string_view(call.argv[1])
+                                                        : "";
+  RS_ASSIGN_OR_RETURN(top, call.operands != nullptr ? *call.operands : parse_top_operands(std::string(text), *rows));
+  const uint64_t limit = top.limit.value_or(0);
+  if (limit == 0 || limit > std::numeric_limits<uint32_t>::max()) return lacks_top_limit();
+  TopSpec spec{.limit = static_cast<uint32_t>(limit)};
+  spec.with_ties = top.has_ties;
+  for (const rows::ListItem& item : top.items) {
     RS_ASSIGN_OR_RETURN(column, rows->compile_item(item, text));
     spec.ranks.push_back({stats::converted(column, "sortable", rows), !item.descending.value_or(true)});
   }
-  if (items.empty()) {
+  if (top.items.empty()) {
     RS_ASSIGN_OR_RETURN(slot, default_rank(rows));
     spec.ranks.push_back({slot});
   }
@@ -174,14 +185,16 @@ OperatorDescriptor describe_stats() {
                      .plan_rows = plan_stats,
                      .reads_text = true,
                      .yields_to_program = true,
-                     .added_results = added_aggregates},
+                     .added_results = added_aggregates,
+                     .takes_operands = true},
                     {.name = "dedup",
                      .type = VerbType::kDedup,
                      .example = {"dedup", "line"},
                      .traits = DedupSpec::kTraits,
                      .plan_rows = plan_dedup,
                      .reads_text = true,
-                     .yields_to_program = true}},
+                     .yields_to_program = true,
+                     .takes_operands = true}},
           .help = {{"top N a, b asc",
                     "the N rows with the greatest a, then the least b; of each\nkey after `by`. A final `ties` also "
                     "keeps equal rows"},

@@ -9,8 +9,8 @@
 namespace rs {
 struct AggregateFunction;
 
-// True if these arguments of `stats` have an aggregate that depends on the order of the rows.
-bool has_ordered_aggregate(std::string_view arguments);
+// True if this `stats` has an aggregate that depends on the order of the rows.
+bool has_ordered_aggregate(const VerbCall& stats);
 StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows);
 // See VerbDescriptor::added_results.
 StatusOr<std::vector<std::string>> added_aggregates(std::string_view before, std::string_view after);

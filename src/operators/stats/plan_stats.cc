@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/rules.h"
+#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/stats/aggregate_table.h"
 #include "operators/stats/plan.h"
@@ -55,8 +56,7 @@ class StatsPlanner {
  public:
   StatsPlanner(std::string_view text, RowBuilder* rows) : text_(text), rows_(*rows) {}
 
-  StatusOr<VerbPtr> plan() {
-    RS_ASSIGN_OR_RETURN(items, rows::parse_list(text_));
+  StatusOr<VerbPtr> plan(std::vector<rows::ListItem> items) {
     results_ = rows_.take_keys();
     spec_.keys = stats::slots_of(results_);
     for (rows::ListItem& item : items) {
@@ -280,17 +280,18 @@ class StatsPlanner {
 StatusOr<VerbPtr> plan_stats(const VerbCall& call, RowBuilder* rows) {
   if (call.arguments.find_first_not_of(" \t\r\n") == call.arguments.npos)
     return wrong_use("stats", "expected a list of aggregates", "stats n=count(), total=sum(bytes)");
-  return StatsPlanner(call.arguments, rows).plan();
+  RS_ASSIGN_OR_RETURN(items, items_of(call));
+  return StatsPlanner(call.arguments, rows).plan(std::move(items));
 }
 
-bool has_ordered_aggregate(std::string_view arguments) {
+bool has_ordered_aggregate(const VerbCall& stats) {
   const auto follows_order = [](const Syntax* call) {
     const AggregateFunction* const function = aggregate_named(call->text);
     return function != nullptr && function->method.follows_order;
   };
-  return std::ranges::any_of(
-      rows::parse_list(arguments).value_or(std::vector<rows::ListItem>()),
-      [&](const rows::ListItem& item) { return std::ranges::any_of(rows::aggregates_in(item.value), follows_order); });
+  return std::ranges::any_of(items_of(stats).value_or(std::vector<rows::ListItem>()), [&](const rows::ListItem& item) {
+    return std::ranges::any_of(rows::aggregates_in(item.value), follows_order);
+  });
 }
 
 // The state of an aggregate is stored under its number, so the old ones must keep their numbers.

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "format/table/cells.h"
+#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/table/parse_verb.h"
 #include "rows/expr/caret.h"
@@ -27,13 +28,14 @@ bool is_expression_list(VerbWords, std::string_view text) {
 }
 
 StatusOr<std::vector<RowColumn>> plan_column_list(const VerbCall& call, bool adds, RowBuilder* rows) {
-  if (!call.as_typed) return rows->find_all(call.argv);
-  RS_CHECK(!call.arguments.empty(), "a verb alone is a released spelling");
   // A job file needs no quotes around a name such as Price (EUR).
   const auto exists = [&](const std::string& name) { return rows->has_column(without_spaces(name)); };
-  if (std::ranges::all_of(listed_names(std::string(call.arguments)), exists)) return rows->find_all(call.argv);
+  RS_CHECK(!call.as_typed || !call.arguments.empty(), "a verb alone is a released spelling");
+  if (call.operands == nullptr &&
+      (!call.as_typed || std::ranges::all_of(listed_names(std::string(call.arguments)), exists)))
+    return rows->find_all(call.argv);
 
-  RS_ASSIGN_OR_RETURN(items, rows::parse_list(call.arguments));
+  RS_ASSIGN_OR_RETURN(items, items_of(call));
   RS_RETURN_IF_ERROR(refuse_directions(items));
   std::vector<RowColumn> columns;
   for (const rows::ListItem& item : items) {

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "operators/descriptor.h"
+#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/table/parse_verb.h"
 #include "operators/table/row_builder.h"
@@ -21,7 +22,7 @@ Status check_not_key(const RowColumn& column, const rows::ListItem& item, const 
 // Each assignment sees those before it.
 StatusOr<VerbPtr> plan_set(const VerbCall& call, RowBuilder* rows) {
   if (call.arguments.empty()) return wrong_use("set", "expected NAME = EXPRESSION", "set seconds = ms / 1000");
-  RS_ASSIGN_OR_RETURN(items, rows::parse_list(call.arguments));
+  RS_ASSIGN_OR_RETURN(items, items_of(call));
   RS_RETURN_IF_ERROR(refuse_directions(items));
   for (const rows::ListItem& item : items) {
     if (!item.name)
@@ -36,7 +37,7 @@ StatusOr<VerbPtr> plan_set(const VerbCall& call, RowBuilder* rows) {
 
 StatusOr<VerbPtr> plan_unnest(const VerbCall& call, RowBuilder* rows) {
   if (call.arguments.empty()) return wrong_use("unnest", "expected a column that holds an array", "unnest tags");
-  RS_ASSIGN_OR_RETURN(items, rows::parse_list(call.arguments));
+  RS_ASSIGN_OR_RETURN(items, items_of(call));
   RS_RETURN_IF_ERROR(refuse_directions(items));
   if (items.size() > 1)
     return rows::expression_error(items[1].begin, "`unnest` takes one array", "use one `unnest` stage for each array");
@@ -69,13 +70,15 @@ OperatorDescriptor describe_table() {
                      .example = {"set", "c = length(line)"},
                      .plan_rows = plan_set,
                      .reads_text = true,
-                     .yields_to_program = true},
+                     .yields_to_program = true,
+                     .takes_operands = true},
                     {.name = "unnest",
                      .type = VerbType::kUnnest,
                      .example = {"unnest", "c = string_split(line, \" \")"},
                      .plan_rows = plan_unnest,
                      .reads_text = true,
-                     .yields_to_program = true}},
+                     .yields_to_program = true,
+                     .takes_operands = true}},
           .help = {{"parse FORMAT",
                     "turns lines into rows: json, logfmt, combined, syslog,\ncsv A,B, regex RE or grok PATTERN; `from "
                     "COLUMN` parses\none column"},

@@ -50,9 +50,17 @@ StatusOr<int64_t> parse_span(const StageWord& word, bool allows_zero) {
   if (span->micros < 0 || (span->micros == 0 && !allows_zero))
     return rows::expression_error(
         word.begin, allows_zero ? "this duration cannot be negative" : "this duration must be at least 1us", kExamples);
-  if (span->micros > kMaxSpanMicros)
-    return rows::expression_error(word.begin, "this duration is longer than ten years", "use at most 3660d");
+  RS_RETURN_IF_ERROR(check_span(span->micros, word.begin));
   return span->micros;
+}
+
+Status check_span(std::optional<int64_t> micros, size_t offset) {
+  if (micros.value_or(0) <= kMaxSpanMicros) return Ok();
+  return rows::expression_error(offset, "this duration is longer than ten years", "use at most 3660d");
+}
+
+StatusOr<int64_t> parse_time_option(const StageWord& value, bool is_delay) {
+  return !is_delay && value.text == "off" ? 0 : parse_span(value, is_delay);
 }
 
 StatusOr<TimeOptions> cut_time_options(std::string* text) {
@@ -63,8 +71,7 @@ StatusOr<TimeOptions> cut_time_options(std::string* text) {
     std::optional<int64_t>& option = is_delay ? options.delay_micros : options.idle_micros;
     if (option) return rows::expression_error(word.begin, "this option appears twice", "remove one of them");
     const size_t name = word.text.find('=') + 1;
-    const StageWord value{word.text.substr(name), word.begin + name};
-    RS_ASSIGN_OR_RETURN(micros, !is_delay && value.text == "off" ? StatusOr<int64_t>(0) : parse_span(value, is_delay));
+    RS_ASSIGN_OR_RETURN(micros, parse_time_option({word.text.substr(name), word.begin + name}, is_delay));
     option = micros;
     std::fill_n(text->begin() + static_cast<std::ptrdiff_t>(word.begin), word.text.size(), ' ');
   }
@@ -77,9 +84,13 @@ StatusOr<RowColumn> compile_time(const StageWord& word, RowBuilder* rows) {
                                   "name a column, or put an expression in parentheses");
   const std::string text = std::string(word.begin, ' ').append(word.text);  // Offsets stay those of the stage.
   RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(text));
-  RS_ASSIGN_OR_RETURN(column, rows->compile_item({.value = std::move(tree)}, text));
+  return compile_time({.value = std::move(tree)}, text, rows);
+}
+
+StatusOr<RowColumn> compile_time(const rows::ListItem& time, std::string_view text, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(column, rows->compile_item(time, text));
   if (column.type == rows::Type::kBoolean || column.type == rows::Type::kDuration)
-    return rows::expression_error(word.begin, "`" + column.name + "` is not a time",
+    return rows::expression_error(time.value.begin, "`" + column.name + "` is not a time",
                                   "name a column with a date and time, or with a Unix time");
   return std::move(column);
 }

@@ -26,11 +26,15 @@ StageWord next_stage_word(std::string_view text, size_t from);
 // Parses a duration such as 500ms, 1m or 1h30m, of at most kMaxSpanMicros. Zero is refused unless `allows_zero`.
 StatusOr<int64_t> parse_span(const StageWord& word, bool allows_zero = false);
 
+Status check_span(std::optional<int64_t> micros, size_t offset = 0);  // Refuses more than kMaxSpanMicros.
+
+StatusOr<int64_t> parse_time_option(const StageWord& value, bool is_delay);  // Of delay=, or else of idle=.
 // Replaces the words delay=DURATION and idle=DURATION|off in *text with spaces, and returns their values.
 StatusOr<TimeOptions> cut_time_options(std::string* text);
 
 // Compiles a TIME: a column, or any expression that is one word.
 StatusOr<RowColumn> compile_time(const StageWord& word, RowBuilder* rows);
+StatusOr<RowColumn> compile_time(const rows::ListItem& time, std::string_view text, RowBuilder* rows);
 
 // Declares that the verb follows the event time in `step.from`, and adds the step to the program. The caller sets the
 // step's input and its rule for lateness; the result is the step with the slots that it writes. A verb calls this once

@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "base/check.h"
+#include "operators/operands.h"
 #include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
 #include "rows/expr/caret.h"
@@ -73,23 +74,24 @@ Status add_filter(const Syntax& condition, std::string_view text, RowBuilder* ro
 }
 }  // namespace
 
-bool calls_now(std::string_view condition) {
-  if (!absl::StrContains(absl::AsciiStrToLower(std::string(condition)), "now")) return false;
-  const StatusOr<Syntax> tree = rows::parse_expression(condition);
+bool calls_now(const VerbCall& where) {
+  if (where.operands != nullptr) return has_now(where.operands->items.at(0).value);
+  if (!absl::StrContains(absl::AsciiStrToLower(std::string(where.arguments)), "now")) return false;
+  const StatusOr<Syntax> tree = rows::parse_expression(where.arguments);
   return tree.ok() && has_now(*tree);
 }
 
-StatusOr<VerbPtr> plan_temporal_filter(std::string_view condition, RowBuilder* rows) {
-  RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(condition));
+StatusOr<VerbPtr> plan_temporal_filter(const VerbCall& where, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(tree, condition_of(where));
   std::vector<Syntax> conjuncts;
   add_conjuncts(tree, &conjuncts);
   TemporalFilter spec{.input = {}};
   for (const Syntax& each : conjuncts) {
     if (!has_now(each)) {
-      RS_RETURN_IF_ERROR(add_filter(each, condition, rows));
+      RS_RETURN_IF_ERROR(add_filter(each, where.arguments, rows));
       continue;
     }
-    RS_ASSIGN_OR_RETURN(limit, plan_limit(each, condition, rows));
+    RS_ASSIGN_OR_RETURN(limit, plan_limit(each, where.arguments, rows));
     spec.limits.push_back(limit);
   }
   RS_CHECK(!spec.limits.empty(), "the condition calls now()");
@@ -101,9 +103,9 @@ StatusOr<VerbPtr> plan_temporal_filter(std::string_view condition, RowBuilder* r
   return weighted_verb(std::move(spec));
 }
 
-Status plan_filter_at(int64_t now_seconds, std::string_view condition, RowBuilder* rows) {
-  RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(condition));
+Status plan_filter_at(int64_t now_seconds, const VerbCall& where, RowBuilder* rows) {
+  RS_ASSIGN_OR_RETURN(tree, condition_of(where));
   RS_CHECK(has_now(tree), "the condition calls now()");
-  return add_filter(with_now_at(now_seconds, std::move(tree)), condition, rows);
+  return add_filter(with_now_at(now_seconds, std::move(tree)), where.arguments, rows);
 }
 }  // namespace rs::weighted

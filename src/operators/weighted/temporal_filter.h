@@ -1,9 +1,9 @@
 // A `where` that compares a value with now(). In a live job, rows enter and leave its result as time passes.
 #pragma once
 #include <cstdint>
-#include <string_view>
 #include <vector>
 
+#include "operators/descriptor.h"
 #include "operators/table/row_builder.h"
 #include "operators/weighted/specs.h"
 
@@ -33,9 +33,9 @@ void fields_of(TemporalFilter& spec, Fields& f) {
 std::vector<rows::Slot> used_slots(const TemporalFilter& spec);
 
 // Returns false for a text that is not a valid expression.
-bool calls_now(std::string_view condition);
+bool calls_now(const VerbCall& where);
 
-// Both require calls_now(condition). In the first, now() is the time of each epoch (E16); in the second, it is fixed.
-StatusOr<VerbPtr> plan_temporal_filter(std::string_view condition, RowBuilder* rows);
-Status plan_filter_at(int64_t now_seconds, std::string_view condition, RowBuilder* rows);
+// Both require calls_now(where). In the first, now() is the time of each epoch (E16); in the second, it is fixed.
+StatusOr<VerbPtr> plan_temporal_filter(const VerbCall& where, RowBuilder* rows);
+Status plan_filter_at(int64_t now_seconds, const VerbCall& where, RowBuilder* rows);
 }  // namespace rs::weighted

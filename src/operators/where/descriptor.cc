@@ -7,6 +7,7 @@
 #include "base/rules.h"
 #include "format/table/cells.h"
 #include "operators/descriptor.h"
+#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/table/row_builder.h"
 #include "operators/table_columns.h"
@@ -51,6 +52,7 @@ StatusOr<std::vector<std::string>> compared_column(VerbWords argv) {
 bool is_new_condition(VerbWords argv, std::string_view) { return argv.size() > 1 && !compared_column(argv).ok(); }
 
 rows::ConditionForm form_of_condition(const VerbCall& call, const RowBuilder& rows) {
+  if (call.operands != nullptr) return {.is_expression = true};
   const std::string text = call.arguments.empty() ? absl::StrJoin(call.argv.subspan(1), " ", absl::StreamFormatter())
                                                   : std::string(call.arguments);
   rows::ConditionForm form = rows::condition_form(text, [&](std::string_view name) { return rows.has_column(name); });
@@ -88,7 +90,7 @@ StatusOr<rows::Expression> short_condition(const VerbCall& call, RowBuilder* row
 StatusOr<VerbPtr> plan_where(const VerbCall& call, RowBuilder* rows) {
   const rows::ConditionForm form = form_of_condition(call, *rows);
   if (form.is_expression) {
-    RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(call.arguments));
+    RS_ASSIGN_OR_RETURN(tree, condition_of(call));
     RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(tree, call.arguments, rows->scope()));
     rows->add_step(rows::Filter{std::move(condition)});
     return VerbPtr();
@@ -124,7 +126,8 @@ OperatorDescriptor describe_where() {
                      .compares = true,
                      .plan_rows = plan_where,
                      .reads_text = true,
-                     .is_new_spelling = is_new_condition}},
+                     .is_new_spelling = is_new_condition,
+                     .takes_operands = true}},
           .help = {{"where F=VALUE", "keeps lines whose field F matches: = != < <= > >= ~"},
                    {"where EXPR", "keeps the rows for which the expression is true"}},
           .decoders = {decoder_of<WhereVerb>(), {Where::kFormByValue, read_where_by_value}}};

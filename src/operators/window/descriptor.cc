@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "operators/descriptor.h"
+#include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/second_version.h"
 #include "operators/table/event_time.h"
@@ -83,6 +84,32 @@ class WindowParser {
     word_ = next_stage_word(text_, 0);
     RS_RETURN_IF_ERROR(size());
     while (!word_.text.empty()) RS_RETURN_IF_ERROR(clause());
+    return finish();
+  }
+
+  StatusOr<PendingWindow> take(const Operands& operands) {
+    RS_RETURN_IF_ERROR(check_span(operands.delay_micros));
+    window_.options.delay_micros = operands.delay_micros;
+    RS_RETURN_IF_ERROR(set_size({operands.size}, operands.is_session));
+    if (!operands.step.empty()) RS_RETURN_IF_ERROR(option("every", {operands.step}, 0));
+    if (!operands.items.empty()) RS_RETURN_IF_ERROR(set_time(compile_time(operands.items[0], typed_, &rows_)));
+    for (const auto& [name, value] : operands.options) {
+      const bool is_delay = name == "delay";
+      if (!is_delay && name != "idle") {
+        RS_RETURN_IF_ERROR(option(name + "=", {value}, 0));
+        continue;
+      }
+      if (!window_.time)
+        return rows::expression_error(0, "with proctime(), rows have the time of their arrival and are never late",
+                                      "remove " + name + ", or name a column as the time");
+      RS_ASSIGN_OR_RETURN(micros, parse_time_option({value}, is_delay));
+      (is_delay ? window_.options.delay_micros : window_.options.idle_micros) = micros;
+    }
+    return finish();
+  }
+
+ private:
+  StatusOr<PendingWindow> finish() {
     if (offset_) RS_RETURN_IF_ERROR(offset(*offset_));
     if (fill_span_) RS_RETURN_IF_ERROR(fill_span(*fill_span_));
     if (window_.update_micros > 0 && (!window_.time || window_.fill.is_on()))
@@ -95,17 +122,11 @@ class WindowParser {
     return std::move(window_);
   }
 
- private:
   // Only a stage that was compiled from SQL has labels.
   const char* advice(const char* for_verbs, const char* for_sql) const {
     return rows_.labels != nullptr ? for_sql : for_verbs;
   }
   StageWord take_word() { return std::exchange(word_, next_stage_word(text_, word_.end())); }
-
-  StatusOr<WindowLength> length() {
-    const StageWord word = take_word();
-    return parse_window_length(word, word_);
-  }
 
   Status row_count() {
     const StageWord word = take_word();
@@ -124,14 +145,18 @@ class WindowParser {
     if (word_.text != "session" && (unit == "rows" || unit == "row")) return row_count();
     const bool is_session = word_.text == "session";
     if (is_session) take_word();
-    const StageWord word = word_;
+    const StageWord word = take_word();
     if (word.text.empty() || word.text == "on" || word.text == "every" || is_window_option(clause_name(word.text)))
       return rows::expression_error(
           word.begin, is_session ? "expected the gap that ends a session" : "expected the size of the window",
           is_session ? "write: window session 30m on TIME" : "write: window 1m on TIME, or window 1h every 5m on TIME");
     if (absl::ascii_isalpha(static_cast<unsigned char>(word.text[0])) && !rows::parse_duration(word.text))
       return rows::expression_error(word.begin, "expected a duration such as 1m", kWindowUsage);
-    RS_ASSIGN_OR_RETURN(size, length());
+    return set_size(word, is_session);
+  }
+
+  Status set_size(const StageWord& word, bool is_session) {
+    RS_ASSIGN_OR_RETURN(size, parse_window_length(word, word_));
     if (is_session && size.months)
       return rows::expression_error(word.begin, "a gap must have a fixed length", "write it in days, such as 30d");
     if (is_session)
@@ -159,19 +184,23 @@ class WindowParser {
     if (std::ranges::count(clauses_, name) > 0)
       return rows::expression_error(word.begin, "this option appears twice", "remove one of them");
     clauses_.push_back(name);
-    if (name == "on") return time();
+    if (name == "on") return set_time(compile_time(take_word(), &rows_));
+    const StageWord value{word.text.substr(name.size()), word.begin + name.size()};
+    return option(name, name == "every" ? take_word() : value, word.begin);
+  }
+
+  Status option(std::string_view name, const StageWord& value, size_t at) {
     if (window_.row_count > 0)
-      return rows::expression_error(word.begin, "windows of rows take only on, delay= and idle=",
+      return rows::expression_error(at, "windows of rows take only on, delay= and idle=",
                                     "write: window 100 rows [on TIME] [delay=5s] [idle=1m]");
     if (window_.is_session())
       return rows::expression_error(
-          word.begin,
+          at,
           name == "every" || name == "zone="
               ? "sessions have neither a step nor a time zone"
               : absl::StrCat("sessions take no ", std::string(name), ", because their rows decide where they are"),
           "write: window session GAP [on TIME] [delay=5s] [idle=1m]");
-    const StageWord value{word.text.substr(name.size()), word.begin + name.size()};
-    if (name == "every") return step();
+    if (name == "every") return step(value);
     if (name == "zone=") return zone(value);
     if (name == "fill=") return fill(value);
     if (name == "late=") return late(value);
@@ -243,9 +272,8 @@ class WindowParser {
                                                "for windows of a day, write for example offset => '5h'"));
   }
 
-  Status step() {
-    const StageWord word = word_;
-    RS_ASSIGN_OR_RETURN(step, length());
+  Status step(const StageWord& word) {
+    RS_ASSIGN_OR_RETURN(step, parse_window_length(word, word_));
     rows::FixedWindows& fixed = window_.fixed;
     if (step.months != fixed.months)
       return rows::expression_error(word.begin, "the size and the step must both be in months, or neither",
@@ -262,10 +290,10 @@ class WindowParser {
     return Ok();
   }
 
-  Status time() {
-    RS_ASSIGN_OR_RETURN(column, compile_time(take_word(), &rows_));
-    window_.time = column.slot;
-    window_.time_text = column.name;
+  Status set_time(const StatusOr<RowColumn>& column) {
+    RS_RETURN_IF_ERROR(column.status());
+    window_.time = column->slot;
+    window_.time_text = column->name;
     return Ok();
   }
 
@@ -307,7 +335,8 @@ Status check_none_pending(const std::string& verb, const RowBuilder& rows) {
 }
 
 StatusOr<VerbPtr> plan_window(const VerbCall& call, RowBuilder* rows) {
-  RS_ASSIGN_OR_RETURN(window, WindowParser(call.arguments, rows).parse());
+  WindowParser parser(call.arguments, rows);
+  RS_ASSIGN_OR_RETURN(window, call.operands != nullptr ? parser.take(*call.operands) : parser.parse());
   RS_RETURN_IF_ERROR(check_none_pending("window", *rows));
   rows->set_window(std::move(window));
   return VerbPtr();
@@ -335,7 +364,8 @@ OperatorDescriptor describe_window() {
                      .traits = {},
                      .columns = ColumnRule::kKeeps,
                      .plan_rows = plan_window,
-                     .reads_text = true},
+                     .reads_text = true,
+                     .takes_operands = true},
                     {.name = "expire",
                      .type = VerbType::kExpiry,
                      .example = {"expire", "1h"},

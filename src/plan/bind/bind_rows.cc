@@ -189,7 +189,7 @@ class RowBinder {
     const Edge& input = plan_.input_of(node());
     const VerbType type = verb != nullptr ? verb->type : kSplit;
     const bool takes_first_rows = (type == kDistinct || type == kDedup || type == kLimit) && !has_pending_time();
-    const bool is_ordered = type == kAggregate && has_ordered_aggregate(stage.arguments) && !has_pending_time();
+    const bool is_ordered = type == kAggregate && has_ordered_aggregate(call_of(stage)) && !has_pending_time();
     const bool prefers_updates =
         (is_ordered || (takes_first_rows && !node().wants_weights)) && input.deleted_at.empty();
     if (type != kSplit && type != kExpiry && type != kSort && type != kPivot && !prefers_updates) return Ok();
@@ -509,12 +509,12 @@ class RowBinder {
   StatusOr<VerbPtr> plan_filter_with_now(const StageSpec& stage) {
     if (emits_changes(node())) {
       node().keeps_tasks = false;
-      return weighted::plan_temporal_filter(stage.arguments, &builder());
+      return weighted::plan_temporal_filter(call_of(stage), &builder());
     }
     if (job_.unbounded())
       return make_error(ErrorId::kNeedsRetractions, "now() cannot filter a finite input of a live job",
                         {{"next", "move the condition after the join, or follow that input with tail:"}});
-    RS_RETURN_IF_ERROR(weighted::plan_filter_at(job_.source.dates.first_start + 1, stage.arguments, &builder()));
+    RS_RETURN_IF_ERROR(weighted::plan_filter_at(job_.source.dates.first_start + 1, call_of(stage), &builder()));
     return VerbPtr();
   }
 

@@ -10,6 +10,7 @@
 #include "base/rules.h"
 #include "connectors/changes.h"
 #include "operators/join/dedup_within.h"
+#include "operators/operands.h"
 #include "operators/reshape/reshape.h"
 #include "operators/stats/plan.h"
 #include "operators/weighted/plan.h"
@@ -74,26 +75,39 @@ void drop_deletions(RowBuilder* rows) {
   rows->set_weight(std::nullopt);
 }
 
+bool has_computed_zone(const rows::Syntax& tree) {
+  const bool takes_zone = tree.kind == rows::Syntax::Kind::kCall && (tree.text == "timezone" || tree.text == "to_utc");
+  if (takes_zone && !tree.arguments.empty() && tree.arguments[0].type != rows::Type::kText) return true;
+  return std::ranges::any_of(tree.arguments, has_computed_zone);
+}
+
+bool spells_computed_zone(std::string_view text) {
+  using Kind = rows::Lexeme::Kind;
+  const auto after = [&](const rows::Lexeme& token) { return rows::next_lexeme(text, token.end); };
+  for (rows::Lexeme token = after({}); token.kind != Kind::kEnd; token = after(token)) {
+    const rows::Lexeme next = after(token);
+    const bool is_call = (token.keyword == "timezone" || token.keyword == "to_utc") && next.keyword == "(";
+    if ((is_call || (token.keyword == "time" && next.keyword == "zone")) && after(next).kind != Kind::kText)
+      return true;
+  }
+  return false;
+}
+
 bool contains_names(const std::vector<std::string>& all, const std::vector<std::string>& names) {
   return std::ranges::all_of(names, [&](const std::string& name) { return std::ranges::count(all, name) > 0; });
 }
 }  // namespace
 
 bool is_temporal_filter(const StageSpec& stage) {
-  return stage.type() == VerbType::kFilter && weighted::calls_now(stage.arguments);
+  return stage.type() == VerbType::kFilter && weighted::calls_now(call_of(stage));
 }
 
 Status check_zones_are_constant(const StageSpec& stage) {
-  using Kind = rows::Lexeme::Kind;
-  const auto after = [&](const rows::Lexeme& token) { return rows::next_lexeme(stage.arguments, token.end); };
-  for (rows::Lexeme token = after({}); token.kind != Kind::kEnd; token = after(token)) {
-    const rows::Lexeme next = after(token);
-    const bool is_call = (token.keyword == "timezone" || token.keyword == "to_utc") && next.keyword == "(";
-    if ((is_call || (token.keyword == "time" && next.keyword == "zone")) && after(next).kind != Kind::kText)
-      return weighted::refuse_changes("a time zone from a column", "its rules may change before a row is deleted",
-                                      "name each zone: case when ... then timezone('Europe/Oslo', t) ... end");
-  }
-  return Ok();
+  if (stage.operands ? std::ranges::none_of(stage.operands->items, has_computed_zone, &rows::ListItem::value)
+                     : !spells_computed_zone(stage.arguments))
+    return Ok();
+  return weighted::refuse_changes("a time zone from a column", "its rules may change before a row is deleted",
+                                  "name each zone: case when ... then timezone('Europe/Oslo', t) ... end");
 }
 
 bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan, const LogicalNode& node,
@@ -107,7 +121,7 @@ bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan
              (*can_vanish && !follows_expiry && upserts_by_default(later.sink));
     if (takes_replacing_rows(later.stage)) return false;
     const VerbType type = later.stage.type().value();
-    if (type == kAggregate) return !has_ordered_aggregate(later.stage.arguments);
+    if (type == kAggregate) return !has_ordered_aggregate(call_of(later.stage));
     if (type == kWindow || type == kTop || type == kJoin || type == kOver || is_temporal_filter(later.stage))
       return true;
     if ((type == kDedup && has_within_clause(later.stage.arguments)) || (type == kUnion && has_changing_source))

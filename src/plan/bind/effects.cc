@@ -31,8 +31,8 @@ bool only_orders(const StageSpec& stage) {
 }
 
 bool depends_on_order(const StageSpec& stage) {
-  if (stage.type() == VerbType::kAggregate) return has_ordered_aggregate(stage.arguments);
-  if (stage.type() == VerbType::kWindow) {
+  if (stage.type() == VerbType::kAggregate) return has_ordered_aggregate(call_of(stage));
+  if (stage.type() == VerbType::kWindow && !stage.operands) {
     const StageWord unit = next_stage_word(stage.arguments, next_stage_word(stage.arguments, 0).end());
     return unit.text == "rows" || unit.text == "row";
   }

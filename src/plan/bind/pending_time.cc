@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/join/dedup_within.h"
+#include "operators/operands.h"
 #include "operators/over/over.h"
 #include "operators/table/event_time.h"
 #include "plan/bind/bind.h"
@@ -13,6 +14,7 @@ namespace rs {
 bool sets_time(const StageSpec& stage) { return stage.type() && sets_time(*stage.type()); }
 
 bool follows_arrival(const StageSpec& stage) {
+  if (stage.operands) return stage.type() == VerbType::kWindow && stage.operands->items.empty();
   const auto has_word = [&](std::string_view wanted) {
     StageWord word = next_stage_word(stage.arguments, 0);
     while (!word.text.empty() && word.text != wanted) word = next_stage_word(stage.arguments, word.end());
@@ -47,7 +49,7 @@ bool leads_to_timed_stage(const LogicalPlan& plan, const LogicalNode& node) {
     if (verb == nullptr) return !stage.time.column.empty();
     if (sets_time(stage) || stage.is_join()) return true;
     if (!verb->traits.stateful && verb->type != VerbType::kSort) return std::nullopt;
-    if (verb->type == VerbType::kOver) return has_window_order(stage.arguments);
+    if (verb->type == VerbType::kOver) return has_window_order(call_of(stage));
     return verb->type == VerbType::kDedup && has_within_clause(stage.arguments);
   };
   const std::optional<bool> own = step(node, 0, nullptr);

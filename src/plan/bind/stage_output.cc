@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "base/check.h"
+#include "operators/table/named_columns.h"
 #include "operators/table/row_builder.h"
 #include "operators/table/run_rows.h"
 #include "plan/bind/bind.h"
 #include "plan/job.h"
+#include "plan/query.h"
 
 namespace rs {
 namespace {
@@ -91,6 +93,14 @@ std::vector<StageOutput> describe_outputs(const LogicalPlan& plan, const std::ve
       mark_keys(node.output,
                 node.stage.has_second_input() || before.format == RowShape::Format::kTotals ? RowShape() : before,
                 &shape);
+  }
+  for (size_t i = 1; i < rows.size(); ++i) {
+    const std::shared_ptr<const StageOrigin>& origin = plan.stage(i - 1).stage.origin;
+    if (origin == nullptr || origin->results.empty()) continue;
+    RowShape& shape = outputs[i].shape;
+    origin->rename_results(&shape.keys);
+    origin->rename_results(&shape.columns);
+    shape.columns = distinct_names(std::move(shape.columns));
   }
   return outputs;
 }

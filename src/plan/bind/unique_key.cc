@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "operators/join/dedup_within.h"
+#include "operators/operands.h"
 #include "operators/program_traits.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/syntax.h"
@@ -60,7 +61,7 @@ bool assigns_name(const StageSpec& stage, const std::string& name) {
     return item.name == name && (item.value.kind != rows::Syntax::Kind::kColumn || item.value.text != name);
   };
   size_t end = 0;  // Options may follow the list.
-  return std::ranges::any_of(rows::parse_list(stage.arguments, &end).value_or(std::vector<rows::ListItem>()), assigns);
+  return std::ranges::any_of(items_of(call_of(stage), &end).value_or(std::vector<rows::ListItem>()), assigns);
 }
 
 // A member of a record has no slot until a stage names it, so it is followed by its name.

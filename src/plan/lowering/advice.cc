@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/operands.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "plan/syntax/spelling.h"
@@ -26,7 +27,8 @@ bool keeps_passing(const StageSpec& filter, const Edge& input) {
     if (sign == words.npos) return false;
     condition = words.substr(0, sign) + (words[sign] == '>' ? " > 0" : " = 0");
   }
-  const StatusOr<rows::Syntax> tree = rows::parse_expression(condition);
+  const StatusOr<rows::Syntax> tree =
+      condition_of({.argv = {}, .arguments = condition, .operands = filter.operands.get()});
   if (!tree.ok()) return false;
   const auto is_key = [&](const rows::Syntax* column) {
     return input.unique_key && std::ranges::count(*input.unique_key, column->text) > 0;

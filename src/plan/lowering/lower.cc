@@ -152,7 +152,7 @@ class Planner {
                             .other_branch = spec.other_branch,
                             .link = spec.link,
                             .id = node().id,
-                            .output = node().output,
+                            .output = in_words_of_query(node().output, spec.origin.get()),
                             .is_compiled = spec.origin != nullptr});
     add_clock_tasks();
     const size_t segments = plan_.segments.size();

@@ -13,13 +13,24 @@
 #include "engine/graph.h"
 #include "plan/stored/definition.pb.h"
 #include "plan/stored/message_copier.h"
+#include "plan/syntax/compiled_stage.h"
+#include "rows/expr/printer.h"
 
 namespace rs {
 static_assert(static_cast<int>(DataType::Kind::kUnion) == 32, "the numbers of the kinds are stored");
 
+static_assert(static_cast<int>(rows::Syntax::Kind::kCoalesce) == 7, "the numbers of the kinds are stored");
+
+// A tree is stored as a list, because Protobuf limits the nesting of messages.
+struct StoredNode {
+  rows::Syntax node = {};  // Without its arguments and its path.
+  std::vector<std::string> path = {};
+  uint32_t arguments = 0;
+};
 struct StoredOrigin {
   uint32_t script = 0;
   StageOrigin origin = {};
+  std::optional<Operands> operands = {};
 };
 struct StoredQuery {
   std::vector<QueryScript> scripts;
@@ -65,7 +76,9 @@ void copy_fields(Copier& copier, SourceSpec& source, stored::DefinedSource& mess
   RS_COPY_VALUE(choice(source.format, TableFormat::kJson), format);
   TableWords table = source.table ? words_of(*source.table) : TableWords();
   copy_words(copier, &table, message.mutable_table());
-  if (Copier::saves || table.empty() || source.format == TableFormat::kNone) return;
+  bool is_table_empty = source.table && table.empty();
+  RS_COPY_VALUE(is_table_empty, is_table_empty);
+  if (Copier::saves || (table.empty() && !is_table_empty) || source.format == TableFormat::kNone) return;
   StatusOr<SourceTable> read = table_of(source.format, table);
   copier.is_valid &= read.ok();
   if (read.ok()) source.table = *std::move(read);
@@ -148,12 +161,102 @@ void copy_fields(Copier& copier, QueryScript& script, stored::Script& message) {
   copier.is_valid &= script.hidden_bytes <= script.text.size();
 }
 
+namespace {
+void flatten_tree(const rows::Syntax& tree, std::vector<StoredNode>* nodes) {
+  for (const rows::Syntax& argument : tree.arguments) flatten_tree(argument, nodes);
+  StoredNode& stored = nodes->emplace_back(StoredNode{.arguments = static_cast<uint32_t>(tree.arguments.size())});
+  stored.node = {.kind = tree.kind, .type = tree.type, .quoted = tree.quoted, .distinct = tree.distinct};
+  if (tree.path.empty()) stored.node.text = tree.text;
+  for (const JsonStep& step : tree.path) stored.path.push_back(step.name);
+}
+
+// Returns false unless the nodes form one valid tree for each item.
+bool rebuild_trees(std::vector<StoredNode> nodes, std::vector<rows::ListItem>* items) {
+  std::vector<rows::Syntax> trees;
+  for (auto& [node, path, arguments] : nodes) {
+    if (arguments > trees.size() || path.empty() == (node.kind == rows::Syntax::Kind::kColumn)) return false;
+    if (!path.empty()) node = rows::column_syntax(path, node.quoted);
+    const auto first = trees.end() - arguments;
+    node.arguments.assign(std::make_move_iterator(first), std::make_move_iterator(trees.end()));
+    trees.erase(first, trees.end());
+    for (const rows::Syntax& argument : node.arguments) node.height = std::max(node.height, argument.height + 1);
+    if (node.height > rows::kMaxExpressionDepth || !rows::is_valid_node(node)) return false;
+    trees.push_back(std::move(node));
+  }
+  if (trees.size() != items->size()) return false;
+  for (size_t i = 0; i < trees.size(); ++i) (*items)[i].value = std::move(trees[i]);
+  return true;
+}
+
+template <class Number>
+uint64_t plus_one(std::optional<Number> number) {
+  return number ? static_cast<uint64_t>(*number) + 1 : 0;
+}
+
+template <class Number>
+void set_minus_one(uint64_t stored, std::optional<Number>* number) {
+  if (stored > 0) *number = static_cast<Number>(stored - 1);
+}
+}  // namespace
+
+template <class Copier>
+void copy_fields(Copier& copier, StoredNode& each, stored::SyntaxNode& message) {
+  RS_COPY_VALUE(choice(each.node.kind, rows::Syntax::Kind::kCoalesce), kind);
+  RS_COPY_VALUE(each.node.text, text);
+  RS_COPY_VALUES(each.path, path);
+  RS_COPY_VALUE(each.arguments, arguments);
+  RS_COPY_VALUE(choice(each.node.type, rows::Type::kText), type);
+  RS_COPY_VALUE(each.node.quoted, quoted);
+  RS_COPY_VALUE(each.node.distinct, distinct);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, rows::ListItem& item, stored::ListItem& message) {
+  std::string name = item.name.value_or("");
+  bool is_named = item.name.has_value();
+  uint64_t direction = plus_one(item.descending);
+  RS_COPY_VALUE(name, name);
+  RS_COPY_VALUE(is_named, is_named);
+  RS_COPY_VALUE(direction, direction);
+  if (is_named) item.name = std::move(name);
+  set_minus_one(direction, &item.descending);
+}
+
+template <class Copier>
+void copy_fields(Copier& copier, Operands& operands, stored::StageOperands& message) {
+  std::vector<StoredNode> nodes;
+  for (const rows::ListItem& item : operands.items) flatten_tree(item.value, &nodes);
+  uint64_t limit = plus_one(operands.limit), within = plus_one(operands.within_micros),
+           delay = plus_one(operands.delay_micros);
+  RS_COPY_MESSAGES(operands.items, items);
+  RS_COPY_MESSAGES(nodes, nodes);
+  RS_COPY_VALUE(limit, limit);
+  RS_COPY_VALUE(operands.offset, offset);
+  RS_COPY_VALUE(operands.has_ties, has_ties);
+  RS_COPY_VALUE(operands.is_left, is_left);
+  RS_COPY_VALUE(operands.stores_right, stores_right);
+  RS_COPY_VALUE(within, within_micros);
+  RS_COPY_VALUE(delay, delay_micros);
+  RS_COPY_VALUE(operands.takes_any_order, takes_any_order);
+  RS_COPY_VALUE(operands.is_session, is_session);
+  RS_COPY_VALUE(operands.size, size);
+  RS_COPY_VALUE(operands.step, step);
+  copy_words(copier, &operands.options, message.mutable_options());
+  if (Copier::saves) return;
+  copier.is_valid &= rebuild_trees(std::move(nodes), &operands.items);
+  set_minus_one(limit, &operands.limit);
+  set_minus_one(within, &operands.within_micros);
+  set_minus_one(delay, &operands.delay_micros);
+}
+
 template <class Copier>
 void copy_fields(Copier& copier, StoredOrigin& each, stored::Origin& message) {
   RS_COPY_VALUE(each.script, script);
   RS_COPY_VALUE(each.origin.offset, offset);
   RS_COPY_VALUE(each.origin.text, text);
   copy_words(copier, &each.origin.labels, message.mutable_labels());
+  copy_words(copier, &each.origin.results, message.mutable_results());
+  RS_COPY_OPTIONAL(each.operands, operands);
 }
 
 template <class Copier>
@@ -231,6 +334,12 @@ std::shared_ptr<JobSpec> definition_of(const JobSpec& typed, const JobSpec& plan
 std::string encode_definition(JobSpec job) {
   stored::Definition message;
   message.set_query(encode_query(query_facts_of(job)));
+  for (StageSpec& stage : job.stages) {
+    if (!stage.operands || !job.query) continue;  // The words of the others are printed again when they are read.
+    stage.argv.resize(1);
+    stage.arguments.clear();
+    stage.second = {};
+  }
   job.joined.insert(job.joined.begin(), job.source);
   DefinitionCopier<true>().message(job, message);
   return message.SerializeAsString();
@@ -262,6 +371,8 @@ std::string encode_query(const QueryFacts& facts) {
     if (is_new) query.scripts.push_back(*origin->script);
     stored = {number->second, *origin};
   }
+  for (size_t i = 0; i < facts.operands.size(); ++i)
+    if (facts.operands[i]) query.origins.at(i).operands = *facts.operands[i];
   for (const auto& [source, columns] : facts.query->sampled_types) query.sampled_types.push_back(columns.named(source));
   stored::Query message;
   DefinitionCopier<true>().message(query, message);
@@ -280,7 +391,9 @@ Status decode_query(std::string_view bytes, JobSpec* job) {
   JobQuery types;
   for (const DataType& columns : query.sampled_types) types.sampled_types[columns.name] = columns.named("");
   QueryFacts facts{.query = std::make_shared<const JobQuery>(std::move(types))};
-  for (auto& [script, origin] : query.origins) {
+  for (auto& [script, origin, operands] : query.origins) {
+    if (operands && !fits_verb(*operands, job->stages[facts.origins.size()])) return damaged_definition();
+    facts.operands.push_back(operands ? std::make_shared<const Operands>(*std::move(operands)) : nullptr);
     if (script > scripts.size() || (script > 0 && origin.offset > scripts[script - 1]->text.size()))
       return damaged_definition();
     if (script > 0) origin.script = scripts[script - 1];

@@ -208,6 +208,12 @@ std::string table_place(const SinkSpec& sink) {
          (sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + quote_word(typed_path(sink)));
 }
 
+std::string sink_text(const SinkSpec& sink) {
+  constexpr std::string_view kInto = " > ";
+  const std::string words = sink_words(sink);
+  return words.starts_with(kInto) ? words.substr(kInto.size()) : words;
+}
+
 bool is_untyped(const JobSpec& job, const StageSpec& stage) {
   return job.ends_also(stage) || (stage.is_tee() && job.branches[stage.other_branch - 1].kind == Branch::Kind::kReader);
 }

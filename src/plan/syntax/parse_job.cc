@@ -192,7 +192,7 @@ Status JobParser::verb(TokenSpan words, StageSpec* stage) const {
       verb->takes_columns()) {
     RowBuilder lines;
     // Only the plan knows what now() stands for.
-    if (weighted::calls_now(stage->arguments) || verb->plan_rows(call_of(*stage), &lines).ok()) return Ok();
+    if (weighted::calls_now(call_of(*stage)) || verb->plan_rows(call_of(*stage), &lines).ok()) return Ok();
   }
   return at_word(name, parsed.status());
 }

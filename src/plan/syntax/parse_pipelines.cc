@@ -9,6 +9,7 @@
 #include "engine/graph.h"
 #include "operators/table/event_time.h"
 #include "plan/syntax/parse_job.h"
+#include "plan/syntax/pipeline_tree.h"
 
 namespace rs {
 namespace {
@@ -39,16 +40,6 @@ std::string join_clause(std::string_view arguments, SecondInputSpan second) {
       clause.append(clause.empty() ? "" : " ").append(word.text);
   }
   return clause;
-}
-
-// A stage that the parser adds on behalf of a name or of `also`.
-StageSpec untyped_tee() {
-  return {.kind = StageSpec::Kind::kVerb,
-          .argv = {"tee"},
-          .text = "tee",
-          .arguments = "()",
-          .as_typed = true,
-          .second = {0, 2}};
 }
 }  // namespace
 
@@ -181,7 +172,7 @@ Status JobParser::also_pipeline(size_t begin, size_t end) {
     return fail(ErrorId::kJobSyntax, end - 1, "the pipeline of `also` must end with a sink", kAlsoExample);
   const PipelineId host{input_, branch_};
   RS_RETURN_IF_ERROR(further_input({tokens.begin(), into}, begin, "the pipeline of `also`", kAlsoExample));
-  RS_RETURN_IF_ERROR(open_branch(*into, {.host = host}, untyped_tee()));
+  RS_RETURN_IF_ERROR(open_branch(*into, {.host = host}, linking_stage("tee")));
   return branch_sink({into + 1, tokens.end()}, into->begin);
 }
 
@@ -220,7 +211,7 @@ Status JobParser::define_result(const Token& word, std::string name) {
 
 Status JobParser::name_result(const Token& name) {
   const uint32_t outer = branch_;
-  RS_RETURN_IF_ERROR(open_branch(name, {}, untyped_tee()));
+  RS_RETURN_IF_ERROR(open_branch(name, {}, linking_stage("tee")));
   const Status defined = define_result(name, name.text);
   branch_ = outer;
   return defined;
@@ -242,6 +233,6 @@ Status JobParser::read_result(TokenSpan element) {
   input_ = result->input;
   branch_ = static_cast<uint32_t>(result - job_.branches.begin()) + 1;
   first_stage_ = 0;
-  return open_branch(element[0], {.kind = Branch::Kind::kReader, .name = name}, untyped_tee());
+  return open_branch(element[0], {.kind = Branch::Kind::kReader, .name = name}, linking_stage("tee"));
 }
 }  // namespace rs

@@ -38,7 +38,7 @@ bool has_bare_sign(std::string_view text) {
 
 // A condition such as a = b + 1 is an expression if the table has these columns.
 bool is_expression_on_table(const StageSpec& stage, const SourceTable& table) {
-  if (stage.arguments.empty()) return false;
+  if (stage.arguments.empty() || stage.operands) return false;
   RowBuilder rows;
   std::vector<RowColumn> columns;
   if (table.format == TableFormat::kCsv) {
@@ -51,9 +51,9 @@ bool is_expression_on_table(const StageSpec& stage, const SourceTable& table) {
       .is_expression;
 }
 
-const VerbDescriptor* verb_of_words(VerbWords argv) {
-  const VerbDescriptor* const over = over_verb_of(argv);
-  return over != nullptr ? over : find_verb(argv[0]);
+const VerbDescriptor* named_verb(const StageSpec& stage) {
+  const VerbDescriptor* const over = stage.operands ? over_verb_of(*stage.operands) : over_verb_of(stage.argv);
+  return over != nullptr ? over : find_verb(stage.argv[0]);
 }
 
 bool may_be_program(const StageSpec& stage) {
@@ -97,7 +97,7 @@ void read_arguments(const VerbDescriptor& verb, std::string_view text, bool has_
 }
 
 std::optional<VerbType> StageSpec::type() const {
-  const VerbDescriptor* verb = kind == Kind::kVerb ? verb_of_words(argv) : nullptr;
+  const VerbDescriptor* verb = kind == Kind::kVerb ? named_verb(*this) : nullptr;
   return verb != nullptr ? std::optional(verb->type) : std::nullopt;
 }
 
@@ -106,7 +106,7 @@ bool counts_lines(const StageSpec& stage) {
 }
 
 const VerbDescriptor* verb_of_stage(const StageSpec& stage) {
-  return stage.kind == StageSpec::Kind::kVerb && !stage.stands_in ? verb_of_words(stage.argv) : nullptr;
+  return stage.kind == StageSpec::Kind::kVerb && !stage.stands_in ? named_verb(stage) : nullptr;
 }
 
 VerbCall call_of(const StageSpec& stage) {
@@ -114,7 +114,8 @@ VerbCall call_of(const StageSpec& stage) {
           .text = stage.text,
           .arguments = stage.arguments,
           .as_typed = stage.as_typed,
-          .table = stage.table.get()};
+          .table = stage.table.get(),
+          .operands = stage.operands.get()};
 }
 
 bool is_new_stage(const StageSpec& stage) {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "format/table/cells.h"
+#include "operators/operands.h"
 #include "operators/registry.h"
 #include "operators/table_columns.h"
 #include "rows/expr/syntax.h"
@@ -17,7 +18,8 @@ void add_expression_names(const StageSpec& stage, std::vector<std::string>* name
   if (stage.type() == VerbType::kTop) text.remove_prefix(std::min(text.find(' '), text.size()));
   const std::string condition = "(" + stage.arguments + ")";
   size_t end = 0;
-  const auto items = rows::parse_list(stage.type() == VerbType::kFilter ? condition : text, &end);
+  const auto items = stage.operands ? stage.operands->items
+                                    : rows::parse_list(stage.type() == VerbType::kFilter ? condition : text, &end);
   for (const rows::ListItem& item : items.value_or(std::vector<rows::ListItem>())) {
     for (const rows::Syntax* column : rows::columns_in(item.value))
       if (!given->contains(column->text)) names->push_back(column->text);
@@ -49,7 +51,7 @@ std::vector<std::string> names_in_job(const JobSpec& job) {
     const VerbDescriptor* verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv[0]) : nullptr;
     if (verb == nullptr) continue;
     if (verb->type == VerbType::kParse || verb->type == VerbType::kLookup || stage.has_second_input()) break;
-    if (stage.as_typed && (verb->column_names == nullptr || verb->parse != nullptr)) {
+    if (stage.operands || (stage.as_typed && (verb->column_names == nullptr || verb->parse != nullptr))) {
       add_expression_names(stage, &names, &given);
     } else if (verb->column_names != nullptr) {
       std::ranges::for_each(verb->column_names(stage.argv).value_or(std::vector<std::string>()), add);

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "operators/operands.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "plan/bind/inputs.h"
@@ -18,7 +19,8 @@ namespace {
 std::string listed_columns(const StageIdentity& stage, bool only_new) {
   const std::vector<std::string> argv = without_time_options(stage.argv);
   const std::string text = absl::StrJoin(argv.begin() + 1, argv.end(), ",");
-  const StatusOr<std::vector<rows::ListItem>> items = rows::parse_list(text);
+  const StatusOr<std::vector<rows::ListItem>> items =
+      items_of({.argv = argv, .arguments = text, .operands = stage.operands.get()});
   if (!items.ok()) return only_new ? "" : text;
   std::string names;
   for (const rows::ListItem& item : *items)

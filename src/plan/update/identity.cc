@@ -278,7 +278,8 @@ JobIdentity identity_of(const JobSpec& job, std::string_view working_directory) 
     id.input = stage.input;
     id.branch = stage.branch;
     id.other_branch = stage.other_branch;
-    id.is_compiled = stage.origin != nullptr;
+    id.is_compiled = stage.origin != nullptr || stage.operands != nullptr;
+    id.operands = stage.operands;
     std::string& key = keys[job.pipeline_of(stage)];
     id.key = key;
     id.argv = stage.argv;

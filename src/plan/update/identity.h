@@ -3,6 +3,7 @@
 // it. Its text, one element a line, is kept with the state (docs/formats/identity.md).
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,11 +18,12 @@ struct StageIdentity {
   uint32_t parallel = 1;
   std::string key;  // what the last `by` or `words` before it made, else "line"
   std::vector<std::string> argv;
-  bool framed = false;             // The program is an operator.
-  bool rows = false;               // That operator takes rows instead of lines.
-  uint32_t input = 0, branch = 0;  // See StageSpec.
-  uint32_t other_branch = 0;       // The same. A stage that has one is a tee, or reads a named result.
-  bool is_compiled = false;        // It comes from SQL. This is neither stored nor compared.
+  bool framed = false;                            // The program is an operator.
+  bool rows = false;                              // That operator takes rows instead of lines.
+  uint32_t input = 0, branch = 0;                 // See StageSpec.
+  uint32_t other_branch = 0;                      // The same. A stage that has one is a tee, or reads a named result.
+  bool is_compiled = false;                       // It comes from SQL. This is neither stored nor compared.
+  std::shared_ptr<const Operands> operands = {};  // See StageSpec. They are neither stored nor compared either.
   bool operator==(const StageIdentity& other) const;
   std::optional<VerbType> type() const { return StageSpec{.kind = kind, .argv = {argv[0]}}.type(); }
   bool is_tee() const { return type() == VerbType::kTee; }

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
+#include "operators/operands.h"
 #include "operators/rows/rows.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/syntax.h"
@@ -50,16 +51,27 @@ struct SelectedColumn {
 };
 using SelectedColumns = std::vector<SelectedColumn>;
 
+// SQL applies these calls to the columns of a sink. They may respell a value, but applying them again changes nothing.
+const rows::Syntax& without_type_marks(const rows::Syntax& value) {
+  const bool is_mark = value.kind == rows::Syntax::Kind::kCoalesce ? value.arguments.size() == 1
+                                                                   : value.text == "as_type" || value.text == "conform";
+  return is_mark && !value.arguments.empty() ? without_type_marks(value.arguments[0]) : value;
+}
+
 // Returns nothing unless the stage is a `select` that only keeps and renames columns.
 std::optional<SelectedColumns> selected_columns(const StageSpec& stage) {
   if (!is_select(stage)) return std::nullopt;
-  const auto items = rows::parse_list(
-      !stage.arguments.empty() ? stage.arguments : absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ","));
+  const auto items =
+      stage.operands
+          ? stage.operands->items
+          : rows::parse_list(!stage.arguments.empty() ? stage.arguments
+                                                      : absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), ","));
   if (!items.ok()) return std::nullopt;
   SelectedColumns columns;
   for (const rows::ListItem& item : *items) {
-    if (item.value.kind != rows::Syntax::Kind::kColumn || item.value.path.size() != 1) return std::nullopt;
-    columns.push_back({item.name.value_or(item.value.text), item.value.text});
+    const rows::Syntax& value = without_type_marks(item.value);
+    if (value.kind != rows::Syntax::Kind::kColumn || value.path.size() != 1) return std::nullopt;
+    columns.push_back({item.name.value_or(value.text), value.text});
   }
   return columns;
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/operands.h"
 #include "operators/over/over.h"
 #include "operators/registry.h"
 #include "operators/table/event_time.h"
@@ -26,12 +27,6 @@ struct TracedRows {
   std::map<std::string, const Term*> keys = {};  // Of the next stage with state, including the time of its window.
 };
 
-// Stops before the options that may follow the list.
-std::vector<rows::ListItem> items_in(const std::string& text) {
-  size_t end = 0;
-  return rows::parse_list(text, &end).value_or(std::vector<rows::ListItem>());
-}
-
 class StateTracer {
  public:
   StateTracer(const JobIdentity& job, Terms* terms) : job_(job), terms_(*terms) {}
@@ -41,6 +36,7 @@ class StateTracer {
     const StageIdentity& stage = job_.stages[index];
     RS_CHECK(!stage.argv.empty(), "a stage has a name");
     rows_ = &pipeline(stage.input, stage.branch);
+    operands_ = stage.operands.get();
     const std::optional<VerbType> type = stage.type();
     if (!type) return {};
     const std::string text = absl::StrJoin(stage.argv.begin() + 1, stage.argv.end(), type == kFilter ? " " : ",");
@@ -59,6 +55,13 @@ class StateTracer {
   }
 
  private:
+  // Stops before the options that may follow the list.
+  std::vector<rows::ListItem> items_in(const std::string& text) const {
+    size_t end = 0;
+    return items_of({.argv = {}, .arguments = text, .operands = text.empty() ? nullptr : operands_}, &end)
+        .value_or(std::vector<rows::ListItem>());
+  }
+
   TracedRows& pipeline(uint32_t input, uint32_t branch) {
     return pipelines_.try_emplace({branch == 0 ? input : 0, branch}, TracedRows{input}).first->second;
   }
@@ -108,7 +111,7 @@ class StateTracer {
   }
 
   void filter(const std::string& text) {
-    const StatusOr<rows::Syntax> condition = rows::parse_expression(text);
+    const StatusOr<rows::Syntax> condition = condition_of({.argv = {}, .arguments = text, .operands = operands_});
     if (condition.ok()) add_conjuncts(*term_of(*condition));
   }
   void add_conjuncts(const Term& condition) {
@@ -129,7 +132,8 @@ class StateTracer {
   void open_window(const std::string& text) {
     StageWord word = next_stage_word(text, 0);
     while (!word.text.empty() && word.text != "on") word = next_stage_word(text, word.end());
-    const std::string time(next_stage_word(text, word.end()).text);
+    const bool has_time = operands_ != nullptr && !operands_->items.empty();
+    const std::string time(has_time ? operands_->items[0].value.text : next_stage_word(text, word.end()).text);
     const Term* const window = terms_.make(TermKind::kCall, kWindowTimeCall, {column(time)});
     for (const char* bound : {"window_start", "window_end"})
       rows_->keys[bound] = terms_.make(TermKind::kPassage, bound, {window});
@@ -207,7 +211,8 @@ class StateTracer {
   const JobIdentity& job_;
   Terms& terms_;
   std::map<std::pair<uint32_t, uint32_t>, TracedRows> pipelines_;
-  TracedRows* rows_ = nullptr;  // Those of the current stage.
+  TracedRows* rows_ = nullptr;  // Those of the current stage, as are the operands.
+  const Operands* operands_ = nullptr;
 };
 
 constexpr const char* kKeepStateAdvice =

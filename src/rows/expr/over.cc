@@ -20,6 +20,12 @@ FrameBound frame_bound_of(const Syntax& bound) {
   return {static_cast<FrameBound::Kind>(found - kFrameBounds), bound.arguments.empty() ? nullptr : &bound.arguments[0]};
 }
 
+bool ends_before_start(const Syntax& start, const Syntax& end) {
+  const FrameBound::Kind first = frame_bound_of(start).kind, last = frame_bound_of(end).kind;
+  return first > last || first == FrameBound::Kind::kUnboundedFollowing ||
+         last == FrameBound::Kind::kUnboundedPreceding;
+}
+
 void read_over_clause(const Syntax& over, CallClauses* clauses) {
   RS_CHECK(over.arguments.size() >= 3, "`over` has a function, a partition and an order");
   clauses->has_over = true;
@@ -31,6 +37,24 @@ void read_over_clause(const Syntax& over, CallClauses* clauses) {
   const auto unit = std::ranges::find(kFrameUnits, std::string_view(frame.text)) - kFrameUnits;
   clauses->frame = {static_cast<Frame::Unit>(unit), frame_bound_of(frame.arguments[0]),
                     frame_bound_of(frame.arguments[1])};
+}
+
+Syntax clause_node(std::string_view name, std::vector<Syntax> arguments) {
+  return {.kind = Syntax::Kind::kCall, .text = std::string(name), .arguments = std::move(arguments)};
+}
+
+Syntax frame_bound_node(const FrameBound& bound) {
+  return clause_node(kFrameBounds[static_cast<size_t>(bound.kind)],
+                     bound.offset != nullptr ? trees(*bound.offset) : std::vector<Syntax>());
+}
+
+bool is_valid_frame(const Syntax& frame) {
+  const auto is_bound = [](const Syntax& bound) {
+    const bool has_offset = bound.text == "preceding" || bound.text == "following";
+    return std::ranges::count(kFrameBounds, bound.text) > 0 && bound.arguments.size() == (has_offset ? 1 : 0);
+  };
+  return std::ranges::count(kFrameUnits, frame.text) > 0 && frame.arguments.size() == 2 &&
+         std::ranges::all_of(frame.arguments, is_bound) && !ends_before_start(frame.arguments[0], frame.arguments[1]);
 }
 }  // namespace
 
@@ -117,9 +141,7 @@ Syntax SyntaxParser::frame() {
   if (has_end) expect("and", kFrameForm);
   Syntax end = has_end ? frame_bound() : call("current row", unit.begin, {});
   if (at("exclude")) fail(token_.begin, "`exclude` in a frame is not supported", "subtract the current row's value");
-  const FrameBound::Kind first = frame_bound_of(start).kind, last = frame_bound_of(end).kind;
-  if (first > last || first == FrameBound::Kind::kUnboundedFollowing || last == FrameBound::Kind::kUnboundedPreceding)
-    fail(unit.begin, "this frame ends before it starts", kFrameForm);
+  if (ends_before_start(start, end)) fail(unit.begin, "this frame ends before it starts", kFrameForm);
   return call(unit.keyword, unit.begin, trees(std::move(start), std::move(end)));
 }
 
@@ -159,5 +181,32 @@ std::vector<OrderKey> order_keys_of(const Syntax& list) {
   for (const Syntax& key : list.arguments)
     keys.push_back({&key.arguments.at(0), key.text.starts_with("desc"), key.text.ends_with("first")});
   return keys;
+}
+
+Syntax with_clauses(const CallClauses& clauses) {
+  Syntax call = *clauses.function;
+  if (clauses.ignores_nulls) call = clause_node(kIgnoreNullsCall, trees(std::move(call)));
+  if (clauses.filter != nullptr) call = clause_node(kFilterCall, trees(std::move(call), *clauses.filter));
+  if (!clauses.has_over) return call;
+  std::vector<Syntax> keys;
+  for (const OrderKey& key : clauses.order)
+    keys.push_back(clause_node(std::string(key.descending ? "desc" : "asc") + (key.nulls_first ? " nulls first" : ""),
+                               trees(*key.value)));
+  std::vector<Syntax> parts =
+      trees(std::move(call), clause_node("partition by", {}), clause_node("order keys", std::move(keys)));
+  if (clauses.frame)
+    parts.push_back(clause_node(kFrameUnits[static_cast<size_t>(clauses.frame->unit)],
+                                trees(frame_bound_node(clauses.frame->start), frame_bound_node(clauses.frame->end))));
+  return clause_node(kOverCall, std::move(parts));
+}
+
+bool is_valid_clause(const Syntax& tree) {
+  const std::vector<Syntax>& parts = tree.arguments;
+  if (parts.empty() || parts[0].kind != Syntax::Kind::kCall) return false;
+  if (tree.text == kIgnoreNullsCall) return parts.size() == 1;
+  if (tree.text == kFilterCall) return parts.size() == 2;
+  const auto is_key = [](const Syntax& key) { return key.arguments.size() == 1; };
+  return tree.text == kOverCall && (parts.size() == 3 || (parts.size() == 4 && is_valid_frame(parts[3]))) &&
+         parts[1].arguments.empty() && std::ranges::all_of(parts[2].arguments, is_key);
 }
 }  // namespace rs::rows

@@ -47,4 +47,8 @@ struct CallClauses {
 bool is_call_clause(const Syntax& tree);
 CallClauses clauses_of(const Syntax& tree);               // For any other tree, only `function` is set.
 std::vector<OrderKey> order_keys_of(const Syntax& list);  // `list` is a result of SyntaxParser::order_keys().
+
+// The inverse of clauses_of(), for a call without `argument_order`, `window_name` and `partition`. It copies the trees.
+Syntax with_clauses(const CallClauses& clauses);
+bool is_valid_clause(const Syntax& tree);  // True if with_clauses() could have made this node.
 }  // namespace rs::rows

@@ -45,7 +45,7 @@ void number_values(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
   const Expr value = group->calls[0].arguments[0];
   const Expr number = builder->new_column("row_number", types::kBigint);
   const Expr count = builder->new_column("count", types::kBigint), one = integer_expr(1);
-  const std::string all = "rows between unbounded preceding and unbounded following";
+  const Frame all{.end = {rows::FrameBound::Kind::kUnboundedFollowing}};
   Relation over{.kind = Relation::Kind::kOver,
                 .at = at,
                 .inputs = {group->input},

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "rows/expr/bind.h"
+#include "rows/expr/caret.h"
+#include "rows/expr/printer.h"
 
 namespace rs::sql {
 namespace {
@@ -17,40 +17,13 @@ Expr junction_of(const char* function, std::vector<Expr> conditions, bool if_emp
   return conditions.size() == 1 ? std::move(conditions[0]) : test_expr(function, std::move(conditions));
 }
 
-// In a job, a backslash before a line break would continue the line, so the text is split between them.
-std::string text_literal(const std::string& content) {
-  const std::string text = "'" + absl::StrReplaceAll(content, {{"'", "''"}, {"\\\n", "\\' || '\n"}}) + "'";
-  return content.find("\\\n") == content.npos ? text : "(" + text + ")";
-}
-
-// Operators of one level are applied from left to right, so a chain of them needs no inner parentheses.
-int chain_level(const Expr& value) {
-  if (value.is_call("+") || value.is_call("-")) return 1;
-  if (value.is_call("*") || value.is_call("/") || value.is_call("//") || value.is_call("%")) return 2;
-  return value.is_call("||") ? 3 : 0;
-}
-
-std::string case_text(const std::vector<std::string>& parts) {
-  RS_CHECK(parts.size() >= 2, "a case has a condition and a result");
-  std::string text = "case";
-  for (size_t i = 0; i + 1 < parts.size(); i += 2) absl::StrAppend(&text, " when ", parts[i], " then ", parts[i + 1]);
-  return absl::StrCat(text, parts.size() % 2 == 1 ? " else " + parts.back() : "", " end");
-}
-
-std::string call_text(const Expr& call, std::vector<std::string> parts) {
-  constexpr std::string_view kTests[] = {"=", "!=", "<", "<=", ">", ">=", "~", "like", "ilike", "in"};
-  const std::string& name = call.text;
-  if (name == "case") return case_text(parts);
-  if (name == "not") return "(not " + parts.at(0) + ")";
-  if (chain_level(call) > 0 && chain_level(call) == chain_level(call.arguments.at(0)))
-    parts[0] = parts[0].substr(1, parts[0].size() - 2);
-  if (chain_level(call) > 0 || name == "and" || name == "or") return "(" + absl::StrJoin(parts, " " + name + " ") + ")";
-  if (std::ranges::count(kTests, std::string_view(name)) == 0) return name + "(" + absl::StrJoin(parts, ", ") + ")";
-  RS_CHECK(parts.size() >= 2, "a test has two sides");
-  // The verbs take a bare literal before a test for a misspelled column.
-  const std::string left = call.arguments[0].is_literal() ? "(" + parts[0] + ")" : parts[0];
-  if (name == "in") return "(" + left + " in (" + absl::StrJoin(parts.begin() + 1, parts.end(), ", ") + "))";
-  return absl::StrCat("(", left, " ", name, " ", parts[1], parts.size() > 2 ? " escape " + parts[2] : "", ")");
+// The type of a literal may be that of its context, as for null, so its spelling decides.
+rows::Type form_of_literal(const Expr& literal) {
+  if (literal.has_type(TypeKind::kText)) return rows::Type::kText;
+  if (literal.text == "null") return rows::Type::kNull;
+  if (literal.text == "true" || literal.text == "false") return rows::Type::kBoolean;
+  const bool has_unit = literal.text.find_first_of("smhdw") != std::string::npos;
+  return has_unit ? rows::Type::kDuration : rows::Type::kDecimal;
 }
 }  // namespace
 
@@ -69,7 +42,7 @@ Expr integer_expr(int64_t value) {
   return literal_expr(value == static_cast<int32_t>(value) ? types::kInteger : types::kBigint, std::to_string(value));
 }
 Expr boolean_expr(bool value) { return literal_expr(types::kBoolean, value ? "true" : "false"); }
-Expr interval_expr(int64_t micros) { return literal_expr(types::kDuration, duration_text(micros)); }
+Expr interval_expr(int64_t micros) { return literal_expr(types::kDuration, rows::duration_literal(micros)); }
 
 Expr call_expr(std::string function, DataType type, std::vector<Expr> arguments) {
   const uint32_t at = arguments.empty() ? 0 : arguments[0].at;
@@ -143,34 +116,39 @@ Expr substituted(Expr value, const Substitution& substitution) {
   return value;
 }
 
-std::string expr_text(const Expr& value, const ColumnSpeller& spell) {
-  if (value.is_column()) return spell(value);
-  if (value.is_literal()) {
-    if (value.has_type(TypeKind::kText)) return text_literal(value.text);
-    return value.text.starts_with('-') ? "(" + value.text + ")" : value.text;
-  }
-  std::vector<std::string> parts;
-  parts.reserve(value.arguments.size());
-  for (const Expr& argument : value.arguments) parts.push_back(expr_text(argument, spell));
-  return call_text(value, std::move(parts));
+rows::Syntax syntax_of(const Expr& value, const ColumnReader& read) {
+  if (value.is_column()) return read(value);
+  if (value.is_literal()) return {.text = value.text, .type = form_of_literal(value)};
+  std::vector<rows::Syntax> arguments;
+  arguments.reserve(value.arguments.size());
+  for (const Expr& argument : value.arguments) arguments.push_back(syntax_of(argument, read));
+  return rows::call_syntax(value.text, std::move(arguments));
 }
 
-std::string duration_text(int64_t micros) {
-  constexpr std::pair<int64_t, const char*> kUnits[] = {{604'800'000'000, "w"}, {86'400'000'000, "d"},
-                                                        {3'600'000'000, "h"},   {60'000'000, "m"},
-                                                        {1'000'000, "s"},       {1'000, "ms"}};
-  if (micros == 0) return "0s";
-  for (const auto& [unit, suffix] : kUnits)
-    if (micros % unit == 0) return absl::StrCat(micros / unit, suffix);
-  return absl::StrCat(micros, "us");
+std::string expr_text(const Expr& value, const ColumnReader& read) {
+  rows::Syntax tree = syntax_of(value, read);
+  std::string text;
+  rows::print_expression(&tree, &text);
+  return text;
+}
+
+Status too_deep_error(uint32_t at) {
+  return rows::expression_error(at,
+                                absl::StrCat("the expression is more than ", rows::kMaxExpressionDepth, " levels deep"),
+                                "compute a part of it in a WITH query");
+}
+
+StatusOr<rows::BoundExpression> bind_alone(const Expr& value) {
+  rows::Syntax tree = syntax_of(value, [](const Expr&) { return rows::column_syntax({"x"}); });
+  std::string text;  // Messages quote it.
+  rows::print_expression(&tree, &text);
+  if (tree.height > rows::kMaxExpressionDepth) return too_deep_error(0);
+  return rows::bind_expression(tree, text, {.column = [](const rows::Syntax&) { return rows::BoundColumn(); }});
 }
 
 std::optional<int64_t> constant_micros(const Expr& value) {
   if (!uses_only(value, {})) return std::nullopt;
-  const std::string text = expr_text(value, nullptr);
-  const StatusOr<rows::Syntax> tree = rows::parse_expression(text);
-  if (!tree.ok()) return std::nullopt;
-  const StatusOr<rows::BoundExpression> bound = rows::bind_expression(*tree, text, {});
+  const StatusOr<rows::BoundExpression> bound = bind_alone(value);
   rows::Arena arena;
   const std::optional<rows::Value> constant = bound.ok() ? plain_constant(bound->expression, &arena) : std::nullopt;
   return constant && constant->type == rows::Type::kDuration ? std::optional(constant->integer) : std::nullopt;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "format/data_type.h"
+#include "rows/expr/bind.h"
 
 namespace rs::sql {
 using TypeKind = DataType::Kind;
@@ -71,10 +72,13 @@ bool uses_now(const Expr& value);
 size_t size_of(const Expr& value);  // The number of its nodes.
 Expr substituted(Expr value, const Substitution& substitution);
 
-// Spells the expression for a verb.
-using ColumnSpeller = std::function<std::string(const Expr& column)>;
-std::string expr_text(const Expr& value, const ColumnSpeller& spell);
-std::string duration_text(int64_t micros);
+// Lowers the expression to a tree of the verbs. `read` gives the tree of each column.
+using ColumnReader = std::function<rows::Syntax(const Expr& column)>;
+rows::Syntax syntax_of(const Expr& value, const ColumnReader& read);
+std::string expr_text(const Expr& value, const ColumnReader& read);  // Prints that tree.
+Status too_deep_error(uint32_t at);  // For a tree that is higher than rows::kMaxExpressionDepth.
+// Binds that tree, which checks its calls and folds its constants. Nothing is known about its columns.
+StatusOr<rows::BoundExpression> bind_alone(const Expr& value);
 // Computes an interval that has no columns. Returns nothing for any other expression.
 std::optional<int64_t> constant_micros(const Expr& value);
 }  // namespace rs::sql

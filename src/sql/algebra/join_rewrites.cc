@@ -71,11 +71,8 @@ RelationPtr asof_join(JoinKind kind, const RelationPtr& left, const RelationPtr&
   over.order = {{time, !times->looks_back, true}, {side}};  // A row without a time precedes all that it could match.
   const auto last_right = [&](const Expr& value) {
     const Expr result = builder->new_column(builder->facts(value.column).name, value.type);
-    over.calls.push_back({.id = result.column,
-                          .function = "last_value",
-                          .arguments = {value},
-                          .filter = {is_right},
-                          .frame = "rows between unbounded preceding and current row"});
+    over.calls.push_back(
+        {.id = result.column, .function = "last_value", .arguments = {value}, .filter = {is_right}, .frame = Frame()});
     return result;
   };
   for (const ColumnId id : of_left) {

@@ -192,7 +192,9 @@ RelationPtr PlanBuilder::slice(Relation over, uint64_t offset, std::optional<uin
 }
 
 RelationPtr PlanBuilder::range(uint64_t count, Expr* value) {
-  const Source source{.job = absl::StrCat("range:", count), .names = {"line"}, .rows = static_cast<double>(count)};
+  Source source{.job = absl::StrCat("range:", count), .names = {"line"}, .rows = static_cast<double>(count)};
+  source.pipeline.source.scheme = "range";
+  source.pipeline.source.paths = {{absl::StrCat(count)}};
   const auto scan = std::make_shared<Scan>(Scan{std::make_shared<const Source>(source)});
   if (value != nullptr) {
     const Expr line = new_column("range", types::kAny);

@@ -15,7 +15,7 @@ namespace rs::sql {
 struct ColumnFacts {
   std::string name;
   DataType type = types::kAny;
-  std::string delay = {};  // Of a declared watermark, as the verbs spell it.
+  std::optional<int64_t> delay_micros = {};  // Of a declared watermark.
   bool is_processing_time = false;
   std::optional<TimeWindow::Kind> bounds = {};  // It is the start or the end of such windows.
   bool has_mark = false;                        // See Source::names_with_marks.

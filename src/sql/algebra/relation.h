@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "base/status.h"
+#include "plan/syntax/pipeline_tree.h"
+#include "rows/expr/over.h"
 #include "sql/algebra/expr.h"
 #include "sql/syntax/ast.h"
 
@@ -22,7 +24,8 @@ struct LookupKey {
 
 // A string after FROM, with what is known about its rows.
 struct Source {
-  std::string job;                 // A one-liner without a sink.
+  std::string job;                 // The one-liner of `pipeline`, which identifies the source.
+  PipelineTree pipeline = {};      // Its sources have no tables.
   std::vector<std::string> names;  // Of its columns, or of the members that its sampled records have.
   DataType columns = {};           // A kStruct with the types that are known, by the same names.
   bool has_cells = false;          // It is CSV, whose values are all spelled as text.
@@ -65,6 +68,17 @@ struct SortKey {
   bool operator==(const SortKey&) const = default;
 };
 
+struct Frame {
+  struct Bound {
+    rows::FrameBound::Kind kind = rows::FrameBound::Kind::kCurrentRow;
+    std::optional<Expr> offset = {};  // A literal.
+    bool operator==(const Bound&) const = default;
+  };
+  rows::Frame::Unit unit = rows::Frame::Unit::kRows;
+  Bound start = {rows::FrameBound::Kind::kUnboundedPreceding}, end = {};
+  bool operator==(const Frame&) const = default;
+};
+
 // An aggregate or a window function of the verbs.
 struct Call {
   ColumnId id = 0;
@@ -75,7 +89,7 @@ struct Call {
   // Only window functions have these.
   std::vector<Expr> filter = {};
   bool ignores_nulls = false;
-  std::string frame = {};
+  std::optional<Frame> frame = {};
 };
 
 struct TimeWindow {

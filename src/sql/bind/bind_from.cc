@@ -156,10 +156,10 @@ Table Binder::named_table(const Name& name) {
   }
   const std::string near = nearest_name(name.text, names);
   builder_.fail(name.at, "there is no table `" + name.text + "`",
-                !near.empty()   ? "did you mean " + near + "?"
-                : pipe_.empty() ? "put a file or another source in single quotes: FROM '" + name.text +
-                                      (name.text.find('.') == name.text.npos ? ".csv'" : "'")
-                                : "the rows of the pipe are the table `input`");
+                !near.empty()      ? "did you mean " + near + "?"
+                : pipe_ == nullptr ? "put a file or another source in single quotes: FROM '" + name.text +
+                                         (name.text.find('.') == name.text.npos ? ".csv'" : "'")
+                                   : "the rows of the pipe are the table `input`");
   return {builder_.range(1)};
 }
 

@@ -70,7 +70,7 @@ void Binder::window_functions(const Query& query, Block* block) {
       builder_.fail(tree->at, "ORDER BY among the arguments of a window function is not supported", "put it in OVER");
     if (call.is_distinct && !call.arguments.empty()) call.arguments[0] = builder_.keys().group_key(call.arguments[0]);
     call.ignores_nulls = clauses.ignores_nulls;
-    if (clauses.frame) call.frame = frame_text(*clauses.frame);
+    if (clauses.frame) call.frame = bind_frame(*clauses.frame);
     const DataType type = window_type(&call, tree->at, &builder_);
     if (builder_.failed()) return;
     auto stage = std::ranges::find_if(
@@ -106,20 +106,15 @@ rows::CallClauses Binder::with_named_window(const Syntax& tree, const Block& blo
   return clauses;
 }
 
-std::string Binder::frame_text(const rows::Frame& frame) {
-  const auto bound_text = [this](const rows::FrameBound& bound) {
-    constexpr const char* kWords[] = {"unbounded preceding", " preceding", "current row", " following",
-                                      "unbounded following"};
-    const std::string word = kWords[static_cast<size_t>(bound.kind)];
-    if (bound.offset == nullptr) return word;
+Frame Binder::bind_frame(const rows::Frame& frame) {
+  const auto bind_bound = [this](const rows::FrameBound& bound) -> Frame::Bound {
+    if (bound.offset == nullptr) return {bound.kind};
     const Expr offset = constant(*bound.offset);
     const std::optional<int64_t> micros = constant_micros(offset);
     if (micros.value_or(0) < 0 || (!micros && (!offset.is_literal() || !offset.type.is_number())))
       builder_.fail(bound.offset->begin, "expected a number or an interval that is not negative", "");
-    return (micros ? duration_text(*micros) : offset.text) + word;
+    return {bound.kind, micros ? interval_expr(*micros) : offset};
   };
-  constexpr const char* kUnits[] = {"rows", "range", "groups"};
-  const std::string start = bound_text(frame.start);
-  return absl::StrCat(kUnits[static_cast<size_t>(frame.unit)], " between ", start, " and ", bound_text(frame.end));
+  return {frame.unit, bind_bound(frame.start), bind_bound(frame.end)};
 }
 }  // namespace rs::sql

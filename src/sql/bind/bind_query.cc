@@ -150,7 +150,7 @@ Table Binder::set_operation(const Query& query, Block* outer) {
   std::vector<Output> of_left, of_right;
   const auto add = [&](const std::string& name, Expr a, Expr b) {
     Expr column = builder_.new_column(name, unify({&a, &b}, &builder_));
-    if (a.is_column()) builder_.facts(column.column).delay = builder_.facts(a.column).delay;
+    if (a.is_column()) builder_.facts(column.column).delay_micros = builder_.facts(a.column).delay_micros;
     of_left.push_back({column.column, std::move(a)});
     of_right.push_back({column.column, std::move(b)});
     return column;

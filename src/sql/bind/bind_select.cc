@@ -39,7 +39,7 @@ bool is_only_star(const Select& select) {
 Table Binder::select(const Query& query, Block* outer) {
   const Select& select = query.select;
   Block block{.outer = outer, .select = &select};
-  const bool reads_pipe = !pipe_.empty() && &query == script_.statements.back().definition.query.get();
+  const bool reads_pipe = pipe_ != nullptr && &query == script_.statements.back().definition.query.get();
   block.table = select.from != nullptr ? from(*select.from, outer)
                 : reads_pipe           ? named_table({"input", query.at})
                                        : Table{builder_.range(1)};

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "plan/job.h"
+#include "plan/syntax/job_text.h"
 #include "rows/expr/lexer.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
@@ -38,8 +39,11 @@ bool boolean_setting(const Statement& statement, PlanBuilder* builder) {
 }
 }  // namespace
 
-Binder::Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe, PlanBuilder* builder)
-    : text_(text), script_(script), access_(access), pipe_(std::move(pipe)), builder_(*builder) {
+std::string Sink::text() const { return is_stdout() && !spec.is_table() ? "" : sink_text(spec); }
+
+Binder::Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe,
+               PlanBuilder* builder)
+    : text_(text), script_(script), access_(access), pipe_(pipe), builder_(*builder) {
   for (rows::Lexeme token = next_lexeme(text, 0, rows::Dialect::kSql); token.kind != rows::Lexeme::Kind::kEnd;
        token = next_lexeme(text, token.end, rows::Dialect::kSql)) {
     std::vector<std::string> path;
@@ -50,17 +54,17 @@ Binder::Binder(std::string_view text, const Script& script, SourceAccess access,
 }
 
 BoundScript Binder::bind() {
-  if (!pipe_.empty()) definitions_.push_back({"input", source({.text = pipe_, .is_job = true}, 0)});
+  if (pipe_ != nullptr) definitions_.push_back({"input", source({.text = "", .job = pipe_}, 0)});
   for (const Statement& each : script_.statements) {
     const bool is_last = &each == &script_.statements.back();
     if (!is_last && (each.explains || each.kind == Statement::Kind::kQuery))
       builder_.fail(each.at, "only the last statement can be a query or EXPLAIN, because a script is one job",
                     "write COPY (SELECT ...) TO 'SINK' for each further result");
-    if (!pipe_.empty() && (each.explains || each.kind == Statement::Kind::kCopy))
+    if (pipe_ != nullptr && (each.explains || each.kind == Statement::Kind::kCopy))
       builder_.fail(each.at, "the verb `sql` takes neither COPY nor EXPLAIN", "use `> SINK` or --plan");
     if (!builder_.failed()) statement(each);
   }
-  std::ranges::stable_partition(result_.sinks, [](const Sink& sink) { return !sink.is_stdout; });
+  std::ranges::stable_partition(result_.sinks, [](const Sink& sink) { return !sink.is_stdout(); });
   for (const Definition& definition : definitions_) {
     result_.names.push_back(definition.name);
     for (const NamedColumn& column : definition.table.shown()) result_.names.push_back(column.name());
@@ -133,7 +137,7 @@ Table Binder::declared_table(const Statement& statement) {
     builder_.fail(name.at, "a watermark is a declared column less an interval",
                   "write (ts timestamp, WATERMARK FOR ts AS ts - INTERVAL '5 seconds')");
   else
-    builder_.facts(column->value.column).delay = duration_text(*delay);
+    builder_.facts(column->value.column).delay_micros = delay;
   return table;
 }
 
@@ -145,13 +149,11 @@ void Binder::add_sink(const Statement& statement) {
   Sink sink{.relation = table.relation,
             .at = statement.kind == Statement::Kind::kCopy ? statement.text.at : statement.at};
   if (statement.kind == Statement::Kind::kCopy) {
-    const StatusOr<std::string> text = sink_text(statement.text.text, statement.options);
-    if (!text.ok()) return builder_.fail(statement.text.at, text.status());
-    sink.text = *text;
-    const SinkSpec spec = text->empty() ? SinkSpec() : parse_job("stdin: > " + *text)->sink;
-    sink.is_stdout = text->empty() || spec.is_stdout();
-    sink.keeps_types = spec.json && builder_.rules->has_column_types;
-    sink.has_schema = sink.keeps_types && (spec.codec != nullptr || spec.is_external());
+    StatusOr<SinkSpec> spec = describe_sink(statement.text.text, statement.options);
+    if (!spec.ok()) return builder_.fail(statement.text.at, spec.status());
+    sink.spec = *std::move(spec);
+    sink.keeps_types = sink.spec.json && builder_.rules->has_column_types;
+    sink.has_schema = sink.keeps_types && (sink.spec.codec != nullptr || sink.spec.is_external());
   }
   std::set<std::string> taken;
   for (const NamedColumn& column : passes_whole_rows(*table.relation, sink.keeps_types)
@@ -163,7 +165,7 @@ void Binder::add_sink(const Statement& statement) {
     RS_CHECK(column.value.is_column() || builder_.failed(), "a query has computed its results");
     sink.columns.emplace_back(name, column.value.column);
   }
-  if (sink.is_stdout && std::ranges::any_of(result_.sinks, &Sink::is_stdout))
+  if (sink.is_stdout() && std::ranges::any_of(result_.sinks, &Sink::is_stdout))
     builder_.fail(statement.at, "only one result can go to standard output", "COPY the others to files");
   result_.sinks.push_back(std::move(sink));
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/rules.h"
+#include "rows/expr/printer.h"
 #include "rows/expr/spellings.h"
 #include "rows/value/times.h"
 #include "sql/bind/binder.h"
@@ -122,7 +123,7 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
   for (const auto& [option, given] : function.options) {
     const Expr value = given.kind == Syntax::Kind::kColumn ? text_expr(given.text) : constant(given);
     const std::optional<int64_t> micros = constant_micros(call_expr("cast_duration", types::kDuration, {value}));
-    window.options[option.text] = micros ? duration_text(*micros) : value.text;
+    window.options[option.text] = micros ? rows::duration_literal(*micros) : value.text;
     constexpr std::string_view kOptions[] = {"delay", "idle", "zone", "offset", "fill", "for", "late"};
     if (std::ranges::count(kOptions, std::string_view(option.text)) == 0 ||
         !is_option_word(window.options[option.text]))
@@ -152,6 +153,6 @@ std::string Binder::window_length(const Syntax& length, int64_t* micros) {
             .value_or(0);
   }
   if (*micros <= 0) builder_.fail(length.begin, "expected a positive interval", kWindowForms);
-  return duration_text(*micros);
+  return rows::duration_literal(*micros);
 }
 }  // namespace rs::sql

@@ -16,11 +16,13 @@ struct Sink {
   RelationPtr relation = nullptr;
   // The name and the column of each value. It is empty if the rows of a source pass whole, whatever columns they have.
   std::vector<std::pair<std::string, ColumnId>> columns = {};
-  std::string text = {};  // What follows `>` in the job. It is empty for plain standard output.
-  bool is_stdout = true;
+  SinkSpec spec = {};
   bool keeps_types = false;  // Its format tells numbers from text, as JSON does.
   bool has_schema = false;   // It also stores the types of the columns.
   uint32_t at = 0;           // The offset of the sink in the script, or else of its statement.
+
+  bool is_stdout() const { return spec.is_stdout(); }
+  std::string text() const;  // What follows `>` in the job. It is empty for plain standard output.
 };
 
 struct BoundScript {
@@ -31,8 +33,8 @@ struct BoundScript {
 
 class Binder {
  public:
-  // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is empty otherwise.
-  Binder(std::string_view text, const Script& script, SourceAccess access, std::string pipe, PlanBuilder* builder);
+  // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is null otherwise.
+  Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe, PlanBuilder* builder);
   BoundScript bind();
 
  private:
@@ -162,12 +164,12 @@ class Binder {
   // These are defined in bind_over.cc.
   void window_functions(const Query& query, Block* block);
   rows::CallClauses with_named_window(const Syntax& tree, const Block& block);
-  std::string frame_text(const rows::Frame& frame);
+  Frame bind_frame(const rows::Frame& frame);
 
   const std::string_view text_;
   const Script& script_;
   const SourceAccess access_;
-  const std::string pipe_;
+  const JobSpec* const pipe_;
   PlanBuilder& builder_;
   std::set<std::vector<std::string>> typed_paths_;  // Every name and path in the script.
   std::map<SourceString, std::shared_ptr<const Source>> sources_;

@@ -92,7 +92,7 @@ std::string as_one_name(const std::string& text, const std::string& format) {
 }
 
 StatusOr<JobSpec> job_of_string(const SourceString& string, io::Directory* files) {
-  if (string.is_job) return parse_job(string.text);
+  if (string.job != nullptr) return *string.job;
   if (is_file(string.text, files)) return parse_job(file_words(string.text, string.format, false));
   const std::string text(absl::StripAsciiWhitespace(string.text));
   if (text.empty()) return make_error(ErrorId::kQuery, "the source is empty", {{"next", "write FROM 'a.csv'"}});
@@ -264,7 +264,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
     return make_error(ErrorId::kQuery, "a source cannot have a sink", {{"next", "write COPY (SELECT ...) TO 'SINK'"}});
   if (!primary_key.empty() && job.source.settings.contains("changes") && !job.source.connector().gives_rows)
     job.source.settings.try_emplace("key", absl::StrJoin(primary_key, ","));
-  Source source{.job = one_line(job), .is_live = job.unbounded()};
+  Source source{.job = one_line(job), .pipeline = tree_of(job), .is_live = job.unbounded()};
   job.sink.csv = true;  // For such a sink, the names of JSON are listed in the order of the records.
   job.source.samples_types = rules.has_column_types;
   const StatusOr<SourceSize> inspected = inspect(&job);
@@ -300,7 +300,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
   return source;
 }
 
-StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::pair<Name, std::string>>& options) {
+StatusOr<SinkSpec> describe_sink(const std::string& text, const std::vector<std::pair<Name, std::string>>& options) {
   std::string format, settings;
   for (const auto& [name, value] : options) {
     const std::string lower = absl::AsciiStrToLower(value);
@@ -324,7 +324,6 @@ StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::
     job = parse_job(std::string(kBefore) + file_words(trimmed, format, false) + settings);
   RS_RETURN_IF_ERROR(job.status());
   RS_CHECK(job->stages.empty(), "nothing runs after a sink");
-  if (job->sink.is_stdout() && !job->sink.is_table()) return "";
-  return one_line(*job).substr(kBefore.size());  // Only this spelling of quotes is safe within parentheses.
+  return job->sink.is_stdout() && !job->sink.is_table() ? SinkSpec() : job->sink;
 }
 }  // namespace rs::sql

@@ -22,8 +22,8 @@ struct SourceAccess {
 
 struct SourceString {
   std::string text;
-  bool is_job = false;      // It is a one-liner that the user has not typed into the script.
-  std::string format = {};  // Of the read_csv() or the like whose argument it is. It then never has stages.
+  const JobSpec* job = nullptr;  // It stands for the text if the user has not typed that into the script.
+  std::string format = {};       // Of the read_csv() or the like whose argument it is. It then never has stages.
   std::vector<std::string> primary_key = {};  // It becomes the key= of a source with changes=.
   auto operator<=>(const SourceString&) const = default;
 };
@@ -32,6 +32,6 @@ struct SourceString {
 StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access, const Rules& rules);
 // Returns the format of DuckDB's read_csv(path) and its kin, or nothing for any other function.
 std::string format_of_reader(const std::string& function);
-// Returns what follows `>` in a job. `options` are those of COPY.
-StatusOr<std::string> sink_text(const std::string& text, const std::vector<std::pair<Name, std::string>>& options);
+// `text` is the string after TO, and `options` are those of COPY.
+StatusOr<SinkSpec> describe_sink(const std::string& text, const std::vector<std::pair<Name, std::string>>& options);
 }  // namespace rs::sql

@@ -207,13 +207,10 @@ void check_call(Expr call, PlanBuilder* builder) {
   if (builder->failed()) return;
   for (Expr& argument : call.arguments)
     if (!uses_only(argument, {}) || uses_now(argument)) argument = column_expr(0, types::kAny);
-  const std::string text = expr_text(call, [](const Expr&) { return "x"; });
-  const StatusOr<rows::Syntax> tree = rows::parse_expression(text);
-  const rows::Scope scope{.column = [](const rows::Syntax&) { return rows::BoundColumn(); }};
-  const Status status = tree.ok() ? rows::bind_expression(*tree, text, scope).status() : tree.status();
+  const Status status = bind_alone(call).status();
   if (const std::optional<rows::PlacedError> error = rows::placed_error(status))
     builder->fail(call.at, error->message, error->next);
-  builder->spend(text.size() / 16, call.at);
+  builder->spend(size_of(call) / 4, call.at);
 }
 
 void fail_without_types(uint32_t at, const std::string& feature, PlanBuilder* builder) {

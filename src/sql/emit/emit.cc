@@ -3,10 +3,9 @@
 #include <ranges>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "rows/expr/printer.h"
 #include "sql/emit/emitter.h"
 
 namespace rs::sql {
@@ -83,7 +82,7 @@ Pipeline Emitter::result(const Sink& sink) {
   std::vector<Selected> columns;
   for (const auto& [name, id] : sink.columns) columns.push_back({result_value(builder_.column(id), sink), id, name});
   if (!columns.empty()) rows.select(&columns, sink.relation->at);
-  rows.add_sink(rows.changes ? sink_of_changes(sink) : sink.text);
+  rows.set_sink(rows.changes ? sink_of_changes(sink) : sink.spec);
   return rows;
 }
 
@@ -101,20 +100,18 @@ Pipeline Emitter::emit(const RelationPtr& relation) {
   if (consumers_.at(relation.get()) > 1 && relation->scan == nullptr) {
     narrow(*relation, &rows);
     const std::string name = share(&rows, relation->at);
-    shared_.emplace(relation.get(), rows).first->second.restart(name);
+    shared_.emplace(relation.get(), rows).first->second.read_result(name);
   }
   if (relation.get() != other_sinks_after_) return rows;
   other_sinks_after_ = nullptr;
-  for (size_t i = 0; i + 1 < sinks_.size(); ++i) {
-    const Pipeline copy = result(sinks_[i]);
-    rows.add("builtin also (" + copy.text() + ")", relation->at, "COPY", &copy);
-  }
+  for (size_t i = 0; i + 1 < sinks_.size(); ++i)
+    rows.link(linking_stage("also"), result(sinks_[i]), relation->at, "COPY");
   return rows;
 }
 
 std::string Emitter::share(Pipeline* rows, uint32_t at) {
-  std::string name = absl::StrCat("result:", prefix_, ++results_);
-  rows->add("tee (> " + name + ")", at, "share these rows");
+  std::string name = absl::StrCat(prefix_, ++results_);
+  rows->write_result(name, at);
   return name;
 }
 
@@ -131,9 +128,9 @@ Pipeline Emitter::emit_once(const Relation& relation) {
     rows.filter(all_of(relation.conditions), relation.at);
   } else if (relation.kind == kLimit) {
     narrow(relation, &rows);
-    const std::string limit = absl::StrCat("limit ", relation.limit ? absl::StrCat(*relation.limit) : "all",
-                                           relation.offset > 0 ? absl::StrCat(" offset ", relation.offset) : "");
-    rows.add("builtin " + limit, relation.at, absl::AsciiStrToUpper(limit));
+    rows.add("limit", {.limit = relation.limit, .offset = relation.offset}, relation.at,
+             absl::StrCat("LIMIT ", relation.limit ? absl::StrCat(*relation.limit) : "ALL",
+                          relation.offset > 0 ? absl::StrCat(" OFFSET ", relation.offset) : ""));
   } else if (relation.kind == kSort) {
     sort(relation, &rows);
   } else if (relation.kind == kOver) {
@@ -148,28 +145,25 @@ Pipeline Emitter::emit_once(const Relation& relation) {
 // A source is read once, so that all its uses see the same rows in each epoch.
 Pipeline Emitter::scan(const Relation& relation) {
   const Source& source = *relation.scan->source;
-  Pipeline rows(source.job, &builder_, &wording_);
+  Pipeline rows(source.pipeline, &builder_, &wording_);
   rows.changes = relation.is_live && source.has_changes;
   if (const auto found = shared_sources_.find(source.job); found != shared_sources_.end())
-    rows.restart(found->second);
+    rows.read_result(found->second);
   else if (source_uses_.at(source.job) > 1 && !source.is_reread)
     shared_sources_[source.job] = share(&rows, relation.at);
   for (const auto& [id, path] : relation.scan->paths) {
-    const auto quote = [&source](std::string* out, const std::string& step) {
-      *out += quoted_name(step, source.has_records);
-    };
     const auto repeated = source.repeated_names.find(path.at(0));
     read_column(id,
-                repeated != source.repeated_names.end() ? quoted_name(absl::StrCat("csv:", repeated->second))
-                                                        : absl::StrJoin(path, ".", quote),
+                repeated != source.repeated_names.end() ? rows::column_syntax({absl::StrCat("csv:", repeated->second)})
+                                                        : rows::column_syntax(path, source.has_records),
                 source, &rows);
   }
   return rows;
 }
 
-void Emitter::read_column(ColumnId id, const std::string& name, const Source& source, Pipeline* rows) const {
+void Emitter::read_column(ColumnId id, const rows::Syntax& column, const Source& source, Pipeline* rows) const {
   const Expr value = in_form_of_type(builder_.column(id), source.has_cells);
-  rows->read_as(id, expr_text(value, [&name](const Expr&) { return name; }));
+  rows->read_as(id, syntax_of(value, [&column](const Expr&) { return column; }));
 }
 
 Pipeline Emitter::project(const Relation& relation) {
@@ -192,8 +186,8 @@ Pipeline Emitter::unite(const Relation& relation) {
   first.select(&columns, relation.at);
   Pipeline second = emit(relation.inputs[1]);
   second.select(&columns, relation.at);
-  first.add("union (" + second.text() + ")", relation.at, "UNION ALL", &second);
   first.changes |= second.changes;
+  first.link(linking_stage("union"), std::move(second), relation.at, "UNION ALL");
   first.times.clear();
   first.bounds.clear();
   return first;
@@ -206,6 +200,6 @@ void Emitter::unnest(const Relation& relation, Pipeline* rows) {
   std::vector<Selected> columns = rows->keep(others);
   columns.push_back({element.value, element.id});
   rows->select(&columns, relation.at);
-  rows->add("builtin unnest " + columns.back().name, relation.at, wording_.of(builder_.column(element.id)));
+  rows->add("unnest", {.items = {{columns.back().column()}}}, relation.at, wording_.of(builder_.column(element.id)));
 }
 }  // namespace rs::sql

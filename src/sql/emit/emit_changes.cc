@@ -6,7 +6,6 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "base/quote.h"
 #include "plan/job.h"
 #include "sql/algebra/keys.h"
 #include "sql/emit/emitter.h"
@@ -94,36 +93,39 @@ UniqueKey unique_key(const RelationPtr& root) {
 }
 
 // Returns nothing if the verbs must find the key.
-std::string key_option(const Sink& sink) {
+std::string key_columns(const Sink& sink) {
   std::vector<std::string> names;
   for (const ColumnId id : unique_key(sink.relation).value_or(ColumnSet())) {
     const auto column = std::ranges::find(sink.columns, id, [](const auto& each) { return each.second; });
     if (column == sink.columns.end() || column->first.find(',') != std::string::npos) return "";
     names.push_back(column->first);
   }
-  return names.empty() ? "" : " key=" + quote_word(absl::StrJoin(names, ","));
+  return absl::StrJoin(names, ",");
 }
 }  // namespace
 
-std::string Emitter::sink_of_changes(const Sink& sink) {
-  const StatusOr<JobSpec> job = parse_job("stdin: > " + (sink.text.empty() ? "stdout:" : sink.text));
-  RS_CHECK(job.ok(), "the binder has parsed the sink");
-  const SinkSpec& spec = job->sink;
+SinkSpec Emitter::sink_of_changes(const Sink& sink) {
+  SinkSpec spec = sink.spec;
   const bool has_key = spec.settings.contains("key");
-  if (spec.settings.contains("changes") && (has_key || spec.settings.at("changes") == "weights")) return sink.text;
-  if (spec.connector().takes_deletions && !spec.settings.contains("mode"))
-    return absl::StrCat(sink.text, spec.settings.contains("changes") ? "" : " changes=upserts",
-                        has_key ? "" : key_option(sink));
-  if (sink.text.empty() && output_ == StandardOutput::kTerminal) return "stdout: changes=weights";
+  if (spec.settings.contains("changes") && (has_key || spec.settings.at("changes") == "weights")) return spec;
+  if (spec.connector().takes_deletions && !spec.settings.contains("mode")) {
+    spec.settings.try_emplace("changes", "upserts");
+    if (const std::string key = key_columns(sink); !key.empty()) spec.settings.try_emplace("key", key);
+    return spec;
+  }
+  if (sink.text().empty() && output_ == StandardOutput::kTerminal) {
+    spec.settings["changes"] = "weights";
+    return spec;
+  }
   if (output_ != StandardOutput::kUpdates)
     builder_.fail(
         sink.at,
         make_error(
             ErrorId::kNeedsRetractions, "this result changes as input arrives, but its sink cannot take a row back",
-            {{"next", absl::StrCat("write COPY (...) TO '", sink.text.empty() ? "csv:-" : sink.text,
+            {{"next", absl::StrCat("write COPY (...) TO '", sink.text().empty() ? "csv:-" : sink.text(),
                                    " changes=weights', copy it to postgres: or kafka:, or group by a window on event "
                                    "time (the WATERMARK column, or another one with delay => INTERVAL '...')")}}));
-  return sink.text;
+  return spec;
 }
 
 std::vector<DisplayKey> Emitter::display_order() const {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "rows/expr/printer.h"
 #include "sql/emit/emitter.h"
 #include "sql/optimize/event_order.h"
 
@@ -13,29 +13,29 @@ namespace {
 constexpr const char* kOpenWindows = "the open windows";
 
 // The verbs put nulls last, so a further key moves them.
-std::string order_text(const std::vector<SortKey>& order, const Pipeline& rows) {
-  std::vector<std::string> keys;
+std::vector<rows::ListItem> order_items(const std::vector<SortKey>& order, const Pipeline& rows) {
+  std::vector<rows::ListItem> keys;
   for (const SortKey& key : order) {
-    if (key.nulls_first) keys.push_back(rows.spell(test_expr("is_null", {key.value})) + " desc");
-    const std::string value = rows.spell(key.value);
-    keys.push_back((uses_only(key.value, {}) ? "coalesce(" + value + ")" : value) +
-                   (key.descending ? " desc" : " asc"));
+    if (key.nulls_first) keys.push_back({.value = rows.syntax(test_expr("is_null", {key.value})), .descending = true});
+    // A bare literal would be the number or the name of a column.
+    const Expr value = uses_only(key.value, {}) ? wrapped("coalesce", key.value) : key.value;
+    keys.push_back({.value = rows.syntax(value), .descending = key.descending});
   }
-  return absl::StrJoin(keys, ", ");
+  return keys;
 }
 
 void add_key(const std::vector<size_t>& keys, const std::vector<Selected>& columns, const Relation& relation,
              const Wording& wording, Pipeline* rows) {
-  std::vector<std::string> names;
+  std::vector<rows::ListItem> names;
   std::vector<Expr> values;
   std::set<size_t> seen;
   for (const size_t key : keys) {
     if (!seen.insert(key).second) continue;
-    names.push_back(columns[key].name);
+    names.push_back({columns[key].column()});
     values.push_back(columns[key].value);
   }
   if (names.empty()) return;
-  rows->add("by " + absl::StrJoin(names, ","), first_place(values, relation.at),
+  rows->add("by", {.items = std::move(names)}, first_place(values, relation.at),
             (relation.kind == Relation::Kind::kAggregate ? "GROUP BY " : "PARTITION BY ") + wording.of(values));
 }
 
@@ -45,13 +45,31 @@ struct PreparedCall {
   std::vector<std::optional<size_t>> arguments = {};  // Indexes into the selection. A literal has none.
   std::optional<size_t> filter = {};
 
-  std::string text(const std::vector<Selected>& columns, const Pipeline& rows) const {
-    std::vector<std::string> parts;
+  rows::Syntax function(const std::vector<Selected>& columns, const Pipeline& rows) const {
+    std::vector<rows::Syntax> values;
     for (size_t i = 0; i < arguments.size(); ++i)
-      parts.push_back(arguments[i] ? columns[*arguments[i]].name : rows.spell(call->arguments[i]));
-    return absl::StrCat(call->function, call->is_distinct ? "(distinct " : "(", absl::StrJoin(parts, ", "), ")",
-                        call->ignores_nulls ? " ignore nulls" : "",
-                        filter ? " filter (where " + columns[*filter].name + ")" : "");
+      values.push_back(arguments[i] ? columns[*arguments[i]].column() : rows.syntax(call->arguments[i]));
+    rows::Syntax tree = rows::call_syntax(call->function, std::move(values));
+    tree.distinct = call->is_distinct;
+    return tree;
+  }
+
+  rows::Syntax over(std::vector<rows::OrderKey> order, const std::vector<Selected>& columns,
+                    const Pipeline& rows) const {
+    const rows::Syntax bare = function(columns, rows), condition = filter ? columns[*filter].column() : rows::Syntax();
+    rows::CallClauses clauses{.function = &bare,
+                              .ignores_nulls = call->ignores_nulls,
+                              .filter = filter ? &condition : nullptr,
+                              .has_over = true,
+                              .order = std::move(order)};
+    rows::Syntax start, end;
+    const auto bound_of = [&rows](const Frame::Bound& bound, rows::Syntax* offset) {
+      if (bound.offset) *offset = rows.syntax(*bound.offset);
+      return rows::FrameBound{bound.kind, bound.offset ? offset : nullptr};
+    };
+    if (const std::optional<Frame>& frame = call->frame)
+      clauses.frame = {frame->unit, bound_of(frame->start, &start), bound_of(frame->end, &end)};
+    return rows::with_clauses(clauses);
   }
 };
 
@@ -103,28 +121,29 @@ std::optional<size_t> include_time(const Relation* windows, std::vector<Selected
 }
 
 void add_bound(ColumnId id, const std::string& name, const Relation& windows, Pipeline* rows) {
-  rows->read_as(id, quoted_name(name));
+  rows->read_as(id, rows::column_syntax({name}));
   if (!windows.order.empty()) rows->times.insert(id);
   if (windows.window.kind != TimeWindow::Kind::kSession) rows->bounds.insert(id);
 }
 }  // namespace
 
-std::string Emitter::delay_option(const Expr& time) const {
-  return time.is_column() && !builder_.facts(time.column).delay.empty() ? " delay=" + builder_.facts(time.column).delay
-                                                                        : "";
+std::optional<int64_t> Emitter::declared_delay(const Expr& time) const {
+  return time.is_column() ? builder_.facts(time.column).delay_micros : std::nullopt;
 }
 
-void Emitter::open_window(const Relation& windows, const std::string& time, Pipeline* rows) {
+void Emitter::open_window(const Relation& windows, const Selected* time, Pipeline* rows) {
   const TimeWindow& window = windows.window;
-  std::string stage = (window.kind == TimeWindow::Kind::kSession ? "window session " : "window ") + window.size;
-  if (window.kind == TimeWindow::Kind::kHop) stage += " every " + window.step;
-  if (!time.empty())
-    stage += " on " + time + (window.options.contains("delay") ? "" : delay_option(windows.order[0].value));
-  for (const auto& [name, value] : window.options) absl::StrAppend(&stage, " ", name, "=", value);
+  Operands operands{.is_session = window.kind == TimeWindow::Kind::kSession,
+                    .size = window.size,
+                    .step = window.kind == TimeWindow::Kind::kHop ? window.step : "",
+                    .options = window.options};
+  if (time != nullptr) operands.items = {{time->column()}};
+  if (time != nullptr && !window.options.contains("delay"))
+    operands.delay_micros = declared_delay(windows.order[0].value);
   constexpr const char* kFunctions[] = {"tumble(", "hop(", "session("};
-  rows->add(stage, windows.at,
+  rows->add("window", std::move(operands), windows.at,
             absl::StrCat(kFunctions[static_cast<size_t>(window.kind)],
-                         time.empty() ? "proctime()" : wording_.of(windows.order), ", ",
+                         time == nullptr ? "proctime()" : wording_.of(windows.order), ", ",
                          window.kind == TimeWindow::Kind::kHop ? window.step + ", " : "", window.size, ")"));
 }
 
@@ -147,7 +166,7 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   const bool ends = !rows.changes && (windows != nullptr || !rows.bounds.empty());
   const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows;
   states_[&relation] = !relation.is_live ? "one row for each group" : ends ? kOpenWindows : "every key, WITHOUT BOUND";
-  if (windows != nullptr) open_window(*windows, time ? columns[*time].name : "", &rows);
+  if (windows != nullptr) open_window(*windows, time ? &columns[*time] : nullptr, &rows);
   add_key(keys, columns, relation, wording_, &rows);
   std::vector<Selected> results;
   for (const size_t key : keys)
@@ -155,23 +174,23 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   if (windows != nullptr || rows.bounds.empty()) rows.times = rows.bounds = {};
   rows.reset(results);
   if (relation.is_live && !ends && is_first_of_key) {
-    rows.add("builtin dedup", relation.at, "DISTINCT");
+    rows.add("dedup", {}, relation.at, "DISTINCT");
     return rows;
   }
   const bool has_weights = rows.changes;
   rows.changes |= (relation.is_live && !ends) ||
                   (windows != nullptr && windows->window.options.contains("late") && relation.is_live);
-  std::vector<std::string> items;
+  std::vector<rows::ListItem> items;
   for (const PreparedCall& call : calls) {
-    std::string text = call.text(columns, rows);
+    rows::Syntax function = call.function(columns, rows);
     // Any value is right, but it must be the same for the same rows.
-    if (has_weights && (call.call->function == "first" || call.call->function == "last"))
-      text.replace(0, call.call->function.size(), "max");
-    items.push_back(rows.add_column(call.call->id) + " = " + text);
+    if (has_weights && (function.text == "first" || function.text == "last")) function.text = "max";
+    items.push_back({std::move(function), rows.add_column(call.call->id)});
   }
   if (items.empty())
-    items.push_back(rows.add_column(builder_.new_column("count", types::kBigint).column) + " = count()");
-  rows.add("builtin stats " + absl::StrJoin(items, ", "), relation.at,
+    items.push_back(
+        {rows::call_syntax("count", {}), rows.add_column(builder_.new_column("count", types::kBigint).column)});
+  rows.add("stats", {.items = std::move(items)}, relation.at,
            calls.empty() ? "DISTINCT" : wording_.of(results_of(calls, builder_)));
   for (const Output& key : relation.outputs)
     if (const std::optional<std::string> name = bound_name(key.value, windows))
@@ -199,11 +218,10 @@ Pipeline Emitter::top(const Relation& relation) {
     if (!bound_name(key, windows) && !is_bound(key)) keys.push_back(Pipeline::include(key, &columns));
   const std::optional<size_t> time = include_time(windows, &columns);
   if (!whole_.contains(&relation)) rows.select(&columns, relation.at);
-  if (windows != nullptr) open_window(*windows, time ? columns[*time].name : "", &rows);
+  if (windows != nullptr) open_window(*windows, time ? &columns[*time] : nullptr, &rows);
   add_key(keys, columns, relation, wording_, &rows);
-  rows.add(
-      absl::StrCat("top ", *relation.limit, " ", order_text(relation.order, rows), relation.has_ties ? " ties" : ""),
-      relation.at, absl::StrCat("ORDER BY ", wording_.of(relation.order), " LIMIT ", *relation.limit));
+  rows.add("top", {.items = order_items(relation.order, rows), .limit = relation.limit, .has_ties = relation.has_ties},
+           relation.at, absl::StrCat("ORDER BY ", wording_.of(relation.order), " LIMIT ", *relation.limit));
   if (windows == nullptr) return rows;
   rows.times = rows.bounds = {};
   add_bound(windows->window.start, "window_start", *windows, &rows);
@@ -221,7 +239,8 @@ void Emitter::sort(const Relation& relation, Pipeline* rows) {
                                     "remove ORDER BY; the results of windows come in the order of their ends"));
   states_[&relation] = "all rows";
   narrow(*relation.input(), rows);
-  rows->add("sort " + order_text(relation.order, *rows), relation.at, "ORDER BY " + wording_.of(relation.order));
+  rows->add("sort", {.items = order_items(relation.order, *rows)}, relation.at,
+            "ORDER BY " + wording_.of(relation.order));
   rows->times = rows->bounds = {};
 }
 
@@ -242,21 +261,19 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   for (const SortKey& key : relation.order) order.push_back(Pipeline::include(key.value, &columns));
   rows->select(&columns, relation.at);
   add_key(keys, columns, relation, wording_, rows);
-  std::string ordering;
+  std::vector<rows::Syntax> ordered;
+  std::vector<rows::OrderKey> ordering;
+  ordered.reserve(order.size());
   for (size_t i = 0; i < order.size(); ++i) {
     const bool is_event_time = i == 0 && is_endless && !rows->changes;  // It is never null.
-    absl::StrAppend(&ordering, i == 0 ? "order by " : ", ", columns[order[i]].name,
-                    relation.order[i].descending ? " desc" : "",
-                    relation.order[i].nulls_first && !is_event_time ? " nulls first" : "");
+    ordering.push_back({&ordered.emplace_back(columns[order[i]].column()), relation.order[i].descending,
+                        relation.order[i].nulls_first && !is_event_time});
   }
-  std::vector<std::string> items;
+  Operands operands{.takes_any_order = rows->changes};
   for (const PreparedCall& each : calls)
-    items.push_back(absl::StrCat(rows->add_column(each.call->id), " = ", each.text(columns, *rows), " over (", ordering,
-                                 ordering.empty() || each.call->frame.empty() ? "" : " ", each.call->frame, ")"));
-  const std::string option = rows->changes                  ? " late=update"
-                             : is_endless && !order.empty() ? delay_option(relation.order[0].value)
-                                                            : "";
-  rows->add("builtin set " + absl::StrJoin(items, ", ") + option, relation.at,
+    operands.items.push_back({each.over(ordering, columns, *rows), rows->add_column(each.call->id)});
+  if (!rows->changes && is_endless && !order.empty()) operands.delay_micros = declared_delay(relation.order[0].value);
+  rows->add("set", std::move(operands), relation.at,
             absl::StrCat(wording_.of(results_of(calls, builder_)), " OVER (", order.empty() ? "" : "ORDER BY ",
                          wording_.of(relation.order), ")"));
   rows->times = {};

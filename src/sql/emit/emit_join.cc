@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "plan/syntax/compiled_stage.h"
+#include "rows/expr/printer.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/time_difference.h"
 #include "sql/emit/emitter.h"
@@ -38,16 +38,16 @@ std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, cons
                                                       JoinConditions* split) {
   if (join.inputs[0]->is_live != join.inputs[1]->is_live) return std::nullopt;
   const auto has_watermark = [this](const Expr& time, const Pipeline& rows) {
-    return time.is_column() && (rows.times.contains(time.column) || !delay_option(time).empty());
+    return time.is_column() && (rows.times.contains(time.column) || declared_delay(time));
   };
   for (const auto& [a, b] : split->keys)
     if (has_watermark(a, left) && has_watermark(b, right) && (join.join == JoinKind::kInner || split->others.empty()))
-      return TimeBound{a, b, 0, delay_option(a)};
+      return TimeBound{a, b, 0, declared_delay(a)};
   for (const TimeDifference& each : time_differences(split->others, columns_of(*join.inputs[0]))) {
     if (!join.is_live && !(has_watermark(each.left, left) && has_watermark(each.right, right))) continue;
     if (is_other_time(each.left, join.inputs[0], builder_) || is_other_time(each.right, join.inputs[1], builder_))
       continue;
-    const std::string delay = delay_option(delay_option(each.left).empty() ? each.right : each.left);
+    const std::optional<int64_t> delay = declared_delay(declared_delay(each.left) ? each.left : each.right);
     if (join.join == JoinKind::kInner)
       return TimeBound{each.left, each.right, std::max(std::abs(*each.least), std::abs(*each.most)), delay};
     if ((*each.most - *each.least) % 2 != 0) continue;
@@ -68,7 +68,7 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
   std::vector<Selected> columns = copies.keep(needed(repeated));
   columns.push_back({numbers_below(kCrossJoinParts), part.column});
   copies.select(&columns, join.at);
-  copies.add("builtin unnest " + columns.back().name, join.at, "repeat the rows for CROSS JOIN");
+  copies.add("unnest", {.items = {{columns.back().column()}}}, join.at, "repeat the rows for CROSS JOIN");
   std::vector<Expr> values;
   for (const ColumnId id : needed(spread)) values.push_back(builder_.column(id));
   const Expr hash = call_expr("%", types::kBigint,
@@ -80,6 +80,25 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
 Expr Emitter::join_key(const Expr& value) const {
   const Expr key = builder_.keys().missing_as_null(value);
   return value.is_column() && builder_.facts(value.column).has_mark ? builder_.keys().match_key(key) : key;
+}
+
+ColumnSet Emitter::convert_keys(const Relation& join, JoinConditions* split) const {
+  const auto may_be_missing = [this](const Expr& key) {
+    return key.is_column() && builder_.keys().missing_as_null(key) != key;
+  };
+  ColumnSet converted;
+  for (auto& [a, b] : split->keys) {
+    // Once NA is null in the smaller input, it matches nothing in the larger one.
+    const Expr* const larger = join.inputs[0]->rows >= join.inputs[1]->rows ? &a : &b;
+    const bool converts_one =
+        !join.is_live && may_be_missing(a) && may_be_missing(b) && !builder_.facts(larger->column).has_mark;
+    for (Expr* const key : {&a, &b}) {
+      if (converts_one && key == larger) continue;
+      if (may_be_missing(*key)) converted.insert(key->column);
+      *key = join_key(*key);
+    }
+  }
+  return converted;
 }
 
 std::string Emitter::join_words(const Relation& join) const {
@@ -98,24 +117,10 @@ Pipeline Emitter::join(const Relation& relation) {
              may_grow = relation.inputs[0]->is_live && relation.inputs[1]->is_live;
   left.changes |= right.changes || (is_left && relation.inputs[1]->is_live && !bound);
   RS_CHECK(!is_left || split.others.empty(), "lowering has left only equalities and a bound in time");
-  states_[&relation] = bound && !left.changes ? "the rows of the last " + duration_text(bound->within_micros)
+  states_[&relation] = bound && !left.changes ? "the rows of the last " + rows::duration_literal(bound->within_micros)
                        : may_grow             ? "all rows of both inputs, WITHOUT BOUND"
                                               : "the rows of each input until the other ends";
-  const auto may_be_missing = [this](const Expr& key) {
-    return key.is_column() && builder_.keys().missing_as_null(key) != key;
-  };
-  ColumnSet converted;  // The columns of which a key is a converted copy.
-  for (auto& [a, b] : split.keys) {
-    // Once NA is null in the smaller input, it matches nothing in the larger one.
-    const Expr* const larger = relation.inputs[0]->rows >= relation.inputs[1]->rows ? &a : &b;
-    const bool converts_one =
-        !relation.is_live && may_be_missing(a) && may_be_missing(b) && !builder_.facts(larger->column).has_mark;
-    for (Expr* const key : {&a, &b}) {
-      if (converts_one && key == larger) continue;
-      if (may_be_missing(*key)) converted.insert(key->column);
-      *key = join_key(*key);
-    }
-  }
+  const ColumnSet converted = convert_keys(relation, &split);
   // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.
   if (!is_left && !bound && (has_one_row(*relation.inputs[0]) || has_one_row(*relation.inputs[1])) &&
       std::ranges::any_of(split.keys, [](auto& key) { return is_loose(key.first) || is_loose(key.second); }))
@@ -137,18 +142,17 @@ Pipeline Emitter::join(const Relation& relation) {
     places.emplace_back(Pipeline::include(a, &of_left), Pipeline::include(b, &of_right));
   left.select(&of_left, relation.at);
   right.select(&of_right, relation.at, left.names());
-  std::vector<std::string> pairs;
-  for (const auto& [a, b] : places) pairs.push_back(of_left[a].name + "=" + of_right[b].name);
-  std::string options;
+  Operands operands{.is_left = is_left};
+  for (const auto& [a, b] : places)
+    operands.items.insert(operands.items.end(), {{of_left[a].column()}, {of_right[b].column()}});
   if (bound) {
-    options = " within " + duration_text(bound->within_micros) + " of " + pairs.back() + bound->delay;
-    pairs.pop_back();
-  } else if (builder_.optimizes && !relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows) {
-    options = " store=right";
+    operands.within_micros = bound->within_micros;
+    operands.delay_micros = bound->delay_micros;
+  } else {
+    operands.stores_right =
+        builder_.optimizes && !relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows;
   }
-  left.add(absl::StrCat(is_left ? "join left (" : "join (", right.text(), ") as other on ", absl::StrJoin(pairs, ", "),
-                        options),
-           relation.at, join_words(relation), &right);
+  left.link(compiled_stage("join", std::move(operands)), right, relation.at, join_words(relation));
   left.append_columns(right);
   if (bound && bound->left.is_column()) left.times = {bound->left.column};
   if (left.changes) left.times = left.bounds = {};

@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "plan/syntax/words.h"
+#include "rows/expr/printer.h"
 #include "sql/algebra/keys.h"
 #include "sql/emit/emitter.h"
 
@@ -28,6 +30,14 @@ std::string unused_prefix(const std::vector<std::string>& names) {
     if (std::ranges::none_of(names, [&](auto& name) { return absl::StartsWithIgnoreCase(name, prefix); }))
       return prefix;
   }
+}
+
+// The verb takes words, of which the first name the table as the user has.
+StageSpec lookup_stage(const Source& table, const std::string& prefix, const std::vector<std::string>& pairs) {
+  StageSpec stage{.kind = StageSpec::Kind::kVerb, .argv = {"lookup"}};
+  for (const Token& word : split_words(table.job).value_or(std::vector<Token>())) stage.argv.push_back(word.text);
+  stage.argv.insert(stage.argv.end(), {"add=all", "prefix=" + prefix, "on", absl::StrJoin(pairs, ",")});
+  return stage;
 }
 }  // namespace
 
@@ -57,7 +67,7 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   // An update of a live job must find the same plan whatever has become of the file, and only a source is protected
   // from being overwritten.
   const auto needs_source = [&](const Sink& sink) {
-    return sink.relation->is_live || sink.text.find(table->source->file_name) != std::string::npos;
+    return sink.relation->is_live || sink.text().find(table->source->file_name) != std::string::npos;
   };
   if (std::ranges::any_of(sinks_, needs_source)) return std::nullopt;
   JoinConditions split = split_conditions(join.conditions, columns_of(left), columns_of(right));
@@ -88,12 +98,14 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
         of_left.is_column() && builder_.facts(of_left.column).has_mark ? join_key(of_left) : of_left, &columns));
   rows.select(&columns, join.at);
   std::vector<std::string> pairs;
-  for (size_t i = 0; i < keys.size(); ++i) pairs.push_back(columns[places[i]].name + "=" + keys[i].name);
+  for (size_t i = 0; i < keys.size(); ++i) {
+    pairs.push_back(columns[places[i]].name + "=" + keys[i].name);
+    rows.note_use(columns[places[i]].name);
+  }
   const std::string prefix = unused_prefix(rows.names());
-  rows.add(absl::StrCat("lookup ", table->source->job, " add=all prefix=", prefix, " on ", absl::StrJoin(pairs, ",")),
-           join.at, join_words(join));
+  rows.add(lookup_stage(*table->source, prefix, pairs), join.at, join_words(join));
   for (const ColumnId id : needed(right))
-    read_column(id, quoted_name(prefix + table->paths.at(id)[0]), *table->source, &rows);
+    read_column(id, rows::column_syntax({prefix + table->paths.at(id)[0]}), *table->source, &rows);
   rows.forget_names();
   // The other conditions could fail on the nulls of a row without a match, so they come in a later stage.
   if (join.join == JoinKind::kInner)

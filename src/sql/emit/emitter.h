@@ -1,4 +1,4 @@
-// Writes a lowered plan as a job of verbs, with only the columns that its results need.
+// Turns a lowered plan into the stages of a job, with only the columns that its results need.
 #pragma once
 #include <map>
 #include <set>
@@ -21,7 +21,8 @@ class Emitter {
   Pipeline job();
   // The plan as a tree. Call it after job().
   std::string explanation() const;
-  std::vector<DisplayKey> display_order() const;  // Call it after job().
+  std::vector<DisplayKey> display_order() const;                                         // Call it after job().
+  bool reads(const std::string& source) const { return source_uses_.contains(source); }  // See Source::job.
 
  private:
   // These are defined in emit.cc.
@@ -30,7 +31,7 @@ class Emitter {
   void narrow(const Relation& relation, Pipeline* rows);
   Pipeline result(const Sink& sink);
   Expr result_value(Expr value, const Sink& sink) const;
-  void read_column(ColumnId id, const std::string& name, const Source& source, Pipeline* rows) const;
+  void read_column(ColumnId id, const rows::Syntax& column, const Source& source, Pipeline* rows) const;
   Pipeline emit(const RelationPtr& relation);
   Pipeline emit_once(const Relation& relation);
   std::string share(Pipeline* rows, uint32_t at);
@@ -42,20 +43,21 @@ class Emitter {
   // These are defined in emit_groups.cc.
   Pipeline aggregate(const Relation& relation);
   Pipeline top(const Relation& relation);
-  void open_window(const Relation& windows, const std::string& time, Pipeline* rows);
+  void open_window(const Relation& windows, const Selected* time, Pipeline* rows);
   void sort(const Relation& relation, Pipeline* rows);
   void over(const Relation& relation, Pipeline* rows);
-  std::string delay_option(const Expr& time) const;
+  std::optional<int64_t> declared_delay(const Expr& time) const;
 
   // These are defined in emit_join.cc.
   struct TimeBound {
     Expr left, right;
     int64_t within_micros = 0;
-    std::string delay = {};  // The option, if there is one.
+    std::optional<int64_t> delay_micros = {};
   };
   Pipeline join(const Relation& relation);
   std::string join_words(const Relation& join) const;
   Expr join_key(const Expr& value) const;
+  ColumnSet convert_keys(const Relation& join, JoinConditions* split) const;  // Returns the columns that it converts.
   std::optional<TimeBound> time_bound(const Relation& join, const Pipeline& left, const Pipeline& right,
                                       JoinConditions* split);
   std::pair<Expr, Expr> key_of_cross_join(const Relation& join, Pipeline* left, Pipeline* right);
@@ -65,7 +67,7 @@ class Emitter {
   std::optional<Pipeline> lookup(const Relation& join);  // Nothing if the join needs the verb `join`.
 
   // This is defined in emit_changes.cc.
-  std::string sink_of_changes(const Sink& sink);
+  SinkSpec sink_of_changes(const Sink& sink);
 
   // This is defined in explain.cc.
   void explain(const Relation& relation, size_t depth, std::map<const Relation*, size_t>* shown,

@@ -47,7 +47,9 @@ class Describer {
 
  private:
   std::string spell(const Expr& value) const {
-    return expr_text(value, [this](const Expr& column) { return name_of(column.column); });
+    return expr_text(value, [this](const Expr& column) {
+      return rows::Syntax{.kind = rows::Syntax::Kind::kColumn, .text = name_of(column.column)};
+    });
   }
   // Different columns of one name are numbered within a line.
   std::string name_of(ColumnId id) const {
@@ -96,7 +98,7 @@ std::string Emitter::explanation() const {
   std::string text;
   std::map<const Relation*, size_t> shown;
   for (const Sink& sink : sinks_) {
-    absl::StrAppend(&text, "write to ", sink.text.empty() ? "standard output" : sink.text, "\n");
+    absl::StrAppend(&text, "write to ", sink.text().empty() ? "standard output" : sink.text(), "\n");
     explain(*sink.relation, 1, &shown, &text);
   }
   return text;

@@ -6,70 +6,66 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "base/check.h"
-#include "rows/expr/lexer.h"
+#include "plan/syntax/compiled_stage.h"
+#include "rows/expr/printer.h"
 
 namespace rs::sql {
 namespace {
-// Some stage or expression gives each of these a meaning.
-bool is_word_of_verbs(const std::string& name) {
-  constexpr std::string_view kWords[] = {
-      "all",       "and",    "as",      "asc",    "at",           "between",   "case", "current", "delay", "desc",
-      "distinct",  "else",   "end",     "escape", "every",        "false",     "fill", "filter",  "for",   "groups",
-      "idle",      "ignore", "ilike",   "in",     "inner",        "interval",  "is",   "keep",    "left",  "like",
-      "not",       "null",   "nulls",   "of",     "offset",       "on",        "or",   "order",   "other", "over",
-      "partition", "range",  "respect", "right",  "rows",         "session",   "then", "ties",    "true",  "when",
-      "where",     "with",   "within",  "zone",   "window_start", "window_end"};
-  return std::ranges::count(kWords, std::string_view(absl::AsciiStrToLower(name))) > 0;
-}
+// The printed job must be one that a user could type, because listings and the nodes of earlier releases read it.
+constexpr size_t kMostStageBytes = rows::kMaxExpressionBytes - 16;
 
 bool is_name_letter(char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_'; }
 
-// The name by which a program knows the column with this spelling, which may also convert it.
-std::string name_in(const std::string& spelling) {
-  rows::Lexeme word = rows::next_lexeme(spelling, 0);
-  for (rows::Lexeme next = rows::next_lexeme(spelling, word.end); next.keyword == "(";
-       next = rows::next_lexeme(spelling, word.end))
-    word = rows::next_lexeme(spelling, next.end);
-  return word.text;
+// The column that this value reads, and may also convert.
+const rows::Syntax& column_in(const rows::Syntax& value) {
+  return value.arguments.empty() ? value : column_in(value.arguments[0]);
 }
 
-// Returns the stage `select` with these items, of which each is a column's name or an assignment to it.
-std::string selection_of(const std::vector<Selected>& columns, std::vector<std::string> items) {
-  const bool renames =
-      !std::ranges::equal(items, columns, {}, {}, [](const Selected& column) { return quoted_name(column.name); });
-  // Without any assignment, the verb would read the list as plain words.
-  const bool needs_expressions = !renames && std::ranges::any_of(items, [](auto& item) { return item[0] == '`'; });
-  if (needs_expressions) items[0] += " = " + items[0];
-  return "select " + absl::StrJoin(items, renames || needs_expressions ? ", " : ",");
+// A column that keeps its name needs no assignment.
+rows::ListItem selection_item(rows::Syntax value, const std::string& name) {
+  const bool keeps_name = value.kind == rows::Syntax::Kind::kColumn && value.path.size() == 1 && value.text == name &&
+                          value.quoted != rows::is_bare_name(name);
+  return {.value = std::move(value), .name = keeps_name ? std::nullopt : std::optional(name)};
 }
 
-// Converting every column of a wide table is more than one stage can hold. This returns `set` stages that convert
-// columns in place, and leaves only their names in `items`. It takes only the columns that no other item reads.
-std::vector<std::string> take_conversions(const std::vector<Selected>& columns,
-                                          const std::map<ColumnId, std::string>& spellings,
-                                          std::vector<std::string>* items) {
+StageSpec selection_of(std::vector<rows::ListItem> items) {
+  // Without any assignment, the printed list would be read as plain words.
+  if (std::ranges::none_of(items, [](const rows::ListItem& item) { return item.name.has_value(); }) &&
+      std::ranges::any_of(items, &rows::Syntax::quoted, &rows::ListItem::value))
+    items[0].name = items[0].value.text;
+  return compiled_stage("select", {.items = std::move(items)});
+}
+
+// Converting every column of a wide table is more than one stage can hold. This returns lists for `set` stages that
+// convert columns in place, and leaves only their names in `items`. It takes only the columns that no other item reads.
+std::vector<Operands> take_conversions(std::vector<rows::ListItem>* items) {
   std::map<std::string, std::set<size_t>> readers;  // The items, by the top-level name that they read.
-  for (size_t i = 0; i < columns.size(); ++i) {
-    for (const ColumnId id : columns_of(columns[i].value)) {
-      const std::string path = spellings.contains(id) ? name_in(spellings.at(id)) : "";
-      readers[path.substr(0, path.find_first_of(".["))].insert(i);
+  for (size_t i = 0; i < items->size(); ++i)
+    for (const rows::Syntax* column : rows::columns_in((*items)[i].value)) readers[column->path[0].name].insert(i);
+  std::vector<Operands> stages;
+  size_t bytes = 0;
+  for (size_t i = 0; i < items->size(); ++i) {
+    rows::ListItem& item = (*items)[i];
+    const std::string name = item.name.value_or("");
+    if (!rows::is_bare_name(name) || readers[name] != std::set{i}) continue;
+    std::string printed;
+    rows::print_item(&item, &printed);
+    bytes += printed.size() + 2;
+    if (stages.empty() || bytes > kMostStageBytes) {
+      stages.emplace_back();
+      bytes = printed.size();
     }
-  }
-  std::vector<std::string> stages;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    const std::string& name = columns[i].name;
-    std::string& item = (*items)[i];
-    if (item == name || quoted_name(name) != name || readers[name] != std::set{i}) continue;
-    if (stages.empty() || stages.back().size() + item.size() + 2 > rows::kMaxExpressionBytes)
-      stages.push_back("set " + item);
-    else
-      absl::StrAppend(&stages.back(), ", ", item);
-    item = name;
+    stages.back().items.push_back(std::exchange(item, {.value = rows::column_syntax({name})}));
   }
   return stages;
+}
+
+size_t printed_bytes(const StageSpec& stage) { return stage.argv.back().size(); }
+
+bool is_too_deep(const StageSpec& stage) {
+  const auto is_high = [](const rows::ListItem& item) { return item.value.height > rows::kMaxExpressionDepth; };
+  return stage.operands && std::ranges::any_of(stage.operands->items, is_high);
 }
 
 ColumnSet copies_of(const ColumnSet& originals, const std::vector<Selected>& columns) {
@@ -80,32 +76,18 @@ ColumnSet copies_of(const ColumnSet& originals, const std::vector<Selected>& col
 }
 }  // namespace
 
-std::string quoted_name(const std::string& name, bool always) {
-  const bool is_plain = !name.empty() && absl::ascii_isalpha(static_cast<unsigned char>(name[0])) &&
-                        std::ranges::all_of(name, is_name_letter) && !is_word_of_verbs(name);
-  return is_plain && !always ? name : "`" + absl::StrReplaceAll(name, {{"`", "``"}}) + "`";
-}
+rows::Syntax Selected::column() const { return rows::column_syntax({name}); }
 
-void Pipeline::restart(std::string text) {
-  text_ = std::move(text);
-  origins_.clear();
-}
-
-void Pipeline::add_sink(const std::string& sink) {
-  if (!sink.empty()) absl::StrAppend(&text_, " > ", sink);
-}
+void Pipeline::read_result(std::string name) { tree_ = {.read_result = std::move(name)}; }
 
 // A column that the stage computes with in several places gets the place of the stage.
-StageOrigin Pipeline::origin_of(const std::string& stage, uint32_t at, const std::string& words) const {
+StageOrigin Pipeline::origin_of(uint32_t at, const std::string& words) const {
   std::map<std::string, Label> used;
-  const std::string text = window_ + " " + stage;
-  for (rows::Lexeme word = rows::next_lexeme(text, 0); word.kind != rows::Lexeme::Kind::kEnd;
-       word = rows::next_lexeme(text, word.end))
-    if (const auto found = labels_.find(word.text); word.kind == rows::Lexeme::Kind::kName && found != labels_.end())
-      used.insert(*found);
+  for (const std::string& name : used_)
+    if (const auto found = labels_.find(name); found != labels_.end()) used.insert(*found);
   std::set<size_t> offsets = {at};
   for (auto& [name, label] : used) {
-    if (const auto found = operands_.find(name); found != operands_.end())
+    if (const auto found = places_.find(name); found != places_.end())
       label.at = found->second.size() == 1 ? *found->second.begin() : 0;
     if (label.at == 0) label.at = at;
     offsets.insert(label.at);
@@ -117,54 +99,81 @@ StageOrigin Pipeline::origin_of(const std::string& stage, uint32_t at, const std
   return origin;
 }
 
-void Pipeline::add(const std::string& stage, uint32_t at, const std::string& words, const Pipeline* nested) {
-  if (stage.size() > rows::kMaxExpressionBytes && nested == nullptr)
+// The last stage of a pipeline keeps its names, because they are those of the user's result.
+void Pipeline::label_results() {
+  if (tree_.steps.empty()) return;
+  std::shared_ptr<const StageOrigin>& last = tree_.steps.back().stage.origin;
+  if (last == nullptr || last->script != wording_->script()) return;
+  StageOrigin origin = *last;
+  for (const auto& [name, label] : labels_)
+    if (label.words != name) origin.results[name] = label.words;
+  last = std::make_shared<const StageOrigin>(std::move(origin));
+}
+
+void Pipeline::check_size(const StageSpec& stage, uint32_t at) const {
+  if (is_too_deep(stage)) builder_->fail(at, too_deep_error(at));
+  if (printed_bytes(stage) > rows::kMaxExpressionBytes)
     builder_->fail(at, absl::StrCat("this clause compiles to more than ", rows::kMaxExpressionBytes, " bytes"),
-                   stage.starts_with("select")
+                   stage.type() == VerbType::kProject
                        ? "select fewer columns, or put the verbs `drop`, `rename` and `set` after the source"
                        : "put a long list of values into a file, and write IN (SELECT x FROM 'values.csv')");
-  if (!builder_->spend(stage.size() / 16, at)) return;
-  text_ += " | ";
-  std::string own = stage;
-  if (nested != nullptr) {
-    const size_t begin = stage.find('(') + 1;
-    for (const auto& [offset, origin] : nested->origins_) origins_[text_.size() + begin + offset] = origin;
-    own.erase(begin, nested->text_.size());
-    if (stage.starts_with("join"))
-      for (const auto& [name, label] : nested->labels_) labels_[name] = label;
-  }
-  origins_[text_.size()] = std::make_shared<const StageOrigin>(origin_of(own, at, words));
-  text_ += stage;
-  operands_.clear();
-  if (!stage.starts_with("by ")) window_ = stage.starts_with("window ") ? stage : "";
+}
+
+void Pipeline::add(std::string verb, Operands operands, uint32_t at, const std::string& words) {
+  if (!builder_->failed()) add(compiled_stage(std::move(verb), std::move(operands)), at, words);
+}
+
+void Pipeline::add(StageSpec stage, uint32_t at, const std::string& words) {
+  check_size(stage, at);
+  if (!builder_->spend(printed_bytes(stage) / 16, at)) return;
+  label_results();
+  for (size_t i = 0; stage.operands && i < stage.operands->items.size(); ++i)
+    for (const rows::Syntax* column : rows::columns_in(stage.operands->items[i].value)) used_.insert(column->text);
+  stage.origin = std::make_shared<const StageOrigin>(origin_of(at, words));
+  stage.text = stage.origin->text;
+  places_.clear();
+  // The stage that takes a window or a key may refuse their values.
+  if (stage.type() != VerbType::kWindow && stage.type() != VerbType::kKey) used_.clear();
+  tree_.steps.push_back({std::move(stage)});
   for (auto& [name, label] : std::exchange(added_labels_, {})) labels_[name] = std::move(label);
 }
 
+void Pipeline::link(StageSpec stage, Pipeline other, uint32_t at, const std::string& words) {
+  if (stage.has_second_input()) other.label_results();
+  if (stage.is_join())
+    for (const auto& [name, label] : other.labels_) labels_[name] = label;
+  add(std::move(stage), at, words);
+  if (!builder_->failed()) tree_.steps.back().other = std::make_shared<const PipelineTree>(std::move(other.tree_));
+}
+
+void Pipeline::write_result(std::string name, uint32_t at) {
+  link(linking_stage("tee"), {{.written_result = std::move(name)}, builder_, wording_}, at, "share these rows");
+}
+
 void Pipeline::filter(const Expr& condition, uint32_t at) {
-  const std::string text = spell(condition);
   if (uses_now(condition) && (builder_->has_live_source || builder_->emits_changes)) {
     changes = true;
     times = {};
   }
-  add(text.starts_with('(') ? "where " + text : "where (" + text + ")", first_place(conjuncts_of(condition), at),
+  add("where", {.items = {{syntax(condition)}}}, first_place(conjuncts_of(condition), at),
       "WHERE " + wording_->of(condition));
 }
 
-std::string Pipeline::spell(const Expr& value) const {
+rows::Syntax Pipeline::syntax(const Expr& value) const {
   if (value.is_call("proctime"))
     builder_->fail(value.at, "proctime() can only be the time of a window",
                    "write tumble(t, proctime(), INTERVAL '1 minute')");
-  const std::function<void(const Expr&, uint32_t)> note_operands = [&](const Expr& part, uint32_t outer) {
+  const std::function<void(const Expr&, uint32_t)> note_places = [&](const Expr& part, uint32_t outer) {
     const uint32_t at = part.at > 0 ? part.at : outer;  // The result of an aggregate has the place of its operator.
-    if (const auto found = spellings_.find(part.column); part.is_column() && found != spellings_.end())
-      operands_[name_in(found->second)].insert(at);
-    for (const Expr& argument : part.arguments) note_operands(argument, at);
+    if (const auto found = values_.find(part.column); part.is_column() && found != values_.end())
+      places_[column_in(found->second).text].insert(at);
+    for (const Expr& argument : part.arguments) note_places(argument, at);
   };
-  if (!as_written(value).is_column()) note_operands(value, 0);
-  return expr_text(value, [this](const Expr& column) {
-    const auto found = spellings_.find(column.column);
-    RS_CHECK(found != spellings_.end() || builder_->failed(), "the pipeline has every column that a stage uses");
-    return found != spellings_.end() ? found->second : "";
+  if (!as_written(value).is_column()) note_places(value, 0);
+  return syntax_of(value, [this](const Expr& column) {
+    const auto found = values_.find(column.column);
+    RS_CHECK(found != values_.end() || builder_->failed(), "the pipeline has every column that a stage uses");
+    return found != values_.end() ? found->second : rows::Syntax();
   });
 }
 
@@ -192,7 +201,7 @@ std::string TakenNames::add_like(const std::string& wanted) {
   std::ranges::replace_if(
       stem, [](char c) { return !is_name_letter(c); }, '_');
   if (stem.empty() || !absl::ascii_isalpha(static_cast<unsigned char>(stem[0]))) stem.insert(0, "c");
-  if (is_word_of_verbs(stem)) stem += '_';
+  if (!rows::is_bare_name(stem)) stem += '_';
   std::string name = stem;
   int& copy = next_copies_.try_emplace(absl::AsciiStrToLower(stem), 2).first->second;
   while (!names_.insert(absl::AsciiStrToLower(name)).second) name = absl::StrCat(stem, "_", copy++);
@@ -202,21 +211,27 @@ std::string TakenNames::add_like(const std::string& wanted) {
 void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::vector<std::string>& taken) {
   if (columns->empty()) columns->push_back({integer_expr(1)});
   TakenNames used(taken);
-  std::vector<std::string> items;
+  std::vector<rows::ListItem> items;
   std::vector<Expr> values;
   for (Selected& column : *columns) {
     const ColumnSet inputs = columns_of(column.value);
     const std::optional<ColumnId> like = column.id || inputs.size() != 1 ? column.id : *inputs.begin();
     if (column.name.empty()) column.name = used.add_like(like ? builder_->facts(*like).name : "value");
     used.add(column.name);
-    const std::string name = quoted_name(column.name), value = spell(column.value);
-    items.push_back(name == value ? name : name + " = " + value);
+    items.push_back(selection_item(syntax(column.value), column.name));
     values.push_back(column.value);
   }
-  if (selection_of(*columns, items).size() > rows::kMaxExpressionBytes)
-    for (const std::string& stage : take_conversions(*columns, spellings_, &items))
-      add(stage, first_place(values, at), "SELECT " + wording_->of(values));
-  if (items != names_) add(selection_of(*columns, items), first_place(values, at), "SELECT " + wording_->of(values));
+  const auto is_unchanged = [](const rows::ListItem& item, const std::string& name) {
+    return !item.name && !item.value.quoted && item.value.text == name;
+  };
+  const std::string words = "SELECT " + wording_->of(values);
+  at = first_place(values, at);
+  StageSpec stage = selection_of(items);
+  if (printed_bytes(stage) > kMostStageBytes && !is_too_deep(stage)) {
+    for (Operands& conversions : take_conversions(&items)) add("set", std::move(conversions), at, words);
+    stage = selection_of(items);
+  }
+  if (!std::ranges::equal(items, names_, is_unchanged)) add(std::move(stage), at, words);
   labels_.clear();
   for (const Selected& column : *columns)
     labels_[column.name] = {wording_->of(column.id ? builder_->column(*column.id) : column.value), column.value.at};
@@ -226,18 +241,18 @@ void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::ve
 void Pipeline::reset(const std::vector<Selected>& columns) {
   times = copies_of(times, columns);
   bounds = copies_of(bounds, columns);
-  spellings_.clear();
+  values_.clear();
   names_.clear();
   for (const Selected& column : columns) {
     names_.push_back(column.name);
-    if (column.id) spellings_[*column.id] = column.name;
+    if (column.id) values_[*column.id] = column.column();
   }
   taken_ = TakenNames(names_);
 }
 
-void Pipeline::read_as(ColumnId id, std::string spelling) {
-  labels_[name_in(spelling)] = {wording_->of(builder_->column(id))};
-  spellings_[id] = std::move(spelling);
+void Pipeline::read_as(ColumnId id, rows::Syntax value) {
+  labels_[column_in(value).text] = {wording_->of(builder_->column(id))};
+  values_[id] = std::move(value);
 }
 
 void Pipeline::forget_names() {
@@ -247,19 +262,19 @@ void Pipeline::forget_names() {
 
 void Pipeline::alias(const std::vector<Output>& copies) {
   std::vector<Selected> columns;
-  std::map<ColumnId, std::string> spellings;
+  std::map<ColumnId, rows::Syntax> values;
   for (const Output& copy : copies) {
     columns.push_back({copy.value, copy.id});
-    spellings[copy.id] = spell(copy.value);
+    values[copy.id] = syntax(copy.value);
   }
   times = copies_of(times, columns);
   bounds = copies_of(bounds, columns);
-  spellings_ = std::move(spellings);
+  values_ = std::move(values);
 }
 
 std::string Pipeline::add_column(ColumnId id) {
   names_.push_back(taken_.add_like(builder_->facts(id).name));
-  spellings_[id] = names_.back();
+  values_[id] = rows::column_syntax({names_.back()});
   added_labels_[names_.back()] = {wording_->of(builder_->column(id))};
   return names_.back();
 }
@@ -268,7 +283,7 @@ void Pipeline::append_columns(const Pipeline& right) {
   RS_CHECK(!names_.empty() && !right.names_.empty(), "both inputs of a join have fixed columns");
   names_.insert(names_.end(), right.names_.begin(), right.names_.end());
   taken_ = TakenNames(names_);
-  spellings_.insert(right.spellings_.begin(), right.spellings_.end());
+  values_.insert(right.values_.begin(), right.values_.end());
   times.clear();
   bounds.clear();
 }

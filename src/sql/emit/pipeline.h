@@ -1,4 +1,4 @@
-// The text of a pipeline while stages are appended to it, and the names that its columns have there.
+// A pipeline while stages are appended to it, and the names that its columns have there.
 #pragma once
 #include <map>
 #include <memory>
@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "operators/operands.h"
+#include "plan/syntax/pipeline_tree.h"
 #include "sql/algebra/plan_builder.h"
 #include "sql/emit/wording.h"
 
@@ -15,6 +17,8 @@ struct Selected {
   Expr value;
   std::optional<ColumnId> id = {};
   std::string name = {};  // Pipeline::select() chooses it if it is empty.
+
+  rows::Syntax column() const;  // Refers to it in the next stage.
 };
 
 // The names of the columns of one stage. They differ in more than case.
@@ -29,21 +33,22 @@ class TakenNames {
   std::map<std::string, int> next_copies_;  // No lower number after the stem is free.
 };
 
-using StageOrigins = std::map<size_t, std::shared_ptr<const StageOrigin>>;  // By the offset of the stage in the text.
-
 class Pipeline {
  public:
-  Pipeline(std::string text, PlanBuilder* builder, const Wording* wording)
-      : text_(std::move(text)), builder_(builder), wording_(wording) {}
+  Pipeline(PipelineTree tree, PlanBuilder* builder, const Wording* wording)
+      : tree_(std::move(tree)), builder_(builder), wording_(wording) {}
 
-  const std::string& text() const { return text_; }
-  const StageOrigins& origins() const { return origins_; }
-  void restart(std::string text);  // The same rows now come from this source.
-  // `words` describe the stage in SQL. `nested` is the pipeline whose text the stage contains, if any.
-  void add(const std::string& stage, uint32_t at, const std::string& words, const Pipeline* nested = nullptr);
-  void add_sink(const std::string& sink);
+  const PipelineTree& tree() const { return tree_; }
+  void read_result(std::string name);  // The same rows now come from this result.
+  // In these, `words` describe the stage in SQL.
+  void add(std::string verb, Operands operands, uint32_t at, const std::string& words);
+  void add(StageSpec stage, uint32_t at, const std::string& words);
+  void link(StageSpec stage, Pipeline other, uint32_t at, const std::string& words);
+  void write_result(std::string name, uint32_t at);  // Adds a tee.
+  void set_sink(SinkSpec sink) { tree_.sink = std::move(sink); }
   void filter(const Expr& condition, uint32_t at);
-  std::string spell(const Expr& value) const;
+  rows::Syntax syntax(const Expr& value) const;                     // For the next stage.
+  void note_use(const std::string& name) { used_.insert(name); }    // By a stage that has no operands.
   const std::vector<std::string>& names() const { return names_; }  // Empty before the first `select`.
 
   std::vector<Selected> keep(const ColumnSet& columns) const;
@@ -52,7 +57,7 @@ class Pipeline {
   // Appends a value to a selection unless it has it, and returns its index.
   static size_t include(const Expr& value, std::vector<Selected>* columns);
 
-  void read_as(ColumnId id, std::string spelling);
+  void read_as(ColumnId id, rows::Syntax value);
   void alias(const std::vector<Output>& copies);     // Each value is a column. All others are forgotten.
   std::string add_column(ColumnId id);               // Returns the name of a column that the next stage adds.
   void reset(const std::vector<Selected>& columns);  // The last stage has left only these.
@@ -68,19 +73,18 @@ class Pipeline {
     std::string words;
     uint32_t at = 0;  // Zero if it has no place of its own.
   };
-  StageOrigin origin_of(const std::string& stage, uint32_t at, const std::string& words) const;
+  StageOrigin origin_of(uint32_t at, const std::string& words) const;
+  void check_size(const StageSpec& stage, uint32_t at) const;
+  void label_results();
 
-  std::string text_;
+  PipelineTree tree_;
   PlanBuilder* builder_;
   const Wording* wording_;
-  StageOrigins origins_;
   std::map<std::string, Label> labels_, added_labels_;  // By name: of the next stage's input, and of what it adds.
-  mutable std::map<std::string, std::set<uint32_t>> operands_;  // Where its expressions compute with each column.
-  std::string window_;                                          // The stage `window` that the next state takes.
-  std::map<ColumnId, std::string> spellings_;
+  mutable std::map<std::string, std::set<uint32_t>> places_;  // Where its expressions compute with each column.
+  std::set<std::string> used_;                                // The columns that it reads, or its window does.
+  std::map<ColumnId, rows::Syntax> values_;                   // How it reads each column.
   std::vector<std::string> names_;
   TakenNames taken_;  // The same names.
 };
-
-std::string quoted_name(const std::string& name, bool always = false);  // In backticks, if it needs them.
 }  // namespace rs::sql

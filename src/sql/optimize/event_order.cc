@@ -32,7 +32,7 @@ void add_other_times(const Relation& relation, const PlanBuilder& builder, Colum
     if (call.arguments.empty()) continue;
     const Expr& value = call.arguments[0];
     const bool is_of_other_row =
-        relation.kind == Relation::Kind::kOver && value.is_column() && !builder.facts(value.column).delay.empty();
+        relation.kind == Relation::Kind::kOver && value.is_column() && builder.facts(value.column).delay_micros;
     if (is_of_other_row || derives_from(value, *others)) others->insert(call.id);
   }
   if (relation.kind == Relation::Kind::kTimeWindow && !relation.order.empty() &&
@@ -103,7 +103,7 @@ bool follows_event_order(const Relation& over, const PlanBuilder& builder) {
                               first.type.is_timestamp() || (first.type.is_inferred && first.type.is_number());
     // Without a declared watermark, a file need not be in any order.
     const bool may_be_time =
-        (is_like_time && builder.has_live_source) || (first.is_column() && !builder.facts(first.column).delay.empty());
+        (is_like_time && builder.has_live_source) || (first.is_column() && builder.facts(first.column).delay_micros);
     if (over.order[0].descending || !may_be_time) return false;
     if (is_other_time(first, over.input(), builder)) return false;
     if (builder.rules->has_one_event_time && is_optional(first, over.input())) return false;
@@ -111,7 +111,8 @@ bool follows_event_order(const Relation& over, const PlanBuilder& builder) {
   return std::ranges::none_of(over.calls, [&over](const Call& call) {
     const bool has_frame = !is_ranking_or_offset(call.function) || call.function.ends_with("_value");
     return call.function == "percent_rank" || call.function == "cume_dist" || call.function == "ntile" ||
-           (has_frame && (call.frame.ends_with("unbounded following") || (call.frame.empty() && over.order.empty())));
+           (has_frame &&
+            (call.frame ? call.frame->end.kind == rows::FrameBound::Kind::kUnboundedFollowing : over.order.empty()));
   });
 }
 }  // namespace rs::sql
