@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import json
 import math
+import re
 import subprocess
 import tempfile
 from dataclasses import dataclass
@@ -53,6 +54,10 @@ def same_row(ours: Any, theirs: Any) -> bool:
     return len(ours) == len(theirs) and all(map(same_value, ours, theirs))
 
 
+def without_precision(name: str) -> str:
+    return re.sub(r"DECIMAL\(\d+,", "DECIMAL(38,", name)
+
+
 def difference_of_rows(ours: list[Any], theirs: list[Any], is_ordered: bool) -> str:
     missing, extra = [], list(ours)
     for row in theirs:
@@ -94,6 +99,8 @@ class Comparison:
                 ours = [list(json.loads(line, parse_float=Decimal).values()) for line in done.stdout.splitlines()]
                 return difference_of_rows(ours, theirs, query.is_ordered)
             written = [row[1] for row in database.execute(f"DESCRIBE FROM '{sink}'").fetchall()]
-            if not all(map(same_type, written, types)):
-                return f"the types are {written}, and in DuckDB {types}"
-            return difference_of_rows(database.execute(f"FROM '{sink}'").fetchall(), theirs, query.is_ordered)
+            of_types = f"the types are {written}, and in DuckDB {types}"
+            if not all(map(same_type, map(without_precision, written), map(without_precision, types))):
+                return of_types
+            of_rows = difference_of_rows(database.execute(f"FROM '{sink}'").fetchall(), theirs, query.is_ordered)
+            return of_rows or ("" if all(map(same_type, written, types)) else "only precisions differ: " + of_types)
