@@ -33,7 +33,8 @@ struct Edge {
   bool key_recurs = false;               // After `expire`, a key can occur again. A table sink still upserts by it.
   std::string key_lost_at;               // The text of the stage that dropped or changed the last unique key.
   std::vector<std::string> event_times;  // The columns that a watermark follows, or the time of a pending window.
-  bool windowed = false;                 // The rows belong to windows, and no aggregate has merged several of those.
+  std::vector<std::string> window_bounds = {};  // All rows with one value in such a column come in one epoch.
+  bool windowed = false;  // The rows belong to windows, and no aggregate has merged several of those.
   Partitions partitions = Partitions::kOfSource;
   bool ends = true;        // All sources that feed it are finite.
   std::string updated_at;  // The text of the last stage whose rows replace earlier ones, or empty if there is none.

@@ -44,6 +44,7 @@ struct Compilation {
   std::optional<PipelineTree> pipeline = {};
   JobQuery query = {};
   bool reads_pipe = false;
+  Status planner_error = {};
 };
 
 // `pipe` is the job before the verb `sql`, or null. Each error has its offset in the script.
@@ -70,13 +71,13 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   const Emitter::StandardOutput output = options.shows_table                        ? kTerminal
                                          : options.emits_changes || pipe != nullptr ? kUpdates
                                                                                     : kRows;
-  Emitter emitter(bound.sinks, prefix, output, source, &builder);
+  Emitter emitter(bound, prefix, output, source, options.revision, &builder);
   const Pipeline job = emitter.job();
   compiled.display_order = emitter.display_order();
   RS_RETURN_IF_ERROR(builder.error());
   compiled.explanation = emitter.explanation();
   return Compilation{std::move(compiled), job.tree(), std::move(query),
-                     pipe != nullptr && emitter.reads(one_line(*pipe))};
+                     pipe != nullptr && emitter.reads(one_line(*pipe)), emitter.planner_error()};
 }
 
 StatusOr<std::shared_ptr<const QueryScript>> checked_script(std::string_view text, const CompileOptions& options) {
@@ -144,7 +145,9 @@ StatusOr<JobSpec> expand_first_query(const JobSpec& job, const InspectSource& in
   PipelineTree expanded = std::move(result->pipeline).value_or(PipelineTree());
   expanded.steps.insert(expanded.steps.end(), step + 1, whole.steps.end());
   expanded.sink = whole.sink;
-  return whole_job(expanded, std::move(result->query), *script);
+  RS_ASSIGN_OR_RETURN(next, whole_job(expanded, std::move(result->query), *script));
+  RS_RETURN_IF_ERROR(result->planner_error);
+  return std::move(next);
 }
 }  // namespace
 
@@ -153,9 +156,10 @@ StatusOr<CompiledQuery> compile_script(std::string_view text, const InspectSourc
   RS_ASSIGN_OR_RETURN(script, checked_script(text, options));
   StatusOr<Compilation> result = compile(script, inspect, nullptr, "sql_", options);
   if (!result.ok()) return error_in_script(*script, result.status());
-  auto& [compiled, pipeline, query, reads_pipe] = *result;
+  auto& [compiled, pipeline, query, reads_pipe, planner_error] = *result;
   if (!pipeline) return std::move(compiled);
   RS_ASSIGN_OR_RETURN(job, whole_job(*pipeline, std::move(query), *script));
+  RS_RETURN_IF_ERROR(planner_error);
   RS_RETURN_IF_ERROR(check_job(job, inspect));
   absl::StrAppend(&compiled.explanation, "\nas verbs: ", job.text, "\n");
   RS_ASSIGN_OR_RETURN(formed, in_form_of_revision(std::move(job), options));

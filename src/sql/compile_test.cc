@@ -75,6 +75,22 @@ TEST(CompileSql, KeepsTheEventTimesOfAnEarlierRevision) {
   EXPECT_NE(earlier->line().find("| window "), std::string::npos) << earlier->line();
 }
 
+TEST(CompileSql, BoundsAJoinByEachTimeThatThePlannerFollows) {
+  const auto bounded_joins = [](uint32_t revision) {
+    const std::string line =
+        compile_script(
+            "CREATE TABLE t (k bigint, ts timestamp) FROM 'json:tail:t';"
+            "CREATE VIEW w AS SELECT k, window_end AS e FROM tumble(t, ts, 1m) GROUP BY ALL;"
+            "SELECT a.k FROM w a JOIN w b ON a.e = b.e AND a.k = b.k JOIN w c ON b.e = c.e AND b.k = c.k + 1",
+            [](JobSpec*) { return SourceSize(); }, {.revision = revision})
+            .value()
+            .line();
+    return std::vector<std::string>(absl::StrSplit(line, " within 0s ")).size() - 1;
+  };
+  EXPECT_EQ(bounded_joins(kCurrentRevision), 2U);
+  EXPECT_EQ(bounded_joins(kRevision040), 1U);
+}
+
 TEST(CompileSql, KeepsTheStoredTypesWhateverTheSampleSays) {
   const auto compile = [](const char* sampled, const CompileOptions& options) {
     const auto inspect = [sampled](JobSpec* job) {
@@ -198,7 +214,7 @@ TEST(CompileSql, ThePlannerParsesNoPrintedWord) {
   });
 }
 
-// The compiler chooses stages by whether their input changes, and the planner finds that out from the stages.
+// The compiler asks the planner about parts of the job, whose answers must hold for the whole.
 TEST(CompileSql, WhatItTakesForAppendedRowsOnlyAppends) {
   size_t checked = 0;
   for_damaged_queries(3000, [&checked](const std::string& query, bool) {

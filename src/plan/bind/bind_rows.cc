@@ -59,6 +59,7 @@ void describe_rows(const RowBuilder& rows, const std::vector<RowColumn>& batch_k
   for (const RowColumn& column : rows.columns()) {
     edge->columns.push_back({column.name, type_of_column(column)});
     if (!rows.window() && rows.lag_of(column.slot)) edge->event_times.push_back(column.name);
+    if (rows.is_window_bound(column.slot)) edge->window_bounds.push_back(column.name);
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "rows/expr/printer.h"
 #include "sql/emit/emitter.h"
 
@@ -29,16 +30,18 @@ std::vector<RelationPtr> roots_of(const std::vector<Sink>& sinks) {
 }
 }  // namespace
 
-Emitter::Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOutput output,
-                 std::shared_ptr<const QueryScript> script, PlanBuilder* builder)
-    : sinks_(sinks),
+Emitter::Emitter(const BoundScript& bound, std::string prefix, StandardOutput output,
+                 std::shared_ptr<const QueryScript> script, uint32_t revision, PlanBuilder* builder)
+    : sinks_(bound.sinks),
       prefix_(std::move(prefix)),
       output_(output),
       builder_(*builder),
-      wording_(roots_of(sinks), *builder, std::move(script)) {
-  RS_CHECK(!sinks.empty(), "a job has a result");
-  std::vector<RelationPtr> roots = roots_of(sinks);
-  for (const Sink& sink : sinks) {
+      wording_(roots_of(sinks_), *builder, std::move(script)),
+      explains_(bound.explains),
+      planner_(revision, builder->emits_changes) {
+  RS_CHECK(!sinks_.empty(), "a job has a result");
+  std::vector<RelationPtr> roots = roots_of(sinks_);
+  for (const Sink& sink : sinks_) {
     for (const auto& [name, id] : sink.columns) needed_[sink.relation.get()].insert(id);
     for (const RelationPtr& step :
          sink.columns.empty() ? in_dependency_order({sink.relation}) : std::vector<RelationPtr>())
@@ -49,7 +52,7 @@ Emitter::Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOut
   // The other sinks follow the last stage of the main pipeline whose rows they use, or else its source.
   roots.pop_back();
   const std::map<const Relation*, int> of_others = count_consumers(roots);
-  for (other_sinks_after_ = sinks.back().relation.get();
+  for (other_sinks_after_ = sinks_.back().relation.get();
        !of_others.contains(other_sinks_after_) && !other_sinks_after_->inputs.empty();)
     other_sinks_after_ = other_sinks_after_->input().get();
 }
@@ -79,10 +82,11 @@ Expr Emitter::result_value(Expr value, const Sink& sink) const {
 
 Pipeline Emitter::result(const Sink& sink) {
   Pipeline rows = emit(sink.relation);
+  const bool changes = flow_of(sink.relation, rows).changes;
   std::vector<Selected> columns;
   for (const auto& [name, id] : sink.columns) columns.push_back({result_value(builder_.column(id), sink), id, name});
   if (!columns.empty()) rows.select(&columns, sink.relation->at);
-  rows.set_sink(rows.changes ? sink_of_changes(sink) : sink.spec);
+  rows.set_sink(changes ? sink_of_changes(sink) : sink.spec);
   return rows;
 }
 
@@ -96,7 +100,7 @@ void Emitter::narrow(const Relation& relation, Pipeline* rows) {
 Pipeline Emitter::emit(const RelationPtr& relation) {
   if (const auto found = shared_.find(relation.get()); found != shared_.end()) return found->second;
   Pipeline rows = emit_once(*relation);
-  if (rows.changes) changing_.insert(relation.get());
+  if (explains_) flow_of(relation, rows);
   if (consumers_.at(relation.get()) > 1 && relation->scan == nullptr) {
     narrow(*relation, &rows);
     const std::string name = share(&rows, relation->at);
@@ -109,9 +113,27 @@ Pipeline Emitter::emit(const RelationPtr& relation) {
   return rows;
 }
 
+// Finite rows without windows have none of these properties, so most queries never ask the planner.
+const Flow& Emitter::flow_of(const RelationPtr& relation, const Pipeline& rows) {
+  const auto [known, is_new] = flows_.try_emplace(relation.get());
+  Flow& flow = known->second;
+  if (!is_new || (!relation->is_live && !relation->has_windows) || builder_.failed()) return flow;
+  const Edge edge = planner_.edge_after(rows.tree(), relation->is_live);
+  flow = edge.only_appends() ? Flow{false, rows.columns_named(edge.event_times), rows.columns_named(edge.window_bounds)}
+                             : Flow{.changes = true};
+  if (!builder_.rules->has_column_types) flow = released::known_flow(flow, relation, join_times_, builder_);
+  return flow;
+}
+
+bool Emitter::changes(const Relation& relation) const {
+  const auto flow = flows_.find(&relation);
+  return flow != flows_.end() && flow->second.changes;
+}
+
 std::string Emitter::share(Pipeline* rows, uint32_t at) {
   std::string name = absl::StrCat(prefix_, ++results_);
   rows->write_result(name, at);
+  planner_.define_result(name, rows->tree());
   return name;
 }
 
@@ -146,7 +168,6 @@ Pipeline Emitter::emit_once(const Relation& relation) {
 Pipeline Emitter::scan(const Relation& relation) {
   const Source& source = *relation.scan->source;
   Pipeline rows(source.pipeline, &builder_, &wording_);
-  rows.changes = relation.is_live && source.has_changes;
   if (const auto found = shared_sources_.find(source.job); found != shared_sources_.end())
     rows.read_result(found->second);
   else if (source_uses_.at(source.job) > 1 && !source.is_reread)
@@ -186,10 +207,7 @@ Pipeline Emitter::unite(const Relation& relation) {
   first.select(&columns, relation.at);
   Pipeline second = emit(relation.inputs[1]);
   second.select(&columns, relation.at);
-  first.changes |= second.changes;
   first.link(linking_stage("union"), std::move(second), relation.at, "UNION ALL");
-  first.times.clear();
-  first.bounds.clear();
   return first;
 }
 

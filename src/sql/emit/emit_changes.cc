@@ -130,7 +130,7 @@ SinkSpec Emitter::sink_of_changes(const Sink& sink) {
 
 std::vector<DisplayKey> Emitter::display_order() const {
   const Sink& sink = sinks_.back();
-  if (!changing_.contains(sink.relation.get())) return {};
+  if (!changes(*sink.relation)) return {};
   std::vector<Expr> shown;
   for (const auto& [name, id] : sink.columns) shown.push_back(builder_.column(id));
   const Relation* ordered = sink.relation.get();

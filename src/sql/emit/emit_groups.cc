@@ -119,12 +119,6 @@ std::optional<size_t> include_time(const Relation* windows, std::vector<Selected
   if (windows == nullptr || windows->order.empty()) return std::nullopt;
   return Pipeline::include(windows->order[0].value, columns);
 }
-
-void add_bound(ColumnId id, const std::string& name, const Relation& windows, Pipeline* rows) {
-  rows->read_as(id, rows::column_syntax({name}));
-  if (!windows.order.empty()) rows->times.insert(id);
-  if (windows.window.kind != TimeWindow::Kind::kSession) rows->bounds.insert(id);
-}
 }  // namespace
 
 std::optional<int64_t> Emitter::declared_delay(const Expr& time) const {
@@ -149,8 +143,10 @@ void Emitter::open_window(const Relation& windows, const Selected* time, Pipelin
 
 Pipeline Emitter::aggregate(const Relation& relation) {
   const Relation* const windows = window_before(relation);
-  Pipeline rows = emit(windows != nullptr ? windows->input() : relation.input());
-  if (rows.changes && relation.input()->kind == Relation::Kind::kSort)
+  const RelationPtr& input = windows != nullptr ? windows->input() : relation.input();
+  Pipeline rows = emit(input);
+  const Flow& flow = flow_of(input, rows);
+  if (flow.changes && relation.input()->kind == Relation::Kind::kSort)
     builder_.fail(relation.at, needs_retractions("these rows change, so an aggregate cannot take them in order",
                                                  "use arg_min(x, t), arg_max(x, t), or list(x) OVER (ORDER BY t)"));
   std::vector<Selected> columns;
@@ -163,7 +159,8 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   const std::vector<PreparedCall> calls = prepare_calls(relation, needed(relation), &columns);
   const std::optional<size_t> time = include_time(windows, &columns);
   rows.select(&columns, relation.at);
-  const bool ends = !rows.changes && (windows != nullptr || !rows.bounds.empty());
+  const auto is_bound = [&flow](const Output& key) { return flow.is_bound(key.value); };
+  const bool ends = !flow.changes && (windows != nullptr || std::ranges::any_of(relation.outputs, is_bound));
   const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows;
   states_[&relation] = !relation.is_live ? "one row for each group" : ends ? kOpenWindows : "every key, WITHOUT BOUND";
   if (windows != nullptr) open_window(*windows, time ? &columns[*time] : nullptr, &rows);
@@ -171,20 +168,16 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   std::vector<Selected> results;
   for (const size_t key : keys)
     results.push_back({builder_.column(*columns[key].id), columns[key].id, columns[key].name});
-  if (windows != nullptr || rows.bounds.empty()) rows.times = rows.bounds = {};
   rows.reset(results);
   if (relation.is_live && !ends && is_first_of_key) {
     rows.add("dedup", {}, relation.at, "DISTINCT");
     return rows;
   }
-  const bool has_weights = rows.changes;
-  rows.changes |= (relation.is_live && !ends) ||
-                  (windows != nullptr && windows->window.options.contains("late") && relation.is_live);
   std::vector<rows::ListItem> items;
   for (const PreparedCall& call : calls) {
     rows::Syntax function = call.function(columns, rows);
     // Any value is right, but it must be the same for the same rows.
-    if (has_weights && (function.text == "first" || function.text == "last")) function.text = "max";
+    if (flow.changes && (function.text == "first" || function.text == "last")) function.text = "max";
     items.push_back({std::move(function), rows.add_column(call.call->id)});
   }
   if (items.empty())
@@ -194,9 +187,8 @@ Pipeline Emitter::aggregate(const Relation& relation) {
            calls.empty() ? "DISTINCT" : wording_.of(results_of(calls, builder_)));
   for (const Output& key : relation.outputs)
     if (const std::optional<std::string> name = bound_name(key.value, windows))
-      add_bound(key.id, *name, *windows, &rows);
+      rows.read_as(key.id, rows::column_syntax({*name}));
   if (windows != nullptr) rows.forget_names();
-  if (rows.changes) rows.times = rows.bounds = {};
   return rows;
 }
 
@@ -205,17 +197,11 @@ Pipeline Emitter::top(const Relation& relation) {
   RS_CHECK(relation.limit.value_or(0) > 0 && !relation.order.empty(), "some rows are ranked by something");
   const RelationPtr& input = windows != nullptr ? windows->input() : relation.input();
   Pipeline rows = emit(input);
-  const auto is_bound = [&](const Expr& key) { return key.is_column() && rows.bounds.contains(key.column); };
-  const bool has_weights = rows.changes;
-  rows.changes |= relation.is_live && windows == nullptr && std::ranges::none_of(relation.partition, is_bound);
-  states_[&relation] = rows.changes
-                           ? (has_weights ? "all rows, WITHOUT BOUND" : "the first rows of every key, WITHOUT BOUND")
-                       : relation.is_live ? kOpenWindows
-                                          : "the first rows of each key";
+  const Flow& flow = flow_of(input, rows);
   std::vector<Selected> columns = rows.keep(needed(*input));
   std::vector<size_t> keys;
   for (const Expr& key : relation.partition)
-    if (!bound_name(key, windows) && !is_bound(key)) keys.push_back(Pipeline::include(key, &columns));
+    if (!bound_name(key, windows) && !flow.is_bound(key)) keys.push_back(Pipeline::include(key, &columns));
   const std::optional<size_t> time = include_time(windows, &columns);
   if (!whole_.contains(&relation)) rows.select(&columns, relation.at);
   if (windows != nullptr) open_window(*windows, time ? &columns[*time] : nullptr, &rows);
@@ -223,16 +209,15 @@ Pipeline Emitter::top(const Relation& relation) {
   rows.add("top", {.items = order_items(relation.order, rows), .limit = relation.limit, .has_ties = relation.has_ties},
            relation.at, absl::StrCat("ORDER BY ", wording_.of(relation.order), " LIMIT ", *relation.limit));
   if (windows == nullptr) return rows;
-  rows.times = rows.bounds = {};
-  add_bound(windows->window.start, "window_start", *windows, &rows);
-  add_bound(windows->window.end, "window_end", *windows, &rows);
-  if (rows.changes) rows.times = rows.bounds = {};
+  rows.read_as(windows->window.start, rows::column_syntax({"window_start"}));
+  rows.read_as(windows->window.end, rows::column_syntax({"window_end"}));
   rows.forget_names();
   return rows;
 }
 
 void Emitter::sort(const Relation& relation, Pipeline* rows) {
-  if (rows->changes) return;  // They have no order. Lowering has replaced a sort that decides which rows remain.
+  if (flow_of(relation.input(), *rows).changes)
+    return;  // They have no order. Lowering has replaced a sort that decides which rows remain.
   if (relation.is_live && builder_.has_live_source)
     builder_.fail(relation.at,
                   needs_retractions("live input never ends, so it cannot be sorted",
@@ -241,18 +226,18 @@ void Emitter::sort(const Relation& relation, Pipeline* rows) {
   narrow(*relation.input(), rows);
   rows->add("sort", {.items = order_items(relation.order, *rows)}, relation.at,
             "ORDER BY " + wording_.of(relation.order));
-  rows->times = rows->bounds = {};
 }
 
 void Emitter::over(const Relation& relation, Pipeline* rows) {
   std::vector<Selected> columns = rows->keep(needed(*relation.input()));
   const std::vector<PreparedCall> calls = prepare_calls(relation, needed(relation), &columns);
   if (calls.empty()) return;
-  const auto is_bound = [rows](const Expr& key) { return key.is_column() && rows->bounds.contains(key.column); };
+  const Flow& flow = flow_of(relation.input(), *rows);
+  const auto is_bound = [&flow](const Expr& key) { return flow.is_bound(key); };
   const bool is_endless = relation.is_live && std::ranges::none_of(relation.partition, is_bound);
-  rows->changes |= is_endless && !follows_event_order(relation, builder_);
+  const bool takes_any_order = flow.changes || (is_endless && !follows_event_order(relation, builder_));
   states_[&relation] = !relation.is_live            ? "all rows"
-                       : rows->changes              ? "all rows, WITHOUT BOUND"
+                       : takes_any_order            ? "all rows, WITHOUT BOUND"
                        : !is_endless                ? kOpenWindows
                        : relation.partition.empty() ? "the frame, and the rows that wait for the watermark"
                                                     : "the frame of every key, WITHOUT BOUND";
@@ -265,18 +250,16 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   std::vector<rows::OrderKey> ordering;
   ordered.reserve(order.size());
   for (size_t i = 0; i < order.size(); ++i) {
-    const bool is_event_time = i == 0 && is_endless && !rows->changes;  // It is never null.
+    const bool is_event_time = i == 0 && is_endless && !takes_any_order;  // It is never null.
     ordering.push_back({&ordered.emplace_back(columns[order[i]].column()), relation.order[i].descending,
                         relation.order[i].nulls_first && !is_event_time});
   }
-  Operands operands{.takes_any_order = rows->changes};
+  Operands operands{.takes_any_order = takes_any_order};
   for (const PreparedCall& each : calls)
     operands.items.push_back({each.over(ordering, columns, *rows), rows->add_column(each.call->id)});
-  if (!rows->changes && is_endless && !order.empty()) operands.delay_micros = declared_delay(relation.order[0].value);
+  if (!takes_any_order && is_endless && !order.empty()) operands.delay_micros = declared_delay(relation.order[0].value);
   rows->add("set", std::move(operands), relation.at,
             absl::StrCat(wording_.of(results_of(calls, builder_)), " OVER (", order.empty() ? "" : "ORDER BY ",
                          wording_.of(relation.order), ")"));
-  rows->times = {};
-  if (!relation.is_live || is_endless) rows->bounds = {};  // Otherwise each row stays in its time window.
 }
 }  // namespace rs::sql

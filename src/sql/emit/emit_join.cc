@@ -34,17 +34,23 @@ Expr later_by(Expr time, int64_t micros) {
 }  // namespace
 
 // `within` is symmetric. An inner join filters afterwards, and a left join moves one time to the middle of the range.
-std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, const Pipeline& left, const Pipeline& right,
+std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, const Flow& left, const Flow& right,
                                                       JoinConditions* split) {
   if (join.inputs[0]->is_live != join.inputs[1]->is_live) return std::nullopt;
-  const auto has_watermark = [this](const Expr& time, const Pipeline& rows) {
-    return time.is_column() && (rows.times.contains(time.column) || declared_delay(time));
+  // Only the bound of a window or a declared time lets the rows of a table be late. Between stages, none is.
+  const auto have_watermarks = [&](const Expr& a, const Expr& b) {
+    if (left.is_time(a) && right.is_time(b)) return true;
+    const auto is_stated = [this](const Expr& time, const Flow& rows) {
+      const bool needs_bound = builder_.rules->has_column_types;
+      return declared_delay(time) || (rows.is_time(time) && (!needs_bound || builder_.facts(time.column).bounds));
+    };
+    return is_stated(a, left) && is_stated(b, right);
   };
   for (const auto& [a, b] : split->keys)
-    if (has_watermark(a, left) && has_watermark(b, right) && (join.join == JoinKind::kInner || split->others.empty()))
+    if (have_watermarks(a, b) && (join.join == JoinKind::kInner || split->others.empty()))
       return TimeBound{a, b, 0, declared_delay(a)};
   for (const TimeDifference& each : time_differences(split->others, columns_of(*join.inputs[0]))) {
-    if (!join.is_live && !(has_watermark(each.left, left) && has_watermark(each.right, right))) continue;
+    if (!join.is_live && !have_watermarks(each.left, each.right)) continue;
     if (is_other_time(each.left, join.inputs[0], builder_) || is_other_time(each.right, join.inputs[1], builder_))
       continue;
     const std::optional<int64_t> delay = declared_delay(declared_delay(each.left) ? each.left : each.right);
@@ -112,14 +118,15 @@ Pipeline Emitter::join(const Relation& relation) {
   Pipeline left = emit(relation.inputs[0]), right = emit(relation.inputs[1]);
   JoinConditions split =
       split_conditions(relation.conditions, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1]));
-  const std::optional<TimeBound> bound = time_bound(relation, left, right, &split);
+  const Flow &left_flow = flow_of(relation.inputs[0], left), &right_flow = flow_of(relation.inputs[1], right);
+  const std::optional<TimeBound> bound = time_bound(relation, left_flow, right_flow, &split);
   const bool is_left = relation.join == JoinKind::kLeft,
              may_grow = relation.inputs[0]->is_live && relation.inputs[1]->is_live;
-  left.changes |= right.changes || (is_left && relation.inputs[1]->is_live && !bound);
   RS_CHECK(!is_left || split.others.empty(), "lowering has left only equalities and a bound in time");
-  states_[&relation] = bound && !left.changes ? "the rows of the last " + rows::duration_literal(bound->within_micros)
-                       : may_grow             ? "all rows of both inputs, WITHOUT BOUND"
-                                              : "the rows of each input until the other ends";
+  states_[&relation] = bound && !left_flow.changes && !right_flow.changes
+                           ? "the rows of the last " + rows::duration_literal(bound->within_micros)
+                       : may_grow ? "all rows of both inputs, WITHOUT BOUND"
+                                  : "the rows of each input until the other ends";
   const ColumnSet converted = convert_keys(relation, &split);
   // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.
   if (!is_left && !bound && (has_one_row(*relation.inputs[0]) || has_one_row(*relation.inputs[1])) &&
@@ -154,8 +161,7 @@ Pipeline Emitter::join(const Relation& relation) {
   }
   left.link(compiled_stage("join", std::move(operands)), right, relation.at, join_words(relation));
   left.append_columns(right);
-  if (bound && bound->left.is_column()) left.times = {bound->left.column};
-  if (left.changes) left.times = left.bounds = {};
+  if (bound && bound->left.is_column()) join_times_[&relation] = bound->left.column;
   if (!split.others.empty()) left.filter(all_of(split.others), relation.at);
   return left;
 }

@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "sql/bind/binder.h"
+#include "sql/emit/partial_planner.h"
 #include "sql/emit/pipeline.h"
+#include "sql/released/known_flow.h"
 
 namespace rs::sql {
 class Emitter {
@@ -16,9 +18,10 @@ class Emitter {
   enum class StandardOutput : uint8_t { kRows, kUpdates, kTerminal };
 
   // The names of shared results begin with `prefix`.
-  Emitter(const std::vector<Sink>& sinks, std::string prefix, StandardOutput output,
-          std::shared_ptr<const QueryScript> script, PlanBuilder* builder);
+  Emitter(const BoundScript& bound, std::string prefix, StandardOutput output,
+          std::shared_ptr<const QueryScript> script, uint32_t revision, PlanBuilder* builder);
   Pipeline job();
+  const Status& planner_error() const { return planner_.error(); }  // If there is one, the job must not be used.
   // The plan as a tree. Call it after job().
   std::string explanation() const;
   std::vector<DisplayKey> display_order() const;                                         // Call it after job().
@@ -33,6 +36,8 @@ class Emitter {
   Expr result_value(Expr value, const Sink& sink) const;
   void read_column(ColumnId id, const rows::Syntax& column, const Source& source, Pipeline* rows) const;
   Pipeline emit(const RelationPtr& relation);
+  const Flow& flow_of(const RelationPtr& relation, const Pipeline& rows);  // `rows` are those that emit() has returned.
+  bool changes(const Relation& relation) const;  // It is false until flow_of() has been asked.
   Pipeline emit_once(const Relation& relation);
   std::string share(Pipeline* rows, uint32_t at);
   Pipeline scan(const Relation& relation);
@@ -58,8 +63,7 @@ class Emitter {
   std::string join_words(const Relation& join) const;
   Expr join_key(const Expr& value) const;
   ColumnSet convert_keys(const Relation& join, JoinConditions* split) const;  // Returns the columns that it converts.
-  std::optional<TimeBound> time_bound(const Relation& join, const Pipeline& left, const Pipeline& right,
-                                      JoinConditions* split);
+  std::optional<TimeBound> time_bound(const Relation& join, const Flow& left, const Flow& right, JoinConditions* split);
   std::pair<Expr, Expr> key_of_cross_join(const Relation& join, Pipeline* left, Pipeline* right);
 
   // These are defined in emit_lookup.cc.
@@ -69,7 +73,8 @@ class Emitter {
   // This is defined in emit_changes.cc.
   SinkSpec sink_of_changes(const Sink& sink);
 
-  // This is defined in explain.cc.
+  // These are defined in explain.cc.
+  const char* state_of_top(const Relation& top) const;
   void explain(const Relation& relation, size_t depth, std::map<const Relation*, size_t>* shown,
                std::string* text) const;
 
@@ -78,10 +83,13 @@ class Emitter {
   const StandardOutput output_;
   PlanBuilder& builder_;
   const Wording wording_;
+  const bool explains_;
+  PartialPlanner planner_;
   std::map<const Relation*, int> consumers_;
   std::map<const Relation*, ColumnSet> needed_;
-  std::set<const Relation*> whole_;     // Their rows keep all columns of the source.
-  std::set<const Relation*> changing_;  // See Pipeline::changes.
+  std::set<const Relation*> whole_;  // Their rows keep all columns of the source.
+  std::map<const Relation*, Flow> flows_;
+  released::JoinTimes join_times_;
   std::map<std::string, int> source_uses_;
   std::map<std::string, std::string> shared_sources_;
   std::map<const Relation*, Pipeline> shared_;

@@ -104,6 +104,12 @@ std::string Emitter::explanation() const {
   return text;
 }
 
+const char* Emitter::state_of_top(const Relation& top) const {
+  if (!changes(top)) return top.is_live ? "the open windows" : "the first rows of each key";
+  const Relation& input = top.input()->kind == Relation::Kind::kTimeWindow ? *top.input()->input() : *top.input();
+  return changes(input) ? "all rows, WITHOUT BOUND" : "the first rows of every key, WITHOUT BOUND";
+}
+
 void Emitter::explain(const Relation& relation, size_t depth, std::map<const Relation*, size_t>* shown,
                       std::string* text) const {
   const bool is_shared = shared_.contains(&relation);
@@ -117,10 +123,12 @@ void Emitter::explain(const Relation& relation, size_t depth, std::map<const Rel
   text->append(2 * depth, ' ');
   if (is_shared) absl::StrAppend(text, "#", shown->emplace(&relation, shown->size() + 1).first->second, " ");
   absl::StrAppend(text, Describer(builder_, needed_.at(&relation)).describe(relation), "  [",
-                  changing_.contains(&relation) ? "changes"
-                  : relation.is_live            ? "live"
-                                                : absl::StrCat("rows: about ", std::llround(relation.rows)));
-  if (const auto state = states_.find(&relation); state != states_.end())
+                  changes(relation)  ? "changes"
+                  : relation.is_live ? "live"
+                                     : absl::StrCat("rows: about ", std::llround(relation.rows)));
+  if (relation.kind == Relation::Kind::kTop)
+    absl::StrAppend(text, "; keeps ", state_of_top(relation));
+  else if (const auto state = states_.find(&relation); state != states_.end())
     absl::StrAppend(text, "; keeps ", state->second);
   *text += "]\n";
   for (const RelationPtr& input : relation.inputs) explain(*input, depth + 1, shown, text);

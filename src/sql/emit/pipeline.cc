@@ -67,13 +67,6 @@ bool is_too_deep(const StageSpec& stage) {
   const auto is_high = [](const rows::ListItem& item) { return item.value.height > rows::kMaxExpressionDepth; };
   return stage.operands && std::ranges::any_of(stage.operands->items, is_high);
 }
-
-ColumnSet copies_of(const ColumnSet& originals, const std::vector<Selected>& columns) {
-  ColumnSet copies;
-  for (const Selected& column : columns)
-    if (column.id && column.value.is_column() && originals.contains(column.value.column)) copies.insert(*column.id);
-  return copies;
-}
 }  // namespace
 
 rows::Syntax Selected::column() const { return rows::column_syntax({name}); }
@@ -151,10 +144,6 @@ void Pipeline::write_result(std::string name, uint32_t at) {
 }
 
 void Pipeline::filter(const Expr& condition, uint32_t at) {
-  if (uses_now(condition) && (builder_->has_live_source || builder_->emits_changes)) {
-    changes = true;
-    times = {};
-  }
   add("where", {.items = {{syntax(condition)}}}, first_place(conjuncts_of(condition), at),
       "WHERE " + wording_->of(condition));
 }
@@ -239,8 +228,6 @@ void Pipeline::select(std::vector<Selected>* columns, uint32_t at, const std::ve
 }
 
 void Pipeline::reset(const std::vector<Selected>& columns) {
-  times = copies_of(times, columns);
-  bounds = copies_of(bounds, columns);
   values_.clear();
   names_.clear();
   for (const Selected& column : columns) {
@@ -248,6 +235,13 @@ void Pipeline::reset(const std::vector<Selected>& columns) {
     if (column.id) values_[*column.id] = column.column();
   }
   taken_ = TakenNames(names_);
+}
+
+ColumnSet Pipeline::columns_named(const std::vector<std::string>& names) const {
+  ColumnSet ids;
+  for (const auto& [id, value] : values_)
+    if (value.kind == rows::Syntax::Kind::kColumn && std::ranges::count(names, value.text) > 0) ids.insert(id);
+  return ids;
 }
 
 void Pipeline::read_as(ColumnId id, rows::Syntax value) {
@@ -261,14 +255,8 @@ void Pipeline::forget_names() {
 }
 
 void Pipeline::alias(const std::vector<Output>& copies) {
-  std::vector<Selected> columns;
   std::map<ColumnId, rows::Syntax> values;
-  for (const Output& copy : copies) {
-    columns.push_back({copy.value, copy.id});
-    values[copy.id] = syntax(copy.value);
-  }
-  times = copies_of(times, columns);
-  bounds = copies_of(bounds, columns);
+  for (const Output& copy : copies) values[copy.id] = syntax(copy.value);
   values_ = std::move(values);
 }
 
@@ -284,7 +272,5 @@ void Pipeline::append_columns(const Pipeline& right) {
   names_.insert(names_.end(), right.names_.begin(), right.names_.end());
   taken_ = TakenNames(names_);
   values_.insert(right.values_.begin(), right.values_.end());
-  times.clear();
-  bounds.clear();
 }
 }  // namespace rs::sql

@@ -57,16 +57,13 @@ class Pipeline {
   // Appends a value to a selection unless it has it, and returns its index.
   static size_t include(const Expr& value, std::vector<Selected>* columns);
 
+  ColumnSet columns_named(const std::vector<std::string>& names) const;  // Those that are read without a conversion.
   void read_as(ColumnId id, rows::Syntax value);
   void alias(const std::vector<Output>& copies);     // Each value is a column. All others are forgotten.
   std::string add_column(ColumnId id);               // Returns the name of a column that the next stage adds.
   void reset(const std::vector<Selected>& columns);  // The last stage has left only these.
   void forget_names();                               // The last stage has added columns in front.
   void append_columns(const Pipeline& right);        // The last stage is a join.
-
-  // The columns that a watermark follows since a window, and those of them that still identify a closed window.
-  ColumnSet times, bounds;
-  bool changes = false;  // A row can be deleted or replaced after it has been emitted.
 
  private:
   struct Label {
