@@ -204,7 +204,10 @@ JobResult JobClients::expected_of(const Reader& reader) const {
 
 void JobClients::check_input(const JobRecord& record, const Reader& reader) {
   const uint64_t lines = expected_of(reader).input_lines;
-  if (record.totals.tuples_in != lines)
+  // A source that has lost its latest count reads those lines again, which it cannot once retention has deleted them.
+  const bool has_restarted = record.minted > record.former_processes + record.processes.size();
+  const bool may_lack_lines = has_restarted && may_be_overtaken(record.text);
+  if (record.totals.tuples_in > lines || (record.totals.tuples_in < lines && !may_lack_lines))
     verdict_.breach(Invariant::kTuplesIn, absl::StrCat(reader.job, ": ", record.totals.tuples_in, " of ", lines));
   if (lines == reader.submitted->expected.input_lines) return;
   ++drained_early_;
