@@ -55,7 +55,8 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   RS_ASSIGN_OR_RETURN(script, parse_script(text));
   PlanBuilder builder;
   builder.rules = &rules_of({.number = options.revision});
-  BoundScript bound = Binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, &builder).bind();
+  Binder binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, &builder);
+  BoundScript bound = binder.bind();
   RS_RETURN_IF_ERROR(builder.error());
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};
   if (bound.sinks.empty()) return Compilation{std::move(compiled)};
@@ -66,7 +67,9 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   push_filters(&roots, &builder);
   lower(&roots, &builder);
   RS_RETURN_IF_ERROR(builder.error());
-  for (size_t i = 0; i < roots.size(); ++i) bound.sinks[i].relation = roots[i];
+  binder.take_optimized(roots, &bound);
+  RS_RETURN_IF_ERROR(builder.error());
+  compiled.warnings = bound.warnings;
   using enum Emitter::StandardOutput;
   const Emitter::StandardOutput output = options.shows_table                        ? kTerminal
                                          : options.emits_changes || pipe != nullptr ? kUpdates

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "base/error.h"
 #include "engine/graph.h"
 #include "plan/syntax/job_text.h"
@@ -99,7 +98,7 @@ class JobAssembler {
 
   StatusOr<PipelineId> add_reader(const std::string& name) {
     const auto result = std::ranges::find(job_.branches, name, &Branch::name);
-    RS_CHECK(result != job_.branches.end(), "a result is named before it is read");
+    if (result == job_.branches.end()) return make_error(ErrorId::kBadSource, "no earlier stage writes result:" + name);
     const PipelineId written{result->input, static_cast<uint32_t>(result - job_.branches.begin()) + 1};
     return open_branch({.kind = Branch::Kind::kReader, .name = name}, untyped_tee(written));
   }

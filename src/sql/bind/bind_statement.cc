@@ -29,6 +29,20 @@ bool passes_whole_rows(const Relation& relation, bool needs_types) {
   return source.has_records || source.names.size() > 1;
 }
 
+std::vector<std::pair<std::string, ColumnId>> distinct_columns(const std::vector<NamedColumn>& columns,
+                                                               const PlanBuilder& builder) {
+  std::vector<std::pair<std::string, ColumnId>> named;
+  std::set<std::string> taken;
+  for (const NamedColumn& column : columns) {
+    std::string name = column.name();
+    for (int copy = 1; !taken.insert(absl::AsciiStrToLower(name)).second; ++copy)
+      name = absl::StrCat(column.name(), "_", copy);
+    RS_CHECK(column.value.is_column() || builder.failed(), "a query has computed its results");
+    named.emplace_back(name, column.value.column);
+  }
+  return named;
+}
+
 bool boolean_setting(const Statement& statement, PlanBuilder* builder) {
   const std::string& value = statement.text.text;
   if (value == "true" || value == "on") return true;
@@ -155,19 +169,26 @@ void Binder::add_sink(const Statement& statement) {
     sink.keeps_types = sink.spec.json && builder_.rules->has_column_types;
     sink.has_schema = sink.keeps_types && (sink.spec.codec != nullptr || sink.spec.is_external());
   }
-  std::set<std::string> taken;
-  for (const NamedColumn& column : passes_whole_rows(*table.relation, sink.keeps_types)
-                                       ? std::vector<NamedColumn>()
-                                       : fixed_columns(table, statement.at)) {
-    std::string name = column.name();
-    for (int copy = 1; !taken.insert(absl::AsciiStrToLower(name)).second; ++copy)
-      name = absl::StrCat(column.name(), "_", copy);
-    RS_CHECK(column.value.is_column() || builder_.failed(), "a query has computed its results");
-    sink.columns.emplace_back(name, column.value.column);
-  }
+  if (passes_whole_rows(*table.relation, sink.keeps_types))
+    sink.whole_table = table;
+  else
+    sink.columns = distinct_columns(fixed_columns(table, statement.at), builder_);
   if (sink.is_stdout() && std::ranges::any_of(result_.sinks, &Sink::is_stdout))
     builder_.fail(statement.at, "only one result can go to standard output", "COPY the others to files");
   result_.sinks.push_back(std::move(sink));
+}
+
+// A limit of live rows may have become a window function, which keeps only the columns that it is asked for.
+void Binder::take_optimized(const std::vector<RelationPtr>& roots, BoundScript* bound) {
+  result_.warnings = std::move(bound->warnings);
+  const auto numbers_rows = [](const RelationPtr& step) { return step->kind == Relation::Kind::kOver; };
+  for (size_t i = 0; i < roots.size(); ++i) {
+    Sink& sink = bound->sinks[i];
+    sink.relation = roots[i];
+    if (sink.whole_table && std::ranges::any_of(in_dependency_order({sink.relation}), numbers_rows))
+      sink.columns = distinct_columns(fixed_columns(*sink.whole_table, sink.at), builder_);
+  }
+  bound->warnings = std::move(result_.warnings);
 }
 
 Expr Binder::ordered_value(Expr value) {

@@ -16,6 +16,7 @@ struct Sink {
   RelationPtr relation = nullptr;
   // The name and the column of each value. It is empty if the rows of a source pass whole, whatever columns they have.
   std::vector<std::pair<std::string, ColumnId>> columns = {};
+  std::optional<Table> whole_table = {};  // The columns that are known of such rows.
   SinkSpec spec = {};
   bool keeps_types = false;  // Its format tells numbers from text, as JSON does.
   bool has_schema = false;   // It also stores the types of the columns.
@@ -36,6 +37,7 @@ class Binder {
   // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is null otherwise.
   Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe, PlanBuilder* builder);
   BoundScript bind();
+  void take_optimized(const std::vector<RelationPtr>& roots, BoundScript* bound);  // One root for each sink.
 
  private:
   // A view, a declared table, or a query of WITH.

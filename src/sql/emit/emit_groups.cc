@@ -201,7 +201,8 @@ Pipeline Emitter::top(const Relation& relation) {
   std::vector<Selected> columns = rows.keep(needed(*input));
   std::vector<size_t> keys;
   for (const Expr& key : relation.partition)
-    if (!bound_name(key, windows) && !flow.is_bound(key)) keys.push_back(Pipeline::include(key, &columns));
+    if (windows != nullptr ? !bound_name(key, windows) : !flow.is_bound(key))
+      keys.push_back(Pipeline::include(key, &columns));
   const std::optional<size_t> time = include_time(windows, &columns);
   if (!whole_.contains(&relation)) rows.select(&columns, relation.at);
   if (windows != nullptr) open_window(*windows, time ? &columns[*time] : nullptr, &rows);
