@@ -1255,6 +1255,7 @@ components:
         changing: { type: boolean, description: "present while an update or a rescale has not taken effect yet" }
         partial: { type: boolean, description: "whether a finite job was drained before the end of its input" }
         submitted_by: { type: string, description: "the token that submitted the job, if one did" }
+        sql: { type: string, description: "the first 1,000 bytes of the query from which `text` was compiled, if there is one" }
         resumable_until: { type: string, format: date-time, description: "present if the job has failed or was stopped, and its state is still kept" }
         state: { type: string, enum: [RUNNING, WAITING, DRAINING, FINISHED, FAILED, CANCELED] }
         reason: { type: string, description: "what a WAITING job is waiting for, the error of a FAILED job, or that a snapshot stopped the job" }

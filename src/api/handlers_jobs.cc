@@ -48,6 +48,7 @@ Json json_of(const JobInfo& job) {
   if (job.changing) json["changing"] = true;
   if (job.event_time) add_event_time(*job.event_time, &json);
   if (!job.submitted_by.empty()) json["submitted_by"] = job.submitted_by;
+  if (!job.sql.empty()) json["sql"] = job.sql;
   if (job.why) json["why"] = diagnosis_json(*job.why);
   return json;
 }

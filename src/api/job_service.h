@@ -102,6 +102,7 @@ struct JobInfo {
   std::optional<JobTime> event_time = {};  // Of a job that has ended, only if it has counted such rows.
   std::optional<JobDiagnosis> why = {};
   std::string submitted_by = {};
+  std::string sql = {};  // The beginning of its query, if it has one.
 };
 
 struct JobTask {  // a process, as people see it

@@ -128,9 +128,17 @@ TEST(ControlCodec, ARecordWithImpossibleIncarnationsIsDamaged) {
   EXPECT_EQ(error_id(with(0, 2).status()), ErrorId::kStateDamaged) << "0 is none";
 }
 
+TEST(ControlCodec, ARecordKeepsItsQueryAndThatOfItsUpdate) {
+  JobRecord record{.id = "j1", .text = "a"};
+  record.next = NextLayout{{1, 2}, 1, PlanChange{"b", {}, "SELECT 2"}};
+  EXPECT_EQ(decode_record(encode_record(record)).value(), record);
+  record.sql = "SELECT 1";
+  EXPECT_EQ(decode_record(encode_record(record)).value(), record);
+}
+
 TEST(ControlCodec, ALargeJobFitsInTheMetaStore) {
   JobRecord record{.id = "j123456", .spec = {UINT64_MAX, 1}, .text = std::string(kMostRecordText, 'x')};
-  record.reason = record.text;
+  record.reason = record.sql = record.text;
   record.minted = 100'000;
   for (uint64_t i = 0; i < 2000; ++i)
     record.processes.push_back({{i, i}, Incarnation(record.minted - i), 3, Epoch(uint64_t{1} << 34)});

@@ -55,7 +55,10 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
   assign_processes(&next, next.next->processes, facts.usable, std::move(others));
   if (broken(Variant::kSourcesGoOn)) next.processes[0] = facts.record.processes[0];
   if (const std::optional<PlanChange>& update = next.next->update) {
-    if (!update->text.empty()) next.text = update->text;
+    if (!update->text.empty()) {
+      next.text = update->text;
+      next.sql = update->sql;
+    }
     next.scaling = update->scaling;
   }
   next.reason.clear();

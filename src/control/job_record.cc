@@ -10,10 +10,12 @@ namespace rs {
 namespace {
 // Each format has more fields than the one before.
 constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4, kLateRowsFormat = 5,
-               kSubmitterFormat = 6;
+               kSubmitterFormat = 6, kSqlFormat = 7;
 
 // A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char record_format(const JobRecord& record) {
+  if (!record.sql.empty() || (record.next && record.next->update && !record.next->update->sql.empty()))
+    return kSqlFormat;
   if (!record.submitted_by.empty()) return kSubmitterFormat;
   if (record.totals.late_rows > 0 || record.totals.ahead_rows > 0) return kLateRowsFormat;
   if (needs_current_release(record)) return kResumeFormat;
@@ -93,6 +95,9 @@ void record_fields(char format, JobRecord& record, Fields& f) {
   for (Assignment& process : record.processes) f(process.failing_since_wall_ns);
   if (format >= kLateRowsFormat) f(record.totals.late_rows, record.totals.ahead_rows);
   if (format >= kSubmitterFormat) f(record.submitted_by);
+  if (format < kSqlFormat) return;
+  f(record.sql);
+  if (record.next && record.next->update) f(record.next->update->sql);
 }
 
 bool needs_current_release(const JobRecord& record) {

@@ -39,6 +39,7 @@ struct JobTotals {  // of all lives of its tasks
 struct PlanChange {  // What an update changes in the record when it takes effect.
   std::string text;
   std::optional<Scaling> scaling;
+  std::string sql = {};
   bool operator==(const PlanChange&) const = default;
 };
 
@@ -90,6 +91,7 @@ struct JobRecord {
   bool recent_plan = false;         // A plan of the job has a format that older nodes cannot read.
   Uuid secret = {};               // The key of the job's variables (shipment.h), or zero. It is never shown or logged.
   std::string submitted_by = {};  // The name of the token that submitted it, if one did. It needs release level 10.
+  std::string sql = {};           // The beginning of the query from which `text` was compiled, if its plan stores that.
   bool operator==(const JobRecord&) const = default;
 };
 constexpr size_t kMostRecordText = 4096;

@@ -89,6 +89,11 @@ void inherit_query(const JobSpec& earlier, JobSpec* job) {
   if (std::ranges::equal(earlier.stages, job->stages, fits_origin)) add_query_facts(query_facts_of(earlier), job);
 }
 
+std::string listed_query(const JobSpec* job) {
+  const auto is_compiled = [](const StageSpec& stage) { return stage.origin != nullptr; };
+  return job != nullptr && job->query && std::ranges::any_of(job->stages, is_compiled) ? job->query->listed_text : "";
+}
+
 bool has_same_scripts(const JobSpec& a, const JobSpec& b) {
   return std::ranges::equal(a.stages, b.stages, [](const StageSpec& x, const StageSpec& y) {
     return x.origin && y.origin ? x.origin->script->text == y.origin->script->text : x.origin == y.origin;

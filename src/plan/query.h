@@ -45,6 +45,7 @@ struct StageOrigin {
 struct JobQuery {
   // For each source, by its one-liner: a kStruct with the types that samples have given to its columns.
   std::map<std::string, DataType> sampled_types = {};
+  std::string listed_text = {};  // What the user has typed, cut for lists.
 };
 
 // The part of a job that its one-liner lacks.
@@ -59,6 +60,7 @@ void add_query_facts(const QueryFacts& facts, JobSpec* job);
 // A job that continues `earlier` without being compiled again keeps the sampled types. If it has the same stages, it
 // also keeps their origins.
 void inherit_query(const JobSpec& earlier, JobSpec* job);
+std::string listed_query(const JobSpec* job);  // It is empty unless there is a job whose stages have origins.
 // True if both jobs were compiled from the same text, or neither has SQL.
 bool has_same_scripts(const JobSpec& a, const JobSpec& b);
 }  // namespace rs

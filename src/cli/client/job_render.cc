@@ -232,7 +232,7 @@ std::string jobs_table(const Json& answer) {
   for (const Json& job : list_in(answer, "jobs")) {
     table.push_back({text_in(job, "job"), text_in(job, "state"), text_in(job, "delivery"), time_of(job),
                      count_in(job, "tuples_in"), count_in(job, "tuples_out"), has_ended(job) ? "-" : rate_of(job),
-                     on_one_line(text_in(job, "text"))});
+                     on_one_line(text_in(job, has(job, "sql") ? "sql" : "text"))});
     if (text_in(job, "state") == "WAITING") waiting += waiting_text(job) + "\n";
     if (job.contains("expiring_bytes")) waiting += "warning: " + expiring_text(job) + "\n";
     if (has(job, "held_by")) waiting += job_label(job) + ": time is held by " + holder_of(job) + "\n";
@@ -256,7 +256,7 @@ std::string job_text(const Json& job) {
   Table rows = {
       {"job", text_in(job, "job")}, {"text", on_one_line(text_in(job, "text"))}, {"state", text_in(job, "state")}};
   if (has(job, "name")) rows.insert(rows.begin() + 1, std::vector<std::string>{"name", text_in(job, "name")});
-  std::istringstream query(text_in(job, "query"));
+  std::istringstream query(text_in(job, has(job, "query") ? "query" : "sql"));
   std::string label = "query";
   for (std::string line; std::getline(query, line); label.clear()) rows.push_back({label, on_one_line(line)});
   if (text_in(job, "state") == "WAITING") add_reason(job, "waits for", &rows);

@@ -1,6 +1,7 @@
 #include "cli/query/query.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -30,6 +31,12 @@ void leave_weights_to_display(sql::CompiledQuery* compiled) {
   if (!keys.empty() || !needs_weights_on_terminal(job))
     job.stages.push_back(parse_job("sort " + (keys.empty() ? "1" : absl::StrJoin(keys, ", "))).value().stages.at(0));
   job.text = one_line(job);
+}
+
+std::string cut_for_lists(const Query& query) {
+  constexpr size_t kMostListedBytes = 1000;
+  const std::string text = query.identity();
+  return text.size() <= kMostListedBytes ? text : as_utf8(text.substr(0, kMostListedBytes)) + "...";
 }
 }  // namespace
 
@@ -100,6 +107,7 @@ StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& 
     return make_error(ErrorId::kQuery, "the script has no query, so there is nothing to run",
                       {{"next", "end it with a SELECT, or with COPY ... TO 'SINK'"}});
   JobSpec job = *compiled.job;
+  if (job.query) job.query = std::make_shared<const JobQuery>(JobQuery{job.query->sampled_types, cut_for_lists(query)});
   if (query.is_piped && job.reads_stdin())
     return make_error(ErrorId::kOptionClash, "standard input holds the script, so the query cannot read rows from it",
                       {{"next", "give the script as an argument, or with -f FILE"}});

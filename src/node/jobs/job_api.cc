@@ -25,7 +25,8 @@ namespace {
 using Answer =
     std::shared_ptr<std::optional<StatusOr<JobAnswer>>>;  // shared with who answers: an operation may end first
 
-// Adds the names and the submitters of the jobs to an answer. Only the node that was asked needs to know them.
+// Adds the names, the submitters and the queries of the jobs to an answer. Only the node that was asked needs to know
+// them.
 class Operation final : public JobOperation {
  public:
   // `step` owns whatever does the work.
@@ -37,7 +38,10 @@ class Operation final : public JobOperation {
     const std::map<std::string, std::string> names = host_.jobs().names();
     for (JobInfo& job : (**answer_)->jobs) {
       if (const auto name = names.find(job.id); name != names.end()) job.name = name->second;
-      if (const KnownJob* known = host_.jobs().find(job.id)) job.submitted_by = known->record.submitted_by;
+      if (const KnownJob* known = host_.jobs().find(job.id)) {
+        job.submitted_by = known->record.submitted_by;
+        job.sql = known->record.sql;
+      }
     }
     return *answer_;
   }

@@ -15,6 +15,7 @@
 #include "node/jobs/output_checks.h"
 #include "node/jobs/snapshot_orders.h"
 #include "node/jobs/start_over.h"
+#include "plan/query.h"
 
 namespace rs {
 namespace {
@@ -250,11 +251,16 @@ StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
   }
   // With a fallback the new stages run from now on, so the text changes at once, and the next layout carries none.
   std::string text = attempt.plan.job.text.substr(0, kMostRecordText);
-  if (attempt.plan.fallback) record.text = std::exchange(text, "");
+  std::string sql = listed_query(attempt.plan.job.definition.get()).substr(0, kMostRecordText);
+  if (attempt.plan.fallback) {
+    record.text = std::exchange(text, "");
+    record.sql = std::exchange(sql, "");
+  }
   if (attempt.plan.changes.empty()) return record;
-  const bool accepted = change_layout(&record, {.spec = attempt.next_spec,
-                                                .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),
-                                                .update = PlanChange{std::move(text), attempt.plan.scaling}});
+  const bool accepted =
+      change_layout(&record, {.spec = attempt.next_spec,
+                              .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),
+                              .update = PlanChange{std::move(text), attempt.plan.scaling, std::move(sql)}});
   RS_CHECK(accepted, "a job that can be updated runs, or has just been resumed");
   return record;
 }

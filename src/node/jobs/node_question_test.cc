@@ -42,7 +42,7 @@ TEST(NodeQuestionTest, AnAnswerArrivesWhole) {
   ASSERT_EQ(read.answer.jobs.size(), 1U);
   const auto& [id, text, state, reason, delivery, output, begin, submitted, ended, seconds, in, out, bytes, total,
                tasks, restarts, duplicates, missing, rate, sink, endless, lag, expiring, name, partial, resumable,
-               changing, time, why, submitter] = read.answer.jobs[0];  // a field that is added is missed here
+               changing, time, why, submitter, sql] = read.answer.jobs[0];  // a field that is added is missed here
   EXPECT_EQ(std::tie(id, text, state, reason, delivery, output),
             std::tie(job.id, job.text, job.state, job.reason, job.delivery, job.output));
   EXPECT_EQ(std::tie(begin, submitted, ended, seconds),

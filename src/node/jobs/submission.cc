@@ -25,6 +25,7 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/output_names.h"
+#include "plan/query.h"
 #include "plan/table/external_table.h"
 
 namespace rs {
@@ -425,6 +426,7 @@ void Submission::write_spec() {
 void Submission::write_record() {
   RS_CHECK(!job_.processes.empty() && record_.spec != Uuid(), "a record names what was written, and who runs it");
   record_.text = job_.text.substr(0, kMostRecordText);
+  record_.sql = listed_query(job_.definition.get()).substr(0, kMostRecordText);
   record_.exactly_once = job_.exactly_once;
   record_.submitted_wall_ns = host_.deps().clock.wall_ns();
   record_.input_bytes = input_bytes_;

@@ -36,6 +36,7 @@ struct StoredQuery {
   std::vector<QueryScript> scripts;
   std::vector<StoredOrigin> origins;
   std::vector<DataType> sampled_types;
+  std::string listed_text;
 };
 
 template <class Copier>
@@ -279,6 +280,7 @@ void copy_fields(Copier& copier, StoredQuery& query, stored::Query& message) {
   RS_COPY_MESSAGES(query.scripts, scripts);
   RS_COPY_MESSAGES(query.origins, origins);
   RS_COPY_MESSAGES(query.sampled_types, sampled_types);
+  RS_COPY_VALUE(query.listed_text, listed_text);
 }
 
 namespace {
@@ -374,6 +376,7 @@ std::string encode_query(const QueryFacts& facts) {
   for (size_t i = 0; i < facts.operands.size(); ++i)
     if (facts.operands[i]) query.origins.at(i).operands = *facts.operands[i];
   for (const auto& [source, columns] : facts.query->sampled_types) query.sampled_types.push_back(columns.named(source));
+  query.listed_text = facts.query->listed_text;
   stored::Query message;
   DefinitionCopier<true>().message(query, message);
   return message.SerializeAsString();
@@ -388,7 +391,7 @@ Status decode_query(std::string_view bytes, JobSpec* job) {
   if (query.origins.size() != job->stages.size()) return damaged_definition();
   std::vector<std::shared_ptr<const QueryScript>> scripts;
   for (QueryScript& script : query.scripts) scripts.push_back(std::make_shared<const QueryScript>(std::move(script)));
-  JobQuery types;
+  JobQuery types{.listed_text = query.listed_text};
   for (const DataType& columns : query.sampled_types) types.sampled_types[columns.name] = columns.named("");
   QueryFacts facts{.query = std::make_shared<const JobQuery>(std::move(types))};
   for (auto& [script, origin, operands] : query.origins) {

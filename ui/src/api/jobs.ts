@@ -20,6 +20,8 @@ export interface Job {
   text: string;
   delivery: string;
   submitted_by?: string;
+  /** The beginning of the query from which `text` was compiled. */
+  sql?: string;
   endless?: boolean;
   changing?: boolean;
   submitted: string;

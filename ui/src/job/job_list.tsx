@@ -21,8 +21,8 @@ function JobSummary({ job }: { job: Job }) {
       <a class="job-link" href={href("jobs", job.job)}>
         <b>{jobTitle(job)}</b> {job.name && <span class="muted">{job.job}</span>}
       </a>
-      <code class="muted" title={asTyped(job.text)}>
-        {asTyped(job.text)}
+      <code class="muted" title={job.sql ?? asTyped(job.text)}>
+        {job.sql ?? asTyped(job.text)}
       </code>
       {problem && (
         <span class={`job-problem ${severity}`}>
@@ -81,7 +81,7 @@ export function JobList() {
               label="Jobs"
               columns={COLUMNS}
               rows={jobs
-                .filter((job) => matches(filter, `${job.job} ${job.name ?? ""} ${stateName(job.state)} ${job.text}`))
+                .filter((job) => matches(filter, `${job.job} ${job.name ?? ""} ${stateName(job.state)} ${job.sql ?? job.text}`))
                 .reverse()
                 .sort((a, b) => urgency(a) - urgency(b))}
               rowKey={(job) => job.job}

@@ -120,8 +120,8 @@ function JobDetails({ id, metrics, tab }: { id: string; metrics: Snapshot; tab?:
           <span class="muted summary">{summaryOf(job).join(" · ")}</span>
           {!single_job && <Actions metrics={metrics} text={query ?? job.text} open={action} setOpen={setAction} />}
         </header>
-        <pre class="job-text" aria-label={query ? "Query" : undefined}>
-          <JobText text={query ?? job.text} />
+        <pre class="job-text" aria-label={(query ?? job.sql) ? "Query" : undefined}>
+          <JobText text={query ?? job.sql ?? job.text} />
         </pre>
       </div>
       <Warnings warnings={notes} />
