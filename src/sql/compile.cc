@@ -139,7 +139,8 @@ StatusOr<JobSpec> expand_first_query(const JobSpec& job, const InspectSource& in
   if (!result.ok()) {  // An error of the stages before the query is shown in the job.
     RS_RETURN_IF_ERROR(inspect(&before).status());
     RS_RETURN_IF_ERROR(bind_job(before).status());
-    return error_in_script(*script, result.status());
+    const ErrorReport report = report_of(error_in_script(*script, result.status()));
+    return make_error(report.row->id, stage->place + report.message, report.details);
   }
   if (!result->reads_pipe)
     return at_stage(job, *stage,
