@@ -26,6 +26,7 @@ TESTS = ["a longer line fails", "a long line in standard input", "a line longer 
 # The relative errors of estimates, and of sums of floats, which depend on the order of their terms.
 ESTIMATES = {"approx_distinct": 0.05, "quantile": 0.0101, "median": 0.0101}
 FLOAT_ERROR = 1e-9
+LIBRARY_ERROR = 1e-14  # Java and the C library may round a logarithm or a power in different directions.
 NUMBER = re.compile(rb"(?<![\w.])(-?\d+(?:\.\d+)?(?:e[-+]?\d+)?)")
 
 
@@ -58,15 +59,16 @@ def rewritten_json(job: str, text: bytes) -> bytes:
 
 
 def nearly_equal(job: str, got: bytes, wanted: bytes) -> bool:
-    """Allows for estimates and for aggregates of floats. In JSON, only the column of an estimate has its tolerance."""
+    """Allows for estimates, logarithms and aggregates of floats. In JSON, only the column of an estimate has its tolerance."""
     estimates = {name: ESTIMATES[call] for name, call in re.findall(rf"(?:(\w+) ?= ?)?\b({'|'.join(ESTIMATES)})\(", job)}
     adds = bool(re.search(r"\b(sum|avg|stddev)[( ]", job))
+    rounds = bool(re.search(r"\b(ln|log|log2|log10|exp|pow)\(", job))
 
     def close(before: bytes, one: bytes, other: bytes) -> bool:
         column = re.search(rb'"(\w+)":$', before)
         error = estimates.get(column[1].decode(), 0) if column and "" not in estimates else max(estimates.values(), default=0)
-        if adds and max(len(one), len(other)) > 15 and b"." in one + other and not error:
-            error = FLOAT_ERROR
+        if (adds or rounds) and max(len(one), len(other)) > 15 and b"." in one + other and not error:
+            error = FLOAT_ERROR if adds else LIBRARY_ERROR
         return one == other or (error > 0 and math.isclose(float(one), float(other), rel_tol=error))
 
     def same_line(one: bytes, other: bytes) -> bool:
@@ -74,7 +76,7 @@ def nearly_equal(job: str, got: bytes, wanted: bytes) -> bool:
         return ours[::2] == theirs[::2] and all(map(close, ours[::2], ours[1::2], theirs[1::2]))
 
     lines, left, in_order = got.split(b"\n"), wanted.split(b"\n"), keeps_order(job)
-    if not (estimates or adds) or len(lines) != len(left):
+    if not (estimates or adds or rounds) or len(lines) != len(left):
         return False
     for line in lines:
         match = next((index for index, other in enumerate(left[:1] if in_order else left) if same_line(line, other)), None)
