@@ -91,6 +91,30 @@ TEST(CompileSql, BoundsAJoinByEachTimeThatThePlannerFollows) {
   EXPECT_EQ(bounded_joins(kRevision040), 1U);
 }
 
+// The first join in each query has a time that the planner follows. A bound on the last one would let rows of `a` be
+// late.
+TEST(CompileSql, BoundsADeclaredTimeOnlyByATimeThatTheQueryStates) {
+  const auto last_join = [](const std::string& query) {
+    const std::string tables =
+        "CREATE TABLE a (k bigint, ts timestamp, WATERMARK FOR ts AS ts) FROM 'json:tail:a';"
+        "CREATE TABLE b (k bigint, ts timestamp) FROM 'json:tail:b';"
+        "CREATE TABLE c (k bigint, ts timestamp) FROM 'json:tail:c';"
+        "CREATE VIEW w AS SELECT k, window_end AS e FROM tumble(b, ts, 1m) GROUP BY ALL;"
+        "SET enable_optimizer = false;";
+    const StatusOr<CompiledQuery> result = compile_script(tables + query, [](JobSpec*) { return SourceSize(); });
+    if (!result.ok()) return report_of(result.status()).message;
+    const std::string line = result->line();
+    return std::string(line.find(" within ", line.find("json:tail:a")) == std::string::npos ? "unbounded" : "bounded");
+  };
+  const std::string windows = "SELECT a.k FROM w x JOIN w y ON x.e = y.e AND x.k = y.k + 1 ";
+  EXPECT_EQ(last_join(windows + "JOIN a ON a.ts = x.e AND a.k = y.k"), "bounded");
+  EXPECT_EQ(last_join(windows + "JOIN a ON a.ts = y.e AND a.k = y.k"), "unbounded");
+  EXPECT_EQ(last_join(windows + "JOIN w z ON y.e = z.e AND y.k = z.k JOIN a ON a.ts = y.e AND a.k = y.k"), "unbounded");
+  EXPECT_EQ(last_join("SELECT a.k FROM b JOIN c ON b.k = c.k AND c.ts BETWEEN b.ts AND b.ts + 2m "
+                      "LEFT JOIN a ON a.k = b.k AND a.ts = b.ts"),
+            "bounded");
+}
+
 TEST(CompileSql, KeepsTheStoredTypesWhateverTheSampleSays) {
   const auto compile = [](const char* sampled, const CompileOptions& options) {
     const auto inspect = [sampled](JobSpec* job) {

@@ -7,7 +7,9 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/rules.h"
 #include "cli/client/download.h"
+#include "cli/client/job_revision.h"
 #include "cli/client/jobs.h"
 #include "cli/client/submit.h"
 #include "cli/client/upload.h"
@@ -242,6 +244,9 @@ std::unique_ptr<DlqStore> cluster_dlq(std::string job, const ClientCommand& comm
 
 Status begin_cluster_ledger(const std::string& job, DlqJob record, ApiClient* client, const ClientBackend& backend) {
   RS_CHECK(!job.empty() && !record.line.empty(), "the job was submitted");
+  // The commands of the release that began an earlier job would call a record with a definition damaged.
+  const std::optional<SubmittedJob> plan = plan_of_job({{"job", job}}, *client);
+  if (plan && !plan->graph.rules().stores_definition) record.definition.clear();
   if (const std::optional<SinkAddress> sink = other_sink(record)) {
     RS_ASSIGN_OR_RETURN(identity, sink->is_external() ? std::string() : connector_output_identity(*sink, client));
     record.output_identity = identity;

@@ -8,6 +8,7 @@
 #include "base/rules.h"
 #include "rows/expr/printer.h"
 #include "sql/emit/emitter.h"
+#include "sql/released/known_flow.h"
 
 namespace rs::sql {
 namespace {

@@ -34,18 +34,8 @@ Expr later_by(Expr time, int64_t micros) {
 }  // namespace
 
 // `within` is symmetric. An inner join filters afterwards, and a left join moves one time to the middle of the range.
-std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, const Flow& left, const Flow& right,
-                                                      JoinConditions* split) {
-  if (join.inputs[0]->is_live != join.inputs[1]->is_live) return std::nullopt;
-  // Only the bound of a window or a declared time lets the rows of a table be late. Between stages, none is.
-  const auto have_watermarks = [&](const Expr& a, const Expr& b) {
-    if (left.is_time(a) && right.is_time(b)) return true;
-    const auto is_stated = [this](const Expr& time, const Flow& rows) {
-      const bool needs_bound = builder_.rules->has_column_types;
-      return declared_delay(time) || (rows.is_time(time) && (!needs_bound || builder_.facts(time.column).bounds));
-    };
-    return is_stated(a, left) && is_stated(b, right);
-  };
+std::optional<Emitter::TimeBound> Emitter::bound_between(const Relation& join, const TimeTest& have_watermarks,
+                                                         JoinConditions* split) const {
   for (const auto& [a, b] : split->keys)
     if (have_watermarks(a, b) && (join.join == JoinKind::kInner || split->others.empty()))
       return TimeBound{a, b, 0, declared_delay(a)};
@@ -62,6 +52,25 @@ std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, cons
     return TimeBound{later_by(each.left, -middle), later_by(each.right, middle), *each.most - middle, delay};
   }
   return std::nullopt;
+}
+
+// A bound lets the rows of a table be late, so a declared time is paired only with a time that the query states.
+// Between two times that the planner follows, no row is late.
+std::optional<Emitter::TimeBound> Emitter::time_bound(const Relation& join, const Flow& left, const Flow& right,
+                                                      JoinConditions* split) {
+  if (join.inputs[0]->is_live != join.inputs[1]->is_live) return std::nullopt;
+  const auto is_stated = [this](const Expr& time, const Flow& rows, const Relation& input) {
+    return declared_delay(time) || (rows.is_time(time) && is_stated_time(time.column, input, join_times_));
+  };
+  const auto are_stated = [&](const Expr& a, const Expr& b) {
+    return is_stated(a, left, *join.inputs[0]) && is_stated(b, right, *join.inputs[1]);
+  };
+  if (std::optional<TimeBound> bound = bound_between(join, are_stated, split)) {
+    if (bound->left.is_column()) join_times_[&join] = bound->left.column;
+    return bound;
+  }
+  return bound_between(
+      join, [&](const Expr& a, const Expr& b) { return left.is_time(a) && right.is_time(b); }, split);
 }
 
 // The rows of one key must fit in memory, so a large side is spread by a hash, and the other is repeated for each part.
@@ -161,7 +170,6 @@ Pipeline Emitter::join(const Relation& relation) {
   }
   left.link(compiled_stage("join", std::move(operands)), right, relation.at, join_words(relation));
   left.append_columns(right);
-  if (bound && bound->left.is_column()) join_times_[&relation] = bound->left.column;
   if (!split.others.empty()) left.filter(all_of(split.others), relation.at);
   return left;
 }

@@ -1,5 +1,6 @@
 // Turns a lowered plan into the stages of a job, with only the columns that its results need.
 #pragma once
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -8,7 +9,7 @@
 #include "sql/bind/binder.h"
 #include "sql/emit/partial_planner.h"
 #include "sql/emit/pipeline.h"
-#include "sql/released/known_flow.h"
+#include "sql/emit/stated_times.h"
 
 namespace rs::sql {
 class Emitter {
@@ -59,11 +60,14 @@ class Emitter {
     int64_t within_micros = 0;
     std::optional<int64_t> delay_micros = {};
   };
+  using TimeTest = std::function<bool(const Expr& left, const Expr& right)>;
   Pipeline join(const Relation& relation);
   std::string join_words(const Relation& join) const;
   Expr join_key(const Expr& value) const;
   ColumnSet convert_keys(const Relation& join, JoinConditions* split) const;  // Returns the columns that it converts.
   std::optional<TimeBound> time_bound(const Relation& join, const Flow& left, const Flow& right, JoinConditions* split);
+  std::optional<TimeBound> bound_between(const Relation& join, const TimeTest& have_watermarks,
+                                         JoinConditions* split) const;
   std::pair<Expr, Expr> key_of_cross_join(const Relation& join, Pipeline* left, Pipeline* right);
 
   // These are defined in emit_lookup.cc.
@@ -89,7 +93,7 @@ class Emitter {
   std::map<const Relation*, ColumnSet> needed_;
   std::set<const Relation*> whole_;  // Their rows keep all columns of the source.
   std::map<const Relation*, Flow> flows_;
-  released::JoinTimes join_times_;
+  JoinTimes join_times_;
   std::map<std::string, int> source_uses_;
   std::map<std::string, std::string> shared_sources_;
   std::map<const Relation*, Pipeline> shared_;

@@ -1,13 +1,10 @@
 // Release 0.4.0 knew less about its rows than the planner does. A script that updates one of its jobs must get the same
 // stages again, so it is compiled with only that knowledge.
 #pragma once
-#include <map>
-
 #include "sql/algebra/plan_builder.h"
 #include "sql/emit/partial_planner.h"
+#include "sql/emit/stated_times.h"
 
 namespace rs::sql::released {
-using JoinTimes = std::map<const Relation*, ColumnId>;  // The left time of each join that has a bound.
-
 Flow known_flow(Flow flow, const RelationPtr& relation, const JoinTimes& join_times, const PlanBuilder& builder);
 }  // namespace rs::sql::released
