@@ -1,5 +1,5 @@
 // A client of HyDFS beyond its nodes, for bench/hydfs.py: it asks them as they ask each other
-// (docs/formats/hydfs-message.md), and learns by asking which of them leads a group.
+// (docs/internals/formats/hydfs-message.md), and learns by asking which of them leads a group.
 //   bench_hydfs groups                                             a name in each placement group
 //   bench_hydfs CLUSTER NODES create PREFIX FILES BYTES            in groups that have a record
 //   bench_hydfs CLUSTER NODES append NAME CLIENTS DEPTH BYTES SECONDS

@@ -1,5 +1,5 @@
 #!/usr/bin/env perl
-# Prints a key's running count for each of its lines, in the protocol of docs/formats/operator.md.
+# Prints a key's running count for each of its lines, in the protocol of docs/internals/formats/operator.md.
 #
 #     rainstorm run 'file:access.log | by 7 | operator ./count.pl'
 use strict;

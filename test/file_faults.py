@@ -178,7 +178,7 @@ class Faults:
 
 
 def records(data):
-    """(offset, size) of each record of a segment: docs/formats/hydfs-store.md."""
+    """(offset, size) of each record of a segment: docs/internals/formats/hydfs-store.md."""
     return [(at, 40 + int.from_bytes(data[at + 12:at + 16], "little") + int.from_bytes(data[at + 16:at + 20], "little"))
             for at in find_all(data, RECORD) if at % 8 == 0]
 

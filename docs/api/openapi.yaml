@@ -523,7 +523,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/storage:
     post:
-      summary: Send one request of the storage protocol (docs/formats/storage.md), which jobs and commands use to read and write.
+      summary: Send one request of the storage protocol (docs/internals/formats/storage.md), which jobs and commands use to read and write.
       description: A read-only token may send Stat, Read, WatchStream and WatchFiles.
       requestBody:
         required: true
@@ -1108,7 +1108,7 @@ components:
         typed: { type: string, description: "the text to show in listings: the job as typed, before its local files were uploaded" }
         classic: { type: boolean, default: false, description: "disable chaining, shuffle by key between all stages, emit running values, and write a single output file" }
         exactly_once: { type: boolean, default: true }
-        query: { type: string, format: byte, description: "if the command has compiled `text` from SQL: the script, the places of the stages in it and the sampled types (docs/formats/plan.md). It is ignored while a node runs release 0.4.0" }
+        query: { type: string, format: byte, description: "if the command has compiled `text` from SQL: the script, the places of the stages in it and the sampled types (docs/internals/formats/plan.md). It is ignored while a node runs release 0.4.0" }
         compresses: { type: boolean, description: "ignored; a node of release 0.4.0, which would write plain text to a name in .gz or .zst, refuses a request that has it" }
         emit_changes: { type: boolean, default: false, description: "emit a line for every change of a keyed result" }
         rate:
@@ -1292,7 +1292,7 @@ components:
         why: { $ref: "#/components/schemas/Diagnosis" }
     Diagnosis:
       type: object
-      description: "what holds the job back (docs/using/why.md); absent if the leader runs an older release"
+      description: "what holds the job back (docs/operating/why.md); absent if the leader runs an older release"
       required: [cause, severity, text, bottleneck]
       properties:
         cause: { type: string, enum: [keeping_up, no_input, rate_limit, starting, finished, stopped, slow_stage, hot_key, watermark, slow_storage, retries, full_disk, missing_node, meta_store, failed, server] }

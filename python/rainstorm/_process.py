@@ -1,4 +1,4 @@
-"""An operator as a process: the frames of docs/formats/operator.md under the engine, and plain lines without it."""
+"""An operator as a process: the frames of docs/internals/formats/operator.md under the engine, and plain lines without it."""
 from __future__ import annotations
 
 import atexit

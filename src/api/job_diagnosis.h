@@ -7,7 +7,7 @@
 #include "base/fields.h"
 
 namespace rs {
-// docs/using/why.md describes them. The values are part of the answers between nodes.
+// docs/operating/why.md describes them. The values are part of the answers between nodes.
 enum class JobCause : uint8_t {
   kKeepingUp,
   kNoInput,

@@ -150,7 +150,7 @@ struct JobOrder {
   int64_t after_second = 0;  // Unix time.
 };
 
-// The files in which the tasks of a job keep their logs at this moment (docs/formats/hydfs-log.md).
+// The files in which the tasks of a job keep their logs at this moment (docs/internals/formats/hydfs-log.md).
 struct JobTaskLogs {
   struct File {
     std::string name, id;

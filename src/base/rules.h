@@ -54,7 +54,8 @@ struct Rules {
 
   // In SQL, sampled columns and all expressions have a DataType. Otherwise the rules of sql/released/ apply.
   bool has_column_types = true;
-  // A plan stores the job from which it was made, and for SQL the script (docs/design/0085-stored-definitions.md).
+  // A plan stores the job from which it was made, and for SQL the script
+  // (docs/internals/design/0085-stored-definitions.md).
   bool stores_definition = true;
   // A sink takes the types of the plan as they are, and guesses only for `any` and for inferred types.
   bool has_final_types = true;
@@ -140,7 +141,8 @@ struct Rules {
   bool ends_built_ins_early = true;
   // A long-lived operator on finite input does the same.
   bool ends_operators_early = true;
-  // An operator holds its watermark back by as much as it can delay a row (docs/design/0082-held-watermarks.md).
+  // An operator holds its watermark back by as much as it can delay a row
+  // (docs/internals/design/0082-held-watermarks.md).
   bool holds_watermarks = true;
   // In SQL, a declared watermark is the only event time of its table.
   bool has_one_event_time = true;

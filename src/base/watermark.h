@@ -1,5 +1,5 @@
 // Watermarks, in microseconds since 1970. A watermark W promises that no more rows will come for a window that ends at
-// or before W (docs/design.md, T1 to T7).
+// or before W (docs/internals/design.md, T1 to T7).
 #pragma once
 #include <cstdint>
 #include <limits>

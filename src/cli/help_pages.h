@@ -134,7 +134,7 @@ Settings follow the name: stream:web from=latest. With an endless source, keyed
 results are written whenever they change. `run` can also use the streams and
 files of a cluster, and waits while the cluster is unreachable.
 
-See docs/using/logs.md for tail:, docs/using/streams.md for stream: and
+See docs/connectors/logs.md for tail:, docs/connectors/streams.md for stream: and
 tail:hydfs:. Put csv: or json: before any source or sink to read or write a
 table, as in json:tail:app.log (rainstorm help tables).
 
@@ -239,8 +239,8 @@ tail: needs pyarrow, and its logs may only grow: a rotation stops the job.
 
 Not supported: hydfs:, stream:, postgres:, tail:s3:, --rate, --on-error
 quarantine, --fresh, --plan, --profile, --ui, --update, --retry-for, operators
-and limits for programs. docs/using/spark-differences.md has the full list, and
-docs/spark.md says when to use which engine.
+and limits for programs. docs/guides/spark-differences.md has the full list, and
+docs/guides/spark-or-not.md says when to use which engine.
 
   rainstorm export spark 'file:wiki.txt | words | count > file:n.tsv' > job.py
   rainstorm run --engine spark=yarn 'csv:s3://shop/sales/ | by city | count'

@@ -39,7 +39,7 @@ std::string json_names(const std::vector<std::string>& names) {
   return absl::StrJoin(names, ",", [](std::string* out, const std::string& name) { out->append(json_text(name)); });
 }
 
-// The names of docs/using/values.md.
+// The names of docs/concepts/values.md.
 std::string_view kind_of_values(const DataType& type) {
   using enum DataType::Kind;
   if (type.is_number()) return type.is_integer() ? "integer" : type.is_floating() ? "float" : "decimal";

@@ -1,4 +1,4 @@
-// Turns JSON Lines into container files whose types come from all rows (docs/design/0062-parquet.md).
+// Turns JSON Lines into container files whose types come from all rows (docs/internals/design/0062-parquet.md).
 // Errors: those of the input and the output, and kParquetType.
 #pragma once
 #include <functional>

@@ -1,5 +1,5 @@
 // The setting changes= of sources and sinks, and the lines in which connectors exchange changes with a job
-// (docs/formats/changes.md).
+// (docs/internals/formats/changes.md).
 #pragma once
 #include <cstdint>
 #include <span>

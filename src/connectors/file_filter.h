@@ -1,4 +1,4 @@
-// Decides by the directories of a file that a job's filters would drop all of its rows (docs/using/partitions.md).
+// Decides by the directories of a file that a job's filters would drop all of its rows (docs/guides/partitions.md).
 #pragma once
 #include <optional>
 #include <string>

@@ -1,5 +1,6 @@
-// Joins the lines of a record, such as a stack trace, into one line (docs/design/0046-multiline-records.md). The line
-// feeds within a record become kCellBreak, so no byte moves. Whether a line starts a record depends on that line alone.
+// Joins the lines of a record, such as a stack trace, into one line (docs/internals/design/0046-multiline-records.md).
+// The line feeds within a record become kCellBreak, so no byte moves. Whether a line starts a record depends on that
+// line alone.
 #pragma once
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
-// What should run of a job, and where: one value of the meta store, below jobs/ (docs/formats/job.md). Every decision
-// is one compare-and-swap of it, so there are no half-done steps to resume, and a decision based on old news fails.
-// Workers make reality match it.
+// What should run of a job, and where: one value of the meta store, below jobs/ (docs/internals/formats/job.md). Every
+// decision is one compare-and-swap of it, so there are no half-done steps to resume, and a decision based on old news
+// fails. Workers make reality match it.
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
-// What the nodes and their leader say to each other (docs/formats/job.md). The key `leader` of the meta store names the
-// leader. Each node sends it a NodeReport once a second, and at once when something changed. It answers with a
-// JobUpdate for each job of which the node has not got the newest; one that is lost is sent again at the next report.
+// What the nodes and their leader say to each other (docs/internals/formats/job.md). The key `leader` of the meta store
+// names the leader. Each node sends it a NodeReport once a second, and at once when something changed. It answers with
+// a JobUpdate for each job of which the node has not got the newest; one that is lost is sent again at the next report.
 #pragma once
 #include <cstdint>
 #include <string>

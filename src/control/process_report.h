@@ -106,6 +106,6 @@ struct ProcessReport {
 void drop_recent_fields(ProcessReport* report);  // Makes the report readable by a leader of an older release.
 void drop_metrics(ProcessReport* report);  // Makes it readable by a node whose release level is below kMetricsLevel.
 
-void encode_report(const ProcessReport& report, std::string* out);  // docs/formats/job.md
+void encode_report(const ProcessReport& report, std::string* out);  // docs/internals/formats/job.md
 bool decode_report(class ByteReader* in, ProcessReport* report);    // false: malformed
 }  // namespace rs

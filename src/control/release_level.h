@@ -1,5 +1,5 @@
-// A node's level says which formats of jobs and of their messages it reads (docs/formats/job.md). Only the levels of
-// releases have names. Any other level counts as that of the release before it.
+// A node's level says which formats of jobs and of their messages it reads (docs/internals/formats/job.md). Only the
+// levels of releases have names. Any other level counts as that of the release before it.
 #pragma once
 #include <cstdint>
 

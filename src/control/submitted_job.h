@@ -1,5 +1,5 @@
 // What was submitted: the plan as data, and all that a task has to know to start. It never changes, and is kept as one
-// HyDFS file of the job (docs/formats/job.md). Names below `.jobs/` belong to jobs: kJobFolder + id + "/".
+// HyDFS file of the job (docs/internals/formats/job.md). Names below `.jobs/` belong to jobs: kJobFolder + id + "/".
 #pragma once
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,5 @@
-// What `rainstorm dlq` has done with the lines of a quarantine (docs/formats/quarantine.md). The quarantine itself
-// belongs to its job and is never rewritten.
+// What `rainstorm dlq` has done with the lines of a quarantine (docs/internals/formats/quarantine.md). The quarantine
+// itself belongs to its job and is never rewritten.
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -5,7 +5,7 @@
 #include "io/file.h"
 
 namespace rs {
-// What is appended to is noted before the first byte (docs/formats/state.md).
+// What is appended to is noted before the first byte (docs/internals/formats/state.md).
 Status note_output(const StateJob& record, StateFolder* state, io::Directory* directory);
 
 // Is what stands at the output the file that the state wrote? False if it can't be shown: who asks would remove it.

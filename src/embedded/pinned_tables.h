@@ -1,5 +1,5 @@
 // A state keeps a copy of the table of each `lookup`, so that a restart gives the same answers whatever has become of
-// the table's file (docs/formats/state.md).
+// the table's file (docs/internals/formats/state.md).
 #pragma once
 #include <functional>
 #include <string>

@@ -1,5 +1,5 @@
 // The folder of a job's state: who holds it, whose state it is, what it reads, whether it is finished
-// (docs/formats/state.md). The journal lies beside these files and is another matter.
+// (docs/internals/formats/state.md). The journal lies beside these files and is another matter.
 #pragma once
 #include <cstdint>
 #include <memory>

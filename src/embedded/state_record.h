@@ -1,4 +1,4 @@
-// The records of a state folder and their bytes (docs/formats/state.md).
+// The records of a state folder and their bytes (docs/internals/formats/state.md).
 #pragma once
 #include <cstdint>
 #include <map>

@@ -1,9 +1,9 @@
 // Aggregates by key: how the work before the shuffle (Combiner) and behind it (AggregateState) meet.
 //
 // A payload is a sequence of entries; it is at once what a chunk carries, what the task log keeps as the state
-// change of an epoch, and what a snapshot of a key group holds (docs/formats/payload.md). Folding is commutative
-// and associative, so the order in which payloads arrive never matters. The state of an operator is the exception
-// (framed/keyed_state.h).
+// change of an epoch, and what a snapshot of a key group holds (docs/internals/formats/payload.md). Folding is
+// commutative and associative, so the order in which payloads arrive never matters. The state of an operator is the
+// exception (framed/keyed_state.h).
 #pragma once
 #include <cstdint>
 #include <functional>

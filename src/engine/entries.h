@@ -1,5 +1,5 @@
-// The framing of entries (docs/formats/payload.md). An entry begins with the length of its key and the key, so the
-// engine can route it without knowing what is aggregated. A number or a body with its length follows.
+// The framing of entries (docs/internals/formats/payload.md). An entry begins with the length of its key and the key,
+// so the engine can route it without knowing what is aggregated. A number or a body with its length follows.
 #pragma once
 #include <cstddef>
 #include <cstdint>

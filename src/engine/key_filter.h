@@ -1,4 +1,4 @@
-// Lets the senders of a join drop the rows that can have no match (docs/design/0072-key-filters.md).
+// Lets the senders of a join drop the rows that can have no match (docs/internals/design/0072-key-filters.md).
 //
 // Which rows are dropped depends on timing, so a replay would not repeat its chunks. Only a job that runs in one
 // process and is never replayed may therefore have filters. The results of the join do not depend on them.

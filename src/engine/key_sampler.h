@@ -14,7 +14,8 @@
 namespace rs {
 constexpr size_t kMaxShownKeyBytes = 80;  // A longer key is reported as a prefix, followed by "...".
 
-// The values of a join's key (docs/formats/payload.md), separated by ", ". A key that is cut short yields a prefix.
+// The values of a join's key (docs/internals/formats/payload.md), separated by ", ". A key that is cut short yields a
+// prefix.
 std::string join_key_text(std::string_view key);
 
 class KeySampler {

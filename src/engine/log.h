@@ -1,9 +1,9 @@
 // The interface through which a task keeps its log (design.md E4, E9, E11). The engine knows no journal and no
 // HyDFS: node implements this over a local journal, over nothing (`run` without --state), and over HyDFS.
 //
-// A record is opaque bytes (docs/formats/task-log.md), at most kMaxRecordBytes; the task frames what is larger.
-// "Appended" and "durable" are different acts: append returns at once, durable_end() tells later.
-// Threads: a Log belongs to its task's thread; the store may be used by all.
+// A record is opaque bytes (docs/internals/formats/task-log.md), at most kMaxRecordBytes; the task frames what is
+// larger. "Appended" and "durable" are different acts: append returns at once, durable_end() tells later. Threads: a
+// Log belongs to its task's thread; the store may be used by all.
 #pragma once
 #include <cstdint>
 #include <functional>

@@ -1,4 +1,5 @@
-// What the user allows one run of a program, with all that it forks. 0 stands for the default (docs/using/programs.md).
+// What the user allows one run of a program, with all that it forks. 0 stands for the default
+// (docs/guides/programs.md).
 #pragma once
 #include <cstdint>
 

@@ -1,4 +1,4 @@
-// One line of a quarantine: PLACE<tab>WHY<tab>LINE (docs/formats/quarantine.md).
+// One line of a quarantine: PLACE<tab>WHY<tab>LINE (docs/internals/formats/quarantine.md).
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -21,7 +21,7 @@ struct TimedRow {
   auto operator<=>(const TimedRow&) const = default;
 };
 
-// A row is stored as an entry with a body (docs/formats/payload.md), which has at least this size.
+// A row is stored as an entry with a body (docs/internals/formats/payload.md), which has at least this size.
 constexpr size_t kShortestTimedRowBody = 10;
 void put_timed_row_body(const TimedRow& row, std::string* body);
 void put_timed_row(const TimedRow& row, std::string* payload);

@@ -1,4 +1,4 @@
-// What tasks write into their logs (docs/formats/task-log.md). A record is a sequence of sections; an epoch's
+// What tasks write into their logs (docs/internals/formats/task-log.md). A record is a sequence of sections; an epoch's
 // sections run from BEGIN to COMMIT, over several records when they are more than 1 MiB, and mean nothing
 // without the COMMIT (E4).
 #pragma once

@@ -1,5 +1,5 @@
 // The type of a column or an expression, from the source to the sink, and its notation:
-// id:bigint,price:decimal(10,2),user:struct(tags:list(text)). See docs/using/types.md.
+// id:bigint,price:decimal(10,2),user:struct(tags:list(text)). See docs/concepts/types.md.
 #pragma once
 #include <compare>
 #include <cstdint>
@@ -15,7 +15,7 @@ constexpr int kDecimalTypeDigits = 38;
 
 struct DataType {
   enum class Kind : uint8_t {
-    kAny,  // Each value has its own type (docs/using/values.md). A sink guesses the type of such a column.
+    kAny,  // Each value has its own type (docs/concepts/values.md). A sink guesses the type of such a column.
     kBoolean,
     kInt8,
     kInt16,

@@ -63,7 +63,8 @@ inline bool is_abort(const EntryHead& head) { return head.kind == EntryKind::kEx
 // H18: tells the primary that an upload still has a client. It counts as a repeat, so it is never logged.
 EntryHead keepalive_of(const Uuid& file, const Uuid& writer);
 
-// head as bytes: what messages and the store carry (docs/formats/hydfs-entry.md). The payload follows it elsewhere.
+// head as bytes: what messages and the store carry (docs/internals/formats/hydfs-entry.md). The payload follows it
+// elsewhere.
 void put_head(std::string* out, const EntryHead& head);
 // Takes one head from the front of `bytes`. kDataLoss: malformed, or beyond a bound.
 StatusOr<EntryHead> take_head(std::string_view* bytes);

@@ -1,5 +1,5 @@
-// What replicas of a group say to each other (docs/formats/hydfs-message.md). Every message names its group, the
-// replica that speaks and the one that is meant: a replica acts only under its UUID (H2).
+// What replicas of a group say to each other (docs/internals/formats/hydfs-message.md). Every message names its group,
+// the replica that speaks and the one that is meant: a replica acts only under its UUID (H2).
 #pragma once
 #include <cstdint>
 #include <map>

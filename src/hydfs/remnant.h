@@ -1,5 +1,6 @@
-// What is left of entries whose files were deleted (docs/design/0020-remnants.md): one head for a stretch of them that
-// one view ordered. It has the positions and the hash of what it stands for, so logs with it and without agree.
+// What is left of entries whose files were deleted (docs/internals/design/0020-remnants.md): one head for a stretch of
+// them that one view ordered. It has the positions and the hash of what it stands for, so logs with it and without
+// agree.
 //
 // Its fields: `part` entries, the last one at `at`, with `digest` as its hash(); `previous` as ever. `sequence`: all up
 // to this index was committed when the remnant was made, so all these deletions were. `name`: the ids of the files

@@ -244,7 +244,8 @@ TEST(Replica, ARemnantFillsWhatIsMissing) {
   }
 }
 
-// A learner that was pending leads a view that the old primary and its members have not heard of (docs/design/0016).
+// A learner that was pending leads a view that the old primary and its members have not heard of
+// (docs/internals/design/0016).
 std::optional<Answer> read_at_the_old_primary() {
   Group group(5, 3);
   group.open_file();

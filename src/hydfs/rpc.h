@@ -1,5 +1,5 @@
-// What clients ask replicas, and what these answer (docs/formats/hydfs-message.md). Every question may be asked again:
-// appends are idempotent by their sequence (H8), all else changes nothing.
+// What clients ask replicas, and what these answer (docs/internals/formats/hydfs-message.md). Every question may be
+// asked again: appends are idempotent by their sequence (H8), all else changes nothing.
 #pragma once
 #include <cstdint>
 #include <optional>

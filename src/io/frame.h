@@ -1,4 +1,4 @@
-// Frames as bytes (docs/formats/frame.md). Pure.
+// Frames as bytes (docs/internals/formats/frame.md). Pure.
 #pragma once
 #include <array>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The cluster's key, or its two keys while one replaces the other (docs/design/0034-real-machines.md). Pure.
+// The cluster's key, or its two keys while one replaces the other (docs/internals/design/0034-real-machines.md). Pure.
 #pragma once
 #include <compare>
 #include <cstdint>
@@ -27,7 +27,7 @@ struct KeyRing {
 
   bool replacing() const { return step % 3 != 0; }
   KeyRing next(Random* random) const;
-  std::string text() const;  // the content of the key file (docs/formats/cluster.md)
+  std::string text() const;  // the content of the key file (docs/internals/formats/cluster.md)
 };
 std::optional<KeyRing> parse_key_ring(std::string_view text);  // accepts exactly what text() writes
 }  // namespace rs::io

@@ -1,6 +1,6 @@
-// Bytes to messages and back (docs/formats/membership.md). Every datagram and exchange is sealed with the cluster's key
-// over the cluster's name: bytes without that seal are nothing. Decoding is bounded by the bytes that are there,
-// whatever they claim.
+// Bytes to messages and back (docs/internals/formats/membership.md). Every datagram and exchange is sealed with the
+// cluster's key over the cluster's name: bytes without that seal are nothing. Decoding is bounded by the bytes that are
+// there, whatever they claim.
 #pragma once
 #include <cstddef>
 #include <functional>

@@ -86,7 +86,7 @@ TEST(Codec, IsCompact) {
   EXPECT_EQ(size(Gossip{ShortTag(1), 2, 1'000'000, std::vector<Beat>(9)}), 1 + 3 + 1 + 3 + 1 + 9 * 4 + 8u);
 }
 
-// The bytes that docs/formats/membership.md describes.
+// The bytes that docs/internals/formats/membership.md describes.
 TEST(Codec, TheBytesAreThese) {
   const auto bytes = [](std::initializer_list<int> values) { return std::string(values.begin(), values.end()); };
   const MemberTag sender(0x112233445566), target(0x665544332211);

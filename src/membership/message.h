@@ -1,5 +1,5 @@
 // What nodes say to each other: datagrams, each a message with news behind it, and exchanges of full state over a
-// connection. The bytes are in docs/formats/membership.md, their coding in codec.h.
+// connection. The bytes are in docs/internals/formats/membership.md, their coding in codec.h.
 #pragma once
 #include <cstdint>
 #include <optional>

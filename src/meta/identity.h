@@ -1,5 +1,5 @@
 // The keys below `meta/`, by which a node recognizes its meta store and tells whether changes are missing from it (rule
-// L7, docs/formats/meta.md).
+// L7, docs/internals/formats/meta.md).
 #pragma once
 #include <cstdint>
 #include <map>

@@ -1,7 +1,7 @@
 // The journal of an embedded meta store: a table, and what changed it since, in one file
-// (docs/formats/meta-journal.md). Written on a loop of its own, so that no fdatasync holds up the node. When the file
-// has grown it is replaced by one that begins with the present table. A disk without room is no error: what came is
-// written when there is some. The file's own growth is reserved ahead, so that others may fill the disk.
+// (docs/internals/formats/meta-journal.md). Written on a loop of its own, so that no fdatasync holds up the node. When
+// the file has grown it is replaced by one that begins with the present table. A disk without room is no error: what
+// came is written when there is some. The file's own growth is reserved ahead, so that others may fill the disk.
 //
 // Threads: recover() before all; step() on its own loop; everything else belongs to the owner of the table. After an
 // error nothing becomes durable any more (H16); the next start recovers what is.

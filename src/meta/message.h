@@ -1,5 +1,5 @@
-// What a client of a meta store asks, and what it hears (docs/formats/meta.md). The same words reach the embedded store
-// over a connection, etcd as JSON, and the simulated one as they are.
+// What a client of a meta store asks, and what it hears (docs/internals/formats/meta.md). The same words reach the
+// embedded store over a connection, etcd as JSON, and the simulated one as they are.
 #pragma once
 #include <cstdint>
 #include <map>

@@ -1,4 +1,5 @@
-// The folder that the nodes of one machine share with the commands that speak to them (docs/formats/cluster.md).
+// The folder that the nodes of one machine share with the commands that speak to them
+// (docs/internals/formats/cluster.md).
 #pragma once
 #include <functional>
 #include <memory>

@@ -1,5 +1,5 @@
 // Who a node is: its UUID, drawn at its first start, and its last generation, which never goes down; and how its
-// cluster was switched (docs/formats/cluster.md). All is kept in one small file that is replaced whole.
+// cluster was switched (docs/internals/formats/cluster.md). All is kept in one small file that is replaced whole.
 #pragma once
 #include <cstdint>
 #include <string>

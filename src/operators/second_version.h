@@ -1,5 +1,6 @@
 // For a verb whose stored options tell by themselves whether they have the fields that version 2 of its form has added.
-// Such a verb writes version 2 only if it uses one of these, and one function reads both (docs/formats/job.md).
+// Such a verb writes version 2 only if it uses one of these, and one function reads both
+// (docs/internals/formats/job.md).
 #pragma once
 #include "operators/descriptor.h"
 

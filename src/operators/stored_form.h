@@ -1,4 +1,4 @@
-// Verbs in a stored plan (docs/formats/job.md).
+// Verbs in a stored plan (docs/internals/formats/job.md).
 #pragma once
 #include "base/fields.h"
 #include "base/status.h"

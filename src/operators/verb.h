@@ -22,8 +22,8 @@ class Verb;
 using VerbPtr = std::shared_ptr<const Verb>;
 using VerbWords = std::span<const std::string>;  // The words of a stage; the verb is the first.
 
-// Names the layout of a verb's options in a stored plan (docs/formats/job.md). A released layout never changes: other
-// fields need another version, and the old one keeps its decoder.
+// Names the layout of a verb's options in a stored plan (docs/internals/formats/job.md). A released layout never
+// changes: other fields need another version, and the old one keeps its decoder.
 struct StoredForm {
   std::string_view name;
   uint32_t version = 1;

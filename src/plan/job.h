@@ -63,7 +63,8 @@ struct StageSpec {
   std::string reads;        // names what else it reads, by its content: part of the state's identity
   std::string text;         // as written, for messages
   std::string name;         // of a job file; it stands for the stage in the state's identity
-  bool framed = false;      // The program is an operator (docs/formats/operator.md). `argv` lacks the word "operator".
+  bool framed =
+      false;  // The program is an operator (docs/internals/formats/operator.md). `argv` lacks the word "operator".
   bool rows = false;  // The operator reads and writes each row as one JSON object. `argv` lacks the word "--rows".
   // What follows a verb that reads its stage as typed. It is empty if `argv` alone says what the stage means.
   std::string arguments = {};

@@ -49,7 +49,7 @@ void CommitWatch::opened(const LogContents& contents) {
 }
 
 void CommitWatch::appended(const std::string& record) {
-  constexpr char kSnapshotBegin = 9;  // See docs/formats/task-log.md.
+  constexpr char kSnapshotBegin = 9;  // See docs/internals/formats/task-log.md.
   RS_CHECK(!record.empty(), "a record has a section");
   StatusOr<TaskHistory> history = read_history({.records = {{1, record}}});
   if (record[0] == kSnapshotBegin) snapshot_ = {};

@@ -1,4 +1,4 @@
-// Writes a job as a PySpark program that needs nothing of RainStorm (docs/using/spark.md).
+// Writes a job as a PySpark program that needs nothing of RainStorm (docs/guides/spark.md).
 #pragma once
 #include <functional>
 #include <string>

@@ -1,5 +1,6 @@
 // Compiles SQL to the stages of a job, so that both front ends share the logical plan, the engine and its guarantees
-// (docs/design/0070-sql.md). Compiling is pure: the same text and the same facts about its sources give the same job.
+// (docs/internals/design/0070-sql.md). Compiling is pure: the same text and the same facts about its sources give the
+// same job.
 #pragma once
 #include <cstddef>
 #include <cstdint>

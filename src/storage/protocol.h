@@ -1,5 +1,5 @@
 // The storage protocol: the requests with which sources, sinks and commands read and write the streams and files of a
-// cluster (docs/formats/storage.md). A request depends on no session, and can be repeated at any node.
+// cluster (docs/internals/formats/storage.md). A request depends on no session, and can be repeated at any node.
 #pragma once
 #include <cstdint>
 #include <optional>

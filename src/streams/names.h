@@ -1,4 +1,4 @@
-// The names and ids of the HyDFS files that hold a stream (docs/formats/stream.md).
+// The names and ids of the HyDFS files that hold a stream (docs/internals/formats/stream.md).
 #pragma once
 #include <cstdint>
 #include <optional>

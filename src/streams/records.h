@@ -1,5 +1,5 @@
-// The contents of a stream's files (docs/formats/stream.md): the definition, the records of a journal, and the index of
-// a segment.
+// The contents of a stream's files (docs/internals/formats/stream.md): the definition, the records of a journal, and
+// the index of a segment.
 #pragma once
 #include <cstdint>
 #include <optional>

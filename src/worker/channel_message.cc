@@ -163,7 +163,8 @@ std::string write_data(const Data& data) {
   return body;
 }
 
-// The payload was checked on its way (docs/formats/frame.md); that it is the one that was made, its digest says.
+// The payload was checked on its way (docs/internals/formats/frame.md); that it is the one that was made, its digest
+// says.
 bool read_data(std::string body, Data* data) {
   std::string fields;
   if (!split_body(&body, &fields) || body.empty()) return false;

@@ -1,5 +1,5 @@
-// What tasks say to each other, as frames (docs/formats/channel.md). A connection serves one dial of one channel, so a
-// frame holds the body of a message alone; the first one says whose dial it is.
+// What tasks say to each other, as frames (docs/internals/formats/channel.md). A connection serves one dial of one
+// channel, so a frame holds the body of a message alone; the first one says whose dial it is.
 #pragma once
 #include <cstdint>
 #include <map>

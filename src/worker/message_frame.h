@@ -1,5 +1,5 @@
-// How messages become the bodies of frames (docs/formats/task-link.md). What a message carries in bulk, its payload,
-// stands first: whoever reads it keeps the string, and copies nothing. Behind it stand the other fields
+// How messages become the bodies of frames (docs/internals/formats/task-link.md). What a message carries in bulk, its
+// payload, stands first: whoever reads it keeps the string, and copies nothing. Behind it stand the other fields
 // (base/fields.h), and last the number of bytes that these take.
 #pragma once
 #include <cstdint>

@@ -1,6 +1,6 @@
 // What a task process and its node say to each other, over one connection that the process dials
-// (docs/formats/task-link.md). The node keeps its logs and outputs in HyDFS and reads its inputs there; it hands on
-// what the job's record says.
+// (docs/internals/formats/task-link.md). The node keeps its logs and outputs in HyDFS and reads its inputs there; it
+// hands on what the job's record says.
 #pragma once
 #include <cstdint>
 #include <map>

@@ -1,4 +1,4 @@
-// The messages between a task process and a reader that samples its lines (docs/formats/tap.md).
+// The messages between a task process and a reader that samples its lines (docs/internals/formats/tap.md).
 #pragma once
 #include <cstdint>
 #include <map>

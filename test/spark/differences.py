@@ -1,4 +1,4 @@
-"""The ways in which Spark may differ from the embedded engine. docs/using/spark-differences.md states each of them."""
+"""The ways in which Spark may differ from the embedded engine. docs/guides/spark-differences.md states each of them."""
 from __future__ import annotations
 
 import json

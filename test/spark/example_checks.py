@@ -99,7 +99,7 @@ def report(results: dict[str, list[str]]) -> None:
 def commands_of(page: str) -> Iterator[tuple[str, str]]:
     """Yields each command of a page of the manual, with the heading above it."""
     heading = ""
-    for _, language, text in runpy.run_path(str(ROOT / "test/docs"))["markdown_lines"](ROOT / "docs/using" / page):
+    for _, language, text in runpy.run_path(str(ROOT / "test/docs"))["markdown_lines"](ROOT / "docs/guides" / page):
         if language is None and text.startswith("#"):
             heading = text.lstrip("# ")
         elif language == "console" and text.startswith("$ "):

@@ -1,6 +1,6 @@
 // The revision of the rules by which a job is planned and run. A job keeps the one with which it first started, also in
-// an update, because its replays and its stored state depend on it (docs/formats/plan.md). Code outside released/ only
-// stores and copies a revision, and decides by the Rules that it stands for.
+// an update, because its replays and its stored state depend on it (docs/internals/formats/plan.md). Code outside
+// released/ only stores and copies a revision, and decides by the Rules that it stands for.
 #pragma once
 #include <cstdint>
 

@@ -1,6 +1,6 @@
 // The queries that were submitted under the name of a job, each with the one-liner that it was compiled to. A node
 // knows a job only by that one-liner, and a later compilation may give another one, so the client keeps them in a file
-// of the cluster (docs/formats/job.md). Each `client` has chosen its node.
+// of the cluster (docs/internals/formats/job.md). Each `client` has chosen its node.
 #pragma once
 #include <string>
 

@@ -1,4 +1,4 @@
-// The files of one snapshot (docs/formats/snapshot.md).
+// The files of one snapshot (docs/internals/formats/snapshot.md).
 #pragma once
 #include <map>
 #include <memory>

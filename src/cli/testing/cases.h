@@ -1,4 +1,4 @@
-// The tests in a job file or in an SQL script, as they are written (docs/using/testing.md).
+// The tests in a job file or in an SQL script, as they are written (docs/guides/testing.md).
 #pragma once
 #include <cstdint>
 #include <optional>

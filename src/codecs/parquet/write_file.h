@@ -1,4 +1,4 @@
-// Writes a Parquet file (docs/formats/parquet.md).
+// Writes a Parquet file (docs/internals/formats/parquet.md).
 #pragma once
 #include "codecs/file_codec.h"
 

@@ -1,5 +1,5 @@
 // Cuts one columnar file into splits, and reads them. An offset stands for a row: the groups follow each other, and
-// each row counts with the average size of its group's rows (docs/formats/plan.md).
+// each row counts with the average size of its group's rows (docs/internals/formats/plan.md).
 #pragma once
 #include <map>
 #include <memory>

@@ -1,5 +1,5 @@
 // What the operators of a source task need from a columnar input. It follows from the graph alone, so a replay reads
-// the same columns (docs/design/0067-formats.md).
+// the same columns (docs/internals/design/0067-formats.md).
 #pragma once
 #include <optional>
 #include <vector>

@@ -1,4 +1,4 @@
-// Sends rows to a web service, one request at a time and in their order (docs/design/0080-http-sink.md).
+// Sends rows to a web service, one request at a time and in their order (docs/internals/design/0080-http-sink.md).
 #pragma once
 #include <memory>
 #include <optional>

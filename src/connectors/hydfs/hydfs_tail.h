@@ -15,7 +15,7 @@
 #include "engine/source.h"
 
 namespace rs {
-// How far each file has been read (docs/formats/task-log.md).
+// How far each file has been read (docs/internals/formats/task-log.md).
 struct FollowedOffset {
   uint32_t number = 0;  // Split::file.
   Uuid id;

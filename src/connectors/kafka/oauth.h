@@ -1,4 +1,4 @@
-// The tokens with which a client logs in to Kafka by SASL/OAUTHBEARER (docs/using/connections.md).
+// The tokens with which a client logs in to Kafka by SASL/OAUTHBEARER (docs/connectors/connections.md).
 #pragma once
 #include <map>
 #include <string>

@@ -1,4 +1,4 @@
-// What the Kafka connector stores in a job, in the logs of its sources, and in Kafka (docs/formats/kafka.md).
+// What the Kafka connector stores in a job, in the logs of its sources, and in Kafka (docs/internals/formats/kafka.md).
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,6 +1,6 @@
-// Output that is partitioned by columns or by time (docs/using/partitions.md). The last stage puts the partition before
-// each line, as "/2026-03-01/NO/" and one separating byte. The sink removes it again, and appends the rest of the line
-// to the one file of that directory.
+// Output that is partitioned by columns or by time (docs/guides/partitions.md). The last stage puts the partition
+// before each line, as "/2026-03-01/NO/" and one separating byte. The sink removes it again, and appends the rest of
+// the line to the one file of that directory.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -47,7 +47,7 @@ class PartitionedLines {
   Status add(std::string_view text);  // A line may continue in the next call.
   size_t bytes() const { return bytes_; }
   Files take();  // The complete lines so far.
-  // The same with a member for the lines of each file, and one for the header (docs/formats/task-log.md).
+  // The same with a member for the lines of each file, and one for the header (docs/internals/formats/task-log.md).
   std::string take_packed(Packer* packer);
   // Takes results of take_packed(). take() and header() then return their members.
   Status add_packed(std::string_view packed);

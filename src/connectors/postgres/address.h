@@ -1,4 +1,5 @@
-// The path of a URL, [DATABASE/][SCHEMA.]TABLE, and the stored form of a Placement (docs/formats/postgres.md).
+// The path of a URL, [DATABASE/][SCHEMA.]TABLE, and the stored form of a Placement
+// (docs/internals/formats/postgres.md).
 #pragma once
 #include <string>
 #include <string_view>

@@ -1,5 +1,6 @@
 // The objects that a source reads in order, and how far it has come. For a followed prefix it also remembers every key
-// that it has met, because a new key may sort anywhere. This class does no I/O. Its formats: docs/formats/s3.md.
+// that it has met, because a new key may sort anywhere. This class does no I/O. Its formats:
+// docs/internals/formats/s3.md.
 #pragma once
 #include <cstdint>
 #include <deque>

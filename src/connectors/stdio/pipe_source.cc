@@ -57,8 +57,8 @@ void PipeSource::partitions(const std::function<void(const PartitionInfo&)>& eac
         .name = graph_.stream});
 }
 
-// The checksum, and a zero byte (docs/formats/task-log.md). With ticks the log may hold no split, so the offset
-// follows.
+// The checksum, and a zero byte (docs/internals/formats/task-log.md). With ticks the log may hold no split, so the
+// offset follows.
 std::string PipeSource::position() {
   std::string bytes = checksum_field(crc_);
   if (graph_.policy.tick_ns == 0) return crc_ == 0 ? "" : bytes;

@@ -21,7 +21,7 @@ constexpr int64_t kOutageIdles = 60;
 // A shipper announces this log in place of those that do not fit into its report. It never has lines.
 constexpr std::string_view kFurtherLogs = "(further logs)";
 
-// The stored form of a partition (docs/formats/task-log.md).
+// The stored form of a partition (docs/internals/formats/task-log.md).
 struct StreamPartition {
   uint32_t number = 0;  // Split::file. It is at least kFirstNumber, and is never used again.
   std::string label, log;

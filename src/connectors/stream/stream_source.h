@@ -1,6 +1,6 @@
-// The source `stream:` (docs/design/0038-streams.md). The pacer watches where the stream ends and deals ranges of
-// offsets to all source tasks. A line belongs to the range in which it starts. Under a rate or with clocks the pacer
-// reads in order, and with clocks each split lies within one partition (stream_partitions.h).
+// The source `stream:` (docs/internals/design/0038-streams.md). The pacer watches where the stream ends and deals
+// ranges of offsets to all source tasks. A line belongs to the range in which it starts. Under a rate or with clocks
+// the pacer reads in order, and with clocks each split lies within one partition (stream_partitions.h).
 #pragma once
 #include <memory>
 #include <optional>
@@ -24,7 +24,7 @@ std::optional<StreamExtent> decode_extent(std::string_view bytes);
 std::string encode_extents(std::vector<StreamExtent> extents);
 std::vector<StreamExtent> decode_extents(std::string_view bytes);  // Empty for any other config.
 
-// The offset at which the next split begins (docs/formats/task-log.md).
+// The offset at which the next split begins (docs/internals/formats/task-log.md).
 struct StreamPosition {
   uint64_t offset = 0;
   bool at_line = true;  // A line is known to begin there.

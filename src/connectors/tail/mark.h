@@ -1,4 +1,4 @@
-// What a state knows of the logs that a job follows, and its encoding (docs/formats/task-log.md).
+// What a state knows of the logs that a job follows, and its encoding (docs/internals/formats/task-log.md).
 #pragma once
 #include <cstdint>
 #include <map>

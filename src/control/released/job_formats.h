@@ -1,5 +1,5 @@
-// The positional formats 1 to 9 of a submitted job (docs/formats/job.md). Releases up to 0.3.0 write them, and so does
-// this one while such a node is in the cluster.
+// The positional formats 1 to 9 of a submitted job (docs/internals/formats/job.md). Releases up to 0.3.0 write them,
+// and so does this one while such a node is in the cluster.
 #pragma once
 #include <string>
 #include <string_view>

@@ -1,6 +1,6 @@
 // The local journal: the logs of all tasks of a job in one sequence of segments, with one fdatasync for whatever the
-// tasks have appended meanwhile (E4, E9, E11). docs/formats/journal.md says what is on disk, recover.h what is
-// believed of it.
+// tasks have appended meanwhile (E4, E9, E11). docs/internals/formats/journal.md says what is on disk, recover.h what
+// is believed of it.
 //
 // Threads: step() runs on the journal's own loop; logs belong to their tasks; open() and close() may be called from
 // any thread. The journal must outlive the logs and the records that it gave out.

@@ -1,6 +1,6 @@
-// The bytes of the journal (docs/formats/journal.md). A segment is a header and groups; a group is what one commit
-// wrote: entries under one checksum. The checksum covers the place too (state, segment, offset), so neither what an
-// earlier file left in the same blocks nor a group that landed elsewhere is ever taken for good. Pure functions.
+// The bytes of the journal (docs/internals/formats/journal.md). A segment is a header and groups; a group is what one
+// commit wrote: entries under one checksum. The checksum covers the place too (state, segment, offset), so neither what
+// an earlier file left in the same blocks nor a group that landed elsewhere is ever taken for good. Pure functions.
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,4 +1,5 @@
-// The frames of the operator protocol (docs/formats/operator.md): a header line "NAME SIZE", then SIZE bytes of lines.
+// The frames of the operator protocol (docs/internals/formats/operator.md): a header line "NAME SIZE", then SIZE bytes
+// of lines.
 #pragma once
 #include <cstddef>
 #include <deque>

@@ -1,7 +1,7 @@
 // What the engine keeps for each key of an operator: a value, a timer, and the time of the key's last use.
 //
-// An entry (docs/formats/payload.md) holds all three and replaces what the key had, so unlike those of an aggregate,
-// the payloads of one key must be folded in the order in which they were written.
+// An entry (docs/internals/formats/payload.md) holds all three and replaces what the key had, so unlike those of an
+// aggregate, the payloads of one key must be folded in the order in which they were written.
 #pragma once
 #include <functional>
 #include <optional>

@@ -1,5 +1,5 @@
-// The engine's side of one operator process (docs/formats/operator.md): queues frames, moves bytes through both pipes,
-// and checks that the answers come in a legal order. It knows nothing of state or epochs. No call blocks.
+// The engine's side of one operator process (docs/internals/formats/operator.md): queues frames, moves bytes through
+// both pipes, and checks that the answers come in a legal order. It knows nothing of state or epochs. No call blocks.
 #pragma once
 #include <cstdint>
 #include <deque>

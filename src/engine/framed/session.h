@@ -1,5 +1,5 @@
-// Runs the steps of an operator against its state (docs/formats/operator.md). It starts the process, keeps the
-// process's cache equal to the state, and changes the state only when a step has succeeded. The caller decides what
+// Runs the steps of an operator against its state (docs/internals/formats/operator.md). It starts the process, keeps
+// the process's cache equal to the state, and changes the state only when a step has succeeded. The caller decides what
 // each step contains, and what follows a failure.
 #pragma once
 #include <cstdint>

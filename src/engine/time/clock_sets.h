@@ -1,5 +1,5 @@
 // All clocks of one task. The branches of a job may follow different times, or see different rows of a partition, so
-// each has a set of clocks of its own (T8). The stored form is in docs/formats/task-log.md.
+// each has a set of clocks of its own (T8). The stored form is in docs/internals/formats/task-log.md.
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,5 +1,5 @@
 // The clocks of the partitions that one task reads, and the watermark that it announces for each input (T1, T2, T5,
-// T6). This is a pure state machine. The stored form is in docs/formats/task-log.md.
+// T6). This is a pure state machine. The stored form is in docs/internals/formats/task-log.md.
 #pragma once
 #include <cstdint>
 #include <functional>

@@ -15,7 +15,7 @@
 #include "engine/time/clock_sets.h"
 
 namespace rs {
-// The content of SourceRecord::clocks (docs/formats/task-log.md).
+// The content of SourceRecord::clocks (docs/internals/formats/task-log.md).
 struct SourceClocks {
   uint64_t done_inputs = 0;                // As in PacerClose.
   std::vector<int64_t> watermarks = {};    // For each set of clocks and each input: what END carries.

@@ -1,4 +1,4 @@
-// How a sink writes container files. The encoded form is SinkSpecPhysical::parquet (docs/formats/parquet.md).
+// How a sink writes container files. The encoded form is SinkSpecPhysical::parquet (docs/internals/formats/parquet.md).
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-// The columns that directories such as day=2026-03-01 give to the rows of a file (docs/using/partitions.md). Replays
+// The columns that directories such as day=2026-03-01 give to the rows of a file (docs/guides/partitions.md). Replays
 // compare these values, so they depend on the path alone and never change with a release.
 #pragma once
 #include <span>

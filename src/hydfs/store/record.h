@@ -1,6 +1,6 @@
-// The bytes of a record (docs/formats/hydfs-store.md). Its header and head have one checksum, its payload another, so a
-// bad payload leaves its head known; both cover the place (store, segment, offset), so neither what an earlier file
-// left in the same blocks nor a record that landed elsewhere is ever taken for good. Pure functions.
+// The bytes of a record (docs/internals/formats/hydfs-store.md). Its header and head have one checksum, its payload
+// another, so a bad payload leaves its head known; both cover the place (store, segment, offset), so neither what an
+// earlier file left in the same blocks nor a record that landed elsewhere is ever taken for good. Pure functions.
 #pragma once
 #include <cstdint>
 #include <optional>

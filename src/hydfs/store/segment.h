@@ -1,5 +1,5 @@
-// What one segment says, taken as bytes (docs/formats/hydfs-store.md). Nothing is decided here but which records are
-// good; what a bad place means is recover.h's matter. Pure functions.
+// What one segment says, taken as bytes (docs/internals/formats/hydfs-store.md). Nothing is decided here but which
+// records are good; what a bad place means is recover.h's matter. Pure functions.
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,6 @@
 // The log of one task as a chain of files, so that trimming frees space though files only grow. Why a fenced writer can
-// append nothing to any of them: docs/design/0017-chained-log.md. What is in them: docs/formats/hydfs-log.md.
+// append nothing to any of them: docs/internals/design/0017-chained-log.md. What is in them:
+// docs/internals/formats/hydfs-log.md.
 #pragma once
 #include <cstdint>
 #include <deque>

@@ -1,5 +1,5 @@
 // What the API of one node asks another one: the leader knows how jobs do, and only the node of a process can kill it
-// (docs/formats/job.md). A question that is lost is not asked again: whoever waits is told after a while.
+// (docs/internals/formats/job.md). A question that is lost is not asked again: whoever waits is told after a while.
 #pragma once
 #include <cstdint>
 #include <string>

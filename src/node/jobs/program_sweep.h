@@ -1,5 +1,5 @@
-// Deletes the uploaded programs and files that no job uses (docs/formats/job.md). A client that finds a file of today
-// does not upload it again, so such files stay. Belongs to the loop of the leader.
+// Deletes the uploaded programs and files that no job uses (docs/internals/formats/job.md). A client that finds a file
+// of today does not upload it again, so such files stay. Belongs to the loop of the leader.
 #pragma once
 #include <map>
 #include <memory>

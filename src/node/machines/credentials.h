@@ -1,5 +1,5 @@
 // What decides who may connect: the cluster's key and people's tokens. Every node has a copy, and copies converge by
-// merging, in any order (docs/design/0034-real-machines.md). Pure.
+// merging, in any order (docs/internals/design/0034-real-machines.md). Pure.
 #pragma once
 #include <optional>
 #include <string>
@@ -27,6 +27,7 @@ struct Credentials {
   std::string digest() const;            // reveals no secret
 };
 
-std::string encode_tokens(const std::vector<StoredToken>& tokens);  // the file `tokens` (docs/formats/cluster.md)
+std::string encode_tokens(
+    const std::vector<StoredToken>& tokens);  // the file `tokens` (docs/internals/formats/cluster.md)
 std::optional<std::vector<StoredToken>> decode_tokens(std::string_view bytes);
 }  // namespace rs

@@ -1,4 +1,4 @@
-// The request and the answer with which one node checks another (docs/formats/peer-check.md). Pure.
+// The request and the answer with which one node checks another (docs/internals/formats/peer-check.md). Pure.
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,4 +1,5 @@
-// What two nodes say to each other in a log query: one connection for each query and node (docs/formats/query.md).
+// What two nodes say to each other in a log query: one connection for each query and node
+// (docs/internals/formats/query.md).
 //
 //   asking                     asked
 //     GrepAsk ───────────────►

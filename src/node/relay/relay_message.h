@@ -1,5 +1,5 @@
-// The frames that open a relayed connection and control its flow (docs/formats/frame.md). All other frames pass through
-// the relay unchanged.
+// The frames that open a relayed connection and control its flow (docs/internals/formats/frame.md). All other frames
+// pass through the relay unchanged.
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,6 @@
 // Writes JSON records as CSV with a column for every path that any of them has. The header is known only when the input
-// has ended, so one DURABLE task holds all records until then (docs/formats/payload.md). It is not a stage of the job.
+// has ended, so one DURABLE task holds all records until then (docs/internals/formats/payload.md). It is not a stage of
+// the job.
 #pragma once
 #include <cstddef>
 #include <string>

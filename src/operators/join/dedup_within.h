@@ -1,4 +1,4 @@
-// `dedup COLUMNS within D [of TIME]` (docs/design/0048-joins.md).
+// `dedup COLUMNS within D [of TIME]` (docs/internals/design/0048-joins.md).
 #pragma once
 #include <string_view>
 

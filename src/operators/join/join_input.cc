@@ -1,4 +1,4 @@
-// Turns the rows of one input of a join into entries (docs/formats/payload.md).
+// Turns the rows of one input of a join into entries (docs/internals/formats/payload.md).
 #include <algorithm>
 #include <cstring>
 #include <string>

@@ -1,4 +1,4 @@
-// The verb `limit`. One DURABLE task counts the rows in the order of the input (docs/formats/payload.md).
+// The verb `limit`. One DURABLE task counts the rows in the order of the input (docs/internals/formats/payload.md).
 #pragma once
 #include <cstdint>
 

@@ -44,7 +44,7 @@ template <class Fields>
 void fields_of(LookupTable& table, Fields& f) {
   f(table.keys, table.columns, table.rows);
 }
-// The format is described in docs/formats/job.md.
+// The format is described in docs/internals/formats/job.md.
 std::string encode_lookup_table(const LookupTable& table);
 std::optional<LookupTable> decode_lookup_table(std::string_view bytes);
 

@@ -1,4 +1,4 @@
-// The form in which a row reaches the stage (docs/formats/payload.md). Records sort by their bytes.
+// The form in which a row reaches the stage (docs/internals/formats/payload.md). Records sort by their bytes.
 #pragma once
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,5 @@
-// The operator of a `pivot` whose columns come from the data. Its state is that of a `stats` (docs/formats/payload.md).
+// The operator of a `pivot` whose columns come from the data. Its state is that of a `stats`
+// (docs/internals/formats/payload.md).
 #pragma once
 #include <string>
 #include <vector>

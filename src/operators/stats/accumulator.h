@@ -34,7 +34,7 @@ struct GroupedRows {
   Position first = {};  // Of rows[0]; the others follow it.
 };
 
-// Writes the entries of one group (docs/formats/payload.md). A large state is spread over several entries.
+// Writes the entries of one group (docs/internals/formats/payload.md). A large state is spread over several entries.
 class PartWriter {
  public:
   void begin(std::string_view key, std::string* out) {

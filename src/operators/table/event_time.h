@@ -1,5 +1,5 @@
-// How a verb reads the words about time in its stage, and asks for event time (docs/design.md, T1 to T7). Errors have
-// offsets into `text`, which is the stage's arguments or a copy with some words blanked out.
+// How a verb reads the words about time in its stage, and asks for event time (docs/internals/design.md, T1 to T7).
+// Errors have offsets into `text`, which is the stage's arguments or a copy with some words blanked out.
 #pragma once
 #include <cstddef>
 #include <cstdint>

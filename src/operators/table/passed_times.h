@@ -1,4 +1,4 @@
-// What is known about the time columns of the rows that a stage in event time passes on (docs/design.md, T7).
+// What is known about the time columns of the rows that a stage in event time passes on (docs/internals/design.md, T7).
 #pragma once
 #include <cstdint>
 #include <optional>

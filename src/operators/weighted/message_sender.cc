@@ -1,4 +1,5 @@
-// Reads the change messages of a source (docs/formats/changes.md), and sends an upsert or a deletion for each.
+// Reads the change messages of a source (docs/internals/formats/changes.md), and sends an upsert or a deletion for
+// each.
 #include <array>
 #include <utility>
 

@@ -50,7 +50,7 @@ struct WeightedJoinInput {
   bool is_right = false;
 };
 
-// The lines of a source that are JSON messages instead of rows (docs/formats/changes.md).
+// The lines of a source that are JSON messages instead of rows (docs/internals/formats/changes.md).
 struct MessageFormat {
   enum class Debezium : uint8_t { kNo, kFirstTypes, kAllTypes };  // See DebeziumTypes. The numbers are stored.
   bool has_envelope = false;                                      // See has_change_messages().

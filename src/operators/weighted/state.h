@@ -1,4 +1,5 @@
-// The state of every operator on weighted rows, and its entries in logs and snapshots (docs/formats/changes.md).
+// The state of every operator on weighted rows, and its entries in logs and snapshots
+// (docs/internals/formats/changes.md).
 #pragma once
 #include <array>
 #include <cstdint>

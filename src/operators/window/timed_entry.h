@@ -1,4 +1,4 @@
-// The entries of timed verbs (docs/formats/payload.md). Their bodies begin with an interval.
+// The entries of timed verbs (docs/internals/formats/payload.md). Their bodies begin with an interval.
 #pragma once
 #include <cstdint>
 #include <optional>

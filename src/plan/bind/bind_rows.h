@@ -1,4 +1,4 @@
-// Compiles the stages that work on rows into programs, and says where those run (docs/design/0045-rows.md).
+// Compiles the stages that work on rows into programs, and says where those run (docs/internals/design/0045-rows.md).
 #pragma once
 #include "base/status.h"
 #include "plan/bind/bind.h"

@@ -1,4 +1,5 @@
-// Lets the tasks of `lookup ... reload=` find new versions of their tables (docs/design/0075-lookup-reload.md).
+// Lets the tasks of `lookup ... reload=` find new versions of their tables
+// (docs/internals/design/0075-lookup-reload.md).
 #pragma once
 #include "connectors/storage_client.h"
 #include "engine/graph.h"

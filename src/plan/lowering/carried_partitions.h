@@ -1,5 +1,5 @@
 // Plans how partitions and watermarks pass through the tasks of a job, and warns where rows could be late although each
-// partition is in order (docs/design.md, T5 and T7). All of it needs Rules::has_partition_clocks.
+// partition is in order (docs/internals/design.md, T5 and T7). All of it needs Rules::has_partition_clocks.
 #pragma once
 #include <cstdint>
 #include <map>

@@ -321,8 +321,8 @@ TEST(Plan, WhatWasPerhapsMeant) {
   EXPECT_EQ(plan("wiki | count")->programs[0].meant, "if it is a file to read, use file:wiki as the source");
   EXPECT_EQ(plan("file:a | tokenize")->programs[0].meant, "");
 }
-// A state that a newer version goes on with must make the same chunks again (docs/formats/state.md): other numbers here
-// are another format of states.
+// A state that a newer version goes on with must make the same chunks again (docs/internals/formats/state.md): other
+// numbers here are another format of states.
 TEST(Plan, WhatAStateReliesOn) {
   const auto planned = plan("file:a | count > file:o", kState);
   ASSERT_TRUE(planned.ok());

@@ -1,4 +1,5 @@
-// Follows event time through a pipeline, and decides where a watermark comes from (docs/design.md, T1 and T7).
+// Follows event time through a pipeline, and decides where a watermark comes from (docs/internals/design.md, T1 and
+// T7).
 #pragma once
 #include <optional>
 #include <set>

@@ -1,4 +1,5 @@
-// Bounds how far the times in rows can lie from the watermark that their last stage passes on (docs/design.md, T7).
+// Bounds how far the times in rows can lie from the watermark that their last stage passes on
+// (docs/internals/design.md, T7).
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,4 +1,5 @@
-// The positional layout in which releases up to 0.3.0 store the graph of a submitted job (docs/formats/job.md).
+// The positional layout in which releases up to 0.3.0 store the graph of a submitted job
+// (docs/internals/formats/job.md).
 #pragma once
 #include "base/fields.h"
 #include "engine/graph.h"

@@ -1,5 +1,5 @@
-// The stored form of a planned job (plan.proto, docs/formats/plan.md). A running job keeps this plan, whatever a later
-// planner would make of its text.
+// The stored form of a planned job (plan.proto, docs/internals/formats/plan.md). A running job keeps this plan,
+// whatever a later planner would make of its text.
 #pragma once
 #include <memory>
 #include <string>

@@ -1,5 +1,5 @@
-// Finds out from the beginning of its files how a table is written (docs/using/tables.md). The same bytes and the same
-// job always give the same answer, so a state over local files need not keep it.
+// Finds out from the beginning of its files how a table is written (docs/connectors/tables.md). The same bytes and the
+// same job always give the same answer, so a state over local files need not keep it.
 #pragma once
 #include <functional>
 #include <optional>

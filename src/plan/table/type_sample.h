@@ -1,4 +1,4 @@
-// Infers the type of a column of CSV or JSON from its first values (docs/using/types.md).
+// Infers the type of a column of CSV or JSON from its first values (docs/concepts/types.md).
 #pragma once
 #include <cstdint>
 #include <map>

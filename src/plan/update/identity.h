@@ -1,6 +1,6 @@
 // Whose state this is. A job's identity is what its committed epochs depend on: sources and sink by absolute path,
 // and each stage's name, kind, argv, parallelism and key. What a program contains, limits and the rate are no part of
-// it. Its text, one element a line, is kept with the state (docs/formats/identity.md).
+// it. Its text, one element a line, is kept with the state (docs/internals/formats/identity.md).
 #pragma once
 #include <cstdint>
 #include <memory>

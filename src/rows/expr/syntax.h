@@ -1,4 +1,4 @@
-// The syntax of expressions (docs/using/expressions.md). Parsing needs no columns; bind.h resolves them afterwards.
+// The syntax of expressions (docs/guides/expressions.md). Parsing needs no columns; bind.h resolves them afterwards.
 // Every offset counts bytes from the start of the text that was parsed, and every error is an expression_error().
 #pragma once
 #include <cstddef>

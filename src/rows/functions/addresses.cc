@@ -1,4 +1,4 @@
-// The functions that the planner adds to a comparison with an IP address or a range of them (docs/using/values.md).
+// The functions that the planner adds to a comparison with an IP address or a range of them (docs/concepts/values.md).
 #include <optional>
 #include <vector>
 

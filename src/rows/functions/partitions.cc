@@ -1,5 +1,5 @@
 // The functions that the planner puts before a sink. They name the directories of a partitioned output
-// (docs/using/partitions.md), and give a CSV output one decimal mark.
+// (docs/guides/partitions.md), and give a CSV output one decimal mark.
 #include <algorithm>
 
 #include "absl/strings/ascii.h"

@@ -1,4 +1,4 @@
-// The test of `where COLUMN SIGN VALUE`, for rows and for fields of plain lines (docs/using/tables.md). Unlike an
+// The test of `where COLUMN SIGN VALUE`, for rows and for fields of plain lines (docs/connectors/tables.md). Unlike an
 // expression, it treats null as the empty text, and never gives null.
 #pragma once
 #include <optional>

@@ -26,7 +26,7 @@ enum class Type : uint8_t {
 
 // How a kText or a kJson is compared with another one of the same collation. The numbers are stored too.
 enum class Collation : uint8_t {
-  kByValue,  // As what it spells (docs/using/values.md).
+  kByValue,  // As what it spells (docs/concepts/values.md).
   kBytes,    // For JSON, this means element by element, and its strings by bytes.
   kVersions,
   kBase64,  // By the bytes that it encodes.

@@ -2,7 +2,8 @@
 // `rules`: with kStrictRules, it fails on the lines that have kBadKey.
 //
 //   tag VERSION RULES   appends "tVERSION" to each line
-//   tally RULES         an operator (docs/formats/operator.md) that appends " #COUNT" to each line, by key. Some time
+//   tally RULES         an operator (docs/internals/formats/operator.md) that appends " #COUNT" to each line, by key.
+//   Some time
 //                       after a line, a timer writes "timer KEY N" for the N lines since the last one. Its last call
 //                       writes "end KEY COUNT" for each key.
 #pragma once

@@ -1,4 +1,4 @@
-"""The checkpoint of a job that never ends (docs/formats/spark.md). Spark keeps its offsets and state in `query`."""
+"""The checkpoint of a job that never ends (docs/internals/formats/spark.md). Spark keeps its offsets and state in `query`."""
 from __future__ import annotations
 
 import json

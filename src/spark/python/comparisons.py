@@ -1,4 +1,4 @@
-"""Compares and orders text by what it means (docs/using/values.md). A sign is one of = != < <= > >=."""
+"""Compares and orders text by what it means (docs/concepts/values.md). A sign is one of = != < <= > >=."""
 from __future__ import annotations
 
 import operator

@@ -1,4 +1,4 @@
-"""Reads and prints times and durations (docs/using/values.md)."""
+"""Reads and prints times and durations (docs/concepts/values.md)."""
 from __future__ import annotations
 
 from datetime import timedelta

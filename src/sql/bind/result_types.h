@@ -1,4 +1,4 @@
-// The types of results. They follow from the types of the arguments, as in DuckDB (docs/using/types.md).
+// The types of results. They follow from the types of the arguments, as in DuckDB (docs/concepts/types.md).
 #pragma once
 #include <optional>
 #include <span>

@@ -9,7 +9,7 @@ import { type Column, numberColumn, Table } from "../components/table";
 import { bytes, count, duration, moment } from "../format";
 import { stageName } from "./graph";
 
-/** A line of the job's list of snapshots (docs/formats/snapshot.md). */
+/** A line of the job's list of snapshots (docs/internals/formats/snapshot.md). */
 interface TakenSnapshot {
   time: string;
   place: string;

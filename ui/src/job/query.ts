@@ -1,4 +1,4 @@
-// The SQL behind a named job. The command that submits it keeps it in a file of the cluster (docs/formats/job.md).
+// The SQL behind a named job. The command that submits it keeps it in a file of the cluster (docs/internals/formats/job.md).
 import { asApiError, getLines, route } from "../api/client";
 import type { Job } from "../api/jobs";
 import { usePoll } from "../api/poll";

@@ -1,5 +1,5 @@
-// What a source has learned from the registry when the job first started (docs/design/0068-schemas.md). It is part of
-// the source's configuration, so every replay makes the same rows.
+// What a source has learned from the registry when the job first started (docs/internals/design/0068-schemas.md). It is
+// part of the source's configuration, so every replay makes the same rows.
 #pragma once
 #include <string>
 #include <string_view>

@@ -14,7 +14,7 @@
 
 namespace rs::postgres {
 namespace {
-// What docs/formats/changes.md says of the lines of one source.
+// What docs/internals/formats/changes.md says of the lines of one source.
 struct AppliedTable {
   using Changes = std::vector<std::pair<int, int>>;  // A value of zero stands for a deletion.
 
