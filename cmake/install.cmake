@@ -1,4 +1,4 @@
-# What `cmake --install` installs, and the static binary of the packages (docs/start/install.md).
+# What `cmake --install` installs, and the static binary of the packages (docs/operating/packages.md).
 
 # rs_install(TARGET COMPONENT name [EXCLUDE_FROM_ALL]): the binary, the files that it prints itself, and the manual.
 function(rs_install target)

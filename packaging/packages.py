@@ -84,7 +84,7 @@ def installed_tree() -> Iterator[Path]:
             subprocess.run(["cmake", *step], cwd=ROOT, stdout=sys.stderr, check=True)
     except (OSError, subprocess.CalledProcessError) as error:
         sys.exit(f"{error}\nThe build needs Debian 12 and the packages that `./dev setup` installs; "
-                 "see docs/start/install.md.")
+                 "see docs/operating/packages.md.")
     os.umask(0o022)
     with tempfile.TemporaryDirectory() as scratch:
         tree = Path(scratch, NAME)

@@ -1,7 +1,7 @@
 """Seeded random partitions of events, and jobs with windows, joins and `dedup within`, with the SQL that gives the same rows.
 
 The SQL reads the rows that are not late from the tables l and r, and the fixed windows from w0 and w1. Windows and lateness are
-computed here from their definitions in docs/concepts/time.md.
+computed here from their definitions in docs/internals/behavior/time.md.
 """
 from __future__ import annotations
 

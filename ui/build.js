@@ -1,13 +1,15 @@
-// Usage: node build.js DIRECTORY
-// Bundles the page, and writes DIRECTORY/page_files.cc, which defines page_files() of src/api/page_files.h.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+// Usage: node build.js DIRECTORY MANUAL
+// Bundles the page, and writes DIRECTORY/page_files.cc, which defines page_files() of src/api/page_files.h. That also gets
+// the files of the manual's site, from the directory MANUAL.
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { buildSync } from "esbuild";
 
 const root = fileURLToPath(new URL(".", import.meta.url));
 const directory = resolve(process.argv[2]);
+const manual = resolve(process.argv[3]);
 const read = (...path) => readFileSync(join(root, ...path), "utf8");
 
 function bundle(entry) {
@@ -21,7 +23,26 @@ function licenses() {
   const notices = Object.entries(JSON.parse(read("package.json")).dependencies).map(
     ([name, version]) => `======== ${name} ${version}\n\n${read("node_modules", name, "LICENSE")}`,
   );
-  return `The web page contains these libraries, from npm.\n\n${notices.join("\n")}`;
+  const ofManual = readFileSync(join(manual, "licenses.txt"), "utf8");
+  return `The web page contains these libraries, from npm.\n\n${notices.join("\n")}\n${ofManual}`;
+}
+
+const CONTENT_TYPES = {
+  ".html": "text/html; charset=utf-8",
+  ".js": "text/javascript; charset=utf-8",
+  ".css": "text/css; charset=utf-8",
+  ".json": "application/json",
+  ".svg": "image/svg+xml",
+  ".png": "image/png",
+};
+
+function filesOfManual(folder) {
+  const entries = readdirSync(join(manual, folder), { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1));
+  return entries.flatMap((entry) => {
+    const path = `${folder}/${entry.name}`;
+    if (entry.isDirectory()) return filesOfManual(path);
+    return [[`/manual${path}`, CONTENT_TYPES[extname(path)] ?? "text/plain; charset=utf-8", readFileSync(join(manual, path))]];
+  });
 }
 
 // Question marks are escaped because two in a row can start a trigraph.
@@ -37,6 +58,7 @@ const files = [
   ["/ui/app.css", "text/css; charset=utf-8", bundle("src/style/main.css")],
   ["/ui/icon.svg", "image/svg+xml", read("src/icon.svg")],
   ["/ui/licenses.txt", "text/plain; charset=utf-8", licenses()],
+  ...filesOfManual(""),
 ];
 
 mkdirSync(directory, { recursive: true });

@@ -5,7 +5,7 @@ info:
   description: >-
     The HTTP API of a running node, used by the rainstorm commands and by other clients. On the Unix socket `api.sock`
     in the node's directory, processes of the same user need no token. Over TCP, every request except /healthz, /readyz, the web
-    page and /api/v1/login needs a user's token or the token in the cluster directory. A read-only token allows GET,
+    page, the manual and /api/v1/login needs a user's token or the token in the cluster directory. A read-only token allows GET,
     HEAD, the POST routes that change nothing, and the read requests of /api/v1/storage. A token with `append_to` allows
     only appending to that stream, /api/v1/whoami and /api/v1/machines. Every TCP address accepts HTTPS
     (docs/operating/https.md), and loopback addresses also accept plain HTTP. Requests with a foreign Origin, or over
@@ -152,6 +152,15 @@ paths:
       security: []
       parameters:
         - { name: file, in: path, required: true, schema: { type: string } }
+      responses:
+        "200": { description: the file }
+        "404": { $ref: "#/components/responses/Problem" }
+  /manual/{path}:
+    get:
+      summary: Get a file of the manual, which begins at index.html. The path may have slashes. Needs no token.
+      security: []
+      parameters:
+        - { name: path, in: path, required: true, schema: { type: string } }
       responses:
         "200": { description: the file }
         "404": { $ref: "#/components/responses/Problem" }

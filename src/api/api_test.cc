@@ -110,6 +110,13 @@ TEST_F(ApiTest, RevokingATokenEndsItsStreams) {
   EXPECT_EQ(call(served.tcp, asked).status, 401);
 }
 
+TEST_F(ApiTest, TheManualNeedsNoToken) {
+  for (const char* path : {"/manual/index.html", "/manual/concepts/time.html", "/manual/internals/behavior/time.html"})
+    EXPECT_NE(call(served.tcp, {.target = path}).body.find("<title>"), std::string::npos) << path;
+  for (const char* path : {"/manual/", "/manual/concepts", "/manual/../ui/app.js"})
+    EXPECT_EQ(call(served.tcp, {.target = path}).status, 404) << path;
+}
+
 TEST_F(ApiTest, UnknownRoutesMethodsAndParameters) {
   EXPECT_EQ(get("/api/v1/node/").status, 404);
   EXPECT_EQ(get("/ui/none.js").status, 404);

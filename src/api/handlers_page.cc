@@ -1,4 +1,4 @@
-// The files of the web page, and how a browser logs in.
+// The files of the web page and of the manual, and how a browser logs in.
 #include "api/access_service.h"
 #include "api/handlers_access.h"
 #include "api/json.h"
@@ -13,15 +13,20 @@ namespace {
 constexpr std::string_view kPagePolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
+// The manual's theme also has icons in its style sheet, and aligns the cells of tables by attributes.
+constexpr std::string_view kManualPolicy =
+    "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "
+    "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 }  // namespace
 
 StatusOr<ApiReply> get_page_file(const ApiRequest& request, const NodeService&) {
   const PageFile* file = find_page_file(request.target.path);
   if (file == nullptr) return make_error(ErrorId::kApiPath, "unknown path " + request.target.path.substr(0, 100));
   ApiReply reply{200, std::string(file->content_type), std::string(file->content)};
-  reply.headers = {{"Content-Security-Policy", std::string(kPagePolicy)},
-                   {"X-Frame-Options", "DENY"},
-                   {"Referrer-Policy", "no-referrer"}};
+  reply.headers = {
+      {"Content-Security-Policy", std::string(file->path.starts_with("/manual/") ? kManualPolicy : kPagePolicy)},
+      {"X-Frame-Options", "DENY"},
+      {"Referrer-Policy", "no-referrer"}};
   return reply;
 }
 

@@ -1,11 +1,12 @@
-// The files of the web page. The build bundles them from ui/ and embeds them in the binary (cmake/ui.cmake).
+// The files of the web page and of the manual. The build makes them from ui/ and docs/, and embeds them in the binary
+// (cmake/ui.cmake).
 #pragma once
 #include <span>
 #include <string_view>
 
 namespace rs {
 struct PageFile {
-  std::string_view path;  // "/" for the HTML, and "/ui/NAME" for the other files.
+  std::string_view path;  // "/" for the page's HTML, "/ui/NAME" for its other files, and "/manual/PATH".
   std::string_view content_type;
   std::string_view content;
 };

@@ -14,12 +14,13 @@ namespace rs {
 namespace {
 constexpr size_t kBody = kMostRequestBytes;
 
-// Word by word; what a part in braces of the pattern stands for goes to *words.
+// Word by word; what a part in braces of the pattern stands for goes to *words. {path} stands for all the rest.
 bool matches(std::string_view pattern, std::string_view path, std::vector<std::string_view>* words) {
   RS_CHECK(pattern.starts_with('/'), "a route begins at the root");
   words->clear();
   while (!pattern.empty() && !path.empty()) {
-    const std::string_view wanted = pattern.substr(0, pattern.find('/', 1)), given = path.substr(0, path.find('/', 1));
+    const std::string_view wanted = pattern.substr(0, pattern.find('/', 1));
+    const std::string_view given = wanted == "/{path}" ? path : path.substr(0, path.find('/', 1));
     const bool any = wanted.starts_with("/{");
     if (any ? given.size() < 2 || given[0] != '/' : wanted != given) return false;
     if (any) words->push_back(given.substr(1));
@@ -56,6 +57,7 @@ std::vector<Route> with_page_routes(std::vector<Route> all) {
   constexpr size_t kLoginBytes = 1024;
   all.insert(all.end(), {{"GET", "/", Access::kAnybody, 0, {}, get_page_file},
                          {"GET", "/ui/{file}", Access::kAnybody, 0, {}, get_page_file},
+                         {"GET", "/manual/{path}", Access::kAnybody, 0, {}, get_page_file},
                          {"GET", "/api/v1/whoami", Access::kUser, 0, {}, get_whoami},
                          {"POST", "/api/v1/login-codes", Access::kReader, 0, {"local"}, post_login_code},
                          {"POST", "/api/v1/login", Access::kAnybody, kLoginBytes, {}, post_login}});

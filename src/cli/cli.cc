@@ -18,6 +18,7 @@
 #include "cli/options.h"
 #include "cli/progress.h"
 #include "cli/query/prompt.h"
+#include "cli/reference/reference.h"
 #include "cli/render.h"
 #include "cli/render_profile.h"
 #include "cli/result/display.h"
@@ -167,8 +168,13 @@ int Commands::help() {
   const auto page = help_page(invocation_.argument);
   if (!page.ok()) return fail(page.status());
   if (!invocation_.json) return say(*page);
-  if (invocation_.argument != "exit-codes")
-    return say(JsonObject().text("page", invocation_.argument).text("text", *page).str() + "\n");
+  if (invocation_.argument != "exit-codes") {
+    JsonObject object;
+    object.text("page", invocation_.argument).text("text", *page);
+    const std::vector<ReferenceGroup> groups = reference_of(invocation_.argument);
+    if (!groups.empty()) object.array("groups", reference_json(groups));
+    return say(object.str() + "\n");
+  }
   for (const ExitRow& row : exit_table()) {
     JsonObject object;
     object.number("exit_code", static_cast<uint64_t>(row.code)).text("meaning", row.meaning);

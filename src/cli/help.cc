@@ -28,6 +28,7 @@
 #include "cli/help_tap_page.h"
 #include "cli/help_time_page.h"
 #include "cli/help_web_pages.h"
+#include "cli/reference/reference.h"
 #include "cli/render.h"
 #include "cli/stream/help_page.h"
 #include "codecs/codec.h"
@@ -37,18 +38,20 @@
 namespace rs {
 namespace {
 constexpr size_t kColumns = 80;
+constexpr HelpPage kStatementsPage = {"statements", "the statements and clauses of SQL, with examples", ""};
+constexpr HelpPage kFunctionsPage = {"functions", "all functions and aggregates, with examples", ""};
 constexpr HelpPage kExitPage = {"exit-codes", "the meaning of each exit code", ""};
 constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,       kSqlPage,         kSubmitPage, kJobsPage,     kTapPage,      kResumePage,      kUpdatePage,
-    kSnapshotPage,  kTestPage,        kWaitPage,   kDlqPage,      kPipelinePage, kConnectorsPage,  kVerbsPage,
-    kRowsPage,      kExpressionsPage, kTimePage,   kBranchesPage, kChangesPage,  kConnectionsPage, kTablesPage,
-    kOperatorsPage, kJobFilePage,     kStatePage,  kSparkPage,    kNodePage,     kNodeRunPage,     kNodeConfigPage,
-    kMachinesPage,  kHttpsPage,       kUiPage,     kStatusPage,   kConfigPage,   kLogsPage,        kGrepPage,
-    kFsPage,        kStreamPage,      kShellPage,  kDevPage,      kExplainPage,  kCompletionPage,  kVersionPage,
-    kExitPage,      kErrorsPage,      kSchemaPage, kManPage};
+    kRunPage,         kSqlPage,        kStatementsPage,  kSubmitPage,    kJobsPage,   kTapPage,      kResumePage,
+    kUpdatePage,      kSnapshotPage,   kTestPage,        kWaitPage,      kDlqPage,    kPipelinePage, kConnectorsPage,
+    kVerbsPage,       kRowsPage,       kExpressionsPage, kFunctionsPage, kTimePage,   kBranchesPage, kChangesPage,
+    kConnectionsPage, kTablesPage,     kOperatorsPage,   kJobFilePage,   kStatePage,  kSparkPage,    kNodePage,
+    kNodeRunPage,     kNodeConfigPage, kMachinesPage,    kHttpsPage,     kUiPage,     kStatusPage,   kConfigPage,
+    kLogsPage,        kGrepPage,       kFsPage,          kStreamPage,    kShellPage,  kDevPage,      kExplainPage,
+    kCompletionPage,  kVersionPage,    kExitPage,        kErrorsPage,    kSchemaPage, kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");
@@ -59,6 +62,8 @@ std::string text_of_page(const HelpPage& page) {
   if (page.topic == kConnectorsPage.topic)
     return absl::StrReplaceAll(std::string(page.text), {{"$SOURCES", sources_help()}, {"$SINKS", sinks_help()}});
   if (page.topic == kExpressionsPage.topic) return rows::expression_help();
+  if (page.topic == kStatementsPage.topic || page.topic == kFunctionsPage.topic)
+    return reference_text(reference_of(page.topic), kColumns);
   if (page.topic != kVerbsPage.topic) return std::string(page.text);
   RS_CHECK(page.text.find("$VERBS") != page.text.npos, "the page has a place for the table of verbs");
   const std::string reserved = absl::StrJoin(reserved_words(), " ", absl::StreamFormatter());
@@ -119,7 +124,7 @@ std::string man_page() {
   text += ".SH NAME\nrainstorm \\- parallel Unix pipelines with exactly-once results\n";
   text += man_section("synopsis", synopsis());
   for (const HelpPage& page : kPages)
-    if (!page.text.empty()) text += man_section(page.topic, text_of_page(page));
+    if (const std::string body = text_of_page(page); !body.empty()) text += man_section(page.topic, body);
   return text + man_section("exit status", exit_page());
 }
 }  // namespace
@@ -136,7 +141,7 @@ StatusOr<std::string> help_page(std::string_view topic) {
   if (topic.empty() || topic == "help") return overview();
   if (topic == "export") topic = kSparkPage.topic;
   if (topic == "operator") topic = kOperatorsPage.topic;
-  if (topic == "functions" || topic == "where" || topic == "set") topic = kExpressionsPage.topic;
+  if (topic == "where" || topic == "set") topic = kExpressionsPage.topic;
   if (topic == "stats" || topic == "parse" || topic == "dedup" || topic == "lookup" || topic == "unnest")
     topic = kRowsPage.topic;
   if (topic == "limit" || topic == "drop" || topic == "rename" || topic == "pivot" || topic == "unpivot" ||

@@ -20,6 +20,7 @@ statements in the dialect of DuckDB and PostgreSQL, separated by semicolons:
   DESCRIBE 'SOURCE'            list the columns and types of a source or a query
   SET TimeZone = 'Europe/Oslo'
   EXPLAIN SELECT ...           show the plan and its state, and run nothing
+`rainstorm help statements` has all statements and clauses, with examples.
 
   -f, --script FILE   read the script from FILE
   --state NAME        run exactly once. The state keeps the script and its plan;

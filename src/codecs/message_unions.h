@@ -1,5 +1,6 @@
-// How a value of a union names its branch in JSON (docs/connectors/avro-protobuf.md). A record has the tag as its first
-// member, as in {"_branch":"Deposit","amount":7}. Any other value is wrapped, as in {"_branch":"long","value":7}.
+// How a value of a union names its branch in JSON (docs/internals/behavior/avro-protobuf.md). A record has the tag as
+// its first member, as in {"_branch":"Deposit","amount":7}. Any other value is wrapped, as in
+// {"_branch":"long","value":7}.
 #pragma once
 #include <optional>
 #include <string>

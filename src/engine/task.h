@@ -1,5 +1,5 @@
 // One task of a job: what all kinds have in common. A loop (io/runner.h) around the pure halves Inbox and Outbox: it
-// takes messages, lets the kind work, reports the end. Which protocol rule is where: ARCHITECTURE.md.
+// takes messages, lets the kind work, reports the end. Which protocol rule is where: docs/internals/code-map.md.
 //
 // Threads: step() and all it calls run on the task's thread; post() and counters() may be used by all.
 #pragma once

@@ -1,4 +1,7 @@
-"""The ways in which Spark may differ from the embedded engine. docs/guides/spark-differences.md states each of them."""
+"""The ways in which Spark may differ from the embedded engine.
+
+docs/internals/behavior/spark-differences.md states each of them.
+"""
 from __future__ import annotations
 
 import json

@@ -4,7 +4,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import runpy
 import shlex
 import shutil
 import signal
@@ -19,9 +18,10 @@ from comparison import PATIENCE_S, by_directory, differences, files_in, is_refus
 from installation import ROOT
 from testbed import Testbed
 
-sys.path.append(str(ROOT / "bench"))
+sys.path += [str(ROOT / "bench"), str(ROOT / "tools/manual")]
 from nexmark_inputs import write_imitation  # noqa: E402
 from nexmark_queries import QUERIES  # noqa: E402
+from pages import markdown_lines  # noqa: E402
 
 SHORT = ["check_a_few_examples"]
 NEXMARK_EVENTS = 20_000
@@ -97,9 +97,9 @@ def report(results: dict[str, list[str]]) -> None:
 
 
 def commands_of(page: str) -> Iterator[tuple[str, str]]:
-    """Yields each command of a page of the manual, with the heading above it."""
+    """Yields each command of a page in test/one_liners, with the heading above it."""
     heading = ""
-    for _, language, text in runpy.run_path(str(ROOT / "test/docs"))["markdown_lines"](ROOT / "docs/guides" / page):
+    for _, language, text in markdown_lines((ROOT / "test/one_liners" / page).read_text("utf-8")):
         if language is None and text.startswith("#"):
             heading = text.lstrip("# ")
         elif language == "console" and text.startswith("$ "):

@@ -43,6 +43,9 @@ function TopBar({ section, onHelp }: { section: string; onHelp: () => void }) {
       <div class="tools">
         <span class="muted optional">{place} · times in UTC</span>
         {read_only && !single_job && <span class="badge">read-only</span>}
+        <a class="help" href="manual/index.html" target="_blank" rel="noreferrer">
+          Help
+        </a>
         <button class="plain optional" aria-label="Keyboard shortcuts" title="Keyboard shortcuts" onClick={onHelp}>
           <Icon name="keyboard" />
         </button>

@@ -36,7 +36,8 @@ export async function openPage(browser: Browser, link: string, faults: string[])
   });
   page.on("request", (request) => {
     const url = new URL(request.url());
-    if (url.origin !== origin || !/^\/($|healthz$|ui\/|api\/v1\/)/.test(url.pathname)) faults.push(`request for ${request.url()}`);
+    const isOwn = url.origin === origin && /^\/($|healthz$|ui\/|manual\/|api\/v1\/)/.test(url.pathname);
+    if (!isOwn) faults.push(`request for ${request.url()}`);
   });
   await page.goto(link);
   return page;

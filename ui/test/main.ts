@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 
 import * as acting from "./acting";
 import { chart, see, visit } from "./browser";
+import { readsAndSearchesTheManual } from "./manual";
 import { type Scene, withScene } from "./scene";
 import * as watching from "./watching";
 
@@ -13,6 +14,7 @@ import * as watching from "./watching";
 const STEPS = [
   acting.signsInWithTheLink,
   watching.showsTheGraphAndTheHistory,
+  readsAndSearchesTheManual,
   watching.showsRowsAsText,
   watching.marksTheBottleneckAndExplainsScaling,
   acting.writesPreviewsAndSubmitsAJob,
