@@ -26,13 +26,13 @@ def on_files(files: Any, **_: Any) -> Any:
 
 def separate_output(block: re.Match[str]) -> str:
     """Gives commands blocks of their own, without prompts, so that the copy button takes what can be pasted."""
-    parts, commands = [], ""
+    parts, commands, fence = [], "", "``` {.bash .command}\n"
     for example in examples_in(block[1]):
         commands += example.command + "\n"
         if example.output:
-            parts += [f"```bash\n{commands}```", f"``` {{.text .output}}\n{example.output}```"]
+            parts += [f"{fence}{commands}```", f"``` {{.text .output}}\n{example.output}```"]
             commands = ""
-    return "\n\n".join([*parts, f"```bash\n{commands}```"] if commands else parts)
+    return "\n\n".join([*parts, f"{fence}{commands}```"] if commands else parts)
 
 
 def on_page_markdown(markdown: str, page: Any, files: Any, **_: Any) -> str:

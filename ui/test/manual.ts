@@ -17,6 +17,7 @@ export async function readsAndSearchesTheManual({ page, browser, faults, shoot }
   await see(manual.getByRole("heading"), "Late rows");
   await shoot("manual-time", manual);
 
+  await manual.locator("pre").first().scrollIntoViewIfNeeded(); // The theme adds a button when its block is visible.
   await manual.getByTitle("Copy to clipboard").first().click();
   const copied = await manual.evaluate(() => navigator.clipboard.readText());
   assert.match(copied, /^printf [^]*\nrainstorm run .*'\n?$/, "the button copies the commands without prompts or output");
