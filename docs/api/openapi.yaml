@@ -155,6 +155,18 @@ paths:
       responses:
         "200": { description: the file }
         "404": { $ref: "#/components/responses/Problem" }
+  /manual:
+    get:
+      summary: Go to the first page of the manual. Needs no token.
+      security: []
+      responses:
+        "302": { description: the location of that page }
+  /manual/:
+    get:
+      summary: Go to the first page of the manual. Needs no token.
+      security: []
+      responses:
+        "302": { description: the location of that page }
   /manual/{path}:
     get:
       summary: Get a file of the manual, which begins at index.html. The path may have slashes. Needs no token.

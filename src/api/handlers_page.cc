@@ -30,6 +30,13 @@ StatusOr<ApiReply> get_page_file(const ApiRequest& request, const NodeService&) 
   return reply;
 }
 
+// The new location is relative, so that it also holds behind a proxy that adds a prefix.
+StatusOr<ApiReply> get_manual(const ApiRequest& request, const NodeService&) {
+  ApiReply reply{302, "text/plain", ""};
+  reply.headers = {{"Location", request.target.path.ends_with('/') ? "index.html" : "manual/index.html"}};
+  return reply;
+}
+
 StatusOr<ApiReply> get_whoami(const ApiRequest& request, const NodeService& node) {
   RS_CHECK(request.caller != nullptr, "the route needs a token");
   constexpr std::string_view kNamedToken = "token ";

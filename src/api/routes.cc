@@ -57,6 +57,8 @@ std::vector<Route> with_page_routes(std::vector<Route> all) {
   constexpr size_t kLoginBytes = 1024;
   all.insert(all.end(), {{"GET", "/", Access::kAnybody, 0, {}, get_page_file},
                          {"GET", "/ui/{file}", Access::kAnybody, 0, {}, get_page_file},
+                         {"GET", "/manual", Access::kAnybody, 0, {}, get_manual},
+                         {"GET", "/manual/", Access::kAnybody, 0, {}, get_manual},
                          {"GET", "/manual/{path}", Access::kAnybody, 0, {}, get_page_file},
                          {"GET", "/api/v1/whoami", Access::kUser, 0, {}, get_whoami},
                          {"POST", "/api/v1/login-codes", Access::kReader, 0, {"local"}, post_login_code},

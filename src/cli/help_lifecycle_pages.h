@@ -115,8 +115,8 @@ print writes to the log. An exception shows its traceback and its line. Test an
 operator without the engine with rainstorm.testing.Harness, or with
 `RAINSTORM_BY=7 python3 count.py < sample`; both need the wheel.
 
-In other languages, implement docs/internals/formats/operator.md and write the stage as
-`operator PROGRAM ARG...`. See docs/guides/operators.md.
+In other languages, implement docs/internals/formats/operator.md and write the
+stage as `operator PROGRAM ARG...`. See docs/guides/operators.md.
 
   rainstorm run 'file:access.log | by 7 | ./count.py'
 )page"};

@@ -134,9 +134,9 @@ Settings follow the name: stream:web from=latest. With an endless source, keyed
 results are written whenever they change. `run` can also use the streams and
 files of a cluster, and waits while the cluster is unreachable.
 
-See docs/connectors/logs.md for tail:, docs/connectors/streams.md for stream: and
-tail:hydfs:. Put csv: or json: before any source or sink to read or write a
-table, as in json:tail:app.log (rainstorm help tables).
+See docs/connectors/logs.md for tail:, docs/connectors/streams.md for stream:.
+Put csv: or json: before any source or sink to read or write a table, as in
+json:tail:app.log (rainstorm help tables).
 
   rainstorm run --state ship 'tail:/var/log/nginx/*.log > stream:web'
   rainstorm submit --detach 'stream:web | grep " 500 " > stream:errors'

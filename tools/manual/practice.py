@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Opens a shell for the examples of the manual, in a temporary copy of examples/. `./dev practice` calls this script.
 
-The servers listen on loopback. When the shell ends, they stop, as does everything that it has started, and all data is deleted.
+The servers listen on loopback. When the shell ends, they stop, as do its jobs and nodes, and all data is deleted.
 """
 from __future__ import annotations
 
@@ -75,11 +75,13 @@ def start_servers(names: list[str], work: Path, owner: contextlib.ExitStack) -> 
     return connections
 
 
-def end_processes(variable: str) -> None:
-    """Kills the processes that have inherited this NAME=VALUE, which includes the nodes of a detached cluster."""
+def end_processes(variable: str, binary: Path) -> None:
+    """Kills the jobs and the nodes that have inherited this NAME=VALUE. A browser that one of them has opened stays."""
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
-            if variable.encode() in (process / "environ").read_bytes().split(b"\0"):
+            program = os.readlink(process / "exe").removesuffix(" (deleted)")
+            is_ours = program == str(binary) or Path(program).name == "etcd"
+            if is_ours and variable.encode() in (process / "environ").read_bytes().split(b"\0"):
                 os.kill(int(process.name), signal.SIGKILL)
 
 
@@ -108,9 +110,11 @@ def main() -> int:
         environment.update(PATH=f"{scratch}/bin:{os.environ['PATH']}", PS1="practice$ ", HISTFILE="/dev/null", LC_COLLATE="C",
                            XDG_STATE_HOME=f"{scratch}/state", RAINSTORM_CLUSTER=f"{scratch}/cluster",
                            RAINSTORM_CONNECTIONS=str(connections))
-        owner.callback(end_processes, f"XDG_STATE_HOME={scratch}/state")
-        print(f"This shell is in {work}. `exit` stops everything that it has started, and deletes that folder.", file=sys.stderr)
-        subprocess.Popen(["bash", "--norc"], cwd=work, env=environment).wait()
+        owner.callback(end_processes, f"XDG_STATE_HOME={scratch}/state", options.binary.resolve())
+        print(f"This shell is in {work}. `exit` stops its jobs and servers, and deletes that folder.", file=sys.stderr)
+        shell = subprocess.Popen(["bash", "--norc"], cwd=work, env=environment)
+        owner.callback(shell.kill)
+        shell.wait()
     return 0
 
 
