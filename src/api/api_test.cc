@@ -77,7 +77,8 @@ TEST_F(ApiTest, WithTheTokenOrByTheSocketEveryRouteIsOpen) {
       // All others need a body.
       const bool begins =
           route.path == "/api/v1/join" || route.path == "/api/v1/leave" || route.path == "/api/v1/meta/recover";
-      EXPECT_EQ(answer->status, route.method == "GET" ? 200 : begins ? 202 : 400) << route.path;
+      const int for_get = route.path.starts_with("/manual") ? 302 : 200;
+      EXPECT_EQ(answer->status, route.method == "GET" ? for_get : begins ? 202 : 400) << route.path;
       EXPECT_EQ(io::find_header(answer->headers, "x-content-type-options"), "nosniff");
     }
   }

@@ -11,10 +11,11 @@ struct Reason {
   int status;
   std::string_view words;
 };
-constexpr std::array<Reason, 20> kReasons = {{{200, "OK"},
+constexpr std::array<Reason, 21> kReasons = {{{200, "OK"},
                                               {201, "Created"},
                                               {202, "Accepted"},
                                               {204, "No Content"},
+                                              {302, "Found"},
                                               {400, "Bad Request"},
                                               {401, "Unauthorized"},
                                               {403, "Forbidden"},
