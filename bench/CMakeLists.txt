@@ -55,6 +55,9 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_queries_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/queries.py --short --binary $<TARGET_FILE:rainstorm>
           --folder ${CMAKE_BINARY_DIR}/bench)
+  rs_test(bench_analytics_short TIMEOUT 600 LABEL bench LONG ALONE
+          COMMAND ${CMAKE_SOURCE_DIR}/bench/analytics.py --short --binary $<TARGET_FILE:rainstorm>
+          --folder ${CMAKE_BINARY_DIR}/bench)
   rs_test(bench_nodes_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/nodes.py --short --binary $<TARGET_FILE:rainstorm>
           --simulator $<TARGET_FILE:bench_nodes> --folder ${CMAKE_BINARY_DIR}/bench)

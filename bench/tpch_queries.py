@@ -25,7 +25,6 @@ from real_cluster import check  # noqa: E402
 from report import flattened, labeled, number, spread, table  # noqa: E402
 from tpch import DUCKDB, GENERATOR, PROGRAMS, install  # noqa: E402
 
-TABLES = ("customer", "lineitem", "nation", "orders", "part", "partsupp", "region", "supplier")
 MEMORY = "512MiB"
 # For each query, the parameters with which the specification validates it, and the number of rows that it asks for.
 PARAMETERS = {
@@ -67,7 +66,8 @@ def generated(place: Place, scale: float, kind: str) -> str:
 def run_ours(place: Place, directory: str, kind: str, query: str, flags: list[str]) -> tuple[float, float]:
     """Returns the seconds of the whole process, and its peak of resident memory in MB."""
     *views, last = query.split(";")
-    tables = [f"CREATE TABLE {name} FROM '{directory}/{name}.{kind}'" for name in TABLES if re.search(rf"\b{name}\b", query)]
+    tables = [f"CREATE TABLE {path.stem} FROM '{path}'" for path in sorted(Path(directory).glob(f"*.{kind}"))
+              if re.search(rf"\b{path.stem}\b", query)]
     script = ";".join([*tables, *views, f"COPY ({last}) TO '{place.path('scratch/ours.jsonl')}'"])
     start = time.monotonic()
     process = subprocess.Popen([place.binary, "sql", "-q", "--temp-dir", place.path("scratch"), *flags, script],
@@ -82,7 +82,7 @@ def run_theirs(place: Place, directory: str, kind: str, query: str) -> float:
     return float(subprocess.check_output([*peer, directory, kind, query, place.path("scratch/theirs.jsonl")], text=True))
 
 
-def check_answers(place: Place, query: int) -> None:
+def check_answers(place: Place, query: str) -> None:
     """DuckDB computes quotients and averages as floats, so numbers need to agree in ten digits."""
     def same(a: object, b: object) -> bool:
         if isinstance(a, (int, float)) and isinstance(b, (int, float)):
@@ -90,32 +90,35 @@ def check_answers(place: Place, query: int) -> None:
         return a == b
     ours, theirs = ([list(json.loads(line).values()) for line in Path(place.path(f"scratch/{name}.jsonl")).open()]
                     for name in ("ours", "theirs"))
-    check(len(ours) == len(theirs), f"query {query}: {len(ours)} rows, but DuckDB has {len(theirs)}")
+    check(len(ours) == len(theirs), f"{query}: {len(ours)} rows, but DuckDB has {len(theirs)}")
     for a, b in zip(ours, theirs):
-        check(len(a) == len(b) and all(map(same, a, b)), f"query {query}: {a}, but DuckDB has {b}")
+        check(len(a) == len(b) and all(map(same, a, b)), f"{query}: {a}, but DuckDB has {b}")
 
 
-def contest(options: argparse.Namespace, kind: str) -> Result:
+def race_queries(place: Place, directory: str, kind: str, texts: dict[str, str], runs: int, data: str) -> Result:
+    """Each file of this kind in the directory is a table. `data` describes them in the result."""
     races: dict[str, dict[str, list[float]]] = {}
-    with scratch(options) as place:
-        install(place)
-        directory = generated(place, options.scale, kind)
-        for query, text in queries(place).items():
-            if query not in options.queries:
-                continue
-            pairs = [(run_ours(place, directory, kind, text, [])[0], run_theirs(place, directory, kind, text))
-                     for _ in range(options.runs)]
-            check_answers(place, query)
-            races[f"q{query}"] = {"RainStorm": [pair[0] for pair in pairs], f"DuckDB {DUCKDB}": [pair[1] for pair in pairs]}
-            say(f"  q{query}: {' s against '.join(map(spread, races[f'q{query}'].values()))} s")
+    for name, text in texts.items():
+        pairs = [(run_ours(place, directory, kind, text, [])[0], run_theirs(place, directory, kind, text)) for _ in range(runs)]
+        check_answers(place, name)
+        races[name] = {"RainStorm": [pair[0] for pair in pairs], f"DuckDB {DUCKDB}": [pair[1] for pair in pairs]}
+        say(f"  {name}: {' s against '.join(map(spread, races[name].values()))} s")
     ratios = {name: median(ours) / median(theirs) for name, race in races.items() for ours, theirs in [race.values()]}
     worst = max(ratios, key=lambda name: ratios[name])
     rows = [[name, *map(spread, race.values()), number(ratios[name])] for name, race in races.items()]
-    return Result(f"Scale factor {options.scale:g}, runs of each query: {options.runs}. In the geometric mean, RainStorm takes "
+    return Result(f"{data}, runs of each query: {runs}. In the geometric mean, RainStorm takes "
                   f"**{number(geometric_mean(ratios.values()))} times DuckDB's time**. The worst query is {worst}, with "
                   f"{number(ratios[worst])}.\n\n"
                   + table(["query", "RainStorm, s", f"DuckDB {DUCKDB}, s", "RainStorm ÷ DuckDB"], rows), flattened("s", races),
                   min_runs=1)
+
+
+def contest(options: argparse.Namespace, kind: str) -> Result:
+    with scratch(options) as place:
+        install(place)
+        chosen = {f"q{query}": text for query, text in queries(place).items() if query in options.queries}
+        directory = generated(place, options.scale, kind)
+        return race_queries(place, directory, kind, chosen, options.runs, f"Scale factor {options.scale:g}")
 
 
 def csv(options: argparse.Namespace) -> Result:
@@ -138,7 +141,7 @@ def memory(options: argparse.Namespace) -> Result:
             if query in options.queries:
                 runs[f"q{query}"] = run_ours(place, directory, "csv", text, ["--memory", MEMORY])
                 run_theirs(place, directory, "parquet", text)
-                check_answers(place, query)
+                check_answers(place, f"q{query}")
     slowest, largest = (max(runs, key=lambda name: runs[name][column]) for column in (0, 1))
     return Result(f"With `--memory {MEMORY}`, in one run each from CSV, all {len(runs)} queries give DuckDB's answer. "
                   f"The slowest is {slowest} with {number(runs[slowest][0])} s, and the largest {largest} with a peak of "
