@@ -10,6 +10,7 @@
 #include "format/field_spec.h"
 #include "rows/program/value_range.h"
 #include "rows/value/arena.h"
+#include "rows/vector/vector.h"
 
 namespace rs {
 class ColumnarFile {
@@ -47,9 +48,9 @@ class ColumnarFile {
   // forwards within a group decodes nothing twice. read_lines() appends JSON Lines, and requires that whole rows are
   // chosen.
   virtual StatusOr<size_t> read_lines(const Rows& rows, std::string* lines) = 0;
-  // Fills one column for each path with the values that parsing those lines would give. They are valid until the next
+  // Sets one vector for each path to the values that parsing those lines would give. They are valid until the next
   // call, or until the arena is cleared.
-  virtual StatusOr<size_t> read_values(const Rows& rows, std::span<rows::Column> columns, rows::Arena* arena) = 0;
+  virtual StatusOr<size_t> read_values(const Rows& rows, std::span<rows::Vector> columns, rows::Arena* arena) = 0;
 
  protected:
   std::vector<Group> groups_;

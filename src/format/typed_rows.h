@@ -9,14 +9,14 @@
 
 namespace rs {
 namespace rows {
-struct Value;
+struct Vector;
 }
 
 class TypedRows {
  public:
   virtual ~TypedRows() = default;
   virtual const char* first_line() const = 0;
-  virtual const rows::Value* column(const JsonPath& path) const = 0;  // REQUIRES: the program parses this path.
+  virtual const rows::Vector& column(const JsonPath& path) const = 0;  // REQUIRES: the program parses this path.
   virtual std::string json(size_t row) const = 0;  // For people: an object with the columns that have been read.
   // For a quarantine: reads the other columns too, and returns the row's text without a line feed.
   virtual StatusOr<std::string> whole_row(size_t row) const = 0;

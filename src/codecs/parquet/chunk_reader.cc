@@ -183,9 +183,9 @@ bool ChunkReader::decode_values(size_t count) {
   if (count > 0 && (choices == 0 || !value_runs_.read(indexes, static_cast<uint32_t>(choices - 1)))) return false;
   if (is_indexed) return true;
   plain.numbers.resize(count);
-  const int64_t* const numbers = has_indexes_ ? dictionary.numbers.data() : nullptr;
-  std::ranges::transform(indexes, plain.numbers.begin(),
-                         [numbers](int64_t i) { return numbers != nullptr ? numbers[i] : i; });
+  static constexpr int64_t kTruths[] = {0, 1};
+  const int64_t* const numbers = has_indexes_ ? dictionary.numbers.data() : kTruths;
+  std::ranges::transform(indexes, plain.numbers.begin(), [numbers](uint32_t i) { return numbers[i]; });
   return true;
 }
 

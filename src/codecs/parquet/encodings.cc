@@ -1,6 +1,7 @@
 #include "codecs/parquet/encodings.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <utility>
 
@@ -63,6 +64,25 @@ bool read_delta_bytes(ByteReader& in, bool has_prefixes, size_t width, size_t mo
   return true;
 }
 
+// Unpacks groups of eight values, each of which takes kBits bytes. The result is negative if a value exceeds
+// `greatest`.
+template <size_t kBits>
+int64_t unpack_eights(const char* packed, size_t groups, int64_t greatest, uint32_t* to) {
+  int64_t margins = 0;
+  for (; groups > 0; --groups, packed += kBits, to += 8) {
+#pragma GCC unroll 8
+    for (size_t i = 0; i < 8; ++i) {
+      to[i] = static_cast<uint32_t>(word_at<uint64_t>(packed + i * kBits / 8) >> i * kBits % 8 &
+                                    ((uint64_t{1} << kBits) - 1));
+      margins |= greatest - to[i];
+    }
+  }
+  return margins;
+}
+constexpr auto kUnpackers = []<size_t... kBits>(std::index_sequence<kBits...>) {
+  return std::array{unpack_eights<kBits>...};
+}(std::make_index_sequence<33>());
+
 bool join_byte_streams(std::string_view input, size_t width, std::string* plain) {
   if (width == 0 || input.size() % width != 0) return false;
   plain->resize(input.size());
@@ -96,10 +116,10 @@ bool read_plain_values(const SchemaNode& leaf, size_t count, std::string_view* i
     }
   } else {
     values->numbers.resize(count);
-    for (int64_t& number : values->numbers) {
-      number = width == 4 ? word_at<int32_t>(at) : word_at<int64_t>(at);
-      at += width;
-    }
+    int64_t* const to = values->numbers.data();
+    if (width == 8 && count > 0) std::memcpy(to, at, count * width);
+    for (size_t i = 0; width == 4 && i < count; ++i) to[i] = word_at<int32_t>(at + 4 * i);
+    at += count * width;
   }
   *input = {at, end};
   return true;
@@ -154,26 +174,27 @@ bool RunDecoder::skip_run(size_t count, uint32_t value) {
 }
 
 bool RunDecoder::read(std::span<uint32_t> values, uint32_t greatest) {
-  uint32_t seen = 0;
+  int64_t margins = 0;
   while (!values.empty()) {
-    if (left_ == 0 && !begin_run()) return false;
-    const std::span<uint32_t> run = values.first(std::min<uint64_t>(left_, values.size()));
-    if (const char* const packed = packed_) {
-      const uint64_t bits = bits_, mask = (uint64_t{1} << bits) - 1;
-      uint64_t bit = bit_;
-      for (uint32_t& value : run) {
-        value = static_cast<uint32_t>(word_at<uint64_t>(packed + bit / 8) >> bit % 8 & mask);
-        seen = std::max(seen, value);
-        bit += bits;
-      }
-      bit_ = bit;
+    while (left_ == 0)  // A run may be empty.
+      if (!begin_run()) return false;
+    size_t count = std::min<uint64_t>(left_, values.size());
+    if (packed_ == nullptr) {
+      std::fill_n(values.data(), count, repeated_);
+      margins |= int64_t{greatest} - repeated_;
+    } else if (bit_ % 8 == 0 && count >= 8) {
+      count -= count % 8;
+      margins |= kUnpackers[bits_](packed_ + bit_ / 8, count / 8, greatest, values.data());
     } else {
-      std::ranges::fill(run, repeated_);
-      seen = std::max(seen, repeated_);
+      count = 1;
+      values[0] =
+          static_cast<uint32_t>(word_at<uint64_t>(packed_ + bit_ / 8) >> bit_ % 8 & ((uint64_t{1} << bits_) - 1));
+      margins |= int64_t{greatest} - values[0];
     }
-    left_ -= run.size();
-    values = values.subspan(run.size());
+    bit_ += count * bits_;
+    left_ -= count;
+    values = values.subspan(count);
   }
-  return seen <= greatest;
+  return margins >= 0;
 }
 }  // namespace rs::codecs

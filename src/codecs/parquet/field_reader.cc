@@ -19,7 +19,11 @@ bool has_overlong_value(const PlainValues& values) {
 }  // namespace
 
 FieldReader::FieldReader(PageSource* source, Field field, const JsonPath& within)
-    : source_(*source), field_(std::move(field)), is_flat_(field_.leaf != nullptr && within.empty()), maker_(within) {
+    : source_(*source),
+      field_(std::move(field)),
+      is_flat_(field_.leaf != nullptr && within.empty()),
+      maker_(within),
+      form_(is_flat_ ? word_form_of(*field_.leaf) : rows::WordForm()) {
   RS_CHECK(field_.repeated == 1, "the field occurs once in each row");
   add_columns(&field_);
 }
@@ -38,8 +42,7 @@ void FieldReader::open(const GroupMetadata& group) {
   RS_CHECK(field_.end_column <= group.chunks.size(), "a row group has each column of the schema");
   for (size_t number = field_.first_column; number < field_.end_column; ++number)
     column(number).open(group.chunks[number]);
-  dictionary_.clear();
-  dictionary_texts_.clear();
+  longest_entry_ = 0;
 }
 
 void FieldReader::skip_rows(uint64_t rows) {
@@ -124,10 +127,10 @@ void FieldReader::print_key(const Field& key) {
   *text_ += ':';
 }
 
-size_t FieldReader::read_row(rows::Value* value, rows::Arena* arena) {
+size_t FieldReader::read_row(size_t row, rows::Arena* arena) {
   json_.clear();
   print_row(&json_);
-  *value = maker_.of_json(json_, arena);
+  rows::room_in(&values_, row + 1)[row] = maker_.of_json(json_, arena);
   return json_.size();
 }
 
@@ -137,39 +140,87 @@ size_t FieldReader::flat_rows_at_hand() {
   ChunkReader& reader = columns_[0];
   if (definition(field_.first_column) < 0) return 0;
   if (!reader.is_indexed) return reader.left_in_page();
-  if (dictionary_.empty()) {
-    if (has_overlong_value(reader.dictionary)) source_.fail(kRowTooLong);
-    dictionary_.resize(source_.status.ok() ? reader.dictionary.size() : 0);
-    maker_.convert(*field_.leaf, reader.dictionary, 0, dictionary_, &dictionary_texts_);
-    longest_entry_ = 1;
-    for (const std::string_view bytes : reader.dictionary.bytes)
-      longest_entry_ = std::max(longest_entry_, bytes.size());
-  }
+  if (longest_entry_ == 0) convert_dictionary();
   return std::min(reader.left_in_page(), kBatchTextBytes / longest_entry_ + 1);
 }
 
-// The values that are not null are put at the front first, and are then moved to their rows from the back.
-void FieldReader::read_flat(std::span<rows::Value> values, rows::Arena* arena) {
+void FieldReader::convert_dictionary() {
+  const PlainValues& entries = columns_[0].dictionary;
+  longest_entry_ = 1;
+  for (const std::string_view bytes : entries.bytes) longest_entry_ = std::max(longest_entry_, bytes.size());
+  if (has_overlong_value(entries)) source_.fail(kRowTooLong);
+  if (!source_.status.ok()) return;
+  dictionary_.reset(entries.size() + 1);
+  maker_.convert(*field_.leaf, entries, 0, std::span(dictionary_.values).first(entries.size()), &dictionary_.texts);
+  dictionary_.values.back() = rows::Value();
+  dictionary_words_.assign(form_.type != rows::WordType::kNone ? entries.size() + 1 : 0, 0);
+  if (!dictionary_words_.empty() &&
+      !read_words(*field_.leaf, entries, 0, std::span(dictionary_words_).first(entries.size())))
+    dictionary_words_.clear();
+}
+
+// Marks the rows that are null, and puts the others into `codes_` or `present_` without gaps. Returns their number.
+size_t FieldReader::collect_present(size_t rows) {
   ChunkReader& reader = columns_[0];
-  RS_CHECK(values.size() <= reader.left_in_page(), "all values come from one page");
+  RS_CHECK(rows <= reader.left_in_page(), "all values come from one page");
   const auto defined = static_cast<uint32_t>(field_.defined);
-  while (!values.empty() && reader.has_entry()) {
-    const size_t count = std::min(values.size(), reader.entries - reader.entry);
-    const uint32_t* const levels = reader.is_dense ? nullptr : &reader.definitions[reader.entry];
-    size_t present = reader.is_dense ? count : std::count(levels, levels + count, defined);
-    rows::Value* const to = values.data();
+  codes_.clear();
+  present_.numbers.clear();
+  present_.bytes.clear();
+  nulls_.assign(rows, 0);
+  for (size_t row = 0; row < rows && reader.has_entry();) {
+    const size_t count = std::min(rows - row, reader.entries - reader.entry);
+    size_t present = count;
+    if (!reader.is_dense) {
+      const uint32_t* const levels = &reader.definitions[reader.entry];
+      uint8_t* const nulls = &nulls_[row];
+      for (size_t i = 0; i < count; ++i) present -= nulls[i] = levels[i] != defined ? 1 : 0;
+    }
+    const auto append = [first = reader.value, present](const auto& from, auto* to) {
+      if (!from.empty()) to->insert(to->end(), from.data() + first, from.data() + first + present);
+    };
     if (reader.is_indexed) {
-      const rows::Value* const entries = dictionary_.data();
-      const uint32_t* const indexes = reader.indexes.data() + reader.value;
-      for (size_t i = 0; i < present; ++i) to[i] = entries[indexes[i]];
+      append(reader.indexes, &codes_);
     } else if (!has_overlong_value(reader.plain) || source_.fail(kRowTooLong)) {
-      maker_.convert(*field_.leaf, reader.plain, reader.value, values.first(present), arena);
+      append(reader.plain.numbers, &present_.numbers);
+      append(reader.plain.bytes, &present_.bytes);
     }
     reader.value += present;
     reader.entry += count;
-    for (size_t row = count; row > present; --row)
-      to[row - 1] = levels[row - 1] == defined ? to[--present] : rows::Value();
-    values = values.subspan(count);
+    row += count;
   }
+  return codes_.size() + present_.size();
+}
+
+// Moves the first `present` elements to the rows that are not null.
+template <class Element>
+const Element* FieldReader::spread(std::vector<Element>* elements, size_t present, const Element& for_null) const {
+  Element* const to = rows::room_in(elements, nulls_.size());
+  const uint8_t* const nulls = nulls_.data();
+  for (size_t row = nulls_.size(); row > present; --row) {  // Nulls cannot be predicted, so there is no branch on them.
+    present -= 1 - nulls[row - 1];
+    const Element* const choices[] = {&to[present], &for_null};
+    to[row - 1] = *choices[nulls[row - 1]];
+  }
+  return to;
+}
+
+rows::Vector FieldReader::read_flat(size_t rows, rows::Arena* arena) {
+  const size_t present = collect_present(rows);
+  if (!source_.status.ok()) return {};
+  const uint8_t* const nulls = present < rows ? nulls_.data() : nullptr;
+  if (columns_[0].is_indexed) {
+    const uint32_t* const codes = spread(&codes_, present, static_cast<uint32_t>(dictionary_.values.size() - 1));
+    if (dictionary_words_.empty()) return {.dictionary = &dictionary_, .codes = codes};
+    int64_t* const words = rows::room_in(&words_, rows);
+    const int64_t* const entries = dictionary_words_.data();
+    for (size_t row = 0; row < rows; ++row) words[row] = entries[codes[row]];
+    return {.form = form_, .words = words, .nulls = nulls, .dictionary = &dictionary_, .codes = codes};
+  }
+  if (form_.type != rows::WordType::kNone &&
+      read_words(*field_.leaf, present_, 0, {rows::room_in(&words_, rows), present}))
+    return {.form = form_, .words = spread(&words_, present, int64_t{0}), .nulls = nulls};
+  maker_.convert(*field_.leaf, present_, 0, {rows::room_in(&values_, rows), present}, arena);
+  return {.values = spread(&values_, present, rows::Value())};
 }
 }  // namespace rs::codecs

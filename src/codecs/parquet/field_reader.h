@@ -1,6 +1,6 @@
 // Reads the values of one field, which may be a whole row, from its columns. Errors go to the PageSource.
 #pragma once
-#include <span>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -20,12 +20,14 @@ class FieldReader {
   void skip_rows(uint64_t rows);
   void expect_end();
 
-  void print_row(std::string* text);                        // Appends the next value as JSON.
-  size_t read_row(rows::Value* value, rows::Arena* arena);  // Returns the size of its text in the arena.
+  void print_row(std::string* text);  // Appends the next value as JSON.
+  // Makes the next value that row of nested_rows(), and returns the size of its text in the arena.
+  size_t read_row(size_t row, rows::Arena* arena);
+  rows::Vector nested_rows() const { return {.values = values_.data()}; }
 
   // For a flat field: how many values read_flat() can return next. It is at least 1 unless there is an error.
   size_t flat_rows_at_hand();
-  void read_flat(std::span<rows::Value> values, rows::Arena* arena);
+  rows::Vector read_flat(size_t rows, rows::Arena* arena);  // The result is valid until the next call of a method.
 
  private:
   void add_columns(Field* field);
@@ -38,6 +40,10 @@ class FieldReader {
   void print_leaf(const Field& field);
   void print_entries(const Field& field, int level);
   void print_key(const Field& key);
+  void convert_dictionary();
+  size_t collect_present(size_t rows);
+  template <class Element>
+  const Element* spread(std::vector<Element>* elements, size_t present, const Element& for_null) const;
 
   PageSource& source_;
   Field field_;  // The name of each member is replaced by the JSON text that precedes its value.
@@ -48,8 +54,16 @@ class FieldReader {
 
   ValueMaker maker_;
   std::string json_;
-  rows::Column dictionary_;  // It is converted when a flat field first needs it.
-  rows::Arena dictionary_texts_;
-  size_t longest_entry_ = 0;
+  const rows::WordForm form_;
+  rows::Dictionary dictionary_;            // It is converted when a flat field first needs it. Its last entry is null.
+  std::vector<int64_t> dictionary_words_;  // It is empty unless each entry has a word.
+  size_t longest_entry_ = 0;               // It is 0 until the dictionary has been converted.
+
+  // These hold the rows that were read last.
+  PlainValues present_;
+  std::vector<uint8_t> nulls_;
+  std::vector<uint32_t> codes_;
+  std::vector<int64_t> words_;
+  rows::Column values_;
 };
 }  // namespace rs::codecs

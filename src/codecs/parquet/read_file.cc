@@ -135,7 +135,7 @@ class ParquetFile final : public ColumnarFile {
     return advance(count);
   }
 
-  StatusOr<size_t> read_values(const Rows& wanted, std::span<rows::Column> columns, rows::Arena* arena) override {
+  StatusOr<size_t> read_values(const Rows& wanted, std::span<rows::Vector> columns, rows::Arena* arena) override {
     RS_CHECK(columns.size() == chosen_.size() + absent_.size(), "each path has a column");
     RS_RETURN_IF_ERROR(seek(wanted.group, wanted.first));
     size_t rows = wanted.count;
@@ -144,12 +144,12 @@ class ParquetFile final : public ColumnarFile {
       has_nested |= !reader->is_flat();
       if (reader->is_flat()) rows = std::min(rows, reader->flat_rows_at_hand());
     }
-    for (rows::Column& column : columns) column.resize(std::max(column.size(), rows));
-    if (has_nested) rows = read_nested(rows, columns, arena);
+    if (has_nested) rows = read_nested(rows, arena);
     RS_RETURN_IF_ERROR(pages_.status);
     for (const auto& [index, reader] : chosen_)
-      if (reader->is_flat()) reader->read_flat(std::span(columns[index]).first(rows), arena);
-    for (const size_t index : absent_) std::fill_n(columns[index].begin(), rows, rows::Value());
+      columns[index] = reader->is_flat() ? reader->read_flat(rows, arena) : reader->nested_rows();
+    static const rows::Value null;
+    for (const size_t index : absent_) columns[index] = {.values = &null, .is_constant = true};
     return advance(rows);
   }
 
@@ -186,11 +186,11 @@ class ParquetFile final : public ColumnarFile {
   }
 
   // Nested values can have any size, so they are read a row at a time until the block is full.
-  size_t read_nested(size_t rows, std::span<rows::Column> columns, rows::Arena* arena) {
+  size_t read_nested(size_t rows, rows::Arena* arena) {
     size_t count = 0;
     for (size_t bytes = 0; count < rows && bytes < kBlockBytes && pages_.status.ok(); ++count)
       for (const auto& [index, reader] : chosen_)
-        if (!reader->is_flat()) bytes += reader->read_row(&columns[index][count], arena);
+        if (!reader->is_flat()) bytes += reader->read_row(count, arena);
     return count;
   }
 

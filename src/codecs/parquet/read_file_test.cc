@@ -16,21 +16,22 @@ TEST(ParquetFile, TypedValuesEqualTheParsedLineFromAnyRow) {
   const std::vector<JsonPath> paths = {{{"id"}},   {{"price"}},         {{"real"}}, {{"word"}},
                                        {{"tags"}}, {{"tags"}, {"", 1}}, {{"none"}}};
   typed->select(paths);
-  std::vector<rows::Column> columns(paths.size());
+  std::vector<rows::Vector> columns(paths.size());
   io::SimRandom random(1, "parquet");
   for (int round = 0; round < 100; ++round) {
     rows::Arena arena;
     const uint64_t first = round < 4 ? 19'998 + round : random.between(0, kRows - 700);
     const size_t last = typed->read_values({0, first, random.between(1, 700)}, columns, &arena).value() - 1;
-    ASSERT_EQ(static_cast<uint64_t>(columns[0][last].integer), first + last);
+    const auto last_of = [&](size_t i) { return rows::value_at(columns[i], static_cast<uint32_t>(last), &arena); };
+    ASSERT_EQ(static_cast<uint64_t>(last_of(0).integer), first + last);
     std::string line;
     ASSERT_TRUE(whole->read_lines({0, first + last, 1}, &line).ok());
     line.pop_back();
     for (size_t i = 0; i < paths.size(); ++i) {
       rows::Value parsed;
       ASSERT_TRUE(rows::JsonReader(paths[i]).member(rows::Value::of_json(line), &arena, &parsed));
-      ASSERT_EQ(columns[i][last].type, parsed.type) << line;
-      ASSERT_EQ(rows::to_text(columns[i][last], &arena), rows::to_text(parsed, &arena));
+      ASSERT_EQ(last_of(i).type, parsed.type) << line;
+      ASSERT_EQ(rows::to_text(last_of(i), &arena), rows::to_text(parsed, &arena));
     }
   }
 }
@@ -51,6 +52,39 @@ TEST(ParquetFile, DamageIsReportedAsDataLoss) {
     refused += status.ok() ? 0 : 1;
   }
   EXPECT_GT(refused, 1000);
+}
+
+TEST(ParquetEncodings, RunsOfAnyLengthAndWidthAreReadInAnyPieces) {
+  io::SimRandom random(4, "parquet");
+  for (unsigned bits = 1; bits <= 32; ++bits) {
+    std::string page;
+    std::vector<uint32_t> expected;
+    for (int run = 0; run < 20; ++run) {
+      const uint64_t groups = random.between(0, 3);
+      page += static_cast<char>(groups << 1 | 1);
+      std::string packed(groups * bits, '\0');
+      for (size_t i = 0; i < 8 * groups; ++i) {
+        expected.push_back(static_cast<uint32_t>(random.between(0, (uint64_t{1} << bits) - 1)));
+        for (size_t bit = 0, at = i * bits; bit < bits; ++bit, ++at)
+          packed[at / 8] = static_cast<char>(packed[at / 8] | (expected.back() >> bit & 1) << at % 8);
+      }
+      page += packed;
+    }
+    page += '\x01';  // The page ends with an empty run.
+    const size_t size = page.size();
+    page.append(kPagePaddingBytes, '\0');
+    const uint32_t greatest = std::ranges::max(expected);
+    std::vector<uint32_t> values(expected.size());
+    RunDecoder runs({page.data(), size}, bits);
+    for (std::span<uint32_t> rest = values; !rest.empty();) {
+      const size_t count = std::min<size_t>(rest.size(), random.between(1, 30));
+      ASSERT_TRUE(runs.read(rest.first(count), greatest));
+      rest = rest.subspan(count);
+    }
+    EXPECT_EQ(values, expected);
+    EXPECT_FALSE(runs.read(std::span(values).first(1), UINT32_MAX));
+    EXPECT_FALSE(RunDecoder({page.data(), size}, bits).read(values, greatest - 1));
+  }
 }
 
 TEST(ParquetEncodings, RandomDeltasStayWithinTheirLimits) {

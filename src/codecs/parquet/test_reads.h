@@ -41,7 +41,7 @@ inline Status read_in_all_ways(std::string content) {
   std::vector<JsonPath> paths;
   for (const DataType& column : typed->schema().children) paths.push_back({{column.name}});
   typed->select(paths);
-  std::vector<rows::Column> columns(paths.size());
+  std::vector<rows::Vector> columns(paths.size());
   Status status;
   for (size_t group = 0; group < whole->groups().size(); ++group) {
     const uint64_t rows = std::min(whole->groups()[group].rows, kMostRows);

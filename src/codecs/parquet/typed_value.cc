@@ -1,7 +1,9 @@
 #include "codecs/parquet/typed_value.h"
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
+#include <cstring>
 #include <utility>
 
 #include "base/check.h"
@@ -10,6 +12,7 @@
 #include "rows/value/characters.h"
 #include "rows/value/convert.h"
 #include "rows/value/short_number.h"
+#include "rows/value/times.h"
 
 namespace rs::codecs {
 namespace {
@@ -19,24 +22,29 @@ JsonPath within_first_element(JsonPath path) {
   return path;
 }
 
-// Integers are often keys, and keys are compared by their spelling.
-bool set_spelled_integer(int64_t number, rows::Arena* arena, rows::Value* value) {
-  rows::set_exact(number, 0, arena->commit(spell_integer(number, arena->reserve(kSpellingBytes))), value);
-  return true;
+// These spell a word as print_value() does.
+static_assert(kSpellingBytes <= rows::kMostSpelledBytes);
+char* spell_truth(int64_t truth, char* to) {
+  return std::ranges::copy(std::string_view(truth != 0 ? "true" : "false"), to).out;
 }
+char* spell_double_bits(int64_t bits, char* to) { return spell_real(std::bit_cast<double>(bits), to); }
+char* spell_midnight(int64_t micros, char* to) { return spell_day(micros / rows::kDayMicros, to); }
+char* spell_local_time(int64_t micros, char* to) { return spell_instant(0, micros, 6, to); }
+char* spell_utc_time(int64_t micros, char* to) { return std::fill_n(spell_local_time(micros, to), 1, 'Z'); }
 
-// Two decimals of at most 15 digits never round to the same double, so one that gives this double is its shortest text.
-bool set_short_double(double real, rows::Value* value) {
-  if (!(std::abs(real) >= 1e-5 && std::abs(real) < 1e9)) return false;
-  auto digits = static_cast<int64_t>(real * 1e6 + std::copysign(0.5, real));
-  if (static_cast<double>(digits) / 1e6 != real) return false;
-  size_t scale = 6;
-  for (; scale > 1 && digits % 10 == 0; --scale) digits /= 10;
-  rows::set_exact(digits, scale, {}, value);
-  return true;
+bool is_all_ascii(std::string_view text) {
+  uint64_t seen = 0;
+  uint64_t word = 0;
+  if (text.size() < sizeof word) return std::ranges::none_of(text, [](char byte) { return (byte & 0x80) != 0; });
+  for (size_t at = 0; at < text.size(); at += sizeof word) {
+    std::memcpy(&word, text.data() + std::min(at, text.size() - sizeof word), sizeof word);
+    seen |= word;
+  }
+  return (seen & 0x8080808080808080) == 0;
 }
 
 bool is_strict_utf8(std::string_view text) {
+  if (is_all_ascii(text)) return true;
   while (!text.empty()) {
     const bool is_ascii = text.size() >= 8 && (ByteReader(text).fixed<uint64_t>() & 0x8080808080808080) == 0;
     const size_t valid = is_ascii ? 8 : (text[0] & 0x80) == 0 ? 1 : rows::valid_character_bytes(text);
@@ -46,14 +54,65 @@ bool is_strict_utf8(std::string_view text) {
   return true;
 }
 
-bool set_short_decimal(std::string_view bytes, size_t scale, rows::Value* value) {
+// The members are stored one by one, for the reason that set_exact() gives.
+void set_text(std::string_view text, rows::Value* value) {
+  rows::set_exact(0, 0, text, value);
+  value->type = rows::Type::kText;
+}
+
+bool read_short_decimal(std::string_view bytes, int64_t* word) {
   if (bytes.empty() || bytes.size() > 16) return false;
   __int128 digits = static_cast<int8_t>(bytes[0]);
   for (const char byte : bytes.substr(1)) digits = digits << 8 | static_cast<uint8_t>(byte);
-  rows::set_exact(static_cast<int64_t>(digits), scale, {}, value);
-  return digits == static_cast<int64_t>(digits);
+  *word = static_cast<int64_t>(digits);
+  return digits == *word;
+}
+
+bool convert_to_micros(const SchemaNode& leaf, std::span<int64_t> words) {
+  const bool is_date = leaf.logical == Logical::kDate;
+  bool fit = true;
+  if (!is_date && leaf.scale == 9) {
+    for (int64_t& word : words) {
+      fit &= word % 1000 == 0;
+      word /= 1000;
+    }
+    return fit;
+  }
+  const int64_t unit = is_date ? rows::kDayMicros : leaf.scale == 3 ? 1000 : 1;
+  for (int64_t& word : words) fit &= !__builtin_mul_overflow(word, unit, &word) && rows::is_valid_time(word);
+  return fit;
 }
 }  // namespace
+
+// Integers are often keys, and keys are compared by their spelling.
+rows::WordForm word_form_of(const SchemaNode& leaf) {
+  using enum rows::WordType;
+  const bool is_whole = leaf.physical == Physical::kInt32 || leaf.physical == Physical::kInt64;
+  if (leaf.physical == Physical::kBoolean) return {kBoolean, 0, spell_truth};
+  if (leaf.physical == Physical::kDouble) return {kShortestDecimal, 0, spell_double_bits};
+  if (leaf.logical == Logical::kDecimal && (is_whole || leaf.physical >= Physical::kBytes) && leaf.scale >= 0 &&
+      leaf.scale <= rows::kMostWordScale)
+    return {kExact, static_cast<uint8_t>(leaf.scale)};
+  if (is_whole && leaf.logical <= Logical::kInteger) return {kExact, 0, spell_integer};
+  if (is_whole && leaf.logical == Logical::kDate && !leaf.is_utc) return {kTimeText, 0, spell_midnight};
+  if (leaf.physical == Physical::kInt64 && leaf.logical == Logical::kTimestamp)
+    return {kTimeText, 0, leaf.is_utc ? spell_utc_time : spell_local_time};
+  return {};
+}
+
+bool read_words(const SchemaNode& leaf, const PlainValues& values, size_t first, std::span<int64_t> to) {
+  RS_CHECK(first + to.size() <= values.size(), "the values have been decoded");
+  if (leaf.physical >= Physical::kBytes)
+    return std::ranges::all_of(to, [&](int64_t& word) { return read_short_decimal(values.bytes[first++], &word); });
+  std::copy_n(values.numbers.data() + first, to.size(), to.data());
+  if (leaf.physical == Physical::kBoolean) return true;
+  if (leaf.physical == Physical::kDouble)
+    return std::ranges::all_of(
+        to, [](int64_t bits) { return std::abs(std::bit_cast<double>(bits)) < rows::kShortestDecimalLimit; });
+  if (leaf.logical == Logical::kDate || leaf.logical == Logical::kTimestamp) return convert_to_micros(leaf, to);
+  return !leaf.is_unsigned || leaf.logical == Logical::kDecimal ||
+         std::ranges::all_of(to, [](int64_t word) { return word >= 0; });
+}
 
 ValueMaker::ValueMaker(JsonPath within) : path_(within_first_element(std::move(within))) {}
 
@@ -80,41 +139,18 @@ rows::Value ValueMaker::through_text(const SchemaNode& leaf, const PlainValues& 
 void ValueMaker::convert(const SchemaNode& leaf, const PlainValues& values, size_t first, std::span<rows::Value> to,
                          rows::Arena* arena) {
   RS_CHECK(first + to.size() <= values.size(), "the values have been decoded");
-  // `set` returns false for a value that has to take the way through its text.
-  const auto convert_all = [&](const auto& set) {
-    size_t index = first;
-    for (rows::Value& value : to) {
-      if (!set(index, &value)) [[unlikely]]
-        value = through_text(leaf, values, index, arena);
-      ++index;
-    }
-  };
-  const int64_t* const numbers = values.numbers.data();
-  const std::string_view* const bytes = values.bytes.data();
-  const auto scale = static_cast<size_t>(leaf.scale);
-  const bool is_whole = leaf.physical == Physical::kInt32 || leaf.physical == Physical::kInt64;
-  if (leaf.logical == Logical::kDecimal && scale <= 18) {
-    convert_all([=](size_t i, rows::Value* value) {
-      if (is_whole) rows::set_exact(numbers[i], scale, {}, value);
-      return is_whole || set_short_decimal(bytes[i], scale, value);
-    });
-  } else if (is_whole && leaf.logical <= Logical::kInteger) {
-    convert_all([&](size_t i, rows::Value* value) {
-      return (numbers[i] >= 0 || !leaf.is_unsigned) && set_spelled_integer(numbers[i], arena, value);
-    });
-  } else if (leaf.physical == Physical::kDouble) {
-    convert_all(
-        [=](size_t i, rows::Value* value) { return set_short_double(std::bit_cast<double>(numbers[i]), value); });
-  } else if (leaf.physical == Physical::kBoolean) {
-    const rows::Value truths[] = {rows::Value::of_boolean(false).spelled("false"),
-                                  rows::Value::of_boolean(true).spelled("true")};
-    for (rows::Value& value : to) value = truths[numbers[first++] != 0];
-  } else {
-    convert_all([&](size_t i, rows::Value* value) {
-      if (leaf.logical != Logical::kText) return false;
-      *value = rows::Value::of_text(bytes[i]);
-      return is_strict_utf8(bytes[i]);
-    });
+  const rows::WordForm form = word_form_of(leaf);
+  const bool has_words = form.type != rows::WordType::kNone;
+  const bool is_text = leaf.logical == Logical::kText && leaf.physical >= Physical::kBytes;
+  size_t index = first;
+  for (rows::Value& value : to) {
+    if (int64_t word = 0; has_words && read_words(leaf, values, index, {&word, 1}))
+      rows::set_from_word(form, word, arena, &value);
+    else if (is_text && is_strict_utf8(values.bytes[index]))
+      set_text(values.bytes[index], &value);
+    else
+      value = through_text(leaf, values, index, arena);
+    ++index;
   }
 }
 }  // namespace rs::codecs

@@ -8,8 +8,15 @@
 
 #include "codecs/parquet/encodings.h"
 #include "rows/formats/format.h"
+#include "rows/vector/vector.h"
 
 namespace rs::codecs {
+// The form has the type kNone if the values of this column never have words.
+rows::WordForm word_form_of(const SchemaNode& leaf);
+// Fills `to` with the words of the values from index `first` on. Returns false if one of them has none, such as NaN or
+// a time with nanoseconds. REQUIRES: the column has a form.
+bool read_words(const SchemaNode& leaf, const PlainValues& values, size_t first, std::span<int64_t> to);
+
 // Results refer to the input or to the arena.
 class ValueMaker {
  public:

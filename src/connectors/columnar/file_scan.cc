@@ -70,10 +70,10 @@ void FileScan::find_directory_values() {
   }
 }
 
-std::optional<rows::Value> FileScan::directory_value(const JsonPath& path) const {
-  if (directory_values_.empty()) return std::nullopt;
+const rows::Value* FileScan::directory_value(const JsonPath& path) const {
+  if (directory_values_.empty()) return nullptr;
   const auto found = directory_values_.find(dotted_name(path));
-  return found == directory_values_.end() ? std::nullopt : std::optional(found->second);
+  return found == directory_values_.end() ? nullptr : &found->second;
 }
 
 size_t FileScan::group_at(uint64_t offset) const {
@@ -133,8 +133,8 @@ StatusOr<size_t> FileScan::read_block(size_t group, uint64_t row, uint64_t rows)
   const size_t most = std::min({rows, kBlockRows, divided_up(kBlockValues, columns_.size() + 1)});
   RS_ASSIGN_OR_RETURN(count, file_->read_values({group, row, most}, columns_, &texts_));
   for (size_t i = 0; i < columns_.size(); ++i)
-    if (const std::optional<rows::Value> value = directory_value((*plan_.paths)[i]))
-      std::fill_n(columns_[i].begin(), count, *value);
+    if (const rows::Value* const value = directory_value((*plan_.paths)[i]))
+      columns_[i] = {.values = value, .is_constant = true};
   typed_rows_ = {group, row, count};
   whole_rows_.clear();
   block_.assign(count, '\n');
@@ -173,11 +173,11 @@ uint64_t FileScan::row_of_line(uint64_t offset) const {
   return block_row_ + count_newlines(std::string_view(block_).substr(0, offset - block_offset_));
 }
 
-const rows::Value* FileScan::column(const JsonPath& path) const {
+const rows::Vector& FileScan::column(const JsonPath& path) const {
   for (size_t tried = 0;; ++tried) {
     RS_CHECK(tried < columns_.size(), "the scan has each path that a program parses");
     const size_t index = next_column_++ % columns_.size();
-    if ((*plan_.paths)[index] == path) return columns_[index].data();
+    if ((*plan_.paths)[index] == path) return columns_[index];
   }
 }
 
@@ -209,9 +209,10 @@ StatusOr<std::string> FileScan::whole_row(size_t row) const {
 std::string FileScan::json(size_t row) const {
   RS_CHECK(plan_.paths && row < block_.size(), "the row belongs to a typed block");
   std::string text = "{";
+  rows::Arena arena;
   for (size_t i = 0; i < columns_.size(); ++i) {
     rows::put_json_string(dotted_name((*plan_.paths)[i]), &text.append(i > 0 ? "," : ""));
-    rows::put_json(columns_[i][row], &text.append(":"));
+    rows::put_json(rows::value_at(columns_[i], static_cast<uint32_t>(row), &arena), &text.append(":"));
   }
   return text + "}";
 }

@@ -38,7 +38,7 @@ class FileScan final : public TypedRows {
   uint64_t row_of_line(uint64_t offset) const;  // The same for the offset of a line in the last block.
 
   const char* first_line() const override { return block_.data(); }
-  const rows::Value* column(const JsonPath& path) const override;
+  const rows::Vector& column(const JsonPath& path) const override;
   std::string json(size_t row) const override;
   StatusOr<std::string> whole_row(size_t row) const override;
 
@@ -48,7 +48,7 @@ class FileScan final : public TypedRows {
   };
   size_t group_at(uint64_t offset) const;
   void find_directory_values();
-  std::optional<rows::Value> directory_value(const JsonPath& path) const;
+  const rows::Value* directory_value(const JsonPath& path) const;  // Returns null if there is none.
   StatusOr<size_t> read_block(size_t group, uint64_t row, uint64_t rows);
   void release_unused();
 
@@ -67,7 +67,7 @@ class FileScan final : public TypedRows {
   // These describe the block that was read last.
   std::string block_;
   uint64_t block_offset_ = 0, block_row_ = 0;
-  std::vector<rows::Column> columns_;
+  std::vector<rows::Vector> columns_;
   mutable size_t next_column_ = 0;  // Programs ask for their columns in order, so the search starts here.
   rows::Arena texts_;
   ColumnarFile::Rows typed_rows_;

@@ -30,15 +30,20 @@ class JoinSender final : public RowSender {
     keys_.clear();
     bodies_.clear();
     ends_.clear();
+    key_vectors_.clear();
+    for (const rows::Slot slot : spec_.keys) key_vectors_.push_back(batch.slots.vector(slot));
+    std::span<const rows::Column> columns;
+    if (filter_ == nullptr) columns = batch.slots.values_of(spec_.carried, batch.rows);
     for (const uint32_t row : batch.rows) {
       if (filter_ != nullptr && !passes_filter(batch, row)) continue;
       const std::optional<int64_t> known_time = time_of(batch, row);
       if (!(known_time && put_key(batch, row)) && !spec_.keeps_null_keys) continue;
       const int64_t time = known_time.value_or(0);
-      char* const body = bodies_.room(sizeof time + rows::most_typed_bytes(batch.slots, spec_.carried, row));
+      // A key filter drops most rows, whose values then need not be made.
+      if (filter_ != nullptr) columns = batch.slots.values_of(spec_.carried, {&row, 1});
+      char* const body = bodies_.room(sizeof time + rows::most_typed_bytes(columns, spec_.carried, row));
       std::memcpy(body, &time, sizeof time);
-      const char* const end =
-          rows::put_typed(batch.slots, spec_.carried, row, spec_.is_timed ? body + sizeof time : body);
+      const char* const end = rows::put_typed(columns, spec_.carried, row, spec_.is_timed ? body + sizeof time : body);
       bodies_.added(static_cast<size_t>(end - body));
       ends_.emplace_back(keys_.size(), bodies_.size());
     }
@@ -59,11 +64,19 @@ class JoinSender final : public RowSender {
     return time.integer + spec_.shift_micros;
   }
 
+  // Returns the value of that column of the key if it is an integer. A word needs no Value, and so no spelling.
+  std::optional<int64_t> integer_at(const rows::RowBatch& batch, size_t index, uint32_t row) const {
+    const rows::Vector& vector = key_vectors_[index];
+    if (vector.form.type == rows::WordType::kExact && vector.form.scale == 0)
+      return vector.has_null_word(row) ? std::nullopt : std::optional(vector.words[row]);
+    const rows::Value& value = batch.slots[spec_.keys[index]][row];
+    return value.type == rows::Type::kInteger ? std::optional(value.integer) : std::nullopt;
+  }
+
   // The usual key is one integer, which is hashed without being written anywhere.
   bool passes_filter(const rows::RowBatch& batch, uint32_t row) {
-    const rows::Value& first = batch.slots[spec_.keys[0]][row];
-    if (spec_.keys.size() == 1 && first.type == rows::Type::kInteger) {
-      const auto key = rows::integer_key(first.integer);
+    if (const std::optional<int64_t> number = spec_.keys.size() == 1 ? integer_at(batch, 0, row) : std::nullopt) {
+      const auto key = rows::integer_key(*number);
       return filter_->passes(hash64({key.data(), key.size()}));
     }
     const size_t begin = keys_.size();
@@ -76,16 +89,21 @@ class JoinSender final : public RowSender {
   // Returns false, and appends nothing, if one of the values is null.
   bool put_key(const rows::RowBatch& batch, uint32_t row) {
     const size_t begin = keys_.size();
-    for (const rows::Slot slot : spec_.keys) {
-      if (rows::put_lookup_key(batch.slots[slot][row], &keys_)) continue;
-      keys_.resize(begin);
-      return false;
+    for (size_t i = 0; i < spec_.keys.size(); ++i) {
+      if (const std::optional<int64_t> number = integer_at(batch, i, row)) {
+        const auto key = rows::integer_key(*number);
+        keys_.append(key.data(), key.size());
+      } else if (!rows::put_lookup_key(batch.slots.at(spec_.keys[i], row), &keys_)) {
+        keys_.resize(begin);
+        return false;
+      }
     }
     return true;
   }
 
   const JoinInputSpec& spec_;
   const KeyFilter* filter_ = nullptr;
+  std::vector<rows::Vector> key_vectors_;  // Of the batch at hand.
   std::string keys_;
   TextBuffer bodies_;
   std::vector<std::pair<size_t, size_t>> ends_;  // Of each row, in those two.

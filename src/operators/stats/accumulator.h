@@ -16,6 +16,7 @@
 #include "operators/stats/page_allocator.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
+#include "rows/vector/columns.h"
 
 namespace rs::stats {
 using GroupId = uint32_t;  // Dense, from 0.
@@ -27,7 +28,7 @@ struct Position {
 };
 
 struct GroupedRows {
-  std::span<const rows::Column> slots;
+  const rows::Columns& slots;
   rows::Selected rows;
   std::span<const GroupId> groups;  // One for each of `rows`.
   rows::Arena* arena = nullptr;
@@ -125,9 +126,25 @@ class PerGroup : public Interface {
   // Calls visit(State&, const rows::Value&) for each row.
   template <class Visit>
   void for_each_value(const GroupedRows& in, rows::Slot slot, Visit visit) {
-    const rows::Value* const values = in.slots[slot].data();
+    const rows::Vector vector = in.slots.vector(slot);
     State* const states = states_.data();
+    if (vector.dictionary != nullptr) {
+      const rows::Value* const entries = vector.dictionary->values.data();
+      for (size_t i = 0; i < in.rows.size(); ++i) visit(states[in.groups[i]], entries[vector.codes[in.rows[i]]]);
+      return;
+    }
+    const rows::Value* const values = in.slots[slot].data();
     for (size_t i = 0; i < in.rows.size(); ++i) visit(states[in.groups[i]], values[in.rows[i]]);
+  }
+  // Calls visit(State&, int64_t) for each row whose word is not null.
+  template <class Visit>
+  void for_each_word(const GroupedRows& in, const rows::Vector vector, Visit visit) {
+    State* const states = states_.data();
+    const GroupId* group = in.groups.data();
+    for (const uint32_t row : in.rows) {
+      if (!vector.has_null_word(row)) visit(states[*group], vector.words[row]);
+      ++group;
+    }
   }
   // Records that a text of `after` bytes has replaced one of `before` bytes.
   void count_text(size_t before, size_t after) {

@@ -317,7 +317,7 @@ TEST(AggregateTable, ResultTypesFollowFromTheArgument) {
 TEST(AggregateTable, ARepeatedTextKeepsItsOwnCollation) {
   rows::Value by_bytes = rows::Value::of_text("10");
   by_bytes.scale = static_cast<uint8_t>(rows::Collation::kBytes);
-  const rows::Column slots[] = {{rows::Value::of_text("10"), rows::Value::of_text("10"), by_bytes}};
+  const rows::Columns slots({{rows::Value::of_text("10"), rows::Value::of_text("10"), by_bytes}});
   const std::vector<uint32_t> selected = {0, 1, 2}, groups = {0, 0, 1};
   rows::Arena arena;
   const std::unique_ptr<stats::Aggregate> greatest = stats::make_extreme({.kind = Aggregation::Kind::kMax});

@@ -39,8 +39,12 @@ rows::Value quantile_result(Aggregation::Kind kind, int64_t fraction, uint64_t t
 constexpr int64_t kNanCode = 0x7ff8'0000'0000'0000;
 inline int64_t code_of(double real) {
   if (std::isnan(real)) return kNanCode;
-  const auto size = std::bit_cast<int64_t>(std::abs(real));
-  return real < 0 ? -size : size;
+  const int64_t if_negative = std::bit_cast<int64_t>(real) >> 63;
+  return (std::bit_cast<int64_t>(std::abs(real)) ^ if_negative) - if_negative;
+}
+// The integer that has the order of the value for which the word stands.
+inline int64_t code_of_word(const rows::Vector& vector, int64_t word) {
+  return vector.has_doubles() ? code_of(std::bit_cast<double>(word)) : word;
 }
 inline double real_of(int64_t code) { return code < 0 ? -std::bit_cast<double>(-code) : std::bit_cast<double>(code); }
 

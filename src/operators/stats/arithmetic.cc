@@ -1,12 +1,14 @@
 // count, sum, avg, stddev and variance.
 #include <algorithm>
 #include <limits>
+#include <vector>
 
 #include "base/check.h"
 #include "operators/stats/aggregates.h"
 #include "operators/stats/exact_sum.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
+#include "rows/vector/loops.h"
 
 namespace rs::stats {
 namespace {
@@ -26,9 +28,14 @@ class Count final : public PerGroup<uint64_t> {
 
   void add(const GroupedRows& in) override {
     if (spec_.kind == Aggregation::Kind::kCountRows) {
-      for (const GroupId group : in.groups) ++states_[group];
+      if (states_.size() == 1)
+        states_[0] += in.groups.size();
+      else
+        for (const GroupId group : in.groups) ++states_[group];
     } else if (spec_.kind == Aggregation::Kind::kCountIf) {
       for_each_value(in, spec_.argument, [](uint64_t& count, const Value& value) { count += value.is_true(); });
+    } else if (const rows::Vector vector = in.slots.vector(spec_.argument); vector.has_words()) {
+      for_each_word(in, vector, [](uint64_t& count, int64_t) { ++count; });
     } else {
       for_each_value(in, spec_.argument,
                      [](uint64_t& count, const Value& value) { count += !rows::is_missing(value); });
@@ -79,6 +86,9 @@ class Sum final : public PerGroup<Total> {
   explicit Sum(const Aggregation& aggregation) : spec_(aggregation) {}
 
   void add(const GroupedRows& in) override {
+    const rows::Vector vector = in.slots.vector(spec_.argument);
+    if (vector.form.type == rows::WordType::kExact) return add_exact(in, vector);
+    if (vector.form.type == rows::WordType::kFloat && add_floats(in, vector)) return;
     for_each_value(in, spec_.argument, [](Total& total, const Value& value) { total.add(value); });
   }
   void write(GroupId group, PartWriter& out) const override {
@@ -91,7 +101,76 @@ class Sum final : public PerGroup<Total> {
   }
 
  private:
+  // The sum of one group in one batch.
+  struct Subtotal {
+    __int128 sum = 0;
+    uint64_t count = 0;
+    int64_t bits = 0;  // It is 0 only if all terms are.
+  };
+
+  bool has_few_groups(const GroupedRows& in) const { return 4 * states_.size() <= in.rows.size(); }
+
+  // Sums digits(word) * factor(word) for each group, and then calls add(ExactSum&, __int128) for the groups with terms.
+  template <class Digits, class Factor, class Add>
+  void add_subtotals(const GroupedRows& in, const rows::Vector vector, Digits digits, Factor factor, Add add) {
+    const auto add_term = [&](uint32_t row, Subtotal& to) {
+      if (vector.has_null_word(row)) return;
+      const int64_t term = digits(vector.words[row]);
+      to = {to.sum + __int128{term} * factor(vector.words[row]), to.count + 1, to.bits | term};
+    };
+    subtotals_.assign(states_.size(), {});
+    Subtotal* const subtotals = subtotals_.data();
+    if (states_.size() == 1) {
+      Subtotal only;  // It stays in registers.
+      for (const uint32_t row : in.rows) add_term(row, only);
+      subtotals[0] = only;
+    } else {
+      const GroupId* group = in.groups.data();
+      for (const uint32_t row : in.rows) add_term(row, subtotals[*group++]);
+    }
+    for (size_t group = 0; group < states_.size(); ++group) {
+      if (subtotals[group].count == 0) continue;
+      Total& total = states_[group];
+      total.units.note(Value::of_integer(subtotals[group].bits));
+      total.count += subtotals[group].count;
+      add(total.sum, subtotals[group].sum);
+    }
+  }
+
+  void add_exact(const GroupedRows& in, const rows::Vector& vector) {
+    const uint8_t scale = vector.form.scale;
+    if (!has_few_groups(in))
+      return for_each_word(in, vector, [scale](Total& total, int64_t word) {
+        total.add(rows::exact_value({word, scale}));
+      });
+    add_subtotals(
+        in, vector, [](int64_t word) { return word; }, [](int64_t) { return 1; },
+        [scale](ExactSum& sum, __int128 digits) { sum.add_decimal(digits, scale); });
+  }
+
+  // Finite doubles of similar size are integers in the unit of the smallest one, and their sum fits into 128 bits.
+  // Returns false, and adds nothing, for other doubles.
+  bool add_floats(const GroupedRows& in, const rows::Vector& vector) {
+    constexpr int kMostShift = 62, kNotFinite = 0x7ff, kBias = 1075;
+    constexpr size_t kMostTerms = size_t{1} << (127 - 53 - kMostShift);
+    constexpr int64_t kLeadingBit = int64_t{1} << 52;
+    if (!has_few_groups(in) || in.rows.size() > kMostTerms) return false;
+    const std::pair<int, int> range = rows::exponent_range({vector.words, in.rows.back() + size_t{1}});
+    const int least = range.first;
+    if (range.second == kNotFinite || range.second - least > kMostShift) return false;
+    const auto exponent_of = [](int64_t bits) { return static_cast<int>(bits >> 52 & kNotFinite); };
+    const auto digits_of = [exponent_of](int64_t bits) {
+      const int64_t size = (bits & (kLeadingBit - 1)) | (exponent_of(bits) > 0 ? kLeadingBit : 0);
+      return (size ^ bits >> 63) - (bits >> 63);
+    };
+    add_subtotals(
+        in, vector, digits_of, [=](int64_t bits) { return int64_t{1} << std::max(exponent_of(bits) - least, 0); },
+        [least](ExactSum& sum, __int128 digits) { sum.add_floats(digits, least - kBias); });
+    return true;
+  }
+
   const Aggregation spec_;
+  std::vector<Subtotal> subtotals_;
 };
 
 struct Moments {

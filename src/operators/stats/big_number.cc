@@ -12,9 +12,8 @@ namespace {
 using Magnitude = unsigned __int128;
 constexpr int kDigitBits = 32;
 constexpr int64_t kDigitMask = 0xffffffff;
-constexpr uint32_t kMostAdditions = 1u << 29;  // Each adds less than 2^32 to a digit.
-constexpr int kMostStoredDigits = 256;         // A sum of squared floats spans about 140.
-constexpr int kDecimalStep = 18;               // The highest power of ten that fits into 63 bits.
+constexpr int kMostStoredDigits = 256;  // A sum of squared floats spans about 140.
+constexpr int kDecimalStep = 18;        // The highest power of ten that fits into 63 bits.
 }  // namespace
 
 // Makes room for the digits with the indexes [from, to).

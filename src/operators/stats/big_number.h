@@ -16,6 +16,17 @@ class BigNumber {
   explicit BigNumber(__int128 integer) { add(integer, 0); }
 
   void add(__int128 mantissa, int exponent);  // Adds mantissa * 2^exponent.
+  // It does the same, and is faster if the digits that it changes exist.
+  void add_short(int64_t mantissa, int exponent) {
+    const ptrdiff_t at = (exponent >> 5) - low_;
+    if (at < 0 || at + 2 >= std::ssize(digits_) || additions_ + 1 == kMostAdditions) return add(mantissa, exponent);
+    const __int128 shifted = __int128{mantissa} * (int64_t{1} << (exponent & 31));
+    int64_t* const digits = digits_.data() + at;
+    digits[0] += static_cast<uint32_t>(shifted);
+    digits[1] += static_cast<uint32_t>(shifted >> 32);
+    digits[2] += static_cast<int64_t>(shifted >> 64);
+    ++additions_;
+  }
   void add(const BigNumber& other);
   BigNumber times(const BigNumber& other) const;
   BigNumber times_power_of_ten(int exponent) const;
@@ -31,6 +42,7 @@ class BigNumber {
   bool read(ByteReader& in);           // Returns false if the bytes are malformed.
 
  private:
+  static constexpr uint32_t kMostAdditions = 1u << 29;  // Each adds less than 2^32 to a digit.
   void cover(int from, int to);
   void carry();
   void normalize();

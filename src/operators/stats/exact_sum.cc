@@ -59,9 +59,10 @@ void ExactSum::add_decimal(__int128 mantissa, uint8_t scale) {
     wide().decimals.add(mantissa, 0);
 }
 
-void ExactSum::add_float(double real, bool squared) {
+template <bool kSquared>
+[[gnu::always_inline]] inline void ExactSum::add_power_of_float(double real) {
   flags_ |= kFloats;
-  Wide& parts = wide();
+  Wide& parts = wide_ ? *wide_ : wide();
   if (!std::isfinite(real)) {
     if (!(real < 0)) flags_ |= kPlusInfinity;
     if (!(real > 0)) flags_ |= kMinusInfinity;
@@ -71,22 +72,28 @@ void ExactSum::add_float(double real, bool squared) {
   const auto bits = std::bit_cast<uint64_t>(real);
   const auto biased = static_cast<int>(bits >> kFractionBits & 0x7ff);
   const uint64_t leading = uint64_t{1} << kFractionBits;
-  const __int128 mantissa = (bits & (leading - 1)) | (biased > 0 ? leading : 0);
+  const auto mantissa = static_cast<int64_t>((bits & (leading - 1)) | (biased > 0 ? leading : 0));
   const int exponent = kLowestExponent + (biased > 0 ? biased - 1 : 0);
-  if (squared)
-    parts.floats.add(mantissa * mantissa, 2 * exponent);
-  else
-    parts.floats.add(real < 0 ? -mantissa : mantissa, exponent);
+  const int64_t sign = static_cast<int64_t>(bits) >> 63;  // A branch on it could not be predicted.
+  if (!kSquared) return parts.floats.add_short((mantissa ^ sign) - sign, exponent);
+  const __int128 square = __int128{mantissa} * mantissa;
+  parts.floats.add_short(static_cast<int64_t>(square & INT64_MAX), 2 * exponent);
+  parts.floats.add_short(static_cast<int64_t>(square >> 63), 2 * exponent + 63);
+}
+
+void ExactSum::add_floats(__int128 mantissa, int exponent) {
+  flags_ |= kFloats;
+  wide().floats.add(mantissa, exponent);
 }
 
 void ExactSum::add(const rows::Value& number) {
-  if (number.type == rows::Type::kFloat) return add_float(number.real, false);
+  if (number.type == rows::Type::kFloat) return add_power_of_float<false>(number.real);
   if (number.type == rows::Type::kDecimal) return add_decimal(number.mantissa, number.scale);
   add(number.integer, 0);
 }
 
 void ExactSum::add_square(const rows::Value& number) {
-  if (number.type == rows::Type::kFloat) return add_float(number.real, true);
+  if (number.type == rows::Type::kFloat) return add_power_of_float<true>(number.real);
   const bool is_decimal = number.type == rows::Type::kDecimal;
   const __int128 mantissa = is_decimal ? number.mantissa : number.integer;
   const auto scale = static_cast<uint8_t>(is_decimal ? 2 * number.scale : 0);

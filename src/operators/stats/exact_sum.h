@@ -19,6 +19,8 @@ class ExactSum {
       return add_decimal(mantissa, scale);
     small_ = sum;
   }
+  void add_decimal(__int128 mantissa, uint8_t scale);
+  void add_floats(__int128 mantissa, int exponent);  // Adds finite floats whose sum is mantissa * 2^exponent.
   void add(const rows::Value& number);
   void add_square(const rows::Value& number);
 
@@ -43,9 +45,9 @@ class ExactSum {
 
   Wide& wide();
   void raise_scale(uint8_t scale);
-  void add_decimal(__int128 mantissa, uint8_t scale);
   void add_long(const BigNumber& mantissa, uint8_t scale);
-  void add_float(double real, bool squared);
+  template <bool kSquared>
+  void add_power_of_float(double real);
   BigNumber decimals() const;
 
   int64_t small_ = 0;

@@ -1,5 +1,6 @@
 // min, max, arg_min and arg_max.
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -28,7 +29,11 @@ struct Best {
   std::unique_ptr<Candidate> other;
   uint8_t scale = 0;
   bool has_number = false;
+  // Without such a number, `mantissa` may have the code of the best word of this type. Worse words need no order key.
+  rows::WordType best_word = rows::WordType::kNone;
 };
+
+static_assert(sizeof(Best) == 24, "the size counts towards the flushes of a combiner, which a replay must repeat");
 
 // A postal code with a leading zero keeps its spelling, and an address such as 10.100.100.100 is no number.
 bool may_become_number(const Value& cell) {
@@ -45,6 +50,11 @@ class Extreme final : public PerGroup<Best> {
         has_order_(spec_.kind == Aggregation::Kind::kArgMin || spec_.kind == Aggregation::Kind::kArgMax) {}
 
   void add(const GroupedRows& in) override {
+    const rows::Vector vector = in.slots.vector(spec_.argument);
+    if (!has_order_ && vector.form.type == rows::WordType::kExact)
+      return greatest_ ? add_exact<std::greater<>>(in, vector) : add_exact<std::less<>>(in, vector);
+    if (!has_order_ && (vector.form.type == rows::WordType::kFloat || vector.has_times()))
+      return greatest_ ? add_words<std::greater<>>(in, vector) : add_words<std::less<>>(in, vector);
     if (!has_order_) return for_each_value(in, spec_.argument, [this](Best& best, const Value& x) { add(best, x); });
     for (size_t i = 0; i < in.rows.size(); ++i) {
       const Value &value = in.slots[spec_.argument][in.rows[i]], &order = in.slots[spec_.order][in.rows[i]];
@@ -96,6 +106,39 @@ class Extreme final : public PerGroup<Best> {
  private:
   static constexpr uint8_t kOtherValue = 0xff;  // In a part, in place of a scale.
   static constexpr size_t kLongestRepeatedText = 40;
+
+  template <class IsBetter>
+  void add_exact(const GroupedRows& in, const rows::Vector& vector) {
+    for_each_word(in, vector, [this, scale = vector.form.scale](Best& best, int64_t word) {
+      if (!best.has_number || scale != best.scale || IsBetter()(word, best.mantissa)) offer_number(best, word, scale);
+    });
+  }
+
+  // The best word of each group is found first, so that ascending times do not all become candidates. Of equal words,
+  // another spelling may win.
+  template <class IsBetter>
+  void add_words(const GroupedRows& in, const rows::Vector vector) {
+    const rows::WordType type = vector.form.type;
+    bool has_candidate = false;
+    for_each_word(in, vector, [&](Best& best, int64_t word) {
+      const int64_t code = code_of_word(vector, word);
+      if (IsBetter()(best.mantissa, code) && best.best_word == type && !best.has_number) return;
+      has_candidate = true;
+      if (best.has_number) return;
+      best.mantissa = code;
+      best.best_word = type;
+    });
+    if (!has_candidate) return;
+    std::pair<const Best*, int64_t> offered;
+    for_each_word(in, vector, [&](Best& best, int64_t word) {
+      if (!best.has_number && code_of_word(vector, word) != best.mantissa) return;
+      if (offered.first == &best && offered.second == word) return;
+      offered = {&best, word};
+      Value value;
+      rows::set_from_word(vector.form, word, in.arena, &value);
+      add_other(best, value);
+    });
+  }
 
   void add(Best& best, const Value& value) {
     if (value.type == rows::Type::kInteger) return offer_number(best, value.integer, 0);

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/variants.h"
 #include "engine/entries.h"
+#include "operators/stats/group_cache.h"
 #include "operators/stats/group_key.h"
 
 namespace rs::stats {
@@ -60,6 +61,7 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
     last_flush_bytes_ = 0;
     for (const std::string& payload : *payloads) last_flush_bytes_ += payload.size();
     table_.clear();
+    cache_.clear();
     accumulators_.clear();
     if (divider_) divider_->clear();
   }
@@ -88,6 +90,8 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   }
 
   rows::Selected without_missing(const rows::RowBatch& batch, rows::Slot slot) {
+    if (const rows::Vector vector = batch.slots.vector(slot); vector.has_words() && vector.nulls == nullptr)
+      return batch.rows;
     const rows::Column& values = batch.slots[slot];
     const auto has_value = [&values](uint32_t row) { return !values[row].is_null(); };
     if (std::ranges::all_of(batch.rows, has_value)) return batch.rows;
@@ -99,24 +103,52 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
 
   void find_groups(const rows::RowBatch& batch, rows::Selected selected) {
     RS_CHECK(table_.size() + selected.size() < std::numeric_limits<GroupId>::max(), "a group's number has 32 bits");
-    aggregate::StagedKey staged[kGroupBatch];
     if (grouping_.keys.empty()) {
-      staged[0] = aggregate::stage_at_end("");
-      table_.upsert(staged, 1, [](size_t, Slot&, bool) {});
+      const aggregate::StagedKey empty = aggregate::stage_at_end("");
+      table_.upsert(&empty, 1, [](size_t, Slot&, bool) {});
       groups_.assign(selected.size(), 0);
       return;
     }
     groups_.resize(selected.size());
+    constexpr size_t kMostCachedGroups = 32'768;  // With more, the cache would rarely have a key.
+    const bool uses_cache =
+        table_.size() <= kMostCachedGroups && cache_.find(batch.slots, grouping_.keys, selected, groups_);
     for (size_t begin = 0; begin < selected.size(); begin += kGroupBatch) {
-      const size_t count = std::min(kGroupBatch, selected.size() - begin);
-      keys_.build(batch.slots, selected.subspan(begin, count), input_, batch.arena, staged);
-      const auto prefetch = table_.prefetcher();
-      for (size_t i = 0; i < count; ++i) prefetch(staged[i].place);
-      GroupId* const groups = &groups_[begin];
-      table_.upsert(staged, count, [&](size_t i, Slot& slot, bool is_new) {
-        if (is_new) slot.value = static_cast<GroupId>(table_.size() - 1);
-        groups[i] = slot.value;
-      });
+      const rows::Selected some = selected.subspan(begin, std::min(kGroupBatch, selected.size() - begin));
+      if (uses_cache)
+        look_up_unknown(batch, some, begin);
+      else
+        look_up(batch, some, &groups_[begin]);
+    }
+  }
+
+  void look_up(const rows::RowBatch& batch, rows::Selected some, GroupId* groups) {
+    keys_.build(batch.slots, some, input_, batch.arena, staged_);
+    const auto prefetch = table_.prefetcher();
+    for (size_t i = 0; i < some.size(); ++i) prefetch(staged_[i].place);
+    table_.upsert(staged_, some.size(), [&](size_t i, Slot& slot, bool is_new) {
+      if (is_new) slot.value = static_cast<GroupId>(table_.size() - 1);
+      groups[i] = slot.value;
+    });
+  }
+
+  // The table grows as it would without the cache, because its size decides when the combiner is flushed.
+  void look_up_unknown(const rows::RowBatch& batch, rows::Selected some, size_t begin) {
+    table_.make_room(some.size());
+    uint32_t unknown[kGroupBatch];
+    size_t places[kGroupBatch];
+    size_t count = 0;
+    for (size_t i = 0; i < some.size(); ++i) {
+      if (groups_[begin + i] != GroupCache::kUnknown) continue;
+      unknown[count] = some[i];
+      places[count++] = begin + i;
+    }
+    if (count == 0) return;
+    GroupId found[kGroupBatch];
+    look_up(batch, {unknown, count}, found);
+    for (size_t i = 0; i < count; ++i) {
+      groups_[places[i]] = found[i];
+      cache_.remember(places[i], found[i]);
     }
   }
 
@@ -124,6 +156,7 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   rows::Runner runner_;
   KeyBuilder keys_;
   aggregate::Table<GroupId> table_;
+  GroupCache cache_;
   Accumulators accumulators_;
   const std::unique_ptr<GroupDivider> divider_;  // If it is null, each key is one group.
   uint64_t missing_ = 0;
@@ -136,6 +169,7 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   std::string_view input_;
   std::vector<uint32_t> present_;
   std::vector<GroupId> groups_;
+  aggregate::StagedKey staged_[kGroupBatch];
 };
 }  // namespace
 

@@ -146,9 +146,10 @@ void KeyBuilder::build_joined(std::span<const rows::Column> columns, rows::Selec
   }
 }
 
-void KeyBuilder::build(std::span<const rows::Column> columns, rows::Selected selected, std::string_view input,
-                       rows::Arena* arena, StagedKey* keys) {
+void KeyBuilder::build(const rows::Columns& batch, rows::Selected selected, std::string_view input, rows::Arena* arena,
+                       StagedKey* keys) {
   RS_CHECK(!slots_.empty(), "rows without a key need no table");
+  const std::span<const rows::Column> columns = batch.values_of(slots_, selected);
   if (slots_.size() > 1) return build_joined(columns, selected, arena, keys);
   const Value* const values = columns[slots_[0]].data();
   const std::string_view readable =
@@ -178,7 +179,15 @@ uint8_t key_type_of(const Value& value) {
   return static_cast<uint8_t>(static_cast<int>(value.type) << kMarkBits | mark);
 }
 
-void KeyType::add(const GroupedRows& in) {
+[[gnu::flatten]] void KeyType::add(const GroupedRows& in) {
+  const rows::Vector vector = in.slots.vector(slot_);
+  if (vector.has_words() && vector.form.type != rows::WordType::kShortestDecimal) {  // All words have one type.
+    Value example;
+    rows::set_from_word(vector.form, 0, in.arena, &example);
+    return for_each_word(in, vector, [seen = key_type_of(example)](uint8_t& code, int64_t) {
+      if (seen > code) code = seen;
+    });
+  }
   for_each_value(in, slot_, [](uint8_t& code, const Value& value) {
     if (const uint8_t seen = key_type_of(value); seen > code) code = seen;
   });

@@ -21,7 +21,7 @@ class KeyBuilder {
   KeyBuilder(std::vector<rows::Slot> slots, bool null_is_empty)
       : slots_(std::move(slots)), null_is_empty_(null_is_empty) {}
   // Writes one key for each row. A long key refers to a value or to the arena. Values that lie in `input` are faster.
-  void build(std::span<const rows::Column> columns, rows::Selected selected, std::string_view input, rows::Arena* arena,
+  void build(const rows::Columns& batch, rows::Selected selected, std::string_view input, rows::Arena* arena,
              aggregate::StagedKey* keys);
   size_t longest_key() const { return longest_key_; }
 

@@ -36,7 +36,7 @@ PostponedWrites::PostponedWrites(const TopSpec& spec) : spec_(spec) {
 std::string_view PostponedWrites::text(rows::Slot slot, const GroupedRows& in, uint32_t row) {
   const auto write = std::ranges::find(writes_, slot, &Postponed::slot);
   if (write == writes_.end()) return in.slots[slot][row].text();
-  for (const rows::Slot input : write->inputs) one_row_[input][0] = in.slots[input][row];
+  for (const rows::Slot input : write->inputs) one_row_[input][0] = in.slots.at(input, row);
   constexpr uint32_t kOnlyRow[] = {0};
   rows::Refusals refusals;
   write->writer->run(one_row_, kOnlyRow, in.arena, &refusals);

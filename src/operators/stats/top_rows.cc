@@ -6,6 +6,7 @@
 #include <new>
 
 #include "base/check.h"
+#include "operators/stats/aggregates.h"
 #include "rows/value/convert.h"
 
 namespace rs::stats {
@@ -62,27 +63,31 @@ bool TopRows::loses(const Leaders& leaders, std::string_view first_of_rank) cons
 }
 
 void TopRows::add(const GroupedRows& in) {
-  // The best integer that has lost in the group of the previous row. Rows that are no better need no order key.
+  const RankColumn first = spec_.ranks.empty() ? RankColumn{.slot = rows::kLineSlot} : spec_.ranks[0];
+  const rows::Vector vector = in.slots.vector(first.slot);
+  const rows::Value* const values = vector.has_words() ? nullptr : in.slots[first.slot].data();
+  // The code of the best word or integer that has lost in the group of the previous row. Rows that are no better need
+  // no order key.
   int64_t loser = 0;
   bool has_loser = false;
   for (size_t i = 0; i < in.rows.size(); ++i) {
     const uint32_t row = in.rows[i];
-    Leaders& leaders = leaders_[in.groups[i]];
     if (i > 0 && in.groups[i] != in.groups[i - 1]) has_loser = false;
+    const bool has_code = values != nullptr ? values[row].type == rows::Type::kInteger : !vector.has_null_word(row);
+    const int64_t code = values != nullptr ? values[row].integer : code_of_word(vector, vector.words[row]);
+    if (has_code && has_loser && (first.ascending ? code >= loser : code <= loser)) continue;
+    Leaders& leaders = leaders_[in.groups[i]];
     rank_.clear();
     bool has_lost = false;
     for (const RankColumn& column : spec_.ranks) {
-      const rows::Value& value = in.slots[column.slot][row];
-      const bool is_first = rank_.empty(), is_first_integer = is_first && value.type == rows::Type::kInteger;
-      has_lost = is_first_integer && has_loser && (column.ascending ? value.integer >= loser : value.integer <= loser);
-      if (has_lost) break;
-      rows::put_order_key(value, !column.ascending, &rank_);
+      const bool is_first = rank_.empty();
+      rows::put_order_key(in.slots.at(column.slot, row), !column.ascending, &rank_);
       has_lost = is_first && loses(leaders, rank_);
-      if (has_lost && is_first_integer) {
-        loser = value.integer;
-        has_loser = true;
-      }
       if (has_lost) break;
+    }
+    if (has_lost && has_code) {
+      loser = code;
+      has_loser = true;
     }
     if (has_lost) continue;
     const std::string_view tie_breaker =

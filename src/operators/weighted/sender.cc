@@ -32,8 +32,9 @@ void WeightedSender::encode(const rows::RowBatch& batch, std::string_view input)
 
 void put_typed_values(const rows::RowBatch& batch, std::span<const rows::Slot> slots, uint32_t row, std::string* out) {
   const size_t begin = out->size();
-  out->resize(begin + rows::most_typed_bytes(batch.slots, slots, row) + TextBuffer::kSlack);
-  out->resize(static_cast<size_t>(rows::put_typed(batch.slots, slots, row, out->data() + begin) - out->data()));
+  const std::span<const rows::Column> columns = batch.slots.values_of(slots, batch.rows);
+  out->resize(begin + rows::most_typed_bytes(columns, slots, row) + TextBuffer::kSlack);
+  out->resize(static_cast<size_t>(rows::put_typed(columns, slots, row, out->data() + begin) - out->data()));
 }
 
 void put_sortable(int64_t number, std::string* out) {

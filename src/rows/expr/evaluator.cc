@@ -108,19 +108,39 @@ Evaluator::Evaluator(const Expression& expression) : nodes_(expression.nodes), s
     } else if (node.kind == Node::Kind::kCall) {
       state.kernel = make_kernel(nodes_, node, &constants_);
       RS_CHECK(state.kernel != nullptr, "the call has been checked");
+      state.vectors.resize(node.arguments.size());
       state.arguments.resize(node.arguments.size());
+      const auto varies = [this](uint32_t argument) { return nodes_[argument].kind != Node::Kind::kConstant; };
+      if (std::ranges::count_if(node.arguments, varies) == 1)
+        state.only_varying = std::ranges::find_if(node.arguments, varies) - node.arguments.begin();
     }
   }
 }
 
-void Evaluator::compute(const Input& input, Selected rows, Value* result) {
+Vector Evaluator::compute(const Input& input, Selected rows, Value* space) {
   input_ = input;
-  evaluate_into(static_cast<uint32_t>(nodes_.size() - 1), rows, result);
+  return evaluate(static_cast<uint32_t>(nodes_.size() - 1), rows, space);
 }
 
 void Evaluator::filter(const Input& input, std::vector<uint32_t>* rows) {
   input_ = input;
   keep_true(static_cast<uint32_t>(nodes_.size() - 1), rows);
+}
+
+template <class Visit>
+void Evaluator::for_each_truth(uint32_t index, Selected rows, Visit visit) {
+  const Vector vector = evaluate(index, rows);
+  if (vector.form.type == WordType::kBoolean) {
+    static_assert(static_cast<int>(Truth::kFalse) == 0 && static_cast<int>(Truth::kTrue) == 1);
+    for (const uint32_t row : rows)
+      visit(row, vector.has_null_word(row) ? Truth::kUnknown : static_cast<Truth>(vector.words[row]));
+  } else if (vector.dictionary != nullptr) {
+    const Value* const entries = vector.dictionary->values.data();
+    for (const uint32_t row : rows) visit(row, truth(index, row, entries[vector.codes[row]]));
+  } else {
+    const Argument values = values_of(index, vector, rows);
+    for (const uint32_t row : rows) visit(row, truth(index, row, values[row]));
+  }
 }
 
 // A filter drops null as well as false, so each term of `and` is a filter of its own.
@@ -130,55 +150,79 @@ void Evaluator::keep_true(uint32_t index, std::vector<uint32_t>* rows) {
     for (const uint32_t term : nodes_[index].arguments) keep_true(term, rows);
     return;
   }
-  const Argument values = evaluate(index, *rows);
   uint32_t* kept = rows->data();
-  for (const uint32_t row : *rows) {
+  for_each_truth(index, *rows, [&kept](uint32_t row, Truth found) {
     *kept = row;
-    kept += truth(index, row, values[row]) == Truth::kTrue;
-  }
+    kept += found == Truth::kTrue;
+  });
   rows->resize(static_cast<size_t>(kept - rows->data()));
 }
 
-Argument Evaluator::evaluate(uint32_t index, Selected rows) {
+Vector Evaluator::evaluate(uint32_t index, Selected rows, Value* space) {
   RS_CHECK(!rows.empty(), "nothing is evaluated for no rows");
-  const Node& node = nodes_[index];
-  NodeState& state = states_[index];
-  if (node.kind == Node::Kind::kConstant) return {.values = &state.constant, .mask = 0};
-  if (node.kind == Node::Kind::kColumn) {
-    RS_CHECK(rows.back() < input_.slots[node.slot].size(), "a column has a value for every row");
-    return {.values = input_.slots[node.slot].data(), .mask = UINT32_MAX};
+  switch (nodes_[index].kind) {
+    case Node::Kind::kConstant:
+      return {.values = &states_[index].constant, .is_constant = true};
+    case Node::Kind::kColumn:
+      return input_.slots->vector(nodes_[index].slot);
+    case Node::Kind::kCall:
+      return call(index, rows, space);
+    case Node::Kind::kAnd:
+    case Node::Kind::kOr:
+      junction(index, rows, space);
+      break;
+    case Node::Kind::kCase:
+      choose(index, rows, space);
+      break;
+    case Node::Kind::kCoalesce:
+      coalesce(index, rows, space);
+      break;
   }
-  if (state.values.size() <= rows.back()) state.values.resize(rows.back() + size_t{1});
-  evaluate_into(index, rows, state.values.data());
-  return {.values = state.values.data(), .mask = UINT32_MAX};
+  return {.values = space};
+}
+
+Vector Evaluator::evaluate(uint32_t index, Selected rows) {
+  const bool is_leaf = nodes_[index].kind == Node::Kind::kConstant || nodes_[index].kind == Node::Kind::kColumn;
+  return evaluate(index, rows, is_leaf ? nullptr : room_in(&states_[index].values, rows.back() + size_t{1}));
+}
+
+// The vector is what evaluate(index, rows) has returned.
+Argument Evaluator::values_of(uint32_t index, const Vector& vector, Selected rows) {
+  if (vector.values != nullptr) return {.values = vector.values, .mask = vector.is_constant ? 0 : UINT32_MAX};
+  if (nodes_[index].kind == Node::Kind::kColumn)
+    return {.values = (*input_.slots)[nodes_[index].slot].data(), .mask = UINT32_MAX};
+  copy_values(vector, rows, input_.arena, states_[index].values.data());
+  return {.values = states_[index].values.data(), .mask = UINT32_MAX};
 }
 
 void Evaluator::evaluate_into(uint32_t index, Selected rows, Value* result) {
   if (rows.empty()) return;
-  switch (nodes_[index].kind) {
-    case Node::Kind::kCall:
-      return call(index, rows, result);
-    case Node::Kind::kAnd:
-    case Node::Kind::kOr:
-      return junction(index, rows, result);
-    case Node::Kind::kCase:
-      return choose(index, rows, result);
-    case Node::Kind::kCoalesce:
-      return coalesce(index, rows, result);
-    case Node::Kind::kColumn:
-    case Node::Kind::kConstant:
-      break;
-  }
-  const Argument values = evaluate(index, rows);
-  for (const uint32_t row : rows) result[row] = values[row];
+  const Vector vector = evaluate(index, rows, result);
+  if (vector.values != result) copy_values(vector, rows, input_.arena, result);
 }
 
-void Evaluator::call(uint32_t index, Selected rows, Value* result) {
+std::optional<Vector> Evaluator::call_on_vectors(NodeState* state, Selected rows) const {
+  if (std::ranges::any_of(state->vectors, &Vector::has_words)) {
+    if (std::optional<Vector> result = state->kernel->run_vectors(state->vectors, rows)) return result;
+  }
+  // The runner shortens the batches of a large program, so this bounds the memory of all its calls together.
+  constexpr size_t kMostEntriesPerRow = 32;
+  if (!state->only_varying) return std::nullopt;
+  const Dictionary* const dictionary = state->vectors[*state->only_varying].dictionary;
+  if (dictionary == nullptr || dictionary->values.size() > kMostEntriesPerRow * (*input_.slots)[0].size())
+    return std::nullopt;
+  if (!state->by_entry) state->by_entry = std::make_unique<DictionaryCall>();
+  return state->by_entry->run(state->kernel.get(), state->vectors, *state->only_varying, rows);
+}
+
+Vector Evaluator::call(uint32_t index, Selected rows, Value* space) {
   const std::vector<uint32_t>& arguments = nodes_[index].arguments;
   NodeState& state = states_[index];
-  for (size_t i = 0; i < arguments.size(); ++i) state.arguments[i] = evaluate(arguments[i], rows);
+  for (size_t i = 0; i < arguments.size(); ++i) state.vectors[i] = evaluate(arguments[i], rows);
+  if (const std::optional<Vector> result = call_on_vectors(&state, rows)) return *result;
+  for (size_t i = 0; i < arguments.size(); ++i) state.arguments[i] = values_of(arguments[i], state.vectors[i], rows);
   state.kernel->run(
-      {.arguments = state.arguments, .rows = rows, .result = result, .arena = input_.arena, .faults = &faults_});
+      {.arguments = state.arguments, .rows = rows, .result = space, .arena = input_.arena, .faults = &faults_});
   for (const Fault& fault : faults_) {
     RS_CHECK(fault.argument < arguments.size(), "a fault names an argument");
     // A constant tells the user less than the columns that it was combined with.
@@ -187,6 +231,7 @@ void Evaluator::call(uint32_t index, Selected rows, Value* result) {
            {{}, state.arguments[fault.argument][fault.row], fault.problem, fault.next, fault.id});
   }
   faults_.clear();
+  return {.values = space};
 }
 
 // One false term decides `and`, and one true term decides `or`. Otherwise a null term makes the result null.
@@ -199,17 +244,15 @@ void Evaluator::junction(uint32_t index, Selected rows, Value* result) {
   for (const uint32_t row : rows) result[row] = by_default;
   for (const uint32_t term : nodes_[index].arguments) {
     if (undecided.empty()) return;
-    const Argument values = evaluate(term, undecided);
     // The outcome of a test cannot be predicted, so this loop and that of choose() do not branch on it.
     size_t kept = 0;
-    for (const uint32_t row : undecided) {
-      const Truth found = truth(term, row, values[row]);
+    for_each_truth(term, undecided, [&](uint32_t row, Truth found) {
       if (found == Truth::kUnknown) result[row] = Value();
       const Value* const outcomes[] = {&result[row], &decided};
       result[row] = *outcomes[found == decisive ? 1 : 0];
       undecided[kept] = row;
       kept += found == decisive ? 0 : 1;
-    }
+    });
     undecided.resize(kept);
   }
 }
@@ -219,15 +262,14 @@ void Evaluator::choose(uint32_t index, Selected rows, Value* result) {
   NodeState& state = states_[index];
   state.undecided.assign(rows.begin(), rows.end());
   for (size_t i = 0; i + 1 < arguments.size() && !state.undecided.empty(); i += 2) {
-    const Argument condition = evaluate(arguments[i], state.undecided);
     state.taken.resize(state.undecided.size());
     size_t taken = 0, kept = 0;
-    for (const uint32_t row : state.undecided) {
-      const size_t holds = truth(arguments[i], row, condition[row]) == Truth::kTrue ? 1 : 0;
+    for_each_truth(arguments[i], state.undecided, [&](uint32_t row, Truth found) {
+      const size_t holds = found == Truth::kTrue ? 1 : 0;
       state.taken[taken] = state.undecided[kept] = row;
       taken += holds;
       kept += 1 - holds;
-    }
+    });
     state.taken.resize(taken);
     state.undecided.resize(kept);
     evaluate_into(arguments[i + 1], state.taken, result);
@@ -257,10 +299,11 @@ Evaluator::Truth Evaluator::converted_truth(uint32_t index, uint32_t row, const 
 }
 
 void Evaluator::refuse(uint32_t index, uint32_t row, BadValue bad) {
-  RS_CHECK(!input_.slots.empty() && row < input_.slots[0].size(), "every row has its line");
+  const Columns& slots = *input_.slots;
+  RS_CHECK(slots.size() > 0 && row < slots[0].size(), "every row has its line");
   const std::string subject = subject_of(index);
   bad.subject = subject;
-  input_.refusals->push_back({row, value_error(bad, input_.slots[0][row].text())});
+  input_.refusals->push_back({row, value_error(bad, slots[0][row].text())});
 }
 
 std::string Evaluator::subject_of(uint32_t index) const {

@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,11 +10,13 @@
 
 #include "base/error.h"
 #include "base/status.h"
+#include "rows/expr/dictionary_call.h"
 #include "rows/expr/expression.h"
 #include "rows/functions/function.h"
 #include "rows/value/arena.h"
 #include "rows/value/refusals.h"
 #include "rows/value/value.h"
+#include "rows/vector/columns.h"
 
 namespace rs::rows {
 // Passes if the nodes form a tree of bounded height whose constants can be read and whose calls can be compiled.
@@ -36,15 +39,16 @@ Status value_error(const BadValue& bad, std::string_view line);
 class Evaluator {
  public:
   struct Input {
-    std::span<const Column> slots;  // Slot 0 holds the line that a refusal shows.
+    const Columns* slots = nullptr;  // Slot 0 holds the line that a refusal shows.
     Arena* arena = nullptr;
     Refusals* refusals = nullptr;
   };
 
   explicit Evaluator(const Expression& expression);  // It has passed check_expression(), and outlives the evaluator.
 
-  // Sets result[row] for each of the rows. The result must not be a column that the expression reads.
-  void compute(const Input& input, Selected rows, Value* result);
+  // The result is valid as long as the input, until the next call. If values have to be computed for the rows, they are
+  // put into `space`, which must not be a column that the expression reads.
+  Vector compute(const Input& input, Selected rows, Value* space);
   // Keeps the rows for which the expression is true.
   void filter(const Input& input, std::vector<uint32_t>* rows);
 
@@ -52,20 +56,29 @@ class Evaluator {
   struct NodeState {
     Value constant;
     std::unique_ptr<Kernel> kernel;
+    std::vector<Vector> vectors;  // These two have the arguments of a call.
     std::vector<Argument> arguments;
+    std::optional<size_t> only_varying;  // The index of the argument that is no constant, if all others are.
+    std::unique_ptr<DictionaryCall> by_entry;
     Column values;                           // Unless the node writes directly into its parent's result.
     std::vector<uint32_t> undecided, taken;  // The rows of a conditional node.
   };
   enum class Truth : uint8_t { kFalse, kTrue, kUnknown };
 
-  Argument evaluate(uint32_t index, Selected rows);
+  Vector evaluate(uint32_t index, Selected rows, Value* space);
+  Vector evaluate(uint32_t index, Selected rows);
+  Argument values_of(uint32_t index, const Vector& vector, Selected rows);
   void evaluate_into(uint32_t index, Selected rows, Value* result);
-  void call(uint32_t index, Selected rows, Value* result);
+  Vector call(uint32_t index, Selected rows, Value* space);
+  std::optional<Vector> call_on_vectors(NodeState* state, Selected rows) const;
   void junction(uint32_t index, Selected rows, Value* result);
   void choose(uint32_t index, Selected rows, Value* result);
   void coalesce(uint32_t index, Selected rows, Value* result);
   void keep_true(uint32_t index, std::vector<uint32_t>* rows);
 
+  // Evaluates the node, and calls visit(row, Truth) for each row in order. `visit` may overwrite the earlier rows.
+  template <class Visit>
+  void for_each_truth(uint32_t index, Selected rows, Visit visit);
   Truth truth(uint32_t index, uint32_t row, const Value& value) {
     if (value.type == Type::kBoolean) return value.integer != 0 ? Truth::kTrue : Truth::kFalse;
     return value.is_null() ? Truth::kUnknown : converted_truth(index, row, value);

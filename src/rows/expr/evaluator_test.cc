@@ -44,13 +44,14 @@ std::vector<std::string> results_of(std::string_view text, const std::vector<Tes
   const StatusOr<BoundExpression> bound = bound_text(text);
   if (!bound.ok()) return {std::string(bound.status().message())};
   RS_CHECK(check_expression(bound->expression).ok(), "what the binder accepts can be stored");
-  const std::vector<Column> slots = test_columns(rows);
+  const Columns slots(test_columns(rows));
   std::vector<uint32_t> selected(rows.size());
   std::iota(selected.begin(), selected.end(), 0);
   Arena arena;
   Refusals refusals;
   Column values(rows.size());
-  Evaluator(bound->expression).compute({slots, &arena, &refusals}, selected, values.data());
+  Evaluator evaluator(bound->expression);
+  copy_values(evaluator.compute({&slots, &arena, &refusals}, selected, values.data()), selected, &arena, values.data());
   std::vector<std::string> results;
   for (const Value& value : values) results.emplace_back(value.is_null() ? "null" : to_text(value, &arena));
   for (auto refusal = refusals.rbegin(); refusal != refusals.rend(); ++refusal)

@@ -8,6 +8,7 @@
 #include "rows/functions/short_operands.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
+#include "rows/vector/word_operators.h"
 
 namespace rs::rows {
 namespace {
@@ -150,13 +151,14 @@ Value apply_operator(Operands& in) {
   return apply_to_values(kOperation, in);
 }
 
-// Adds, subtracts or multiplies short numbers in one loop, and leaves the other rows to the general kernel.
+// Computes with words, and adds, subtracts or multiplies short numbers in one loop. The general kernel gets the rest.
 template <Arithmetic kOperation>
 class ShortArithmetic final : public Kernel {
  public:
   explicit ShortArithmetic(std::unique_ptr<Kernel> general) : general_(std::move(general)) {}
 
   void run(const Call& call) override {
+    if (kOperation > Arithmetic::kMultiply) return general_->run(call);
     others_.clear();
     const Argument left = call.arguments[0], right = call.arguments[1];
     for (const uint32_t row : call.rows) {
@@ -167,6 +169,16 @@ class ShortArithmetic final : public Kernel {
     Call rest = call;
     rest.rows = others_;
     if (!others_.empty()) general_->run(rest);
+  }
+
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) override {
+    if constexpr (kOperation > Arithmetic::kDivide) {
+      return words_.divide_whole(kOperation == Arithmetic::kRemainder, arguments[0], arguments[1], rows);
+    } else {
+      using enum WordOperation;
+      constexpr WordOperation kOperations[] = {kAdd, kSubtract, kMultiply, kDivide};
+      return words_.apply(kOperations[static_cast<size_t>(kOperation)], arguments[0], arguments[1], rows);
+    }
   }
 
  private:
@@ -183,6 +195,7 @@ class ShortArithmetic final : public Kernel {
 
   const std::unique_ptr<Kernel> general_;
   std::vector<uint32_t> others_;
+  WordOperators words_;
 };
 
 template <Arithmetic kOperation>
@@ -195,10 +208,7 @@ std::unique_ptr<Kernel> make_arithmetic(std::span<const ArgumentShape> shapes, C
     return nullptr;
   }
   std::unique_ptr<Kernel> general = by_row<apply_operator<kOperation>, Need::kAny>(shapes, problem);
-  if constexpr (kOperation <= Arithmetic::kMultiply) {
-    if (general != nullptr) return std::make_unique<ShortArithmetic<kOperation>>(std::move(general));
-  }
-  return general;
+  return general != nullptr ? std::make_unique<ShortArithmetic<kOperation>>(std::move(general)) : nullptr;
 }
 
 // With kAlways false, this is abs().

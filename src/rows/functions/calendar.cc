@@ -38,7 +38,7 @@ constexpr int64_t kBucketOrigin = 10'959 * kDayMicros;
 
 int months_in(DatePart unit) { return unit == DatePart::kYear ? 12 : (unit == DatePart::kQuarter ? 3 : 1); }
 
-int64_t micros_in(DatePart unit) {
+[[gnu::always_inline]] inline int64_t micros_in(DatePart unit) {
   constexpr int64_t kMicros[] = {kWeekMicros, kDayMicros, kHourMicros, kMinuteMicros, kSecondMicros, 1000, 1};
   RS_CHECK(unit >= DatePart::kWeek && unit <= DatePart::kMicrosecond, "only these units have a fixed length");
   return kMicros[static_cast<int>(unit) - static_cast<int>(DatePart::kWeek)];
@@ -58,13 +58,18 @@ Value seconds_of(int64_t micros) {
   return exact_value(seconds);
 }
 
+bool is_part_of_clock(DatePart part) { return part >= DatePart::kHour && part <= DatePart::kMicrosecond; }
+
+[[gnu::always_inline]] inline int64_t part_of_clock(DatePart part, int64_t time) {
+  const int64_t whole =
+      part == DatePart::kHour ? kDayMicros : (part == DatePart::kMinute ? kHourMicros : kMinuteMicros);
+  return (time - floor_to(time, whole)) / micros_in(part);
+}
+
 Value part_of_time(DatePart part, int64_t time) {
   using enum DatePart;
   if (part == kEpoch) return seconds_of(time);
-  if (part >= kHour && part <= kMicrosecond) {
-    const int64_t whole = part == kHour ? kDayMicros : (part == kMinute ? kHourMicros : kMinuteMicros);
-    return Value::of_integer((time - floor_to(time, whole)) / micros_in(part));
-  }
+  if (is_part_of_clock(part)) return Value::of_integer(part_of_clock(part, time));
   const absl::CivilDay day = day_of(time);
   if (part == kYear) return Value::of_integer(day.year());
   if (part == kQuarter || part == kMonth) return Value::of_integer((day.month() - 1) / months_in(part) + 1);
@@ -88,16 +93,70 @@ Value part_of_argument(DatePart part, Operands& in, size_t argument) {
   if (!value || value->is_null()) return {};
   if (needs_year(part) && has_no_year(*value)) return refuse_no_year(in, argument);
   if (value->type == Type::kTime || part == DatePart::kEpoch) return part_of_time(part, value->integer);
-  if (part < DatePart::kHour || part > DatePart::kMicrosecond)
+  if (!is_part_of_clock(part))
     return in.refuse(argument, {"is a duration, not a time", "divide it to get days: COLUMN / 1d"});
   const int64_t whole = part == DatePart::kHour ? INT64_MAX : (part == DatePart::kMinute ? kHourMicros : kMinuteMicros);
   return Value::of_integer(value->integer % whole / micros_in(part));
 }
 
+// Applies one function to vectors of times.
+class TimeMapper {
+ public:
+  // The function depends only on the day. Its recent results are remembered, because the calendar is slow.
+  template <class Function>
+  Vector by_day(const Vector& times, Selected rows, WordType type, Function function) {
+    constexpr size_t kDays = 4096;
+    Day* const days = room_in(&days_, kDays);
+    return mapped_words(times, rows, {type}, &words_, [&](int64_t time) {
+      const int64_t number = floor_divide(time, kDayMicros);
+      Day& day = days[static_cast<size_t>(number) % kDays];
+      if (day.number != number) day = {number, function(time)};
+      return day.result;
+    });
+  }
+
+  // The function returns nullopt if no word stands for its result.
+  template <class Function>
+  std::optional<Vector> by_time(const Vector& times, Selected rows, WordType type, Function function) {
+    bool has_all = true;
+    const Vector results = mapped_words(times, rows, {type}, &words_, [&](int64_t time) {
+      const std::optional<int64_t> result = function(time);
+      has_all &= result.has_value();
+      return result.value_or(0);
+    });
+    return has_all ? std::optional(results) : std::nullopt;
+  }
+
+  // `part` returns the DatePart. If that is a constant, so are the divisors, which is several times faster.
+  template <class Part>
+  std::optional<Vector> parts(const Vector& times, Selected rows, Part part) {
+    if (!times.has_times()) return std::nullopt;
+    if (is_part_of_clock(part()))
+      return mapped_words(times, rows, {WordType::kExact}, &words_,
+                          [part](int64_t time) { return part_of_clock(part(), time); });
+    if (part() != DatePart::kEpoch)
+      return by_day(times, rows, WordType::kExact, [part](int64_t time) { return part_of_time(part(), time).integer; });
+    return by_time(times, rows, WordType::kExact, [](int64_t time) {
+      return time % kSecondMicros == 0 ? std::optional(time / kSecondMicros) : std::nullopt;
+    });
+  }
+
+ private:
+  struct Day {
+    int64_t number = INT64_MIN, result = 0;
+  };
+  std::vector<Day> days_;
+  std::vector<int64_t> words_;
+};
+
 template <DatePart kPart>
-Value fixed_part(Operands& in) {
-  return part_of_argument(kPart, in, 0);
-}
+struct FixedPart {
+  Value operator()(Operands& in) const { return part_of_argument(kPart, in, 0); }
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) {
+    return mapper.parts(arguments[0], rows, [] { return kPart; });
+  }
+  TimeMapper mapper;
+};
 
 // The base of the functions whose first argument names a part.
 template <DatePart kLast>
@@ -115,20 +174,31 @@ struct NamedPart {
 
 struct PartOfTime : NamedPart<DatePart::kEpoch> {
   Value operator()(Operands& in) const { return part_of_argument(part, in, 1); }
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) {
+    return mapper.parts(arguments[1], rows, [this] { return part; });
+  }
+  TimeMapper mapper;
 };
 
 struct TruncateTime : NamedPart<DatePart::kMicrosecond> {
   Value operator()(Operands& in) const {
     if (part == DatePart::kWeek && has_no_year(in[1])) return refuse_no_year(in, 1);
-    return derived_time(in[1], truncated(in), in.arena());
+    return derived_time(in[1], checked_time(in, 1, truncated(in.integer(1))), in.arena());
   }
-  Value truncated(Operands& in) const {
-    const int64_t time = in.integer(1);
-    if (part >= DatePart::kWeek)
-      return checked_time(in, 1, kBucketOrigin + floor_to(time - kBucketOrigin, micros_in(part)));
-    return Value::of_time(
-        start_of(absl::CivilDay(absl::CivilMonth(0, 1) + floor_to(month_number(time), months_in(part)))));
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) {
+    if (!arguments[1].has_times()) return std::nullopt;
+    if (part < DatePart::kWeek)
+      return mapper.by_day(arguments[1], rows, WordType::kTime, [this](int64_t time) { return truncated(time); });
+    return mapper.by_time(arguments[1], rows, WordType::kTime, [this](int64_t time) {
+      const int64_t start = truncated(time);
+      return is_valid_time(start) ? std::optional(start) : std::nullopt;
+    });
   }
+  int64_t truncated(int64_t time) const {
+    if (part >= DatePart::kWeek) return kBucketOrigin + floor_to(time - kBucketOrigin, micros_in(part));
+    return start_of(absl::CivilDay(absl::CivilMonth(0, 1) + floor_to(month_number(time), months_in(part))));
+  }
+  TimeMapper mapper;
 };
 
 // Counts the borders that are crossed. Weeks are the exception: they count as seven such days.
@@ -226,7 +296,7 @@ struct ShiftZone {
 
 template <DatePart kPart>
 constexpr Function part_function(std::string_view name, std::string_view usage = {}, std::string_view help = {}) {
-  return {name, 1, 1, usage, help, {}, by_row<fixed_part<kPart>, Need::kAny>};
+  return {name, 1, 1, usage, help, {}, with_state<FixedPart<kPart>, Need::kAny>};
 }
 
 constexpr auto kMakeTruncate = with_state<TruncateTime, Need::kSetting, Need::kTime>;

@@ -8,12 +8,10 @@
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/reading.h"
+#include "rows/vector/word_operators.h"
 
 namespace rs::rows {
 namespace {
-// An operator is the set of orders for which it is true.
-constexpr unsigned kIfLess = 1, kIfEqual = 2, kIfGreater = 4;
-
 Value truth_for(unsigned orders, int order) { return Value::of_boolean((orders >> (order + 1) & 1) != 0); }
 
 void refuse_pair(const Call& call, uint32_t row, uint32_t argument, const Value& other) {
@@ -51,6 +49,10 @@ class ComparisonKernel final : public Kernel {
       call.result[row] = no;
       call.result[row].integer = orders_ >> (order + 1) & 1;
     }
+  }
+
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) override {
+    return words_.compare(orders_, arguments[column_], arguments[1 - column_], rows);
   }
 
  private:
@@ -95,6 +97,7 @@ class ComparisonKernel final : public Kernel {
   std::optional<Reading> constant_;
   bool has_time_ = false;      // The constant is a time with a year, in whole microseconds.
   uint64_t constant_day_ = 0;  // Its rank_of_short_date(), if it is a midnight.
+  WordOperators words_;
 };
 
 template <unsigned kOrders>
@@ -177,13 +180,28 @@ std::unique_ptr<Kernel> make_in(std::span<const ArgumentShape> shapes, CallProbl
   return std::make_unique<InKernel>(shapes);
 }
 
-Value logical_not(Operands& in) {
-  const std::optional<Value> truth = as_boolean(in[0]);
-  if (!truth) return in.refuse(0, why_not(Type::kBoolean, in[0]));
-  return truth->is_null() ? Value() : Value::of_boolean(!truth->is_true());
-}
+struct LogicalNot {
+  Value operator()(Operands& in) const {
+    const std::optional<Value> truth = as_boolean(in[0]);
+    if (!truth) return in.refuse(0, why_not(Type::kBoolean, in[0]));
+    return truth->is_null() ? Value() : Value::of_boolean(!truth->is_true());
+  }
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) {
+    if (arguments[0].form.type != WordType::kBoolean) return std::nullopt;
+    return mapped_words(arguments[0], rows, {WordType::kBoolean}, &words, [](int64_t truth) { return truth ^ 1; });
+  }
+  std::vector<int64_t> words;
+};
 
-Value test_null(Operands& in) { return Value::of_boolean(is_missing(in[0])); }
+struct NullTest {
+  Value operator()(Operands& in) const { return Value::of_boolean(is_missing(in[0])); }
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) {
+    int64_t* const to = room_in(&words, rows.back() + size_t{1});
+    for (const uint32_t row : rows) to[row] = arguments[0].has_null_word(row) ? 1 : 0;
+    return Vector{.form = {WordType::kBoolean}, .words = to};
+  }
+  std::vector<int64_t> words;
+};
 
 Value test_distinct(Operands& in) {
   if (is_absent(in[0]) || is_absent(in[1])) return Value::of_boolean(is_missing(in[0]) != is_missing(in[1]));
@@ -216,8 +234,8 @@ constexpr Function kComparisonFunctions[] = {
     {">", 2, 2, {}, {}, Type::kBoolean, make_comparison<kIfGreater>},
     {">=", 2, 2, {}, {}, Type::kBoolean, make_comparison<kIfGreater | kIfEqual>},
     {"in", 2, kAnyCount, {}, {}, Type::kBoolean, make_in},
-    {"not", 1, 1, {}, {}, Type::kBoolean, by_row<logical_not, Need::kAny>},
-    {"is_null", 1, 1, {}, {}, Type::kBoolean, by_row<test_null, Need::kNullable>},
+    {"not", 1, 1, {}, {}, Type::kBoolean, with_state<LogicalNot, Need::kAny>},
+    {"is_null", 1, 1, {}, {}, Type::kBoolean, with_state<NullTest, Need::kNullable>},
     {"is_distinct_from", 2, 2, {}, {}, Type::kBoolean, by_row<test_distinct, Need::kNullable>},
     {"nullif",
      2,

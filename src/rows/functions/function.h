@@ -12,6 +12,7 @@
 #include "base/released/revision.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
+#include "rows/vector/vector.h"
 
 namespace rs::rows {
 // A function refuses a row if its result would exceed its longest argument by more than this.
@@ -46,6 +47,11 @@ class Kernel {
  public:
   virtual ~Kernel() = default;
   virtual void run(const Call& call) = 0;
+  // It is tried first if an argument has words. The result stands for exactly the values that run() would give, and is
+  // valid until the next call. Returns nullopt to leave the rows to run(), as it must if one of them is to be refused.
+  virtual std::optional<Vector> run_vectors(std::span<const Vector> /*arguments*/, Selected /*rows*/) {
+    return std::nullopt;
+  }
 };
 
 // What is known about an argument before any row is read.

@@ -22,6 +22,10 @@ class Canonical final : public Kernel {
     }
   }
 
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected) override {
+    return arguments[0].form == WordForm{WordType::kExact} ? std::optional(arguments[0]) : std::nullopt;
+  }
+
  private:
   // These are the usual keys: words, and integers without a sign.
   static bool is_canonical(const Value& value) {

@@ -2,6 +2,7 @@
 #pragma once
 #include <initializer_list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,7 @@ class Operands {
 
   // The rest is for RowKernel. Converts the constants, and calls `compile` if all settings are among them.
   bool prepare(void* body, bool (*compile)(void* body, Operands& in), CallProblem* problem);
+  bool has_compiled_constants() const { return !always_null_ && !settings_vary_; }
   void start(const Call& call) {
     RS_CHECK(call.arguments.size() == values_.size(), "a kernel is run with the arguments for which it was made");
     call_ = &call;
@@ -81,7 +83,7 @@ class Operands {
 };
 
 // Body has `Value operator()(Operands&)`. If it takes settings, it also has `bool compile(Operands&)`, which may read
-// only those, and returns false after it has refused one.
+// only those, and returns false after it has refused one. It may have a run_vectors() like that of Kernel.
 template <class Body>
 class RowKernel final : public Kernel {
  public:
@@ -96,6 +98,12 @@ class RowKernel final : public Kernel {
   void run(const Call& call) override {
     in_.start(call);
     for (const uint32_t row : call.rows) call.result[row] = in_.load(row) ? body_(in_) : Value();
+  }
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) override {
+    if constexpr (requires { body_.run_vectors(arguments, rows); })
+      return in_.has_compiled_constants() ? body_.run_vectors(arguments, rows) : std::nullopt;
+    else
+      return Kernel::run_vectors(arguments, rows);
   }
 
  private:

@@ -20,12 +20,15 @@ class ShortCondition {
   // True if = and != only compare the text of a value with the word.
   bool compares_bytes() const { return !numeric_ && !may_equal_other_text(constant_); }
 
+  // Returns the number with which numbers are compared, or null if the condition does not compare numbers.
+  const Value* number() const { return numeric_ && !pattern_ ? &constant_.value : nullptr; }
+  bool accepts(int order) const { return order == 0 ? if_equal_ : (order < 0 ? if_less_ : if_greater_); }
+
   std::optional<bool> test(const Value& value, Arena* arena);  // nullopt: the value must be refused.
   Reason why_refused(const Value& value) const;
   bool wants_number(const Value& refused) const;  // The reason is just that the value is not a number.
 
  private:
-  bool accepts(int order) const { return order == 0 ? if_equal_ : (order < 0 ? if_less_ : if_greater_); }
   std::optional<bool> verdict(Order order) const;
   std::optional<bool> test_number(const Value& value) const;
   bool search(std::string_view text);

@@ -12,6 +12,7 @@
 #include "rows/value/numbers.h"
 #include "rows/value/short_number.h"
 #include "rows/value/times.h"
+#include "rows/vector/word_operators.h"
 
 namespace rs::rows {
 namespace {
@@ -33,7 +34,31 @@ class ConversionKernel final : public Kernel {
     for (const uint32_t row : call.rows) call.result[row] = convert(call, row);
   }
 
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) override {
+    using enum DataType::Kind;
+    const Vector& from = arguments[0];
+    const size_t size = rows.back() + size_t{1};
+    const bool is_lossless = conversion_ == Conversion::kLossless;
+    if (type_.kind == kDouble && from.form.type == WordType::kFloat && is_lossless) {
+      remove_sign_of_zeros(from.words, {room_in(&buffer_, size), size});
+      return Vector{.form = from.form, .words = buffer_.data(), .nulls = from.nulls};
+    }
+    if (type_.kind == kDouble && from.has_numbers()) return words_.to_floats(from, rows);
+    if ((type_.kind == kInt64 || type_.kind == kInt32) && from.form.type == WordType::kExact && from.form.scale == 0 &&
+        magnitude_bits({from.words, size}) < (type_.kind == kInt64 ? 63 : 31))
+      return from.read_as({WordType::kExact});
+    if (type_.is_timestamp() && from.has_times()) return from.read_as({WordType::kTime});
+    if (type_.kind != kDate || !from.has_times() || is_lossless) return std::nullopt;
+    return mapped_words(from, rows, {WordType::kTime, 0, spell_date}, &buffer_,
+                        [](int64_t time) { return floor_to(time, kDayMicros); });
+  }
+
  private:
+  static char* spell_date(int64_t time, char* to) {
+    print_time(time, to);
+    return to + std::string_view("2026-03-01").size();
+  }
+
   // Each of these converts the usual values of a type, and returns false for the others.
   static bool take_text(const Value& value, Value* result) {
     *result = value;
@@ -86,6 +111,8 @@ class ConversionKernel final : public Kernel {
   const DataType type_;
   const Conversion conversion_;
   const Misfit misfit_;
+  WordOperators words_;
+  std::vector<int64_t> buffer_;
 };
 
 std::string_view constant_text(const ArgumentShape& shape) {

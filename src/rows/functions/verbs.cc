@@ -10,6 +10,7 @@
 #include "rows/value/reading.h"
 #include "rows/value/short_number.h"
 #include "rows/value/times.h"
+#include "rows/vector/word_operators.h"
 
 namespace rs::rows {
 namespace {
@@ -57,6 +58,14 @@ class AggregateInput final : public Kernel {
       }
       if (result.type != Type::kFloat) result = without_spelling(result);
     }
+  }
+
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected) override {
+    const Vector& from = arguments[0];
+    if (from.form.type == WordType::kExact) return from.read_as({WordType::kExact, from.form.scale});
+    if (from.form.type == WordType::kFloat) return from;
+    if (!from.has_times() || besides_ != Besides::kOrderedValues) return std::nullopt;
+    return from.read_as({WordType::kTime, 0, from.form.spell});
   }
 
  private:
@@ -108,6 +117,8 @@ class SortableInput final : public Kernel {
       }
     }
   }
+
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected) override { return arguments[0]; }
 };
 
 std::unique_ptr<Kernel> make_sortable_input(std::span<const ArgumentShape>, CallProblem*) {
@@ -142,8 +153,23 @@ class ShortWhere final : public Kernel {
     }
   }
 
+  // A null makes the condition false.
+  std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) override {
+    if (condition_.number() == nullptr || !arguments[0].has_numbers()) return std::nullopt;
+    const unsigned orders = (condition_.accepts(-1) ? kIfLess : 0) | (condition_.accepts(0) ? kIfEqual : 0) |
+                            (condition_.accepts(1) ? kIfGreater : 0);
+    const std::optional<Vector> truths =
+        words_.compare(orders, arguments[0], {.values = condition_.number(), .is_constant = true}, rows);
+    if (!truths || truths->nulls == nullptr) return truths;
+    int64_t* const to = room_in(&buffer_, rows.back() + size_t{1});
+    for (const uint32_t row : rows) to[row] = truths->has_null_word(row) ? 0 : truths->words[row];
+    return Vector{.form = truths->form, .words = to};
+  }
+
  private:
   ShortCondition condition_;
+  WordOperators words_;
+  std::vector<int64_t> buffer_;
 };
 
 std::unique_ptr<Kernel> make_short_where(std::span<const ArgumentShape> shapes, CallProblem* problem) {

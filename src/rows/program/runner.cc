@@ -58,6 +58,7 @@ struct ReadyStep {
   std::unique_ptr<EventTimeStep> time = {};
   const ReadTime* read_time = nullptr;
   const Parse* of_line = nullptr;  // It is set beside `format` if the step parses the input line.
+  std::vector<Slot> reads = {};
 };
 
 static ReadyStep prepare_step(const Step& step) {
@@ -79,7 +80,7 @@ struct RowFrame {
   std::vector<Slot> inherited;     // The slots that a row copies from its parent.
   std::vector<ReadyStep> steps;
 
-  std::vector<Column> slots;
+  Columns slots;
   std::vector<uint32_t> lines;  // For each row, its line's row in the first frame.
   size_t size = 0, line_bytes = 0;
   std::vector<uint32_t> selected;
@@ -114,6 +115,7 @@ class Runner::State {
         frames_.back().inherited = written;
       } else {
         frames_.back().steps.push_back(prepare_step(step));
+        frames_.back().steps.back().reads = slots_read(step);
         if (EventTimeStep* time = frames_.back().steps.back().time.get()) {
           RS_CHECK(time_ == nullptr, "a program has one event time");
           time_ = time;
@@ -133,7 +135,7 @@ class Runner::State {
     RS_CHECK(lines.empty() || lines.back() == '\n', "lines are complete");
     if (typed_ != nullptr) return add_typed(lines, to);
     RowFrame& first = frames_.front();
-    Value* const column = first.slots[kLineSlot].data();
+    Value* const column = first.slots.writable()[kLineSlot].data();
     Status status;
     for_each_line(lines, [&](std::string_view line) {
       if (!status.ok()) return;
@@ -173,7 +175,7 @@ class Runner::State {
     RowFrame& first = frames_.front();
     while (!lines.empty()) {
       const size_t count = std::min(lines.size(), capacity_ - first.size);
-      Value* const column = first.slots[kLineSlot].data() + first.size;
+      Value* const column = first.slots.writable()[kLineSlot].data() + first.size;
       for (size_t i = 0; i < count; ++i) {
         column[i].type = Type::kText;
         column[i].size = 0;
@@ -185,23 +187,33 @@ class Runner::State {
     return Ok();
   }
 
-  void copy_typed(const Parse& parse, RowFrame* frame) const {
+  // The vectors of a block serve as they are if the frame has consecutive rows of it.
+  void read_typed_columns(const Parse& parse, RowFrame* frame) const {
     const Value* const lines = frame->slots[kLineSlot].data();
-    const char* const first_line = typed_->first_line();
+    const auto row_in_block = [lines, first = typed_->first_line()](uint32_t row) {
+      return static_cast<uint32_t>(lines[row].data - first);
+    };
+    const uint32_t last = frame->selected.back();
+    const bool are_consecutive = frame->source == nullptr && row_in_block(last) - row_in_block(0) == last;
     for (const ParsedColumn& column : parse.columns) {
-      const Value* const from = typed_->column(column.path);
-      Value* const to = frame->slots[column.slot].data();
-      for (const uint32_t row : frame->selected) to[row] = from[lines[row].data - first_line];
+      const Vector& from = typed_->column(column.path);
+      if (are_consecutive) {
+        frame->slots.set(column.slot, from.from_row(row_in_block(0)));
+        continue;
+      }
+      Value* const to = frame->slots.writable()[column.slot].data();
+      for (const uint32_t row : frame->selected) to[row] = value_at(from, row_in_block(row), &frame->arena);
     }
   }
 
   void allocate(RowFrame* frame, size_t slots, const std::vector<Slot>& written) const {
-    frame->slots.resize(slots);
+    std::vector<Column> columns(slots);
     frame->lines.resize(capacity_);
     for (const Slot slot : written) {
-      RS_CHECK(slot < slots && frame->slots[slot].empty(), "each slot is written by one step");
-      frame->slots[slot].resize(capacity_);
+      RS_CHECK(slot < slots && columns[slot].empty(), "each slot is written by one step");
+      columns[slot].resize(capacity_);
     }
+    frame->slots = Columns(std::move(columns));
   }
 
   // Runs the frame's rows to the end of the program, and leaves the frame empty.
@@ -212,6 +224,7 @@ class Runner::State {
     std::iota(frame.selected.begin(), frame.selected.end(), 0);
     frame.size = frame.line_bytes = 0;
     frame.arena.clear();
+    frame.slots.begin_batch(&frame.selected, &frame.arena);
     for (ReadyStep& step : frame.steps) {
       if (frame.selected.empty()) break;
       run_step(step, &frame);
@@ -219,7 +232,7 @@ class Runner::State {
       // A trial must leave the clock alone, because its rows come again.
       PartitionClock* const clock = step.time && pass != RowPass::kTrial ? to_->clock() : nullptr;
       if (clock != nullptr && clock->numbers_rows)
-        step.time->remove_late(clock, frame.slots, frame.lines, &frame.selected);
+        step.time->remove_late(clock, frame.slots.writable(), frame.lines, &frame.selected);
     }
     if (frame.selected.empty()) return Ok();
     if (index + 1 < frames_.size()) return unnest(index + 1, pass);
@@ -229,15 +242,22 @@ class Runner::State {
   }
 
   void run_step(ReadyStep& step, RowFrame* frame) {
-    if (typed_ != nullptr && step.of_line != nullptr) return copy_typed(*step.of_line, frame);
-    if (step.format) return step.format->run(frame->slots, frame->selected, &frame->arena, &refusals_);
-    if (step.table) return step.table->run(frame->slots, frame->selected);
-    if (step.read_time != nullptr)
-      return run_read_time(*step.read_time, to_->clock(), frame->slots, frame->selected, &refusals_);
-    if (step.time) return step.time->read_times(frame->slots, frame->selected, &refusals_);
-    const Evaluator::Input input{.slots = frame->slots, .arena = &frame->arena, .refusals = &refusals_};
-    if (step.result) return step.evaluator->compute(input, frame->selected, frame->slots[*step.result].data());
-    step.evaluator->filter(input, &frame->selected);
+    if (typed_ != nullptr && step.of_line != nullptr) return read_typed_columns(*step.of_line, frame);
+    if (step.evaluator) return evaluate(step, frame);
+    frame->slots.values_of(step.reads, frame->selected);
+    const std::span<Column> slots = frame->slots.writable();
+    if (step.format) return step.format->run(slots, frame->selected, &frame->arena, &refusals_);
+    if (step.table) return step.table->run(slots, frame->selected);
+    if (step.time) return step.time->read_times(slots, frame->selected, &refusals_);
+    run_read_time(*step.read_time, to_->clock(), slots, frame->selected, &refusals_);
+  }
+
+  void evaluate(ReadyStep& step, RowFrame* frame) {
+    const Evaluator::Input input{.slots = &frame->slots, .arena = &frame->arena, .refusals = &refusals_};
+    if (!step.result) return step.evaluator->filter(input, &frame->selected);
+    Value* const space = frame->slots.writable()[*step.result].data();
+    const Vector result = step.evaluator->compute(input, frame->selected, space);
+    if (result.values != space) frame->slots.set(*step.result, result);
   }
 
   // Removes the rows that a parser has skipped, and all rows of the lines that a step has refused.
@@ -375,11 +395,12 @@ class Runner::State {
     const RowFrame& parent = frames_[index - 1];
     RowFrame& frame = frames_[index];
     RS_CHECK(frame.size + (end - begin) <= capacity_, "the caller has made room");
+    const std::span<Column> slots = frame.slots.writable();
     for (size_t i = begin; i < end; ++i) {
       const size_t row = frame.size++;
       const uint32_t from = frame.parents[i];
-      for (const Slot slot : frame.inherited) frame.slots[slot][row] = parent.slots[slot][from];
-      frame.slots[frame.source->slot][row] = frame.elements[i];
+      for (const Slot slot : frame.inherited) slots[slot][row] = parent.slots[slot][from];
+      slots[frame.source->slot][row] = frame.elements[i];
       frame.lines[row] = parent.lines[from];
       frame.line_bytes += parent.slots[kLineSlot][from].size;
     }

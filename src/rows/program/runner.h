@@ -2,19 +2,19 @@
 #pragma once
 #include <cstdint>
 #include <memory>
-#include <span>
 #include <string_view>
 
 #include "base/status.h"
 #include "format/partition_clock.h"
 #include "format/typed_rows.h"
 #include "rows/program/program.h"
+#include "rows/vector/columns.h"
 
 namespace rs::rows {
 // Borrowed: valid until the call that receives it returns.
 struct RowBatch {
-  std::span<const Column> slots;  // slots[kLineSlot][row] is the line from which the row was made.
-  Selected rows;                  // In the order of the input. Never empty.
+  const Columns& slots;  // slots[kLineSlot][row] is the line from which the row was made.
+  Selected rows;         // In the order of the input. Never empty.
   Arena* arena = nullptr;
 };
 
