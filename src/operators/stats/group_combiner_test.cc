@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -55,43 +56,82 @@ Texts flushed(Combiner* combiner) {
 }
 
 // One combiner gets vectors, and another one their values. A third gets the vectors in batches with other borders.
+class ThreeCombiners {
+ public:
+  explicit ThreeCombiners(const VerbPtr& verb)
+      : combiners_{verb->make_combiner(), verb->make_combiner(), verb->make_combiner()} {}
+
+  void add(const std::map<std::string, rows::Vector>& columns, const std::vector<Run>& runs) {
+    Block typed;
+    Block mixed;
+    typed.lines = mixed.lines = std::string(runs.back().end, '\n');
+    typed.columns = columns;
+    rows::Arena arena;
+    std::map<std::string, rows::Column> values;
+    for (const auto& [name, vector] : columns) {
+      values[name] = rows::all_values(vector, runs.back().end, &arena);
+      mixed.columns[name] = {.values = values[name].data()};
+    }
+    add_to(0, typed, runs);
+    add_to(1, mixed, runs);
+    for (const Run& run : runs) add_to(2, typed, {run});
+    EXPECT_EQ(combiners_[0]->bytes(), combiners_[1]->bytes());
+  }
+
+  void expect_same_flushes() {
+    const Texts expected = flushed(combiners_[1].get());
+    for (const size_t which : {0, 2}) {
+      EXPECT_EQ(flushed(combiners_[which].get()), expected);
+      EXPECT_EQ(refusers_[which].refused, refusers_[1].refused);
+    }
+  }
+
+ private:
+  void add_to(size_t which, const Block& block, const std::vector<Run>& runs) {
+    Batch batch{block.lines, runs};
+    batch.typed = &block;
+    EXPECT_EQ(combiners_[which]->add(batch, refusers_[which]), Ok());
+  }
+
+  const std::unique_ptr<Combiner> combiners_[3];
+  Refuser refusers_[3];
+};
+
 void expect_same_flushes(const VerbPtr& verb, rows::WordType type, std::mt19937_64& random) {
-  const std::unique_ptr<Combiner> combiners[] = {verb->make_combiner(), verb->make_combiner(), verb->make_combiner()};
-  Refuser refusers[3];
+  ThreeCombiners combiners(verb);
   std::map<std::string, rows::RandomColumn> sources;
   sources.try_emplace("x", type, random());
   for (const char* const name : {"y", "k", "l"})
     sources.try_emplace(name, rows::random_element(rows::kAllWordTypes, random), random());
   for (int number = 1; number <= 8; ++number) {
     const auto size = static_cast<uint32_t>(1 + random() % 300);
-    Block typed;
-    Block mixed;
-    typed.lines = mixed.lines = std::string(size, '\n');
-    rows::Arena arena;
-    std::map<std::string, rows::Column> values;
-    for (auto& [name, source] : sources) {
-      values[name] = rows::all_values(typed.columns[name] = source.next(size), size, &arena);
-      mixed.columns[name] = {.values = values[name].data()};
-    }
-    const auto add = [&](size_t which, const Block& block, const std::vector<Run>& runs) {
-      Batch batch{block.lines, runs};
-      batch.typed = &block;
-      EXPECT_EQ(combiners[which]->add(batch, refusers[which]), Ok());
-    };
-    // Every third block has a gap.
+    std::map<std::string, rows::Vector> columns;
+    for (auto& [name, source] : sources) columns[name] = source.next(size);
     const auto border = static_cast<uint32_t>(random() % size);
-    const std::vector<Run> runs = {{0, border}, {border + (number % 3 == 0 ? 1 : 0), size}};
-    add(0, typed, runs);
-    add(1, mixed, runs);
-    for (const Run& run : runs) add(2, typed, {run});
-    ASSERT_EQ(combiners[0]->bytes(), combiners[1]->bytes());
-    if (number % 4 != 0) continue;
-    const Texts expected = flushed(combiners[1].get());
-    ASSERT_EQ(flushed(combiners[0].get()), expected);
-    ASSERT_EQ(flushed(combiners[2].get()), expected);
+    combiners.add(columns, {{0, border}, {border + (number % 3 == 0 ? 1 : 0), size}});  // Every third block has a gap.
+    if (number % 4 == 0) combiners.expect_same_flushes();
   }
-  EXPECT_EQ(refusers[0].refused, refusers[1].refused);
-  EXPECT_EQ(refusers[2].refused, refusers[1].refused);
+}
+
+// The table has room for 768 keys, and grows if 64 more might not fit, even if all of them are known.
+TEST(GroupCombiner, GrowsAtTheSameRowsWhenItsCacheHasTheKeys) {
+  std::vector<int64_t> keys(740);
+  std::iota(keys.begin(), keys.end(), 0);
+  const VerbPtr verb = planned("stats count()", {"k"});
+  ThreeCombiners combiners(verb);
+  for (const rs::Run run : {rs::Run{0, 512}, {512, 740}, {0, 512}})
+    combiners.add({{"k", {.form = {rows::WordType::kExact}, .words = keys.data()}}}, {run});
+  combiners.expect_same_flushes();
+}
+
+TEST(GroupCombiner, ChoosesTheSameSpellingOfEqualExtremes) {
+  const rows::Speller without_zone = [](int64_t time, char* to) { return rows::print_time(time, to) - 1; };
+  const int64_t time = 0;
+  const VerbPtr verb = planned("stats min(x), max(x)", {});
+  ThreeCombiners combiners(verb);
+  for (const rows::Speller spell : {&rows::print_time, without_zone})
+    combiners.add({{"x", {.form = {rows::WordType::kTimeText, 0, spell}, .words = &time}}}, {{0, 1}});
+  combiners.expect_same_flushes();
 }
 
 TEST(GroupCombiner, DependsNeitherOnTheFormsOfVectorsNorOnBatches) {
