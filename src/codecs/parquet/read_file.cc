@@ -148,7 +148,7 @@ class ParquetFile final : public ColumnarFile {
     RS_RETURN_IF_ERROR(pages_.status);
     for (const auto& [index, reader] : chosen_)
       columns[index] = reader->is_flat() ? reader->read_flat(rows, arena) : reader->nested_rows();
-    static const rows::Value null;
+    static const rows::Value null = rows::Value();
     for (const size_t index : absent_) columns[index] = {.values = &null, .is_constant = true};
     return advance(rows);
   }
