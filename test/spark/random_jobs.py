@@ -103,6 +103,8 @@ class Dice(Random):
         text = self.one("\r\n".join(records), "[\n" + ",\n".join(records) + "]", "\n".join(records).replace("{", "{\n"))
         whole = "count" if text[0] == "[" else "identity"  # Spark drops the blanks before the objects of an array.
         stage = self.one(whole, "select json:.a.b,l[1] > csv:-", "count json:.a.b", "where l[1]=1.5")
+        if stage.startswith("where"):
+            stage += f" | {whole}"
         if stage.startswith("select"):  # Spark writes the numbers in nested values in its own way.
             text = text.replace("1.50", "1.5").replace("-0", "0").replace("1E2", "100")
         return text, "json:in | " + stage
