@@ -25,7 +25,7 @@ void put_string(std::string* out, std::string_view bytes) {
 }
 
 // Digests are taken over encoded bytes, so a value has one encoding: a longer one than needed is refused.
-uint64_t ByteReader::varint() {
+uint64_t ByteReader::long_varint() {
   uint64_t value = 0;
   for (size_t i = 0; i < rest_.size(); ++i) {
     const uint64_t byte = static_cast<unsigned char>(rest_[i]);

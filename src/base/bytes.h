@@ -29,7 +29,12 @@ class ByteReader {
     rest_.remove_prefix(sizeof value);
     return value;
   }
-  uint64_t varint();
+  uint64_t varint() {
+    if (rest_.empty() || static_cast<signed char>(rest_[0]) < 0) return long_varint();
+    const auto value = static_cast<uint64_t>(static_cast<unsigned char>(rest_[0]));
+    rest_.remove_prefix(1);
+    return value;
+  }
   std::string_view string();            // varint length, bytes
   std::string_view raw(size_t length);  // exactly that many bytes
   bool ok() const { return ok_; }
@@ -37,6 +42,7 @@ class ByteReader {
   size_t remaining() const { return rest_.size(); }
 
  private:
+  uint64_t long_varint();
   void fail() {
     ok_ = false;
     rest_ = {};

@@ -147,6 +147,21 @@ struct Rules {
   // In SQL, a declared watermark is the only event time of its table.
   bool has_one_event_time = true;
 
+  // Joins and aggregates.
+
+  // Numbers and times in the rows of joins are packed (rows/vector/packed.h).
+  bool packs_words = true;
+  // An aggregate that emits only final values has StatsSpec::is_bounded.
+  bool bounds_combiners = true;
+  // A join finds the pairs that meet the inequalities of the next filter by sorting. SQL splits a join on OR.
+  bool joins_ranges = true;
+  // In a finite job with a state, an aggregate before a join ends early, and sources log and apply key filters.
+  bool logs_key_filters = true;
+  // SQL estimates rows from the statistics and samples of its sources.
+  bool uses_statistics = true;
+  // In SQL, distinct counts and exact quantiles of finite input are accumulators of `stats`.
+  bool accumulates_values = true;
+
   // Epochs and states.
 
   // Without a state, sources that feed a sort or a join make short epochs.

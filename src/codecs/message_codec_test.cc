@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "codecs/message_types.h"
-#include "codecs/spelling.h"
 #include "codecs/test_messages.h"
 #include "io/sim/random.h"
+#include "rows/value/spelling.h"
 
 namespace rs::codecs::message_properties {
 using Kind = DataType::Kind;

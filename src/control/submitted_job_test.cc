@@ -202,8 +202,9 @@ TEST(SubmittedJob, EachRecentFeatureNeedsTheFifthFormat) {
 }
 
 TEST(SubmittedJob, AnExternalSinkKeepsItsTableShapeAndNeedsANewNode) {
-  auto plan = plan_cluster_job(parse_job("hydfs:a | parse json | by k | count > postgres://db/t").value(),
-                               {{.path = "a"}}, {.output = "//db/t"});
+  JobSpec spec = parse_job("hydfs:a | parse json | by k | count > postgres://db/t").value();
+  spec.revision.number = kRevision030;
+  auto plan = plan_cluster_job(spec, {{.path = "a"}}, {.output = "//db/t"});
   ASSERT_TRUE(plan.ok()) << plan.status();
   const SubmittedJob job{.id = "j1", .graph = plan->graph, .inputs = {Uuid{1, 2}}, .processes = plan->processes};
   EXPECT_TRUE(has_external_formats(job));

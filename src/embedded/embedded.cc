@@ -63,7 +63,12 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
     runner_ = runner;
     state_bytes = scratch.state_bytes;
     tasks_.resize(graph_->tasks.size());
-    if (!job_->world_.is_replayable && graph_->inputs() > 1) world.key_filters = &key_filters_.emplace(*graph_);
+    const auto wake_sources = [this] {
+      for (const TaskId source : graph_->sources) runner_->wake(tasks_[source.value].get());
+    };
+    const bool may_log_filters = graph_->rules().logs_key_filters && !has_endless_input(*graph_);
+    if (graph_->inputs() > 1 && (!job_->world_.is_replayable || may_log_filters))
+      world.key_filters = &key_filters_.emplace(*graph_, wake_sources);
     for (uint32_t t = 0; t < tasks_.size(); ++t) {
       auto woken = [this, t] { runner_->wake(tasks_[t].get()); };
       TaskWorld own = world;

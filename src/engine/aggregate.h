@@ -16,7 +16,7 @@
 #include "engine/batch.h"
 
 namespace rs {
-class KeyFilter;
+class KeySet;
 struct Origin;
 
 // Pre-combines in the task before the shuffle. Its content is a function of the batches since the last flush, so
@@ -27,15 +27,16 @@ class Combiner {
   // Announces the source of the next lines. Their order in the input is that of the epoch, the origin's split, task
   // and piece, and then the order in which they are added.
   virtual void begin(Epoch /*epoch*/, const Origin& /*origin*/) {}
-  // It may drop the rows whose keys this filter does not pass. The filter outlives it.
-  virtual void use_filter(const KeyFilter* /*filter*/) {}
+  // Until the next call, it may drop the rows whose keys are not in this set, unless that is null.
+  virtual void use_filter(const KeySet* /*keys*/) {}
   // Bad lines are passed to to.refuse(). Errors: a refusal that ends the job, or an overflow.
   virtual Status add(const Batch& in, Emitter& to) = 0;
   // Appends to (*payloads)[i] the entries whose key group belongs to receiver i; `owner` has kKeyGroups entries,
   // each < payloads->size(). Then forgets everything.
   virtual void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) = 0;
   virtual size_t bytes() const = 0;  // memory held
-  // False if it only collects entries. Holding them then gains nothing, so a source flushes it after every split.
+  // False if holding its entries longer gains too little. A source then flushes it at the end of the split, so the
+  // result depends only on the rows since the last flush.
   virtual bool combines() const { return true; }
   // The size of the first entry of a payload that flush() has written.
   virtual size_t entry_bytes(std::string_view payload) const;

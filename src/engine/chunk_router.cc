@@ -1,5 +1,4 @@
 #include "engine/chunk_router.h"
-#include "engine/key_filter.h"
 
 #include <algorithm>
 
@@ -39,7 +38,10 @@ ChunkRouter::~ChunkRouter() = default;
 void ChunkRouter::add_groups(const TaskSpec& task, size_t input, size_t version) {
   size_t first = 0;
   for (const OutputSpec& spec : task.outputs) {
-    Group group{.spec = spec, .first_out = first, .version = version};
+    Group group{.spec = spec,
+                .output = static_cast<uint32_t>(&spec - task.outputs.data()),
+                .first_out = first,
+                .version = version};
     RS_CHECK(!spec.channels.empty(), "an output has a channel");
     first += spec.channels.size();
     if ((spec.input != input && !spec.refused) || (version > 0 && !spec.combine)) continue;
@@ -89,15 +91,15 @@ void ChunkRouter::discard() {
     for (Builder& builder : group.builders) builder = {};
     if (!group.combiner) continue;
     group.combiner = group.spec.combine->make_combiner();
-    group.combiner->use_filter(group.filter);
+    group.combiner->use_filter(group.filter.get());
   }
 }
 
-void ChunkRouter::use_filters(const KeyFilters* filters) {
+void ChunkRouter::use_filters(std::span<const OutputFilter> filters) {
   for (Group& group : groups_) {
-    if (filters == nullptr || !group.combiner) continue;
-    group.filter = filters->of(group.spec.channels[0]);
-    group.combiner->use_filter(group.filter);
+    const auto found = std::ranges::find(filters, group.output, &OutputFilter::output);
+    group.filter = found != filters.end() ? found->keys : nullptr;
+    if (group.combiner) group.combiner->use_filter(group.filter.get());
   }
 }
 

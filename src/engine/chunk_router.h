@@ -11,13 +11,12 @@
 #include "engine/batch.h"
 #include "engine/chunk.h"
 #include "engine/graph.h"
+#include "engine/key_set.h"
 #include "engine/quarantine_row.h"
 #include "engine/selection.h"
 #include "engine/time/clock_sets.h"
 
 namespace rs {
-class KeyFilters;
-
 class ChunkSink {
  public:
   virtual ~ChunkSink() = default;
@@ -34,8 +33,8 @@ class ChunkRouter : public Emitter {
   void set_clocks(SetClocks clocks) { clocks_ = std::move(clocks); }
   const SetClocks& clocks() const { return clocks_; }
   PartitionClock* clock() override { return ends_[0]->clock(); }
-  Chain* fork_chain(size_t number);             // By chain_number(). Null unless that is a fork of this input.
-  void use_filters(const KeyFilters* filters);  // Null is allowed.
+  Chain* fork_chain(size_t number);  // By chain_number(). Null unless that is a fork of this input.
+  void use_filters(std::span<const OutputFilter> filters);  // They replace the previous ones.
   // From now on every refusal but that of a late row fails the job (Graph::quarantines_only_late_rows).
   void keep_only_late_rows() { keeps_only_late_rows_ = true; }
   // Who knows where lines stand in the input hears of refused ones, and has them kept. Else the place is the task.
@@ -77,10 +76,11 @@ class ChunkRouter : public Emitter {
   };
   struct Group {  // one OutputSpec
     OutputSpec spec;
+    uint32_t output = 0;
     size_t first_out = 0;
     size_t version = 0;  // All versions share the group of an output that does not combine.
     std::unique_ptr<Combiner> combiner;
-    const KeyFilter* filter = nullptr;
+    std::shared_ptr<const KeySet> filter;
     std::vector<Builder> builders;  // kHash: one for each channel; else one
     std::vector<uint32_t> owner;    // kHash: key group -> channel
   };

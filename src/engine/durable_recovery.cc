@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "engine/durable_task.h"
+#include "engine/key_filter.h"
 
 namespace rs {
 namespace {
@@ -62,6 +63,7 @@ Status DurableTask::recover(LogContents&& contents) {
   if (graph_.has_watermarks) counters_.time.set(time_.report());
   const Epoch last = recovery_.inbox->last;
   inbox_.start(*std::move(recovery_.inbox), last, senders_);
+  if (world_.key_filters != nullptr) world_.key_filters->note_durable(spec(), last);
   const bool snapshot_holds_end = inbox_.all_final() && outbox_.final_epoch().value == 0;
   if (snapshot_holds_end) outbox_.ended(last);
   return Ok();

@@ -53,7 +53,6 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
       time_(graph, spec()),
       work_(make_work()) {
   if (graph.quarantines_only_late_rows) router_.keep_only_late_rows();
-  router_.use_filters(world.key_filters);
 }
 
 std::unique_ptr<StatefulOperator> DurableTask::make_work() {
@@ -232,6 +231,7 @@ void DurableTask::describe_part(bool continues_partition) {
 // never compare it with what a DURABLE sender has sent before.
 StatusOr<bool> DurableTask::run(io::Wake* wake) {
   Closing& closing = *closing_;
+  if (world_.key_filters != nullptr) router_.use_filters(world_.key_filters->published(spec(), 0));
   const StatusOr<bool> done = work_->run(closing.part, wake);
   if (work_->counts().retries > counters_.retries.get()) counters_.symptoms.note_retry(world_.clock->now_ns());
   counters_.retries.set(work_->counts().retries);
@@ -351,6 +351,7 @@ bool DurableTask::settle() {
     RS_CHECK((closing_ ? epoch.next() : epoch) == inbox_.state().last, "at most one epoch closes during a commit");
     commit_.reset();
     outbox_.release(epoch);
+    if (world_.key_filters != nullptr) world_.key_filters->note_durable(spec(), epoch);
     failpoint("durable.before-ack");
     inbox_.durable(epoch);
     if (!is_operator()) snapshot();

@@ -135,8 +135,8 @@ struct TaskSpec {
   std::vector<Fork> forks = {};
   uint32_t number = 0;        // Its place in its group, from 0.
   bool stores_right = false;  // It is a join whose right input is to be read before its left one.
-  // It is an aggregate of a finite job, and emits its final values once its own inputs have ended (T4). Only a job
-  // without a state has such tasks, so this is not stored.
+  // It is an aggregate of a finite job, and emits its final values once its own inputs have ended (T4). The join after
+  // it then takes that input to be complete.
   bool ends_early = false;
   // A failing job has these two while it drains for an update (engine/repair.h). Repairs are only ever appended.
   std::vector<Repair> repairs = {};

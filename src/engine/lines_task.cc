@@ -14,7 +14,6 @@ LinesTask::LinesTask(const Graph& graph, TaskId id, Incarnation self, const Task
       owed_(spec().in.size()) {
   RS_CHECK(outbox_.size() > 0, "what a TRANSPARENT task passes on is acknowledged by somebody (E5)");
   if (graph.quarantines_only_late_rows) router_.keep_only_late_rows();
-  router_.use_filters(world.key_filters);
 }
 
 Status LinesTask::recover(LogContents&&) {

@@ -33,7 +33,7 @@ Status LogProgress::take_section(uint8_t kind, std::string_view body) {
     ByteReader in(body);
     last_ = std::max(last_, Epoch(in.varint()));
     is_final_ |= section == Section::kCommit && (in.fixed<uint8_t>() & 1) != 0;
-  } else if (section == Section::kSource || section == Section::kTimedSource) {
+  } else if (section == Section::kSource || section == Section::kTimedSource || section == Section::kFilteredSource) {
     std::string alone(1, static_cast<char>(kind));
     put_string(&alone, body);
     RS_ASSIGN_OR_RETURN(history, read_history({.records = {{1, std::move(alone)}}}));

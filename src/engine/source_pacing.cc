@@ -6,6 +6,7 @@
 #include "base/failpoint.h"
 #include "base/time.h"
 #include "base/variants.h"
+#include "engine/key_filter.h"
 #include "engine/source_task.h"
 #include "engine/spill/scratch.h"
 #include "format/text/scan.h"
@@ -194,13 +195,16 @@ void SourceTask::close_epoch() {
   schedule_.rests_until_ns = 0;
   closing_ = {pacer_->close(world_.clock->wall_ns(), splits_left), time_.done_inputs()};
   closing_->record.position = source_->position();
+  if (world_.key_filters != nullptr)
+    world_.key_filters->note_ended_inputs(closing_->done_inputs, closing_->record.epoch);
 }
 
-// The pacer's record of an epoch is durable before another source records it (E1). If it holds clocks, it waits for the
-// pacer's own splits of that epoch (T6). Returns true if it has been written.
+// The pacer's record of an epoch is durable before another source records it (E1). If it holds clocks (T6) or key
+// filters, it waits for the pacer's own splits of that epoch. Returns true if it has been written.
 bool SourceTask::record_closed_epoch() {
   if (!closing_) return false;
-  if (time_.has_clocks() && !queue_.empty() && queue_.front().epoch <= closing_->record.epoch) return false;
+  if ((time_.has_clocks() || logs_filters()) && !queue_.empty() && queue_.front().epoch <= closing_->record.epoch)
+    return false;
   write_record(std::move(closing_->record), closing_->done_inputs);
   closing_.reset();
   failpoint("source.record-appended");

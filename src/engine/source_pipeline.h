@@ -23,9 +23,7 @@ class SourcePipeline {
   void name_lines(std::function<std::string(uint64_t)> place_of) { place_of_ = std::move(place_of); }
   bool carries_partitions() { return router().carries_partitions(); }  // For the input of the last begin().
   void set_partition(ChunkPartition partition) { router().set_partition(std::move(partition)); }
-  void use_filters(const KeyFilters* filters) {
-    for (Input& input : inputs_) input.path->router.use_filters(filters);
-  }
+  void use_filters(std::span<const OutputFilter> filters) { router().use_filters(filters); }  // For that input too.
   void end_split();
   void end_epoch();
   void discard();  // what is open

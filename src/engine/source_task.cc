@@ -45,7 +45,6 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
       time_(graph, id, source_.get(), world.clock),
       skew_(graph.sources.size()),
       reports_(graph.sources.size(), graph.inputs(), clock_sets_of(spec()).size()) {
-  pipeline_.use_filters(world.key_filters);
   RS_CHECK(traits_.sequential || !traits_.partitioned, "partitions are read in order");
 }
 
@@ -192,7 +191,8 @@ StatusOr<io::Wake> SourceTask::work() {
   if (traits_.partitioned) RS_RETURN_IF_ERROR(read_partitions(&wake));
   if (pacer_ && traits_.partitioned) pace_partitions(&wake);
   if (pacer_ && !traits_.partitioned) RS_RETURN_IF_ERROR(pace(&wake));
-  if (!queue_.empty() && !outbox_.congested() && outbox_.may_open(queue_.front().epoch) && dealt_at_hand()) {
+  if (!queue_.empty() && !outbox_.congested() && outbox_.may_open(queue_.front().epoch) && dealt_at_hand() &&
+      !awaits_filter(queue_.front())) {
     RS_RETURN_IF_ERROR(work_split());
     wake.kind = io::Wake::Kind::kAgain;
   }
@@ -284,7 +284,8 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
   enter(epoch);
   const uint64_t before = counters_.tuples_in.get();
   const SetClocks clocks = time_.begin_split(epoch, split, offer.appended_ns);
-  RS_RETURN_IF_ERROR(make(&pipeline_, {epoch, split}, clocks, offer.lines, &counters_.tuples_in));
+  RS_RETURN_IF_ERROR(
+      make(&pipeline_, {epoch, split}, clocks, choose_filters(epoch, split), offer.lines, &counters_.tuples_in));
   counters_.bytes_in.add(split.end - split.begin);
   counters_.state_bytes.set(pipeline_.held_bytes());
   if (pacer_ && epoch == pacer_->open() && exceeds_memory(pacer_->made_bytes())) pacer_->close_soon();
@@ -300,13 +301,14 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
   return Ok();
 }
 
-Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks, std::string_view text,
-                        Counter* tuples) {
+Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks,
+                        std::span<const OutputFilter> filters, std::string_view text, Counter* tuples) {
   const Split& split = dealt.split;
   // Tasks that read their own partitions number their splits separately, but origins must order all of them.
   const auto reader = static_cast<uint64_t>(std::ranges::find(graph_.sources, id_) - graph_.sources.begin());
   const Origin origin{id_, traits_.partitioned ? split.number * graph_.sources.size() + reader : split.number};
   pipeline->begin(dealt.epoch, origin, source_->name(split.file), time_.input_of(split), clocks);
+  pipeline->use_filters(filters);
   if (pipeline->carries_partitions())
     pipeline->set_partition(
         {source_->partition_of(split), carried_name(time_.input_of(split), source_->partition_name(split))});
@@ -349,6 +351,7 @@ void SourceTask::report_time() {
 void SourceTask::write_record(SourceRecord record, uint64_t done_inputs) {
   RS_CHECK(!recording_, "one record at a time");
   time_.complete(&record, done_inputs);
+  if (logs_filters()) record.filters = filters_to_record(record.epoch);
   report_time();
   if (const int64_t pause_ns = pacer_ ? pause_after(record) : 0; pause_ns > 0) {
     pacer_->pause(pause_ns, world_.clock->now_ns());
@@ -423,8 +426,12 @@ Status SourceTask::make_again(Epoch epoch) {
   SourceTime time(graph_, id_, source_.get(), world_.clock);
   RS_RETURN_IF_ERROR(time.restore(recorded_, Epoch(epoch.value - 1)));
   RS_ASSIGN_OR_RETURN(times, decode_source_clocks(logged->second.record.clocks));
+  std::span<const OutputFilter> filters = logged->second.record.filters;
+  if (broken(Variant::kReplayWithoutKeyFilter)) filters = {};
+  if (std::ranges::count(filters, nullptr, &OutputFilter::keys) > 0)
+    return make_error(ErrorId::kDataLoss, "a key filter is missing from the log of source " + spec().name);
   for (size_t i = 0; i < splits.size(); ++i)
-    RS_RETURN_IF_ERROR(make(&again, {epoch, splits[i]}, time.replay_split(times, i, splits[i]), {}, &tuples));
+    RS_RETURN_IF_ERROR(make(&again, {epoch, splits[i]}, time.replay_split(times, i, splits[i]), filters, {}, &tuples));
   for (const Split& run : fetched_runs(splits)) source_->release(run);
   for (const Split& split : splits) source_->release(split);  // Reading one may have fetched more.
   again.end_epoch();
@@ -462,7 +469,8 @@ void SourceTask::trim() {
   Epoch gone = outbox_.acknowledged();
   for (size_t s = 1; s < peers_.size(); ++s) gone = std::min(gone, peers_[s].recorded);
   acknowledge_source(gone);
-  const Epoch needed = std::min(oldest_needed(), time_.oldest_needed(recorded_, std::min(gone, last_recorded_)));
+  const Epoch needed = std::min(
+      {oldest_needed(), time_.oldest_needed(recorded_, std::min(gone, last_recorded_)), oldest_with_needed_keys(gone)});
   while (!recorded_.empty() && recorded_.begin()->first <= gone && recorded_.begin()->first < needed) {
     // Its input may have been fetched for a replay that nobody needed in the end.
     for (const Split& run : fetched_runs(recorded_.begin()->second.record.shares[0].splits)) source_->release(run);

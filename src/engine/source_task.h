@@ -5,6 +5,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <span>
 
 #include "engine/live_input.h"
 #include "engine/pacer.h"
@@ -33,6 +35,9 @@ class SourceTask : public Task, ChunkSink {
     uint64_t made_bytes = 0;  // Counted only for a partitioned source.
     std::optional<PacerClose> close;
     uint64_t name_bytes = 0;  // Of the partitions of its splits, if they are carried.
+    // The key filters of an input are chosen with its first split, and stay the same for the rest of the epoch.
+    std::vector<OutputFilter> filters;
+    std::set<size_t> begun_inputs;
   };
   struct LoggedCount {
     uint64_t position = 0;
@@ -97,6 +102,13 @@ class SourceTask : public Task, ChunkSink {
   void pace_partitions(io::Wake* wake);
   void take_intake(const PacerIntake& intake);
 
+  // Key filters (E3). These are defined in source_filters.cc.
+  bool awaits_filter(const Dealt& dealt) const;
+  std::span<const OutputFilter> choose_filters(Epoch epoch, const Split& split);
+  bool logs_filters() const { return world_.key_filters != nullptr && log_->keeps_records(); }
+  std::vector<OutputFilter> filters_to_record(Epoch epoch);
+  Epoch oldest_with_needed_keys(Epoch acknowledged) const;
+
   // Every source's side.
   void dial_pacer();
   void lose_pacer();
@@ -106,8 +118,8 @@ class SourceTask : public Task, ChunkSink {
   Status work_split();
   Status process(Epoch epoch, const Split& split, const Offer& offer = {});
   // `text` holds the lines that a sequential source offered; if it is empty, the split is read. `tuples` counts them.
-  Status make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks, std::string_view text,
-              Counter* tuples);
+  Status make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks,
+              std::span<const OutputFilter> filters, std::string_view text, Counter* tuples);
   void warn_if_binary(const Split& split, std::string_view beginning);
   void report_time();
   void write_record(SourceRecord record, uint64_t done_inputs);

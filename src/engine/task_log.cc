@@ -140,6 +140,36 @@ SourceRecord get_source(ByteReader* in) {
   if (position != kNoPosition) record.position = position;
   return record;
 }
+
+std::string encode_filters(const SourceRecord& record) {
+  std::string out;
+  put_varint(&out, record.filters.size());
+  for (const OutputFilter& filter : record.filters) {
+    put_varint(&out, filter.output);
+    put_varint(&out, filter.logged_in.value);
+    out.push_back(filter.logged_in == record.epoch ? 1 : 0);
+    if (filter.logged_in == record.epoch) filter.keys->write(&out);
+  }
+  return out;
+}
+
+// A filter without its keys has those of the previous record. Returns nothing if the bytes are malformed.
+std::optional<std::vector<OutputFilter>> get_filters(ByteReader* in, const std::vector<LoggedSource>& earlier) {
+  std::vector<OutputFilter> filters;
+  for (uint64_t count = in->varint(); count > 0 && in->ok(); --count) {
+    OutputFilter& filter = filters.emplace_back();
+    filter.output = static_cast<uint32_t>(in->varint());
+    filter.logged_in = Epoch(in->varint());
+    if (in->fixed<uint8_t>() != 0) {
+      filter.keys = KeySet::read(in);
+      if (filter.keys == nullptr) return std::nullopt;
+    } else if (!earlier.empty()) {
+      for (const OutputFilter& known : earlier.back().record.filters)
+        if (known.output == filter.output && known.logged_in == filter.logged_in) filter.keys = known.keys;
+    }
+  }
+  return filters;
+}
 }  // namespace
 
 TimeProgress furthest(const TimeProgress& a, const TimeProgress& b) {
@@ -220,10 +250,10 @@ void SectionWriter::commit(EpochRecord record) {
   section(Section::kCommit, encode(record));
 }
 void SectionWriter::source(const SourceRecord& record) {
-  if (record.clocks.empty()) return section(Section::kSource, encode(record));
-  std::string body;
+  if (record.clocks.empty() && record.filters.empty()) return section(Section::kSource, encode(record));
+  std::string body = record.filters.empty() ? "" : encode_filters(record);
   put_string(&body, record.clocks);
-  section(Section::kTimedSource, body.append(encode(record)));
+  section(record.filters.empty() ? Section::kTimedSource : Section::kFilteredSource, body.append(encode(record)));
 }
 void SectionWriter::counted(const CountedRecord& record) {
   std::string body;
@@ -393,10 +423,15 @@ class HistoryReader::Sections {
       case Section::kSource:
         history_.sources.push_back({get_source(&in), position});
         return in.ok() && in.done();
+      case Section::kFilteredSource:
       case Section::kTimedSource: {
+        std::optional<std::vector<OutputFilter>> filters =
+            kind == Section::kFilteredSource ? get_filters(&in, history_.sources) : std::vector<OutputFilter>();
+        if (!filters) return false;
         const std::string_view clocks = in.string();
         history_.sources.push_back({get_source(&in), position});
         history_.sources.back().record.clocks = clocks;
+        history_.sources.back().record.filters = *std::move(filters);
         return in.ok() && in.done();
       }
       default:

@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "engine/chunk.h"
 #include "engine/inbox.h"
+#include "engine/key_set.h"
 #include "engine/log.h"
 #include "engine/split.h"
 
@@ -27,15 +28,16 @@ enum class Section : uint8_t {
   kGroup = 7,     // snapshot: key group, payload
   kSnapshot = 8,  // SnapshotRecord: the groups since the last kSnapshotBegin count
   kSnapshotBegin = 9,
-  kSynced = 10,       // SyncedRecord (E12a)
-  kFinal = 11,        // FinalRecord (E12a)
-  kFinished = 12,     // the output stands under its name
-  kCounted = 13,      // CountedRecord; stands alone
-  kPart = 14,         // of a body that is longer than a record: its number from 0, bytes
-  kRest = 15,         // behind the parts: the section's kind, the rest of its body
-  kTimedSource = 16,  // The clocks of a SourceRecord, then the body of kSource.
-  kSeal = 17,         // SealRecord (E12c); stands alone.
-  kRejected = 18,     // RejectedRecord (E21); stands alone.
+  kSynced = 10,          // SyncedRecord (E12a)
+  kFinal = 11,           // FinalRecord (E12a)
+  kFinished = 12,        // the output stands under its name
+  kCounted = 13,         // CountedRecord; stands alone
+  kPart = 14,            // of a body that is longer than a record: its number from 0, bytes
+  kRest = 15,            // behind the parts: the section's kind, the rest of its body
+  kTimedSource = 16,     // The clocks of a SourceRecord, then the body of kSource.
+  kSeal = 17,            // SealRecord (E12c); stands alone.
+  kRejected = 18,        // RejectedRecord (E21); stands alone.
+  kFilteredSource = 19,  // The key filters of a SourceRecord, then the body of kTimedSource.
 };
 
 // An operator in event time fires timers beyond its watermark during a pause, and earlier rows are then late (T5).
@@ -81,9 +83,10 @@ constexpr size_t kMinPositionBytes = 5;
 struct SourceRecord {
   Epoch epoch;
   int64_t time_ns = 0;
-  std::vector<SourceShare> shares;  // the pacer's: for each source; else its own alone
-  std::string position = {};        // In the pacer's record: SplitEnumerator::position().
-  std::string clocks = {};          // The clocks of its partitions after this epoch (T6). Empty if it has none.
+  std::vector<SourceShare> shares;         // the pacer's: for each source; else its own alone
+  std::string position = {};               // In the pacer's record: SplitEnumerator::position().
+  std::string clocks = {};                 // The clocks of its partitions after this epoch (T6). Empty if it has none.
+  std::vector<OutputFilter> filters = {};  // Those that this task has applied to its splits of the epoch.
 };
 
 struct CountedRecord {  // of this source task, in all its lives

@@ -86,6 +86,6 @@ struct TaskWorld {
   std::function<bool(TaskId source, uint32_t file)> stores_file = nullptr;
   // The tasks exchange deadlines, so that an idle job closes no epochs (E22). Earlier releases do not know them.
   bool rests = true;
-  const KeyFilters* key_filters = nullptr;  // Null unless the job runs in one process and is never replayed.
+  const KeyFilters* key_filters = nullptr;  // Null unless the job has joins and runs in one process.
 };
 }  // namespace rs

@@ -10,5 +10,6 @@ constexpr StoredForm form_in_version(StoredForm first, bool needs_second) {
   return first;
 }
 
+inline VerbDecoder in_version(uint8_t version, VerbDecoder first) { return {{first.form.name, version}, first.read}; }
 inline VerbDecoder second_version_of(VerbDecoder first) { return {form_in_version(first.form, true), first.read}; }
 }  // namespace rs

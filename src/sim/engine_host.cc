@@ -103,6 +103,11 @@ void EngineHost::boot() {
     if (up()) job_failed(ready);
     return;
   }
+  const auto wake_sources = [this] {
+    for (const auto& [end, life] : lives_)
+      if (life->started && job_.graph.tasks[end.first.value].kind == TaskKind::kSource) wake(life->task.get());
+  };
+  if (job_.has_key_filters) key_filters_.emplace(job_.graph, wake_sources);
   for (uint32_t t = 0; t < job_.graph.tasks.size(); ++t) start_task(TaskId(t), random_.coin() ? 0 : 200'000);
 }
 
@@ -235,6 +240,7 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
     world.sinks = job_.changes.get();
     world.connectors = job_.changes.get();
   }
+  if (key_filters_) world.key_filters = &*key_filters_;
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
   if (job_.state_bytes > 0) {

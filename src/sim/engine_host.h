@@ -17,6 +17,7 @@
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
 #include "embedded/new_layout.h"
+#include "engine/key_filter.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"
 #include "sim/log_watch.h"
@@ -134,6 +135,7 @@ class EngineHost : public Exchange, Incarnations {
   std::unique_ptr<io::SimStream> stream_in_;
   std::unique_ptr<io::File> stream_out_;
   std::unique_ptr<LogWatch> logs_;
+  std::optional<KeyFilters> key_filters_;
   std::map<Endpoint, std::unique_ptr<Life>> lives_;
   uint64_t boot_number_ = 0;
   bool boot_due_ = false;

@@ -55,6 +55,7 @@ struct Job {
   std::string stream, other_stream;              // the other one is not what a state has begun with
   uint64_t state_bytes = 0;                      // A task spills what exceeds this. Zero: it has no scratch space.
   std::set<std::string> checked_outputs;         // Their servers reject each line with kRejectedWord.
+  bool has_key_filters = false;                  // See the knob `key_filters`.
   bool adds_sink_channel = false;                // The quarantine gets its channel from the sink after a rejection.
   std::shared_ptr<ChangingEnds> changes;         // If it is set, it has all sources and sinks, and checks the results.
   std::function<StatusOr<NextLayout>(const ComparedJob&)> plan_again;  // With other numbers of tasks. It may be null.

@@ -40,6 +40,7 @@ const std::map<std::string, Range>& knob_table() {
       {"idle_ms", {5, 60}},        // Of followed logs.
       {"first_stages", {0, 0}},    // Programs and `dedup` before the query.
       {"ordered", {0, 0}},         // 1: each partition is in order, so no row may be late.
+      {"key_filters", {0, 0}},     // 1: the tasks share the key filters of joins, as those of one process do.
       {"state_bytes", {1, 2000}},  // The memory budget of each task, in half of the runs.
       // Only for `input = changes`, which also uses `state_bytes`.
       {"transactions", {3, 16}},

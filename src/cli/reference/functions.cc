@@ -60,7 +60,9 @@ ReferenceGroup aggregate_functions() {
                "round(stddev(amount), 1)"},
               {"variance(x), var_pop(x)", "the variance of a sample, or of a population", "round(variance(amount), 1)"},
               {"median(x)", "the middle value; in the verb stats, within 1 %", "median(amount)"},
-              {"quantile(x, q)", "the value at the fraction q of the sorted values; in the verb stats, within 1 %",
+              {"quantile(x, q)",
+               "the value at the fraction q of the sorted values; in the verb stats, within 1 %, but value_reaching is "
+               "exact",
                "quantile(amount, 0.75)"},
               {"quantile_cont(x, q)", "the same, interpolated between two values", "quantile_cont(amount, 0.75)"},
               {"approx_quantile(x, q)", "in SQL, a quantile within 1 %, which also works in live windows",

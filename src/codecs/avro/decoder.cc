@@ -1,7 +1,7 @@
 #include "codecs/avro/decoder.h"
 
 #include "base/bytes.h"
-#include "codecs/spelling.h"
+#include "rows/value/spelling.h"
 
 namespace rs::codecs::avro {
 namespace {

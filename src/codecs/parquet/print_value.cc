@@ -5,11 +5,11 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "codecs/spelling.h"
 #include "format/json/json_null.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
 #include "rows/value/convert.h"
+#include "rows/value/spelling.h"
 
 namespace rs::codecs {
 namespace {

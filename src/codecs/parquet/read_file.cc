@@ -97,7 +97,22 @@ class ParquetFile final : public ColumnarFile {
             .may_have_values = static_cast<uint64_t>(chunk.nulls) != chunk.entries,
             .least = bound_of(leaf, chunk.least, arena),
             .greatest = may_have_nan ? rows::Value() : bound_of(leaf, chunk.greatest, arena),
-            .is_text = leaf.logical == Logical::kText};
+            .is_text = leaf.logical == Logical::kText,
+            .nulls = chunk.nulls >= 0 ? std::optional<uint64_t>(chunk.nulls) : std::nullopt};
+  }
+
+  // Writers stop adding to a dictionary at about 1 MiB.
+  uint64_t distinct_values(size_t group, const JsonPath& path) override {
+    constexpr uint64_t kHeaderBytes = 64, kFullDictionaryBytes = 900'000;
+    const auto [field, within] = find_field(row_, by_name_, path);
+    if (field == nullptr || field->leaf == nullptr || !within.empty()) return 0;
+    const ChunkMetadata& chunk = metadata_.groups.at(group).chunks.at(field->first_column);
+    std::string bytes;
+    if (!fill_from(*pages_.file, chunk.begin, std::min(kHeaderBytes, chunk.end - chunk.begin), &bytes).value_or(false))
+      return 0;
+    const std::optional<PageHeader> page = read_page_header(bytes);
+    return page && page->type == PageHeader::kDictionary && page->plain_bytes < kFullDictionaryBytes ? page->entries
+                                                                                                     : 0;
   }
 
   void select(std::span<const JsonPath> paths) override {

@@ -8,10 +8,10 @@
 
 #include "base/check.h"
 #include "codecs/parquet/print_value.h"
-#include "codecs/spelling.h"
 #include "rows/value/characters.h"
 #include "rows/value/convert.h"
 #include "rows/value/short_number.h"
+#include "rows/value/spelling.h"
 #include "rows/value/times.h"
 
 namespace rs::codecs {
@@ -24,11 +24,7 @@ JsonPath within_first_element(JsonPath path) {
 
 // These spell a word as print_value() does.
 static_assert(kSpellingBytes <= rows::kMostSpelledBytes);
-char* spell_truth(int64_t truth, char* to) {
-  return std::ranges::copy(std::string_view(truth != 0 ? "true" : "false"), to).out;
-}
 char* spell_double_bits(int64_t bits, char* to) { return spell_real(std::bit_cast<double>(bits), to); }
-char* spell_midnight(int64_t micros, char* to) { return spell_day(micros / rows::kDayMicros, to); }
 char* spell_local_time(int64_t micros, char* to) { return spell_instant(0, micros, 6, to); }
 char* spell_utc_time(int64_t micros, char* to) { return std::fill_n(spell_local_time(micros, to), 1, 'Z'); }
 

@@ -3,8 +3,8 @@
 #include <bit>
 
 #include "codecs/protobuf/well_known.h"
-#include "codecs/spelling.h"
 #include "format/json/json_null.h"
+#include "rows/value/spelling.h"
 
 namespace rs::codecs::protobuf {
 inline const char* Decoder::read_tag(const char* in, const char* end, uint64_t* tag) {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "codecs/protobuf/built_in.h"
 #include "codecs/protobuf/proto_file.h"
-#include "codecs/spelling.h"
+#include "rows/value/spelling.h"
 
 namespace rs::codecs::protobuf {
 namespace {

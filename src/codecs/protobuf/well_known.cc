@@ -1,7 +1,7 @@
 #include "codecs/protobuf/well_known.h"
 
-#include "codecs/spelling.h"
 #include "rows/value/interval.h"
+#include "rows/value/spelling.h"
 #include "rows/value/times.h"
 
 namespace rs::codecs::protobuf {

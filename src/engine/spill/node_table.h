@@ -2,6 +2,7 @@
 // one allocation for a key and its value, with room to append.
 #pragma once
 #include <cstdint>
+#include <cstring>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,13 @@ struct Node {
   std::string_view value() const { return {key().data() + key_bytes, value_bytes}; }
 };
 
+// Most keys have a few bytes, for which a call of memcmp would cost more than the comparison.
+inline bool is_same_key(std::string_view a, std::string_view b) {
+  if (a.size() != b.size() || a.size() < 8 || a.size() > 16) return a == b;
+  const size_t last = a.size() - 8;
+  return std::memcmp(a.data(), b.data(), 8) == 0 && std::memcmp(a.data() + last, b.data() + last, 8) == 0;
+}
+
 class NodeTable {
  public:
   struct Slot {
@@ -44,7 +52,7 @@ class NodeTable {
     return nullptr;
   }
   Slot* find(uint64_t hash, std::string_view key) {
-    return find_if(hash, [key](const Node& node) { return node.key() == key; });
+    return find_if(hash, [key](const Node& node) { return is_same_key(node.key(), key); });
   }
   void prefetch_slot(uint64_t hash) const { __builtin_prefetch(&slots_[hash & mask_]); }
   void prefetch_node(uint64_t hash) const;

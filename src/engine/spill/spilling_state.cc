@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/variants.h"
 
 namespace rs {
@@ -207,7 +206,7 @@ Status SpillingState::partition_step() {
   RS_CHECK(visit.payloads.size() == kKeyGroups, "the visit is that of a snapshot");
   visit.records.pause_after(visit_step_bytes(*scratch()));
   while (const Record* record = visit.records.next()) {
-    std::string& payload = visit.payloads[key_group(hash64(record->key)).value];
+    std::string& payload = visit.payloads[table_->group_of_record(record->key).value];
     const size_t before = payload.size();
     table_->put_entries(record->key, record->value, &payload);
     visit.payload_bytes += payload.size() - before;

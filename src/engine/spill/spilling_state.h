@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/hash.h"
 #include "engine/aggregate.h"
 #include "engine/spill/run_set.h"
 #include "engine/spill/scratch.h"
@@ -24,6 +25,7 @@ class SpillableState : public AggregateState {
   virtual void find_absent(std::string_view payload, std::vector<spill::Record>* absent) const = 0;
   virtual Status load(std::string_view key, std::string_view value) = 0;  // Like fold(), but it is not a change.
   virtual void put_entries(std::string_view key, std::string_view value, std::string* payload) const = 0;
+  virtual KeyGroup group_of_record(std::string_view key) const { return key_group(hash64(key)); }
 
   // These two are called only while the state has no keys. combine() is a spill::Combine. print_records() reads
   // until the merger pauses. If finals() has another order than the records, its lines go to `sorter`, not to `sink`.

@@ -35,7 +35,7 @@ class StateStore::Body final : private Scratch::Holder {
   StatusOr<bool> scan_step(const std::function<void(const Entry&)>& visit);
   int64_t next_due() const { return std::min(spilled_timer_.time, timers_.empty() ? kNeverDue : timers_.front().time); }
   bool has_spilled() const { return !runs_.empty(); }
-  void visit_hashes(const std::function<void(uint64_t)>& visit) const;
+  void visit_keys(const std::function<void(const Key&)>& visit) const;
   void share_with(Body* empty) {
     RS_CHECK(!scan_ && scratch() != nullptr && empty->keys() == 0, "an idle store shares its runs with an empty one");
     empty->status_ = write_table();
@@ -327,10 +327,14 @@ StatusOr<bool> StateStore::Body::scan_step(const std::function<void(const Entry&
   return true;
 }
 
-void StateStore::Body::visit_hashes(const std::function<void(uint64_t)>& visit) const {
+void StateStore::Body::visit_keys(const std::function<void(const Key&)>& visit) const {
   RS_CHECK(!has_spilled(), "all keys are in the table");
-  for (const Slot& slot : table_.slots())
-    if (slot.node != nullptr) visit(slot.hash);
+  const std::span<const Slot> slots = table_.slots();
+  for (size_t i = 0; i < slots.size(); ++i) {
+    if (i + 4 * kNodesAhead < slots.size() && slots[i + 4 * kNodesAhead].node != nullptr)
+      __builtin_prefetch(slots[i + 4 * kNodesAhead].node->data());
+    if (slots[i].node != nullptr) visit({slots[i].node->key(), slots[i].hash});
+  }
 }
 
 StateStore::StateStore(Scratch* scratch) : body_(std::make_unique<Body>(scratch)) {}
@@ -346,7 +350,7 @@ StatusOr<bool> StateStore::scan_step(const std::function<void(const Entry&)>& vi
 int64_t StateStore::next_due() const { return body_->next_due(); }
 void StateStore::share_with(StateStore* empty) { body_->share_with(empty->body_.get()); }
 bool StateStore::has_spilled() const { return body_->has_spilled(); }
-void StateStore::visit_hashes(const std::function<void(uint64_t)>& visit) const { body_->visit_hashes(visit); }
+void StateStore::visit_keys(const std::function<void(const Key&)>& visit) const { body_->visit_keys(visit); }
 Status StateStore::make_room() { return body_->make_room(); }
 size_t StateStore::keys() const { return body_->keys(); }
 size_t StateStore::bytes() const { return body_->bytes(); }

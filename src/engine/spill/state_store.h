@@ -66,7 +66,7 @@ class StateStore {
 
   void share_with(StateStore* empty);  // See AggregateState::share_with(). The other store may only be scanned.
   bool has_spilled() const;
-  void visit_hashes(const std::function<void(uint64_t)>& visit) const;  // In no order. The store must not have spilled.
+  void visit_keys(const std::function<void(const Key&)>& visit) const;  // In no order. The store must not have spilled.
 
   Status make_room();
   size_t keys() const;   // Exact unless the store has spilled; then it is an upper bound.

@@ -2,13 +2,14 @@
 // cache line holds two and most probes touch one line.
 //
 // A key's home is given by the top bits of its rank, so the table is nearly sorted by rank, whatever its size.
-// Therefore what is read from one table in order must not be written to a table of the same ranks: all keys would crowd
-// into the part of it that has had its turn, and probes would grow without bound. Combiners rank keys by place, folders
-// scatter them once more.
+// Keys that are read from one table in order therefore crowd into one part of a table of the same ranks. Combiners rank
+// keys by place, and folders scatter them once more. A table that is crowded all the same, as by the result of an
+// earlier aggregate, mixes the bits of its ranks, and has to be sorted when it is read in order.
 #pragma once
 #include <algorithm>
 #include <bit>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -74,16 +75,17 @@ class Table {  // Value: plain data; all zero bytes are a value
   void make_room(size_t more) {
     size_t slots = capacity_;
     while (size_ + more > room(slots)) slots *= 2;
-    if (__builtin_expect(slots != capacity_, 0)) rebuild(slots);
+    if (__builtin_expect(slots != capacity_ || is_crowded_, 0)) rebuild(slots);
   }
 
   // Good until a key comes in.
   struct Prefetcher {
     const Slot* slots;
+    uint64_t factor;
     int shift;
-    void operator()(uint64_t place) const { __builtin_prefetch(&slots[rank(place) >> shift], 1); }
+    void operator()(uint64_t place) const { __builtin_prefetch(&slots[place * factor >> shift], 1); }
   };
-  Prefetcher prefetcher() const { return {slots_, shift_}; }
+  Prefetcher prefetcher() const { return {slots_, factor_, shift_}; }
 
   // visit(i, Slot&, bool is_new) for each of `count` keys, in turn; a new value is zero.
   template <class Visit>
@@ -91,14 +93,16 @@ class Table {  // Value: plain data; all zero bytes are a value
     make_room(count);
     Slot* const slots = slots_;
     const size_t last = capacity_ - 1;
+    const uint64_t factor = factor_;
     const int shift = shift_;
     for (size_t i = 0; i < count; ++i) {
       const Key& key = staged[i].key;
-      size_t at = rank(staged[i].place) >> shift;
+      const size_t home = staged[i].place * factor >> shift;
+      size_t at = home;
       bool is_new = false;
       while (__builtin_expect(!slots[at].key.same_words(key), 0)) {
         if (slots[at].key.none()) {
-          insert(key, &slots[at]);
+          insert(key, &slots[at], (at - home) & last);
           is_new = true;
           break;
         }
@@ -109,7 +113,7 @@ class Table {  // Value: plain data; all zero bytes are a value
     }
   }
 
-  static uint64_t rank(uint64_t place) { return kRanks == Ranks::kByPlace ? place : place * 0xd6e8feb86659fd93; }
+  static uint64_t rank(uint64_t place) { return place * kRankFactor; }
 
   // visit(const Slot&) for each key, in no special order.
   template <class Visit>
@@ -124,7 +128,7 @@ class Table {  // Value: plain data; all zero bytes are a value
   void for_each_sorted(Visit visit) const;
 
   const Value* find(const Key& key) const {  // nullptr: it is not there
-    for (size_t i = rank(key.place()) >> shift_;; i = (i + 1) & (capacity_ - 1)) {
+    for (size_t i = key.place() * factor_ >> shift_;; i = (i + 1) & (capacity_ - 1)) {
       const Slot& slot = slots_[i];
       if (slot.key.none()) return nullptr;
       if (slot.key.same_words(key) || (key.is_long() && slot.key.same_long(key))) return &slot.value;
@@ -143,6 +147,9 @@ class Table {  // Value: plain data; all zero bytes are a value
   void release();  // Like clear(), but the table returns to its smallest size.
 
  private:
+  static constexpr uint64_t kRankFactor = kRanks == Ranks::kByPlace ? 1 : 0xd6e8feb86659fd93;
+  static constexpr uint64_t kMixingFactor = 0xa24baed4963ee407;
+  static constexpr size_t kLongestProbe = 768;              // Random keys do not reach this.
   static constexpr size_t kPayloadKeys = size_t{64} << 10;  // A chunk rarely has more.
   static constexpr size_t kFewest = 1024;
   static constexpr size_t kSweptBytes = size_t{1} << 20;     // a table to this size is emptied in place
@@ -156,9 +163,10 @@ class Table {  // Value: plain data; all zero bytes are a value
     shift_ = 64 - std::countr_zero(slots);
   }
 
-  [[gnu::noinline]] void insert(const Key& key, Slot* slot) {
+  [[gnu::noinline]] void insert(const Key& key, Slot* slot, size_t probe) {
     RS_CHECK(size_ + 1 < capacity_, "make_room comes first: a full table has no end of a probe");
     ++size_;
+    is_crowded_ |= probe > kLongestProbe && factor_ == kRankFactor;
     slot->key = key;
     if (key.is_long()) slot->key.head = reinterpret_cast<uint64_t>(arena_.keep(key.bytes()));
   }
@@ -168,9 +176,10 @@ class Table {  // Value: plain data; all zero bytes are a value
     Slot* old = slots_;
     const size_t old_capacity = capacity_, piece = std::min(old_capacity, kReleasedSlots);
     allocate(slots);
+    if (std::exchange(is_crowded_, false)) factor_ = kMixingFactor;
     for (size_t i = 0; i < old_capacity; ++i) {
       if (!old[i].key.none()) {
-        size_t to = rank(old[i].key.place()) >> shift_;
+        size_t to = old[i].key.place() * factor_ >> shift_;
         while (!slots_[to].key.none()) to = (to + 1) & (capacity_ - 1);
         slots_[to] = old[i];
       }
@@ -181,6 +190,8 @@ class Table {  // Value: plain data; all zero bytes are a value
   Slot* slots_ = nullptr;
   size_t capacity_ = 0;  // a power of two
   int shift_ = 0;
+  uint64_t factor_ = kRankFactor;  // The top bits of its product with a key's place are the key's home.
+  bool is_crowded_ = false;
   size_t size_ = 0;
   Arena arena_;
 };
@@ -191,6 +202,10 @@ void Table<Value, kRanks>::for_each_sorted(Visit visit) const {
   // Between two empty slots stands a cluster whose homes are all in it, so sorting each cluster sorts everything. Only
   // the cluster that runs over the end has its last keys at the front of the table: they are put off.
   ClusterSorter<Slot> sorter, wrapped;
+  if (factor_ != kRankFactor) {
+    for_each([&](const Slot& slot) { sorter.add(rank(slot.key.place()), &slot); });
+    return sorter.emit(visit);
+  }
   size_t at = 0;
   for (; !slots_[at].key.none(); ++at) {
     const uint64_t at_rank = rank(slots_[at].key.place());
@@ -224,6 +239,7 @@ void Table<Value, kRanks>::clear() {
     std::memset(static_cast<void*>(slots_), 0, bytes);
   }
   size_ = 0;
+  factor_ = kRankFactor;
   arena_.clear();
 }
 
@@ -232,6 +248,7 @@ void Table<Value, kRanks>::release() {
   io::release_pages(slots_, capacity_ * sizeof(Slot));
   allocate(kFewest);
   size_ = 0;
+  factor_ = kRankFactor;
   arena_.clear();
 }
 }  // namespace rs::aggregate

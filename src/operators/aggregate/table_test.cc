@@ -55,6 +55,23 @@ TEST(Key, LongOnesAreEqualByTheirBytesNotTheirAddress) {
   EXPECT_FALSE(key_of(a).key.same_long(key_of(c).key));
 }
 
+// The keys of the first sixteenth of the ranks would take 10^10 steps to insert if they kept their homes.
+TEST(Table, TakesKeysInTheOrderOfItsOwnRanks) {
+  std::vector<std::string> keys;
+  for (int number = 0; keys.size() < 150'000; ++number)
+    if (const std::string key = std::to_string(number); key_of(key).place >> 60 == 0) keys.push_back(key);
+  std::ranges::sort(keys, {}, [](const std::string& key) { return key_of(key).place; });
+  Table<uint64_t> table;
+  for (int round = 0; round < 2; ++round)
+    for (const std::string& key : keys) count(&table, key);
+  size_t next = 0, longest_cluster = 0;
+  table.for_each_sorted([&](const auto& slot) { EXPECT_TRUE(slot.key.bytes() == keys.at(next++) && slot.value == 2); });
+  EXPECT_EQ(next, keys.size());
+  for (size_t i = 0, cluster = 0; i < table.capacity(); ++i)
+    longest_cluster = std::max(longest_cluster, cluster = table.slot(i).key.none() ? 0 : cluster + 1);
+  EXPECT_LT(longest_cluster, 1000u);
+}
+
 // Neighbours in one position, as numbered keys are: a hash that lets them pile up makes probes long.
 TEST(Key, PlacesOfNumberedKeysSpread) {
   for (const char* prefix : {"", "k", "user-", "0000000000", "a-rather-long-pre"}) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/rules.h"
 
 namespace rs {
 namespace {
@@ -13,7 +14,8 @@ using EndProgram = std::function<void(size_t, rows::Slot)>;
 
 rows::Slot typed_line(std::vector<RowColumn> values, RowBuilder* rows) {
   if (const std::optional<rows::Slot> weight = rows->weight()) values.push_back({.slot = *weight});
-  return rows->write(rows::Write::Kind::kTyped, values);
+  const bool packs = rows->rules->packs_words && !rows->weight();
+  return rows->write(packs ? rows::Write::Kind::kPacked : rows::Write::Kind::kTyped, values);
 }
 
 // From now on, each line is a typed line of the record that the builder describes and its weight.

@@ -9,8 +9,6 @@ namespace {
 StatusOr<VerbPtr> refuse_join_without_input(const VerbCall&, RowBuilder*) {
   return wrong_use("join", "expected a second input", "join json:views.jsonl on ad within 10m of time");
 }
-
-VerbDecoder third_version_of(VerbDecoder first) { return {{first.form.name, 3}, first.read}; }
 }  // namespace
 
 OperatorDescriptor describe_join() {
@@ -28,8 +26,8 @@ OperatorDescriptor describe_join() {
             "pairs rows with those of a second input; `join left` also\nkeeps the unmatched ones. It takes `as NAME`, "
             "and\n`within 10m of TIME` for rows that are close in time"}},
       .decoders = {decoder_of<JoinVerb>(), second_version_of(decoder_of<JoinVerb>()),
-                   third_version_of(decoder_of<JoinVerb>()), join_input_decoder(),
-                   second_version_of(join_input_decoder()), third_version_of(join_input_decoder()),
-                   weighted_join_decoder(), dedup_within_decoder()}};
+                   in_version(3, decoder_of<JoinVerb>()), in_version(4, decoder_of<JoinVerb>()), join_input_decoder(),
+                   second_version_of(join_input_decoder()), in_version(3, join_input_decoder()),
+                   in_version(4, join_input_decoder()), weighted_join_decoder(), dedup_within_decoder()}};
 }
 }  // namespace rs

@@ -5,55 +5,133 @@
 #include <utility>
 
 #include "base/error.h"
-#include "engine/key_filter.h"
+#include "base/hash.h"
+#include "engine/key_set.h"
+#include "format/text/short_copy.h"
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
 #include "operators/table/event_time.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/times.h"
-#include "rows/value/typed.h"
+#include "rows/vector/packed.h"
 
 namespace rs {
 namespace joins {
 namespace {
+bool has_integer_words(const rows::Vector& vector) {
+  return vector.form.type == rows::WordType::kExact && vector.form.scale == 0;
+}
+
+// Each step runs over the whole batch, because reading bytes right after writing them in small parts would stall the
+// processor.
 class JoinSender final : public RowSender {
  public:
-  explicit JoinSender(const JoinInputSpec& spec) : RowSender(spec.program), spec_(spec) {
+  explicit JoinSender(const JoinInputSpec& spec) : RowSender(spec.program), spec_(spec), encoder_(spec.packs_words) {
     if (spec.passes_null_times) pass_null_times();
   }
-  void use_filter(const KeyFilter* filter) override { filter_ = filter; }
+  void use_filter(const KeySet* keys) override { filter_ = keys; }
 
  private:
-  // All rows are written before the first is sent, because reading bytes right after writing them in small parts would
-  // stall the processor.
   [[gnu::flatten]] void encode(const rows::RowBatch& batch, std::string_view) override {
-    keys_.clear();
-    bodies_.clear();
-    ends_.clear();
     key_vectors_.clear();
     for (const rows::Slot slot : spec_.keys) key_vectors_.push_back(batch.slots.vector(slot));
-    std::span<const rows::Column> columns;
-    if (filter_ == nullptr) columns = batch.slots.values_of(spec_.carried, batch.rows);
-    for (const uint32_t row : batch.rows) {
-      if (filter_ != nullptr && !passes_filter(batch, row)) continue;
-      const std::optional<int64_t> known_time = time_of(batch, row);
-      if (!(known_time && put_key(batch, row)) && !spec_.keeps_null_keys) continue;
-      const int64_t time = known_time.value_or(0);
-      // A key filter drops most rows, whose values then need not be made.
-      if (filter_ != nullptr) columns = batch.slots.values_of(spec_.carried, {&row, 1});
-      char* const body = bodies_.room(sizeof time + rows::most_typed_bytes(columns, spec_.carried, row));
+    rows::Selected passed = batch.rows;
+    for (size_t i = 0; i < key_vectors_.size() && filter_ != nullptr; ++i)
+      if (has_integer_words(key_vectors_[i]) && filter_->bitmap(i) != nullptr) passed = rows_in_bitmap(i, passed);
+    write_keys(batch, passed);
+    hashes_.resize(rows_.size());
+    for (size_t i = 0; i < rows_.size(); ++i) hashes_[i] = hash64(keys_[i]);
+    if (filter_ != nullptr && (filter_->has_hashes() || !has_integer_words(key_vectors_[0]))) drop_absent_keys();
+    if (rows_.empty()) return;
+    encoder_.begin_batch(batch.slots, spec_.carried, rows_);
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      const int64_t time = time_of(batch, rows_[i]).value_or(0);
+      char* const body = begin_entry(keys_[i], sizeof time + encoder_.most_bytes(rows_[i]));
       std::memcpy(body, &time, sizeof time);
-      const char* const end = rows::put_typed(columns, spec_.carried, row, spec_.is_timed ? body + sizeof time : body);
-      bodies_.added(static_cast<size_t>(end - body));
-      ends_.emplace_back(keys_.size(), bodies_.size());
+      end_entry(body, encoder_.put(rows_[i], spec_.is_timed ? body + sizeof time : body), hashes_[i]);
     }
-    size_t key = 0, body = 0;
-    for (const auto& [key_end, body_end] : ends_) {
-      send({keys_.data() + key, key_end - key}, {bodies_.view().data() + body, body_end - body});
-      key = key_end;
-      body = body_end;
+  }
+
+  // The rows may be the result of an earlier call.
+  rows::Selected rows_in_bitmap(size_t column, rows::Selected rows) {
+    const int64_t* const words = key_vectors_[column].words;
+    const KeySet::Bitmap& bitmap = *filter_->bitmap(column);
+    uint32_t* const kept = rows::room_in(&passed_, rows.size());
+    size_t count = 0;
+    for (const uint32_t row : rows) {
+      kept[count] = row;
+      count += bitmap.has(words[row]) ? 1 : 0;
     }
-    RS_CHECK(key == keys_.size() && body == bodies_.size(), "a dropped row leaves no bytes");
+    return {kept, count};
+  }
+
+  // Sets rows_ and keys_. The key of a row is empty if it matches nothing.
+  void write_keys(const rows::RowBatch& batch, rows::Selected rows) {
+    rows_.clear();
+    keys_.clear();
+    key_text_.clear();
+    key_ends_.clear();
+    for (size_t i = 0; i < key_vectors_.size() && !rows.empty(); ++i)
+      if (!has_integer_words(key_vectors_[i])) values_ = batch.slots.values_of({&spec_.keys[i], 1}, rows);
+    for (const uint32_t row : rows) {
+      if (!(time_of(batch, row) && put_key(row)) && !spec_.keeps_null_keys) continue;
+      rows_.push_back(row);
+      key_ends_.push_back(key_text_.size());
+    }
+    size_t begin = 0;
+    for (const size_t end : key_ends_) {
+      keys_.emplace_back(key_text_.view().data() + begin, end - begin);
+      begin = end;
+    }
+  }
+
+  // Returns false, and appends nothing, if one of the values is null.
+  bool put_key(uint32_t row) {
+    const size_t begin = key_text_.size();
+    for (size_t i = 0; i < key_vectors_.size(); ++i) {
+      const rows::Vector& vector = key_vectors_[i];
+      if (has_integer_words(vector) ? put_word_key(vector, row) : put_value_key(values_[spec_.keys[i]][row])) continue;
+      key_text_.cut(begin);
+      return false;
+    }
+    return true;
+  }
+
+  bool put_word_key(const rows::Vector& vector, uint32_t row) {
+    rows::put_integer_key(vector.words[row], key_text_.room(rows::kIntegerKeyBytes));
+    key_text_.added(rows::kIntegerKeyBytes);
+    return !vector.has_null_word(row);
+  }
+
+  bool put_value_key(const rows::Value& value) {
+    value_key_.clear();
+    if (!rows::put_lookup_key(value, &value_key_)) return false;
+    copy_short(value_key_, key_text_.room(value_key_.size()));
+    key_text_.added(value_key_.size());
+    return true;
+  }
+
+  // It drops all that rows_in_bitmap() would, so that the chunks do not depend on the forms of the vectors.
+  bool is_in_bitmaps(std::string_view key) const {
+    for (size_t column = 0; column < spec_.keys.size(); ++column) {
+      const std::optional<int64_t> number = rows::integer_of_key(key.substr(0, rows::kIntegerKeyBytes));
+      if (const KeySet::Bitmap* const bitmap = filter_->bitmap(column); bitmap && !(number && bitmap->has(*number)))
+        return false;
+      key.remove_prefix(number ? rows::kIntegerKeyBytes : key.size());
+    }
+    return true;
+  }
+
+  void drop_absent_keys() {
+    size_t count = 0;
+    for (size_t i = 0; i < rows_.size(); ++i) {
+      const bool passes = (!filter_->has_hashes() || filter_->may_have_hash(hashes_[i])) && is_in_bitmaps(keys_[i]);
+      rows_[count] = rows_[i];
+      keys_[count] = keys_[i];
+      hashes_[count] = hashes_[i];
+      count += passes ? 1 : 0;
+    }
+    rows_.resize(count);
   }
 
   // A time that the shift moves out of the calendar counts as null.
@@ -64,56 +142,27 @@ class JoinSender final : public RowSender {
     return time.integer + spec_.shift_micros;
   }
 
-  // Returns the value of that column of the key if it is an integer. A word needs no Value, and so no spelling.
-  std::optional<int64_t> integer_at(const rows::RowBatch& batch, size_t index, uint32_t row) const {
-    const rows::Vector& vector = key_vectors_[index];
-    if (vector.form.type == rows::WordType::kExact && vector.form.scale == 0)
-      return vector.has_null_word(row) ? std::nullopt : std::optional(vector.words[row]);
-    const rows::Value& value = batch.slots[spec_.keys[index]][row];
-    return value.type == rows::Type::kInteger ? std::optional(value.integer) : std::nullopt;
-  }
-
-  // The usual key is one integer, which is hashed without being written anywhere.
-  bool passes_filter(const rows::RowBatch& batch, uint32_t row) {
-    if (const std::optional<int64_t> number = spec_.keys.size() == 1 ? integer_at(batch, 0, row) : std::nullopt) {
-      const auto key = rows::integer_key(*number);
-      return filter_->passes(hash64({key.data(), key.size()}));
-    }
-    const size_t begin = keys_.size();
-    put_key(batch, row);
-    const uint64_t hash = hash64(std::string_view(keys_).substr(begin));
-    keys_.resize(begin);
-    return filter_->passes(hash);
-  }
-
-  // Returns false, and appends nothing, if one of the values is null.
-  bool put_key(const rows::RowBatch& batch, uint32_t row) {
-    const size_t begin = keys_.size();
-    for (size_t i = 0; i < spec_.keys.size(); ++i) {
-      if (const std::optional<int64_t> number = integer_at(batch, i, row)) {
-        const auto key = rows::integer_key(*number);
-        keys_.append(key.data(), key.size());
-      } else if (!rows::put_lookup_key(batch.slots.at(spec_.keys[i], row), &keys_)) {
-        keys_.resize(begin);
-        return false;
-      }
-    }
-    return true;
-  }
-
   const JoinInputSpec& spec_;
-  const KeyFilter* filter_ = nullptr;
-  std::vector<rows::Vector> key_vectors_;  // Of the batch at hand.
-  std::string keys_;
-  TextBuffer bodies_;
-  std::vector<std::pair<size_t, size_t>> ends_;  // Of each row, in those two.
+  const KeySet* filter_ = nullptr;
+  rows::RowEncoder encoder_;
+
+  // These belong to the batch at hand.
+  std::vector<rows::Vector> key_vectors_;
+  std::span<const rows::Column> values_;
+  std::vector<uint32_t> passed_;
+  std::vector<uint32_t> rows_;  // Those that are sent. The next two have an element for each.
+  std::vector<std::string_view> keys_;
+  std::vector<uint64_t> hashes_;
+  std::vector<size_t> key_ends_;
+  TextBuffer key_text_;
+  std::string value_key_;
 };
 
 class JoinInputVerb final : public VerbOf<JoinInputSpec> {
  public:
   using VerbOf::VerbOf;
   StoredForm form() const override {
-    if (options().needs_third_version()) return {JoinInputSpec::kForm.name, 3};
+    if (options().version() > 1) return {JoinInputSpec::kForm.name, options().version()};
     const auto has_offset = [](const rows::Step& step) {
       const auto* time = std::get_if<rows::EventTime>(&step);
       return time != nullptr && time->windows && time->windows->has_offset();

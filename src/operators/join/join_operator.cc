@@ -9,22 +9,36 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/key_filter.h"
+#include "engine/spill/node_table.h"
+#include "engine/spill/scratch.h"
 #include "engine/stateful_operator.h"
 #include "operators/aggregate/faults.h"
 #include "operators/join/bucket_index.h"
 #include "operators/join/join_state.h"
+#include "operators/join/range_index.h"
 #include "operators/join/specs.h"
 #include "operators/table/event_time.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/state.h"
 #include "operators/window/window_timing.h"
+#include "rows/program/lookup_table.h"
 
 namespace rs {
 namespace joins {
 namespace {
-// The key of one integer has nine bytes, and a comparison of a constant size needs no call.
-bool is_same_key(std::string_view a, std::string_view b) {
-  return a.size() == 9 && b.size() == 9 ? std::memcmp(a.data(), b.data(), 9) == 0 : a == b;
+size_t range_index_bytes(const Scratch* scratch) { return scratch == nullptr ? SIZE_MAX : scratch->state_bytes() / 4; }
+
+// Only the leading columns that are integers become known as such.
+void add_held_key(const StateStore::Key& key, HeldKeys* keys) {
+  keys->hashes.push_back(key.hash);
+  keys->are_single_integers &= rows::integer_of_key(key.bytes).has_value();
+  for (size_t column = 0;; ++column) {
+    const std::optional<int64_t> number =
+        rows::integer_of_key(key.bytes.substr(column * rows::kIntegerKeyBytes, rows::kIntegerKeyBytes));
+    if (!number) return;
+    if (column == keys->integers.size()) keys->integers.emplace_back();
+    keys->integers[column].push_back(*number);
+  }
 }
 
 class JoinOperator final : public StatefulOperator {
@@ -35,7 +49,9 @@ class JoinOperator final : public StatefulOperator {
         state_(spec, context.scratch),
         out_(context.chain),
         filters_(context.key_filters),
-        number_(context.number) {}
+        number_(context.number),
+        ranges_{RangeIndex(spec, kLeftSide, range_index_bytes(context.scratch)),
+                RangeIndex(spec, kRightSide, range_index_bytes(context.scratch))} {}
 
   void chunk(size_t in, Chunk chunk) override {
     RS_CHECK(chunk.kind == PayloadKind::kEntries, "a join gets entries");
@@ -61,7 +77,8 @@ class JoinOperator final : public StatefulOperator {
   bool finals_follow_from_state() const override { return false; }
 
  private:
-  static constexpr size_t kBatchRows = 32;  // Their buckets are prefetched together.
+  static constexpr size_t kBatchRows = 64;  // Their buckets are prefetched together.
+  static constexpr size_t kMostPublishedKeys = size_t{4} << 20;
   enum class Phase { kSealed, kFirstSide, kSecondSide, kExpiry, kDone };
 
   // A row of the closing epoch. Its key is empty if one of its values is null.
@@ -90,17 +107,20 @@ class JoinOperator final : public StatefulOperator {
   void enter(Phase phase, size_t side) {
     phase_ = phase;
     side_ = side;
-    next_chunk_ = 0;
+    next_chunk_ = page_ = 0;
     index_.clear();
+    if (!closing_[side].empty()) ranges_[side].clear();
   }
 
   StatusOr<bool> advance() {
     while (phase_ == Phase::kFirstSide || phase_ == Phase::kSecondSide) {
       if (out_.is_step_full()) return false;
       if (!rest_.empty()) {
-        RS_RETURN_IF_ERROR(only_probes() ? probe_batch() : take_batch());
+        RS_RETURN_IF_ERROR(page_ > 0 ? probe_later_page() : only_probes() ? probe_batch() : take_batch());
       } else if (next_chunk_ < closing_[side_].size()) {
         rest_ = *closing_[side_][next_chunk_++].payload;
+      } else if (!closing_[side_].empty() && ++page_ < state_.pages(1 - side_).most_pages()) {
+        next_chunk_ = 0;
       } else {
         closing_[side_].clear();
         enter(phase_ == Phase::kFirstSide ? Phase::kSecondSide : Phase::kExpiry, 1 - side_);
@@ -109,7 +129,10 @@ class JoinOperator final : public StatefulOperator {
     RS_CHECK(phase_ == Phase::kExpiry, "the epoch has been sealed");
     RS_ASSIGN_OR_RETURN(done, state_.expire(watermarks_, &out_));
     if (!done) return false;
-    for (const size_t side : {kLeftSide, kRightSide}) publish_keys_for(side);
+    for (const size_t side : {kLeftSide, kRightSide}) {
+      publish_keys_for(side);
+      if (watermarks_[side] == kEndOfTime) ranges_[1 - side].clear();
+    }
     phase_ = Phase::kDone;
     return true;
   }
@@ -120,9 +143,9 @@ class JoinOperator final : public StatefulOperator {
     KeyFilter* const filter = std::exchange(filters_[side], nullptr);
     if (spec_.is_timed() || watermarks_[side] == kEndOfTime || (spec_.is_left && side == kLeftSide)) return;
     const StateStore& others = state_.store(1 - side);
-    if (others.has_spilled()) return;
-    KeySet keys(others.keys());
-    others.visit_hashes([&keys](uint64_t hash) { keys.add(hash); });
+    if (others.has_spilled() || others.keys() > kMostPublishedKeys) return;
+    HeldKeys keys;
+    others.visit_keys([&keys](const StateStore::Key& key) { add_held_key(key, &keys); });
     filter->publish(number_, std::move(keys));
   }
 
@@ -141,13 +164,12 @@ class JoinOperator final : public StatefulOperator {
       const size_t bytes = aggregate::sized_entry_bytes(rest);
       if (bytes == 0) return aggregate::malformed_payload();
       const std::string_view key = aggregate::entry_key(rest);
-      if (count == 0 || !is_same_key(key, keys[count - 1].bytes)) keys[count++] = key;
+      if (count == 0 || !spill::is_same_key(key, keys[count - 1].bytes)) keys[count++] = key;
       rest.remove_prefix(bytes);
       ends[count - 1] = rest.data();
     }
     StateStore& others = state_.store(1 - side_);
     others.prefetch({keys.data(), count});
-    const bool is_left = side_ == kLeftSide;
     for (size_t i = 0; i < count && !out_.is_step_full(); ++i) {
       const std::optional<StateStore::Entry> found = others.get(keys[i]);
       RS_CHECK(!found || !keys[i].bytes.empty(), "a row with a null key is never stored");
@@ -155,13 +177,37 @@ class JoinOperator final : public StatefulOperator {
         take_record(&rest_, false);  // The key is framed as a record is.
         const std::string_view own = take_record(&rest_, false).values;
         if (!found && spec_.is_left) state_.emit_unmatched(own, &out_);
-        for (std::string_view records = found ? found->value : ""; !records.empty();) {
-          const std::string_view other = take_record(&records, false).values;
-          state_.emit_pair(is_left ? own : other, is_left ? other : own, &out_);
-        }
+        if (found) emit_pairs(own, *found);
       }
     }
     return state_.make_room();
+  }
+
+  // The rows of the epoch pass once for each further page, so that each page is read from the disk only once.
+  Status probe_later_page() {
+    for (size_t rows = 0; rows < kBatchRows && !rest_.empty() && !out_.is_step_full(); ++rows) {
+      const std::string_view key = take_record(&rest_, false).values, own = take_record(&rest_, false).values;
+      if (const std::optional<StateStore::Entry> page = state_.pages(1 - side_).later_page(key, page_)) {
+        emit_pairs(own, *page);
+        RS_RETURN_IF_ERROR(state_.make_room());
+      }
+    }
+    return Ok();
+  }
+
+  void emit_pair(std::string_view own, std::string_view other) {
+    state_.emit_pair(side_ == kLeftSide ? own : other, side_ == kLeftSide ? other : own, &out_);
+  }
+
+  // Pairs a row with one page of a bucket whose rows have no times.
+  void emit_pairs(std::string_view own, const StateStore::Entry& page) {
+    if (SortedBucket* const sorted = spec_.inequalities.empty() ? nullptr : ranges_[1 - side_].sorted(page, page_)) {
+      in_range_.clear();
+      sorted->find(own, &in_range_);
+      for (const std::string_view other : in_range_) emit_pair(own, other);
+      return;
+    }
+    for (std::string_view records = page.value; !records.empty();) emit_pair(own, take_record(&records, false).values);
   }
 
   [[gnu::flatten]] Status take_batch() {
@@ -175,6 +221,7 @@ class JoinOperator final : public StatefulOperator {
     }
     state_.store(1 - side_).prefetch({buckets.data(), count});
     if (watermarks_[1 - side_] != kEndOfTime) state_.store(side_).prefetch({buckets.data(), count});
+    if (spec_.is_left) state_.store(kMarks).prefetch({buckets.data(), count});
     for (size_t i = 0; i < rows && !out_.is_step_full(); ++i) {
       if (spec_.windows)
         add_to_windows(rows_[i]);
@@ -253,16 +300,14 @@ class JoinOperator final : public StatefulOperator {
   std::optional<int64_t> emit_matches(const Row& row, const StateStore::Key& bucket) {
     StateStore& others = state_.store(1 - side_);
     std::optional<int64_t> time;
-    const auto emit = [&](const JoinRecord& other) {
-      const bool is_left = side_ == kLeftSide;
-      state_.emit_pair(is_left ? row.read.values : other.values, is_left ? other.values : row.read.values, &out_);
-      time = other.time;
-    };
     if (const std::optional<int64_t> within = spec_.within_micros) {
-      for (const JoinRecord& other : index_.find(&others, bucket, row.read.time - *within, row.read.time + *within))
-        emit(other);
+      for (const JoinRecord& other : index_.find(&others, bucket, row.read.time - *within, row.read.time + *within)) {
+        emit_pair(row.read.values, other.values);
+        time = other.time;
+      }
     } else if (const std::optional<StateStore::Entry> entry = others.get(bucket)) {
-      for (std::string_view rest = entry->value; !rest.empty();) emit(take_record(&rest, false));
+      emit_pairs(row.read.values, *entry);
+      time = 0;
     }
     return time;
   }
@@ -286,6 +331,8 @@ class JoinOperator final : public StatefulOperator {
   std::array<KeyFilter*, 2> filters_;  // By side. Each is null once it has been dealt with.
   const uint32_t number_;
   std::array<std::vector<Chunk>, 2> open_;
+  std::array<RangeIndex, 2> ranges_;  // By side.
+  std::vector<std::string_view> in_range_;
 
   // The closing epoch.
   std::array<std::vector<Chunk>, 2> closing_;  // A side is cleared when all its rows have been taken.
@@ -293,6 +340,7 @@ class JoinOperator final : public StatefulOperator {
   int64_t epoch_micros_ = 0;
   Phase phase_ = Phase::kDone;
   size_t side_ = kLeftSide, next_chunk_ = 0;
+  uint32_t page_ = 0;      // Of the buckets of the other side.
   std::string_view rest_;  // Of the chunk before next_chunk_.
   BucketIndex index_;      // Of the other side.
   std::array<Row, kBatchRows> rows_;
@@ -318,9 +366,10 @@ Status JoinVerb::check() const {
   const bool has_valid_windows = !spec.windows || (spec.windows->is_valid() && !spec.within_micros);
   const bool needs_watermark = spec.windows || spec.follows_epoch_time;
   const bool has_valid_shift = spec.shift_micros >= -kMaxSpanMicros && spec.shift_micros <= kMaxSpanMicros;
-  if (has_valid_windows && has_valid_shift && !(spec.has_weights && needs_watermark) && within >= 0 &&
-      within <= kMaxSpanMicros && spec.right_values > 0 && spec.right_values <= rows::kMaxSlots &&
-      (spec.is_timed() || !spec.follows_epoch_time))
+  const size_t most_inequalities = spec.is_left || spec.is_timed() || spec.has_weights ? 0 : kMostJoinInequalities;
+  if (has_valid_windows && has_valid_shift && spec.inequalities.size() <= most_inequalities &&
+      !(spec.has_weights && needs_watermark) && within >= 0 && within <= kMaxSpanMicros && spec.right_values > 0 &&
+      spec.right_values <= rows::kMaxSlots && (spec.is_timed() || !spec.follows_epoch_time))
     return Ok();
   return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
 }

@@ -44,12 +44,15 @@ JoinState::JoinState(const JoinSpec& spec, Scratch* scratch)
       is_timed_(spec.is_timed()),
       span_micros_(2 * spec.within_micros.value_or(0) + 1),
       right_nulls_(spec.right_values - 1, '\t'),
-      stores_{StateStore(scratch), StateStore(scratch), StateStore(scratch)} {
+      stores_{StateStore(scratch), StateStore(scratch), StateStore(scratch)},
+      pages_{BucketPages(scratch), BucketPages(scratch)} {
   if (spec.windows) windows_.emplace(*spec.windows);
 }
 
 size_t JoinState::bytes() const {
-  return stores_[kLeftSide].bytes() + stores_[kRightSide].bytes() + stores_[kMarks].bytes();
+  size_t bytes = 0;
+  for (size_t index = 0; index < kStores; ++index) bytes += store_at(index).bytes();
+  return bytes;
 }
 
 int64_t JoinState::next_due() const {
@@ -87,11 +90,14 @@ int64_t JoinState::due_of(size_t part, std::string_view bucket, std::string_view
 }
 
 void JoinState::add(size_t part, const StateStore::Key& bucket, std::string_view records) {
+  if (!is_timed_ && part != kMarks) return pages_[part].append(&stores_[part], bucket, records);
   stores_[part].append(bucket, records, due_of(part, bucket.bytes, records));
 }
 
 Status JoinState::make_room() {
   for (StateStore& store : stores_) RS_RETURN_IF_ERROR(store.make_room());
+  for (BucketPages& pages : pages_)
+    if (pages.most_pages() > 1) RS_RETURN_IF_ERROR(pages.store().make_room());
   return Ok();
 }
 
@@ -115,7 +121,7 @@ Status JoinState::fold(std::string_view payload) {
         !are_whole_records(records, is_timed_))
       return aggregate::malformed_payload();
     add(part, bucket(key, number, &buffer), records);
-    RS_RETURN_IF_ERROR(stores_[part].make_room());
+    RS_RETURN_IF_ERROR(make_room());
   }
   return Ok();
 }
@@ -123,23 +129,25 @@ Status JoinState::fold(std::string_view payload) {
 StatusOr<bool> JoinState::visit_step(const Groups& sink) const {
   GroupPayloads groups(sink);
   const auto put_bucket = [&](const StateStore::Entry& bucket) {
-    if (snapshot_part_ == kMarks && broken(Variant::kJoinForgetsMatches)) return;
-    std::string* const payload = groups.of(key_of(bucket.key.bytes));
+    if (snapshot_store_ == kMarks && broken(Variant::kJoinForgetsMatches)) return;
+    const bool is_later_page = snapshot_store_ > kMarks;
+    const std::string_view name = is_later_page ? BucketPages::bucket_of(bucket.key.bytes) : bucket.key.bytes;
+    std::string* const payload = groups.of(key_of(name));
     const auto record_bytes = [&](std::string_view rest) { return checked_record_bytes(rest, is_timed_); };
     for (std::string_view rest = bucket.value; !rest.empty();) {
       const size_t size = aggregate::first_entries(rest, kChunkBytes, record_bytes).bytes;
-      put_entry(snapshot_part_, bucket.key.bytes, rest.substr(0, size), payload);
+      put_entry(snapshot_store_ % stores_.size(), name, rest.substr(0, size), payload);
       rest.remove_prefix(size);
     }
   };
-  RS_ASSIGN_OR_RETURN(done, stores_[snapshot_part_].scan_step(put_bucket));
-  if (done) snapshot_part_ = (snapshot_part_ + 1) % stores_.size();
-  return done && snapshot_part_ == 0;
+  RS_ASSIGN_OR_RETURN(done, store_at(snapshot_store_).scan_step(put_bucket));
+  if (done) snapshot_store_ = (snapshot_store_ + 1) % (is_timed_ ? stores_.size() : kStores);
+  return done && snapshot_store_ == 0;
 }
 
 bool JoinState::share_with(AggregateState* empty) {
   auto& copy = dynamic_cast<JoinState&>(*empty);
-  for (size_t part = 0; part < stores_.size(); ++part) stores_[part].share_with(&copy.stores_[part]);
+  for (size_t index = 0; index < kStores; ++index) store_at(index).share_with(&copy.store_at(index));
   return true;
 }
 
@@ -179,21 +187,29 @@ Status JoinState::erase_due(size_t part, int64_t watermark) {
   return store.make_room();
 }
 
+void JoinState::clear_side(size_t side) {
+  stores_[side].clear();
+  pages_[side].clear();
+}
+
 StatusOr<bool> JoinState::expire_at_end(const Watermarks& watermarks, EpochOutput* out) {
   if (watermarks[kRightSide] == kEndOfTime) {
-    const auto emit_if_unmatched = [&](const StateStore::Entry& bucket) {
-      if (stores_[kMarks].get(bucket.key)) return;
-      for (std::string_view rest = bucket.value; !rest.empty();) emit_unmatched(take_record(&rest, false).values, out);
+    const auto emit_if_unmatched = [&](const StateStore::Entry& page) {
+      if (stores_[kMarks].get(has_emitted_first_pages_ ? BucketPages::bucket_of(page.key.bytes) : page.key)) return;
+      for (std::string_view rest = page.value; !rest.empty();) emit_unmatched(take_record(&rest, false).values, out);
     };
-    if (spec_.is_left && out != nullptr) {
-      RS_ASSIGN_OR_RETURN(done, stores_[kLeftSide].scan_step(emit_if_unmatched));
+    while (spec_.is_left && out != nullptr) {
+      StateStore& store = has_emitted_first_pages_ ? pages_[kLeftSide].store() : stores_[kLeftSide];
+      RS_ASSIGN_OR_RETURN(done, store.scan_step(emit_if_unmatched));
       RS_RETURN_IF_ERROR(stores_[kMarks].make_room());
       if (!done) return false;
+      has_emitted_first_pages_ = !has_emitted_first_pages_;
+      if (!has_emitted_first_pages_) break;
     }
-    stores_[kLeftSide].clear();
+    clear_side(kLeftSide);
     stores_[kMarks].clear();
   }
-  if (watermarks[kLeftSide] == kEndOfTime) stores_[kRightSide].clear();
+  if (watermarks[kLeftSide] == kEndOfTime) clear_side(kRightSide);
   return true;
 }
 

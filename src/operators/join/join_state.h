@@ -17,6 +17,7 @@
 #include "engine/entries.h"
 #include "engine/spill/state_store.h"
 #include "format/text/short_copy.h"
+#include "operators/join/bucket_pages.h"
 #include "operators/join/epoch_output.h"
 #include "operators/join/specs.h"
 
@@ -72,6 +73,7 @@ class JoinState final : public AggregateState {
 
   // `part` is a side or kMarks. Values that a store has returned are valid until make_room().
   StateStore& store(size_t part) { return stores_[part]; }
+  BucketPages& pages(size_t side) { return pages_[side]; }  // Only a join without times has several for a bucket.
   void add(size_t part, const StateStore::Key& bucket, std::string_view records);
   void put_entry(size_t part, std::string_view bucket, std::string_view records, std::string* payload) const;
   Status make_room();
@@ -93,6 +95,11 @@ class JoinState final : public AggregateState {
   void emit_unmatched(std::string_view left, EpochOutput* out) const { emit_pair(left, right_nulls_, out); }
 
  private:
+  static constexpr size_t kStores = 5;  // Those of the three parts, and then the later pages of each side.
+  StateStore& store_at(size_t index) const {
+    return index <= kMarks ? stores_[index] : pages_[index - kMarks - 1].store();
+  }
+  void clear_side(size_t side);
   std::string_view key_of(std::string_view bucket) const;
   int64_t due_of(size_t part, std::string_view bucket, std::string_view records) const;
   StatusOr<bool> visit_step(const Groups& sink) const;
@@ -109,7 +116,9 @@ class JoinState final : public AggregateState {
   const std::string right_nulls_;
   std::optional<rows::WindowAssigner> windows_;
   mutable std::array<StateStore, 3> stores_;  // A snapshot moves their cursors.
-  mutable size_t snapshot_part_ = 0;
+  mutable std::array<BucketPages, 2> pages_;
+  mutable size_t snapshot_store_ = 0;
+  bool has_emitted_first_pages_ = false;  // While the unmatched left rows are emitted at the end.
 
   // The bucket of a window that is being emitted.
   std::string bounds_, left_records_, right_records_;

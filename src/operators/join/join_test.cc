@@ -14,10 +14,13 @@
 #include "base/error.h"
 #include "engine/chunk_router.h"
 #include "engine/row_queue.h"
+#include "engine/spill/test_scratch.h"
 #include "engine/stateful_operator.h"
 #include "operators/join/join_words.h"
 #include "operators/join/specs.h"
 #include "rows/expr/caret.h"
+#include "rows/value/convert.h"
+#include "rows/value/reading.h"
 
 namespace rs::joins {
 namespace {
@@ -31,7 +34,10 @@ using TestLines = std::multiset<std::string>;
 // A task that keeps its log in memory, and can restart from it.
 class TestTask final : private Emitter {
  public:
-  explicit TestTask(VerbPtr verb) : verb_(std::move(verb)), chain_(TaskSpec(), this) { restart(); }
+  explicit TestTask(VerbPtr verb, Scratch* scratch = nullptr)
+      : verb_(std::move(verb)), scratch_(scratch), chain_(TaskSpec(), this) {
+    restart();
+  }
 
   void run_epoch(const std::array<std::string, 2>& payloads, const TimeProgress& progress) {
     for (const size_t side : {kLeftSide, kRightSide})
@@ -50,7 +56,7 @@ class TestTask final : private Emitter {
     while (!work_->state()->snapshot_step(keep).value()) continue;
   }
   void restart() {
-    work_ = verb_->make_stateful({.chain = &chain_, .right_from = 1});
+    work_ = verb_->make_stateful({.chain = &chain_, .right_from = 1, .scratch = scratch_});
     for (const auto& [payload, progress] : log_) {
       ASSERT_TRUE(work_->state()->fold(payload).ok());
       ASSERT_TRUE(work_->state()->restore_progress(progress).ok());
@@ -70,6 +76,7 @@ class TestTask final : private Emitter {
   }
 
   const VerbPtr verb_;
+  Scratch* const scratch_;
   Chain chain_;
   std::unique_ptr<StatefulOperator> work_;
   std::vector<std::pair<std::string, TimeProgress>> log_;
@@ -130,6 +137,87 @@ TestLines joined_by_loops(const JoinSpec& spec, const std::array<std::vector<Tes
   return lines;
 }
 
+void join_in_epochs(const JoinSpec& spec, const std::array<std::vector<TestRow>, 2>& rows, std::mt19937& dice,
+                    TestTask* task) {
+  std::array<std::span<const TestRow>, 2> rest = {rows[kLeftSide], rows[kRightSide]};
+  for (TimeProgress progress; progress.lowest() != kEndOfTime; disturb(dice, task)) {
+    std::array<std::string, 2> payloads;
+    progress.left = send_some(dice, &rest[0], [&](const TestRow& row) { put_join_row(spec, row, &payloads[0]); });
+    progress.right = send_some(dice, &rest[1], [&](const TestRow& row) { put_join_row(spec, row, &payloads[1]); });
+    task->run_epoch(payloads, progress);
+  }
+}
+
+// Most values of a column are of one kind.
+std::string random_bound(std::mt19937& dice, uint32_t usual_kind) {
+  const std::string number = absl::StrCat(static_cast<int>(dice() % 40) - 10), digit = absl::StrCat(1 + dice() % 9);
+  const std::vector<std::vector<std::string>> kinds = {
+      {"i:" + number, "d:" + number + ".5", "f:" + number + ".25", "c:" + number, "i:900719925474099" + digit, "f:nan",
+       "f:inf"},
+      {"t:" + number, "s:1970-01-0" + digit, "c:1970-01-01T00:00:00.00000" + digit + "5Z"},
+      {"u:" + number, "s:" + digit + "us"},
+      {"s:word" + number, "c:other"},
+      {"sb:" + number, "sb:a\\tb" + digit},
+      {"", "c:NA", "c:1.2." + digit, "c:" + digit + "%", "b:1", "s:9:0" + digit, "sv:1." + digit}};
+  const std::vector<std::string>& kind = kinds[dice() % 8 == 0 ? dice() % kinds.size() : usual_kind];
+  return kind[dice() % kind.size()];
+}
+
+// Returns false only if a filter would drop the pair without an error, even with <= and >=.
+bool may_pass(const JoinSpec& spec, const std::string& line) {
+  const std::vector<std::string> cells = absl::StrSplit(line, '\t');
+  rows::Arena arena;
+  return std::ranges::all_of(spec.inequalities, [&](const JoinInequality& each) {
+    const rows::Order order =
+        rows::order_of(rows::read_value(rows::read_typed(cells[each.cells[0]], &arena).value()),
+                       rows::read_value(rows::read_typed(cells[3 + each.cells[1]], &arena).value()));
+    return order != rows::Order::kUnknown &&
+           order != (each.is_left_lesser ? rows::Order::kGreater : rows::Order::kLess);
+  });
+}
+
+TEST(Join, LeavesOutOnlyPairsThatFailItsInequalities) {
+  std::mt19937 dice(GTEST_FLAG_GET(random_seed));
+  size_t all_pairs = 0, emitted = 0;
+  for (uint32_t round = 0; round < 30; ++round) {
+    JoinSpec spec;
+    for (uint32_t count = 0; count <= round % 2; ++count)
+      spec.inequalities.push_back(
+          {{static_cast<uint32_t>(dice() % 2), static_cast<uint32_t>(dice() % 2)}, dice() % 2 == 0});
+    std::array<std::vector<TestRow>, 2> rows;
+    for (std::vector<TestRow>& side : rows)
+      for (size_t count = dice() % 120; side.size() < count;)
+        side.push_back(
+            {dice() % 8 == 0 ? "rare" : "k", 0,
+             absl::StrCat(random_bound(dice, round % 5), "\t", random_bound(dice, round % 5), "\t", side.size())});
+    TestScratch disk(20'000);
+    TestTask task(make_verb<JoinVerb>(spec), round % 3 == 0 ? &disk.scratch : nullptr);
+    join_in_epochs(spec, rows, dice, &task);
+    TestLines expected = joined_by_loops(spec, rows), found(task.lines.begin(), task.lines.end());
+    all_pairs += expected.size();
+    emitted += found.size();
+    for (TestLines* lines : {&expected, &found})
+      std::erase_if(*lines, [&](const std::string& line) { return !may_pass(spec, line); });
+    ASSERT_EQ(found, expected) << "round " << round;
+  }
+  EXPECT_LT(emitted, all_pairs * 9 / 10);
+}
+
+// Comparing each pair would take 10^9 steps.
+TEST(Join, ARangeIsNotQuadratic) {
+  constexpr int kRows = 32'000;
+  const JoinSpec spec{.inequalities = {{{0, 0}, false}, {{0, 1}, true}}};
+  TestTask task(make_verb<JoinVerb>(spec));
+  std::array<std::string, 2> payloads;
+  for (int i = 0; i < kRows; ++i) {
+    put_join_row(spec, {"k", 0, absl::StrCat("i:", 10 * i + 1)}, &payloads[kLeftSide]);
+    put_join_row(spec, {"k", 0, absl::StrCat("i:", 10 * i, "\ti:", 10 * i + 5)}, &payloads[kRightSide]);
+  }
+  task.run_epoch(payloads, {.left = kEndOfTime, .right = kEndOfTime});
+  EXPECT_GE(task.lines.size(), size_t{kRows});
+  EXPECT_LE(task.lines.size(), size_t{3} * kRows) << "only the first two rows meet all others";
+}
+
 TEST(Join, GivesTheAnswerOfNestedLoopsThroughRestarts) {
   for (uint32_t seed = 0; seed < 120; ++seed) {
     std::mt19937 dice(seed);
@@ -137,14 +225,9 @@ TEST(Join, GivesTheAnswerOfNestedLoopsThroughRestarts) {
     if (seed % 3 == 1) spec.within_micros = dice() % 12;
     if (seed % 3 == 2) spec.windows = rows::FixedWindows{.size = 10, .step = dice() % 2 == 0 ? 10 : 5};
     const std::array rows = {random_test_rows(dice, "l", spec.is_left), random_test_rows(dice, "r", false)};
-    std::array<std::span<const TestRow>, 2> rest = {rows[kLeftSide], rows[kRightSide]};
-    TestTask task(make_verb<JoinVerb>(spec));
-    for (TimeProgress progress; progress.lowest() != kEndOfTime; disturb(dice, &task)) {
-      std::array<std::string, 2> payloads;
-      progress.left = send_some(dice, &rest[0], [&](const TestRow& row) { put_join_row(spec, row, &payloads[0]); });
-      progress.right = send_some(dice, &rest[1], [&](const TestRow& row) { put_join_row(spec, row, &payloads[1]); });
-      task.run_epoch(payloads, progress);
-    }
+    TestScratch disk(seed % 4 < 2 ? 1 : 3000);  // The rows of a frequent key then take many pages.
+    TestTask task(make_verb<JoinVerb>(spec), spec.is_timed() || seed % 5 == 0 ? nullptr : &disk.scratch);
+    join_in_epochs(spec, rows, dice, &task);
     ASSERT_EQ(TestLines(task.lines.begin(), task.lines.end()), joined_by_loops(spec, rows)) << "seed " << seed;
     ASSERT_EQ(task.keys(), 0u) << "seed " << seed;
   }

@@ -21,6 +21,45 @@ namespace joins {
 namespace {
 constexpr int64_t kMaxWindowsOfJoinedRow = 100;  // A row is stored and logged once for each of its windows.
 
+// Appends the comparisons between the two inputs that are conjuncts of this node.
+void add_inequalities(std::span<const rows::Node> nodes, const rows::Node& node, const rows::Parse& line,
+                      size_t left_values, std::vector<JoinInequality>* found) {
+  if (node.kind == rows::Node::Kind::kAnd)
+    for (const uint32_t argument : node.arguments) add_inequalities(nodes, nodes[argument], line, left_values, found);
+  const bool is_less = node.text == "<" || node.text == "<=";
+  const bool is_equality = node.text == "=" || (node.text == "in" && node.arguments.size() == 2);
+  if (node.kind != rows::Node::Kind::kCall || (!is_less && !is_equality && node.text != ">" && node.text != ">="))
+    return;
+  std::array<uint32_t, 2> positions = {};
+  for (size_t i = 0; i < positions.size(); ++i) {
+    const rows::Node& operand = nodes[node.arguments.at(i)];
+    const auto column = std::ranges::find(line.columns, operand.slot, &rows::ParsedColumn::slot);
+    if (operand.kind != rows::Node::Kind::kColumn || column == line.columns.end()) return;
+    positions[i] = column->position;
+  }
+  const auto [left, right] = std::ranges::minmax(positions);
+  if (left >= left_values || right < left_values) return;
+  const JoinInequality inequality{{left, right - static_cast<uint32_t>(left_values)},
+                                  is_less == (positions[0] == left)};
+  // An equality is two inequalities, and it selects fewer pairs than any others.
+  if (is_equality) found->insert(found->begin(), {inequality, {inequality.cells, !inequality.is_left_lesser}});
+  if (!is_equality) found->push_back(inequality);
+}
+
+// Returns up to two inequalities of the filters that directly follow a join. Two opposite ones enclose a range.
+std::vector<JoinInequality> inequalities_after(const rows::Program& after, size_t left_values) {
+  std::vector<JoinInequality> found;
+  for (const rows::Step& step : std::span(after.steps).subspan(1)) {
+    const auto* const filter = std::get_if<rows::Filter>(&step);
+    if (filter == nullptr) break;
+    add_inequalities(filter->condition.nodes, filter->condition.nodes.back(), std::get<rows::Parse>(after.steps[0]),
+                     left_values, &found);
+  }
+  if (found.size() <= kMostJoinInequalities) return found;
+  const auto opposite = std::ranges::find(found, !found[0].is_left_lesser, &JoinInequality::is_left_lesser);
+  return {found[0], opposite != found.end() ? *opposite : found[1]};
+}
+
 class JoinPlanner {
  public:
   JoinPlanner(JoinWords words, RowBuilder* left, RowBuilder* right)
@@ -35,6 +74,9 @@ class JoinPlanner {
     for (const WordPair& key : words_.keys) RS_RETURN_IF_ERROR(add_key(key));
     for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(add_time(side));
     inputs_[kLeftSide].keeps_null_keys = spec_.is_left;
+    const Rules& rules = *rows_[kLeftSide]->rules;
+    for (JoinInputSpec& input : inputs_) input.packs_words = rules.packs_words && !spec_.has_weights;
+    const bool has_range = rules.joins_ranges && !spec_.is_left && !spec_.is_timed() && !spec_.has_weights;
     spec_.shift_micros = inputs_[kLeftSide].shift_micros = moves_[kLeftSide] - moves_[kRightSide];
     if (std::abs(spec_.shift_micros) > kMaxSpanMicros)
       return rows::expression_error(words_.within_at, "the two times are moved apart by more than ten years",
@@ -48,9 +90,11 @@ class JoinPlanner {
                  .shared_keys = shared_keys_,
                  .windowed = window_.has_value(),
                  .has_weights = spec_.has_weights,
-                 .complete = [verb, inputs = inputs_, keys = key_names_,
+                 .complete = [verb, has_range, inputs = inputs_, keys = key_names_,
                               weights = std::array{rows_[kLeftSide]->weight(), rows_[kRightSide]->weight()}](
-                                 std::array<JoinInputProgram, 2> programs) {
+                                 std::array<JoinInputProgram, 2> programs, const rows::Program& after) {
+                   if (has_range)
+                     verb->spec.inequalities = inequalities_after(after, programs[kLeftSide].carried.size());
                    complete(inputs, weights, keys, std::move(programs), verb.get());
                  }};
     RowBuilder& joined = *rows_[kLeftSide];

@@ -24,12 +24,15 @@ class RowSender : public Combiner, private rows::RowReceiver {
   // Calls send() for the rows of the batch.
   virtual void encode(const rows::RowBatch& batch, std::string_view input) = 0;
   void send(std::string_view key, std::string_view body);
+  // The same in two steps, between which the caller writes the body. `hash` is that of the key.
+  char* begin_entry(std::string_view key, size_t most_body_bytes);
+  void end_entry(char* body, char* end, uint64_t hash);
   Status refuse(std::string_view line, const Status& why) final { return to_->refuse(line, why); }
   void pass_null_times() { runner_.pass_null_times(); }
   void fail(const Status& why) { status_.Update(why); }  // Ends the job after the batch.
 
  private:
-  struct Route {  // Of adjacent entries in one key group.
+  struct Route {  // Of one entry.
     uint32_t bytes = 0;
     KeyGroup group;
   };

@@ -16,6 +16,13 @@
 namespace rs {
 constexpr size_t kLeftSide = 0, kRightSide = 1;
 
+// An inequality between two stored values, which every pair must meet to pass the filter after the join.
+struct JoinInequality {
+  std::array<uint32_t, 2> cells = {};  // By side: the position of the value in a stored row.
+  bool is_left_lesser = false;
+};
+constexpr size_t kMostJoinInequalities = 2;
+
 // What the tasks of a join need to know.
 struct JoinSpec {
   static constexpr StoredForm kForm = {.name = "join"};
@@ -28,8 +35,11 @@ struct JoinSpec {
   std::string stored_form = {};     // See JoinFacts.
   bool has_weights = false;         // It is stored as the name of the form.
   int64_t shift_micros = 0;  // With `within`: it is added to the time of each left row, and to the left watermark.
+  // The join may leave out the pairs that fail these. Only an inner join without times and weights has any.
+  std::vector<JoinInequality> inequalities = {};
 
   bool is_timed() const { return within_micros || windows; }
+  uint8_t version() const { return !inequalities.empty() ? 4 : shift_micros != 0 ? 3 : 1; }
 };
 
 // What the senders of one input of a join do.
@@ -44,8 +54,9 @@ struct JoinInputSpec {
   bool keeps_null_keys = false;         // It is the left input of a left join.
   bool passes_null_times = false;       // A row without a time matches nothing, like one without a key.
   int64_t shift_micros = 0;             // On the left input, that of JoinSpec.
+  bool packs_words = false;             // See rows/vector/packed.h.
 
-  bool needs_third_version() const { return passes_null_times || shift_micros != 0; }
+  uint8_t version() const { return packs_words ? 4 : passes_null_times || shift_micros != 0 ? 3 : 1; }
 };
 
 // The slots that put a row in the order of time.
@@ -75,7 +86,7 @@ class JoinVerb final : public Verb {
   OperatorTraits traits() const override;
   StoredForm form() const override {
     if (spec.has_weights) return kWeightedForm;
-    if (spec.shift_micros != 0) return {JoinSpec::kForm.name, 3};
+    if (spec.version() > 1) return {JoinSpec::kForm.name, spec.version()};
     return form_in_version(JoinSpec::kForm, spec.windows && spec.windows->has_offset());
   }
   void write_options(StructWriter& out) const override;
@@ -97,26 +108,32 @@ VerbDecoder join_input_decoder();
 VerbDecoder weighted_join_decoder();
 VerbDecoder dedup_within_decoder();
 
-// Stores a flag, with 2 added if the fields of version 3 follow at the end. Returns true if they do.
+// Stores a flag, with 2 added in version 3 and 4 added in version 4. Returns the version, or 1 for the first two.
 template <class Fields>
-bool flag_and_version(bool& flag, bool is_third, Fields& f) {
-  enum Byte : uint8_t { kFlag = 1, kThird = 2, kBoth = 3 };
-  auto byte = static_cast<Byte>((flag ? kFlag : 0) | (is_third ? kThird : 0));
-  f(choice(byte, kBoth));
+uint8_t flag_and_version(bool& flag, uint8_t version, Fields& f) {
+  enum Byte : uint8_t { kFlag = 1, kThird = 2, kFourth = 4, kHighest = 5 };
+  auto byte = static_cast<Byte>((flag ? kFlag : 0) | (version == 4 ? kFourth : version == 3 ? kThird : 0));
+  f(choice(byte, kHighest));
   flag = (byte & kFlag) != 0;
-  return byte >= kThird;
+  return byte >= kFourth ? 4 : byte >= kThird ? 3 : 1;
+}
+template <class Fields>
+void fields_of(JoinInequality& inequality, Fields& f) {
+  f(inequality.cells[kLeftSide], inequality.cells[kRightSide], inequality.is_left_lesser);
 }
 template <class Fields>
 void fields_of(JoinSpec& spec, Fields& f) {
-  const bool is_third = flag_and_version(spec.is_left, spec.shift_micros != 0, f);
+  const uint8_t version = flag_and_version(spec.is_left, spec.version(), f);
   f(spec.within_micros, spec.windows, spec.follows_epoch_time, spec.right_values, spec.stored_form);
-  if (is_third) f(spec.shift_micros);
+  if (version >= 3) f(spec.shift_micros);
+  if (version >= 4) f(spec.inequalities);
 }
 template <class Fields>
 void fields_of(JoinInputSpec& spec, Fields& f) {
   f(spec.program, spec.keys, spec.carried, spec.is_timed, spec.time);
-  if (flag_and_version(spec.keeps_null_keys, spec.needs_third_version(), f))
-    f(spec.passes_null_times, spec.shift_micros);
+  const uint8_t version = flag_and_version(spec.keeps_null_keys, spec.version(), f);
+  if (version >= 3) f(spec.passes_null_times, spec.shift_micros);
+  spec.packs_words = version >= 4;
 }
 template <class Fields>
 void fields_of(TimeOrderSlots& place, Fields& f) {

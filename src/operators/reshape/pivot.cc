@@ -78,6 +78,7 @@ class PivotPlanner {
     const StatsSpec* const cells = options_of<StatsSpec>(*verb);
     RS_CHECK(cells != nullptr, "an aggregate without time is a StatsSpec");
     spec.cells = *cells;
+    spec.cells.is_bounded = false;  // The stored form of a pivot lacks it.
     spec.counts = rows_.columns().back().type == rows::Type::kInteger;
     rows_.read_source({}, {}, {});
     return pivot_verb(std::move(spec));

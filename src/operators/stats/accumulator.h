@@ -9,10 +9,13 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "format/text/short_copy.h"
+#include "operators/aggregate/payload.h"
 #include "operators/stats/page_allocator.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
@@ -39,7 +42,7 @@ struct GroupedRows {
 class PartWriter {
  public:
   void begin(std::string_view key, std::string* out) {
-    RS_CHECK(body_.empty(), "the previous group has ended");
+    RS_CHECK(body_.empty() && tail_bytes_ == 0, "the previous group has ended");
     key_ = key;
     out_ = out;
   }
@@ -48,6 +51,7 @@ class PartWriter {
   // Starts a part, which is everything that one call of Accumulator::merge() reads. The caller appends it to the
   // result.
   std::string* part() {
+    move_tail();
     if (body_.size() >= kEntryBytes) end();
     if (index_ < 0x80)
       body_.push_back(static_cast<char>(index_));
@@ -55,25 +59,31 @@ class PartWriter {
       put_varint(&body_, index_);
     return &body_;
   }
+  // Like part(), but faster. put(char* to) writes at most kShortPartBytes, and returns their end.
+  template <class Put>
+  void put_short_part(Put put) {
+    if (tail_bytes_ > sizeof tail_ - kShortPartBytes - aggregate::kMaxVarint) move_tail();
+    if (body_.size() + tail_bytes_ >= kEntryBytes) end();
+    tail_bytes_ = static_cast<size_t>(put(aggregate::put_varint(index_, tail_ + tail_bytes_)) - tail_);
+  }
   // Appends a part that is one text with its length.
   void put_text_part(std::string_view text) {
-    char part[16] = {static_cast<char>(index_), static_cast<char>(text.size())};
-    if (index_ >= 0x80 || text.size() > sizeof part - 2 || body_.size() >= kEntryBytes)
-      return put_string(this->part(), text);
-    body_.append(part, 2 + text.copy(part + 2, text.size()));
+    if (text.size() >= kShortPartBytes) return put_string(part(), text);
+    put_short_part([text](char* to) { return copy_short(text, aggregate::put_varint(text.size(), to)); });
   }
-  void end() {
-    put_string(out_, key_);
-    put_varint(out_, prefix_.size() + body_.size());
-    if (!prefix_.empty()) out_->append(prefix_);
-    out_->append(body_);
-    body_.clear();
-  }
+  void end();
+  static constexpr size_t kShortPartBytes = 32;
   static constexpr size_t kEntryBytes = size_t{32} << 10;  // No part is added to a body of this size.
 
  private:
+  void move_tail() {
+    if (tail_bytes_ > 0) body_.append(tail_, std::exchange(tail_bytes_, 0));
+  }
+
   std::string_view key_, prefix_;
   std::string body_;
+  char tail_[128] = {};  // The end of the body. A string is slow to grow by a few bytes.
+  size_t tail_bytes_ = 0;
   std::string* out_ = nullptr;
   size_t index_ = 0;
 };
@@ -103,6 +113,7 @@ class Aggregate : public Accumulator {
   // The value refers to the state or to the arena. nullopt: the group has both durations and plain numbers.
   virtual std::optional<rows::Value> result(GroupId group, rows::Arena* arena) const = 0;
 };
+class ValueKeeper;
 
 // The base of an accumulator that has one State for each group.
 template <class State, class Interface = Aggregate>
@@ -164,9 +175,11 @@ class Accumulators {
   template <class Kind>
   Kind* append(std::unique_ptr<Kind> accumulator) {
     Kind* const added = accumulator.get();
-    all_.push_back(std::move(accumulator));
+    adopt(std::move(accumulator));
     return added;
   }
+  size_t size() const { return all_.size(); }
+  ValueKeeper* keeper(size_t index) const { return keepers_[index]; }  // It is null for other accumulators.
   void grow(size_t groups);
   void clear();
   void prefetch(std::span<const GroupId> groups) const;
@@ -175,9 +188,13 @@ class Accumulators {
 
   void add(const GroupedRows& in);
   void write(std::string_view key, GroupId group, PartWriter& writer, std::string* out) const;  // One or more entries.
+  void write_parts(size_t index, GroupId group, PartWriter& writer) const;
   bool merge(GroupId group, std::string_view body);  // Returns false if the body of the entry is malformed.
 
  private:
+  void adopt(std::unique_ptr<Accumulator> accumulator);
+
   std::vector<std::unique_ptr<Accumulator>> all_;
+  std::vector<ValueKeeper*> keepers_;
 };
 }  // namespace rs::stats

@@ -57,6 +57,7 @@ constexpr AggregateArguments kValue = {}, kCondition = {"x > 0", "cast_boolean"}
                              kSummand = {"x", "summand"}, kSortable = {"x", "sortable"},
                              kWithOrder = {"a, x", nullptr, Second::kOrder},
                              kWithFraction = {"x, 0.95", "summand", Second::kFraction},
+                             kValueAtFraction = {"x, 0.95", nullptr, Second::kFraction},
                              kWithLimit = {"x[, LIMIT]", nullptr, Second::kLimit},
                              kWithSeparator = {"x, ','[, LIMIT]", nullptr, Second::kSeparatorAndLimit};
 
@@ -81,6 +82,7 @@ constexpr AggregateMethod kExtreme = {Result::kOneValue, false, stats::make_extr
                                       weighted::make_group_extreme};
 constexpr AggregateMethod kRanks = {Result::kQuantile, false, stats::make_quantile, over::make_frame_quantile,
                                     weighted::make_group_quantile};
+constexpr AggregateMethod kSorted = {Result::kOneValue, false, stats::make_exact_quantile};
 constexpr AggregateMethod kPlaced = {Result::kOneValue, true, stats::make_ordered_values, over::make_frame_values};
 constexpr AggregateMethod kListed = {Result::kAllValues, true, stats::make_ordered_values, over::make_frame_values};
 
@@ -105,6 +107,9 @@ constexpr AggregateFunction kTable[] = {
     {{"approx_quantile"}, kQuantile, 20, kWithFraction, interpolated_type, kRanks},
     {{"quantile_cont"}, kContinuousQuantile, 21, kWithFraction, interpolated_type, kRanks},
     {{"median"}, kContinuousQuantile, 21, kSummand, interpolated_type, kRanks},
+    {{"value_below"}, kValueBelow, 0, kValueAtFraction, own_type, kSorted},
+    {{"value_above"}, kValueAbove, 0, kValueAtFraction, own_type, kSorted},
+    {{"value_reaching"}, kValueReaching, 0, kValueAtFraction, own_type, kSorted},
     {{"first"}, kFirst, 6, kValue, own_type, kPlaced},
     {{"last"}, kLast, 7, kValue, own_type, kPlaced},
     {{"list"}, kList, 8, kWithLimit, list_type, kListed},

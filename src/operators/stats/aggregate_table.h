@@ -43,7 +43,8 @@ struct AggregateMethod {
   std::unique_ptr<stats::Aggregate> (*for_groups)(const Aggregation& aggregation) = nullptr;
   // Adds rows and removes the oldest. The call must outlive the result.
   std::unique_ptr<over::FrameAggregate> (*for_frames)(const over::WindowCall& call) = nullptr;
-  // Adds rows and removes any. It is null if follows_order. `number` is unique within the stage.
+  // Adds rows and removes any. It is null if follows_order, or if there are no frames either. `number` is unique within
+  // the stage.
   std::unique_ptr<weighted::GroupAggregate> (*for_weights)(const Aggregation& aggregation, size_t number,
                                                            weighted::GroupRows* rows) = nullptr;
 };

@@ -21,6 +21,7 @@ std::unique_ptr<Aggregate> make_extreme(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_exact_distinct(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_approximate_distinct(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_quantile(const Aggregation& aggregation);
+std::unique_ptr<Aggregate> make_exact_quantile(const Aggregation& aggregation);
 std::unique_ptr<Aggregate> make_ordered_values(const Aggregation& aggregation);
 
 // A sum or a mean of `count` terms, which is not 0.
@@ -81,6 +82,7 @@ class Units {
     }
   }
   void write(std::string* out) const { out->push_back(static_cast<char>(bits_)); }
+  char* write(char* to) const { return std::fill_n(to, 1, static_cast<char>(bits_)); }
   bool merge(ByteReader& in) {
     bits_ |= in.fixed<uint8_t>();
     return bits_ <= (kNumbers | kDurations);

@@ -42,7 +42,7 @@ class Count final : public PerGroup<uint64_t> {
     }
   }
   void write(GroupId group, PartWriter& out) const override {
-    if (states_[group] > 0) put_varint(out.part(), states_[group]);
+    if (states_[group] > 0) out.put_short_part([&](char* to) { return aggregate::put_varint(states_[group], to); });
   }
   bool merge(GroupId group, ByteReader& in) override { return merge_count(in, &states_[group]); }
   std::optional<Value> result(GroupId group, rows::Arena*) const override {
@@ -92,9 +92,14 @@ class Sum final : public PerGroup<Total> {
     for_each_value(in, spec_.argument, [](Total& total, const Value& value) { total.add(value); });
   }
   void write(GroupId group, PartWriter& out) const override {
-    if (states_[group].count > 0) states_[group].write(out.part());
+    const Total& total = states_[group];
+    if (total.count == 0) return;
+    if (!total.sum.is_short()) return total.write(out.part());
+    out.put_short_part([&total](char* to) {
+      return total.sum.write_short(total.units.write(aggregate::put_varint(total.count, to)));
+    });
   }
-  bool merge(GroupId group, ByteReader& in) override { return states_[group].merge(in); }
+  [[gnu::flatten]] bool merge(GroupId group, ByteReader& in) override { return states_[group].merge(in); }
   std::optional<Value> result(GroupId group, rows::Arena*) const override {
     const Total& total = states_[group];
     return total.count == 0 ? Value() : total.units.apply(sum_result(spec_.kind, total.sum, total.count));

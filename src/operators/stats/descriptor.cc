@@ -203,6 +203,7 @@ OperatorDescriptor describe_stats() {
                    {"dedup [a, b]",
                     "the first row for each value of these columns, or each\nrow once; with keep=last, the last one. "
                     "With `within 1h\nof TIME`, a key is remembered only for that long"}},
-          .decoders = {stats_decoder(), second_version_of(stats_decoder()), top_decoder(), dedup_decoder()}};
+          .decoders = {stats_decoder(), second_version_of(stats_decoder()), in_version(3, stats_decoder()),
+                       top_decoder(), dedup_decoder()}};
 }
 }  // namespace rs

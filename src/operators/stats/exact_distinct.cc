@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "engine/spill/block_pool.h"
 #include "operators/stats/aggregates.h"
+#include "operators/stats/value_keeper.h"
 #include "rows/value/convert.h"
 
 namespace rs::stats {
@@ -168,13 +169,14 @@ class TextSets {
 };
 
 // Each value is a part of its own, so no entry grows with the set, and a merge costs what it brings.
-class ExactDistinct final : public Aggregate {
+class ExactDistinct final : public ValueKeeper {
  public:
   explicit ExactDistinct(rows::Slot argument) : argument_(argument) {}
 
   void grow(size_t groups) override { sets_.grow(groups); }
   void clear() override {
     sets_.clear();
+    spilled_.clear();
     longest_part_ = 0;
   }
   void prefetch(std::span<const GroupId> groups) const override { sets_.prefetch(groups); }
@@ -206,7 +208,20 @@ class ExactDistinct final : public Aggregate {
   }
 
   std::optional<rows::Value> result(GroupId group, rows::Arena*) const override {
-    return rows::Value::of_integer(static_cast<int64_t>(sets_.size(group)));
+    const uint64_t only_spilled = group < spilled_.size() ? spilled_[group] : 0;
+    return rows::Value::of_integer(static_cast<int64_t>(sets_.size(group) + only_spilled));
+  }
+
+  size_t count_values(GroupId group) const override { return sets_.size(group); }
+  void visit_sorted(GroupId group, const Visit& visit) const override {
+    for (const std::string_view text : sorted_texts(group)) visit(text, "");
+  }
+  void begin_spilled(GroupId group, uint64_t) override {
+    held_ = sorted_texts(group);
+    spilled_.resize(group + size_t{1});
+  }
+  void take_spilled(std::string_view order, std::string_view) override {
+    spilled_.back() += std::ranges::binary_search(held_, order) ? 0 : 1;
   }
 
  private:
@@ -216,6 +231,14 @@ class ExactDistinct final : public Aggregate {
     std::string_view text;
     bool operator<(const Hashed& other) const { return hash != other.hash ? hash < other.hash : text < other.text; }
   };
+
+  std::vector<std::string_view> sorted_texts(GroupId group) const {
+    std::vector<std::string_view> texts;
+    texts.reserve(sets_.size(group));
+    sets_.for_each(group, [&texts](std::string_view text) { texts.push_back(text); });
+    std::ranges::sort(texts);
+    return texts;
+  }
 
   // Hashes are uniform, so one pass of a radix sort leaves only a few values in each bucket.
   static void sort_by_hash(std::vector<Hashed>* values) {
@@ -237,6 +260,8 @@ class ExactDistinct final : public Aggregate {
   const rows::Slot argument_;
   mutable TextSets sets_;  // Reading completes the insertions that are waiting.
   mutable std::vector<Hashed> hashed_;
+  std::vector<uint64_t> spilled_;       // By group: the number of its spilled values that the set lacks.
+  std::vector<std::string_view> held_;  // The set of the last of those groups, sorted.
 };
 }  // namespace
 

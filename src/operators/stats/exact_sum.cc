@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "base/check.h"
+#include "operators/aggregate/payload.h"
 
 namespace rs::stats {
 namespace {
@@ -141,9 +142,21 @@ void ExactSum::write(std::string* out) const {
   wide_->floats.write(out);
 }
 
+char* ExactSum::write_short(char* to) const {
+  *to++ = static_cast<char>(flags_);
+  *to++ = static_cast<char>(scale_);
+  return aggregate::put_varint(zigzag(small_), to);
+}
+
 bool ExactSum::merge(ByteReader& in, int most_scale) {
   const auto flags = in.fixed<uint8_t>(), scale = in.fixed<uint8_t>();
   if (flags >= 2 * kLong || scale > most_scale) return false;
+  if (flags != 0) return merge_wide(in, flags, scale);
+  add(unzigzag(in.varint()), scale);
+  return in.ok();
+}
+
+bool ExactSum::merge_wide(ByteReader& in, uint8_t flags, uint8_t scale) {
   BigNumber part;
   if ((flags & kLong) == 0) {
     add(unzigzag(in.varint()), scale);

@@ -32,6 +32,8 @@ class ExactSum {
   int scale() const { return scale_; }
 
   void write(std::string* out) const;  // The same terms give the same bytes, in any order.
+  bool is_short() const { return wide_ == nullptr; }
+  char* write_short(char* to) const;  // The same in at most 12 bytes. REQUIRES: is_short().
   // Adds a sum that write() has written. Returns false if it is malformed, or its scale is above `most_scale`.
   bool merge(ByteReader& in, int most_scale);
 
@@ -44,6 +46,7 @@ class ExactSum {
   };
 
   Wide& wide();
+  [[gnu::noinline]] bool merge_wide(ByteReader& in, uint8_t flags, uint8_t scale);
   void raise_scale(uint8_t scale);
   void add_long(const BigNumber& mantissa, uint8_t scale);
   template <bool kSquared>

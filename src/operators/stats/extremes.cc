@@ -65,11 +65,13 @@ class Extreme final : public PerGroup<Best> {
   void write(GroupId group, PartWriter& out) const override {
     const Best& best = states_[group];
     if (!best.has_number && !best.other) return;
-    std::string* const part = out.part();
     if (number_wins(best)) {
-      part->push_back(static_cast<char>(best.scale));
-      put_varint(part, zigzag(best.mantissa));
+      out.put_short_part([&best](char* to) {
+        *to = static_cast<char>(best.scale);
+        return aggregate::put_varint(zigzag(best.mantissa), to + 1);
+      });
     } else {
+      std::string* const part = out.part();
       part->push_back(static_cast<char>(kOtherValue));
       put_string(part, best.other->rank);
       put_string(part, best.other->value);

@@ -17,6 +17,8 @@ namespace rs::stats {
 namespace {
 // An entry is never cut, so its key and its longest part must fit into a frame between tasks.
 constexpr size_t kLongestKeyAndPart = kLongestMadeLineBytes - 2 * PartWriter::kEntryBytes;
+// A larger table would leave the caches of the processor, and the receiver has to look up most of its keys anyway.
+constexpr size_t kMostCombinedGroups = size_t{1} << 16;
 
 class GroupCombiner final : public Combiner, private rows::RowReceiver {
  public:
@@ -43,9 +45,12 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override {
     RS_CHECK(owner.size() == kKeyGroups, "each key group has an owner");
     const auto payload_of = [&](uint64_t hash) { return &payloads->at(owner[key_group(hash).value]); };
-    std::vector<const Slot*> sorted;
-    sorted.reserve(table_.size());
-    table_.for_each_sorted([&](const Slot& slot) { sorted.push_back(&slot); });
+    std::vector<const Slot*> sorted(table_.size());
+    size_t listed = 0;
+    if (grouping_.is_bounded)
+      table_.for_each([&](const Slot& slot) { sorted[slot.value] = &slot; });
+    else
+      table_.for_each_sorted([&](const Slot& slot) { sorted[listed++] = &slot; });
     if (std::exchange(has_flushed_, true) && broken(Variant::kStatsFlushUnordered)) std::ranges::reverse(sorted);
     // The last flush is the best guess at the size of this one, and growing a large payload would copy it.
     const size_t expected = std::min(last_flush_bytes_ + last_flush_bytes_ / 4, bytes());
@@ -67,6 +72,7 @@ class GroupCombiner final : public Combiner, private rows::RowReceiver {
   }
 
   size_t bytes() const override { return table_.bytes() + accumulators_.bytes() + (divider_ ? divider_->bytes() : 0); }
+  bool combines() const override { return !grouping_.is_bounded || table_.size() < kMostCombinedGroups; }
   size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
 
  private:

@@ -138,7 +138,8 @@ TEST(GroupCombiner, DependsNeitherOnTheFormsOfVectorsNorOnBatches) {
   std::mt19937_64 random(GTEST_FLAG_GET(random_seed));
   for (const char* const stage :
        {"stats count(), count(x), count_if(x > 1), count(distinct x)", "stats sum(x), avg(x * y), stddev(x)",
-        "stats min(x), max(x), arg_max(y, x)", "sum x", "max x", "top 3 x desc, y", "top 2 x asc"}) {
+        "stats min(x), max(x), arg_max(y, x)", "stats value_below(x, 0.5), value_above(x, 0.5), value_reaching(y, 1)",
+        "sum x", "max x", "top 3 x desc, y", "top 2 x asc"}) {
     for (const Texts& keys : {Texts{}, Texts{"k"}, Texts{"k", "l"}}) {
       const VerbPtr verb = planned(stage, keys);
       for (const rows::WordType type : rows::kAllWordTypes) {

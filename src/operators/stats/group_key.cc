@@ -8,6 +8,7 @@
 #include "format/text/field.h"
 #include "format/text/short_copy.h"
 #include "rows/value/convert.h"
+#include "rows/value/typed.h"
 
 namespace rs::stats {
 namespace {
@@ -83,15 +84,22 @@ Value typed_as(Type type, DecimalMark mark, std::string_view text) {
 // Most keys of several columns are a few short values that need no quotes.
 std::optional<StagedKey> KeyBuilder::joined_plain(std::span<const rows::Column> columns, uint32_t row,
                                                   rows::Arena* arena) {
-  constexpr size_t kLongestKey = 256;
-  char* const begin = arena->reserve(kLongestKey + aggregate::kReadable);
+  constexpr size_t kLongestKey = 1024;
+  const auto is_break = [](ByteVector bytes) { return (bytes & 0xfc) == 8; };
+  char* const begin = arena->reserve(kLongestKey + rows::kMaxNumberText + aggregate::kReadable);
   char* end = begin;
   for (const rows::Slot slot : slots_) {
     const Value& value = columns[slot][row];
-    if (value.is_null() || value.data == nullptr || value.size >= kLongestKey - static_cast<size_t>(end - begin))
-      return std::nullopt;
-    if (!is_plain(value.text())) return std::nullopt;
-    end += value.text().copy(end, value.size);
+    if (static_cast<size_t>(end - begin) + value.size >= kLongestKey) return std::nullopt;
+    if (value.is_null()) {
+      if (!null_is_empty_) end = std::ranges::copy(kNullCell, end).out;
+    } else if (value.data == nullptr) {
+      if (value.type != Type::kInteger && value.type != Type::kDecimal) return std::nullopt;
+      end = rows::print_number(value, end);
+    } else {
+      if (!has_plain_ends(value.text()) || copy_and_find(value.text(), end, is_break)) return std::nullopt;
+      end += value.size;
+    }
     *end++ = kResultDialect.separator;
   }
   const auto size = static_cast<size_t>(end - begin) - 1;
@@ -146,9 +154,25 @@ void KeyBuilder::build_joined(std::span<const rows::Column> columns, rows::Selec
   }
 }
 
+// Returns false, and writes no key, unless the vector has only integers with their usual spelling.
+bool KeyBuilder::build_integers(const rows::Vector& vector, rows::Selected selected, StagedKey* keys) {
+  const rows::WordForm form = vector.form;
+  if (form.type != rows::WordType::kExact || form.scale != 0 ||
+      (form.spell != nullptr && form.spell != spell_integer) ||
+      std::ranges::any_of(selected, [&](uint32_t row) { return vector.has_null_word(row); }))
+    return false;
+  SpelledWord* const spelled = rows::room_in(&spelled_, selected.size());
+  for (size_t i = 0; i < selected.size(); ++i)
+    spelled[i].size =
+        static_cast<size_t>(spell_integer(vector.words[selected[i]], spelled[i].bytes) - spelled[i].bytes);
+  for (size_t i = 0; i < selected.size(); ++i) keys[i] = aggregate::stage_short(spelled[i].bytes, spelled[i].size);
+  return true;
+}
+
 void KeyBuilder::build(const rows::Columns& batch, rows::Selected selected, std::string_view input, rows::Arena* arena,
                        StagedKey* keys) {
   RS_CHECK(!slots_.empty(), "rows without a key need no table");
+  if (slots_.size() == 1 && build_integers(batch.vector(slots_[0]), selected, keys)) return;
   const std::span<const rows::Column> columns = batch.values_of(slots_, selected);
   if (slots_.size() > 1) return build_joined(columns, selected, arena, keys);
   const Value* const values = columns[slots_[0]].data();
@@ -194,7 +218,8 @@ uint8_t key_type_of(const Value& value) {
 }
 
 void KeyType::write(GroupId group, PartWriter& out) const {
-  if (states_[group] != 0) out.part()->push_back(static_cast<char>(states_[group]));
+  if (states_[group] != 0)
+    out.put_short_part([&](char* to) { return std::fill_n(to, 1, static_cast<char>(states_[group])); });
 }
 
 bool KeyType::merge(GroupId group, ByteReader& in) {
@@ -207,6 +232,11 @@ bool KeyType::merge(GroupId group, ByteReader& in) {
 Value take_key_column(uint8_t type_code, std::string_view* key, rows::Arena* arena) {
   const auto type = static_cast<Type>(type_code >> kMarkBits);
   const auto mark = static_cast<DecimalMark>(type_code & ((1 << kMarkBits) - 1));
+  if (const std::string_view cell = key->substr(0, key->find(kResultDialect.separator)); is_plain(cell)) {
+    key->remove_prefix(std::min(key->size(), cell.size() + 1));
+    const int64_t number = type == Type::kInteger ? rows::value_of_digits(cell) : -1;
+    return number >= 0 ? Value::of_integer(number).spelled(cell) : typed_as(type, mark, cell);
+  }
   char* const begin = arena->reserve(key->size());
   char* end = begin;
   bool quoted = key->starts_with('"');

@@ -11,6 +11,7 @@
 
 #include "operators/aggregate/key.h"
 #include "operators/stats/accumulator.h"
+#include "rows/value/spelling.h"
 
 namespace rs::stats {
 // No row has this key. Its entries count the rows that were left out for a missing number.
@@ -31,6 +32,12 @@ class KeyBuilder {
     size_t size = 0;  // With a separator after each column.
   };
 
+  struct SpelledWord {
+    char bytes[kSpellingBytes] = {};
+    size_t size = 0;
+  };
+
+  bool build_integers(const rows::Vector& vector, rows::Selected selected, aggregate::StagedKey* keys);
   void build_joined(std::span<const rows::Column> columns, rows::Selected selected, rows::Arena* arena,
                     aggregate::StagedKey* keys);
   std::optional<aggregate::StagedKey> joined_plain(std::span<const rows::Column> columns, uint32_t row,
@@ -42,6 +49,7 @@ class KeyBuilder {
   size_t longest_key_ = aggregate::kInlineKeyBytes;
   std::string row_;
   std::vector<ShortKey> short_keys_;
+  std::vector<SpelledWord> spelled_;
 };
 
 // The code of a value's type. Of two codes, the greater one stands for both.

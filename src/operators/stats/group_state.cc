@@ -20,7 +20,9 @@ class GroupOperator final : public EpochOperator {
         groups_(groups.get()),
         state_(std::move(groups), context.scratch,
                context.emit_changes ? spill::RunSet::Use::kLookups : spill::RunSet::Use::kScans),
-        emit_changes_(context.emit_changes) {}
+        emit_changes_(context.emit_changes) {
+    if (!emit_changes_) groups_->spill_single_values();
+  }
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
     for (size_t i = 0; !is_emitting_ && i < closing_.size(); ++i) RS_RETURN_IF_ERROR(state_.fold(*closing_[i].payload));
@@ -181,10 +183,20 @@ Status GroupState::emit_for_no_input(bool emit_changes, const Lines& sink) {
   return print_status_;
 }
 
+void GroupState::spill_single_values() {
+  for (size_t index = 0; index < accumulators_.size(); ++index)
+    if (accumulators_.keeper(index) != nullptr && !value_records_) value_records_.emplace(&accumulators_);
+}
+
+KeyGroup GroupState::group_of_record(std::string_view key) const {
+  return key_group(value_records_ ? hash64(ValueRecords::name_of(key).key) : hash64(key));
+}
+
 void GroupState::write_records(bool only_changed, spill::Record::Kind kind, spill::SortedRun& run) const {
   PartWriter writer;
   std::string value;
   visit_sorted(only_changed ? touched_ : table_, [&](const Table::Slot& slot) {
+    if (value_records_) return value_records_->write(Table::rank(slot.key.place()), slot.key.bytes(), slot.value, run);
     value.clear();
     accumulators_.write("", slot.value, writer, &value);
     run.add({Table::rank(slot.key.place()), slot.key.bytes(), value, kind});
@@ -225,6 +237,9 @@ Status GroupState::load(std::string_view key, std::string_view value) {
 }
 
 void GroupState::put_entries(std::string_view key, std::string_view value, std::string* payload) const {
+  const ValueRecords::Name name = value_records_ ? ValueRecords::name_of(key) : ValueRecords::Name();
+  if (name.keeper) return ValueRecords::put_entry(name, value, payload);
+  if (value_records_) key = name.key;
   while (!value.empty()) {
     const std::optional<GroupEntry> entry = take_entry(&value);
     RS_CHECK(entry.has_value(), "a record holds whole entries");
@@ -233,7 +248,8 @@ void GroupState::put_entries(std::string_view key, std::string_view value, std::
   }
 }
 
-Status GroupState::combine(std::string_view, std::string* value) {
+Status GroupState::combine(std::string_view key, std::string* value) {
+  if (value_records_ && ValueRecords::name_of(key).keeper) return Ok();
   RS_CHECK(table_.size() == 0, "the accumulators are free");
   accumulators_.grow(1);
   merge_record(0, *value);
@@ -247,6 +263,11 @@ Status GroupState::combine(std::string_view, std::string* value) {
 Status GroupState::print_records(spill::Merger& records, const Lines& sink, spill::Sorter& sorter) {
   RS_CHECK(table_.size() == 0, "the accumulators are free");
   aggregate::LineWriter writer(sink);
+  if (value_records_) {
+    value_records_->read(records, std::bind_front(&GroupState::merge_record, this),
+                         [&](std::string_view key, GroupId group) { print(key, group, writer); });
+    return print_status_;
+  }
   for (GroupId group = kGroupBatch; group == kGroupBatch;) {
     accumulators_.grow(kGroupBatch);
     for (group = 0; group < kGroupBatch; ++group) {

@@ -15,6 +15,7 @@
 #include "operators/aggregate/lines.h"
 #include "operators/aggregate/table.h"
 #include "operators/stats/accumulator.h"
+#include "operators/stats/value_records.h"
 #include "rows/program/program.h"
 
 namespace rs::stats {
@@ -23,6 +24,7 @@ struct Grouping {
   std::vector<rows::Slot> keys;
   bool null_is_empty = false;
   std::optional<rows::Slot> required = {};  // A row that has null there only counts as a missing number.
+  bool is_bounded = false;                  // See StatsSpec.
 };
 std::unique_ptr<Combiner> make_group_combiner(const Grouping& grouping, Accumulators accumulators);
 
@@ -58,6 +60,9 @@ class GroupState : public SpillableState {
   Status print_records(spill::Merger& records, const Lines& sink, spill::Sorter& sorter) final;
   bool every_fold_is_a_change() const final { return !reports_only_new_keys_; }
   size_t next_growth_bytes() const final;
+  KeyGroup group_of_record(std::string_view key) const final;
+  // From now on, one group may be larger than memory, and spilled keys cannot be looked up. See ValueRecords.
+  void spill_single_values();
 
   // Adds the keys in order, and returns for each whether it was new.
   std::vector<bool> insert(std::span<const GroupEntry> entries);
@@ -85,6 +90,7 @@ class GroupState : public SpillableState {
 
   Table table_;
   Table touched_;  // The keys that have changed since take_changed().
+  mutable std::optional<ValueRecords> value_records_;
   bool tracking_ = false;
   uint64_t missing_ = 0;
 };
@@ -119,7 +125,10 @@ void visit_groups(std::span<const Slot* const> slots, const Accumulators& accumu
   for (size_t begin = 0; begin < slots.size(); begin += kGroupBatch) {
     const auto batch = slots.subspan(begin, std::min(kGroupBatch, slots.size() - begin));
     GroupId groups[kGroupBatch];
-    for (size_t i = 0; i < batch.size(); ++i) groups[i] = batch[i]->value;
+    for (size_t i = 0; i < batch.size(); ++i) {
+      if (begin + kGroupBatch + i < slots.size()) __builtin_prefetch(slots[begin + kGroupBatch + i]);
+      groups[i] = batch[i]->value;
+    }
     accumulators.prefetch({groups, batch.size()});
     for (const Slot* slot : batch) visit(*slot);
   }

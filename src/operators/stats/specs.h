@@ -36,8 +36,12 @@ struct Aggregation {
     kLast,
     kList,
     kJoinedText,  // Of string_agg().
+    // These keep all values. They give the one just below or above a fraction of them, or the first that reaches it.
+    kValueBelow,
+    kValueAbove,
+    kValueReaching,
   };
-  static constexpr Kind kNewestKind = Kind::kJoinedText;
+  static constexpr Kind kNewestKind = Kind::kValueReaching;
   static constexpr uint32_t kWhole = 1'000'000'000;
   static constexpr uint32_t kDefaultValues = 1000, kMostValues = 10'000;
 
@@ -66,7 +70,14 @@ struct StatsSpec {
   // The rules of count, sum, avg, min, max and distinct: a null key equals the empty text, and a row whose argument is
   // null is left out and counted as a missing number. Empty input has a result only if the aggregation is kCountRows.
   bool simple_verb = false;
+  // Its combiner is flushed when it has many groups, which it lists in the order of their first rows. Its results are
+  // packed (rows/vector/packed.h). Only an aggregate without windows that emits final values has this.
+  bool is_bounded = false;
 
+  bool has_exact_quantile() const {
+    return std::ranges::any_of(aggregations,
+                               [](const Aggregation& each) { return each.kind >= Aggregation::Kind::kValueBelow; });
+  }
   bool follows_order() const { return std::ranges::any_of(aggregations, &Aggregation::follows_order); }
 };
 
@@ -120,7 +131,11 @@ void fields_of(Aggregation& aggregation, Fields& f) {
 }
 template <class Fields>
 void fields_of(StatsSpec& spec, Fields& f) {
-  f(spec.program, spec.keys, spec.aggregations, spec.simple_verb);
+  enum Flags : uint8_t { kSimple = 1, kBounded = 2, kBoth = 3 };
+  auto flags = static_cast<Flags>((spec.simple_verb ? kSimple : 0) | (spec.is_bounded ? kBounded : 0));
+  f(spec.program, spec.keys, spec.aggregations, choice(flags, kBoth));
+  spec.simple_verb = (flags & kSimple) != 0;
+  spec.is_bounded = (flags & kBounded) != 0;
 }
 template <class Fields>
 void fields_of(RankColumn& column, Fields& f) {

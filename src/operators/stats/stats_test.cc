@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/rules.h"
 #include "engine/chunk_router.h"
 #include "engine/entries.h"
 #include "engine/test_emitter.h"
@@ -28,11 +29,13 @@ struct RowJob {
   std::string verb, arguments = {};
   std::vector<std::string> by = {};
   bool json = false, live = false;
+  const Rules* rules = &current_rules();
 };
 
 // Plans one stage on JSON records. The task's chain turns its result into lines.
 StatusOr<TaskSpec> planned_task(const RowJob& job) {
   RowBuilder rows;
+  rows.rules = job.rules;
   rows.read_source({}, {}, {});
   std::vector<RowColumn> keys;
   for (const std::string& name : job.by) keys.push_back(rows.find(name).value());
@@ -312,6 +315,7 @@ TEST(Dedup, KeepsTheFirstRowsInTheOrderOfTheInput) {
 
 TEST(Groups, NeitherOrderNorMergesChangeTheResult) {
   std::mt19937_64 random(2);
+  const Rules unbounded = {.bounds_combiners = false};  // Otherwise groups are listed in the order of their rows.
   const RowJob jobs[] = {{"stats", kAllAggregates, {"k"}, true},
                          {"stats", kAllAggregates},
                          {"top", "3 x ties", {"k"}},
@@ -321,9 +325,11 @@ TEST(Groups, NeitherOrderNorMergesChangeTheResult) {
       Records records = mixed_records(random, count);
       const Records expected = result_of(job, records);
       RowTask task(job);
-      const std::string payload = task.payload(records).value();
+      RowTask sorting({job.verb, job.arguments, job.by, job.json, false, &unbounded});
+      const std::string payload = sorting.payload(records).value(), in_order_of_rows = task.payload(records).value();
+      EXPECT_TRUE(task.payload(records).value() == in_order_of_rows) << job.arguments;
       std::shuffle(records.begin(), records.end(), random);
-      EXPECT_TRUE(task.payload(records).value() == payload) << job.arguments;
+      EXPECT_TRUE(sorting.payload(records).value() == payload) << job.arguments;
       for (int epoch = 0; epoch < 3; ++epoch) {
         std::vector<Records> splits(3);
         for (size_t i = epoch; i < count; i += 3) splits[random() % 3].push_back(records[i]);

@@ -13,6 +13,7 @@
 #include "operators/stats/results.h"
 #include "rows/value/convert.h"
 #include "rows/value/typed.h"
+#include "rows/vector/packed.h"
 
 namespace rs {
 namespace stats {
@@ -20,7 +21,7 @@ namespace {
 // The accumulators are numbered in the order of the columns of the result.
 class StatsResults final : public GroupResults {
  public:
-  StatsResults(const StatsSpec& spec, Accumulators* to) {
+  StatsResults(const StatsSpec& spec, Accumulators* to) : packs_(spec.is_bounded) {
     for (const rows::Slot slot : spec.keys) keys_.push_back(to->append(std::make_unique<KeyType>(slot)));
     for (const Aggregation& aggregation : spec.aggregations)
       aggregates_.push_back(to->append(aggregate_of(aggregation.kind).method.for_groups(aggregation)));
@@ -45,11 +46,12 @@ class StatsResults final : public GroupResults {
  private:
   void put(const rows::Value& value) {
     char* const begin = line_.room(rows::most_typed_bytes(value));
-    char* const end = rows::put_typed(value, begin);
+    char* const end = packs_ ? rows::put_packed(value, begin) : rows::put_typed(value, begin);
     *end = '\t';
     line_.added(static_cast<size_t>(end + 1 - begin));
   }
 
+  const bool packs_;
   std::vector<const KeyType*> keys_;
   std::vector<const Aggregate*> aggregates_;
   TextBuffer line_;
@@ -90,7 +92,10 @@ class StatsState final : public GroupState {
 class StatsVerb final : public VerbOf<StatsSpec> {
  public:
   using VerbOf::VerbOf;
-  StoredForm form() const override { return form_in_version(StatsSpec::kForm, options().follows_order()); }
+  StoredForm form() const override {
+    if (options().is_bounded || options().has_exact_quantile()) return {StatsSpec::kForm.name, 3};
+    return form_in_version(StatsSpec::kForm, options().follows_order());
+  }
   OperatorTraits traits() const override {
     OperatorTraits traits = StatsSpec::kTraits;
     if (options().keys.empty()) traits.one_task = "a total";
@@ -108,7 +113,7 @@ class StatsVerb final : public VerbOf<StatsSpec> {
 
   std::unique_ptr<Combiner> make_combiner() const override {
     const StatsSpec& spec = options();
-    const Grouping grouping{spec.program, spec.keys, spec.simple_verb, required_slot(spec)};
+    const Grouping grouping{spec.program, spec.keys, spec.simple_verb, required_slot(spec), spec.is_bounded};
     Accumulators accumulators;
     make_results(spec, &accumulators);
     return make_group_combiner(grouping, std::move(accumulators));

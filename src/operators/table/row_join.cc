@@ -329,7 +329,7 @@ void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slo
   }
   if (pending.weight) line.columns.push_back({.position = position++, .slot = *pending.weight});
   line.format.width = position;
-  pending.join.complete(std::move(inputs));
+  pending.join.complete(std::move(inputs), *program);
 }
 
 void RowBuilder::prepare_fork() {

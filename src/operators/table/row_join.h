@@ -36,6 +36,7 @@ struct RowJoin {
   // take_program() calls this. The join must then emit lines of InputFormat::Kind::kTyped: the start and the end of the
   // window if it has one, and the carried values of each input. An input that carries none contributes one null.
   // A copy of the builder may call it earlier; the last call counts.
-  std::function<void(std::array<JoinInputProgram, 2> inputs)> complete = {};
+  // `after` is the program that reads those lines, and begins with their Parse step.
+  std::function<void(std::array<JoinInputProgram, 2> inputs, const rows::Program& after)> complete = {};
 };
 }  // namespace rs

@@ -143,6 +143,12 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
   const size_t keys = spec.keys.size();
   RS_CHECK(columns.size() == keys + spec.aggregations.size(), "each key and aggregate has a column");
   if (spec.aggregations.empty()) RS_RETURN_IF_ERROR(check_window_without_aggregate("distinct", *rows));
+  if (spec.has_exact_quantile() &&
+      (rows->weight() || rows->changes.are_emitted || rows->window() || rows->inherited_window()))
+    return make_error(
+        ErrorId::kVerbUse,
+        "value_below, value_above and value_reaching take neither windows, live input nor rows that change",
+        {{"next", "use quantile(x, 0.5) or quantile_cont(x, 0.5)"}});
   if (rows->weight()) return weighted::plan_stats(std::move(spec), std::move(columns), rows);
   const bool needs_weights = rows->changes.need_weights && !spec.aggregations.empty();
   const bool updates = rows->changes.are_emitted && rows->window() && updates_windows(*rows->window(), *rows);
@@ -150,6 +156,7 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
   const auto bound = std::ranges::find_if(spec.keys, [&](rows::Slot key) { return rows->is_window_bound(key); });
   std::optional<TimedSpec> timed = take_timing(true, rows);
   if (!timed && bound == spec.keys.end()) {
+    spec.is_bounded = rows->rules->bounds_combiners && !rows->changes.are_emitted && !needs_weights;
     spec.program = rows->take_program(used_slots(spec));
     rows->read_results(std::move(columns), keys);
     if (needs_weights) weighted::add_converter({.input = {}, .first_row = weighted::result_without_input(spec)}, rows);

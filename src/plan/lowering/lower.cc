@@ -576,7 +576,8 @@ class Planner {
     planned().shuffled = stage.type() != VerbType::kLimit;
     planned().durable = true;
     if (const auto* over = options_of<over::OverSpec>(*spec)) planned().time.push_back(describe_state(*over));
-    if (!traits.passes_rows) segment_.aggregates = pipeline().is_aggregated = true;
+    segment_.aggregates |= !traits.passes_rows;
+    if (!traits.passes_rows) pipeline().is_aggregated = !serves_join;  // Otherwise rows leave before the last epoch.
     pipeline().keyed = false;
     pipeline().key = {};
     return Ok();
@@ -618,12 +619,12 @@ class Planner {
   bool precedes_join() const {
     return std::ranges::any_of(std::span(job_.stages).subspan(index_), &StageSpec::has_second_input);
   }
-  // If an aggregate emits as soon as its own input has ended, a later join need not store its other input. With a
-  // state, those results would have to be logged.
+  // If an aggregate emits as soon as its own input has ended, a later join need not store its other input.
   bool may_end_for_join() {
     const auto reports_end = [](const Sender& sender) { return sender.time.ends_before_job(); };
-    return job_.rules().ends_built_ins_early && job_.inputs() > 1 && !options_.state && !emits_changes() &&
-           !node().timed && precedes_join() && std::ranges::all_of(pipeline().senders, reports_end);
+    const bool may_end = options_.state ? job_.rules().logs_key_filters : job_.rules().ends_built_ins_early;
+    return may_end && job_.inputs() > 1 && !emits_changes() && !node().timed && precedes_join() &&
+           std::ranges::all_of(pipeline().senders, reports_end);
   }
   bool follows_tee() const { return std::ranges::any_of(std::span(job_.stages).first(index_), &StageSpec::is_tee); }
   bool has_also() const {

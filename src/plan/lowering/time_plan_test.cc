@@ -102,8 +102,9 @@ TEST(TimePlan, AnOperatorOnFiniteInputEndsBeforeALiveJob) {
 }
 
 TEST(TimePlan, AResultAtTheEndOfTheJobHoldsTimeBack) {
-  EXPECT_EQ(watermarks_of("file:a | parse json | join (file:b | parse json | by k | count) on k"),
-            "source, source, count to the end, join");
+  const std::string join = "file:a | parse json | join (file:b | parse json | by k | count) on k";
+  EXPECT_EQ(watermarks_of(join, 2), "source, source, count to the end, join");
+  EXPECT_EQ(watermarks_of(join), "source, source, count, join") << "it ends with its own input";
   EXPECT_EQ(watermarks_of("file:a | parse json | window 1m on t delay=1s | by u | count | window 1h on u | count"),
             "source clock 1, count to the end, count");
 }

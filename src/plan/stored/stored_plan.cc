@@ -105,6 +105,7 @@ void copy_fields(Copier& copier, TaskSpec& task, stored::Task& message) {
   RS_COPY_VALUE(task.stores_right, stores_right);
   RS_COPY_MESSAGES(task.repairs, repairs);
   RS_COPY_VALUES(task.input_repair, input_repair);
+  RS_COPY_VALUE(task.ends_early, ends_early);
 }
 
 template <class Copier>

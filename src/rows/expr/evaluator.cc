@@ -169,16 +169,13 @@ Vector Evaluator::evaluate(uint32_t index, Selected rows, Value* space) {
       return call(index, rows, space);
     case Node::Kind::kAnd:
     case Node::Kind::kOr:
-      junction(index, rows, space);
-      break;
+      return junction(index, rows);
     case Node::Kind::kCase:
-      choose(index, rows, space);
-      break;
+      return choose(index, rows, space);
     case Node::Kind::kCoalesce:
-      coalesce(index, rows, space);
       break;
   }
-  return {.values = space};
+  return coalesce(index, rows, space);
 }
 
 Vector Evaluator::evaluate(uint32_t index, Selected rows) {
@@ -193,12 +190,6 @@ Argument Evaluator::values_of(uint32_t index, const Vector& vector, Selected row
     return {.values = (*input_.slots)[nodes_[index].slot].data(), .mask = UINT32_MAX};
   copy_values(vector, rows, input_.arena, states_[index].values.data());
   return {.values = states_[index].values.data(), .mask = UINT32_MAX};
-}
-
-void Evaluator::evaluate_into(uint32_t index, Selected rows, Value* result) {
-  if (rows.empty()) return;
-  const Vector vector = evaluate(index, rows, result);
-  if (vector.values != result) copy_values(vector, rows, input_.arena, result);
 }
 
 std::optional<Vector> Evaluator::call_on_vectors(NodeState* state, Selected rows) const {
@@ -235,32 +226,33 @@ Vector Evaluator::call(uint32_t index, Selected rows, Value* space) {
 }
 
 // One false term decides `and`, and one true term decides `or`. Otherwise a null term makes the result null.
-void Evaluator::junction(uint32_t index, Selected rows, Value* result) {
-  const bool is_or = nodes_[index].kind == Node::Kind::kOr;
-  const Truth decisive = is_or ? Truth::kTrue : Truth::kFalse;
-  std::vector<uint32_t>& undecided = states_[index].undecided;
-  undecided.assign(rows.begin(), rows.end());
-  const Value by_default = Value::of_boolean(!is_or), decided = Value::of_boolean(is_or);
-  for (const uint32_t row : rows) result[row] = by_default;
+Vector Evaluator::junction(uint32_t index, Selected rows) {
+  const Truth decisive = nodes_[index].kind == Node::Kind::kOr ? Truth::kTrue : Truth::kFalse;
+  NodeState& state = states_[index];
+  state.undecided.assign(rows.begin(), rows.end());
+  state.truths.assign(rows.back() + size_t{1}, static_cast<int64_t>(decisive));
+  state.nulls.assign(state.truths.size(), 0);
+  uint8_t* const nulls = state.nulls.data();
   for (const uint32_t term : nodes_[index].arguments) {
-    if (undecided.empty()) return;
+    if (state.undecided.empty()) break;
     // The outcome of a test cannot be predicted, so this loop and that of choose() do not branch on it.
-    size_t kept = 0;
-    for_each_truth(term, undecided, [&](uint32_t row, Truth found) {
-      if (found == Truth::kUnknown) result[row] = Value();
-      const Value* const outcomes[] = {&result[row], &decided};
-      result[row] = *outcomes[found == decisive ? 1 : 0];
-      undecided[kept] = row;
+    uint32_t* kept = state.undecided.data();
+    for_each_truth(term, state.undecided, [&](uint32_t row, Truth found) {
+      nulls[row] = (nulls[row] | (found == Truth::kUnknown ? 1 : 0)) & (found == decisive ? 0 : 1);
+      *kept = row;
       kept += found == decisive ? 0 : 1;
     });
-    undecided.resize(kept);
+    state.undecided.resize(static_cast<size_t>(kept - state.undecided.data()));
   }
+  for (const uint32_t row : state.undecided) state.truths[row] = 1 - static_cast<int64_t>(decisive);
+  return {.form = {WordType::kBoolean}, .words = state.truths.data(), .nulls = nulls};
 }
 
-void Evaluator::choose(uint32_t index, Selected rows, Value* result) {
+Vector Evaluator::choose(uint32_t index, Selected rows, Value* space) {
   const std::vector<uint32_t>& arguments = nodes_[index].arguments;
   NodeState& state = states_[index];
   state.undecided.assign(rows.begin(), rows.end());
+  state.branches.begin(rows, space, input_.arena);
   for (size_t i = 0; i + 1 < arguments.size() && !state.undecided.empty(); i += 2) {
     state.taken.resize(state.undecided.size());
     size_t taken = 0, kept = 0;
@@ -272,20 +264,37 @@ void Evaluator::choose(uint32_t index, Selected rows, Value* result) {
     });
     state.taken.resize(taken);
     state.undecided.resize(kept);
-    evaluate_into(arguments[i + 1], state.taken, result);
+    if (taken > 0) state.branches.add(evaluate(arguments[i + 1], state.taken, space), state.taken);
   }
-  if (arguments.size() % 2 == 1) return evaluate_into(arguments.back(), state.undecided, result);
-  for (const uint32_t row : state.undecided) result[row] = Value();
+  if (arguments.size() % 2 == 1 && !state.undecided.empty())
+    state.branches.add(evaluate(arguments.back(), state.undecided, space), state.undecided);
+  else
+    state.branches.add_nulls(state.undecided);
+  return state.branches.end();
 }
 
-void Evaluator::coalesce(uint32_t index, Selected rows, Value* result) {
-  std::vector<uint32_t>& undecided = states_[index].undecided;
-  undecided.assign(rows.begin(), rows.end());
+Vector Evaluator::coalesce(uint32_t index, Selected rows, Value* space) {
+  NodeState& state = states_[index];
+  state.undecided.assign(rows.begin(), rows.end());
+  state.branches.begin(rows, space, input_.arena);
   for (const uint32_t argument : nodes_[index].arguments) {
-    evaluate_into(argument, undecided, result);
-    std::erase_if(undecided, [&](uint32_t row) { return !is_missing(result[row]); });
+    if (state.undecided.empty()) break;
+    Vector vector = evaluate(argument, state.undecided, space);
+    if (!vector.has_words() && vector.values == nullptr) {
+      copy_values(vector, state.undecided, input_.arena, space);
+      vector = {.values = space};
+    }
+    state.taken.clear();
+    std::erase_if(state.undecided, [&](uint32_t row) {
+      if (vector.has_words() ? vector.has_null_word(row) : is_missing(vector.values[vector.is_constant ? 0 : row]))
+        return false;
+      state.taken.push_back(row);
+      return true;
+    });
+    state.branches.add(vector, state.taken);
   }
-  for (const uint32_t row : undecided) result[row] = Value();
+  state.branches.add_nulls(state.undecided);
+  return state.branches.end();
 }
 
 Evaluator::Truth Evaluator::converted_truth(uint32_t index, uint32_t row, const Value& value) {

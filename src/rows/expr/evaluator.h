@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/status.h"
+#include "rows/expr/branch_results.h"
 #include "rows/expr/dictionary_call.h"
 #include "rows/expr/expression.h"
 #include "rows/functions/function.h"
@@ -62,18 +63,20 @@ class Evaluator {
     std::unique_ptr<DictionaryCall> by_entry;
     Column values;                           // Unless the node writes directly into its parent's result.
     std::vector<uint32_t> undecided, taken;  // The rows of a conditional node.
+    BranchResults branches;
+    std::vector<int64_t> truths;  // These two are the result of `and` or `or`.
+    std::vector<uint8_t> nulls;
   };
   enum class Truth : uint8_t { kFalse, kTrue, kUnknown };
 
   Vector evaluate(uint32_t index, Selected rows, Value* space);
   Vector evaluate(uint32_t index, Selected rows);
   Argument values_of(uint32_t index, const Vector& vector, Selected rows);
-  void evaluate_into(uint32_t index, Selected rows, Value* result);
   Vector call(uint32_t index, Selected rows, Value* space);
   std::optional<Vector> call_on_vectors(NodeState* state, Selected rows) const;
-  void junction(uint32_t index, Selected rows, Value* result);
-  void choose(uint32_t index, Selected rows, Value* result);
-  void coalesce(uint32_t index, Selected rows, Value* result);
+  Vector junction(uint32_t index, Selected rows);
+  Vector choose(uint32_t index, Selected rows, Value* space);
+  Vector coalesce(uint32_t index, Selected rows, Value* space);
   void keep_true(uint32_t index, std::vector<uint32_t>* rows);
 
   // Evaluates the node, and calls visit(row, Truth) for each row in order. `visit` may overwrite the earlier rows.

@@ -50,7 +50,7 @@ std::unique_ptr<FormatStep> make_parser(const Parse& parse) {
 std::unique_ptr<FormatStep> make_writer(const Write& write) {
   if (write.kind == Write::Kind::kCsv) return make_csv_writer(write);
   if (write.kind == Write::Kind::kJson || write.kind == Write::Kind::kJsonWithNan) return make_json_writer(write);
-  RS_CHECK(write.kind == Write::Kind::kTyped, "each format has a writer");
+  RS_CHECK(write.kind == Write::Kind::kTyped || write.kind == Write::Kind::kPacked, "each format has a writer");
   return make_typed_writer(write);
 }
 }  // namespace rs::rows

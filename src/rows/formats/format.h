@@ -14,6 +14,7 @@
 #include "rows/value/arena.h"
 #include "rows/value/refusals.h"
 #include "rows/value/value.h"
+#include "rows/vector/columns.h"
 
 namespace rs::rows {
 struct InputFormat {
@@ -58,7 +59,8 @@ struct WrittenColumn {
 
 struct Write {
   // kJsonWithNan is like kJson, but keeps NaN and the infinities instead of writing null.
-  enum class Kind : uint8_t { kCsv, kJson, kTyped, kJsonWithNan };
+  // kPacked is like kTyped, but packs numbers and times (rows/vector/packed.h).
+  enum class Kind : uint8_t { kCsv, kJson, kTyped, kJsonWithNan, kPacked };
   Kind kind = Kind::kCsv;
   CsvDialect dialect = {};  // Of kCsv, which writes a line feed within a cell as kCellBreak.
   std::vector<WrittenColumn> columns = {};
@@ -77,6 +79,10 @@ class FormatStep {
  public:
   virtual ~FormatStep() = default;
   virtual void run(std::span<Column> slots, Selected rows, Arena* arena, Refusals* refusals) = 0;
+  // A step that needs no values does here what run() would, and returns true. Only kPacked requires it.
+  virtual bool run_on_vectors(Columns* /*slots*/, Selected /*rows*/, Arena* /*arena*/) { return false; }
+  // The slots for which the last run() has made a vector of words instead of values.
+  virtual std::span<const std::pair<Slot, Vector>> vectors() const { return {}; }
 };
 std::unique_ptr<FormatStep> make_parser(const Parse& parse);
 std::unique_ptr<FormatStep> make_writer(const Write& write);
@@ -116,6 +122,6 @@ void fields_of(WrittenColumn& column, Fields& f) {
 }
 template <class Fields>
 void fields_of(Write& write, Fields& f) {
-  f(choice(write.kind, Write::Kind::kJsonWithNan), write.dialect, write.columns, write.objects, write.slot);
+  f(choice(write.kind, Write::Kind::kPacked), write.dialect, write.columns, write.objects, write.slot);
 }
 }  // namespace rs::rows

@@ -35,11 +35,10 @@ class ParseStep final : public FormatStep {
       columns_[i] = column.data();
     }
     const Value* const from = slots[parse_.from].data();
-    const bool trims = parse_.format.kind != InputFormat::Kind::kTyped;
     for (const uint32_t row : rows) {
       std::string_view text = from[row].data != nullptr ? from[row].text() : to_text(from[row], arena);
-      if (trims && text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
-      while (trims && text.ends_with('\r')) text.remove_suffix(1);
+      if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+      while (text.ends_with('\r')) text.remove_suffix(1);
       if (from[row].is_null() || !format_.read(text, {columns_.data(), row}, arena)) [[unlikely]]
         reject(text, row, from[row].is_null(), refusals);
     }

@@ -21,15 +21,16 @@ bool is_plain_number(std::string_view text, char point) {
   return text[digits] == point && text.find_first_not_of("0123456789", digits + 1) == std::string_view::npos;
 }
 
-[[gnu::flatten]] void put_integer_key(int64_t number, std::string* out) {
-  const auto key = integer_key(number);
-  out->append(key.data(), key.size());
+[[gnu::flatten]] void append_integer_key(int64_t number, std::string* out) {
+  char key[kIntegerKeyBytes];
+  put_integer_key(number, key);
+  out->append(key, sizeof key);
 }
 
 void put_decimal_key(aggregate::Decimal number, std::string* out) {
   for (; number.scale > 0 && number.mantissa % 10 == 0; --number.scale) number.mantissa /= 10;
   const auto low = static_cast<int64_t>(number.mantissa);
-  if (number.scale == 0 && low == number.mantissa) return put_integer_key(low, out);
+  if (number.scale == 0 && low == number.mantissa) return append_integer_key(low, out);
   out->push_back('d');
   put_fixed(out, static_cast<uint64_t>(low));
   put_fixed(out, static_cast<uint64_t>(number.mantissa >> 64));
@@ -70,7 +71,7 @@ bool put_lookup_key(const Value& value, std::string* out) {
                          : may_be_digits              ? value_of_digits(value.text())
                                                       : -1;
   if (number >= 0) {  // This is the usual key.
-    put_integer_key(number, out);
+    append_integer_key(number, out);
     return true;
   }
   if (is_absent(value)) return false;

@@ -1,8 +1,8 @@
 // The hash table of a Lookup step.
 #pragma once
-#include <array>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -17,11 +17,17 @@ namespace rs::rows {
 // empty cell, which match nothing. Numbers and ISO times match by value, whether they are typed or text: 7, "7" and 7.0
 // are one key. Text with a leading zero, a plus sign or an exponent is a code, and matches only the same text.
 bool put_lookup_key(const Value& value, std::string* out);
-// The key of an integer.
-inline std::array<char, 1 + sizeof(int64_t)> integer_key(int64_t number) {
-  std::array<char, 1 + sizeof number> key = {'i'};
-  std::memcpy(&key[1], &number, sizeof number);
-  return key;
+// The key of an integer is a letter and the number.
+constexpr size_t kIntegerKeyBytes = 1 + sizeof(int64_t);
+inline void put_integer_key(int64_t number, char* to) {
+  *to = 'i';
+  std::memcpy(to + 1, &number, sizeof number);
+}
+inline std::optional<int64_t> integer_of_key(std::string_view key) {
+  if (key.size() != kIntegerKeyBytes || key[0] != 'i') return std::nullopt;
+  int64_t number = 0;
+  std::memcpy(&number, &key[1], sizeof number);
+  return number;
 }
 // What such a key stands for. Numbers that no decimal holds stay text, because a float would confuse long identifiers.
 Value lookup_value(const Value& value, Arena* arena);

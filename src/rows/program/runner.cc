@@ -244,9 +244,14 @@ class Runner::State {
   void run_step(ReadyStep& step, RowFrame* frame) {
     if (typed_ != nullptr && step.of_line != nullptr) return read_typed_columns(*step.of_line, frame);
     if (step.evaluator) return evaluate(step, frame);
+    if (step.format && step.format->run_on_vectors(&frame->slots, frame->selected, &frame->arena)) return;
     frame->slots.values_of(step.reads, frame->selected);
     const std::span<Column> slots = frame->slots.writable();
-    if (step.format) return step.format->run(slots, frame->selected, &frame->arena, &refusals_);
+    if (step.format) {
+      step.format->run(slots, frame->selected, &frame->arena, &refusals_);
+      for (const auto& [slot, vector] : step.format->vectors()) frame->slots.set(slot, vector);
+      return;
+    }
     if (step.table) return step.table->run(slots, frame->selected);
     if (step.time) return step.time->read_times(slots, frame->selected, &refusals_);
     run_read_time(*step.read_time, to_->clock(), slots, frame->selected, &refusals_);

@@ -1,6 +1,7 @@
 #include "rows/value/reading.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "base/check.h"
 #include "format/table/cells.h"
@@ -198,6 +199,13 @@ Reading read_value(const Value& value) {
   if (reading.is_text() && value.collation() == Collation::kByValue) read_text(value, &reading);
   if (value.type == Type::kTime && lacks_year(value)) reading.form = Ticks::Form::kNoYear;
   return reading;
+}
+
+std::optional<double> magnitude_of_value(const Value& value) {
+  const Reading reading = read_value(value);
+  if (reading.kind == Reading::Kind::kTime) return static_cast<double>(reading.value.integer);
+  if (reading.kind != Reading::Kind::kNumber || !std::isfinite(to_double(reading.value))) return std::nullopt;
+  return to_double(reading.value);
 }
 
 Value recognize(const Value& value) {

@@ -44,6 +44,7 @@ struct Reading {
   bool is_text() const { return source == Type::kText || source == Type::kCell; }
 };
 Reading read_value(const Value& value);
+std::optional<double> magnitude_of_value(const Value& value);  // A finite number, or the microseconds of a time.
 
 enum class Order : int8_t {
   kLess = -1,

@@ -5,7 +5,8 @@
 //
 // A spelling that is not the canonical text follows after a space: `i:5 +5`. One that is the canonical text is marked
 // by an equals sign in place of the colon. In texts, \t, \n, \r and \\ stand for those characters.
-// The letter of a Collation other than kByValue precedes the colon: sb:TEXT.
+// The letter of a Collation other than kByValue precedes the colon: sb:TEXT. The reader also takes the binary form
+// of rows/vector/packed.h.
 #include "rows/value/typed.h"
 
 #include <algorithm>
@@ -19,6 +20,7 @@
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"
 #include "rows/value/times.h"
+#include "rows/vector/packed.h"
 
 namespace rs::rows {
 namespace {
@@ -57,6 +59,14 @@ std::optional<std::string_view> read_escaped(std::string_view text, Arena* arena
     *to++ = kEscapedBytes[which];
   }
   return arena->commit(to);
+}
+
+std::optional<Value> packed_value(std::string_view cell, Arena* arena) {
+  int64_t word = 0;
+  if (!read_packed(cell, &word)) return std::nullopt;
+  Value value;
+  set_from_word(form_of_tag(static_cast<uint8_t>(cell[0])), word, arena, &value);
+  return value;
 }
 
 bool read_payload(std::string_view text, Value* value) {
@@ -109,6 +119,7 @@ void put_typed(const Value& value, std::string* out) {
 std::optional<Value> read_typed(std::string_view text, Arena* arena) {
   if (text.empty()) return Value();
   if (text == kTypedJsonNull) return Value().spelled(kJsonNull.substr(0, 0));
+  if (is_packed(text)) return packed_value(text, arena);
   Cursor in(text);
   const size_t type = kTypeLetters.find(in.take_bytes(1)[0], 1);
   int mark = static_cast<int>(DecimalMark::kPlain);

@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "connectors/tail/tail.h"
 #include "plan/plan.h"
+#include "plan/stored/stored_plan.h"
 #include "sim/time/timed_query.h"
 
 namespace rs::sim {
@@ -55,6 +56,7 @@ class TimedJobBuilder {
     if (live_) follow_logs();
     add_outputs(query);
     job_.topic_partitions = workload_.knob("topic_partitions");
+    job_.has_key_filters = workload_.knob("key_filters").high > 0;
     job_.total = query.rows();
     if (random_.coin()) job_.state_bytes = knob("state_bytes");
     return std::move(job_);
@@ -124,6 +126,7 @@ class TimedJobBuilder {
     if (!plan.ok()) world_.trace.add("refused", 0, plan.status().ToString());
     RS_CHECK(plan.ok() && plan->segments.size() == 1, "the planner accepts the job");
     job_.graph = std::move(plan->segments[0]);
+    use_stored_tasks(decode_plan(encode_plan({job_.graph})).value().graph, &job_.graph);
     for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) job_.mortal.emplace_back(task);
   }
 

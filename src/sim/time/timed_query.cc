@@ -230,6 +230,9 @@ const std::map<std::string, QueryForm>& query_forms() {
       {"totals", {"by t | TASKS stats n=count(), s=sum(id)", 1, of_one_input<total_lines>}},
       {"inner", {"TASKS join RIGHT on k | PAIRS", 1, join_lines<any_times, false>}},
       {"left", {"TASKS join left RIGHT on k | PAIRS", 1, join_lines<any_times, true>}},
+      {"stored_inner", {"TASKS join RIGHT on k store=right | PAIRS", 1, join_lines<any_times, false>}},
+      {"stored_left", {"TASKS join left RIGHT on k store=right | PAIRS", 1, join_lines<any_times, true>}},
+      {"grouped_left", {"TASKS join left GROUPED_RIGHT on k store=right | PAIRS", 1, join_lines<any_times, true>}},
       {"within", {"TASKS join RIGHT on k within 5ms of t DELAY | PAIRS", 1, join_lines<near_times, false>}},
       {"left_within", {"TASKS join left RIGHT on k within 5ms of t DELAY | PAIRS", 1, join_lines<near_times, true>}},
       {"window_join",
@@ -278,6 +281,7 @@ std::string TimedQuery::text(const std::vector<std::string>& sources, uint64_t t
        {"ORDER", "over (order by t, id)"},
        {"PAIRS", "set partner = coalesce(other, 0) | select id, partner"},
        {"RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other)")},
+       {"GROUPED_RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other | by k, other | count)")},
        {" DELAY", has_delay ? " delay=3ms" : ""}});
   return absl::StrCat(sources[0], " | ", first_stages, "parse csv k,t,id | ",
                       absl::StrReplaceAll(stages, {{"TASKS", absl::StrCat(tasks, "x")}}));

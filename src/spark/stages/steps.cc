@@ -101,7 +101,7 @@ class StepTranslator {
     for (const rows::Slot slot : write.objects) objects.push_back(slots_[slot]);
     if (write.kind == rows::Write::Kind::kJson || write.kind == rows::Write::Kind::kJsonWithNan)
       slots_[write.slot] = edited_object(std::move(objects), names, std::move(parts));
-    else if (write.kind == rows::Write::Kind::kTyped)
+    else if (write.kind == rows::Write::Kind::kTyped || write.kind == rows::Write::Kind::kPacked)
       slots_[write.slot] = Datum::tuple(std::move(parts));
     else
       slots_[write.slot] = {.kind = Datum::Kind::kRow, .parts = std::move(parts), .dialect = write.dialect};

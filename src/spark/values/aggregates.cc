@@ -154,6 +154,11 @@ StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value&
     case AggregateKind::kJoinedText:
       return cannot_translate("list() and string_agg() depend on the order of the input, which a shuffle loses",
                               "use the embedded engine");
+    case AggregateKind::kValueBelow:
+    case AggregateKind::kValueAbove:
+    case AggregateKind::kValueReaching:
+      return cannot_translate("Spark has no value_below, value_above or value_reaching",
+                              "use quantile(x, 0.5), or SQL");
     default:
       return of_numbers(aggregation, value, use, add_column);
   }

@@ -7,10 +7,10 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "codecs/spelling.h"
 #include "format/data_type.h"
 #include "format/json/json_null.h"
 #include "rows/value/convert.h"
+#include "rows/value/spelling.h"
 
 namespace rs::postgres {
 namespace {
@@ -78,7 +78,7 @@ void put_cell_value(DataType::Kind kind, std::string_view text, std::string* out
   } else if (kind == Kind::kTimestamp || kind == Kind::kTimestampUtc) {
     put_timestamp_text(text, out);
   } else if (kind == Kind::kBlob && text.starts_with("\\x") && text.size() % 2 == 0) {
-    codecs::print_blob(absl::HexStringToBytes({text.data() + 2, text.size() - 2}), out);
+    rs::print_blob(absl::HexStringToBytes({text.data() + 2, text.size() - 2}), out);
   } else {
     rows::put_json_string(text, out);
   }

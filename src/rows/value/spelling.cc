@@ -1,4 +1,4 @@
-#include "codecs/spelling.h"
+#include "rows/value/spelling.h"
 
 #include <algorithm>
 #include <array>
@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "rows/value/times.h"
 
-namespace rs::codecs {
+namespace rs {
 namespace {
 // For each number below 1000: its three digits in the low bytes, and the count of its leading zeros in the highest.
 constexpr std::array<uint32_t, 1000> kDigitGroups = [] {
@@ -184,6 +184,12 @@ char* spell_instant(int64_t days, int64_t ticks, int digits, char* to) {
   return spell_fraction(fraction, digits, spell_seconds(seconds - more_days * kDaySeconds, to + 1));
 }
 
+char* spell_truth(int64_t truth, char* to) {
+  return std::ranges::copy(std::string_view(truth != 0 ? "true" : "false"), to).out;
+}
+
+char* spell_midnight(int64_t micros, char* to) { return spell_day(micros / rows::kDayMicros, to); }
+
 char* spell_uuid(std::string_view bytes, char* to) {
   RS_CHECK(bytes.size() == 16, "the schema fixes the length of a UUID");
   *to++ = '"';
@@ -276,4 +282,4 @@ void print_blob(std::string_view bytes, std::string* out) {
   const char* const end = spell_blob(bytes, out->data() + begin);
   RS_CHECK(end == out->data() + out->size(), "the length of Base64 is known");
 }
-}  // namespace rs::codecs
+}  // namespace rs

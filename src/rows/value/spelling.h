@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace rs::codecs {
+namespace rs {
 template <class Integer>
 void print_integer(Integer number, std::string* out, std::ptrdiff_t width = 0) {
   char text[24];
@@ -45,7 +45,9 @@ char* spell_fraction(int64_t fraction, int digits, char* to);
 char* spell_clock(int64_t ticks, int digits, char* to);
 char* spell_instant(int64_t days, int64_t ticks, int digits, char* to);
 char* spell_uuid(std::string_view bytes, char* to);
+char* spell_truth(int64_t truth, char* to);
+char* spell_midnight(int64_t micros, char* to);  // It writes only the date.
 
 constexpr size_t spelled_blob_bytes(size_t bytes) { return (bytes + 2) / 3 * 4 + 2; }
 char* spell_blob(std::string_view bytes, char* to);  // Writes exactly spelled_blob_bytes().
-}  // namespace rs::codecs
+}  // namespace rs

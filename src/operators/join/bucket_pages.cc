@@ -1,0 +1,64 @@
+#include "operators/join/bucket_pages.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "engine/spill/scratch.h"
+
+namespace rs::joins {
+namespace {
+// A page is in memory several times while it is merged, and its RangeIndex is larger still.
+size_t page_bytes_of(const Scratch* scratch) {
+  constexpr uint64_t kPagesInBudget = 32, kFewestPageBytes = 64;
+  return scratch == nullptr ? SIZE_MAX : std::max(scratch->state_bytes() / kPagesInBudget, kFewestPageBytes);
+}
+}  // namespace
+
+BucketPages::BucketPages(Scratch* scratch) : page_bytes_(page_bytes_of(scratch)), store_(scratch) {}
+
+// The size of a spilled bucket is known only after reading it, so counters by hash rule out nearly all buckets.
+bool BucketPages::may_be_large(const StateStore::Key& bucket, size_t added) {
+  constexpr size_t kCounters = size_t{1} << 14;
+  if (bytes_by_hash_.empty() && uncounted_bytes_ + added <= page_bytes_ / 2) {
+    uncounted_bytes_ += added;
+    return false;
+  }
+  if (bytes_by_hash_.empty()) bytes_by_hash_.resize(kCounters);
+  return uncounted_bytes_ + (bytes_by_hash_[bucket.hash % kCounters] += added) > page_bytes_;
+}
+
+void BucketPages::append(StateStore* first_pages, const StateStore::Key& bucket, std::string_view records) {
+  if (!may_be_large(bucket, records.size())) return first_pages->append(bucket, records);
+  auto last = last_pages_.find(absl::string_view(bucket.bytes.data(), bucket.bytes.size()));
+  if (last == last_pages_.end()) {
+    const std::optional<StateStore::Entry> first = first_pages->get(bucket);
+    if (!first || first->value.size() < page_bytes_) return first_pages->append(bucket, records);
+    last = last_pages_.try_emplace(std::string(bucket.bytes), LastPage{1}).first;
+  }
+  LastPage& page = last->second;
+  if (page.bytes >= page_bytes_) page = {page.number + 1};
+  page.bytes += records.size();
+  most_pages_ = std::max(most_pages_, page.number + 1);
+  store_.append(key_of(bucket.bytes, page.number), records);
+}
+
+std::optional<StateStore::Entry> BucketPages::later_page(std::string_view bucket, uint32_t page) {
+  const auto last = last_pages_.find(absl::string_view(bucket.data(), bucket.size()));
+  return last == last_pages_.end() || last->second.number < page ? std::nullopt : store_.get(key_of(bucket, page));
+}
+
+StateStore::Key BucketPages::key_of(std::string_view bucket, uint32_t page) {
+  key_ = bucket;
+  put_fixed(&key_, page);
+  return std::string_view(key_);
+}
+
+void BucketPages::clear() {
+  if (uncounted_bytes_ == 0 && bytes_by_hash_.empty()) return;
+  store_.clear();
+  uncounted_bytes_ = 0;
+  bytes_by_hash_ = {};
+  last_pages_ = {};
+  most_pages_ = 1;
+}
+}  // namespace rs::joins

@@ -1,0 +1,26 @@
+// An aggregate that keeps every value of a group, so that one group may be larger than memory
+// (docs/internals/design/0090-kept-values.md). Each of its parts is a string with one or more elements.
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "operators/stats/accumulator.h"
+
+namespace rs::stats {
+class ValueKeeper : public Aggregate {
+ public:
+  // It may leave its values to that aggregate of the same verb, whose result is always asked for first.
+  virtual void share_with(ValueKeeper* /*earlier*/) {}
+  virtual size_t count_values(GroupId group) const = 0;
+  // Visits the values in the order of the bytes of `order`, which is the same for two values only if they count as one.
+  // An empty `element` stands for the same bytes as `order`.
+  using Visit = std::function<void(std::string_view order, std::string_view element)>;
+  virtual void visit_sorted(GroupId group, const Visit& visit) const = 0;
+
+  // These two pass the spilled values of one group, after its other parts have been merged and before its result is
+  // asked for. `count` is the sum of count_values() for the visits that have spilled them.
+  virtual void begin_spilled(GroupId group, uint64_t count) = 0;
+  virtual void take_spilled(std::string_view order, std::string_view element) = 0;  // They come in order, each once.
+};
+}  // namespace rs::stats
