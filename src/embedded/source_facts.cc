@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "codecs/columnar_file.h"
+#include "codecs/statistics.h"
 #include "connectors/range/range.h"
 #include "embedded/run_table.h"
 #include "format/packing.h"
@@ -33,16 +33,24 @@ double bytes_per_line(const TableSample& sample, uint64_t file_bytes, bool is_pa
   return static_cast<double>(sample.text.size()) / lines / (is_packed ? kUsualCompression : 1);
 }
 
-// Returns zero unless the file's metadata counts its rows.
-uint64_t counted_rows(const Codec* codec, const std::string& path, io::Directory* files) {
-  if (codec == nullptr || codec->files == nullptr || codec->files->open_columns == nullptr) return 0;
+// Returns zeros unless the file's metadata counts its rows.
+InputSize described_rows(const Codec* codec, const std::string& path, io::Directory* files) {
+  if (codec == nullptr || codec->files == nullptr || codec->files->open_columns == nullptr) return {};
   const StatusOr<std::unique_ptr<io::File>> file = files->open(path, io::OpenMode::kRead);
-  if (!file.ok()) return 0;
+  if (!file.ok()) return {};
   const std::unique_ptr<ColumnarFile> columns = codec->files->open_columns(file->get());
-  if (!columns->open().value_or(false)) return 0;
+  if (!columns->open().value_or(false)) return {};
   uint64_t rows = 0;
   for (const ColumnarFile::Group& group : columns->groups()) rows += group.rows;
-  return rows;
+  return {.rows = rows, .columns = statistics_of(*columns)};
+}
+
+// Other files may have other ranges. A column whose values repeat often is taken to have the same ones in all files.
+void extend_to_files(double file_rows, InputSize* size) {
+  for (auto& [name, column] : size->columns) {
+    column.range.reset();
+    if (column.distinct_values > file_rows / 10) column.distinct_values *= static_cast<double>(size->rows) / file_rows;
+  }
 }
 
 StatusOr<std::vector<InputPath>> fixed_files_of(const JobSpec& job, size_t input, io::Directory* files) {
@@ -80,9 +88,13 @@ StatusOr<InputSize> inspect_fixed_files(size_t input, io::Directory* files, JobS
     job->source_of(input).table = std::move(table);
   }
   if (bytes == 0 || !typical.ok()) return size_of_rows(std::max<uint64_t>(bytes, 1), kUsualRowBytes);
-  const uint64_t rows = counted_rows(typical->codec, largest->path, files);
-  return size_of_rows(bytes, rows > 0 ? static_cast<double>(largest->stat.size) / static_cast<double>(rows)
-                                      : bytes_per_line(*typical, largest->stat.size, largest->packed));
+  InputSize described = described_rows(typical->codec, largest->path, files);
+  if (described.rows == 0) return size_of_rows(bytes, bytes_per_line(*typical, largest->stat.size, largest->packed));
+  const auto file_rows = static_cast<double>(described.rows);
+  InputSize size = size_of_rows(bytes, static_cast<double>(largest->stat.size) / file_rows);
+  size.columns = std::move(described.columns);
+  if (found.size() > 1) extend_to_files(file_rows, &size);
+  return size;
 }
 
 StatusOr<InputSize> remote_size(size_t input, const SourceSpec& source, ClusterEnds* ends) {

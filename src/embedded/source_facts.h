@@ -4,12 +4,14 @@
 #include <cstdint>
 
 #include "embedded/run.h"
+#include "format/column_statistics.h"
 #include "io/file.h"
 #include "plan/table/cluster_table.h"
 
 namespace rs {
 struct InputSize {
   uint64_t bytes = 0, rows = 0;  // Estimates. Zero means unknown, as for a source that never ends.
+  TableStatistics columns = {};
 };
 
 struct InspectionDeps {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "format/column_statistics.h"
 #include "io/file.h"
 #include "plan/job.h"
 #include "plan/query.h"
@@ -22,6 +23,7 @@ constexpr size_t kMaxScriptBytes = size_t{256} << 10;
 struct SourceSize {
   uint64_t bytes = 0, rows = 0;  // Estimates for the order of joins. Zero means unknown.
   bool was_sorted = false;  // Release 0.4.0 saw the columns in alphabetical order, although the format is not binary.
+  TableStatistics columns = {};
 };
 
 // Prepares a job that has one string of a FROM clause, so that bind_job() finds its columns: sets the tables of its
@@ -40,6 +42,7 @@ struct CompileOptions {
   // The types that its samples gave then (JobQuery). They are used again, so that its keys keep their meaning.
   std::map<std::string, DataType> sampled_types = {};
   uint32_t hidden_bytes = 0;  // See QueryScript.
+  bool is_for_spark = false;  // The stages are to be translated, and Spark lacks some of the aggregates.
 };
 
 // A key of the last ORDER BY. Rows that change have no order, but a display of them can have one.

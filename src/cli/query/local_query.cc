@@ -32,11 +32,15 @@ void continue_stored_job(const CommandOptions& options, const RunOptions& run, i
   if (stored.ok()) query->continue_job(stored->graph.revision, stored->definition.get());
 }
 
+bool is_for_spark(Invocation::Command command, const CommandOptions& options) {
+  return command == Invocation::Command::kExport || options.engine.starts_with("spark");
+}
+
 sql::InspectSource sources_of_command(Invocation::Command command, const CommandOptions& options,
                                       const Console& console, const ClientBackend& backend) {
   using Command = Invocation::Command;
   SourceReach reach = SourceReach::kAll;
-  if (command == Command::kExport || options.engine.starts_with("spark")) reach = SourceReach::kForSpark;
+  if (is_for_spark(command, options)) reach = SourceReach::kForSpark;
   // With a node named, `check --connect` tries the connections of the cluster, which this machine may lack.
   const bool names_cluster = !options.cluster.empty() || !options.node.empty();
   if (command == Command::kCheck && (!options.connect || names_cluster)) reach = SourceReach::kOffline;
@@ -58,6 +62,7 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to->compiled = {.job = std::move(stored)};
   } else {
     Query to_run = query;
+    to_run.is_for_spark = is_for_spark(to->command, options);
     continue_stored_job(options, run, backend.directory, &to_run);
     to_run.emits_changes = !options.emit.empty();
     to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&

@@ -84,7 +84,8 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
                               .files = files,
                               .revision = query.revision,
                               .sampled_types = query.earlier.sampled_types,
-                              .hidden_bytes = static_cast<uint32_t>(query.definitions.size())};
+                              .hidden_bytes = static_cast<uint32_t>(query.definitions.size()),
+                              .is_for_spark = query.is_for_spark};
   if (query.job) {
     RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
     options.path = {};

@@ -15,10 +15,10 @@ struct Query {
   std::optional<JobSpec> job = {};  // Set for a job that has the verb `sql`. Its programs have been resolved.
   bool is_piped = false;            // The script came from standard input.
   bool is_at_prompt = false;        // It may then consist of definitions alone.
-  bool emits_changes = false, shows_table = false;  // See sql::CompileOptions.
-  std::string definitions = {};                     // The statements that were entered at the prompt before `text`.
-  uint32_t revision = kCurrentRevision;             // Of the job that it updates or restores, if any.
-  JobQuery earlier = {};                            // The same job's.
+  bool emits_changes = false, shows_table = false, is_for_spark = false;  // See sql::CompileOptions.
+  std::string definitions = {};          // The statements that were entered at the prompt before `text`.
+  uint32_t revision = kCurrentRevision;  // Of the job that it updates or restores, if any.
+  JobQuery earlier = {};                 // The same job's.
 
   // The query is compiled by the rules and with the types of a stored plan, whose definition may be null.
   void continue_job(uint32_t its_revision, const JobSpec* definition);

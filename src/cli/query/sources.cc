@@ -22,7 +22,7 @@ StatusOr<sql::SourceSize> inspect_each_input(const InspectInput& inspect, JobSpe
   for (size_t input = 0; input < job->inputs(); ++input) {
     if (input > 0 && job->source_of(input).table) continue;
     RS_ASSIGN_OR_RETURN(size, inspect(input, job));
-    if (input == 0) first = {size.bytes, size.rows};
+    if (input == 0) first = {.bytes = size.bytes, .rows = size.rows, .columns = size.columns};
   }
   return first;
 }

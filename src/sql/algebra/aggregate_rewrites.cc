@@ -1,5 +1,5 @@
-// Aggregates that are distinct, ordered or exact quantiles. Each kind is computed by an aggregate of its own, whose
-// state can spill, and the results are joined by their keys.
+// Aggregates that `stats` has no accumulator for: those with ORDER BY, most with DISTINCT, and exact quantiles of rows
+// that change. Each kind is computed by an aggregate of its own, and the results are joined by their keys.
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +9,7 @@
 
 namespace rs::sql {
 namespace {
-bool is_quantile(const Call& call) { return call.function.starts_with("value "); }
+bool is_quantile(const Call& call) { return call.function.starts_with("value_"); }
 
 bool share_input(const Call& a, const Call& b) {
   if (a.is_distinct != b.is_distinct || is_quantile(a) != is_quantile(b) || a.order != b.order) return false;
@@ -90,6 +90,14 @@ std::vector<Call> in_one_piece(std::vector<Call> calls, std::optional<TimeWindow
   }
   return calls;
 }
+
+bool has_accumulator(const Call& call) {
+  constexpr int kMostFractionDigits = 9;
+  if (!call.order.empty() || (call.is_distinct && call.function != "count")) return false;
+  if (!is_quantile(call)) return true;
+  const DataType& fraction = call.arguments.at(1).type;
+  return !has_collation(call.arguments[0].type) && !fraction.is_floating() && fraction.scale <= kMostFractionDigits;
+}
 }  // namespace
 
 RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, const std::vector<Call>& calls,
@@ -101,6 +109,9 @@ RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, c
   if (windows && input->is_live && std::ranges::any_of(calls, needs_sorting))
     builder->fail(at, "on live input, exact quantiles and aggregates with ORDER BY are not supported",
                   "use approx_quantile(x, 0.5); first(x) and list(x) follow the time of the window");
+  if (builder->accumulates_values && !input->is_live && !input->has_changes && !input->has_windows &&
+      std::ranges::all_of(calls, has_accumulator))
+    return builder->aggregate(input, keys, in_one_piece(calls, windows, at, builder), at);
   std::vector<GroupedCalls> groups = {{input, keys, {}}};
   // On live input, each piece would keep and join all results again for every change.
   const bool has_pieces = std::ranges::any_of(calls, [&](const Call& call) { return !share_input(calls[0], call); });

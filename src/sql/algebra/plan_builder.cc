@@ -6,50 +6,17 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "rows/expr/caret.h"
+#include "sql/algebra/estimates.h"
 #include "sql/algebra/keys.h"
 
 namespace rs::sql {
 namespace {
 constexpr size_t kMaxSteps = 2'000'000, kStepsOfRelation = 50;
 constexpr uint32_t kMaxPlanHeight = 600;  // It bounds the recursion of every pass.
-
-// A join is assumed to follow a foreign key, so each row of the larger table has one match before filters.
-double joined_rows(const Relation& join) {
-  const Relation &left = *join.inputs[0], &right = *join.inputs[1];
-  if (join.join == JoinKind::kLeft) return left.rows;
-  if (join.join != JoinKind::kInner) return left.rows * (join.join == JoinKind::kSemi ? 0.1 : 0.5);
-  const JoinConditions split = split_conditions(join.conditions, columns_of(left), columns_of(right));
-  const double pairs = left.rows * right.rows * selectivity_of(all_of(split.others));
-  return split.keys.empty() ? pairs : pairs / std::min(left.table_rows, right.table_rows);
-}
-
-double estimated_rows(const Relation& relation) {
-  using enum Relation::Kind;
-  if (relation.kind == kScan) return relation.scan->source->rows;
-  const double rows = relation.input()->rows;
-  if (relation.kind == kFilter) return rows * selectivity_of(all_of(relation.conditions));
-  if (relation.kind == kAggregate) return relation.outputs.empty() ? 1 : rows / 4;
-  if (relation.kind == kJoin) return joined_rows(relation);
-  if (relation.kind == kUnion) return rows + relation.inputs[1]->rows;
-  return relation.limit && relation.partition.empty() ? std::min(rows, static_cast<double>(*relation.limit)) : rows;
-}
 }  // namespace
 
 Status needs_retractions(const std::string& reason, const std::string& next) {
   return make_error(ErrorId::kNeedsRetractions, reason + ", and a result cannot be taken back", {{"next", next}});
-}
-
-double selectivity_of(const Expr& condition) {
-  double fraction = 1;
-  if (condition.is_call("and") || condition.is_call("or")) {
-    const bool is_and = condition.is_call("and");
-    for (const Expr& term : condition.arguments) fraction *= is_and ? selectivity_of(term) : 1 - selectivity_of(term);
-    return is_and ? fraction : 1 - fraction;
-  }
-  if (condition.is_call("not")) return 1 - selectivity_of(condition.arguments[0]);
-  if (condition.is_call("in")) return std::min(0.5, 0.05 * static_cast<double>(condition.arguments.size()));
-  if (condition.is_call("=") || condition.is_call("like") || condition.is_call("is_null")) return 0.1;
-  return condition.is_literal() ? 1 : condition.is_call("!=") ? 0.9 : 0.4;
 }
 
 void PlanBuilder::fail(size_t offset, std::string_view message, std::string_view next) {
@@ -78,6 +45,8 @@ Expr PlanBuilder::define(Expr value, std::vector<Output>* outputs, const std::st
   if (used.size() == 1) inherited.name = facts(*used.begin()).name;
   if (!name.empty()) inherited.name = name;
   inherited.type = value.type;
+  if (const std::optional<ColumnId> from = underlying_column(value))
+    inherited.origin = facts(*from).origin.value_or(*from);
   inherited.is_processing_time |= value.is_call("proctime");
   columns_.push_back(std::move(inherited));
   outputs->push_back({static_cast<ColumnId>(columns_.size() - 1), std::move(value)});
@@ -87,6 +56,15 @@ Expr PlanBuilder::define(Expr value, std::vector<Output>* outputs, const std::st
 Expr PlanBuilder::define_match_key(const Expr& value, std::vector<Output>* outputs) {
   const Expr key = define(keys().match_key(value), outputs);
   return value.is_call("collate") ? call_expr("collate", value.type, {key, value.arguments[1]}) : key;
+}
+
+void PlanBuilder::note_statistics(const Scan& scan) {
+  for (const auto& [id, path] : scan.paths) {
+    const auto found = path.size() == 1 ? scan.source->statistics.find(path[0]) : scan.source->statistics.end();
+    if (found == scan.source->statistics.end()) continue;
+    facts(id).statistics = found->second;
+    facts(id).source_rows = scan.source->rows;
+  }
 }
 
 RelationPtr PlanBuilder::make(Relation relation) {
@@ -108,12 +86,15 @@ RelationPtr PlanBuilder::make(Relation relation) {
                                                   (has_live_source && relation.scan->source->has_changes));
   relation.has_windows =
       relation.scan != nullptr ? relation.scan->source->has_windows : relation.kind == Relation::Kind::kTimeWindow;
-  relation.rows = std::clamp(estimated_rows(relation), 1.0, 1e18);
+  relation.has_changes = relation.scan != nullptr && relation.scan->source->has_changes;
+  if (relation.scan != nullptr) note_statistics(*relation.scan);
+  relation.rows = std::clamp(estimated_rows(relation, *this), 1.0, 1e18);
   relation.table_rows = relation.scan != nullptr ? relation.rows : 1;
   relation.height = 1;
   for (const RelationPtr& input : relation.inputs) {
     relation.outer.insert(input->outer.begin(), input->outer.end());
     relation.is_live |= input->is_live;
+    relation.has_changes |= input->has_changes;
     relation.has_windows |= input->has_windows;
     relation.table_rows = std::max(relation.table_rows, input->table_rows);
     relation.height = std::max(relation.height, input->height + 1);

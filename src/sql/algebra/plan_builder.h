@@ -21,6 +21,10 @@ struct ColumnFacts {
   bool has_mark = false;                        // See Source::names_with_marks.
   std::string warning = {};                     // For a query that uses it.
   bool is_beside_watermark = false;             // Its table declares a watermark for another column.
+  std::optional<ColumnId> origin = {};          // The first column from which it has its values.
+  // PlanBuilder::make() sets these two for the columns of a scan.
+  ColumnStatistics statistics = {};
+  double source_rows = 0;
 };
 
 // The distinct values of some columns of a relation. `columns` maps each of those to its copy in `relation`.
@@ -40,6 +44,7 @@ class PlanBuilder {
 
   // The setting enable_optimizer. Without it, the passes make only the rewrites that the verbs require.
   bool optimizes = true;
+  bool accumulates_values = false;  // For finite input, `stats` may compute distinct counts and exact quantiles.
 
   // They are set after binding. With the first, all sources count as live, and with the second, those with changes=.
   bool emits_changes = false, has_live_source = false;
@@ -51,6 +56,7 @@ class PlanBuilder {
 
   const ColumnFacts& facts(ColumnId id) const { return columns_.at(id); }
   ColumnFacts& facts(ColumnId id) { return columns_.at(id); }
+  const ColumnFacts& source_facts(ColumnId id) const { return facts(facts(id).origin.value_or(id)); }
   Expr column(ColumnId id) const { return column_expr(id, facts(id).type); }
   Expr new_column(std::string name, DataType type);
   // Appends a new column with this value, and returns that. A copy of a column inherits its facts.
@@ -79,11 +85,12 @@ class PlanBuilder {
   std::vector<Expr> match_domain(const Substitution& columns) const;
 
  private:
+  void note_statistics(const Scan& scan);
+
   std::vector<ColumnFacts> columns_;
   size_t steps_ = 0;
   Status error_;
 };
 
 Status needs_retractions(const std::string& reason, const std::string& next);
-double selectivity_of(const Expr& condition);  // The estimated fraction of rows that meet it.
 }  // namespace rs::sql

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "format/column_statistics.h"
 #include "plan/syntax/pipeline_tree.h"
 #include "rows/expr/over.h"
 #include "sql/algebra/expr.h"
@@ -42,6 +43,7 @@ struct Source {
   std::optional<std::vector<std::string>> key = {};  // No two of its rows agree in these columns.
   bool is_reread = false;  // It is a finite columnar source, so each use reads its own columns.
   double rows = 1;
+  TableStatistics statistics = {};
   // It is set for a small CSV file. It returns the size of the table that `lookup` would make with these keys, or
   // nothing if that verb would not give the result of a join.
   std::function<std::optional<size_t>(const std::vector<LookupKey>& keys)> lookup_bytes = {};
@@ -137,6 +139,7 @@ struct Relation {
   // PlanBuilder::make() derives these.
   ColumnSet outer = {};  // The columns of enclosing queries that it or its inputs use.
   bool is_live = false;
+  bool has_changes = false;         // One of its sources has changes.
   bool has_windows = false;         // Its rows may be the results of time windows.
   double rows = 1, table_rows = 1;  // Estimates: of its rows, and of those of its largest table before any filter.
   uint32_t height = 1;

@@ -14,7 +14,7 @@ RelationPtr asof_join(JoinKind kind, const RelationPtr& left, const RelationPtr&
 
 // Calls of these names take a value and a fraction. They give the value just below or above that fraction of the sorted
 // values, or the first one that reaches it.
-constexpr std::string_view kValueBelow = "value below", kValueAbove = "value above", kValueReaching = "value reaching";
+constexpr std::string_view kValueBelow = "value_below", kValueAbove = "value_above", kValueReaching = "value_reaching";
 
 // An aggregate whose calls may be distinct or ordered, or may have those three names.
 RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, const std::vector<Call>& calls,

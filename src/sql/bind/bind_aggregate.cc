@@ -84,6 +84,9 @@ DataType aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder) {
 Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block) {
   const Syntax& function = *clauses.function;
   Call call{.function = verb_function(function.text), .is_distinct = function.distinct};
+  if (call.function.starts_with("value_"))
+    builder_.fail(function.at, "`" + call.function + "` is an aggregate of the verb stats",
+                  "in SQL, quantile(x, 0.5) and quantile_cont(x, 0.5) are exact");
   const bool counts_rows =
       call.function == "count" && function.arguments.size() == 1 && function.arguments[0].kind == Syntax::Kind::kStar;
   for (const Syntax& argument : function.arguments) {

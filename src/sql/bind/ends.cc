@@ -287,6 +287,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
   source.rows = size.rows > 0    ? static_cast<double>(size.rows)
                 : size.bytes > 0 ? static_cast<double>(size.bytes) / kBytesOfUsualRow + 1
                                  : kRowsOfUnknownSource;
+  if (rules.uses_statistics && job.stages.empty()) source.statistics = size.columns;
   // The size of a pipe is given as 1 or 0.
   if (source.job.starts_with("csv:") && job.source.scheme == "file" && job.stages.empty() && !job.reads_stdin() &&
       !source.has_changes && job.source.paths.size() == 1 && !job.source.paths[0].glob && size.bytes > 1 &&

@@ -3,12 +3,14 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "plan/syntax/compiled_stage.h"
 #include "rows/expr/printer.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/time_difference.h"
 #include "sql/emit/emitter.h"
 #include "sql/optimize/event_order.h"
+#include "sql/optimize/range_joins.h"
 
 namespace rs::sql {
 namespace {
@@ -141,6 +143,9 @@ Pipeline Emitter::join(const Relation& relation) {
   if (!is_left && !bound && (has_one_row(*relation.inputs[0]) || has_one_row(*relation.inputs[1])) &&
       std::ranges::any_of(split.keys, [](auto& key) { return is_loose(key.first) || is_loose(key.second); }))
     split = {.others = relation.conditions};
+  if (split.keys.empty() && builder_.rules->joins_ranges && !relation.is_live && !relation.has_changes &&
+      encloses_range(split.others, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1])))
+    split.keys.emplace_back(integer_expr(1), integer_expr(1));
   if (split.keys.empty()) split.keys = {key_of_cross_join(relation, &left, &right)};
   if (bound) split.keys.emplace_back(bound->left, bound->right);
   std::vector<Selected> of_left = left.keep(needed(*relation.inputs[0])),

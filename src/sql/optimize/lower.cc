@@ -2,10 +2,13 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/time_difference.h"
+#include "sql/optimize/conditions.h"
 #include "sql/optimize/event_order.h"
 #include "sql/optimize/optimize.h"
+#include "sql/optimize/range_joins.h"
 #include "sql/optimize/reduce_groups.h"
 
 namespace rs::sql {
@@ -75,7 +78,8 @@ class Lowering {
     const bool may_reduce = original.kind == Relation::Kind::kJoin && builder_.optimizes;
     Relation relation = with_lowered_inputs(may_reduce ? with_fewer_groups(original, consumers_, &builder_) : original);
     if (relation.kind == Relation::Kind::kTimeWindow) return compute_bounds(relation);
-    if (relation.kind != Relation::Kind::kJoin || relation.join == JoinKind::kInner) return builder_.make(relation);
+    if (relation.kind != Relation::Kind::kJoin) return builder_.make(relation);
+    if (relation.join == JoinKind::kInner) return with_fewer_pairs(builder_.make(relation));
     const RelationPtr left = relation.inputs[0], right = relation.inputs[1];
     const JoinConditions split = split_conditions(relation.conditions, columns_of(*left), columns_of(*right));
     if (relation.join == JoinKind::kLeft && right->is_live &&
@@ -83,6 +87,13 @@ class Lowering {
       return builder_.make(relation);
     if (!uses_only(all_of(split.others), columns_of(*left))) return join_through_domain(relation);
     return join_on_keys(relation, split);
+  }
+
+  // The conditions of a live join stay as they are, because they may bound its state.
+  RelationPtr with_fewer_pairs(const RelationPtr& join) {
+    const bool applies = builder_.rules->joins_ranges && builder_.optimizes && !join->is_live && !join->has_changes &&
+                         !join->has_windows;
+    return applies ? with_ranges(*join, &builder_) : join;
   }
 
   // True if `within` can replace all conditions other than the equalities. It is symmetric around a whole microsecond.
@@ -124,16 +135,28 @@ class Lowering {
     for (const ColumnId id : columns_of(*join.inputs[1])) used.erase(id);
     const Domain domain = builder_.domain(left, used, join.at);
     const RelationPtr pairs =
-        builder_.join(JoinKind::kInner, join.inputs[1], domain.relation,
-                      conjuncts_of(substituted(all_of(join.conditions), domain.columns)), join.at);
+        with_fewer_pairs(builder_.join(JoinKind::kInner, join.inputs[1], domain.relation,
+                                       conjuncts_of(substituted(all_of(join.conditions), domain.columns)), join.at));
     if (join.join == JoinKind::kLeft)
-      return builder_.join(JoinKind::kLeft, left, pairs, builder_.match_domain(domain.columns), join.at);
+      return builder_.join(JoinKind::kLeft, left, pairs, match_pairs(join, domain.columns), join.at);
     std::vector<Output> keys;
     Substitution matched;
     for (const auto& [id, copy] : domain.columns) matched[id] = builder_.define(copy, &keys);
     if (keys.empty()) builder_.define(integer_expr(1), &keys);
-    return test_existence(join, builder_.aggregate(pairs, std::move(keys), {}, join.at),
-                          builder_.match_domain(matched));
+    return test_existence(join, builder_.aggregate(pairs, std::move(keys), {}, join.at), match_pairs(join, matched));
+  }
+
+  // An integer that the conditions of the join require needs no key in which null equals null.
+  std::vector<Expr> match_pairs(const Relation& join, const Substitution& copies) const {
+    std::vector<Expr> conditions;
+    for (const auto& [id, copy] : copies) {
+      const auto requires_value = [column = id](const Expr& condition) { return rejects_nulls(condition, {column}); };
+      const bool is_plain = builder_.rules->uses_statistics && !join.is_live && copy.type.is_integer() &&
+                            copy.type.is_final() && std::ranges::any_of(join.conditions, requires_value);
+      conditions.push_back(is_plain ? test_expr("=", {builder_.column(id), copy})
+                                    : builder_.match_domain({{id, copy}})[0]);
+    }
+    return conditions;
   }
 
   // Each left row has at most one match in `distinct`.

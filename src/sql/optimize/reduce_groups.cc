@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 
 namespace rs::sql {
 namespace {
@@ -13,9 +14,20 @@ constexpr double kLargestShare = 0.2;    // Of the rows of its table that the ot
 using KeyPairs = std::vector<std::pair<Expr, Expr>>;  // The second of each is a value of the other input.
 
 // Returns the rows of `input` that have a match in `other`, or null if finding them would not pay.
+// It looks for them as early as it can, before the joins that only this input uses.
 RelationPtr matching_rows(const RelationPtr& input, const KeyPairs& keys, const RelationPtr& other,
-                          PlanBuilder* builder) {
+                          const std::map<const Relation*, int>& consumers, PlanBuilder* builder) {
   if (keys.empty() || input->rows < kFewestRows || input->rows < other->rows / kLargestShare) return nullptr;
+  const auto uses = consumers.find(input.get());
+  const bool enters_join = builder->rules->uses_statistics && input->kind == Relation::Kind::kJoin &&
+                           input->join == JoinKind::kInner && uses != consumers.end() && uses->second == 1;
+  for (size_t side = 0; side < 2 && enters_join; ++side) {
+    const ColumnSet columns = columns_of(*input->inputs[side]);
+    if (!std::ranges::all_of(keys, [&](const auto& key) { return uses_only(key.first, columns); })) continue;
+    std::vector<RelationPtr> inputs = input->inputs;
+    inputs[side] = matching_rows(inputs[side], keys, other, consumers, builder);
+    if (inputs[side] != nullptr) return builder->with_inputs(*input, std::move(inputs));
+  }
   // The copies have ids of their own, because the input may share a view with the other side.
   std::vector<Output> copies;
   std::vector<Expr> conditions;
@@ -41,7 +53,7 @@ RelationPtr reduced(const RelationPtr& relation, KeyPairs keys, const RelationPt
     const RelationPtr changed = reduced(input, std::move(keys), other, consumers, builder);
     return changed == nullptr ? nullptr : builder->with_inputs(*relation, {changed});
   }
-  const RelationPtr fewer = matching_rows(input, keys, other, builder);
+  const RelationPtr fewer = matching_rows(input, keys, other, consumers, builder);
   return fewer == nullptr ? nullptr : builder->with_inputs(*relation, {fewer});
 }
 }  // namespace
@@ -57,7 +69,7 @@ Relation with_fewer_groups(Relation join, const std::map<const Relation*, int>& 
     // Lowering groups the right input of such a join by its keys.
     const bool tests_existence = join.join == JoinKind::kSemi || join.join == JoinKind::kAnti;
     if (changed == nullptr && tests_existence && split.others.empty())
-      changed = matching_rows(join.inputs[side], split.keys, other, builder);
+      changed = matching_rows(join.inputs[side], split.keys, other, consumers, builder);
     if (changed != nullptr) {
       join.inputs[side] = std::move(changed);
       break;
