@@ -82,27 +82,45 @@ def run_theirs(place: Place, directory: str, kind: str, query: str) -> float:
     return float(subprocess.check_output([*peer, directory, kind, query, place.path("scratch/theirs.jsonl")], text=True))
 
 
-def check_answers(place: Place, query: str) -> None:
-    """DuckDB computes quotients and averages as floats, so numbers need to agree in ten digits."""
+def difference(place: Place, is_ordered: bool = True) -> str:
+    """Describes how the last answers differ. DuckDB computes quotients as floats, so numbers need to agree in ten digits."""
     def same(a: object, b: object) -> bool:
         if isinstance(a, (int, float)) and isinstance(b, (int, float)):
             return math.isclose(a, b, rel_tol=1e-10)
         return a == b
+
+    def order(row: list[object]) -> list[str]:
+        return [f"{value:.7g}" if isinstance(value, (int, float)) else str(value) for value in row]
     ours, theirs = ([list(json.loads(line).values()) for line in Path(place.path(f"scratch/{name}.jsonl")).open()]
                     for name in ("ours", "theirs"))
-    check(len(ours) == len(theirs), f"{query}: {len(ours)} rows, but DuckDB has {len(theirs)}")
-    for a, b in zip(ours, theirs):
-        check(len(a) == len(b) and all(map(same, a, b)), f"{query}: {a}, but DuckDB has {b}")
+    if len(ours) != len(theirs):
+        return f"{len(ours)} rows, but DuckDB has {len(theirs)}"
+    pairs = zip(ours, theirs) if is_ordered else zip(sorted(ours, key=order), sorted(theirs, key=order))
+    return next((f"{a}, but DuckDB has {b}" for a, b in pairs if len(a) != len(b) or not all(map(same, a, b))), "")
 
 
-def race_queries(place: Place, directory: str, kind: str, texts: dict[str, str], runs: int, data: str) -> Result:
+def difference_beyond_ties(place: Place, directory: str, kind: str, query: str) -> str:
+    """Ties may come in any order, and a limit may cut them anywhere. Such answers are compared again, whole and unordered."""
+    if not difference(place):
+        return ""
+    whole = re.sub(r"(?i)\blimit \d+\s*$", "", query)
+    run_ours(place, directory, kind, whole, [])
+    run_theirs(place, directory, kind, whole)
+    return difference(place, is_ordered=False)
+
+
+def race_queries(place: Place, directory: str, kind: str, texts: dict[str, str], runs: int, data: str,
+                 has_ties: bool = False) -> Result:
     """Each file of this kind in the directory is a table. `data` describes them in the result."""
+    wrong: list[str] = []
     races: dict[str, dict[str, list[float]]] = {}
     for name, text in texts.items():
         pairs = [(run_ours(place, directory, kind, text, [])[0], run_theirs(place, directory, kind, text)) for _ in range(runs)]
-        check_answers(place, name)
+        if found := difference_beyond_ties(place, directory, kind, text) if has_ties else difference(place):
+            wrong.append(f"{name}: {found}")
         races[name] = {"RainStorm": [pair[0] for pair in pairs], f"DuckDB {DUCKDB}": [pair[1] for pair in pairs]}
         say(f"  {name}: {' s against '.join(map(spread, races[name].values()))} s")
+    check(not wrong, "\n".join(wrong))
     ratios = {name: median(ours) / median(theirs) for name, race in races.items() for ours, theirs in [race.values()]}
     worst = max(ratios, key=lambda name: ratios[name])
     rows = [[name, *map(spread, race.values()), number(ratios[name])] for name, race in races.items()]
@@ -141,7 +159,8 @@ def memory(options: argparse.Namespace) -> Result:
             if query in options.queries:
                 runs[f"q{query}"] = run_ours(place, directory, "csv", text, ["--memory", MEMORY])
                 run_theirs(place, directory, "parquet", text)
-                check_answers(place, f"q{query}")
+                found = difference(place)
+                check(not found, f"q{query}: {found}")
     slowest, largest = (max(runs, key=lambda name: runs[name][column]) for column in (0, 1))
     return Result(f"With `--memory {MEMORY}`, in one run each from CSV, all {len(runs)} queries give DuckDB's answer. "
                   f"The slowest is {slowest} with {number(runs[slowest][0])} s, and the largest {largest} with a peak of "

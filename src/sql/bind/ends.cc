@@ -269,7 +269,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
   job.source.samples_types = rules.has_column_types;
   const StatusOr<SourceSize> inspected = inspect(&job);
   if (!inspected.ok()) return with_advice_on_stages(inspected.status(), string);
-  const SourceSize size = *inspected;
+  const SourceSize& size = *inspected;
   job.sink.csv = false;
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
   const auto has_changes = [](const SourceSpec& each) { return each.settings.contains("changes"); };
