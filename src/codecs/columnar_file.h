@@ -37,9 +37,8 @@ class ColumnarFile {
   std::span<const Group> groups() const { return groups_; }
   // What the statistics say about the values at a path. Texts are put into the arena.
   virtual rows::ValueRange range_of(size_t group, const JsonPath& path, rows::Arena* arena) const = 0;
-  // The number of distinct values at a path, as a dictionary tells it. It is 0 if there is none, or if it may be
-  // partial.
-  virtual uint64_t distinct_values(size_t group, const JsonPath& path) = 0;
+  // The number of distinct values at a path, as a dictionary tells it. It is 0 if there is no complete one.
+  virtual uint64_t distinct_values(size_t /*group*/, const JsonPath& /*path*/) { return 0; }
 
   // Chooses the values that read_values() returns. Until then, whole rows are chosen.
   virtual void select(std::span<const JsonPath> paths) = 0;

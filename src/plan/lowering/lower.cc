@@ -587,8 +587,7 @@ class Planner {
     Pipeline& right = pipelines_[job_.other_pipeline(stage)];
     const JoinFacts facts = join_facts(join);
     const Edge& right_rows = logical_.input_of(node(), 1);
-    const auto ends_early = [](const Sender& sender) { return sender.time.ends_before_job(); };
-    const bool right_ends = !job_.unbounded() || std::ranges::all_of(right.senders, ends_early);
+    const bool right_ends = !job_.unbounded() || std::ranges::all_of(right.senders, reports_end);
     if (facts.is_left && facts.keeps_all_rows && !right_ends && !node().output.has_weights)
       return at_stage(job_, stage,
                       make_error(ErrorId::kNeedsRetractions,
@@ -619,9 +618,9 @@ class Planner {
   bool precedes_join() const {
     return std::ranges::any_of(std::span(job_.stages).subspan(index_), &StageSpec::has_second_input);
   }
+  static bool reports_end(const Sender& sender) { return sender.time.ends_before_job(); }
   // If an aggregate emits as soon as its own input has ended, a later join need not store its other input.
   bool may_end_for_join() {
-    const auto reports_end = [](const Sender& sender) { return sender.time.ends_before_job(); };
     const bool may_end = options_.state ? job_.rules().logs_key_filters : job_.rules().ends_built_ins_early;
     return may_end && job_.inputs() > 1 && !emits_changes() && !node().timed && precedes_join() &&
            std::ranges::all_of(pipeline().senders, reports_end);

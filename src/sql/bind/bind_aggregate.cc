@@ -42,7 +42,9 @@ std::string verb_function(const std::string& name) {
   return alias == std::end(kAggregateAliases) ? name : std::string(alias->second);
 }
 
-bool takes_fraction(const std::string& function) { return function.find("quantile") != function.npos; }
+bool takes_fraction(const std::string& function) {
+  return function.find("quantile") != function.npos || function.starts_with("value_");
+}
 
 // Cuts a decimal to `places`, towards zero, as DuckDB does with an interpolated quantile.
 Expr truncated(const Expr& value, int places) {
