@@ -61,7 +61,7 @@ class Pages(unittest.TestCase):
     def test_the_readme_states_the_published_ratios_of_tpch(self):
         readme = " ".join(read("README.md").split())
         csv, parquet = re.findall(r"takes \*\*([\d.]+) times DuckDB's time\*\*\. The worst query is \w+, with (\d+(?:\.\d+)?)",
-                                  " ".join(read(guard.PAGE).split()))
+                                  " ".join(read(guard.PAGE).split()))[:2]
         self.assertIn(f"on CSV, geometric mean | DuckDB | {1 / float(csv[0]):.1f}×", readme)
         self.assertIn(f"{parquet[0]} times as fast, and our worst query {parquet[1]} times", readme)
 
