@@ -23,7 +23,7 @@ sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "test"), str(ROOT / "test/connectors"), str(ROOT / "test/spark")]
 from environment import isolate  # noqa: E402
-from installation import install_pyspark  # noqa: E402
+from installation import configure, install_pyspark  # noqa: E402
 from kafka_server import KafkaServer  # noqa: E402
 from postgres_server import DATABASE, PASSWORD, USER, PostgresServer  # noqa: E402
 from registry_server import MockRegistry  # noqa: E402
@@ -70,8 +70,10 @@ def start_servers(names: list[str], work: Path, owner: contextlib.ExitStack) -> 
         os.environ.update(s3.environment())
     if "webhook" in names:
         connections["alerts"] = {"type": "https", "url": owner.enter_context(webhook(work / "received.jsonl"))}
-    if "spark" in names and not install_pyspark():
-        raise Unavailable("pip could not install PySpark")
+    if "spark" in names:
+        if not install_pyspark():
+            raise Unavailable("pip could not install PySpark")
+        os.environ.update(configure(work.parent / "spark"))
     return connections
 
 

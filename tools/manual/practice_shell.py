@@ -12,7 +12,7 @@ import tty
 from dataclasses import dataclass
 from pathlib import Path
 
-PATIENCE_S = 90
+PATIENCE_S = 240  # Spark takes over a minute to start while other suites use all cores.
 SETUP_PATIENCE_S = 900  # The first use of a server downloads it.
 END_MARK = re.compile(rb"(.*)\x1e(\d+)\n", re.S)
 
