@@ -1,6 +1,7 @@
 // The bytes as a schema with a message, as a message of a fixed schema, as a container file, and as one of its blocks.
 #include "codecs/avro/container.h"
 #include "codecs/avro/encoder.h"
+#include "codecs/avro/test_columns.h"
 #include "codecs/test_messages.h"
 
 constexpr char kSchema[] = R"({"type":"record","name":"R","fields":[{"name":"a","type":[
@@ -22,6 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   avro::put_bytes(avro::kBlockCodecs[size % 4].name, &file);
   avro::put_long(2, &file.append(1 + avro::kMarkerBytes, '\0'));
   avro::put_bytes(bytes, &file);
-  avro_file_text(bytes.starts_with("Obj") ? bytes : file.append(avro::kMarkerBytes, '\0'), 1 + size / 2, 1 << 16);
+  const std::string_view container = bytes.starts_with("Obj") ? bytes : file.append(avro::kMarkerBytes, '\0');
+  avro_file_text(container, 1 + size / 2, 1 << 16);
+  avro_text_by_ranges(std::string(container), 20);
   return 0;
 }

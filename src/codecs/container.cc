@@ -21,7 +21,7 @@ class ContainerText final : public FileView {
         name_(std::move(name)),
         reading_(std::move(reading)),
         schema_(schema),
-        needs_copy_(codec.files->open_columns != nullptr && file_->size().value_or(0) == 0) {}
+        needs_copy_(codec.files->has_footer && file_->size().value_or(0) == 0) {}
 
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
     if (offset < begin_) begin_anew();

@@ -44,12 +44,14 @@ class FileEncoder {
 };
 
 struct FileCodec {
-  // The file outlives the decoder. Unless the format has `open_columns`, it is read only forwards, as a pipe requires.
+  // The file outlives the decoder. Unless the format `has_footer`, it is read only forwards, as a pipe requires.
   std::unique_ptr<FileDecoder> (*open_decoder)(io::File* file) = nullptr;
   // `schema` is a kStruct, and `compression` is zstd, snappy, gzip or none.
   StatusOr<std::unique_ptr<FileEncoder>> (*open_encoder)(const DataType& schema, std::string_view compression,
                                                          FileEncoder::Output output) = nullptr;
   // Null unless single columns and ranges of rows can be read. Such a format needs File::size() and random access.
   std::unique_ptr<ColumnarFile> (*open_columns)(io::File* file) = nullptr;
+  // The end of a file tells where its rows are. Otherwise they are found by many small reads, which only a disk allows.
+  bool has_footer = false;
 };
 }  // namespace rs

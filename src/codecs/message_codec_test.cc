@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "absl/strings/str_cat.h"
+#include "codecs/avro/test_columns.h"
 #include "codecs/message_types.h"
 #include "codecs/test_messages.h"
 #include "io/sim/random.h"
@@ -207,6 +208,7 @@ TEST(AvroFiles, KeepRowsInEachCodecHoweverTheyArriveAndShowTruncation) {
     ASSERT_EQ(encoder->close(), Ok());
     const size_t header = file.find(file.substr(file.size() - 16)) + 16;
     ASSERT_EQ(avro_file_text(file + file.substr(header), random.between(1, 9)), lines + lines);
+    ASSERT_EQ(avro_text_by_ranges(file + file.substr(header)), lines + lines);
     TricklingFile pipe(file, 50);
     const auto decoder = kAvroCodec.files->open_decoder(&pipe);
     std::optional<DataType> found;
@@ -218,6 +220,14 @@ TEST(AvroFiles, KeepRowsInEachCodecHoweverTheyArriveAndShowTruncation) {
                 lines + "it ends within a block");
       const std::string damaged = random.damaged(file);
       EXPECT_EQ(avro_file_text(damaged), avro_file_text(damaged, 7));
+      // Only the same rows or the same damage count, because the two ways can find damage at different bytes.
+      const std::string in_order = avro_file_text(damaged), by_ranges = avro_text_by_ranges(damaged);
+      EXPECT_EQ(in_order.ends_with('\n'), by_ranges.ends_with('\n')) << in_order << by_ranges;
+      if (in_order.ends_with('\n')) {
+        EXPECT_EQ(in_order, by_ranges);
+      }
+      EXPECT_EQ(avro_text_by_ranges(file + file.substr(header, random.between(1, file.size() - header - 1))),
+                lines + "it ends within a block");
     }
   }
 }

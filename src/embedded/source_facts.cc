@@ -35,7 +35,7 @@ double bytes_per_line(const TableSample& sample, uint64_t file_bytes, bool is_pa
 
 // Returns zeros unless the file's metadata counts its rows.
 InputSize described_rows(const Codec* codec, const std::string& path, io::Directory* files) {
-  if (codec == nullptr || codec->files == nullptr || codec->files->open_columns == nullptr) return {};
+  if (codec == nullptr || codec->files == nullptr || !codec->files->has_footer) return {};
   const StatusOr<std::unique_ptr<io::File>> file = files->open(path, io::OpenMode::kRead);
   if (!file.ok()) return {};
   const std::unique_ptr<ColumnarFile> columns = codec->files->open_columns(file->get());

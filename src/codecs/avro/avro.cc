@@ -83,7 +83,7 @@ StatusOr<std::unique_ptr<MessageSchema>> compile(const SchemaText& text) {
   return std::make_unique<CompiledSchema>(std::move(schema));
 }
 
-constexpr FileCodec kFiles = {.open_decoder = open_decoder, .open_encoder = open_encoder};
+constexpr FileCodec kFiles = {.open_decoder = open_decoder, .open_encoder = open_encoder, .open_columns = open_columns};
 constexpr MessageCodec kMessages = {.registry_type = "AVRO", .compile = compile, .schema_for = schema_for};
 }  // namespace
 }  // namespace rs::codecs::avro

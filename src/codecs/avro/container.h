@@ -11,6 +11,7 @@ constexpr std::string_view kMagic = "Obj\x01";
 constexpr size_t kMarkerBytes = 16;
 constexpr size_t kBlockLimitBytes = 128u << 20;  // Both before and after decompression.
 constexpr int64_t kMostEmptyRows = 1 << 20;      // A block may have more rows than bytes only up to this count.
+constexpr size_t kLinesBytes = 256u << 10;       // One read returns about so much text.
 
 struct BlockCodec {
   std::string_view name, option;  // As the header and as compression= spell it.
@@ -21,7 +22,10 @@ constexpr BlockCodec kBlockCodecs[] = {{"null", "none", Compression::kNone},
                                        {"snappy", "snappy", Compression::kSnappy},
                                        {"zstandard", "zstd", Compression::kZstd}};
 
+Status damaged_row(uint64_t number, const Status& fault);  // Rows count from 1.
+
 // See FileCodec.
+std::unique_ptr<ColumnarFile> open_columns(io::File* file);
 std::unique_ptr<FileDecoder> open_decoder(io::File* file);
 StatusOr<std::unique_ptr<FileEncoder>> open_encoder(const DataType& columns, std::string_view compression,
                                                     FileEncoder::Output output);

@@ -199,6 +199,15 @@ Decoder::Cursor Decoder::blocks(const Type& type, Cursor at, size_t depth) {
   }
 }
 
+Status Decoder::decode_field(const Type& row, size_t field, std::string_view* bytes, size_t most_bytes,
+                             std::string* json) {
+  borders_.clear();
+  end_ = bytes->data() + bytes->size();
+  const Cursor at = value(row.fields[field].type, {bytes->data(), out_.begin(most_bytes)}, 1);
+  if (at.to != nullptr) *bytes = {at.in, end_};
+  return out_.finish(at.to != nullptr ? at.to : out_.fail_within(row.names.names()[field]), json);
+}
+
 Status Decoder::decode(const Type& row, std::string_view* bytes, size_t most_bytes, std::string* json_object) {
   RS_CHECK(row.base == Base::kRecord, "a row is a record");
   borders_.clear();

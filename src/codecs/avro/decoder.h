@@ -12,6 +12,8 @@ class Decoder {
   // Appends the record at the start of *bytes, and removes it from there. Errors: plain kInvalidArgument.
   // REQUIRES: PaddedText::kPadding bytes after the end can be read.
   Status decode(const Type& row, std::string_view* bytes, size_t most_bytes, std::string* json_object);
+  // The same for one field of the row, of which it appends only the value.
+  Status decode_field(const Type& row, size_t field, std::string_view* bytes, size_t most_bytes, std::string* json);
 
  private:
   // The positions in the input and the output, which stay in registers. `to` is null after a failure, and otherwise

@@ -1,216 +1,54 @@
-#include <algorithm>
-
+// Reads all rows of a container file in order, as lines of JSON.
 #include "absl/strings/str_cat.h"
-#include "base/bytes.h"
+#include "codecs/avro/block_reader.h"
 #include "codecs/avro/container.h"
 #include "codecs/avro/decoder.h"
-#include "codecs/avro/resolve.h"
 #include "codecs/avro/row_type.h"
-#include "codecs/container_reading.h"
 #include "format/line_limit.h"
 
 namespace rs::codecs::avro {
 namespace {
-using Outcome = io::ReadResult::Kind;
-constexpr size_t kPieceBytes = 256u << 10;
-
-// Reads one part of a file from the bytes that have arrived so far.
-class PartReader {
- public:
-  explicit PartReader(std::string_view bytes) : in_(bytes) {}
-
-  int64_t number() {
-    const bool has_arrived = in_.remaining() >= 10;
-    const int64_t value = from_zigzag(in_.varint());
-    if (has_arrived && !in_.ok()) fault_ = absl::DataLossError("a number has more than 64 bits");
-    return value;
-  }
-  std::string_view sized(size_t most_bytes, const char* what) {
-    const int64_t size = number();
-    if (static_cast<uint64_t>(size) > most_bytes && fault_.ok())
-      fault_ = absl::DataLossError(
-          absl::StrCat(what, " declares ", size, " bytes, and the limit is ", most_bytes >> 20, " MiB"));
-    return raw(static_cast<size_t>(size));
-  }
-  std::string_view raw(size_t size) { return in_.raw(size); }
-
-  bool is_complete() const { return in_.ok() && fault_.ok(); }
-  const Status& fault() const { return fault_; }
-  size_t remaining() const { return in_.remaining(); }
-
- private:
-  ByteReader in_;
-  Status fault_;
-};
-
 class ContainerDecoder final : public FileDecoder {
  public:
-  explicit ContainerDecoder(io::File* file) : file_(*file) {}
+  explicit ContainerDecoder(io::File* file) : blocks_(file) {}
 
-  void set_reading(const std::string& word) override { reading_ = decode_container_reading(word); }
-  std::string definition() const override { return schema_text_; }
+  void set_reading(const std::string& word) override { blocks_.set_reading(word); }
+  std::string definition() const override { return blocks_.schema_text(); }
 
   StatusOr<std::optional<DataType>> schema() override {
-    while (next_ != Part::kBlock) {
-      RS_ASSIGN_OR_RETURN(outcome, advance());
-      if (outcome == Outcome::kWait) return std::nullopt;
-      RS_CHECK(outcome == Outcome::kData, "a file cannot end within its header");
-    }
-    return row_type_for(*schema_);
+    RS_ASSIGN_OR_RETURN(has_header, blocks_.read_header());
+    return has_header ? std::optional(row_type_for(blocks_.schema())) : std::nullopt;
   }
 
   // The rows before a damaged one are returned first, so that the text does not depend on the sizes of reads.
-  StatusOr<Outcome> read(std::string* lines) override {
+  StatusOr<BlockReader::Outcome> read(std::string* lines) override {
     RS_RETURN_IF_ERROR(damage_);
-    while (rows_left_ == 0) {
-      if (!rows_.empty()) return absl::DataLossError("a block has bytes after its last row");
-      RS_ASSIGN_OR_RETURN(outcome, advance());
-      if (outcome != Outcome::kData) return outcome;
-    }
-    for (const size_t begin = lines->size(); rows_left_ > 0 && lines->size() - begin < kPieceBytes; --rows_left_) {
+    RS_ASSIGN_OR_RETURN(outcome, blocks_.reach_rows());
+    const size_t begin = lines->size();
+    for (; blocks_.rows_left > 0 && lines->size() - begin < kLinesBytes; --blocks_.rows_left) {
       ++row_number_;
-      if (const Status status = decoder_.decode(*schema_->row, &rows_, kLargestLineLimitBytes - 1, lines);
-          !status.ok()) {
-        damage_ = absl::DataLossError(absl::StrCat("in row ", row_number_, ", ", status.message()));
+      const Status status = decoder_.decode(*blocks_.schema().row, &blocks_.rows, kLargestLineLimitBytes - 1, lines);
+      if (!status.ok()) {
+        damage_ = damaged_row(row_number_, status);
         if (lines->size() == begin) return damage_;
         break;
       }
       lines->push_back('\n');
     }
-    return Outcome::kData;
+    return outcome;
   }
 
  private:
-  enum class Part : uint8_t { kSignature, kEntryCount, kEntry, kMarker, kBlock };
-
-  // Consumes the next part. An attempt on an incomplete part takes constant time, and changes nothing.
-  StatusOr<Outcome> advance() {
-    while (true) {
-      PartReader in({input_.data() + begin_, end_ - begin_});
-      RS_RETURN_IF_ERROR(next_ == Part::kBlock ? read_block(&in) : read_header_part(&in));
-      RS_RETURN_IF_ERROR(in.fault());
-      if (in.is_complete()) {
-        begin_ = end_ - in.remaining();
-        return Outcome::kData;
-      }
-      RS_ASSIGN_OR_RETURN(outcome, fill());
-      if (outcome == Outcome::kEof && next_ != Part::kBlock) return absl::DataLossError("it ends within its header");
-      if (outcome == Outcome::kEof && begin_ < end_) return absl::DataLossError("it ends within a block");
-      if (outcome != Outcome::kData) return outcome;
-    }
-  }
-
-  StatusOr<Outcome> fill() {
-    if (begin_ > 0) std::memmove(input_.data(), input_.data() + begin_, end_ - begin_);
-    end_ -= std::exchange(begin_, 0);
-    RS_CHECK(end_ < kBlockLimitBytes + kPieceBytes, "a larger part is refused before it is read");
-    input_.resize(std::max(input_.size(), end_ + kPieceBytes));
-    RS_ASSIGN_OR_RETURN(result, file_.read(offset_, {input_.data() + end_, kPieceBytes}));
-    end_ += result.size;
-    offset_ += result.size;
-    return result.kind;
-  }
-
-  Status read_header_part(PartReader* in) {
-    if (next_ == Part::kSignature) {
-      const std::string_view signature = in->raw(kMagic.size());
-      if (in->is_complete() && signature != kMagic)
-        return absl::DataLossError("it does not begin as a container file does");
-      if (in->is_complete()) next_ = Part::kEntryCount;
-    } else if (next_ == Part::kEntryCount) {
-      const int64_t count = in->number();
-      if (count < 0) in->number();
-      entries_left_ = count < 0 ? -static_cast<uint64_t>(count) : static_cast<uint64_t>(count);
-      if (in->is_complete()) next_ = count == 0 ? Part::kMarker : Part::kEntry;
-    } else if (next_ == Part::kEntry) {
-      const std::string_view key = in->sized(kSchemaLimitBytes, "a key of the header");
-      const std::string_view value = in->sized(kSchemaLimitBytes, "a value of the header");
-      if (!in->is_complete()) return Ok();
-      if (key == "avro.schema") schema_text_ = value;
-      if (key == "avro.codec") codec_name_ = value.substr(0, 40);
-      if (--entries_left_ == 0) next_ = Part::kEntryCount;
-    } else {
-      marker_ = in->raw(kMarkerBytes);
-      if (in->is_complete()) return finish_header();
-    }
-    return Ok();
-  }
-
-  Status finish_header() {
-    const BlockCodec* codec = std::ranges::find(kBlockCodecs, codec_name_, &BlockCodec::name);
-    if (codec == std::end(kBlockCodecs))
-      return absl::DataLossError("its codec is " + quoted_json(codec_name_) +
-                                 ", and only null, deflate, snappy and zstandard are supported");
-    if (schema_text_.empty()) return absl::DataLossError("its header has no schema");
-    if (!reading_) return absl::DataLossError("the job's record of the reader's schema is damaged");
-    StatusOr<std::unique_ptr<Schema>> parsed = parse({.text = schema_text_, .options = reading_->options});
-    if (!parsed.ok()) return absl::DataLossError(parsed.status().message());
-    schema_ = *std::move(parsed);
-    if (!reading_->reader.empty() && reading_->reader != schema_text_)
-      if (const Status resolved = resolve_schema({reading_->reader}, schema_.get()); !resolved.ok())
-        return absl::DataLossError(resolved.message());
-    compression_ = codec->compression;
-    next_ = Part::kBlock;
-    return Ok();
-  }
-
-  Status read_block(PartReader* in) {
-    RS_CHECK(rows_left_ == 0 && rows_.empty(), "the previous block is finished");
-    const int64_t count = in->number();
-    std::string_view packed = in->sized(kBlockLimitBytes, "a block");
-    const std::string_view marker = in->raw(kMarkerBytes);
-    if (!in->is_complete()) return Ok();
-    if (marker != marker_) return absl::DataLossError("a block does not end with the file's sync marker");
-    const bool has_checksum = compression_ == Compression::kSnappy;
-    ByteReader checksum(packed.substr(packed.size() - std::min<size_t>(packed.size(), has_checksum ? 4 : 0)));
-    packed.remove_suffix(checksum.remaining());
-    RS_ASSIGN_OR_RETURN(rows, unpack(packed));
-    if (has_checksum && __builtin_bswap32(checksum.fixed<uint32_t>()) != crc32_of(rows))
-      return absl::DataLossError("a block has a wrong checksum");
-    if (count < 0 || count > std::max<int64_t>(std::ssize(rows), kMostEmptyRows))
-      return absl::DataLossError(absl::StrCat("a block of ", rows.size(), " bytes declares ", count, " rows"));
-    rows_ = rows;
-    rows_left_ = count;
-    return Ok();
-  }
-
-  // A block does not declare its plain size, so the buffer grows until it suffices.
-  StatusOr<std::string_view> unpack(std::string_view packed) {
-    while (true) {
-      if (plain_ == nullptr) plain_ = std::make_unique_for_overwrite<char[]>(plain_bytes_ + PaddedText::kPadding);
-      const StatusOr<size_t> size = decompress(compression_, packed, {plain_.get(), plain_bytes_});
-      if (size.ok()) {
-        std::memset(plain_.get() + *size, 0, PaddedText::kPadding);
-        return std::string_view(plain_.get(), *size);
-      }
-      if (!absl::IsOutOfRange(size.status())) return size.status();
-      if (plain_bytes_ == kBlockLimitBytes)
-        return absl::DataLossError("a block has more than 128 MiB when it is decompressed");
-      plain_bytes_ = std::min(4 * plain_bytes_, kBlockLimitBytes);
-      plain_.reset();
-    }
-  }
-
-  io::File& file_;
-  uint64_t offset_ = 0;
-  std::string input_;
-  size_t begin_ = 0, end_ = 0;  // The bytes of input_ that are not consumed yet.
-
-  Part next_ = Part::kSignature;
-  uint64_t entries_left_ = 0;
-  std::string schema_text_, codec_name_ = "null", marker_;
-  std::optional<ContainerReading> reading_ = ContainerReading();
-  std::unique_ptr<Schema> schema_;
-  Compression compression_ = Compression::kNone;
-
-  std::unique_ptr<char[]> plain_;
-  size_t plain_bytes_ = kPieceBytes;
-  std::string_view rows_;  // The rest of the current block.
-  int64_t rows_left_ = 0, row_number_ = 0;
+  BlockReader blocks_;
+  uint64_t row_number_ = 0;
   Decoder decoder_;
   Status damage_;
 };
 }  // namespace
+
+Status damaged_row(uint64_t number, const Status& fault) {
+  return absl::DataLossError(absl::StrCat("in row ", number, ", ", fault.message()));
+}
 
 std::unique_ptr<FileDecoder> open_decoder(io::File* file) { return std::make_unique<ContainerDecoder>(file); }
 }  // namespace rs::codecs::avro

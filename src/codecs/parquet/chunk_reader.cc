@@ -194,15 +194,27 @@ bool ChunkReader::decode_batch() {
   const size_t count = std::min(page_left_, kDecodedEntries);
   const auto defined = static_cast<uint32_t>(field_->defined), repeated = static_cast<uint32_t>(field_->repeated - 1);
   is_dense = defined == 0 || definition_runs_.skip_run(count, defined);
-  definitions.resize(is_dense ? 0 : count);
+  if (!is_dense) definitions.resize(std::max(definitions.size(), count + sizeof(uint64_t)));
   repetitions.resize(repeated == 0 ? 0 : count);
-  if (!definition_runs_.read(definitions, defined) || !repetition_runs_.read(repetitions, repeated))
+  if (!definition_runs_.read_levels({definitions.data(), is_dense ? 0 : count}, static_cast<uint8_t>(defined)) ||
+      !repetition_runs_.read(repetitions, repeated))
     return fail("has malformed levels");
-  if (!decode_values(is_dense ? count : std::ranges::count(definitions, defined))) return fail("has malformed values");
+  entries = entry = value = 0;
+  if (!decode_values(values_among(count))) return fail("has malformed values");
   page_left_ -= count;
   entries = count;
-  entry = value = 0;
   return true;
+}
+
+size_t ChunkReader::values_among(size_t count) const {
+  if (is_dense) return count;
+  const uint8_t* const levels = definitions.data() + entry;
+  size_t values = 0, at = 0;
+  for (uint64_t eight = 0; field_->defined == 1 && at + 8 <= count; at += 8) {
+    std::memcpy(&eight, levels + at, sizeof eight);
+    values += eight * 0x0101010101010101 >> 56;
+  }
+  return values + static_cast<size_t>(std::count(levels + at, levels + count, field_->defined));
 }
 
 void ChunkReader::skip_rows(uint64_t rows) {
@@ -211,6 +223,12 @@ void ChunkReader::skip_rows(uint64_t rows) {
     entry = entries;
     page_left_ = 0;
     begin_page(&rows);
+  }
+  while (field_->repeated == 1 && rows > 0 && has_entry()) {
+    const size_t count = std::min<uint64_t>(rows, entries - entry);
+    value += values_among(count);
+    entry += count;
+    rows -= count;
   }
   for (; has_entry() && (repetition() > 0 || rows-- > 0); ++entry) value += definition() == field_->defined ? 1 : 0;
 }

@@ -35,11 +35,13 @@ class ChunkReader {
   // So many entries can be read before the values that have been read so far become invalid.
   size_t left_in_page() const { return entries - entry + page_left_; }
   void skip_rows(uint64_t rows);
+  size_t values_among(size_t count) const;  // Counts the values of so many decoded entries, from `entry` on.
 
   // The decoded entries. The caller advances `entry`, and `value` for each one that has a value.
   size_t entries = 0, entry = 0, value = 0;
-  bool is_dense = true;  // All have values, and `definitions` has not been filled.
-  std::vector<uint32_t> definitions, repetitions;
+  bool is_dense = true;              // All have values, and `definitions` has not been filled.
+  std::vector<uint8_t> definitions;  // It is longer than `entries`.
+  std::vector<uint32_t> repetitions;
   bool is_indexed = false;  // The values are `indexes` into `dictionary`, instead of `plain`.
   std::vector<uint32_t> indexes;
   PlainValues plain, dictionary;

@@ -153,23 +153,56 @@ RunDecoder RunDecoder::of_bits(std::string_view bytes) {
 }
 
 // Some writers leave out the unused end of the last packed run.
-bool RunDecoder::begin_run() {
+[[gnu::flatten]] bool RunDecoder::begin_run() {
   RS_CHECK(left_ == 0, "the previous run has ended");
   const uint64_t header = in_.varint(), length = std::min<uint64_t>(header >> 1, INT32_MAX);
   const bool is_packed = (header & 1) != 0;
   const std::string_view bytes =
       in_.raw(is_packed ? std::min<uint64_t>(length * bits_, in_.remaining()) : (bits_ + 7) / 8);
   if (!in_.ok()) return false;
-  left_ = !is_packed ? length : bits_ == 0 ? 8 * length : 8 * bytes.size() / bits_;
+  left_ = !is_packed ? length : bytes.size() == length * bits_ ? 8 * length : 8 * bytes.size() / bits_;
   packed_ = is_packed && bits_ > 0 ? bytes.data() : nullptr;
   bit_ = repeated_ = 0;
-  if (!is_packed) bytes.copy(reinterpret_cast<char*>(&repeated_), sizeof repeated_);
+  for (size_t i = 0; i < bytes.size() && !is_packed; ++i)
+    repeated_ |= uint32_t{static_cast<uint8_t>(bytes[i])} << 8 * i;
   return true;
 }
 
 bool RunDecoder::skip_run(size_t count, uint32_t value) {
   if ((left_ == 0 && !begin_run()) || packed_ != nullptr || repeated_ != value || left_ < count) return false;
   left_ -= count;
+  return true;
+}
+
+// Nearly all columns have levels of one bit, whose runs are short if there are many nulls.
+bool RunDecoder::read_levels(std::span<uint8_t> levels, uint8_t greatest) {
+  for (uint32_t wide[64]; bits_ != 1 && !levels.empty();) {
+    const size_t count = std::min(levels.size(), std::size(wide));
+    if (!read({wide, count}, greatest)) return false;
+    std::copy_n(wide, count, levels.data());
+    levels = levels.subspan(count);
+  }
+  while (!levels.empty()) {
+    while (left_ == 0)
+      if (!begin_run()) return false;
+    const size_t count = std::min<uint64_t>(left_, levels.size());
+    if (repeated_ > greatest) return false;
+    constexpr uint64_t kOnes = 0x0101010101010101;
+    uint8_t* const to = levels.data();
+    const char* const packed = packed_;
+    const uint64_t first_bit = bit_, repeated = kOnes * repeated_;
+    for (size_t at = 0; at < count; at += 8) {
+      uint64_t eight = repeated;
+      if (packed != nullptr) {
+        const uint64_t bits = word_at<uint16_t>(packed + (first_bit + at) / 8) >> first_bit % 8 & 0xff;
+        eight = ((bits * kOnes & 0x8040201008040201) + 0x7f7f7f7f7f7f7f7f) >> 7 & kOnes;
+      }
+      std::memcpy(to + at, &eight, sizeof eight);
+    }
+    bit_ += count;
+    left_ -= count;
+    levels = levels.subspan(count);
+  }
   return true;
 }
 

@@ -49,7 +49,8 @@ class RunDecoder {
   explicit RunDecoder(std::string_view bytes = {}, unsigned bits = 0);
   static RunDecoder of_bits(std::string_view bytes);  // For one packed run of single bits without a header.
 
-  bool read(std::span<uint32_t> values, uint32_t greatest);  // A value above `greatest` is malformed.
+  bool read(std::span<uint32_t> values, uint32_t greatest);       // A value above `greatest` is malformed.
+  bool read_levels(std::span<uint8_t> levels, uint8_t greatest);  // It may overwrite 8 bytes after the levels.
   // Consumes the next `count` values if they are one run of `value`. Otherwise it consumes none and returns false.
   bool skip_run(size_t count, uint32_t value);
 

@@ -1,11 +1,14 @@
 #include "codecs/parquet/field_reader.h"
 
 #include <algorithm>
+#include <cstring>
+#include <type_traits>
 #include <utility>
 
 #include "base/check.h"
 #include "codecs/parquet/print_value.h"
 #include "format/line_limit.h"
+#include "format/text/byte_vector.h"
 #include "rows/value/convert.h"
 
 namespace rs::codecs {
@@ -15,6 +18,17 @@ constexpr char kRowTooLong[] = "a row has more than 16 MiB";
 bool has_overlong_value(const PlainValues& values) {
   return std::ranges::any_of(values.bytes,
                              [](std::string_view bytes) { return bytes.size() > kLargestLineLimitBytes; });
+}
+
+// Sets each mark to 1 if its level is not this one, and otherwise to 0.
+void mark_other_levels(std::span<const uint8_t> levels, uint8_t level, uint8_t* marks) {
+  size_t at = 0;
+  for (; at + sizeof(ByteVector) <= levels.size(); at += sizeof(ByteVector)) {
+    const auto differs =
+        (load_bytes(reinterpret_cast<const char*>(levels.data() + at)) != each_byte(static_cast<char>(level))) & 1;
+    std::memcpy(marks + at, &differs, sizeof differs);
+  }
+  for (; at < levels.size(); ++at) marks[at] = levels[at] != level ? 1 : 0;
 }
 }  // namespace
 
@@ -163,19 +177,15 @@ void FieldReader::convert_dictionary() {
 size_t FieldReader::collect_present(size_t rows) {
   ChunkReader& reader = columns_[0];
   RS_CHECK(rows <= reader.left_in_page(), "all values come from one page");
-  const auto defined = static_cast<uint32_t>(field_.defined);
+  const auto defined = static_cast<uint8_t>(field_.defined);
   codes_.clear();
   present_.numbers.clear();
   present_.bytes.clear();
   nulls_.assign(rows, 0);
   for (size_t row = 0; row < rows && reader.has_entry();) {
     const size_t count = std::min(rows - row, reader.entries - reader.entry);
-    size_t present = count;
-    if (!reader.is_dense) {
-      const uint32_t* const levels = &reader.definitions[reader.entry];
-      uint8_t* const nulls = &nulls_[row];
-      for (size_t i = 0; i < count; ++i) present -= nulls[i] = levels[i] != defined ? 1 : 0;
-    }
+    const size_t present = reader.values_among(count);
+    if (present < count) mark_other_levels({&reader.definitions[reader.entry], count}, defined, &nulls_[row]);
     const auto append = [first = reader.value, present](const auto& from, auto* to) {
       if (!from.empty()) to->insert(to->end(), from.data() + first, from.data() + first + present);
     };
@@ -192,15 +202,23 @@ size_t FieldReader::collect_present(size_t rows) {
   return codes_.size() + present_.size();
 }
 
-// Moves the first `present` elements to the rows that are not null.
+// Returns the first `present` elements in the rows that are not null.
 template <class Element>
-const Element* FieldReader::spread(std::vector<Element>* elements, size_t present, const Element& for_null) const {
-  Element* const to = rows::room_in(elements, nulls_.size());
+const Element* FieldReader::spread(std::vector<Element>* elements, size_t present, Element for_null,
+                                   std::vector<Element>* result) const {
+  const size_t rows = nulls_.size();
+  if (present == rows) return elements->data();
+  const Element* from = rows::room_in(elements, present + 1);
+  Element* const to = rows::room_in(result, rows);
   const uint8_t* const nulls = nulls_.data();
-  for (size_t row = nulls_.size(); row > present; --row) {  // Nulls cannot be predicted, so there is no branch on them.
-    present -= 1 - nulls[row - 1];
-    const Element* const choices[] = {&to[present], &for_null};
-    to[row - 1] = *choices[nulls[row - 1]];
+  for (size_t row = 0; row < rows; ++row) {  // Nulls cannot be predicted, so numbers take no branch on them.
+    if constexpr (std::is_integral_v<Element>) {
+      const Element mask = Element{nulls[row]} - 1;
+      to[row] = (*from & mask) | (for_null & ~mask);
+    } else {
+      to[row] = nulls[row] != 0 ? for_null : *from;
+    }
+    from += 1 - nulls[row];
   }
   return to;
 }
@@ -210,7 +228,8 @@ rows::Vector FieldReader::read_flat(size_t rows, rows::Arena* arena) {
   if (!source_.status.ok()) return {};
   const uint8_t* const nulls = present < rows ? nulls_.data() : nullptr;
   if (columns_[0].is_indexed) {
-    const uint32_t* const codes = spread(&codes_, present, static_cast<uint32_t>(dictionary_.values.size() - 1));
+    const uint32_t* const codes =
+        spread(&codes_, present, static_cast<uint32_t>(dictionary_.values.size() - 1), &spread_codes_);
     if (dictionary_words_.empty()) return {.dictionary = &dictionary_, .codes = codes};
     int64_t* const words = rows::room_in(&words_, rows);
     const int64_t* const entries = dictionary_words_.data();
@@ -219,8 +238,8 @@ rows::Vector FieldReader::read_flat(size_t rows, rows::Arena* arena) {
   }
   if (form_.type != rows::WordType::kNone &&
       read_words(*field_.leaf, present_, 0, {rows::room_in(&words_, rows), present}))
-    return {.form = form_, .words = spread(&words_, present, int64_t{0}), .nulls = nulls};
+    return {.form = form_, .words = spread(&words_, present, int64_t{0}, &spread_words_), .nulls = nulls};
   maker_.convert(*field_.leaf, present_, 0, {rows::room_in(&values_, rows), present}, arena);
-  return {.values = spread(&values_, present, rows::Value())};
+  return {.values = spread(&values_, present, rows::Value(), &spread_values_)};
 }
 }  // namespace rs::codecs

@@ -43,7 +43,8 @@ class FieldReader {
   void convert_dictionary();
   size_t collect_present(size_t rows);
   template <class Element>
-  const Element* spread(std::vector<Element>* elements, size_t present, const Element& for_null) const;
+  const Element* spread(std::vector<Element>* elements, size_t present, Element for_null,
+                        std::vector<Element>* result) const;
 
   PageSource& source_;
   Field field_;  // The name of each member is replaced by the JSON text that precedes its value.
@@ -62,8 +63,8 @@ class FieldReader {
   // These hold the rows that were read last.
   PlainValues present_;
   std::vector<uint8_t> nulls_;
-  std::vector<uint32_t> codes_;
-  std::vector<int64_t> words_;
-  rows::Column values_;
+  std::vector<uint32_t> codes_, spread_codes_;
+  std::vector<int64_t> words_, spread_words_;
+  rows::Column values_, spread_values_;
 };
 }  // namespace rs::codecs

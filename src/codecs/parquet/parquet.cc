@@ -9,6 +9,7 @@ constexpr FileCodec kParquetFiles = {
     .open_decoder = [](io::File* file) { return open_columnar_decoder(*kParquetCodec.files, file); },
     .open_encoder = codecs::open_parquet_encoder,
     .open_columns = codecs::open_parquet_columns,
+    .has_footer = true,
 };
 }  // namespace
 

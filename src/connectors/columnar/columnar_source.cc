@@ -26,7 +26,7 @@ class ColumnarSource final : public Source {
         own_client_(std::move(own_client)),
         client_(client),
         woken_(context.woken),
-        plan_(plan_scan(graph_.tasks[context.task.value], graph_.rules())),
+        plan_(plan_scan(graph_.tasks[context.task.value], graph_)),
         has_clocks_(clock_of_input(graph_) != nullptr),
         sequential_(context.sequential || has_clocks_ || graph_.policy.rate > 0),
         cursors_(graph_, 1),

@@ -26,6 +26,13 @@ std::string dotted_name(const JsonPath& path) {
     name += step.index >= 0 ? absl::StrCat("[", step.index, "]") : (&step == path.data() ? "" : ".") + step.name;
   return name;
 }
+
+std::unique_ptr<ColumnarFile> new_reader(const ScanPlan& plan, const Codec& codec, io::File* bytes) {
+  std::unique_ptr<ColumnarFile> file = codec.files->open_columns(bytes);
+  if (plan.keeps_json_nulls) file->keep_json_nulls();
+  file->set_reading(plan.reading);
+  return file;
+}
 }  // namespace
 
 FileScan::FileScan(const ScanPlan& plan, const Codec& codec, std::string path, std::unique_ptr<InputBytes> bytes)
@@ -33,17 +40,14 @@ FileScan::FileScan(const ScanPlan& plan, const Codec& codec, std::string path, s
       codec_(codec),
       path_(std::move(path)),
       bytes_(std::move(bytes)),
-      file_(codec.files->open_columns(bytes_.get())),
-      columns_(plan.paths ? plan.paths->size() : 0) {
-  if (plan.keeps_json_nulls) file_->keep_json_nulls();
-}
+      file_(new_reader(plan, codec, bytes_.get())),
+      columns_(plan.paths ? plan.paths->size() : 0) {}
 
 StatusOr<bool> FileScan::open() {
   if (is_open_.value_or(true)) return is_open_;
   is_open_ = file_->open();
   if (is_open_.value_or(false) && plan_.paths && plan_.has_quarantine) {
-    whole_ = codec_.files->open_columns(bytes_.get());
-    if (plan_.keeps_json_nulls) whole_->keep_json_nulls();
+    whole_ = new_reader(plan_, codec_, bytes_.get());
     is_open_ = whole_->open();
   }
   if (!is_open_.ok()) is_open_ = container_error(is_open_.status(), codec_, path_);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/rules.h"
+#include "format/table/table_view.h"
 
 namespace rs::columnar {
 namespace {
@@ -45,11 +46,13 @@ bool ScanPlan::may_select(const rows::RangeOfPath& range_of) const {
   });
 }
 
-ScanPlan plan_scan(const TaskSpec& task, const Rules& rules) {
+ScanPlan plan_scan(const TaskSpec& task, const Graph& graph) {
   RS_CHECK(task.kind == TaskKind::kSource, "only a source reads files");
   ScanPlan plan;
   plan.paths.emplace();
-  plan.keeps_json_nulls = rules.has_all_parquet_types;
+  plan.keeps_json_nulls = graph.rules().has_all_parquet_types;
+  if (graph.source.connector == "file")
+    plan.reading = decode_table_layout(graph.source.config).value_or(FileLayout()).reading;
   plan.has_quarantine = std::ranges::any_of(task.outputs, &OutputSpec::refused) || !task.repairs.empty();
   add_readers(task, 0, &plan);
   return plan;

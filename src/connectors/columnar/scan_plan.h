@@ -2,6 +2,7 @@
 // the same columns (docs/internals/design/0067-formats.md).
 #pragma once
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "engine/graph.h"
@@ -18,10 +19,11 @@ struct ScanPlan {
   // replay.
   bool has_quarantine = false;
   bool keeps_json_nulls = false;
+  std::string reading = {};  // See codecs/container_reading.h.
 
   bool may_select(const rows::RangeOfPath& range_of) const;
 };
 
 // The result refers to the task's operators. `task` has the chain, forks and outputs of this input as those of input 0.
-ScanPlan plan_scan(const TaskSpec& task, const Rules& rules);
+ScanPlan plan_scan(const TaskSpec& task, const Graph& graph);
 }  // namespace rs::columnar

@@ -163,8 +163,7 @@ StatusOr<bool> suits_ranges(Bucket* bucket, const std::vector<Object>& objects, 
 // Rules::has_message_formats has ExternalEnd::codec.
 bool suits_columns(const ExternalEnd& end, const std::vector<Object>& objects, uint64_t bytes) {
   const Codec* const codec = find_codec(end.codec);
-  if (codec == nullptr || codec->files == nullptr || codec->files->open_columns == nullptr || objects.empty())
-    return false;
+  if (codec == nullptr || codec->files == nullptr || !codec->files->has_footer || objects.empty()) return false;
   return std::ranges::none_of(objects, &Object::in_archive) &&
          (bytes / objects.size() >= kReadBytes || end.settings.contains("read"));
 }

@@ -43,6 +43,13 @@ bool has_packed_lines(const JobSpec& job, const SourceSpec& source, std::span<co
            return packing_of_name(file.path) != Packing::kNone && !file.path.starts_with(".jobs/uploads/");
          });
 }
+
+// The plans of earlier revisions hold offsets into the text of such files.
+bool has_local_blocks(const JobSpec& job, const SourceSpec& source, std::span<const InputFile> files) {
+  return job.rules().resolves_avro_schemas && source.codec->files->open_columns != nullptr && source.scheme == "file" &&
+         std::ranges::all_of(files,
+                             [](const InputFile& file) { return file.at_start.type == io::FileStat::Type::kRegular; });
+}
 }  // namespace
 
 // `submit` uploads the rows of a container file as JSON Lines.
@@ -52,7 +59,8 @@ TableAccess table_access(const JobSpec& job, size_t input, std::span<const Input
   if (!job.rules().reads_formats_alike || !source.table || source.is_stdin()) return TableAccess::kAsText;
   const bool has_containers = source.is_container() && !files.empty() && !files[0].path.starts_with(".jobs/uploads/");
   const bool is_multiline = source.table->multiline == true;
-  if (has_containers && source.codec->files->open_columns != nullptr && !is_multiline) return TableAccess::kColumnar;
+  if (has_containers && !is_multiline && (source.codec->files->has_footer || has_local_blocks(job, source, files)))
+    return TableAccess::kColumnar;
   const bool has_ranges = source.scheme == "hydfs" || source.scheme == "stream";
   return has_ranges && (has_containers || is_multiline) ? TableAccess::kInOrder : TableAccess::kAsText;
 }
@@ -71,6 +79,7 @@ void bind_table_records(const JobSpec& job, size_t input, std::span<const InputF
   if (access == TableAccess::kColumnar) {
     bound->packed = true;
     bound->columnar = source.codec->name;
+    if (!source.codec->files->has_footer) bound->config = encode_table_layout(layout_of_table(table));
   } else if (source.is_external()) {
     bound->config =
         with_table_layout(std::move(bound->config), layout_of_objects(source), file_filter_of(job, input, table));
