@@ -214,6 +214,15 @@ class TypeInference::Rows {
   }
   void add(std::span<const JsonValue> members) { add_members(members, 0, &row_); }
 
+  bool is_settled() const {
+    const auto is_fixed = [](const Seen& seen) {
+      return seen.is_final && !seen.planned->is_nested() && !seen.preferred->is_numeric();
+    };
+    // The encoder of Avro, which has `numeric`, would not report a further column that is null.
+    return !hints_.has_numeric && !has_more_columns_ && row_.members.size() == hints_.preferred.children.size() &&
+           std::ranges::all_of(row_.members, is_fixed);
+  }
+
   DataType columns() const {
     DataType all = chosen_struct(row_);
     if (has_more_columns_) {
@@ -329,5 +338,6 @@ TypeInference::TypeInference(TypeHints hints) : rows_(std::make_unique<Rows>(std
 TypeInference::~TypeInference() = default;
 Status TypeInference::add_row(std::string_view line) { return rows_->add(line); }
 void TypeInference::add_parsed_row(std::span<const JsonValue> members) { rows_->add(members); }
+bool TypeInference::is_settled() const { return rows_->is_settled(); }
 DataType TypeInference::columns() const { return rows_->columns(); }
 }  // namespace rs::codecs

@@ -31,6 +31,8 @@ class TypeInference {
   ~TypeInference();
   Status add_row(std::string_view line);  // Errors: kInvalidArgument.
   void add_parsed_row(std::span<const JsonValue> members);
+  // True if a row can change the columns only by having another one.
+  bool is_settled() const;
   DataType columns() const;  // There is at least one, and none is marked as inferred.
 
  private:

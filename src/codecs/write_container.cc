@@ -53,6 +53,11 @@ Status ContainerWriter::add(std::string_view text) {
 
 // A line that is no object has no types, and the encoder reports it.
 Status ContainerWriter::add_line(std::string_view line) {
+  if (draft_state_ == Draft::kOpen && is_settled_) {
+    const Status added = draft_->add_row(line);
+    if (!added.ok()) inference_.add_row(line).IgnoreError();
+    return abandon_on_misfit(added);
+  }
   const std::vector<codecs::JsonValue>* const members = json_.members_of_row(line);
   if (members != nullptr) inference_.add_parsed_row(*members);
   if (draft_state_ == Draft::kOpen)
@@ -65,6 +70,7 @@ Status ContainerWriter::add_line(std::string_view line) {
 Status ContainerWriter::open_draft() {
   RS_CHECK(draft_state_ == Draft::kSampling, "there is one draft");
   draft_columns_ = columns();
+  is_settled_ = inference_.is_settled() && draft_columns_.member(codecs::kMoreColumns) == nullptr;
   RS_ASSIGN_OR_RETURN(encoder, open_encoder_(draft_columns_, compression_, draft_output_));
   draft_ = std::move(encoder);
   draft_state_ = Draft::kOpen;

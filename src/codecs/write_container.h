@@ -48,6 +48,7 @@ class ContainerWriter {
   codecs::JsonLevels json_;
   std::string unfinished_line_, sample_;
   Draft draft_state_ = Draft::kSampling;
+  bool is_settled_ = false;  // See TypeInference. It is set when the draft opens.
   DataType draft_columns_;
   std::unique_ptr<FileEncoder> draft_;
 };

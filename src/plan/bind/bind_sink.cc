@@ -78,6 +78,7 @@ class SinkBinder {
   void flush_result(rows::Slot line) { rows_.flush(partition_ ? with_partition(*partition_, line, &builder()) : line); }
 
   Status finish_json() {
+    if (copies_flat_columns(job_)) RS_RETURN_IF_ERROR(select_parquet_columns(job_, &builder()));
     builder().make_names_distinct();
     StatusOr<std::vector<std::string>> key = std::vector<std::string>();
     if (has_weight_column() && sink_takes_rows()) {

@@ -79,6 +79,19 @@ std::set<DataType> columns_of_files(const JobSpec& job) {
 }
 }  // namespace
 
+bool copies_flat_columns(const JobSpec& job) {
+  const auto keeps_columns = [](const StageSpec& stage) { return stage.type() == VerbType::kFilter; };
+  if (!job.rules().has_final_types || !job.sink.is_container() || job.inputs() != 1 || job.pipelines() != 1 ||
+      !job.source.table || !job.source.is_container() || has_sampled_schema(job) || !job.sink.partitions.empty() ||
+      !job.source.table->syntax.directories.empty() || job.source.table->files.size() != 1 ||
+      !std::ranges::all_of(job.stages, keeps_columns))
+    return false;
+  const DataType columns = parse_schema(job.source.table->schema).value_or(DataType());
+  return std::ranges::all_of(columns.children, [](const DataType& type) {
+    return type.is_final() && !type.is_nested() && type.kind != DataType::Kind::kJson;
+  });
+}
+
 DataType planned_file_types(const JobSpec& job, const RowBuilder& rows) {
   DataType all = known_columns(rows);
   for (DataType& type : all.children) {

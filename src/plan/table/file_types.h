@@ -5,6 +5,9 @@
 #include "plan/job.h"
 
 namespace rs {
+// True if the sink writes the columns of local files, all of which are known and flat. The source can then give
+// vectors.
+bool copies_flat_columns(const JobSpec& job);
 DataType planned_file_types(const JobSpec& job, const RowBuilder& rows);  // A kStruct. It ignores types=.
 
 // Returns the operator that refuses the rows which do not fit a final type or types=, or null if every row fits.

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <limits>
 #include <string>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/charconv.h"
@@ -81,6 +82,28 @@ inline bool read_plain_date(std::string_view text, int64_t* days) {
   const int leap_days = februaries / 4 - februaries / 100 + februaries / 400 - kLeapDaysBefore1970;
   *days = (year - 1970) * 365 + leap_days + kDaysBefore[month - 1] + day - 1;
   return true;
+}
+
+// The same for YYYY-MM-DDTHH:MM:SS with up to six more digits, and perhaps a Z.
+inline bool read_plain_instant(std::string_view text, int64_t* micros) {
+  if (text.ends_with('Z')) text.remove_suffix(1);
+  int64_t days = 0;
+  if (text.size() < 19 || text.size() == 20 || text.size() > 26 || !read_plain_date(text.substr(0, 10), &days) ||
+      text[10] != 'T' || text[13] != ':' || text[16] != ':' || (text.size() > 19 && text[19] != '.'))
+    return false;
+  bool has_digits = true;
+  const auto number_at = [&](size_t begin, size_t end) {
+    int64_t number = 0;
+    for (size_t at = begin; at < end; ++at) {
+      const char digit = at < text.size() ? text[at] : '0';
+      has_digits &= absl::ascii_isdigit(digit);
+      number = 10 * number + (digit - '0');
+    }
+    return number;
+  };
+  const int64_t hour = number_at(11, 13), minute = number_at(14, 16), second = number_at(17, 19);
+  *micros = days * rows::kDayMicros + (hour * 3600 + minute * 60 + second) * rows::kSecondMicros + number_at(20, 26);
+  return has_digits && hour < 24 && minute < 60 && second < 60;
 }
 
 bool add_integer(Kind kind, std::string_view text, ColumnBatch* batch) {
@@ -413,11 +436,24 @@ bool parse_value(const DataType& type, const JsonValue& value, ColumnBatch* batc
   const auto digits = static_cast<int64_t>(number.mantissa);
   if (is_plain && type.kind == Kind::kText) {
     batch->add_bytes(value.content(nullptr));
-  } else if (is_short && type.kind == Kind::kInt64 && number.scale == 0) {
+  } else if (is_short && number.scale == 0 &&
+             (type.kind == Kind::kInt64 || (type.kind == Kind::kInt32 && digits == static_cast<int32_t>(digits)) ||
+              (type.kind == Kind::kInt16 && digits == static_cast<int16_t>(digits)))) {
     batch->integers.push_back(digits);
+  } else if (is_short && type.kind == Kind::kDecimal && !type.is_numeric() && number.scale == type.scale &&
+             type.precision <= 18 &&
+             std::cmp_less_equal(value.text.size() - (type.scale > 0 ? 1 : 0), type.precision)) {
+    batch->integers.push_back(digits);
+  } else if (value.is_boolean() && type.kind == Kind::kBoolean) {
+    batch->integers.push_back(value.kind == JsonValue::Kind::kTrue ? 1 : 0);
+  } else if (int64_t micros = 0; is_plain && (type.kind == Kind::kTimestamp || type.kind == Kind::kTimestampUtc) &&
+                                 read_plain_instant(value.content(nullptr), &micros)) {
+    batch->integers.push_back(micros);
   } else if (is_short && type.kind == Kind::kDouble && digits != 0) {
     // Both operands are exact, so the quotient is rounded correctly.
     batch->reals.push_back(static_cast<double>(digits) / kPowers[number.scale]);
+  } else if (double real = 0; value.is_number() && type.kind == Kind::kDouble && read_all(value.text, &real)) {
+    batch->reals.push_back(real);
   } else if (int64_t days = 0; is_plain && type.kind == Kind::kDate && read_plain_date(value.content(nullptr), &days)) {
     batch->integers.push_back(days);
   } else {
