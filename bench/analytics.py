@@ -10,13 +10,20 @@ import argparse
 import os
 import subprocess
 import sys
+import time
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from statistics import median
 
 sys.dont_write_bytecode = True
 from job_times import scratch  # noqa: E402
 from parts import Result, command_line, measure_parts  # noqa: E402
 from place import Place  # noqa: E402
+from real_cluster import check  # noqa: E402
+from report import flattened, number, spread, table  # noqa: E402
 from tpch import PROGRAMS, install  # noqa: E402
-from tpch_queries import race_queries  # noqa: E402
+from tpch_queries import race_queries, run_ours, run_theirs  # noqa: E402
 
 ROWS = 5_000_000
 QUERIES = {
@@ -60,8 +67,54 @@ def parquet(options: argparse.Namespace) -> Result:
         return race_queries(place, generated(place, options.rows), "parquet", chosen, options.runs, f"{options.rows:,} visits")
 
 
+def costs(options: argparse.Namespace) -> Result:
+    """A state, ten times the rows, Avro, and writing Parquet"""
+    with scratch(options) as place:
+        install(place)
+        large, small = generated(place, options.rows), generated(place, options.rows // 10)
+        folder, answers = place.path("scratch"), set()
+
+        def ours(directory: str, kind: str, query: str, *flags: str) -> float:
+            return run_ours(place, directory, kind, query, list(flags))[0]
+
+        def from_format(kind: str) -> float:
+            seconds = ours(folder, kind, "SELECT region, count(score), sum(width) FROM visits GROUP BY ALL ORDER BY 1")
+            answers.add(Path(folder, "ours.jsonl").read_bytes())
+            return seconds
+
+        def copy_to(name: str) -> float:
+            Path(folder, name).unlink(missing_ok=True)
+            start = time.monotonic()
+            subprocess.run([place.binary, "sql", "-q", f"COPY (FROM '{small}/visits.parquet') TO '{folder}/{name}'"], check=True)
+            return time.monotonic() - start
+
+        copy_to("visits.avro")
+        copy_to("visits.jsonl")
+        state = ("--state", place.path("scratch/state"), "--fresh")
+        pairs: dict[str, tuple[Callable[[], float], Callable[[], float]]] = {}
+        for name in ("join", "million groups", "lag"):
+            plain = partial(ours, large, "parquet", QUERIES[name])
+            pairs[f"{name}: with `--state`; without"] = (partial(plain, *state), plain)
+            pairs[f"{name}: all rows; a tenth"] = (plain, partial(ours, small, "parquet", QUERIES[name]))
+        pairs["an aggregate of a tenth: from Avro; from JSON"] = (partial(from_format, "avro"), partial(from_format, "jsonl"))
+        pairs["a tenth to Parquet with zstd: RainStorm; DuckDB"] = (partial(copy_to, "copy.parquet"), partial(
+            run_theirs, place, small, "parquet", f"COPY visits TO '{folder}/peer.parquet' (COMPRESSION zstd); SELECT 1"))
+        races: dict[str, dict[str, list[float]]] = {}
+        for name, (first, second) in pairs.items():
+            runs = [(first(), second()) for _ in range(options.runs)]
+            races[name] = {"first": [run[0] for run in runs], "second": [run[1] for run in runs]}
+        check(len(answers) == 1, "Avro and JSON give different answers")
+        run_theirs(place, small, "parquet", f"(FROM visits EXCEPT ALL FROM '{folder}/copy.parquet') UNION ALL "
+                                            f"(FROM '{folder}/copy.parquet' EXCEPT ALL FROM visits)")
+        check(not Path(folder, "theirs.jsonl").read_bytes(), "the copy has other rows")
+    rows = [[name, *map(spread, race.values()), number(median(race["first"]) / median(race["second"]))]
+            for name, race in races.items()]
+    return Result(f"{options.rows:,} visits, runs of each side: {options.runs}.\n\n"
+                  + table(["first; second", "first, s", "second, s", "first ÷ second"], rows), flattened("s", races))
+
+
 def main() -> int:
-    parser = command_line("analytics", __doc__, [parquet])
+    parser = command_line("analytics", __doc__, [parquet, costs])
     parser.add_argument("--rows", type=int, default=0, help=f"rows of the largest table ({ROWS})")
     parser.add_argument("--runs", type=int, default=0, help="runs of each query in each engine (3)")
     parser.add_argument("--queries", type=lambda text: text.split(","), default=list(QUERIES), metavar="hours,join")

@@ -167,8 +167,22 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
       rs_test(connector_${suite} TIMEOUT 900 LABEL job SERVERS COMMAND ${command})
       rs_test(connector_${suite}_long TIMEOUT 1800 LABEL job LONG SERVERS COMMAND ${command} --long)
     endforeach()
-    foreach(suite formats parquet_scan postgres_source roles webhooks)
+    foreach(suite formats parquet_scan parquet_joins postgres_source roles webhooks)
       rs_test(connector_${suite} TIMEOUT 900 LABEL job SERVERS COMMAND ${tests}/connectors/${suite} --binary $<TARGET_FILE:rainstorm>)
+    endforeach()
+    foreach(kind values random)  # See docs/internals/design/0088-vectors.md.
+      set(forced ${CMAKE_COMMAND} -E env RS_BATCHES=${kind})
+      rs_test(batches_${kind}_sql_cases TIMEOUT 900 LABEL job
+              COMMAND ${forced} ${tests}/sql_cases/run --in plain kill --binary $<TARGET_FILE:rainstorm>)
+      foreach(suite parquet_scan parquet_joins)
+        rs_test(batches_${kind}_${suite} TIMEOUT 900 LABEL job SERVERS
+                COMMAND ${forced} ${tests}/connectors/${suite} --binary $<TARGET_FILE:rainstorm>)
+      endforeach()
+      foreach(suite jobs/run rows windows over sql)
+        string(REPLACE /run "" name ${suite})
+        rs_test(batches_${kind}_${name} TIMEOUT 1800 LABEL job LONG CLUSTER
+                COMMAND ${forced} ${tests}/${suite} --binary $<TARGET_FILE:rainstorm>)
+      endforeach()
     endforeach()
     rs_test(connector_kafka_acls TIMEOUT 900 LABEL job LONG SERVERS
             COMMAND ${tests}/connectors/kafka_acls --binary $<TARGET_FILE:rainstorm>)

@@ -28,7 +28,8 @@ or from `parse`. A plain line is a row with the one column `line`.
   unnest COLUMN            one row for each element of an array
   lookup TABLE on A[=B]    add the columns of a local csv: or json: file of up
                            to 32 MiB (4 on a cluster); null if no row matches;
-                           reload=10s before `on` follows a file that changes
+                           reload=10s before `on` follows a file that changes,
+                           add=A,B and where=COND take only a part of it
   by A, B                  set the key of the next stats, top, count or operator
   stats A=AGG, ...         one row for each key; without `by`, one row in all
   pivot A using AGG        the same with a column for each value of A; on live

@@ -8,6 +8,7 @@
 #include "codecs/statistics.h"
 #include "connectors/range/range.h"
 #include "embedded/run_table.h"
+#include "embedded/sample_statistics.h"
 #include "format/packing.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
@@ -89,7 +90,12 @@ StatusOr<InputSize> inspect_fixed_files(size_t input, io::Directory* files, JobS
   }
   if (bytes == 0 || !typical.ok()) return size_of_rows(std::max<uint64_t>(bytes, 1), kUsualRowBytes);
   InputSize described = described_rows(typical->codec, largest->path, files);
-  if (described.rows == 0) return size_of_rows(bytes, bytes_per_line(*typical, largest->stat.size, largest->packed));
+  if (described.rows == 0) {
+    InputSize size = size_of_rows(bytes, bytes_per_line(*typical, largest->stat.size, largest->packed));
+    if (const SourceSpec& source = job->source_of(input); source.samples_types && source.table && found.size() == 1)
+      size.columns = statistics_of_sample(*source.table, *typical);
+    return size;
+  }
   const auto file_rows = static_cast<double>(described.rows);
   InputSize size = size_of_rows(bytes, static_cast<double>(largest->stat.size) / file_rows);
   size.columns = std::move(described.columns);

@@ -24,6 +24,8 @@ struct SourceSize {
   uint64_t bytes = 0, rows = 0;  // Estimates for the order of joins. Zero means unknown.
   bool was_sorted = false;  // Release 0.4.0 saw the columns in alphabetical order, although the format is not binary.
   TableStatistics columns = {};
+  // The tables that the script takes from Parquet files into its `lookup` stages may have so many bytes in all.
+  size_t most_lookup_bytes = 0;
 };
 
 // Prepares a job that has one string of a FROM clause, so that bind_job() finds its columns: sets the tables of its

@@ -7,6 +7,7 @@
 #include "cli/notes.h"
 #include "cli/query/sources.h"
 #include "cli/result/changing_result.h"
+#include "embedded/run_options.h"
 #include "embedded/run_snapshot.h"
 #include "embedded/state_folder.h"
 #include "embedded/state_update.h"
@@ -36,7 +37,7 @@ bool is_for_spark(Invocation::Command command, const CommandOptions& options) {
   return command == Invocation::Command::kExport || options.engine.starts_with("spark");
 }
 
-sql::InspectSource sources_of_command(Invocation::Command command, const CommandOptions& options,
+sql::InspectSource sources_of_command(Invocation::Command command, const CommandOptions& options, const RunOptions& run,
                                       const Console& console, const ClientBackend& backend) {
   using Command = Invocation::Command;
   SourceReach reach = SourceReach::kAll;
@@ -48,7 +49,7 @@ sql::InspectSource sources_of_command(Invocation::Command command, const Command
   deps.watch.warn = [&console, json = options.json](const std::string& text) { console.err(warning_line(text, json)); };
   if (!options.quiet)
     deps.watch.note = [&console, json = options.json](const std::string& text) { console.err(note_line(text, json)); };
-  return sources_of_run(std::move(deps), reach, console);
+  return sources_of_run(std::move(deps), reach, console, with_memory(run).memory_bytes);
 }
 }  // namespace
 
@@ -67,8 +68,8 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to_run.emits_changes = !options.emit.empty();
     to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&
                          !options.json && options.emit.empty() && !options.engine.starts_with("spark");
-    RS_ASSIGN_OR_RETURN(
-        compiled, compile_query(to_run, sources_of_command(to->command, options, console, backend), backend.directory));
+    RS_ASSIGN_OR_RETURN(compiled, compile_query(to_run, sources_of_command(to->command, options, run, console, backend),
+                                                backend.directory));
     to->compiled = std::move(compiled);
   }
   const bool checks = to->command == Invocation::Command::kCheck;

@@ -1,5 +1,6 @@
 #include "cli/query/sources.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -13,6 +14,8 @@
 
 namespace rs {
 namespace {
+// A table cannot spill, and is in memory about six times while the job starts.
+constexpr uint64_t kMostLocalLookupBytes = uint64_t{64} << 20, kMemoryPerLookupByte = 32;
 using InspectInput = std::function<StatusOr<InputSize>(size_t input, JobSpec* job)>;
 
 // A source that has its table already is not looked at again, unless its size is needed.
@@ -37,14 +40,18 @@ StatusOr<InputSize> inspect_within(SourceReach reach, const InspectionDeps& deps
 }
 }  // namespace
 
-sql::InspectSource sources_of_run(InspectionDeps deps, SourceReach reach, const Console& console) {
-  return [deps = std::move(deps), reach, &console](JobSpec* job) -> StatusOr<sql::SourceSize> {
+sql::InspectSource sources_of_run(InspectionDeps deps, SourceReach reach, const Console& console,
+                                  uint64_t memory_bytes) {
+  return [deps = std::move(deps), reach, memory_bytes, &console](JobSpec* job) -> StatusOr<sql::SourceSize> {
     resolve_local_programs(job, console, deps.files);
     const Status read = read_lookup_tables(
         deps.files, job, reach == SourceReach::kOffline ? TableServers() : TableServers{read_database_rows});
     if (reach != SourceReach::kOffline) RS_RETURN_IF_ERROR(read);
-    return inspect_each_input([&](size_t input, JobSpec* each) { return inspect_within(reach, deps, input, each); },
-                              job);
+    const auto inspect = [&](size_t input, JobSpec* each) { return inspect_within(reach, deps, input, each); };
+    RS_ASSIGN_OR_RETURN(size, inspect_each_input(inspect, job));
+    if (reach != SourceReach::kForSpark)
+      size.most_lookup_bytes = std::min(kMostLocalLookupBytes, memory_bytes / kMemoryPerLookupByte);
+    return size;
   };
 }
 
@@ -61,6 +68,7 @@ sql::InspectSource sources_of_submit(const Console& console, ApiClient* client) 
     };
     RS_ASSIGN_OR_RETURN(size, inspect_each_input(inspect, job));
     size.was_sorted = job->source.on_cluster();
+    size.most_lookup_bytes = kMostTappedLookupBytes;
     return size;
   };
 }

@@ -14,7 +14,9 @@ enum class SourceReach {
   kOffline,   // Only the local files that exist.
   kForSpark,  // Spark has its own clients, so a source in another system is left to it if this process cannot read it.
 };
-sql::InspectSource sources_of_run(InspectionDeps deps, SourceReach reach, const Console& console);
+// `memory_bytes` is the job's limit, of which the tables of its lookups may take a part.
+sql::InspectSource sources_of_run(InspectionDeps deps, SourceReach reach, const Console& console,
+                                  uint64_t memory_bytes = 0);
 
 // A node samples what lies in other systems, because it has the connections. `client` has chosen its node.
 sql::InspectSource sources_of_submit(const Console& console, ApiClient* client);

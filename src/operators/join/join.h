@@ -30,5 +30,6 @@ struct JoinFacts {
 // Both require a complete verb of plan_join(). join_facts() also accepts one that was read from a stored plan.
 JoinFacts join_facts(const Verb& join);
 // The verb whose combiner sends the rows of one input, for OutputSpec::combine. `side` is 0 for left and 1 for right.
-VerbPtr join_input_verb(const Verb& join, size_t side);
+// With `filters`, it leaves out the rows that a `where` after the join rejects. An update could change that stage.
+VerbPtr join_input_verb(const Verb& join, size_t side, bool filters = false);
 }  // namespace rs

@@ -11,6 +11,7 @@
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
 #include "operators/table/event_time.h"
+#include "rows/expr/evaluator.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/times.h"
 #include "rows/vector/packed.h"
@@ -28,6 +29,7 @@ class JoinSender final : public RowSender {
  public:
   explicit JoinSender(const JoinInputSpec& spec) : RowSender(spec.program), spec_(spec), encoder_(spec.packs_words) {
     if (spec.passes_null_times) pass_null_times();
+    if (spec.later_condition) later_condition_.emplace(*spec.later_condition);
   }
   void use_filter(const KeySet* keys) override { filter_ = keys; }
 
@@ -35,7 +37,7 @@ class JoinSender final : public RowSender {
   [[gnu::flatten]] void encode(const rows::RowBatch& batch, std::string_view) override {
     key_vectors_.clear();
     for (const rows::Slot slot : spec_.keys) key_vectors_.push_back(batch.slots.vector(slot));
-    rows::Selected passed = batch.rows;
+    rows::Selected passed = later_condition_ ? rows_that_may_pass(batch) : batch.rows;
     for (size_t i = 0; i < key_vectors_.size() && filter_ != nullptr; ++i)
       if (has_integer_words(key_vectors_[i]) && filter_->bitmap(i) != nullptr) passed = rows_in_bitmap(i, passed);
     write_keys(batch, passed);
@@ -50,6 +52,18 @@ class JoinSender final : public RowSender {
       std::memcpy(body, &time, sizeof time);
       end_entry(body, encoder_.put(rows_[i], spec_.is_timed ? body + sizeof time : body), hashes_[i]);
     }
+  }
+
+  // A row on which the condition fails is sent, because that is an error only if the row has a match.
+  [[gnu::noinline]] rows::Selected rows_that_may_pass(const rows::RowBatch& batch) {
+    rows::Refusals refusals;
+    wanted_.assign(batch.rows.begin(), batch.rows.end());
+    later_condition_.value().filter({&batch.slots, batch.arena, &refusals}, &wanted_);
+    if (refusals.empty()) return wanted_;
+    for (const rows::Refusal& refusal : refusals) wanted_.push_back(refusal.row);
+    std::ranges::sort(wanted_);
+    wanted_.erase(std::ranges::unique(wanted_).begin(), wanted_.end());
+    return wanted_;
   }
 
   // The rows may be the result of an earlier call.
@@ -145,11 +159,12 @@ class JoinSender final : public RowSender {
   const JoinInputSpec& spec_;
   const KeySet* filter_ = nullptr;
   rows::RowEncoder encoder_;
+  std::optional<rows::Evaluator> later_condition_;
 
   // These belong to the batch at hand.
   std::vector<rows::Vector> key_vectors_;
   std::span<const rows::Column> values_;
-  std::vector<uint32_t> passed_;
+  std::vector<uint32_t> wanted_, passed_;
   std::vector<uint32_t> rows_;  // Those that are sent. The next two have an element for each.
   std::vector<std::string_view> keys_;
   std::vector<uint64_t> hashes_;

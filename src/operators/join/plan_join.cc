@@ -10,6 +10,7 @@
 #include "base/rules.h"
 #include "operators/join/join.h"
 #include "operators/join/join_words.h"
+#include "operators/join/later_condition.h"
 #include "operators/join/specs.h"
 #include "operators/table/passed_times.h"
 #include "operators/table/row_join.h"
@@ -77,6 +78,7 @@ class JoinPlanner {
     const Rules& rules = *rows_[kLeftSide]->rules;
     for (JoinInputSpec& input : inputs_) input.packs_words = rules.packs_words && !spec_.has_weights;
     const bool has_range = rules.joins_ranges && !spec_.is_left && !spec_.is_timed() && !spec_.has_weights;
+    const bool may_filter = rules.uses_statistics && !spec_.is_timed() && !spec_.has_weights;
     spec_.shift_micros = inputs_[kLeftSide].shift_micros = moves_[kLeftSide] - moves_[kRightSide];
     if (std::abs(spec_.shift_micros) > kMaxSpanMicros)
       return rows::expression_error(words_.within_at, "the two times are moved apart by more than ten years",
@@ -90,12 +92,13 @@ class JoinPlanner {
                  .shared_keys = shared_keys_,
                  .windowed = window_.has_value(),
                  .has_weights = spec_.has_weights,
-                 .complete = [verb, has_range, inputs = inputs_, keys = key_names_,
+                 .complete = [verb, has_range, may_filter, inputs = inputs_, keys = key_names_,
                               weights = std::array{rows_[kLeftSide]->weight(), rows_[kRightSide]->weight()}](
                                  std::array<JoinInputProgram, 2> programs, const rows::Program& after) {
                    if (has_range)
                      verb->spec.inequalities = inequalities_after(after, programs[kLeftSide].carried.size());
                    complete(inputs, weights, keys, std::move(programs), verb.get());
+                   if (may_filter) add_filtering_inputs(after, verb.get());
                  }};
     RowBuilder& joined = *rows_[kLeftSide];
     rows_[kRightSide]->take_program(join.inputs[kRightSide].results);
@@ -121,6 +124,21 @@ class JoinPlanner {
       verb->inputs[side] = verb->spec.has_weights ? weighted::weighted_verb(weighted::WeightedJoinInput{
                                                         std::move(inputs[side]), weights[side], side == kRightSide})
                                                   : make_join_input_verb(std::move(inputs[side]));
+    }
+  }
+
+  // A right row that is left out would turn its pairs into unmatched rows of a left join.
+  static void add_filtering_inputs(const rows::Program& after, JoinVerb* verb) {
+    size_t first = 0;
+    for (size_t side = kLeftSide; side <= (verb->spec.is_left ? kLeftSide : kRightSide); ++side) {
+      const JoinInputSpec& plain = *options_of<JoinInputSpec>(*verb->inputs[side]);
+      std::optional<rows::Expression> condition = later_condition(after, plain.carried, first);
+      first += std::max<size_t>(plain.carried.size(), 1);
+      verb->filtering_inputs[side] = nullptr;
+      if (!condition) continue;
+      JoinInputSpec filtering = plain;
+      filtering.later_condition = std::move(condition);
+      verb->filtering_inputs[side] = make_join_input_verb(std::move(filtering));
     }
   }
 
@@ -331,5 +349,8 @@ JoinFacts join_facts(const Verb& join) {
           .stored_form = spec.stored_form};
 }
 
-VerbPtr join_input_verb(const Verb& join, size_t side) { return joins::planned_join(join).inputs.at(side); }
+VerbPtr join_input_verb(const Verb& join, size_t side, bool filters) {
+  const JoinVerb& verb = joins::planned_join(join);
+  return filters && verb.filtering_inputs.at(side) != nullptr ? verb.filtering_inputs[side] : verb.inputs.at(side);
+}
 }  // namespace rs

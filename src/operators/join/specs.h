@@ -55,6 +55,8 @@ struct JoinInputSpec {
   bool passes_null_times = false;       // A row without a time matches nothing, like one without a key.
   int64_t shift_micros = 0;             // On the left input, that of JoinSpec.
   bool packs_words = false;             // See rows/vector/packed.h.
+  // A row is not sent if this is false or null for it. Only jobs without a state have it, so it is not stored.
+  std::optional<rows::Expression> later_condition = {};
 
   uint8_t version() const { return packs_words ? 4 : passes_null_times || shift_micros != 0 ? 3 : 1; }
 };
@@ -97,7 +99,8 @@ class JoinVerb final : public Verb {
 
   JoinSpec spec;
   std::array<VerbPtr, 2> inputs;
-  bool stores_right = false;  // The tasks record this (TaskSpec::stores_right).
+  std::array<VerbPtr, 2> filtering_inputs;  // Each is null unless it has a JoinInputSpec::later_condition.
+  bool stores_right = false;                // The tasks record this (TaskSpec::stores_right).
 };
 
 std::vector<rows::Slot> used_slots(const DedupWithinSpec& spec);

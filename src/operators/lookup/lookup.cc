@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -132,8 +133,16 @@ StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
     } else if (word->starts_with("reload=")) {
       RS_ASSIGN_OR_RETURN(ns, parse_reload(std::string_view(*word).substr(word->find('=') + 1)));
       words.reload_ns = ns;
-    } else if (*word == "add=all") {
+    } else if (word->starts_with("add=")) {
       words.adds_keys = true;
+      const std::vector<std::string> names = absl::StrSplit(word->substr(word->find('=') + 1), ',');
+      if (std::ranges::count(names, "") > 0)
+        return wrong_lookup("add= expects `all`, or columns with commas between them");
+      words.added.clear();
+      if (*word != "add=all") std::ranges::transform(names, std::back_inserter(words.added), lookup_column_name);
+    } else if (word->starts_with("where=")) {
+      words.condition = word->substr(word->find('=') + 1);
+      if (words.condition.empty()) return wrong_lookup("where= expects a condition, as in where='rate > 1'");
     } else {
       words.source.push_back(*word);
     }

@@ -18,7 +18,9 @@ struct LookupWords {
   };
   std::vector<std::string> source;  // A source such as csv:PATH, and its options.
   std::string prefix;               // For the names of the added columns.
-  bool adds_keys = false;           // `add=all`: the keys are added too, and no row may be repeated.
+  bool adds_keys = false;           // It has add=, so keys may be added too, and no row may be repeated.
+  std::vector<std::string> added;   // The columns after add=. It is empty for `all`.
+  std::string condition;            // After where=. The table has only the rows that meet it.
   int64_t reload_ns = 0;            // How often the table is checked for a new version. Zero: never.
   std::vector<Key> keys;            // Never empty.
   std::string pin;                  // The last word if it is a pin, as in the text that a node gets.
@@ -35,6 +37,7 @@ struct LookupTable {
   std::string rows = {};             // See rows::Lookup::table.
   std::string schema = {};           // The types of the columns, if the stage names a binary format.
   bool is_reloaded = false;          // It is only the first version. Older nodes cannot decode such a table.
+  bool is_current = false;           // This process has read it, and not restored it. This is not stored.
 };
 template <class Fields>
 void fields_of(LookupTable::Column& column, Fields& f) {

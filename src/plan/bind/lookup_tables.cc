@@ -2,16 +2,19 @@
 
 #include <algorithm>
 #include <memory>
-#include <unordered_map>
+#include <numeric>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
+#include "codecs/file_codec.h"
+#include "connectors/columnar/whole_file.h"
 #include "connectors/file/inputs.h"
 #include "connectors/file/split_reader.h"
 #include "connectors/postgres/source/planned_settings.h"
@@ -27,9 +30,11 @@
 #include "plan/syntax/words.h"
 #include "plan/table/ends.h"
 #include "plan/table/recognize.h"
+#include "rows/expr/bind.h"
 #include "rows/program/lookup_table.h"
 #include "rows/program/runner.h"
 #include "rows/value/convert.h"
+#include "rows/vector/packed.h"
 
 namespace rs {
 namespace {
@@ -73,6 +78,11 @@ Status check_reload_on_cluster(const LookupWords& words) {
                     {{"next", "store it with rainstorm fs put FILE NAME, and write lookup " + format + ":hydfs:NAME"}});
 }
 
+// True if only some columns of the table's files are read, so that their size has no limit.
+bool reads_by_columns(const LookupWords& words, const SourceSpec& source) {
+  return !words.added.empty() && source.codec == &kParquetCodec;
+}
+
 // Returns a job with only this source, and the files of that source.
 StatusOr<JobSpec> recognize_lookup(const LookupWords& words, uint32_t revision, io::Directory* directory,
                                    std::vector<InputFile>* files) {
@@ -84,12 +94,13 @@ StatusOr<JobSpec> recognize_lookup(const LookupWords& words, uint32_t revision, 
   RS_ASSIGN_OR_RETURN(inputs, expand_inputs(job.source, *directory));
   uint64_t bytes = 0;
   for (const InputPath& input : inputs) bytes += input.stat.size;
-  RS_RETURN_IF_ERROR(check_lookup_file_bytes(words, bytes));
+  const bool is_read_whole = !reads_by_columns(words, job.source);
+  if (is_read_whole) RS_RETURN_IF_ERROR(check_lookup_file_bytes(words, bytes));
   JobSpec hinted = job;  // The names of the keys help to find the header.
   hinted.stages = {{.kind = StageSpec::Kind::kVerb, .argv = {"by"}}};
   for (const LookupWords::Key& key : words.keys) hinted.stages[0].argv.push_back(key.of_table);
   RS_ASSIGN_OR_RETURN(table, recognize_table(hinted, inputs.size(), [&](size_t file) {
-                        return sample_file(inputs[file].path, inputs[file].stat.size, *directory);
+                        return sample_file(inputs[file].path, inputs[file].stat.size, *directory, is_read_whole);
                       }));
   RS_CHECK(table.files.size() == inputs.size(), "each file of the table was looked at");
   for (size_t i = 0; i < inputs.size(); ++i)
@@ -159,36 +170,61 @@ std::vector<std::string> json_keys_of(std::string_view lines) {
 // Writes the parsed rows in the typed form. Slot 1 and those after it hold the keys, and then the other columns.
 class LookupWriter final : public rows::RowReceiver {
  public:
-  LookupWriter(const LookupWords& words, LookupTable* table)
-      : name_(words.source[0]), allows_repeats_(!words.adds_keys), table_(*table) {}
+  LookupWriter(const LookupWords& words, bool packs, LookupTable* table)
+      : name_(words.source[0]),
+        allows_repeats_(!words.adds_keys),
+        table_(*table),
+        slots_(table->keys + table->columns.size()),
+        encoder_(packs) {
+    std::iota(slots_.begin(), slots_.end(), 1);
+  }
 
   Status take(const rows::RowBatch& batch) override {
-    RS_CHECK(batch.slots.size() == 1 + table_.keys + table_.columns.size(), "each column has a slot");
+    RS_CHECK(batch.slots.size() > slots_.size(), "each column has a slot");
+    encoder_.begin_batch(batch.slots, slots_, batch.rows);
     for (const uint32_t row : batch.rows) RS_RETURN_IF_ERROR(add(batch, row));
     return table_.rows.size() > kMostEncodedLookupBytes / 4 * 3 ? lookup_too_long(name_) : Ok();
   }
   Status refuse(std::string_view, const Status& why) override { return in_lookup_table(why, name_); }
 
  private:
+  // Returns false if the row has no key.
+  bool read_key(const rows::RowBatch& batch, uint32_t row) {
+    key_.clear();
+    return std::ranges::all_of(std::span(slots_).first(table_.keys), [&](rows::Slot slot) {
+      const rows::Vector vector = batch.slots.vector(slot);
+      if (vector.form.type != rows::WordType::kExact || vector.form.scale != 0)
+        return rows::put_lookup_key(batch.slots[slot][row], &key_);
+      char key[rows::kIntegerKeyBytes];
+      rows::put_integer_key(vector.words[row], key);
+      key_.append(key, sizeof key);
+      return !vector.has_null_word(row);
+    });
+  }
+
   // A row without a key matches nothing. A row that is repeated exactly changes nothing.
   Status add(const rows::RowBatch& batch, uint32_t row) {
-    std::string key;
-    for (size_t slot = 1; slot <= table_.keys; ++slot)
-      if (!rows::put_lookup_key(batch.slots[slot][row], &key)) return Ok();
+    if (!read_key(batch, row)) return Ok();
+    char* const begin = rows::room_in(&line_, encoder_.most_bytes(row) + 1);
+    char* const end = encoder_.put(row, begin);
+    *end = '\n';
+    const std::string_view line(begin, end + 1);
     std::string& text = table_.rows;
-    const size_t begin = text.size();
-    size_t values = begin;
-    for (size_t slot = 1; slot < batch.slots.size(); ++slot) {
-      rows::put_typed(batch.slots[slot][row], &text);
-      text += slot + 1 < batch.slots.size() ? '\t' : '\n';
-      if (slot == table_.keys) values = text.size();
+    if (const auto number = static_cast<uint64_t>(rows::integer_of_key(key_).value_or(-1));
+        !allows_repeats_ && number < kSmallKeys) {
+      if (number >= has_small_integer_.size()) has_small_integer_.resize(2 * number + 1);
+      if (has_small_integer_[number]) return duplicate(batch, row);
+      has_small_integer_[number] = true;
+      text += line;
+      return Ok();
     }
-    const auto [earlier, is_new] = values_at_.try_emplace(std::move(key), values);
-    if (is_new) return Ok();
-    const std::string_view own = std::string_view(text).substr(values);
-    if (!allows_repeats_ || text.compare(earlier->second, own.size(), own) != 0) return duplicate(batch, row);
-    text.resize(begin);
-    return Ok();
+    size_t key_bytes = 0;
+    for (size_t key = 0; key < table_.keys; ++key) key_bytes = line.find('\t', key_bytes) + 1;
+    const std::string_view own = line.substr(key_bytes);
+    const auto [earlier, is_new] = values_at_.try_emplace(key_, text.size() + key_bytes);
+    if (is_new) text += line;
+    return is_new || (allows_repeats_ && text.compare(earlier->second, own.size(), own) == 0) ? Ok()
+                                                                                              : duplicate(batch, row);
   }
 
   Status duplicate(const rows::RowBatch& batch, uint32_t row) const {
@@ -204,11 +240,25 @@ class LookupWriter final : public rows::RowReceiver {
         {{"next", "name more columns after `on`, or keep one row for each key with dedup"}});
   }
 
+  static constexpr uint64_t kSmallKeys = uint64_t{1} << 24;
   const std::string name_;
   const bool allows_repeats_;
   LookupTable& table_;
-  std::unordered_map<std::string, size_t> values_at_;  // For each key, where the rest of its row starts in table_.rows.
+  std::vector<rows::Slot> slots_;
+  rows::RowEncoder encoder_;
+  std::string key_;
+  std::vector<char> line_;
+  std::vector<bool> has_small_integer_;                 // It stands in for the map where rows may not be repeated.
+  absl::flat_hash_map<std::string, size_t> values_at_;  // For each key, where the rest of its row starts in the rows.
 };
+
+StatusOr<uint32_t> index_of_lookup_column(const LookupWords& words, const std::string& name, TableColumns* columns) {
+  const StatusOr<NamedColumn> column = columns->find(name);
+  if (column.ok()) return column->place.number - 1;
+  return make_error(
+      ErrorId::kNoColumn, absl::StrCat(words.source[0], ": ", report_of(column.status()).message),
+      {{"columns", names_text(columns->names)}, {"next", "name only columns of the table in add= and where="}});
+}
 
 // The indexes of the table's columns, with the keys first.
 StatusOr<std::vector<uint32_t>> lookup_order(const LookupWords& words, TableColumns columns) {
@@ -221,6 +271,11 @@ StatusOr<std::vector<uint32_t>> lookup_order(const LookupWords& words, TableColu
                          {"next", absl::StrCat("name the table's column too: on ", key.of_row, "=COLUMN")}});
     order.push_back(column->place.number - 1);
   }
+  for (const std::string& name : words.added) {
+    RS_ASSIGN_OR_RETURN(index, index_of_lookup_column(words, name, &columns));
+    if (std::count(order.begin() + std::ssize(words.keys), order.end(), index) == 0) order.push_back(index);
+  }
+  if (!words.added.empty()) return order;
   const std::vector<uint32_t> keys = order;
   for (uint32_t i = 0; i < columns.names.size(); ++i)
     if (words.adds_keys || std::ranges::count(keys, i) == 0) order.push_back(i);
@@ -256,6 +311,51 @@ StatusOr<std::vector<uint32_t>> later_lookup_order(const LookupWords& words, con
   return order;
 }
 
+// The program parses the columns of `order` into the slots from 1 on, and keeps the rows that meet where=.
+StatusOr<rows::Program> lookup_program(const LookupWords& words, const JobSpec& job, TableColumns columns,
+                                       const std::vector<uint32_t>& order) {
+  const SourceTable& source = job.source.table.value();
+  const bool is_json = source.format == TableFormat::kJson;
+  using Kind = rows::InputFormat::Kind;
+  rows::Parse parse{.format = {.kind = is_json ? Kind::kJson : Kind::kCsv, .dialect = source.dialect}};
+  rows::Program program;
+  const auto add = [&](uint32_t i) {
+    parse.columns.push_back({.position = i, .mark = columns.decimals[i], .slot = program.slots});
+    if (is_json) parse.columns.back().path = {{.name = columns.names[i]}};
+    return program.slots++;
+  };
+  std::ranges::for_each(order, add);
+  if (!words.condition.empty()) {
+    const auto bind_column = [&](const rows::Syntax& name) -> StatusOr<rows::BoundColumn> {
+      RS_ASSIGN_OR_RETURN(index, index_of_lookup_column(words, name.path.at(0).name, &columns));
+      return rows::BoundColumn{.slot = add(index), .rest = {name.path.begin() + 1, name.path.end()}};
+    };
+    const StatusOr<rows::Syntax> tree = rows::parse_expression(words.condition);
+    StatusOr<rows::Expression> condition =
+        tree.ok() ? rows::bind_condition(*tree, words.condition, {.column = bind_column, .rules = &job.rules()})
+                  : tree.status();
+    if (!condition.ok())
+      return make_error(ErrorId::kLookupTable, "in where= of lookup: " + report_of(condition.status()).message,
+                        {{"columns", names_text(columns.names)}, {"next", "write a condition on the table's columns"}});
+    program.steps.emplace_back(rows::Filter{*std::move(condition)});
+  }
+  program.steps.emplace(program.steps.begin(), std::move(parse));
+  return program;
+}
+
+Status scan_lookup_columns(const JobSpec& job, const std::vector<InputFile>& files, const rows::Program& program,
+                           io::Directory* directory, LookupWriter* writer) {
+  columnar::ScanPlan plan{.paths = std::vector<JsonPath>(),
+                          .programs = {&program},
+                          .directories = parse_schema(job.source.table.value().syntax.directories).value_or(DataType()),
+                          .keeps_json_nulls = job.rules().has_all_parquet_types};
+  for (const rows::ParsedColumn& column : std::get<rows::Parse>(program.steps[0]).columns)
+    if (std::ranges::count(*plan.paths, column.path) == 0) plan.paths->push_back(column.path);
+  for (const InputFile& file : files)
+    RS_RETURN_IF_ERROR(columnar::scan_whole_file(file, *job.source.codec, plan, directory, *writer));
+  return Ok();
+}
+
 // `first` is null unless this is a later version.
 StatusOr<LookupTable> read_lookup_table(const LookupWords& words, uint32_t revision, const LookupTable* first,
                                         io::Directory* directory, std::vector<std::string>* notes) {
@@ -264,9 +364,13 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, uint32_t revis
   SourceTable source = job.source.table.value_or(SourceTable());
   source.schema = schema_for_rules(source.schema, job.rules());
   const bool is_json = source.format == TableFormat::kJson;
-  RS_ASSIGN_OR_RETURN(lines, read_lookup_rows(job, files, directory, first != nullptr && !is_json));
+  const bool by_columns = reads_by_columns(words, job.source);
+  RS_ASSIGN_OR_RETURN(
+      lines, by_columns ? std::string() : read_lookup_rows(job, files, directory, first != nullptr && !is_json));
   notes->insert(notes->end(), source.notes.begin(), source.notes.end());
   TableColumns columns{.names = is_json ? json_keys_of(lines) : source.names, .decimals = source.decimals};
+  const DataType declared = parse_schema(by_columns ? source.schema : "").value_or(DataType());
+  for (const DataType& column : declared.children) columns.names.push_back(column.name);
   if (columns.names.size() > kMostLookupColumns)
     return lookup_too_large(words.source[0], absl::StrCat(kMostLookupColumns, " columns"));
   columns.decimals.resize(columns.names.size(), DecimalMark::kPlain);
@@ -275,16 +379,11 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, uint32_t revis
 
   LookupTable table{.keys = static_cast<uint32_t>(words.keys.size()), .is_reloaded = words.reload_ns > 0};
   if (job.source.codec != nullptr) table.schema = source.schema;
-  using Kind = rows::InputFormat::Kind;
-  rows::Parse parse{.format = {.kind = is_json ? Kind::kJson : Kind::kCsv, .dialect = source.dialect}};
-  rows::Program program;
-  for (const uint32_t i : order) {
-    parse.columns.push_back({.position = i, .mark = columns.decimals[i], .slot = program.slots++});
-    if (is_json) parse.columns.back().path = {{.name = columns.names[i]}};
-    if (parse.columns.size() > table.keys) table.columns.push_back({columns.names[i], columns.decimals[i]});
-  }
-  program.steps.emplace_back(std::move(parse));
-  LookupWriter writer(words, &table);
+  for (const uint32_t i : std::span(order).subspan(table.keys))
+    table.columns.push_back({columns.names[i], columns.decimals[i]});
+  RS_ASSIGN_OR_RETURN(program, lookup_program(words, job, columns, order));
+  LookupWriter writer(words, by_columns && job.rules().packs_words, &table);
+  if (by_columns) RS_RETURN_IF_ERROR(scan_lookup_columns(job, files, program, directory, &writer));
   rows::Runner runner(program);
   if (!lines.empty()) RS_RETURN_IF_ERROR(runner.add(lines, writer));
   RS_RETURN_IF_ERROR(runner.flush(writer));
@@ -371,13 +470,14 @@ StatusOr<LookupTable> read_later_version(const LookupWords& words, const LookupT
 Status read_lookup_tables(io::Directory* files, JobSpec* job, const TableServers& servers) {
   Status first_error;
   for (StageSpec& stage : job->stages) {
-    if (!is_lookup(stage)) continue;
+    if (!is_lookup(stage) || (stage.origin && stage.table && stage.table->is_current)) continue;
     RS_ASSIGN_OR_RETURN(words, parse_lookup_words(stage.argv));
     if (!words.pin.empty()) stage.argv.pop_back();  // The stage was copied from a job on a cluster.
     StatusOr<LookupTable> table =
         read_first_version(words, files, servers, sampling_revision(job->revision.number), &job->notes);
     first_error.Update(table.status());
     if (!table.ok()) continue;  // A state may have a copy of this one, and still needs to know the others.
+    table->is_current = true;
     stage.reads = table_pin(encode_lookup_table(*table));
     stage.table = std::make_shared<const LookupTable>(*std::move(table));
   }

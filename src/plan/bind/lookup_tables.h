@@ -48,10 +48,11 @@ using PinnedTables = std::map<std::string, std::string>;  // Encoded tables, by 
 Status check_shipped_table_bytes(size_t bytes);
 Status give_shipped_tables(const PinnedTables& tables, JobSpec* job);  // kLookupTable if one is missing.
 
+constexpr size_t kMostTappedLookupBytes = size_t{256} << 10;
 // Each stage after a lookup would repeat its table, so a plan stores its stages for `tap` only if this is true.
 inline bool has_small_tables(const PinnedTables& tables) {
   size_t bytes = 0;
   for (const auto& [pin, table] : tables) bytes += table.size();
-  return bytes <= size_t{256} << 10;
+  return bytes <= kMostTappedLookupBytes;
 }
 }  // namespace rs

@@ -553,7 +553,7 @@ class Planner {
     if (weighted::has_row_without_input(*spec) || options_of<weighted::TemporalFilter>(*spec) != nullptr)
       tick_every(kTimerTickNs);
     const bool serves_join = !traits.passes_rows && may_end_for_join();
-    const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0) : spec;
+    const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0, !options_.state && !cluster_) : spec;
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 0,
                                      traits.passes_rows || ends_early || serves_join));
     if (const Edge& input = logical_.input_of(node());
@@ -562,8 +562,7 @@ class Planner {
                                          "` takes each of them as a new row; for a result over the final values, ",
                                          final_result_advice(job_)));
     const bool written = stage.parallel != 0 && !stage.by_default;
-    const bool single = traits.one_task != nullptr || (traits.one_task_by_default && !written);
-    const uint32_t count = single ? 1 : keyed_task_count(stage);
+    const uint32_t count = traits.one_task || (traits.one_task_by_default && !written) ? 1 : keyed_task_count(stage);
     if (stage.is_join()) shorten_epochs();
     connect(TaskKind::kDurable, count, output, name);
     if (stage.is_join()) RS_RETURN_IF_ERROR(connect_right_input(stage, *spec));
@@ -593,7 +592,8 @@ class Planner {
                       make_error(ErrorId::kNeedsRetractions,
                                  "a left join would have to retract a row without a match when its match comes later",
                                  {{"next", "add `within DURATION of TIME`, put a window before it, or omit `left`"}}));
-    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = join_input_verb(join, 1)}, 1, true));
+    const VerbPtr combine = join_input_verb(join, 1, !options_.state && !cluster_);
+    RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 1, true));
     for (TaskId id : group()) {
       task(id).right_from = static_cast<uint32_t>(task(id).in.size());
       task(id).stores_right = facts.stores_right;

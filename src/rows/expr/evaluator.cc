@@ -58,6 +58,16 @@ void add_column_names(const std::vector<Node>& nodes, uint32_t index, std::vecto
   if (node.kind == Node::Kind::kColumn && std::ranges::count(*names, node.text) == 0) names->push_back(node.text);
   for (const uint32_t argument : node.arguments) add_column_names(nodes, argument, names);
 }
+
+// Returns the column of `COLUMN is not null`, which follows every inner join that is a lookup.
+std::optional<Slot> column_tested_for_values(const std::vector<Node>& nodes, const Node& condition) {
+  const Node* node = &condition;
+  for (const std::string_view function : {"not", "is_null"}) {
+    if (node->kind != Node::Kind::kCall || node->text != function) return std::nullopt;
+    node = &nodes[node->arguments[0]];
+  }
+  return node->kind == Node::Kind::kColumn ? std::optional(node->slot) : std::nullopt;
+}
 }  // namespace
 
 Status check_expression(const Expression& expression) {
@@ -151,6 +161,16 @@ void Evaluator::keep_true(uint32_t index, std::vector<uint32_t>* rows) {
     return;
   }
   uint32_t* kept = rows->data();
+  if (const std::optional<Slot> slot = column_tested_for_values(nodes_, nodes_[index])) {
+    if (const Vector vector = input_.slots->vector(*slot); vector.has_words()) {
+      if (vector.nulls == nullptr) return;
+      for (const uint32_t row : *rows) {
+        *kept = row;
+        kept += 1 - vector.nulls[row];
+      }
+      return rows->resize(static_cast<size_t>(kept - rows->data()));
+    }
+  }
   for_each_truth(index, *rows, [&kept](uint32_t row, Truth found) {
     *kept = row;
     kept += found == Truth::kTrue;

@@ -94,38 +94,11 @@ bool put_lookup_key(const Value& value, std::string* out) {
 bool is_valid_table(const Lookup& lookup) {
   Arena arena;
   std::vector<Value> row;
-  bool valid = !lookup.keys.empty();
+  bool valid = !lookup.keys.empty() && (lookup.table.empty() || lookup.table.back() == '\n');
   for_each_line(lookup.table, [&](std::string_view line) {
     arena.clear();
     valid = valid && read_table_row(line, &arena, &row) && row.size() == lookup.keys.size() + lookup.slots.size();
   });
   return valid;
-}
-
-LookupTable::LookupTable(const Lookup& lookup) : lookup_(lookup), values_(lookup.slots.size()) {
-  const size_t keys = lookup.keys.size();
-  RS_CHECK(keys > 0, "a lookup has a key");
-  positions_.reserve(count_newlines(lookup.table));
-  std::vector<Value> row;
-  for_each_line(lookup.table, [&](std::string_view line) {
-    const bool readable = read_table_row(line, &texts_, &row);
-    RS_CHECK(readable && row.size() == keys + lookup.slots.size(), "the table has been checked");
-    key_.clear();
-    for (size_t i = 0; i < keys; ++i)
-      if (!put_lookup_key(row[i], &key_)) return;
-    if (positions_.try_emplace(key_, values_.size()).second)
-      values_.insert(values_.end(), row.begin() + static_cast<ptrdiff_t>(keys), row.end());
-  });
-}
-
-void LookupTable::run(std::span<Column> slots, Selected rows) {
-  for (const uint32_t row : rows) {
-    key_.clear();
-    bool complete = true;
-    for (const Slot key : lookup_.keys) complete = complete && put_lookup_key(slots[key][row], &key_);
-    const auto found = complete ? positions_.find(key_) : positions_.end();
-    size_t position = found == positions_.end() ? 0 : found->second;
-    for (const Slot slot : lookup_.slots) slots[slot][row] = values_[position++];
-  }
 }
 }  // namespace rs::rows

@@ -2,15 +2,15 @@
 #pragma once
 #include <cstdint>
 #include <cstring>
+#include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "rows/program/program.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
+#include "rows/vector/columns.h"
 
 namespace rs::rows {
 // Appends bytes that are the same for keys that match, and that can be concatenated. Returns false for null and for an
@@ -35,17 +35,29 @@ Value lookup_value(const Value& value, Arena* arena);
 // True if each line of the table has a well-formed value for each key and slot.
 bool is_valid_table(const Lookup& lookup);
 
+struct LookupIndex;
+
+// Runs one Lookup step for one task. The tasks of a process share its index.
 class LookupTable {
  public:
   explicit LookupTable(const Lookup& lookup);  // Its table is valid, and it outlives this object.
-  // Fills the step's slots for the selected rows. If a key occurs twice in the table, the first row counts.
-  void run(std::span<Column> slots, Selected rows);
+  // Sets the step's slots to vectors that are valid until the next call. If a key occurs twice in the table, the first
+  // row counts.
+  void run(Columns* slots, Selected rows);
 
  private:
+  struct Buffers {
+    std::vector<int64_t> words;
+    std::vector<uint8_t> nulls;
+    std::vector<uint32_t> codes;
+  };
+  void find_rows(const Columns& slots, Selected rows);
+
   const Lookup& lookup_;
-  Arena texts_;
-  std::vector<Value> values_;                           // Row by row, without the keys. The first row is all nulls.
-  absl::flat_hash_map<std::string, size_t> positions_;  // In values_.
+  const std::shared_ptr<const LookupIndex> index_;
+  std::vector<uint32_t> found_;  // For each row of the batch, the number of its row in the table.
+  std::vector<uint8_t> is_absent_;
+  std::vector<Buffers> buffers_;  // For each of the step's slots.
   std::string key_;
 };
 }  // namespace rs::rows

@@ -6,6 +6,7 @@
 #include <deque>
 #include <numeric>
 #include <optional>
+#include <random>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "format/text/scan.h"
 #include "rows/expr/evaluator.h"
 #include "rows/program/event_time_step.h"
+#include "rows/program/forced_batches.h"
 #include "rows/program/lookup_table.h"
 #include "rows/program/read_time_step.h"
 #include "rows/value/convert.h"
@@ -58,7 +60,7 @@ struct ReadyStep {
   std::unique_ptr<EventTimeStep> time = {};
   const ReadTime* read_time = nullptr;
   const Parse* of_line = nullptr;  // It is set beside `format` if the step parses the input line.
-  std::vector<Slot> reads = {};
+  std::vector<Slot> reads = {}, writes = {};
 };
 
 static ReadyStep prepare_step(const Step& step) {
@@ -116,6 +118,7 @@ class Runner::State {
       } else {
         frames_.back().steps.push_back(prepare_step(step));
         frames_.back().steps.back().reads = slots_read(step);
+        frames_.back().steps.back().writes = slots_written(step);
         if (EventTimeStep* time = frames_.back().steps.back().time.get()) {
           RS_CHECK(time_ == nullptr, "a program has one event time");
           time_ = time;
@@ -141,7 +144,7 @@ class Runner::State {
       if (!status.ok()) return;
       column[first.size++] = Value::of_text(line);
       first.line_bytes += line.size();
-      if (first.size == capacity_ || first.line_bytes >= kBatchLineBytes) status = flush(to);
+      if (first.size == batch_rows_ || first.line_bytes >= kBatchLineBytes) status = flush(to);
     });
     return status;
   }
@@ -162,6 +165,7 @@ class Runner::State {
       frame.counted_line.reset();
     }
     to_ = nullptr;
+    if (forced_batches.kind == ForcedBatches::Kind::kRandom) batch_rows_ = 1 + (random_() % capacity_ >> random_() % 8);
     return status;
   }
 
@@ -174,7 +178,7 @@ class Runner::State {
   Status add_typed(std::string_view lines, RowReceiver& to) {
     RowFrame& first = frames_.front();
     while (!lines.empty()) {
-      const size_t count = std::min(lines.size(), capacity_ - first.size);
+      const size_t count = std::min(lines.size(), batch_rows_ - first.size);
       Value* const column = first.slots.writable()[kLineSlot].data() + first.size;
       for (size_t i = 0; i < count; ++i) {
         column[i].type = Type::kText;
@@ -182,7 +186,7 @@ class Runner::State {
         column[i].data = lines.data() + i;
       }
       lines.remove_prefix(count);
-      if ((first.size += count) == capacity_) RS_RETURN_IF_ERROR(flush(to));
+      if ((first.size += count) == batch_rows_) RS_RETURN_IF_ERROR(flush(to));
     }
     return Ok();
   }
@@ -229,6 +233,7 @@ class Runner::State {
       if (frame.selected.empty()) break;
       run_step(step, &frame);
       if (!refusals_.empty()) drop_refused(&frame);
+      if (forced_batches.kind != ForcedBatches::Kind::kNone) force_values(step, &frame);
       // A trial must leave the clock alone, because its rows come again.
       PartitionClock* const clock = step.time && pass != RowPass::kTrial ? to_->clock() : nullptr;
       if (clock != nullptr && clock->numbers_rows)
@@ -244,6 +249,7 @@ class Runner::State {
   void run_step(ReadyStep& step, RowFrame* frame) {
     if (typed_ != nullptr && step.of_line != nullptr) return read_typed_columns(*step.of_line, frame);
     if (step.evaluator) return evaluate(step, frame);
+    if (step.table) return step.table->run(&frame->slots, frame->selected);
     if (step.format && step.format->run_on_vectors(&frame->slots, frame->selected, &frame->arena)) return;
     frame->slots.values_of(step.reads, frame->selected);
     const std::span<Column> slots = frame->slots.writable();
@@ -252,9 +258,15 @@ class Runner::State {
       for (const auto& [slot, vector] : step.format->vectors()) frame->slots.set(slot, vector);
       return;
     }
-    if (step.table) return step.table->run(slots, frame->selected);
     if (step.time) return step.time->read_times(slots, frame->selected, &refusals_);
     run_read_time(*step.read_time, to_->clock(), slots, frame->selected, &refusals_);
+  }
+
+  void force_values(const ReadyStep& last, RowFrame* frame) {
+    if (forced_batches.kind == ForcedBatches::Kind::kRandom && random_() % 2 == 0) return;
+    for (const ReadyStep& step : std::span(frame->steps.data(), static_cast<size_t>(&last - frame->steps.data()) + 1))
+      frame->slots.values_of(step.writes, frame->selected);
+    frame->slots.begin_batch(&frame->selected, &frame->arena);
   }
 
   void evaluate(ReadyStep& step, RowFrame* frame) {
@@ -411,7 +423,9 @@ class Runner::State {
     }
   }
 
-  const size_t capacity_;  // Rows in a batch.
+  const size_t capacity_;          // Rows in a batch.
+  size_t batch_rows_ = capacity_;  // These two are for ForcedBatches.
+  std::minstd_rand random_{forced_batches.seed};
   std::deque<RowFrame> frames_;
   EventTimeStep* time_ = nullptr;  // One of the steps of the frames, if the program has it.
   JsonReader arrays_;

@@ -36,8 +36,10 @@ bool narrow_range(const Expr& condition, const PlanBuilder& builder, std::map<co
   const auto [least, greatest] = column->statistics.range.value_or(ColumnStatistics::Range());
   const double values = column->statistics.distinct_values, step = values > 0 ? 1 / values : 0;
   const bool is_upper = is_less == (side == 0), is_strict = condition.text.size() == 1;
-  const double place = greatest > least ? (*constant - least) / (greatest - least) : *constant - least;
-  const double share = place * (1 - step) + (is_upper != is_strict ? step : 0);
+  const double place = greatest > least ? (*constant - least) / (greatest - least) : 0;
+  const double share = *constant < least      ? 0
+                       : *constant > greatest ? 1
+                                              : place * (1 - step) + (is_upper != is_strict ? step : 0);
   RangeShare& kept = (*shares)[column];
   if (is_upper)
     kept.to = std::min(kept.to, share);
@@ -52,11 +54,14 @@ double selectivity_of_test(const Expr& condition, const PlanBuilder& builder) {
     for (const Expr& term : condition.arguments) others *= 1 - selectivity_of(term, builder);
     return 1 - others;
   }
-  if (condition.is_call("not")) return 1 - selectivity_of(condition.arguments[0], builder);
-  if (condition.is_call("is_null")) {
-    const ColumnFacts* const column = source_column(condition.arguments[0], builder);
-    return column != nullptr ? std::max(column->statistics.null_share.value_or(0.1), 0.001) : 0.1;
+  const bool is_negated = condition.is_call("not");
+  if (const Expr& test = is_negated ? condition.arguments[0] : condition; test.is_call("is_null")) {
+    const ColumnFacts* const column = source_column(test.arguments[0], builder);
+    const double share = column != nullptr ? column->statistics.null_share.value_or(0.1) : 0.1;
+    // Who seeks nulls in a column that has none means the rows that an outer join has not matched.
+    return is_negated ? 1 - share : share > 0 ? share : 0.5;
   }
+  if (is_negated) return 1 - selectivity_of(condition.arguments[0], builder);
   const auto count = static_cast<double>(condition.arguments.size());
   if (condition.is_call("in")) {
     const double values = distinct_values_of(condition.arguments[0], builder);

@@ -16,11 +16,20 @@
 #include "sql/algebra/expr.h"
 #include "sql/syntax/ast.h"
 
+namespace rs {
+struct LookupTable;
+}
+
 namespace rs::sql {
 struct LookupKey {
   std::string name;
   bool is_text = false;      // The join compares it by bytes.
   bool is_inferred = false;  // A cell such as NA is null, unless the column is text.
+};
+
+struct PinnedLookup {
+  std::shared_ptr<const LookupTable> table;
+  std::string pin;
 };
 
 // A string after FROM, with what is known about its rows.
@@ -44,10 +53,13 @@ struct Source {
   bool is_reread = false;  // It is a finite columnar source, so each use reads its own columns.
   double rows = 1;
   TableStatistics statistics = {};
-  // It is set for a small CSV file. It returns the size of the table that `lookup` would make with these keys, or
+  // It is set for a small CSV or Parquet file. It returns the table of a `lookup` with these options before `on`, or
   // nothing if that verb would not give the result of a join.
-  std::function<std::optional<size_t>(const std::vector<LookupKey>& keys)> lookup_bytes = {};
-  std::string file_name = {};  // Of that file, without its directory.
+  std::function<std::optional<PinnedLookup>(const std::vector<std::string>& options,
+                                            const std::vector<LookupKey>& keys)>
+      read_lookup = {};
+  size_t most_lookup_bytes = 0;  // Of all such tables of the script.
+  std::string file_name = {};    // Of that file, without its directory.
 };
 
 // One use of a source. Binding adds columns as the query names them.

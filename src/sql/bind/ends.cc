@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "base/rules.h"
+#include "codecs/codec.h"
 #include "format/data_type.h"
 #include "format/text/scan.h"
 #include "io/local_path.h"
@@ -29,6 +30,8 @@ namespace rs::sql {
 namespace {
 constexpr double kRowsOfUnknownSource = 10'000, kBytesOfUsualRow = 100;
 constexpr uint64_t kLargestLookupFileBytes = 256u << 10;
+constexpr size_t kMostCsvLookupBytes = size_t{1} << 20;  // On a cluster, the tables are part of the plan.
+constexpr uint64_t kMostScannedLookupRows = 2'000'000;   // One thread reads them, before the job starts.
 
 // Returns "csv:" and the like, or nothing for any other extension.
 std::string format_of_path(std::string path) {
@@ -220,6 +223,7 @@ void describe_types(const JobSpec& job, const SourceAccess& access, const Rules&
 
 // The verb would match a number or a time by value, and a word such as NA by its text.
 bool matches_as_in_sql(const LookupTable& table, const std::vector<LookupKey>& keys) {
+  if (std::ranges::none_of(keys, [](const LookupKey& key) { return key.is_text || key.is_inferred; })) return true;
   bool matches = true;
   rows::Arena arena;
   for_each_line(table.rows, [&](std::string_view line) {
@@ -235,19 +239,41 @@ bool matches_as_in_sql(const LookupTable& table, const std::vector<LookupKey>& k
   return matches;
 }
 
-// Reads the whole table, to see that its keys are unique and that the verb finds the same header.
-std::optional<size_t> lookup_bytes(const std::string& table, const std::vector<std::string>& names,
-                                   const std::vector<LookupKey>& keys, const InspectSource& inspect) {
+// Reads the table, to see that its keys are unique. For CSV, `header` has the names that the verb must find.
+std::optional<PinnedLookup> table_of_lookup(const std::string& words, const std::vector<std::string>& header,
+                                            const std::vector<LookupKey>& keys, const InspectSource& inspect) {
   std::string pairs;
   for (const LookupKey& key : keys) absl::StrAppend(&pairs, pairs.empty() ? "line=" : ",line=", key.name);
-  StatusOr<JobSpec> job = parse_job(absl::StrCat("range:1 | lookup ", table, " add=all on ", pairs));
+  StatusOr<JobSpec> job = parse_job(absl::StrCat("range:1 | lookup ", words, " on ", pairs));
   if (!job.ok() || !inspect(&*job).ok() || job->stages.at(0).table == nullptr) return std::nullopt;
   const LookupTable& read = *job->stages[0].table;
+  if (!header.empty() && !std::ranges::equal(read.columns, header, {}, &LookupTable::Column::name)) return std::nullopt;
+  return matches_as_in_sql(read, keys) ? std::optional(PinnedLookup{job->stages[0].table, job->stages[0].reads})
+                                       : std::nullopt;
+}
+
+void offer_lookup(const JobSpec& job, const SourceSize& size, const InspectSource& inspect, const Rules& rules,
+                  Source* source) {
   std::set<std::string> lower;  // The verb takes names that differ only in case for one.
-  for (const std::string& name : names) lower.insert(absl::AsciiStrToLower(name));
-  if (lower.size() < names.size() || !std::ranges::equal(read.columns, names, {}, &LookupTable::Column::name))
-    return std::nullopt;
-  return matches_as_in_sql(read, keys) ? std::optional(encode_lookup_table(read).size()) : std::nullopt;
+  for (const std::string& name : source->names) lower.insert(absl::AsciiStrToLower(name));
+  // The size of a pipe is given as 1 or 0.
+  if (job.source.scheme != "file" || !job.stages.empty() || job.reads_stdin() || source->has_changes ||
+      job.source.paths.size() != 1 || job.source.paths[0].glob || size.bytes <= 1 ||
+      lower.size() < source->names.size())
+    return;
+  const bool is_csv = source->job.starts_with("csv:") && size.bytes <= kLargestLookupFileBytes;
+  const bool is_parquet = job.source.codec == &kParquetCodec && rules.uses_statistics && size.most_lookup_bytes > 0 &&
+                          size.rows <= kMostScannedLookupRows && job.source.table &&
+                          job.source.table->files.size() == 1;
+  if (!is_csv && !is_parquet) return;
+  source->file_name = job.source.paths[0].text.substr(job.source.paths[0].text.rfind('/') + 1);
+  source->most_lookup_bytes = is_csv ? kMostCsvLookupBytes : size.most_lookup_bytes;
+  source->read_lookup = [table = source->job, header = is_csv ? source->names : std::vector<std::string>(), inspect](
+                            const std::vector<std::string>& options, const std::vector<LookupKey>& keys) {
+    std::string words = table;
+    for (const std::string& option : options) absl::StrAppend(&words, " ", quote_word(option));
+    return table_of_lookup(words, header, keys, inspect);
+  };
 }
 }  // namespace
 
@@ -288,15 +314,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
                 : size.bytes > 0 ? static_cast<double>(size.bytes) / kBytesOfUsualRow + 1
                                  : kRowsOfUnknownSource;
   if (rules.uses_statistics && job.stages.empty()) source.statistics = size.columns;
-  // The size of a pipe is given as 1 or 0.
-  if (source.job.starts_with("csv:") && job.source.scheme == "file" && job.stages.empty() && !job.reads_stdin() &&
-      !source.has_changes && job.source.paths.size() == 1 && !job.source.paths[0].glob && size.bytes > 1 &&
-      size.bytes <= kLargestLookupFileBytes) {
-    source.file_name = job.source.paths[0].text.substr(job.source.paths[0].text.rfind('/') + 1);
-    source.lookup_bytes = [table = source.job, names = source.names, inspect](const std::vector<LookupKey>& keys) {
-      return lookup_bytes(table, names, keys, inspect);
-    };
-  }
+  offer_lookup(job, size, inspect, rules, &source);
   RS_CHECK(source.has_records || !source.names.empty(), "rows have columns");
   return source;
 }

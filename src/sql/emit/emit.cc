@@ -102,7 +102,7 @@ Pipeline Emitter::emit(const RelationPtr& relation) {
   if (const auto found = shared_.find(relation.get()); found != shared_.end()) return found->second;
   Pipeline rows = emit_once(*relation);
   if (explains_) flow_of(relation, rows);
-  if (consumers_.at(relation.get()) > 1 && relation->scan == nullptr) {
+  if (consumers_.at(relation.get()) > 1 && relation->scan == nullptr && !is_read_twice(*relation)) {
     narrow(*relation, &rows);
     const std::string name = share(&rows, relation->at);
     shared_.emplace(relation.get(), rows).first->second.read_result(name);

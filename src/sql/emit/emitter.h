@@ -71,7 +71,16 @@ class Emitter {
   std::pair<Expr, Expr> key_of_cross_join(const Relation& join, Pipeline* left, Pipeline* right);
 
   // These are defined in emit_lookup.cc.
-  std::optional<Scan> as_scan(const Relation& relation) const;
+  struct FilteredScan {
+    Scan scan;
+    std::vector<Expr> conditions = {};  // They use the columns of `of_conditions`.
+    Scan of_conditions = {};
+  };
+  std::optional<FilteredScan> as_scan(const Relation& relation) const;
+  bool is_read_twice(const Relation& relation) const;  // Its two consumers each read it, instead of sharing its rows.
+  bool suits_lookup(const Relation& join, const Source& table) const;
+  std::optional<std::vector<std::string>> lookup_options(const FilteredScan& table, const ColumnSet& added) const;
+  void keep_key_range(const Expr& key, const LookupTable& table, uint32_t at, Pipeline* rows) const;
   std::optional<Pipeline> lookup(const Relation& join);  // Nothing if the join needs the verb `join`.
 
   // This is defined in emit_changes.cc.

@@ -1,6 +1,7 @@
 #include "sql/optimize/conditions.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -33,7 +34,57 @@ void factor(const Expr& disjunction, std::vector<Expr>* conjuncts) {
   }
   conjuncts->push_back(any_of(std::move(rest)));
 }
+
+// True if it only compares columns of final types with constants.
+bool is_plain_comparison(const Expr& condition) {
+  constexpr std::string_view kSigns[] = {"=", "<", "<=", ">", ">=", "in"};
+  if (condition.is_call("or") || condition.is_call("and"))
+    return std::ranges::all_of(condition.arguments, is_plain_comparison);
+  if (condition.kind != Expr::Kind::kCall || std::ranges::count(kSigns, std::string_view(condition.text)) == 0)
+    return false;
+  const Expr& first = condition.arguments[0];
+  const Expr& tested = first.is_call("collate") ? first.arguments[0] : first;
+  return tested.is_column() && tested.type.is_final() &&
+         std::all_of(condition.arguments.begin() + 1, condition.arguments.end(),
+                     [](const Expr& other) { return uses_only(other, {}) && !uses_now(other); });
+}
 }  // namespace
+
+std::vector<Expr> shared_conditions(const std::vector<std::vector<Expr>>& lists) {
+  std::vector<Expr> shared;
+  for (const ColumnId id : columns_of(all_of(lists.at(0)))) {
+    std::set<Expr> terms;
+    for (std::vector<Expr> list : lists) {
+      std::erase_if(list,
+                    [id](const Expr& each) { return columns_of(each) != ColumnSet{id} || !is_plain_comparison(each); });
+      if (list.empty()) terms.clear();
+      if (list.empty()) break;
+      terms.insert(all_of(std::move(list)));
+    }
+    if (!terms.empty()) shared.push_back(any_of({terms.begin(), terms.end()}));
+  }
+  return shared;
+}
+
+std::vector<Expr> carried_conditions(const std::vector<Expr>& known, const std::vector<Expr>& equalities) {
+  const auto is_exact = [](const Expr& value) {
+    return value.is_column() && value.type.is_final() && value.type.is_integer();
+  };
+  std::vector<Expr> carried;
+  for (const Expr& equality : equalities) {
+    if (!equality.is_call("=") || !std::ranges::all_of(equality.arguments, is_exact)) continue;
+    for (size_t side = 0; side < 2; ++side) {
+      const ColumnId from = equality.arguments[side].column;
+      for (const Expr& condition : known) {
+        if (!is_plain_comparison(condition) || columns_of(condition) != ColumnSet{from}) continue;
+        Expr other = substituted(condition, {{from, equality.arguments[1 - side]}});
+        if (std::ranges::count(known, other) + std::ranges::count(carried, other) == 0)
+          carried.push_back(std::move(other));
+      }
+    }
+  }
+  return carried;
+}
 
 std::vector<Expr> factored_conjuncts(const Expr& condition) {
   std::vector<Expr> conjuncts;

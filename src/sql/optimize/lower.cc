@@ -68,7 +68,50 @@ class Lowering {
     return relation;
   }
 
+  bool is_shared(const Relation& relation) const {
+    const auto found = consumers_.find(&relation);
+    return found != consumers_.end() && found->second > 1;
+  }
+
+  // Returns a copy if the relation has only some rows and columns of a small columnar file, and otherwise null.
+  RelationPtr copy_of_small_table(const Relation& table) {
+    using enum Relation::Kind;
+    if (table.kind == kScan)
+      return table.scan->source->is_reread && table.scan->source->read_lookup ? builder_.make(table) : nullptr;
+    const RelationPtr input =
+        table.kind == kFilter || table.kind == kProject ? copy_of_small_table(*table.input()) : nullptr;
+    return input != nullptr ? builder_.with_inputs(table, {input}) : nullptr;
+  }
+
+  // Returns the two inputs of a union, each with the projections that follow the union.
+  std::vector<RelationPtr> branches_of(const Relation& relation) {
+    if (is_shared(relation)) return {};
+    if (relation.kind == Relation::Kind::kUnion) return relation.inputs;
+    if (relation.kind != Relation::Kind::kProject) return {};
+    std::vector<RelationPtr> branches = branches_of(*relation.input());
+    for (RelationPtr& branch : branches) branch = builder_.with_inputs(relation, {branch});
+    return branches;
+  }
+
+  // A join that keeps few rows of a union is made in each branch, where it can become a lookup in the source's tasks.
+  RelationPtr joined_in_branches(const Relation& join) {
+    constexpr int kMostCopies = 8;  // A copy that becomes no lookup is a further input of the job.
+    if (join.kind != Relation::Kind::kJoin || join.join != JoinKind::kInner || !builder_.optimizes ||
+        builder_.has_live_source || join.is_live || join.has_changes || join.has_windows ||
+        table_copies_ == kMostCopies)
+      return nullptr;
+    const RelationPtr& table = join.inputs[1];
+    const RelationPtr copy = table->rows < table->table_rows / 2 ? copy_of_small_table(*table) : nullptr;
+    const std::vector<RelationPtr> branches =
+        copy != nullptr ? branches_of(*join.inputs[0]) : std::vector<RelationPtr>();
+    if (branches.empty()) return nullptr;
+    ++table_copies_;
+    return builder_.unite(builder_.with_inputs(join, {branches[0], table}),
+                          builder_.with_inputs(join, {branches[1], copy}), join.at);
+  }
+
   RelationPtr lower_once(const Relation& original) {
+    if (const RelationPtr united = joined_in_branches(original)) return lower(united);
     if (original.kind == Relation::Kind::kAggregate || original.kind == Relation::Kind::kTop) {
       Relation groups = original;
       groups.inputs = {with_window_last(original.input())};
@@ -205,6 +248,7 @@ class Lowering {
   const std::map<const Relation*, int> consumers_;
   PlanBuilder& builder_;
   std::map<RelationPtr, RelationPtr> done_;
+  int table_copies_ = 0;
 };
 }  // namespace
 

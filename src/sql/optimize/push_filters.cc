@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "base/check.h"
+#include "base/rules.h"
 #include "sql/optimize/conditions.h"
 #include "sql/optimize/event_order.h"
 #include "sql/optimize/join_order.h"
@@ -75,24 +76,43 @@ std::optional<uint64_t> highest_number(const Expr& condition, ColumnId number) {
 
 class FilterPusher {
  public:
-  FilterPusher(const std::vector<RelationPtr>& roots, PlanBuilder* builder)
-      : consumers_(count_consumers(roots)), builder_(*builder) {}
+  // For each shared relation, the conditions of each of its consumers.
+  using Demands = std::map<const Relation*, std::vector<Conditions>>;
+
+  // A shared relation need only have the rows that one of its consumers in `known` wants.
+  FilterPusher(const std::vector<RelationPtr>& roots, Demands known, PlanBuilder* builder)
+      : consumers_(count_consumers(roots)), known_(std::move(known)), builder_(*builder) {}
+  const Demands& demands() const { return demands_; }
 
   // Returns the rows of `relation` that meet the conditions.
   RelationPtr push(const RelationPtr& relation, Conditions conditions) {
     if (builder_.failed()) return relation;
     if (!is_shared(*relation)) return push_into(*relation, std::move(conditions));
-    if (!shared_.contains(relation.get())) shared_[relation.get()] = push_into(*relation, {});
+    if (reorders(*relation)) demands_[relation.get()].push_back(conditions);
+    if (!shared_.contains(relation.get())) {
+      const auto known = known_.find(relation.get());
+      shared_[relation.get()] =
+          push_into(*relation, known == known_.end() ? Conditions() : shared_conditions(known->second));
+    }
     return builder_.filter(shared_[relation.get()], std::move(conditions));
   }
 
  private:
-  // The tables and conditions of adjacent inner joins, and the semi joins among them.
+  // The tables and conditions of adjacent inner joins, and the other joins among them.
   struct JoinGraph {
     std::vector<RelationPtr> tables = {};
     Conditions conditions = {};
     std::vector<const Relation*> semi_joins = {};
+    // These left and anti joins follow the inner ones, from the last to the first. They add `postponed_columns`.
+    std::vector<const Relation*> postponed_joins = {};
+    ColumnSet postponed_columns = {};
+    double largest_table = 0;
   };
+
+  bool reorders(const Relation& relation) const {
+    return builder_.rules->uses_statistics && builder_.optimizes && !builder_.has_live_source &&
+           !builder_.emits_changes && !relation.has_changes && !relation.has_windows;
+  }
 
   // Each consumer repeats the row stages of a source anyway, so each gets its own filters there.
   bool is_shared(const Relation& relation) const {
@@ -262,68 +282,121 @@ class FilterPusher {
         return push(top, {});
     }
     if (is_inner(join, conditions) || join.join == JoinKind::kSemi) {
-      JoinGraph graph{.conditions = std::move(conditions)};
+      JoinGraph graph{.conditions = std::move(conditions), .largest_table = join.table_rows};
       flatten(join, &graph);
       return join_graph(std::move(graph), join.at);
     }
-    RelationPtr left = push(join.inputs[0], take_for_input(&conditions, *join.inputs[0], join.is_live));
-    return builder_.filter(with_left_input(join, std::move(left)), std::move(conditions));
+    const Conditions of_left = take_for_input(&conditions, *join.inputs[0], join.is_live);
+    return builder_.filter(with_left_input(join, push(join.inputs[0], of_left), of_left), std::move(conditions));
   }
 
-  RelationPtr with_left_input(const Relation& join, RelationPtr left) {
+  // All rows of `left` meet the conditions `of_left`.
+  RelationPtr with_left_input(const Relation& join, RelationPtr left, const Conditions& of_left = {}) {
     Conditions own = factored_conjuncts(all_of(join.conditions));
+    Conditions carried = reorders(join) ? carried_conditions(of_left, own) : Conditions();
+    for (Expr& condition : take_within(&carried, columns_of(*join.inputs[1]))) own.push_back(std::move(condition));
     RelationPtr right = push(join.inputs[1], take_within(&own, columns_of(*join.inputs[1])));
     return builder_.join(join.join, std::move(left), std::move(right), std::move(own), join.at);
   }
 
-  void flatten(const Relation& relation, JoinGraph* graph) {
+  // A left or anti join of the largest table has fewer rows after the inner joins, unless one of them needs its
+  // columns.
+  bool may_postpone(const Relation& join, const JoinGraph& graph) const {
+    if (join.kind != RelationKind::kJoin || (join.join != JoinKind::kLeft && join.join != JoinKind::kAnti) ||
+        !reorders(join) || join.inputs[0]->table_rows < graph.largest_table)
+      return false;
+    const ColumnSet own = columns_of(join), added = columns_of(*join.inputs[1]);
+    return !is_inner(join, graph.conditions) && std::ranges::none_of(graph.conditions, [&](const Expr& condition) {
+      return uses_any(condition, added) && !uses_only(condition, own);
+    });
+  }
+
+  void flatten(const Relation& relation, JoinGraph* graph, bool is_postponed = false) {
     const bool is_semi = relation.kind == RelationKind::kJoin && relation.join == JoinKind::kSemi;
     if (is_semi) graph->semi_joins.push_back(&relation);
-    for (Expr& condition : is_semi ? Conditions() : factored_conjuncts(all_of(relation.conditions)))
+    if (is_postponed) graph->postponed_joins.push_back(&relation);
+    if (is_postponed && relation.join == JoinKind::kLeft)
+      graph->postponed_columns.merge(columns_of(*relation.inputs[1]));
+    const bool is_separate = is_semi || is_postponed;
+    for (Expr& condition : is_separate ? Conditions() : factored_conjuncts(all_of(relation.conditions)))
       graph->conditions.push_back(std::move(condition));
-    for (const RelationPtr& input : std::span(relation.inputs).first(is_semi ? 1 : relation.inputs.size())) {
+    for (const RelationPtr& input : std::span(relation.inputs).first(is_separate ? 1 : relation.inputs.size())) {
       const bool is_join =
           input->kind == RelationKind::kJoin && (input->join == JoinKind::kSemi || is_inner(*input, graph->conditions));
-      if ((is_join || input->kind == RelationKind::kFilter) && !is_shared(*input))
-        flatten(*input, graph);
+      const bool postpones = may_postpone(*input, *graph);
+      if ((is_join || postpones || input->kind == RelationKind::kFilter) && !is_shared(*input))
+        flatten(*input, graph, postpones);
       else
         graph->tables.push_back(input);
     }
   }
 
+  // A semi join filters its own table, unless the inner joins leave far fewer rows than that has.
+  void place_semi_joins(JoinGraph* graph, uint32_t at) {
+    constexpr double kLargestShare = 0.1;
+    const bool compares =
+        !graph->semi_joins.empty() && graph->tables.size() > 1 &&
+        std::ranges::all_of(graph->tables, [this](const RelationPtr& each) { return reorders(*each); });
+    const double joined_rows = compares ? join_tables(graph->tables, graph->conditions, at, &builder_)->rows : 0;
+    for (RelationPtr& table : graph->tables) {
+      if (compares && joined_rows < table->rows * kLargestShare) continue;
+      std::erase_if(graph->semi_joins, [&](const Relation* semi) {
+        ColumnSet available = columns_of(*semi->inputs[1]);
+        available.merge(columns_of(*table));
+        if (!uses_only(all_of(semi->conditions), available)) return false;
+        table = with_left_input(*semi, table);
+        return true;
+      });
+    }
+  }
+
   RelationPtr join_graph(JoinGraph graph, uint32_t at) {
     const bool is_live = std::ranges::any_of(graph.tables, &Relation::is_live);
+    Conditions later =
+        take_conditions(&graph.conditions, [&](const Expr& each) { return uses_any(each, graph.postponed_columns); });
+    if (std::ranges::all_of(graph.tables, [this](const RelationPtr& each) { return reorders(*each); }))
+      for (Expr& condition : carried_conditions(graph.conditions, graph.conditions))
+        graph.conditions.push_back(std::move(condition));
     for (RelationPtr& table : graph.tables) {
       const ColumnSet columns = columns_of(*table);
       Conditions own = take_for_input(&graph.conditions, *table, is_live);
       for (const Expr& condition : graph.conditions)
         if (std::optional<Expr> implied = implied_condition(condition, columns)) own.push_back(*std::move(implied));
       table = push(table, std::move(own));
-      std::erase_if(graph.semi_joins, [&](const Relation* semi) {
-        ColumnSet available = columns_of(*semi->inputs[1]);
-        available.insert(columns.begin(), columns.end());
-        if (!uses_only(all_of(semi->conditions), available)) return false;
-        table = with_left_input(*semi, table);
-        return true;
-      });
     }
+    place_semi_joins(&graph, at);
     RelationPtr joined = join_tables(graph.tables, std::move(graph.conditions), at, &builder_);
+    for (const Relation* join : std::views::reverse(graph.postponed_joins)) {
+      joined = with_left_input(*join, joined);
+      joined = builder_.filter(joined, take_within(&later, columns_of(*joined)));
+    }
+    RS_CHECK(later.empty() || builder_.failed(), "the joins have added all columns");
     for (const Relation* semi : graph.semi_joins) joined = with_left_input(*semi, joined);
     return joined;
   }
 
   const std::map<const Relation*, int> consumers_;
+  const Demands known_;
   PlanBuilder& builder_;
   std::map<const Relation*, RelationPtr> shared_;
+  Demands demands_;
 };
 }  // namespace
 
+// The first pass finds what the consumers of shared relations want. If there are any, a second one uses that.
 void push_filters(std::vector<RelationPtr>* roots, PlanBuilder* builder) {
   const std::vector<RelationPtr> originals = *roots;
-  FilterPusher pusher(originals, builder);
-  for (RelationPtr& root : *roots) {
-    RS_CHECK(root->outer.empty(), "a statement has no enclosing query");
-    root = pusher.push(root, {});
-  }
+  const auto push_all = [&](FilterPusher::Demands known) {
+    FilterPusher pusher(originals, std::move(known), builder);
+    for (size_t i = 0; i < originals.size(); ++i) {
+      RS_CHECK(originals[i]->outer.empty(), "a statement has no enclosing query");
+      (*roots)[i] = pusher.push(originals[i], {});
+    }
+    return pusher.demands();
+  };
+  FilterPusher::Demands demands = push_all({});
+  // A relation that a rewrite has made is never shared, so all of these belong to `originals`.
+  std::erase_if(demands, [](const auto& each) { return shared_conditions(each.second).empty(); });
+  if (!demands.empty()) push_all(std::move(demands));
 }
 }  // namespace rs::sql
