@@ -128,6 +128,13 @@ Status RunSite::check_not_input(const std::string& path) const {
   for (size_t input = 0; input < listed.size(); ++input)
     RS_RETURN_IF_ERROR(
         check_output(path, job.source_of(input), listed[input].paths, options_.working_directory, directory_));
+  for (const StageSpec& stage : job.stages) {  // In SQL, the user has written such a table as a source.
+    if (!is_lookup(stage) || !stage.origin) continue;
+    RS_ASSIGN_OR_RETURN(table, lookup_source(parse_lookup_words(stage.argv).value_or(LookupWords())));
+    if (table.scheme != "file") continue;
+    const std::vector<InputPath> paths = expand_inputs(table, directory_).value_or(std::vector<InputPath>());
+    RS_RETURN_IF_ERROR(check_output(path, table, paths, options_.working_directory, directory_));
+  }
   return Ok();
 }
 

@@ -49,7 +49,8 @@ sql::InspectSource sources_of_command(Invocation::Command command, const Command
   deps.watch.warn = [&console, json = options.json](const std::string& text) { console.err(warning_line(text, json)); };
   if (!options.quiet)
     deps.watch.note = [&console, json = options.json](const std::string& text) { console.err(note_line(text, json)); };
-  return sources_of_run(std::move(deps), reach, console, with_memory(run).memory_bytes);
+  // A saved job may run on other files, in which the key of a lookup would no longer be unique.
+  return sources_of_run(std::move(deps), reach, console, options.save.empty() ? with_memory(run).memory_bytes : 0);
 }
 }  // namespace
 

@@ -6,11 +6,16 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "format/table/table_view.h"
+#include "rows/program/lookup_table.h"
 
 namespace rs::columnar {
 namespace {
 void add_reader(const RowInput& input, ScanPlan* plan) {
   plan->programs.push_back(input.program);
+  for (const rows::Step& step :
+       input.program != nullptr ? std::span(input.program->steps) : std::span<const rows::Step>())
+    if (const auto* lookup = std::get_if<rows::Lookup>(&step))
+      plan->lookups.push_back(std::make_shared<rows::LookupTable>(*lookup));
   const auto paths = input.program != nullptr ? rows::typed_paths(*input.program, input.results) : std::nullopt;
   if (!paths) plan->paths.reset();
   if (!plan->paths) return;

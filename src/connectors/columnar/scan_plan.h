@@ -1,6 +1,7 @@
 // What the operators of a source task need from a columnar input. It follows from the graph alone, so a replay reads
 // the same columns (docs/internals/design/0067-formats.md).
 #pragma once
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,7 +20,8 @@ struct ScanPlan {
   // replay.
   bool has_quarantine = false;
   bool keeps_json_nulls = false;
-  std::string reading = {};  // See codecs/container_reading.h.
+  std::vector<std::shared_ptr<const void>> lookups = {};  // They keep the indexes that may_select() reads.
+  std::string reading = {};                               // See codecs/container_reading.h.
 
   bool may_select(const rows::RangeOfPath& range_of) const;
 };

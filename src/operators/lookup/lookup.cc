@@ -126,7 +126,16 @@ StatusOr<LookupWords> parse_lookup_words(VerbWords argv) {
   if (std::ranges::none_of(std::array{"csv:", "json:", "parquet:", "avro:", "postgres:", "postgresql:"}, names_table))
     return wrong_lookup("expected a table: csv:PATH, json:PATH or postgres://HOST/TABLE");
   const auto on = std::ranges::find(argv, "on");
+  const auto count = [&](const char* option) {
+    return std::count_if(argv.begin(), on, [option](const std::string& word) { return word.starts_with(option); });
+  };
+  if (on == argv.end() && count("where=") > 0)
+    return wrong_use("lookup", "expected `on` and the key; a condition with spaces or `>` needs quotes",
+                     "lookup csv:rates.csv where='rate > 1' on currency");
   if (on == argv.end()) return wrong_lookup("expected `on` and the key after the table");
+  if (count("where=") > 1 || (count("add=") > 1 && count("add=") > std::count(argv.begin(), on, "add=all")))
+    return wrong_use("lookup", "add= and where= can each be given once",
+                     "lookup csv:rates.csv add=a,b where='a > 1 and b < 2' on currency");
   for (auto word = argv.begin() + 1; word != on; ++word) {
     if (word->starts_with("prefix=")) {
       words.prefix = word->substr(word->find('=') + 1);

@@ -335,8 +335,10 @@ StatusOr<rows::Program> lookup_program(const LookupWords& words, const JobSpec& 
         tree.ok() ? rows::bind_condition(*tree, words.condition, {.column = bind_column, .rules = &job.rules()})
                   : tree.status();
     if (!condition.ok())
-      return make_error(ErrorId::kLookupTable, "in where= of lookup: " + report_of(condition.status()).message,
-                        {{"columns", names_text(columns.names)}, {"next", "write a condition on the table's columns"}});
+      return make_error(
+          ErrorId::kLookupTable, "in where= of lookup: " + report_of(condition.status()).message,
+          {{"columns", names_text(columns.names)},
+           {"next", R"(write a condition on the table's columns, with text in quotes: where="city = 'Oslo'")"}});
     program.steps.emplace_back(rows::Filter{*std::move(condition)});
   }
   program.steps.emplace(program.steps.begin(), std::move(parse));
@@ -364,7 +366,7 @@ StatusOr<LookupTable> read_lookup_table(const LookupWords& words, uint32_t revis
   SourceTable source = job.source.table.value_or(SourceTable());
   source.schema = schema_for_rules(source.schema, job.rules());
   const bool is_json = source.format == TableFormat::kJson;
-  const bool by_columns = reads_by_columns(words, job.source);
+  const bool by_columns = reads_by_columns(words, job.source) && source.multiline != true;  // Not if it is compressed.
   RS_ASSIGN_OR_RETURN(
       lines, by_columns ? std::string() : read_lookup_rows(job, files, directory, first != nullptr && !is_json));
   notes->insert(notes->end(), source.notes.begin(), source.notes.end());

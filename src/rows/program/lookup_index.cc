@@ -207,6 +207,11 @@ LookupTable::LookupTable(const Lookup& lookup)
   RS_CHECK(!lookup.keys.empty(), "a lookup has a key");
 }
 
+std::optional<std::pair<int64_t, int64_t>> LookupTable::integer_range() const {
+  if (index_->by_integer.empty()) return std::nullopt;
+  return std::pair(index_->least, index_->least + (std::ssize(index_->by_integer) - 1));
+}
+
 void LookupTable::find_rows(const Columns& slots, Selected rows) {
   uint32_t* const found = room_in(&found_, rows.back() + size_t{1});
   const LookupIndex& index = *index_;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "rows/program/program.h"
@@ -44,6 +45,8 @@ class LookupTable {
   // Sets the step's slots to vectors that are valid until the next call. If a key occurs twice in the table, the first
   // row counts.
   void run(Columns* slots, Selected rows);
+  // The least and the greatest key, if all are single integers that lie close together.
+  std::optional<std::pair<int64_t, int64_t>> integer_range() const;
 
  private:
   struct Buffers {

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "base/check.h"
+#include "rows/program/lookup_table.h"
 #include "rows/value/reading.h"
 
 namespace rs::rows {
@@ -40,6 +42,16 @@ class RangeTest {
   void add_columns(const Parse& parse) {
     for (const ParsedColumn& column : parse.columns) paths_[column.slot] = &column.path;
   }
+  // If no key of the table lies in the range, the step gives only nulls.
+  void add_columns(const Lookup& lookup) {
+    const auto path = paths_.find(lookup.keys.at(0));
+    const auto keys = path != paths_.end() ? LookupTable(lookup).integer_range() : std::nullopt;
+    if (!keys) return;
+    const ValueRange values = range_of_(*path->second);
+    if (!may_compare(values, ">=", Value::of_integer(keys->first)) ||
+        !may_compare(values, "<=", Value::of_integer(keys->second)))
+      null_slots_.insert(lookup.slots.begin(), lookup.slots.end());
+  }
   bool may_hold(const Expression& condition) {
     RS_CHECK(!condition.nodes.empty(), "an expression has a root");
     nodes_ = condition.nodes;
@@ -69,6 +81,11 @@ class RangeTest {
     if (node.kind == Node::Kind::kOr) return std::ranges::any_of(arguments, holds);
     if (node.kind != Node::Kind::kCall) return true;
     if (node.text == "is_null") return range(arguments[0]).may_have_nulls;
+    if (const Node& test = nodes_[arguments.empty() ? 0 : arguments[0]];
+        node.text == "not" && test.kind == Node::Kind::kCall && test.text == "is_null") {
+      const Node& tested = nodes_[test.arguments[0]];
+      return tested.kind != Node::Kind::kColumn || !null_slots_.contains(tested.slot);
+    }
     if (node.text == "where") return may_hold_short(arguments);
     if (node.text == "in") {
       const ValueRange values = range(arguments[0]);
@@ -95,6 +112,7 @@ class RangeTest {
 
   const RangeOfPath& range_of_;
   std::map<Slot, const JsonPath*> paths_;
+  std::set<Slot> null_slots_;
   std::span<const Node> nodes_;
   Arena arena_;
 };
@@ -119,6 +137,7 @@ bool may_select(const Program& program, const RangeOfPath& range_of) {
     const bool refuses_nothing = parse_of_json_line(step) != nullptr || std::holds_alternative<Lookup>(step);
     if (!refuses_nothing && !std::holds_alternative<Filter>(step)) break;
     if (const Parse* const parse = parse_of_json_line(step)) test.add_columns(*parse);
+    if (const auto* lookup = std::get_if<Lookup>(&step)) test.add_columns(*lookup);
     if (const auto* filter = std::get_if<Filter>(&step); filter != nullptr && !test.may_hold(filter->condition))
       return false;
   }

@@ -13,7 +13,8 @@ namespace rs::rows {
 std::optional<std::vector<JsonPath>> typed_paths(const Program& program, std::span<const Slot> results);
 
 // False only if the program's first filters reject every row whose values lie in these ranges. Later filters do not
-// count, because a row that they reject may have been refused, or have advanced a clock.
+// count, because a row that they reject may have been refused, or have advanced a clock. It indexes the tables of the
+// program's lookups again unless a LookupTable of each exists.
 using RangeOfPath = std::function<ValueRange(const JsonPath&)>;
 bool may_select(const Program& program, const RangeOfPath& range_of);
 }  // namespace rs::rows

@@ -6,7 +6,6 @@
 #include <deque>
 #include <numeric>
 #include <optional>
-#include <random>
 #include <utility>
 #include <vector>
 
@@ -165,7 +164,7 @@ class Runner::State {
       frame.counted_line.reset();
     }
     to_ = nullptr;
-    if (forced_batches.kind == ForcedBatches::Kind::kRandom) batch_rows_ = 1 + (random_() % capacity_ >> random_() % 8);
+    if (forced_batches.kind == ForcedBatches::Kind::kRandom) batch_rows_ = 1 + (draw() % capacity_ >> draw() % 8);
     return status;
   }
 
@@ -262,8 +261,10 @@ class Runner::State {
     run_read_time(*step.read_time, to_->clock(), slots, frame->selected, &refusals_);
   }
 
+  uint64_t draw() { return (draws_ = draws_ * 6364136223846793005 + 1442695040888963407) >> 33; }
+
   void force_values(const ReadyStep& last, RowFrame* frame) {
-    if (forced_batches.kind == ForcedBatches::Kind::kRandom && random_() % 2 == 0) return;
+    if (forced_batches.kind == ForcedBatches::Kind::kRandom && draw() % 2 == 0) return;
     for (const ReadyStep& step : std::span(frame->steps.data(), static_cast<size_t>(&last - frame->steps.data()) + 1))
       frame->slots.values_of(step.writes, frame->selected);
     frame->slots.begin_batch(&frame->selected, &frame->arena);
@@ -425,7 +426,7 @@ class Runner::State {
 
   const size_t capacity_;          // Rows in a batch.
   size_t batch_rows_ = capacity_;  // These two are for ForcedBatches.
-  std::minstd_rand random_{forced_batches.seed};
+  uint64_t draws_ = forced_batches.seed;
   std::deque<RowFrame> frames_;
   EventTimeStep* time_ = nullptr;  // One of the steps of the frames, if the program has it.
   JsonReader arrays_;

@@ -10,7 +10,6 @@
 #include "operators/lookup/lookup.h"
 #include "plan/syntax/words.h"
 #include "rows/expr/printer.h"
-#include "rows/value/convert.h"
 #include "sql/algebra/keys.h"
 #include "sql/emit/emitter.h"
 
@@ -57,7 +56,8 @@ std::optional<std::vector<LookupKey>> lookup_keys(const Scan& table, const PlanB
     if (!of_table.is_column() || builder.facts(of_table.column).has_mark || of_table.has_type(TypeKind::kBoolean) ||
         !is_plain_column(table.paths.at(of_table.column)))
       return std::nullopt;
-    if (table.source->is_reread && !is_text && !of_table.type.is_integer() && !of_table.has_type(TypeKind::kDate))
+    // An update can reload the table, so nothing that its content decides may make the verb differ from a join.
+    if (table.source->is_reread && !of_table.type.is_integer() && !of_table.has_type(TypeKind::kDate))
       return std::nullopt;
     keys.push_back({table.paths.at(of_table.column)[0], is_text,
                     of_table.type.is_inferred && !of_table.has_type(TypeKind::kText)});
@@ -144,24 +144,6 @@ std::optional<std::vector<std::string>> Emitter::lookup_options(const FilteredSc
   return options;
 }
 
-// If the keys of the table cover only a part of a column's range, a filter lets its source skip row groups.
-void Emitter::keep_key_range(const Expr& key, const LookupTable& table, uint32_t at, Pipeline* rows) const {
-  if (!key.is_column() || !key.type.is_integer() || !key.type.is_final() || table.rows.empty()) return;
-  const std::optional<ColumnStatistics::Range> range = builder_.source_facts(key.column).statistics.range;
-  if (!range) return;
-  int64_t least = INT64_MAX, greatest = INT64_MIN;
-  rows::Arena arena;
-  for (std::string_view rest = table.rows; !rest.empty(); rest.remove_prefix(rest.find('\n') + 1)) {
-    const rows::Value value = rows::read_typed(rest.substr(0, rest.find('\t')), &arena).value_or(rows::Value());
-    least = std::min(least, value.integer);
-    greatest = std::max(greatest, value.integer);
-    const double width = static_cast<double>(greatest) - static_cast<double>(least);
-    if (value.type != rows::Type::kInteger || width >= (range->greatest - range->least) / 2) return;
-  }
-  rows->filter(all_of({test_expr(">=", {key, integer_expr(least)}), test_expr("<=", {key, integer_expr(greatest)})}),
-               at);
-}
-
 std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   if (!builder_.optimizes) return std::nullopt;
   const Relation &left = *join.inputs[0], &right = *join.inputs[1];
@@ -181,8 +163,6 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   lookup_bytes_ += bytes;
 
   Pipeline rows = emit(join.inputs[0]);
-  if (source.is_reread && join.join == JoinKind::kInner)
-    keep_key_range(split.keys[0].first, *read->table, join.at, &rows);
   std::vector<Selected> columns = rows.keep(needed(left));
   std::vector<size_t> places;
   for (const auto& [of_left, of_table] : split.keys)

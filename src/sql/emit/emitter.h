@@ -80,7 +80,6 @@ class Emitter {
   bool is_read_twice(const Relation& relation) const;  // Its two consumers each read it, instead of sharing its rows.
   bool suits_lookup(const Relation& join, const Source& table) const;
   std::optional<std::vector<std::string>> lookup_options(const FilteredScan& table, const ColumnSet& added) const;
-  void keep_key_range(const Expr& key, const LookupTable& table, uint32_t at, Pipeline* rows) const;
   std::optional<Pipeline> lookup(const Relation& join);  // Nothing if the join needs the verb `join`.
 
   // This is defined in emit_changes.cc.

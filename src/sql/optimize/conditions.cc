@@ -109,6 +109,18 @@ std::optional<Expr> implied_condition(const Expr& condition, const ColumnSet& co
   return any_of(std::move(terms));
 }
 
+bool never_fails(const Expr& condition) {
+  constexpr std::string_view kSigns[] = {"=", "!=", "in", "is_null", "<", "<=", ">", ">="};
+  if (condition.is_call("or") || condition.is_call("and") || condition.is_call("not"))
+    return std::ranges::all_of(condition.arguments, never_fails);
+  if (condition.kind != Expr::Kind::kCall || std::ranges::count(kSigns, std::string_view(condition.text)) == 0)
+    return false;
+  return std::ranges::all_of(condition.arguments, [&condition](const Expr& argument) {
+    const Expr& value = argument.is_call("collate") ? argument.arguments[0] : argument;
+    return uses_only(value, {}) || (value.is_column() && (value.type.is_final() || condition.is_call("=")));
+  });
+}
+
 bool rejects_nulls(const Expr& condition, const ColumnSet& columns) {
   const bool tests_presence = condition.is_call("not") && condition.arguments[0].is_call("is_null");
   return is_null_with(tests_presence ? condition.arguments[0].arguments[0] : condition, columns);

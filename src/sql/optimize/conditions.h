@@ -14,6 +14,8 @@ std::optional<Expr> implied_condition(const Expr& condition, const ColumnSet& co
 std::vector<Expr> shared_conditions(const std::vector<std::vector<Expr>>& lists);
 // For each equality of two columns among `equalities`, applies the `known` comparisons of one column to the other.
 std::vector<Expr> carried_conditions(const std::vector<Expr>& known, const std::vector<Expr>& equalities);
+// True if the condition only compares columns with each other or with literals, and so fails on no row.
+bool never_fails(const Expr& condition);
 // True if the condition cannot be true when all of `columns` are null.
 bool rejects_nulls(const Expr& condition, const ColumnSet& columns);
 }  // namespace rs::sql

@@ -299,15 +299,16 @@ class FilterPusher {
     return builder_.join(join.join, std::move(left), std::move(right), std::move(own), join.at);
   }
 
-  // A left or anti join of the largest table has fewer rows after the inner joins, unless one of them needs its
-  // columns.
+  // A left or anti join of the largest table has fewer rows after the inner joins. Those must not need its columns, nor
+  // be able to fail on a row that it would remove.
   bool may_postpone(const Relation& join, const JoinGraph& graph) const {
     if (join.kind != RelationKind::kJoin || (join.join != JoinKind::kLeft && join.join != JoinKind::kAnti) ||
         !reorders(join) || join.inputs[0]->table_rows < graph.largest_table)
       return false;
     const ColumnSet own = columns_of(join), added = columns_of(*join.inputs[1]);
     return !is_inner(join, graph.conditions) && std::ranges::none_of(graph.conditions, [&](const Expr& condition) {
-      return uses_any(condition, added) && !uses_only(condition, own);
+      return uses_any(condition, own) && !uses_only(condition, own) &&
+             (uses_any(condition, added) || !never_fails(condition));
     });
   }
 
@@ -335,7 +336,7 @@ class FilterPusher {
   void place_semi_joins(JoinGraph* graph, uint32_t at) {
     constexpr double kLargestShare = 0.1;
     const bool compares =
-        !graph->semi_joins.empty() && graph->tables.size() > 1 &&
+        !graph->semi_joins.empty() && graph->tables.size() > 1 && std::ranges::all_of(graph->conditions, never_fails) &&
         std::ranges::all_of(graph->tables, [this](const RelationPtr& each) { return reorders(*each); });
     const double joined_rows = compares ? join_tables(graph->tables, graph->conditions, at, &builder_)->rows : 0;
     for (RelationPtr& table : graph->tables) {
@@ -366,6 +367,11 @@ class FilterPusher {
     }
     place_semi_joins(&graph, at);
     RelationPtr joined = join_tables(graph.tables, std::move(graph.conditions), at, &builder_);
+    std::erase_if(graph.semi_joins, [&](const Relation* semi) {
+      if (uses_any(all_of(semi->conditions), graph.postponed_columns)) return false;
+      joined = with_left_input(*semi, joined);
+      return true;
+    });
     for (const Relation* join : std::views::reverse(graph.postponed_joins)) {
       joined = with_left_input(*join, joined);
       joined = builder_.filter(joined, take_within(&later, columns_of(*joined)));
