@@ -85,7 +85,8 @@ def costs(options: argparse.Namespace) -> Result:
         def copy_to(name: str) -> float:
             Path(folder, name).unlink(missing_ok=True)
             start = time.monotonic()
-            subprocess.run([place.binary, "sql", "-q", f"COPY (FROM '{small}/visits.parquet') TO '{folder}/{name}'"], check=True)
+            subprocess.run([place.binary, "sql", "-q", f"COPY (FROM '{small}/visits.parquet') TO '{folder}/{name}'"],
+                           cwd=place.folder, check=True)
             return time.monotonic() - start
 
         copy_to("visits.avro")
