@@ -91,7 +91,7 @@ def costs(options: argparse.Namespace) -> Result:
 
         copy_to("visits.avro")
         copy_to("visits.jsonl")
-        state = ("--state", place.path("scratch/state"), "--fresh")
+        state = ("--state", place.path("scratch/state"), "--fresh", "--overwrite")
         pairs: dict[str, tuple[Callable[[], float], Callable[[], float]]] = {}
         for name in ("join", "million groups", "lag"):
             plain = partial(ours, large, "parquet", QUERIES[name])

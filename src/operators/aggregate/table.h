@@ -91,26 +91,11 @@ class Table {  // Value: plain data; all zero bytes are a value
   template <class Visit>
   void upsert(const StagedKey* staged, size_t count, Visit visit) {
     make_room(count);
-    Slot* const slots = slots_;
-    const size_t last = capacity_ - 1;
-    const uint64_t factor = factor_;
-    const int shift = shift_;
-    for (size_t i = 0; i < count; ++i) {
-      const Key& key = staged[i].key;
-      const size_t home = staged[i].place * factor >> shift;
-      size_t at = home;
-      bool is_new = false;
-      while (__builtin_expect(!slots[at].key.same_words(key), 0)) {
-        if (slots[at].key.none()) {
-          insert(key, &slots[at], (at - home) & last);
-          is_new = true;
-          break;
-        }
-        if (key.is_long() && slots[at].key.same_long(key)) break;
-        at = (at + 1) & last;
-      }
-      visit(i, slots[at], is_new);
-    }
+    // The usual factor is a constant, which saves a register in the hottest loop of a word count.
+    if (__builtin_expect(factor_ == kRankFactor, 1))
+      upsert_with<kRankFactor>(staged, count, visit);
+    else
+      upsert_with<kMixingFactor>(staged, count, visit);
   }
 
   static uint64_t rank(uint64_t place) { return place * kRankFactor; }
@@ -163,7 +148,31 @@ class Table {  // Value: plain data; all zero bytes are a value
     shift_ = 64 - std::countr_zero(slots);
   }
 
-  [[gnu::noinline]] void insert(const Key& key, Slot* slot, size_t probe) {
+  template <uint64_t kFactor, class Visit>
+  [[gnu::always_inline]] void upsert_with(const StagedKey* staged, size_t count, Visit& visit) {
+    Slot* const slots = slots_;
+    const size_t last = capacity_ - 1;
+    const int shift = shift_;
+    for (size_t i = 0; i < count; ++i) {
+      const Key& key = staged[i].key;
+      size_t at = staged[i].place * kFactor >> shift;
+      bool is_new = false;
+      while (__builtin_expect(!slots[at].key.same_words(key), 0)) {
+        if (slots[at].key.none()) {
+          insert(staged[i], &slots[at]);
+          is_new = true;
+          break;
+        }
+        if (key.is_long() && slots[at].key.same_long(key)) break;
+        at = (at + 1) & last;
+      }
+      visit(i, slots[at], is_new);
+    }
+  }
+
+  [[gnu::noinline]] void insert(const StagedKey& staged, Slot* slot) {
+    const Key& key = staged.key;
+    const size_t probe = (index_of(*slot) - (staged.place * factor_ >> shift_)) & (capacity_ - 1);
     RS_CHECK(size_ + 1 < capacity_, "make_room comes first: a full table has no end of a probe");
     ++size_;
     is_crowded_ |= probe > kLongestProbe && factor_ == kRankFactor;
