@@ -127,6 +127,7 @@ class LineStageTranslator {
     RS_CHECK(planned_spec != nullptr, "a simple aggregate with a key or a number is planned as stats");
     StatsSpec spec = *planned_spec;
     RS_ASSIGN_OR_RETURN(slots, run(spec.program));
+    const bool keeps_lines = verb.type == VerbType::kDistinct && !names_key && frame_.keys.empty();
     if (!frame_.keys.empty() && !names_key) {
       spec.keys.clear();
       for (Datum& key : frame_.keys) {
@@ -138,6 +139,11 @@ class LineStageTranslator {
     std::vector<std::string> names(spec.keys.size());
     names.emplace_back(verb.name);
     RS_RETURN_IF_ERROR(translate_stats(spec, {.slots = slots, .names = names}, &frame_));
+    if (keeps_lines) {
+      // The result is the line itself, which a sink of CSV still has to split into its cells.
+      frame_.line = Datum(frame_.line.parts.front());
+      return Ok();
+    }
     frame_.line.kind = Datum::Kind::kRow;
     frame_.line.dialect = kUnquotedTabs;
     return Ok();
