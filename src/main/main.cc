@@ -1,8 +1,8 @@
+#include <cstdio>
 #include <cstdlib>
 #include <string>
 #include <string_view>
 
-#include "base/check.h"
 #include "cli/cli.h"
 #include "codecs/container.h"
 #include "io/out_of_memory.h"
@@ -16,14 +16,15 @@
 #include "worker/task_process.h"
 
 namespace {
-void force_batches_for_tests() {
+// Returns false if RS_BATCHES has an unknown value.
+bool force_batches_for_tests() {
   using Kind = rs::rows::ForcedBatches::Kind;
   const std::string kind = rs::io::environment("RS_BATCHES").value_or("");
-  if (kind.empty()) return;
-  RS_CHECK(kind == "values" || kind == "random", "RS_BATCHES is `values` or `random`");
+  if (kind != "values" && kind != "random") return kind.empty();
   const std::string seed = rs::io::environment("RS_SEED").value_or("1");
   rs::rows::forced_batches = {kind == "values" ? Kind::kValues : Kind::kRandom,
                               static_cast<uint32_t>(std::strtoul(seed.c_str(), nullptr, 10))};
+  return true;
 }
 }  // namespace
 
@@ -32,7 +33,10 @@ int main(int argc, char** argv) {
   rs::io::handle_out_of_memory();
   rs::io::adopt_delegated_cgroup();
   rs::io::arm_failpoints();
-  force_batches_for_tests();
+  if (!force_batches_for_tests()) {
+    std::fputs("rainstorm: RS_BATCHES must be `values` or `random`\n", stderr);
+    return 2;
+  }
   rs::open_spool_file = rs::io::open_nameless_file;
   rs::io::start_background = rs::io::start_background_thread;
   if (argc == 2 && std::string_view(argv[1]) == "task") return rs::run_task();  // a node starts it
