@@ -68,6 +68,9 @@ struct Write {
   // a column, replaces the member with its name in place. A name such as user.id refers to a member of `user`.
   std::vector<Slot> objects = {};
   Slot slot = 0;  // Receives the line as kText, without a line feed.
+  // Of kJsonWithNan: the types with which rows are packed instead (rows/parquet/packed_row.h). Only jobs without a
+  // state have them, so they are not stored.
+  std::string packed_schema = {};
 };
 
 // The names of the columns of kCombined, kSyslog and kRegex, by position. Errors: kVerbUse for a malformed pattern.
@@ -81,8 +84,9 @@ class FormatStep {
   virtual void run(std::span<Column> slots, Selected rows, Arena* arena, Refusals* refusals) = 0;
   // A step that needs no values does here what run() would, and returns true. Only kPacked requires it.
   virtual bool run_on_vectors(Columns* /*slots*/, Selected /*rows*/, Arena* /*arena*/) { return false; }
-  // The slots for which the last run() has made a vector of words instead of values.
+  // The slots for which the last run() has made a vector of words instead of values, or beside them.
   virtual std::span<const std::pair<Slot, Vector>> vectors() const { return {}; }
+  virtual bool keeps_values() const { return false; }
 };
 std::unique_ptr<FormatStep> make_parser(const Parse& parse);
 std::unique_ptr<FormatStep> make_writer(const Write& write);

@@ -9,6 +9,7 @@
 #include "format/text/field.h"
 #include "rows/formats/parse_step.h"
 #include "rows/value/short_number.h"
+#include "rows/vector/packed.h"
 
 namespace rs::rows {
 namespace {
@@ -81,9 +82,14 @@ class JsonFormat {
 
   bool read(std::string_view text, ParsedRow row, Arena* arena) {
     if (!scanner_.scan(text) || scanner_.whole().kind != JsonSpan::Kind::kObject) return false;
-    for (size_t i = 0; i < columns_; ++i) read_json_value(scanner_, scanner_.found(i), text, arena, &row[i]);
+    for (size_t i = 0; i < columns_; ++i) {
+      if (scanner_.found(i).kind == JsonSpan::Kind::kNumber) has_fraction_[i] = 1;
+      read_json_value(scanner_, scanner_.found(i), text, arena, &row[i]);
+    }
     return true;
   }
+  // True if a number in the column has had a point or an exponent since the last call.
+  bool take_fraction(size_t column) { return std::exchange(has_fraction_[column], 0) != 0; }
 
   Status refusal(std::string_view text) const {
     constexpr std::string_view kSpace = " \t\r\n\v";
@@ -97,6 +103,53 @@ class JsonFormat {
  private:
   const size_t columns_;
   JsonScanner scanner_;
+  std::vector<uint32_t> has_fraction_ = std::vector<uint32_t>(columns_);
+};
+
+// A column whose values in a batch are all integers, or all booleans, also becomes a vector of words.
+class JsonParser final : public FormatStep {
+ public:
+  explicit JsonParser(const Parse& parse) : values_(parse) {
+    for (const ParsedColumn& column : parse.columns) columns_.push_back({column.slot});
+  }
+  void run(std::span<Column> slots, Selected rows, Arena* arena, Refusals* refusals) override {
+    values_.run(slots, rows, arena, refusals);
+    vectors_.clear();
+    for (size_t i = 0; i < columns_.size() && !rows.empty(); ++i)
+      if (!values_.format().take_fraction(i)) add_words(slots[columns_[i].slot].data(), rows, &columns_[i]);
+  }
+  std::span<const std::pair<Slot, Vector>> vectors() const override { return vectors_; }
+  bool keeps_values() const override { return true; }
+
+ private:
+  struct Words {
+    Slot slot = 0;
+    std::vector<int64_t> words = {};
+    std::vector<uint8_t> nulls = {};
+  };
+
+  // Without a point and an exponent, JSON has one spelling for each of these values, except for -0.
+  void add_words(const Value* values, Selected rows, Words* column) {
+    const Type type = values[rows.front()].type;
+    if (type != Type::kInteger && type != Type::kBoolean) return;
+    int64_t* const words = room_in(&column->words, rows.back() + size_t{1});
+    uint8_t* const nulls = room_in(&column->nulls, rows.back() + size_t{1});
+    bool has_nulls = false;
+    for (const uint32_t row : rows) {
+      const Value& value = values[row];
+      const bool is_null = value.is_null() && value.data == nullptr;
+      if (!is_null && (value.type != type || (value.integer == 0 && value.size == 2))) return;
+      words[row] = is_null ? 0 : value.integer;
+      nulls[row] = is_null ? 1 : 0;
+      has_nulls |= is_null;
+    }
+    const WordForm form = form_of_tag(type == Type::kInteger ? kPackedSpelledInteger : kPackedSpelledBoolean);
+    vectors_.emplace_back(column->slot, Vector{.form = form, .words = words, .nulls = has_nulls ? nulls : nullptr});
+  }
+
+  ParseStep<JsonFormat> values_;
+  std::vector<Words> columns_;
+  std::vector<std::pair<Slot, Vector>> vectors_;
 };
 
 bool may_hold_json(const Value& value) {
@@ -104,9 +157,7 @@ bool may_hold_json(const Value& value) {
 }
 }  // namespace
 
-std::unique_ptr<FormatStep> make_json_parser(const Parse& parse) {
-  return std::make_unique<ParseStep<JsonFormat>>(parse);
-}
+std::unique_ptr<FormatStep> make_json_parser(const Parse& parse) { return std::make_unique<JsonParser>(parse); }
 
 struct JsonReader::State {
   JsonScanner scanner;

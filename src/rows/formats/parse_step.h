@@ -43,6 +43,7 @@ class ParseStep final : public FormatStep {
         reject(text, row, from[row].is_null(), refusals);
     }
   }
+  Format& format() { return format_; }
 
  private:
   // A blank input line is no row at all, whereas a blank column leaves its row with nulls.

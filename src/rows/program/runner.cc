@@ -254,7 +254,8 @@ class Runner::State {
     const std::span<Column> slots = frame->slots.writable();
     if (step.format) {
       step.format->run(slots, frame->selected, &frame->arena, &refusals_);
-      for (const auto& [slot, vector] : step.format->vectors()) frame->slots.set(slot, vector);
+      for (const auto& [slot, vector] : step.format->vectors())
+        step.format->keeps_values() ? frame->slots.add_form(slot, vector) : frame->slots.set(slot, vector);
       return;
     }
     if (step.time) return step.time->read_times(slots, frame->selected, &refusals_);

@@ -21,6 +21,11 @@ void Columns::set(Slot slot, const Vector& vector) {
   with_vectors_.push_back(slot);
 }
 
+void Columns::add_form(Slot slot, const Vector& vector) {
+  set(slot, vector);
+  states_[slot] = State::kBoth;
+}
+
 void Columns::fill(Slot slot, Selected rows) const {
   copy_values(vectors_[slot], rows, arena_, values_[slot].data());
   if (rows.size() == selected_->size()) states_[slot] = State::kBoth;

@@ -36,7 +36,8 @@ class Columns {
   // The rest is for the code that computes the columns. begin_batch() forgets all vectors. Until the next call, rows
   // may only be removed from `selected`, and the arena is not cleared.
   void begin_batch(const std::vector<uint32_t>* selected, Arena* arena);
-  void set(Slot slot, const Vector& vector);  // What the vector refers to must outlive the batch.
+  void set(Slot slot, const Vector& vector);       // What the vector refers to must outlive the batch.
+  void add_form(Slot slot, const Vector& vector);  // The same for a column that keeps the values which it has.
   std::span<Column> writable() { return values_; }
 
  private:

@@ -154,7 +154,12 @@ std::optional<Vector> WordOperators::divide_whole(bool gives_remainder, const Ve
   for (const uint32_t row : rows) {
     if (results.has_null_word(row)) continue;
     if (divisors[row] <= 0) return std::nullopt;
-    to[row] = gives_remainder ? dividends[row] % divisors[row] : dividends[row] / divisors[row];
+    const int64_t dividend = dividends[row], divisor = divisors[row];
+    // Many processors divide 32 bits several times as fast as 64.
+    const bool are_short = static_cast<uint64_t>(dividend | divisor) <= UINT32_MAX;
+    const int64_t quotient =
+        are_short ? static_cast<uint32_t>(dividend) / static_cast<uint32_t>(divisor) : dividend / divisor;
+    to[row] = gives_remainder ? dividend - quotient * divisor : quotient;
   }
   return results;
 }
