@@ -100,7 +100,8 @@ class ColumnarSource final : public Source {
     if (!range) return Offer{.kind = Offer::Kind::kEnd};
     if (sequential_ && !keep({0, file, range->begin, range->end})) return Offer{.kind = Offer::Kind::kWait};
     cursors_.advance(file, range->end);
-    if (has_clocks_ && !scan->next_range(range->end, bytes, 1)) cursors_.finish(file);
+    // A clock must not wait for a file without further rows, and a join can publish its keys once an input has ended.
+    if (!scan->next_range(range->end, bytes, 1)) cursors_.finish(file);
     return Offer{Offer::Kind::kSplit, file, range->begin, range->end,
                  offered_lines_.assign(sequential_ ? range->rows : 0, '\n')};
   }
