@@ -71,8 +71,8 @@ Status Scratch::check_value(uint64_t bytes) const {
                     absl::StrCat("the state of a single key has more than ", most >> 20,
                                  " MiB, which is the most that --memory allows for one key"),
                     {{"next",
-                      "raise --memory, or keep less for each key: filter out a very frequent key before a join, "
-                      "or replace count_distinct with approx_count_distinct"}});
+                      "raise --memory, or keep less for each key: use smaller windows or frames, "
+                      "or replace count_distinct with approx_distinct"}});
 }
 
 StatusOr<uint32_t> Scratch::take_extent() {

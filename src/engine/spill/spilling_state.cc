@@ -62,10 +62,11 @@ SpillingState::~SpillingState() = default;
 
 Status SpillingState::fold(std::string_view payload) {
   RS_CHECK(!visit_, "the state does not change between the steps of a visit");
-  const bool needs_whole_keys = tracking_ && !appends_changes_;
+  const bool needs_whole_keys = tracking_ ? !appends_changes_ : table_->moves_large_parts();
   if (has_spilled() && table_->keys() == 0 && !needs_whole_keys) is_table_whole_ = false;
   if (is_table_whole_ || needs_whole_keys) RS_RETURN_IF_ERROR(load_keys(payload));
   RS_RETURN_IF_ERROR(table_->fold(payload));
+  if (is_table_whole_) RS_RETURN_IF_ERROR(table_->move_large_parts(payload));
   return make_room();
 }
 
@@ -172,6 +173,7 @@ bool SpillingState::share_with(AggregateState* empty) {
   RS_CHECK(copy.runs_.empty() && !visit_, "a state that is not being visited shares its runs with an empty one");
   copy.shared_ = write_table();
   runs_.share_with(&copy.runs_);
+  table_->share_moved(copy.table_.get());
   // Only the count of missing numbers is left in the table.
   table_->snapshot([&copy](KeyGroup, std::string_view payload) { copy.shared_.Update(copy.table_->fold(payload)); });
   return true;
@@ -179,6 +181,16 @@ bool SpillingState::share_with(AggregateState* empty) {
 
 StatusOr<bool> SpillingState::snapshot_step(const Groups& sink) {
   RS_RETURN_IF_ERROR(shared_);
+  if (!has_written_moved_) {
+    RS_ASSIGN_OR_RETURN(is_written, table_->snapshot_moved_step(sink));
+    if (!is_written) return false;
+  }
+  RS_ASSIGN_OR_RETURN(done, snapshot_keys_step(sink));
+  has_written_moved_ = !done;
+  return done;
+}
+
+StatusOr<bool> SpillingState::snapshot_keys_step(const Groups& sink) {
   if (fits_one_step() || broken(Variant::kSnapshotOmitsSpilled)) return table_->snapshot_step(sink);
   if (!visit_) {
     RS_RETURN_IF_ERROR(write_table());

@@ -35,6 +35,13 @@ class SpillableState : public AggregateState {
   // False if a key counts as changed only when it is new, which fold() can tell only if the key is loaded first.
   virtual bool every_fold_is_a_change() const { return false; }
   virtual size_t next_growth_bytes() const { return 0; }  // What the next payload may add to bytes() at one stroke.
+
+  // A state may move the parts of a large key to a store of its own, so that the key can still be loaded. It is asked
+  // to after a fold() of whole keys, and may then make any holder spill. See AggregateState for the last two.
+  virtual bool moves_large_parts() const { return false; }
+  virtual Status move_large_parts(std::string_view /*payload*/) { return Ok(); }
+  virtual StatusOr<bool> snapshot_moved_step(const Groups& /*sink*/) { return true; }
+  virtual void share_moved(SpillableState* /*empty*/) {}
 };
 
 class SpillingState final : public AggregateState, private Scratch::Holder {
@@ -71,6 +78,7 @@ class SpillingState final : public AggregateState, private Scratch::Holder {
   void report_bytes();
   bool fits_one_step() const;
   StatusOr<bool> print_step(const spill::RunSet& runs, const Lines& sink);
+  StatusOr<bool> snapshot_keys_step(const Groups& sink);
   Status partition_step();
 
   const std::unique_ptr<SpillableState> table_;
@@ -78,6 +86,7 @@ class SpillingState final : public AggregateState, private Scratch::Holder {
   spill::RunSet changed_;  // The keys that changed before the table was last written, with their values.
   Status shared_;          // The outcome of share_with(), in the state that was empty.
   bool tracking_ = false;
+  bool has_written_moved_ = false;  // In the snapshot that is under way.
   // Whether each key in the table includes what the runs have of it. Otherwise the table has only what came later.
   bool is_table_whole_ = true;
   // The keys that changed in the last epoch were too large to stay in memory. Loading them would only write them back

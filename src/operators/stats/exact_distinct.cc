@@ -55,6 +55,12 @@ class TextSets {
     return sets_[group].size;
   }
 
+  void erase_all(GroupId group) {
+    if (size(group) == 0) return;
+    pool_.release(sets_[group].slots, slots_of(sets_[group]).size_bytes());
+    sets_[group] = {};
+  }
+
   // The texts are valid until the next insertion.
   template <class Visit>
   void for_each(GroupId group, Visit visit) {
@@ -169,7 +175,7 @@ class TextSets {
 };
 
 // Each value is a part of its own, so no entry grows with the set, and a merge costs what it brings.
-class ExactDistinct final : public ValueKeeper {
+class ExactDistinct final : public DistinctCount {
  public:
   explicit ExactDistinct(rows::Slot argument) : argument_(argument) {}
 
@@ -203,7 +209,10 @@ class ExactDistinct final : public ValueKeeper {
   }
 
   bool merge(GroupId group, ByteReader& in) override {
-    sets_.insert(group, in.string());
+    const std::string_view text = in.string();
+    sets_.insert(group, text);
+    merged_bytes_ += text.size();
+    ++merged_values_;
     return in.ok();
   }
 
@@ -223,6 +232,15 @@ class ExactDistinct final : public ValueKeeper {
   void take_spilled(std::string_view order, std::string_view) override {
     spilled_.back() += std::ranges::binary_search(held_, order) ? 0 : 1;
   }
+
+  uint64_t value_bytes(GroupId group) const override {
+    return sets_.size(group) * (sizeof(uint64_t) + merged_bytes_ / std::max<uint64_t>(merged_values_, 1));
+  }
+  void take_values(GroupId group, std::string* values) override {
+    sets_.for_each(group, [values](std::string_view text) { put_string(values, text); });
+    sets_.erase_all(group);
+  }
+  void set_taken(GroupId group, uint64_t count) override { rows::room_in(&spilled_, group + size_t{1})[group] = count; }
 
  private:
   static constexpr size_t kKeptValues = 4096;
@@ -260,7 +278,8 @@ class ExactDistinct final : public ValueKeeper {
   const rows::Slot argument_;
   mutable TextSets sets_;  // Reading completes the insertions that are waiting.
   mutable std::vector<Hashed> hashed_;
-  std::vector<uint64_t> spilled_;       // By group: the number of its spilled values that the set lacks.
+  uint64_t merged_bytes_ = 0, merged_values_ = 0;
+  std::vector<uint64_t> spilled_;       // By group: the number of its spilled or taken values that the set lacks.
   std::vector<std::string_view> held_;  // The set of the last of those groups, sorted.
 };
 }  // namespace

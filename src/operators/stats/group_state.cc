@@ -22,6 +22,7 @@ class GroupOperator final : public EpochOperator {
                context.emit_changes ? spill::RunSet::Use::kLookups : spill::RunSet::Use::kScans),
         emit_changes_(context.emit_changes) {
     if (!emit_changes_) groups_->spill_single_values();
+    if (emit_changes_ && context.scratch != nullptr) groups_->move_large_sets(context.scratch);
   }
 
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
@@ -149,10 +150,15 @@ void GroupState::visit_sorted(const Table& table, Visit visit) const {
   visit_groups<Table::Slot>(batch, accumulators_, visit);
 }
 
+void GroupState::print_group(std::string_view key, GroupId group, aggregate::LineWriter& out) {
+  if (large_sets_) large_sets_->prepare_result(key, group);
+  print(key, group, out);
+}
+
 void GroupState::print_groups(const Table& table, const Lines& sink) {
   if (table.size() == 0) return;
   aggregate::LineWriter writer(sink);
-  visit_sorted(table, [&](const Table::Slot& slot) { print(slot.key.bytes(), slot.value, writer); });
+  visit_sorted(table, [&](const Table::Slot& slot) { print_group(slot.key.bytes(), slot.value, writer); });
   after_printing(writer);
 }
 
@@ -186,6 +192,26 @@ Status GroupState::emit_for_no_input(bool emit_changes, const Lines& sink) {
 void GroupState::spill_single_values() {
   for (size_t index = 0; index < accumulators_.size(); ++index)
     if (accumulators_.keeper(index) != nullptr && !value_records_) value_records_.emplace(&accumulators_);
+}
+
+void GroupState::move_large_sets(Scratch* scratch) {
+  if (LargeSets::has_sets(accumulators_)) large_sets_.emplace(accumulators_, scratch);
+}
+
+Status GroupState::move_large_parts(std::string_view payload) {
+  if (!large_sets_ || !large_sets_->may_take_any()) return Ok();
+  while (const std::optional<GroupEntry> entry = take_entry(&payload))
+    if (const GroupId* const group = table_.find(aggregate::stage_key(entry->key, entry->key.end()).key))
+      large_sets_->take(entry->key, *group);
+  return large_sets_->store_taken();
+}
+
+StatusOr<bool> GroupState::snapshot_moved_step(const Groups& sink) {
+  return large_sets_ ? large_sets_->snapshot_step(sink) : true;
+}
+
+void GroupState::share_moved(SpillableState* empty) {
+  if (large_sets_) large_sets_->share_with(&dynamic_cast<GroupState&>(*empty).large_sets_.value());
 }
 
 KeyGroup GroupState::group_of_record(std::string_view key) const {
@@ -274,7 +300,7 @@ Status GroupState::print_records(spill::Merger& records, const Lines& sink, spil
       const spill::Record* const record = records.next();
       if (record == nullptr) break;
       merge_record(group, record->value);
-      print(record->key, group, writer);
+      print_group(record->key, group, writer);
     }
     sort_printed(sorter);
     accumulators_.clear();

@@ -15,6 +15,7 @@
 #include "operators/aggregate/lines.h"
 #include "operators/aggregate/table.h"
 #include "operators/stats/accumulator.h"
+#include "operators/stats/large_sets.h"
 #include "operators/stats/value_records.h"
 #include "rows/program/program.h"
 
@@ -58,11 +59,19 @@ class GroupState : public SpillableState {
   void put_entries(std::string_view key, std::string_view value, std::string* payload) const final;
   Status combine(std::string_view key, std::string* value) final;
   Status print_records(spill::Merger& records, const Lines& sink, spill::Sorter& sorter) final;
-  bool every_fold_is_a_change() const final { return !reports_only_new_keys_; }
+  bool every_fold_is_a_change() const final {
+    return !reports_only_new_keys_ && (!large_sets_ || large_sets_->empty());
+  }
   size_t next_growth_bytes() const final;
   KeyGroup group_of_record(std::string_view key) const final;
   // From now on, one group may be larger than memory, and spilled keys cannot be looked up. See ValueRecords.
   void spill_single_values();
+  // The same for a state whose keys are looked up. It applies only to distinct counts.
+  void move_large_sets(Scratch* scratch);
+  bool moves_large_parts() const final { return large_sets_.has_value(); }
+  Status move_large_parts(std::string_view payload) final;
+  StatusOr<bool> snapshot_moved_step(const Groups& sink) final;
+  void share_moved(SpillableState* empty) final;
 
   // Adds the keys in order, and returns for each whether it was new.
   std::vector<bool> insert(std::span<const GroupEntry> entries);
@@ -83,6 +92,7 @@ class GroupState : public SpillableState {
   using Table = aggregate::Table<GroupId, aggregate::Ranks::kScattered>;
   // If the entries lie in one payload, `end` is where that ends. Short keys are then read a word at a time.
   void find_groups(std::span<const GroupEntry> entries, GroupId* groups, const char* end = nullptr);
+  void print_group(std::string_view key, GroupId group, aggregate::LineWriter& out);
   void print_groups(const Table& table, const Lines& sink);
   void merge_record(GroupId group, std::string_view value);
   template <class Visit>
@@ -91,6 +101,7 @@ class GroupState : public SpillableState {
   Table table_;
   Table touched_;  // The keys that have changed since take_changed().
   mutable std::optional<ValueRecords> value_records_;
+  std::optional<LargeSets> large_sets_;
   bool tracking_ = false;
   uint64_t missing_ = 0;
 };

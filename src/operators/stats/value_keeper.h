@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 
 #include "operators/stats/accumulator.h"
@@ -22,5 +23,13 @@ class ValueKeeper : public Aggregate {
   // asked for. `count` is the sum of count_values() for the visits that have spilled them.
   virtual void begin_spilled(GroupId group, uint64_t count) = 0;
   virtual void take_spilled(std::string_view order, std::string_view element) = 0;  // They come in order, each once.
+};
+
+// A keeper that only counts its values, which LargeSets may therefore hold in its place.
+class DistinctCount : public ValueKeeper {
+ public:
+  virtual uint64_t value_bytes(GroupId group) const = 0;             // An estimate, which is 0 only without values.
+  virtual void take_values(GroupId group, std::string* values) = 0;  // Appends each after its length, and forgets it.
+  virtual void set_taken(GroupId group, uint64_t count) = 0;         // The result adds so many values.
 };
 }  // namespace rs::stats

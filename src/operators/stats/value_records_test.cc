@@ -5,6 +5,7 @@
 #include <map>
 #include <random>
 #include <set>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -18,7 +19,12 @@ namespace rs::value_records_test {
 namespace {
 class SpillingTask final : private Emitter {
  public:
-  explicit SpillingTask(Scratch* scratch) : scratch_(scratch), task_(planned()), chain_(task_, this) { restart(); }
+  SpillingTask(Scratch* scratch, const std::string& aggregates, bool emits_changes = false)
+      : context_{.emit_changes = emits_changes, .chain = &chain_, .scratch = scratch},
+        task_(planned(aggregates)),
+        chain_(task_, this) {
+    restart();
+  }
 
   void run_epoch(const std::string& records, bool is_final) {
     const std::unique_ptr<Combiner> combiner = task_.fold->make_combiner();
@@ -33,26 +39,31 @@ class SpillingTask final : private Emitter {
   }
 
   // Continues from a snapshot, in which each entry must be in the group of its key.
-  void restart() {
+  void restart(bool from_copy = false) {
     std::vector<std::string> payloads;
     const auto keep = [&](KeyGroup group, std::string_view payload) {
       EXPECT_EQ(key_group(hash64(ByteReader(payload).string())), group);
       payloads.emplace_back(payload);
     };
+    if (work_ && from_copy) {
+      std::unique_ptr<StatefulOperator> copy = task_.fold->make_stateful(context_);
+      ASSERT_TRUE(work_->state()->share_with(copy->state()));
+      work_ = std::move(copy);
+    }
     while (work_ && !work_->state()->snapshot_step(keep).value()) continue;
-    work_ = task_.fold->make_stateful({.chain = &chain_, .scratch = scratch_});
+    work_ = task_.fold->make_stateful(context_);
     for (const std::string& payload : payloads) ASSERT_EQ(work_->state()->fold(payload), Ok());
+    work_->state()->track_changes(context_.emit_changes);
   }
 
   std::set<std::string> lines;
 
  private:
-  static TaskSpec planned() {
+  static TaskSpec planned(const std::string& aggregates) {
     RowBuilder rows;
     rows.read_source({}, {}, {});
     rows.set_keys({rows.find("k").value()});
-    const std::vector<std::string> argv = {
-        "stats", "value_below(x, 0.3), count(), count_distinct(x), value_above(x, 0.3), value_reaching(x, 0.75)"};
+    const std::vector<std::string> argv = {"stats", aggregates};
     TaskSpec task;
     task.fold = plan_stats({.argv = argv, .arguments = argv[1], .as_typed = true}, &rows).value();
     const rows::Slot line = rows.line();
@@ -66,7 +77,7 @@ class SpillingTask final : private Emitter {
     return Ok();
   }
 
-  Scratch* const scratch_;
+  const StatefulContext context_;
   const TaskSpec task_;
   Chain chain_;
   std::unique_ptr<StatefulOperator> work_;
@@ -88,7 +99,8 @@ TEST(ValueRecords, GiveTheSameResultsWhateverHasSpilled) {
   std::mt19937 random(GTEST_FLAG_GET(random_seed));
   for (const uint64_t budget : {uint64_t{1}, uint64_t{40'000}, uint64_t{400'000}, UINT64_MAX / 2}) {
     TestScratch disk(budget);
-    SpillingTask task(&disk.scratch);
+    SpillingTask task(&disk.scratch,
+                      "value_below(x, 0.3), count(), count_distinct(x), value_above(x, 0.3), value_reaching(x, 0.75)");
     std::map<int, std::vector<int>> groups;
     for (int epoch = 1; epoch <= 12; ++epoch) {
       std::string records;
@@ -104,6 +116,36 @@ TEST(ValueRecords, GiveTheSameResultsWhateverHasSpilled) {
     for (const auto& [key, values] : groups) expected.insert(expected_line(key, values));
     EXPECT_EQ(task.lines, expected) << budget;
     EXPECT_EQ(disk.scratch.has_spilled_state(), budget <= 400'000);
+  }
+}
+
+TEST(LargeSets, GiveTheCountsOfEachEpochWhateverHasMoved) {
+  std::mt19937 random(GTEST_FLAG_GET(random_seed));
+  for (const uint64_t budget : {uint64_t{1}, uint64_t{10'000}, uint64_t{100'000}, UINT64_MAX / 2}) {
+    TestScratch disk(budget);
+    SpillingTask task(&disk.scratch, "count_distinct(x), count(), count_distinct(x % 7)", true);
+    std::map<uint64_t, std::multiset<uint64_t>> groups;
+    for (int epoch = 1; epoch <= 15; ++epoch) {
+      std::string records;
+      std::set<uint64_t> changed;
+      for (size_t rows = 1 + random() % 400; rows > 0; --rows) {
+        const uint64_t key = random() % 4 > 0 ? random() % 3 : random() % 60,
+                       value = random() % 900 * (1 + key % 2 * 999'999'999);
+        groups[key].insert(value);
+        changed.insert(key);
+        absl::StrAppend(&records, R"({"k":)", key, R"(,"x":)", value, "}\n");
+      }
+      task.run_epoch(records, false);
+      std::set<std::string> expected;
+      for (const uint64_t key : changed) {
+        std::set<uint64_t> remainders;
+        for (const uint64_t value : groups[key]) remainders.insert(value % 7);
+        expected.insert(absl::StrCat(key, "\t", std::set(groups[key].begin(), groups[key].end()).size(), "\t",
+                                     groups[key].size(), "\t", remainders.size()));
+      }
+      ASSERT_EQ(std::exchange(task.lines, {}), expected) << budget << " in epoch " << epoch;
+      if (random() % 4 == 0) task.restart(random() % 2 == 0);
+    }
   }
 }
 }  // namespace

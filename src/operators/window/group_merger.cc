@@ -82,10 +82,19 @@ std::unique_ptr<stats::GroupResults> make_timed_results(const TimedSpec& spec, s
       to->append(std::make_unique<OuterRows>(std::get<DedupSpec>(spec.inner), spec.order)));
 }
 
+GroupMerger::GroupMerger(const TimedSpec& spec, Scratch* scratch)
+    : runs_(scratch, spill::RunSet::Use::kScans), results_(make_timed_results(spec, &accumulators_)) {
+  for (size_t index = 0; index < accumulators_.size(); ++index)
+    if (accumulators_.keeper(index) != nullptr) scratch_ = scratch;
+}
+
 void GroupMerger::begin() {
-  constexpr GroupId kBatchGroups = 128;
   constexpr size_t kBatchBytes = size_t{64} << 10;
-  if (++group_ < groups_ && merged_bytes_ < kBatchBytes) return;
+  if (++group_ >= groups_ || merged_bytes_ >= kBatchBytes) start_batch();
+}
+
+void GroupMerger::start_batch() {
+  constexpr GroupId kBatchGroups = 128;
   accumulators_.clear();
   accumulators_.grow(kBatchGroups);
   groups_ = kBatchGroups;
@@ -96,10 +105,26 @@ void GroupMerger::begin() {
 Status GroupMerger::merge(std::string_view parts) {
   RS_CHECK(group_ < groups_, "a group has begun");
   merged_bytes_ += parts.size();
-  return accumulators_.merge(group_, parts) ? Ok() : aggregate::malformed_payload();
+  if (!accumulators_.merge(group_, parts)) return aggregate::malformed_payload();
+  return is_large(scratch_) ? spill() : Ok();
+}
+
+// The bytes of the parts are known without a call, and the accumulators need at most a few times as many.
+bool GroupMerger::is_large(const Scratch* scratch) const {
+  constexpr uint64_t kGroupsInBudget = 4, kMostGrowth = 8;
+  const uint64_t most = scratch != nullptr ? scratch->state_bytes() / kGroupsInBudget : UINT64_MAX;
+  return merged_bytes_ > most / kMostGrowth && accumulators_.bytes() > most;
+}
+
+Status GroupMerger::spill() {
+  return runs_.add(1, [this](spill::SortedRun& run) {
+    stats::ValueRecords(&accumulators_).write(0, "", group_, run);
+    start_batch();
+  });
 }
 
 std::span<const std::string_view> GroupMerger::parts() {
+  RS_CHECK(runs_.empty(), "the whole group is in memory");
   entries_.clear();
   views_.clear();
   accumulators_.write("", group_, writer_, &entries_);
@@ -112,7 +137,26 @@ std::span<const std::string_view> GroupMerger::parts() {
 }
 
 StatusOr<std::span<const std::string_view>> GroupMerger::rows(std::string_view key) {
-  RS_RETURN_IF_ERROR(results_->print(key, group_, &views_));
+  if (runs_.empty()) {
+    RS_RETURN_IF_ERROR(results_->print(key, group_, &views_));
+    return std::span<const std::string_view>(views_);
+  }
+  RS_RETURN_IF_ERROR(spill());
+  Status status;
+  const auto merge_entries = [&](GroupId group, std::string_view entries) {
+    while (const std::optional<stats::GroupEntry> entry = stats::take_entry(&entries))
+      RS_CHECK(accumulators_.merge(group, entry->body), "the accumulators have written the parts");
+  };
+  {
+    spill::Merger records(runs_.runs());
+    stats::ValueRecords(&accumulators_).read(records, merge_entries, [&](std::string_view, GroupId group) {
+      status = results_->print(key, group, &views_);
+    });
+    status.Update(records.status());
+  }
+  runs_.clear();
+  groups_ = 0;
+  RS_RETURN_IF_ERROR(status);
   return std::span<const std::string_view>(views_);
 }
 }  // namespace rs::window

@@ -6,7 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/spill/run_set.h"
 #include "operators/stats/results.h"
+#include "operators/stats/value_records.h"
 #include "operators/window/timed_spec.h"
 
 namespace rs::window {
@@ -15,16 +17,23 @@ std::unique_ptr<stats::GroupResults> make_timed_results(const TimedSpec& spec, s
 
 class GroupMerger {
  public:
-  explicit GroupMerger(const TimedSpec& spec) : results_(make_timed_results(spec, &accumulators_)) {}
+  // With a Scratch, the values of a large group move to disk. Such a merger can give rows, but no parts.
+  explicit GroupMerger(const TimedSpec& spec, Scratch* scratch = nullptr);
 
   void begin();  // Starts an empty group.
   Status merge(std::string_view parts);
+  bool is_large(const Scratch* scratch) const;  // The group takes more memory than one group should.
   // These results are valid until the next call of a method.
   std::span<const std::string_view> parts();  // The merged state, in one or more pieces of bounded size.
   StatusOr<std::span<const std::string_view>> rows(std::string_view key);
   std::string_view input_order() const { return results_->input_order(group_); }
 
  private:
+  void start_batch();
+  Status spill();
+
+  Scratch* scratch_ = nullptr;  // It is null unless an aggregate keeps values.
+  spill::RunSet runs_;
   stats::Accumulators accumulators_;
   const std::unique_ptr<stats::GroupResults> results_;
   // Groups are allocated and cleared in batches, which spares virtual calls.

@@ -49,10 +49,11 @@ uint64_t prefix_of(std::string_view key) {
 }
 }  // namespace
 
-// Fills a run with entries that come in order, and combines those of the same key and interval.
+// Fills a run with entries that come in order, and combines those of the same key and interval while they fit into
+// memory.
 class TimeQueue::Writer {
  public:
-  Writer(GroupMerger* merger, Run* run) : merger_(*merger), run_(*run) {}
+  Writer(GroupMerger* merger, const Scratch* scratch, Run* run) : merger_(*merger), scratch_(scratch), run_(*run) {}
 
   void add(const TimedEntry& entry) {
     if (!last_.empty() && order_of(entry_at(last_.data())) == order_of(entry)) {
@@ -60,7 +61,9 @@ class TimeQueue::Writer {
         merger_.begin();
         status_.Update(merger_.merge(entry_at(last_.data()).parts));
       }
-      return status_.Update(merger_.merge(entry.parts));
+      status_.Update(merger_.merge(entry.parts));
+      if (merger_.is_large(scratch_)) write_last();
+      return;
     }
     write_last();
     append_entry(entry, &last_);
@@ -103,6 +106,7 @@ class TimeQueue::Writer {
   }
 
   GroupMerger& merger_;
+  const Scratch* const scratch_;
   Run& run_;
   std::string last_;  // The last entry is held back until one with another key or interval comes.
   bool is_merging_ = false;
@@ -178,7 +182,7 @@ void TimeQueue::sort_buffer() {
     std::stable_sort(buffered_.begin(), buffered_.end(), before);
   auto run = std::make_unique<Run>();
   run->memory.reserve(buffer_.size());
-  Writer writer(&merger_, run.get());
+  Writer writer(&merger_, scratch(), run.get());
   for (const Buffered& buffered : buffered_) writer.add(entry_at(buffer_.data() + buffered.offset));
   status_.Update(writer.finish());
   buffer_.clear();
@@ -225,7 +229,7 @@ void TimeQueue::merge_if(const std::function<bool(const Run&)>& is_merged, bool 
     merged->disk = std::make_shared<spill::SortedRun>(scratch(), 0);
   else
     merged->memory.reserve(input_bytes);
-  Writer writer(&merger_, merged.get());
+  Writer writer(&merger_, scratch(), merged.get());
   for (; !inputs.empty(); advance_first(&inputs)) writer.add(inputs.front()->cursor.entry);
   status_.Update(writer.finish());
   add_run(std::move(merged));

@@ -41,7 +41,7 @@ class WindowState final : public TimedState {
         sessions_(kind_ == Timing::Kind::kSessions ? std::make_unique<OpenSessions>(spec, scratch) : nullptr),
         early_(spec.emits_early ? std::make_unique<EarlyResults>(spec, scratch) : nullptr),
         filled_(spec.timing.fill.is_on() ? std::make_unique<FilledKeys>(spec, scratch) : nullptr),
-        merger_(spec) {
+        merger_(spec, scratch) {
     RS_CHECK(kind_ != Timing::Kind::kExpiry, "it has windows");
   }
 
@@ -206,6 +206,7 @@ class WindowState final : public TimedState {
       RS_RETURN_IF_ERROR(merger_.merge(entry->parts));
       if (kind_ == Timing::Kind::kFixed && entry->interval.last > interval.first) carry(*entry);
       queue_.pop();
+      if (queue_.is_full()) RS_RETURN_IF_ERROR(queue_.make_room());
     }
     RS_ASSIGN_OR_RETURN(rows, merger_.rows(key_));
     for (const std::string_view row : rows) write_row(row, interval, out);

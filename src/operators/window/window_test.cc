@@ -346,6 +346,19 @@ TEST(Windows, ManyTinyOnesStayWithinTheBudgetAndLeaveInSteps) {
   }
 }
 
+TEST(Windows, TheDistinctValuesOfOneMayExceedTheBudget) {
+  constexpr int64_t kValues = 30'000, kBudget = 64 << 10;
+  TestScratch disk(kBudget);
+  TimedTask task({"window 10s every 5s on t", "stats n=count(), d=count_distinct(v)", "select n, d"}, &disk.scratch);
+  for (int64_t epoch = 0; epoch < 20; ++epoch) {
+    Texts records;
+    for (int64_t i = epoch; i < 2 * kValues; i += 20)
+      records.push_back(Event{0, 1'700'000'000 + i / kValues * 5, i / 3}.record());
+    ASSERT_EQ(task.epoch({records}, {}), Texts());
+  }
+  EXPECT_EQ(task.epoch({}, {kEndOfTime}), (Texts{"30000\t10000", "60000\t20000", "30000\t10000"}));
+}
+
 TimeProgress at_second(int64_t second) { return {.epoch_micros = second * kSecond}; }
 Texts with_keys(std::initializer_list<int64_t> keys) {
   Texts records;
