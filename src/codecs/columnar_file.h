@@ -31,7 +31,8 @@ class ColumnarFile {
 
   // JSON's null then differs from SQL's (format/json/json_null.h). REQUIRES: the file is not open yet.
   void keep_json_nulls() { keeps_json_nulls_ = true; }
-  virtual void set_reading(const std::string& /*word*/) {}  // See container_reading.h. It requires the same.
+  // See container_reading.h. REQUIRES: the file is not open yet.
+  virtual void set_reading(const std::string& /*word*/) {}
   // Reads the metadata, which all other functions need. Returns false if a read has to wait, and is then called again.
   virtual StatusOr<bool> open() = 0;
   virtual DataType schema() const = 0;

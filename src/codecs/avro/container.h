@@ -11,7 +11,7 @@ constexpr std::string_view kMagic = "Obj\x01";
 constexpr size_t kMarkerBytes = 16;
 constexpr size_t kBlockLimitBytes = 128u << 20;  // Both before and after decompression.
 constexpr int64_t kMostEmptyRows = 1 << 20;      // A block may have more rows than bytes only up to this count.
-constexpr size_t kLinesBytes = 256u << 10;       // One read returns about so much text.
+constexpr size_t kLinesBytes = 256u << 10;       // The approximate size of the text that one read returns.
 
 struct BlockCodec {
   std::string_view name, option;  // As the header and as compression= spell it.

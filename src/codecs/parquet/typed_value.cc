@@ -28,28 +28,6 @@ char* spell_double_bits(int64_t bits, char* to) { return spell_real(std::bit_cas
 char* spell_local_time(int64_t micros, char* to) { return spell_instant(0, micros, 6, to); }
 char* spell_utc_time(int64_t micros, char* to) { return std::fill_n(spell_local_time(micros, to), 1, 'Z'); }
 
-bool is_all_ascii(std::string_view text) {
-  uint64_t seen = 0;
-  uint64_t word = 0;
-  if (text.size() < sizeof word) return std::ranges::none_of(text, [](char byte) { return (byte & 0x80) != 0; });
-  for (size_t at = 0; at < text.size(); at += sizeof word) {
-    std::memcpy(&word, text.data() + std::min(at, text.size() - sizeof word), sizeof word);
-    seen |= word;
-  }
-  return (seen & 0x8080808080808080) == 0;
-}
-
-bool is_strict_utf8(std::string_view text) {
-  if (is_all_ascii(text)) return true;
-  while (!text.empty()) {
-    const bool is_ascii = text.size() >= 8 && (ByteReader(text).fixed<uint64_t>() & 0x8080808080808080) == 0;
-    const size_t valid = is_ascii ? 8 : (text[0] & 0x80) == 0 ? 1 : rows::valid_character_bytes(text);
-    if (valid == 0) return false;
-    text.remove_prefix(valid);
-  }
-  return true;
-}
-
 // The members are stored one by one, for the reason that set_exact() gives.
 void set_text(std::string_view text, rows::Value* value) {
   rows::set_exact(0, 0, text, value);
@@ -142,7 +120,7 @@ void ValueMaker::convert(const SchemaNode& leaf, const PlainValues& values, size
   for (rows::Value& value : to) {
     if (int64_t word = 0; has_words && read_words(leaf, values, index, {&word, 1}))
       rows::set_from_word(form, word, arena, &value);
-    else if (is_text && is_strict_utf8(values.bytes[index]))
+    else if (is_text && rows::is_strict_utf8(values.bytes[index]))
       set_text(values.bytes[index], &value);
     else
       value = through_text(leaf, values, index, arena);

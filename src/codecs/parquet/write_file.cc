@@ -4,35 +4,44 @@
 #include <utility>
 
 #include "codecs/parquet/write_chunk.h"
+#include "codecs/parquet/write_packed.h"
 #include "codecs/parquet/write_rows.h"
 #include "codecs/parquet/write_schema.h"
 #include "io/background.h"
+#include "rows/parquet/packed_row.h"
 
 namespace rs::codecs {
 namespace {
 class ParquetEncoder final : public FileEncoder {
  public:
   ParquetEncoder(const DataType& columns, Compression compression, Output output)
-      : schema_(schema_of(columns)), compression_(compression), output_(std::move(output)), rows_(schema_, columns) {
+      : schema_(schema_of(columns)),
+        compression_(compression),
+        output_(std::move(output)),
+        rows_(schema_, columns),
+        packed_(columns, &rows_.columns()) {
     for (const SchemaNode& column : schema_.children) add_leaves(column, {});
     RS_CHECK(leaves_.size() == rows_.columns().size(), "each leaf is a column");
   }
 
   Status add_row(std::string_view json_object) override {
+    if (rows::is_packed_row(json_object)) {
+      RS_RETURN_IF_ERROR(packed_.add(json_object));
+      return count_row(json_object.size());
+    }
     const std::vector<JsonValue>* members = json_.members_of_row(json_object);
     if (members == nullptr) return absl::InvalidArgumentError("a row is not a JSON object");
     return add_parsed_row(json_object, *members);
   }
 
   Status add_parsed_row(std::string_view json_object, std::span<const JsonValue> members) override {
+    RS_RETURN_IF_ERROR(packed_.flush());
     RS_RETURN_IF_ERROR(rows_.add_row(members));
-    batch_bytes_ += json_object.size();
-    if (++batch_rows_ < kBatchRows && batch_bytes_ + rows_.level_bytes() < kBatchBytes) return Ok();
-    end_batch();
-    return group_rows_ < kGroupRows && group_bytes_ < kGroupBytes ? Ok() : end_group();
+    return count_row(json_object.size());
   }
 
   Status close() override {
+    RS_RETURN_IF_ERROR(packed_.flush());
     end_batch();
     RS_RETURN_IF_ERROR(end_group());
     ThriftStruct file;
@@ -47,7 +56,7 @@ class ParquetEncoder final : public FileEncoder {
   }
 
  private:
-  // Bytes are those of the JSON and of the levels. A row group stays in memory, compressed, until it ends.
+  // Bytes are those of the lines and of the levels. A row group stays in memory, compressed, until it ends.
   static constexpr int64_t kBatchRows = 4096, kGroupRows = 30 * kBatchRows;
   static constexpr size_t kBatchBytes = size_t{4} << 20, kGroupBytes = size_t{128} << 20;
   // So many batches fill a page of each column. With fewer, the caller would wait whenever those pages are compressed.
@@ -61,6 +70,14 @@ class ParquetEncoder final : public FileEncoder {
     place.repetition += node.repetition == Repetition::kRepeated;
     for (const SchemaNode& child : node.children) add_leaves(child, place);
     if (node.physical != Physical::kGroup) leaves_.push_back(std::move(place));
+  }
+
+  Status count_row(size_t bytes) {
+    batch_bytes_ += bytes;
+    if (++batch_rows_ < kBatchRows && batch_bytes_ + rows_.level_bytes() < kBatchBytes) return Ok();
+    RS_RETURN_IF_ERROR(packed_.flush());
+    end_batch();
+    return group_rows_ < kGroupRows && group_bytes_ < kGroupBytes ? Ok() : end_group();
   }
 
   void end_batch() {
@@ -119,6 +136,7 @@ class ParquetEncoder final : public FileEncoder {
   const Output output_;
   JsonLevels json_;
   RowWriter rows_;
+  PackedWriter packed_;
   std::vector<WrittenLeaf> leaves_;
   std::vector<ChunkWriter> chunks_;  // Those of the open row group.
   std::vector<ThriftStruct> groups_;

@@ -10,6 +10,7 @@
 #include "format/text/field.h"
 #include "operators/rows/check_final_types.h"
 #include "rows/parquet/clock_text.h"
+#include "rows/parquet/packed_row.h"
 #include "rows/parquet/parse_value.h"
 #include "rows/value/interval.h"
 #include "rows/value/times.h"
@@ -32,6 +33,7 @@ class CheckParquetTypesOperator final : public Operator {
     Status status;
     selection_.keep(in, [&](std::string_view line) {
       if (!status.ok()) return false;
+      if (!partitioned_ && rows::is_packed_row(line)) return true;
       const std::string_view row = partitioned_ ? line.substr(line.find('\t') + 1) : line;
       const std::vector<JsonValue>* const members = json_.members_of_row(row);
       RS_CHECK(members != nullptr, "the stage before writes one object for each row");

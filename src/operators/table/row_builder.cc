@@ -200,7 +200,7 @@ rows::Slot RowBuilder::write(rows::Write::Kind kind, std::span<const RowColumn> 
   return slot;
 }
 
-rows::Slot RowBuilder::json(bool keeps_nan) {
+rows::Slot RowBuilder::json(bool keeps_nan, std::string packed_schema) {
   std::vector<rows::Slot> objects;
   objects.reserve(objects_.size());
   for (Object& object : objects_) objects.push_back(member_of(object, {}));
@@ -215,6 +215,7 @@ rows::Slot RowBuilder::json(bool keeps_nan) {
   const rows::Slot slot = write(keeps_nan ? rows::Write::Kind::kJsonWithNan : rows::Write::Kind::kJson,
                                 rules->has_distinct_json_keys ? with_distinct_names(columns()) : columns());
   std::get<rows::Write>(program_.steps.back()).objects = std::move(objects);
+  std::get<rows::Write>(program_.steps.back()).packed_schema = std::move(packed_schema);
   return slot;
 }
 

@@ -139,8 +139,9 @@ class RowBuilder {
   void forget_time_marks() { time_marks_.clear(); }
 
   // Each of these returns a slot that holds one kText without a line feed.
-  rows::Slot line();                        // What a program or a plain sink sees of the row.
-  rows::Slot json(bool keeps_nan = false);  // The row as a JSON object.
+  rows::Slot line();  // What a program or a plain sink sees of the row.
+  // The row as a JSON object. See rows::Write for the schema.
+  rows::Slot json(bool keeps_nan = false, std::string packed_schema = "");
   rows::Slot write(rows::Write::Kind kind, std::span<const RowColumn> columns, CsvDialect dialect = kResultDialect);
 
   // A stateful verb ends the program in one of two ways. Afterwards the builder describes the lines that it emits.

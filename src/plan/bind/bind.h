@@ -12,7 +12,8 @@ struct BindOptions {
   // Aggregates emit the results of open windows. It is separate from `emit_changes`, because earlier versions ignored
   // --emit changes for windows, and the jobs that they started must continue in that way.
   bool early_windows = false;
-  bool is_classic = false;  // The job comes from the classic command, whose rows never have weights.
+  bool is_classic = false;    // The job comes from the classic command, whose rows never have weights.
+  bool is_transient = false;  // It runs in one process without a state, so its plan is never stored.
 };
 
 // If a source's table has not been looked at, any name is accepted as a column. Such a plan serves to check the rest of

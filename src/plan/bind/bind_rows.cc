@@ -145,7 +145,9 @@ class RowBinder {
     const Edge& input = plan_.input_of(node());
     if (change_format_of(node().sink.settings) != ChangeFormat::kNone) restore_keys();
     RS_ASSIGN_OR_RETURN(has_signs, unknown_ ? false : bind_sink_changes(node().sink, input, &builder()));
-    const SinkRows rows{&builder(), unknown_, pipeline().lost_at, [this](rows::Slot line) { flush(line); }, has_signs};
+    const SinkRows rows{&builder(),         unknown_,
+                        pipeline().lost_at, [this](rows::Slot line) { flush(line); },
+                        has_signs,          options_.is_transient};
     return bind_sink_rows(sink_job(job_, node().stage.branch), plan_.nodes[node().inputs[0]], rows, &node());
   }
 

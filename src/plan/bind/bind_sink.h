@@ -15,6 +15,7 @@ struct SinkRows {
   std::string lost_at;                    // The last stage that turned rows into plain lines.
   std::function<void(rows::Slot)> flush;  // Ends the builder's program with this slot as its line.
   bool has_signs = false;                 // See TableShape.
+  bool is_transient = false;              // See BindOptions.
 };
 
 // Sets the writer and the layout of *sink, whose input is `last`. `job` is that of sink_job(). Errors: kBadSink,

@@ -4,9 +4,11 @@
 #include <set>
 #include <utility>
 
+#include "codecs/infer_types.h"
 #include "operators/program_traits.h"
 #include "operators/rows/check_final_types.h"
 #include "plan/table/parquet_ends.h"
+#include "rows/parquet/packed_row.h"
 #include "rows/parquet/parse_value.h"
 
 namespace rs {
@@ -104,6 +106,19 @@ DataType planned_file_types(const JobSpec& job, const RowBuilder& rows) {
   // A live job cannot wait for the values that choose a scale, so it refuses those that need another.
   if (job.unbounded() && !writes_avro(job)) fix_numeric_scales(&all);
   return all;
+}
+
+std::string packed_schema(const JobSpec& job, const RowBuilder& rows) {
+  const SinkSpec& sink = job.sink;
+  if (!job.rules().packs_words || sink.codec != &kParquetCodec || !sink.is_local_file() || !sink.partitions.empty() ||
+      sink.options.contains("types") || rows.is_open() || rows.columns().size() >= codecs::kMaxStructMembers)
+    return "";
+  const DataType planned = planned_file_types(job, rows);
+  const auto is_packed = [](const DataType& type, const RowColumn& column) {
+    return type.name == column.name && rows::has_packed_form(type) &&
+           type.name.find_first_of(".[") == std::string::npos;
+  };
+  return std::ranges::equal(planned.children, rows.columns(), is_packed) ? schema_text(planned) : "";
 }
 
 // The check parses each row again, so it leaves out the columns that are known to fit.

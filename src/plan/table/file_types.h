@@ -1,5 +1,6 @@
 // The types that the plan gives to the columns of Parquet and Avro files, in a job with Rules::has_final_types.
 #pragma once
+#include <string>
 #include "format/data_type.h"
 #include "operators/table/row_builder.h"
 #include "plan/job.h"
@@ -13,4 +14,7 @@ DataType planned_file_types(const JobSpec& job, const RowBuilder& rows);  // A k
 // Returns the operator that refuses the rows which do not fit a final type or types=, or null if every row fits.
 // REQUIRES: the program that makes the rows has not been taken yet.
 VerbPtr final_types_check(const JobSpec& job, const RowBuilder& rows, bool partitioned);
+
+// Returns the schema with which the rows for a Parquet file can be packed (rows/parquet/packed_row.h), or nothing.
+std::string packed_schema(const JobSpec& job, const RowBuilder& rows);
 }  // namespace rs

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "format/text/field.h"
 #include "rows/formats/parse_step.h"
+#include "rows/parquet/packed_row.h"
 
 namespace rs::rows {
 Status no_match(const Parse& parse, std::string_view text, std::string_view expected, std::string_view advice) {
@@ -48,6 +49,7 @@ std::unique_ptr<FormatStep> make_parser(const Parse& parse) {
 }
 
 std::unique_ptr<FormatStep> make_writer(const Write& write) {
+  if (!write.packed_schema.empty()) return make_packed_row_writer(write);
   if (write.kind == Write::Kind::kCsv) return make_csv_writer(write);
   if (write.kind == Write::Kind::kJson || write.kind == Write::Kind::kJsonWithNan) return make_json_writer(write);
   RS_CHECK(write.kind == Write::Kind::kTyped || write.kind == Write::Kind::kPacked, "each format has a writer");

@@ -2,6 +2,8 @@
 #pragma once
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 #include <string_view>
 
 #include "base/check.h"
@@ -41,5 +43,27 @@ inline size_t count_characters(std::string_view text) {
   for (size_t at = 0; at < text.size(); ++characters)
     at += (text[at] & 0x80) == 0 ? 1 : first_character(text.substr(at)).size();
   return characters;
+}
+
+inline bool is_all_ascii(std::string_view text) {
+  uint64_t seen = 0;
+  uint64_t word = 0;
+  if (text.size() < sizeof word) return std::ranges::none_of(text, [](char byte) { return (byte & 0x80) != 0; });
+  for (size_t at = 0; at < text.size(); at += sizeof word) {
+    std::memcpy(&word, text.data() + std::min(at, text.size() - sizeof word), sizeof word);
+    seen |= word;
+  }
+  return (seen & 0x8080808080808080) == 0;
+}
+
+inline bool is_strict_utf8(std::string_view text) {
+  if (is_all_ascii(text)) return true;
+  while (!text.empty()) {
+    const bool is_ascii = text.size() >= 8 && is_all_ascii(text.substr(0, 8));
+    const size_t valid = is_ascii ? 8 : (text[0] & 0x80) == 0 ? 1 : valid_character_bytes(text);
+    if (valid == 0) return false;
+    text.remove_prefix(valid);
+  }
+  return true;
 }
 }  // namespace rs::rows
