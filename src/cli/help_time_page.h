@@ -28,8 +28,10 @@ silent: for 1000 windows after its last row, or for as long as for= says.
 With --emit changes, an aggregate also writes the results of open tumbling and
 hopping windows as they change, unless a later stage keeps state.
 
-  join [left] SOURCE [as NAME] on A[=B] [within D of TIME[=TIME]]
+  join [left|semi|anti] SOURCE [as NAME] on A[=B] [where (EXPR)]
+       [within D of TIME[=TIME]]
       pairs rows with those of a second input: after `window`, in each window.
+      semi keeps the rows that have a match, and anti keeps the others.
       (SOURCE | STAGE ...) gives that input stages of its own
   dedup A, B within D [of TIME]
       drops a row if one with its key was kept at most D earlier

@@ -10,6 +10,7 @@
 
 #include "base/status.h"
 #include "operators/descriptor.h"
+#include "operators/join_type.h"
 #include "rows/expr/syntax.h"
 
 namespace rs {
@@ -18,15 +19,16 @@ constexpr const char* kCompiledInputName = "other";
 
 struct Operands {
   // The list of the verb, or its only condition. `window` has its time here, unless that is the time of arrival. `join`
-  // has a column of each input for each key, and then for the time if it has `within_micros`. The offsets refer to the
-  // printed text, VerbCall::arguments.
+  // has a column of each input for each key, and then for the time if it has `within_micros`. An odd last item is its
+  // condition. The offsets refer to the printed text, VerbCall::arguments.
   std::vector<rows::ListItem> items = {};
 
   std::optional<uint64_t> limit = {};  // Of `top` and `limit`.
   uint64_t offset = 0;                 // Of `limit`.
   bool has_ties = false;               // Of `top`.
 
-  bool is_left = false, stores_right = false;  // Of `join`, as is the next.
+  JoinType join_type = JoinType::kInner;  // Of `join`, as are the next two.
+  bool stores_right = false;
   std::optional<int64_t> within_micros = {};
 
   std::optional<int64_t> delay_micros = {};  // Of `window`, `join` and window functions.

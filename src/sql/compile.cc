@@ -55,6 +55,7 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   RS_ASSIGN_OR_RETURN(script, parse_script(text));
   PlanBuilder builder;
   builder.rules = &rules_of({.number = options.revision});
+  builder.has_join_types = builder.rules->joins_ranges && !options.is_for_spark && !options.emits_changes;
   builder.accumulates_values = builder.rules->accumulates_values && !options.is_for_spark && !options.emits_changes;
   Binder binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, &builder);
   BoundScript bound = binder.bind();

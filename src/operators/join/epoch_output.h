@@ -23,6 +23,7 @@ class EpochOutput {
 
   // True if run() should return, so that the task can pass on what has been emitted.
   bool is_step_full() const { return step_bytes_ >= kStepBytes; }
+  void count_dropped(size_t bytes) { step_bytes_ += bytes; }  // Lines that were made, but not emitted, fill it too.
   // The result of run(), which includes any error of the chain.
   StatusOr<bool> end_step(const StatusOr<bool>& done, Epoch epoch, io::Wake* wake);
 

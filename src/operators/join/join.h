@@ -21,9 +21,10 @@ struct SecondInputSpan {
 StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBuilder* left, RowBuilder* right);
 
 struct JoinFacts {
-  bool is_left = false;         // Left rows without a match are emitted with nulls.
-  bool keeps_all_rows = false;  // It has neither `within` nor a window.
-  bool stores_right = false;    // It has `store=right`.
+  bool emits_unmatched = false;  // It is a left or an anti join.
+  bool waits_for_right = false;  // See JoinSpec.
+  bool keeps_all_rows = false;   // It has neither `within` nor a window.
+  bool stores_right = false;     // It has `store=right`.
   // Describes the keys and the columns that it stores. An update can keep the state only if this stays the same.
   std::string stored_form = {};
 };

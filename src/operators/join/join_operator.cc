@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <functional>
 #include <utility>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/variants.h"
 #include "engine/key_filter.h"
 #include "engine/spill/node_table.h"
 #include "engine/spill/scratch.h"
@@ -15,6 +17,7 @@
 #include "operators/aggregate/faults.h"
 #include "operators/join/bucket_index.h"
 #include "operators/join/join_state.h"
+#include "operators/join/matcher.h"
 #include "operators/join/range_index.h"
 #include "operators/join/specs.h"
 #include "operators/table/event_time.h"
@@ -51,7 +54,9 @@ class JoinOperator final : public StatefulOperator {
         filters_(context.key_filters),
         number_(context.number),
         ranges_{RangeIndex(spec, kLeftSide, range_index_bytes(context.scratch)),
-                RangeIndex(spec, kRightSide, range_index_bytes(context.scratch))} {}
+                RangeIndex(spec, kRightSide, range_index_bytes(context.scratch))} {
+    if (spec.waits_for_right()) matcher_.emplace(spec, &state_, &ranges_[kRightSide], &out_);
+  }
 
   void chunk(size_t in, Chunk chunk) override {
     RS_CHECK(chunk.kind == PayloadKind::kEntries, "a join gets entries");
@@ -79,7 +84,7 @@ class JoinOperator final : public StatefulOperator {
  private:
   static constexpr size_t kBatchRows = 64;  // Their buckets are prefetched together.
   static constexpr size_t kMostPublishedKeys = size_t{4} << 20;
-  enum class Phase { kSealed, kFirstSide, kSecondSide, kExpiry, kDone };
+  enum class Phase { kSealed, kFirstSide, kSecondSide, kWaitingRows, kExpiry, kDone };
 
   // A row of the closing epoch. Its key is empty if one of its values is null.
   struct Row {
@@ -101,7 +106,9 @@ class JoinOperator final : public StatefulOperator {
       for (const Chunk& chunk : closing_[side]) bytes += chunk.bytes();
       return watermarks_[1 - side] == kEndOfTime ? bytes : 0;
     };
-    enter(Phase::kFirstSide, cost_of(kLeftSide) < cost_of(kRightSide) ? kLeftSide : kRightSide);
+    const bool has_only_left_ended = watermarks_[kLeftSide] == kEndOfTime && watermarks_[kRightSide] != kEndOfTime;
+    const bool takes_left_first = matcher_ ? has_only_left_ended : cost_of(kLeftSide) < cost_of(kRightSide);
+    enter(Phase::kFirstSide, takes_left_first ? kLeftSide : kRightSide);
   }
 
   void enter(Phase phase, size_t side) {
@@ -115,16 +122,25 @@ class JoinOperator final : public StatefulOperator {
   StatusOr<bool> advance() {
     while (phase_ == Phase::kFirstSide || phase_ == Phase::kSecondSide) {
       if (out_.is_step_full()) return false;
-      if (!rest_.empty()) {
-        RS_RETURN_IF_ERROR(page_ > 0 ? probe_later_page() : only_probes() ? probe_batch() : take_batch());
+      const bool has_more = !rest_.empty() || next_chunk_ < closing_[side_].size();
+      if (matcher_ && (has_more ? matcher_->is_full() : !matcher_->empty())) {
+        RS_RETURN_IF_ERROR(matcher_->run().status());
+      } else if (!rest_.empty()) {
+        RS_RETURN_IF_ERROR(only_probes() ? probe_batch() : take_batch());
       } else if (next_chunk_ < closing_[side_].size()) {
         rest_ = *closing_[side_][next_chunk_++].payload;
-      } else if (!closing_[side_].empty() && ++page_ < state_.pages(1 - side_).most_pages()) {
+      } else if (!closing_[side_].empty() && ++page_ < passes()) {
         next_chunk_ = 0;
+        index_.clear();
       } else {
         closing_[side_].clear();
-        enter(phase_ == Phase::kFirstSide ? Phase::kSecondSide : Phase::kExpiry, 1 - side_);
+        enter(phase_ == Phase::kFirstSide ? Phase::kSecondSide : Phase::kWaitingRows, 1 - side_);
       }
+    }
+    if (phase_ == Phase::kWaitingRows) {
+      RS_ASSIGN_OR_RETURN(are_decided, decide_waiting_rows());
+      if (!are_decided) return false;
+      phase_ = Phase::kExpiry;
     }
     RS_CHECK(phase_ == Phase::kExpiry, "the epoch has been sealed");
     RS_ASSIGN_OR_RETURN(done, state_.expire(watermarks_, &out_));
@@ -137,11 +153,29 @@ class JoinOperator final : public StatefulOperator {
     return true;
   }
 
+  // The rows of the epoch pass once for each page of the other side, so that each page is read from the disk only once.
+  uint32_t passes() { return spec_.windows || matcher_ ? 1 : state_.pages(1 - side_).most_pages(); }
+
+  bool has_all_rows(size_t side) const { return watermarks_[side] == kEndOfTime && closing_[side].empty(); }
+
+  // The stored left rows are decided in the epoch in which the right input ends.
+  StatusOr<bool> decide_waiting_rows() {
+    while (matcher_ && watermarks_[kRightSide] == kEndOfTime) {
+      RS_ASSIGN_OR_RETURN(is_idle, matcher_->run());
+      if (!is_idle) return false;
+      if (std::exchange(has_scanned_left_, false)) break;
+      RS_ASSIGN_OR_RETURN(is_last, state_.scan_left_step(std::bind_front(&Matcher::add_copies, &*matcher_)));
+      has_scanned_left_ = is_last;
+    }
+    return true;
+  }
+
   // Once the other input has ended, its stored keys are the only ones that a row of this side can match.
   void publish_keys_for(size_t side) {
     if (filters_[side] == nullptr || watermarks_[1 - side] != kEndOfTime) return;
     KeyFilter* const filter = std::exchange(filters_[side], nullptr);
-    if (spec_.is_timed() || watermarks_[side] == kEndOfTime || (spec_.is_left && side == kLeftSide)) return;
+    if (spec_.is_timed() || watermarks_[side] == kEndOfTime || (emits_unmatched(spec_.type) && side == kLeftSide))
+      return;
     const StateStore& others = state_.store(1 - side);
     if (others.has_spilled() || others.keys() > kMostPublishedKeys) return;
     HeldKeys keys;
@@ -151,8 +185,8 @@ class JoinOperator final : public StatefulOperator {
 
   // True if the rows of this side change no state. That holds for nearly all rows of the larger of two finite inputs.
   bool only_probes() const {
-    return !spec_.is_timed() && watermarks_[1 - side_] == kEndOfTime && closing_[1 - side_].empty() &&
-           (!spec_.is_left || side_ == kLeftSide);
+    return !spec_.is_timed() && !matcher_ && page_ == 0 && has_all_rows(1 - side_) &&
+           (!spec_.marks_matches() || side_ == kLeftSide);
   }
 
   // Does what take_batch() would, and looks up adjacent rows with the same key only once.
@@ -176,23 +210,11 @@ class JoinOperator final : public StatefulOperator {
       while (rest_.data() != ends[i] && !out_.is_step_full()) {
         take_record(&rest_, false);  // The key is framed as a record is.
         const std::string_view own = take_record(&rest_, false).values;
-        if (!found && spec_.is_left) state_.emit_unmatched(own, &out_);
+        if (!found && spec_.marks_matches()) state_.emit_unmatched(own, &out_);
         if (found) emit_pairs(own, *found);
       }
     }
     return state_.make_room();
-  }
-
-  // The rows of the epoch pass once for each further page, so that each page is read from the disk only once.
-  Status probe_later_page() {
-    for (size_t rows = 0; rows < kBatchRows && !rest_.empty() && !out_.is_step_full(); ++rows) {
-      const std::string_view key = take_record(&rest_, false).values, own = take_record(&rest_, false).values;
-      if (const std::optional<StateStore::Entry> page = state_.pages(1 - side_).later_page(key, page_)) {
-        emit_pairs(own, *page);
-        RS_RETURN_IF_ERROR(state_.make_room());
-      }
-    }
-    return Ok();
   }
 
   void emit_pair(std::string_view own, std::string_view other) {
@@ -219,15 +241,18 @@ class JoinOperator final : public StatefulOperator {
       rest.remove_prefix(row.entry_bytes);
       for (size_t i = 0; i < row.count; ++i) buckets[count++] = row.buckets[i];
     }
-    state_.store(1 - side_).prefetch({buckets.data(), count});
+    if (!matcher_ || side_ == kRightSide) state_.store(1 - side_).prefetch({buckets.data(), count});
     if (watermarks_[1 - side_] != kEndOfTime) state_.store(side_).prefetch({buckets.data(), count});
-    if (spec_.is_left) state_.store(kMarks).prefetch({buckets.data(), count});
+    if (spec_.marks_matches()) state_.store(kMarks).prefetch({buckets.data(), count});
     for (size_t i = 0; i < rows && !out_.is_step_full(); ++i) {
       if (spec_.windows)
         add_to_windows(rows_[i]);
+      else if (matcher_)
+        collect_row(rows_[i]);
       else
         join_row(rows_[i]);
       rest_.remove_prefix(rows_[i].entry_bytes);
+      if (page_ > 0) RS_RETURN_IF_ERROR(state_.make_room_on(1 - side_));
     }
     return state_.make_room();
   }
@@ -251,13 +276,6 @@ class JoinOperator final : public StatefulOperator {
     return true;
   }
 
-  static std::string_view timed_record(int64_t time, std::string_view values, std::string* buffer) {
-    buffer->clear();
-    put_varint(buffer, sizeof time + values.size());
-    put_fixed(buffer, time);
-    return buffer->append(values);
-  }
-
   void choose_buckets(Row* row) const {
     row->count = spec_.windows || row->key.empty() ? 0 : 1;
     if (row->count == 0) return;
@@ -279,33 +297,50 @@ class JoinOperator final : public StatefulOperator {
       keep(side_, state_.bucket(row.key, window, &buffer_), row.record, true);
   }
 
+  // Without a condition, one right row of each key tells all.
+  void collect_row(const Row& row) {
+    if (side_ == kLeftSide) {
+      if (row.key.empty() || has_all_rows(kRightSide)) return matcher_.value().add(row.key, row.read.values);
+      return keep(kLeftSide, row.buckets[0], row.record, true);
+    }
+    if (row.key.empty() || (has_all_rows(kLeftSide) && !state_.store(kLeftSide).get(row.buckets[0]))) return;
+    if (!spec_.condition && state_.store(kRightSide).get(row.buckets[0])) return;
+    const bool is_open = watermarks_[kRightSide] != kEndOfTime && !broken(Variant::kSemiJoinForgetsRight);
+    keep(kRightSide, row.buckets[0], row.record, is_open || watermarks_[kLeftSide] != kEndOfTime);
+  }
+
   void join_row(const Row& row) {
     const int64_t watermark = watermarks_[1 - side_];
     const bool outlasts_epoch =
         spec_.within_micros ? row.read.time + *spec_.within_micros >= watermark : watermark != kEndOfTime;
-    const bool is_kept = row.count > 0 && (outlasts_epoch || !closing_[1 - side_].empty());
+    // A key is on the first page if it is on any, but the times of a match may be on a later one only.
+    const bool may_match_later = spec_.within_micros && spec_.marks_matches() && side_ == kLeftSide && passes() > 1;
+    const bool is_kept = row.count > 0 && (outlasts_epoch || !closing_[1 - side_].empty() || may_match_later);
     std::optional<int64_t> match_time;
     for (size_t i = 0; i < row.count; ++i) {
       const std::optional<int64_t> found = emit_matches(row, row.buckets[i]);
       if (found) match_time = found;
-      if (found && spec_.is_left && side_ == kRightSide) mark(row.buckets[i], row.read.time);
+      if (found && spec_.marks_matches() && side_ == kRightSide) mark(row.buckets[i], row.read.time);
     }
-    if (is_kept) keep(side_, row.buckets[row.own], row.record, outlasts_epoch);
-    if (!spec_.is_left || side_ != kLeftSide) return;
+    if (is_kept && page_ == 0) keep(side_, row.buckets[row.own], row.record, outlasts_epoch);
+    if (!spec_.marks_matches() || side_ != kLeftSide) return;
     if (is_kept && match_time) mark(row.buckets[row.own], *match_time);
-    if (!is_kept && !match_time) state_.emit_unmatched(row.read.values, &out_);
+    if (!is_kept && !match_time && page_ == 0) state_.emit_unmatched(row.read.values, &out_);
   }
 
   // Returns the time of a match, if there is one.
   std::optional<int64_t> emit_matches(const Row& row, const StateStore::Key& bucket) {
-    StateStore& others = state_.store(1 - side_);
+    BucketPages& pages = state_.pages(1 - side_);
+    StateStore& others = page_ == 0 ? state_.store(1 - side_) : pages.store();
+    const std::optional<StateStore::Key> page = page_ == 0 ? bucket : pages.later_key(bucket.bytes, page_);
     std::optional<int64_t> time;
+    if (!page) return time;
     if (const std::optional<int64_t> within = spec_.within_micros) {
-      for (const JoinRecord& other : index_.find(&others, bucket, row.read.time - *within, row.read.time + *within)) {
+      for (const JoinRecord& other : index_.find(&others, *page, row.read.time - *within, row.read.time + *within)) {
         emit_pair(row.read.values, other.values);
         time = other.time;
       }
-    } else if (const std::optional<StateStore::Entry> entry = others.get(bucket)) {
+    } else if (const std::optional<StateStore::Entry> entry = others.get(*page)) {
       emit_pairs(row.read.values, *entry);
       time = 0;
     }
@@ -313,9 +348,9 @@ class JoinOperator final : public StatefulOperator {
   }
 
   void mark(const StateStore::Key& bucket, int64_t time) {
-    const bool outlasts_epoch = watermarks_[kRightSide] != kEndOfTime;
-    if (spec_.within_micros) return keep(kMarks, bucket, timed_record(time, "", &buffer_), outlasts_epoch);
-    if (!state_.store(kMarks).get(bucket)) keep(kMarks, bucket, {"\0", 1}, outlasts_epoch);
+    if (!state_.add_mark(bucket, time) || watermarks_[kRightSide] == kEndOfTime) return;
+    const std::string_view record = spec_.within_micros ? timed_record(time, "", &buffer_) : kUntimedMark;
+    state_.put_entry(kMarks, bucket.bytes, record, out_.entry());
   }
 
   // What the same epoch deletes again need not be logged.
@@ -333,6 +368,8 @@ class JoinOperator final : public StatefulOperator {
   std::array<std::vector<Chunk>, 2> open_;
   std::array<RangeIndex, 2> ranges_;  // By side.
   std::vector<std::string_view> in_range_;
+  std::optional<Matcher> matcher_;  // Only a join that waits for its right input has one.
+  bool has_scanned_left_ = false;   // It has been given the last of the stored left rows.
 
   // The closing epoch.
   std::array<std::vector<Chunk>, 2> closing_;  // A side is cleared when all its rows have been taken.
@@ -366,10 +403,14 @@ Status JoinVerb::check() const {
   const bool has_valid_windows = !spec.windows || (spec.windows->is_valid() && !spec.within_micros);
   const bool needs_watermark = spec.windows || spec.follows_epoch_time;
   const bool has_valid_shift = spec.shift_micros >= -kMaxSpanMicros && spec.shift_micros <= kMaxSpanMicros;
-  const size_t most_inequalities = spec.is_left || spec.is_timed() || spec.has_weights ? 0 : kMostJoinInequalities;
-  if (has_valid_windows && has_valid_shift && spec.inequalities.size() <= most_inequalities &&
-      !(spec.has_weights && needs_watermark) && within >= 0 && within <= kMaxSpanMicros && spec.right_values > 0 &&
-      spec.right_values <= rows::kMaxSlots && (spec.is_timed() || !spec.follows_epoch_time))
+  const size_t most_inequalities =
+      spec.marks_matches() || spec.is_timed() || spec.has_weights ? 0 : kMostJoinInequalities;
+  const bool may_wait = spec.type != JoinType::kInner && !spec.is_timed() && !spec.has_weights;
+  if (spec.condition) RS_RETURN_IF_ERROR(rows::check_program(*spec.condition, {}));
+  if (has_valid_windows && has_valid_shift && (may_wait || !spec.waits_for_right()) &&
+      spec.inequalities.size() <= most_inequalities && !(spec.has_weights && needs_watermark) && within >= 0 &&
+      within <= kMaxSpanMicros && spec.right_values > 0 && spec.right_values <= rows::kMaxSlots &&
+      (spec.is_timed() || !spec.follows_epoch_time))
     return Ok();
   return make_error(ErrorId::kStateDamaged, "a join of the stored plan is malformed");
 }
@@ -382,7 +423,7 @@ ResultTiming JoinVerb::timing() const {
   const int64_t within = spec.within_micros.value_or(0), wait = within + spec.shift_micros;
   const int64_t reach = within + std::abs(spec.shift_micros);
   return {.kind = ResultTiming::Kind::kEventTime,
-          .completed_at = [this, wait](int64_t time) { return spec.is_left ? time + wait + 1 : kNoWatermark; },
+          .completed_at = [this, wait](int64_t time) { return spec.marks_matches() ? time + wait + 1 : kNoWatermark; },
           .oldest_after = [reach](int64_t watermark) { return watermark - reach; }};
 }
 

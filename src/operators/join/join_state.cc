@@ -1,6 +1,7 @@
 #include "operators/join/join_state.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "base/bytes.h"
 #include "base/variants.h"
@@ -30,6 +31,13 @@ bool are_whole_records(std::string_view records, bool is_timed) {
 }
 }  // namespace
 
+std::string_view timed_record(int64_t time, std::string_view values, std::string* buffer) {
+  buffer->clear();
+  put_varint(buffer, sizeof time + values.size());
+  put_fixed(buffer, time);
+  return buffer->append(values);
+}
+
 size_t checked_record_bytes(std::string_view records, bool is_timed) {
   const char* const end = records.data() + records.size();
   uint64_t size = 0;
@@ -56,7 +64,9 @@ size_t JoinState::bytes() const {
 }
 
 int64_t JoinState::next_due() const {
-  return std::min({stores_[kLeftSide].next_due(), stores_[kRightSide].next_due(), stores_[kMarks].next_due()});
+  int64_t due = StateStore::kNeverDue;
+  for (size_t index = 0; index < kStores; ++index) due = std::min(due, store_at(index).next_due());
+  return due;
 }
 
 JoinState::Watermarks JoinState::watermarks_of(const TimeProgress& progress) const {
@@ -84,21 +94,43 @@ int64_t JoinState::due_of(size_t part, std::string_view bucket, std::string_view
   if (!is_timed_) return StateStore::kNeverDue;
   if (windows_) return windows_->window_end(number_of_bucket(bucket));
   int64_t time = (number_of_bucket(bucket) + 1) * span_micros_ - 1;
-  while (part == kLeftSide && spec_.is_left && !records.empty())
+  while (part == kLeftSide && spec_.marks_matches() && !records.empty())
     time = std::min(time, take_record(&records, true).time);
   return time + *spec_.within_micros + 1;
 }
 
 void JoinState::add(size_t part, const StateStore::Key& bucket, std::string_view records) {
-  if (!is_timed_ && part != kMarks) return pages_[part].append(&stores_[part], bucket, records);
-  stores_[part].append(bucket, records, due_of(part, bucket.bytes, records));
+  if (part != kMarks) return pages_[part].append(&stores_[part], bucket, records, due_of(part, bucket.bytes, records));
+  while (!records.empty()) add_mark(bucket, take_record(&records, is_timed_).time);
+}
+
+bool JoinState::add_mark(const StateStore::Key& bucket, int64_t time) {
+  const std::optional<StateStore::Entry> marks = stores_[kMarks].get(bucket);
+  if (!spec_.within_micros) {
+    if (!marks) stores_[kMarks].put(bucket, kUntimedMark);
+    return !marks;
+  }
+  const int64_t middle = number_of_bucket(bucket.bytes) * span_micros_ + *spec_.within_micros;
+  std::string kept, buffer;
+  for (std::string_view rest = marks ? marks->value : ""; !rest.empty();) {
+    const int64_t other = take_record(&rest, true).time;
+    if ((other <= middle) != (time <= middle))
+      kept += timed_record(other, "", &buffer);
+    else if (std::abs(other - middle) <= std::abs(time - middle))
+      return false;
+  }
+  stores_[kMarks].put(bucket, kept += timed_record(time, "", &buffer), due_of(kMarks, bucket.bytes, ""));
+  return true;
 }
 
 Status JoinState::make_room() {
-  for (StateStore& store : stores_) RS_RETURN_IF_ERROR(store.make_room());
-  for (BucketPages& pages : pages_)
-    if (pages.most_pages() > 1) RS_RETURN_IF_ERROR(pages.store().make_room());
-  return Ok();
+  for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(make_room_on(side));
+  return stores_[kMarks].make_room();
+}
+
+Status JoinState::make_room_on(size_t side) {
+  RS_RETURN_IF_ERROR(stores_[side].make_room());
+  return pages_[side].store().make_room();
 }
 
 void JoinState::put_entry(size_t part, std::string_view bucket, std::string_view records, std::string* payload) const {
@@ -141,7 +173,7 @@ StatusOr<bool> JoinState::visit_step(const Groups& sink) const {
     }
   };
   RS_ASSIGN_OR_RETURN(done, store_at(snapshot_store_).scan_step(put_bucket));
-  if (done) snapshot_store_ = (snapshot_store_ + 1) % (is_timed_ ? stores_.size() : kStores);
+  if (done) snapshot_store_ = (snapshot_store_ + 1) % kStores;
   return done && snapshot_store_ == 0;
 }
 
@@ -167,7 +199,7 @@ StatusOr<bool> JoinState::expire(const Watermarks& watermarks, EpochOutput* out)
   if (!is_timed_) return expire_at_end(watermarks, out);
   const int64_t lowest = std::min(watermarks[kLeftSide], watermarks[kRightSide]);
   const Watermarks limits = windows_ ? Watermarks{lowest, lowest} : watermarks;
-  if (windows_ ? out != nullptr : spec_.is_left) {
+  if (windows_ ? out != nullptr : spec_.marks_matches()) {
     RS_ASSIGN_OR_RETURN(done, windows_ ? close_windows(lowest, out) : expire_left_rows(limits[kRightSide], out));
     if (!done) return false;
   }
@@ -179,12 +211,20 @@ StatusOr<bool> JoinState::expire(const Watermarks& watermarks, EpochOutput* out)
 
 Status JoinState::erase_due(size_t part, int64_t watermark) {
   StateStore& store = stores_[part];
-  if (watermark == kEndOfTime) store.clear();
-  while (const std::optional<StateStore::Entry> bucket = store.take_due(watermark)) {
-    store.erase(bucket->key);
-    RS_RETURN_IF_ERROR(store.make_room());
+  if (watermark == kEndOfTime) part == kMarks ? store.clear() : clear_side(part);
+  for (bool is_done = false; !is_done;) {
+    if (part == kMarks) {
+      const std::optional<StateStore::Entry> marks = store.take_due(watermark);
+      if (marks) store.erase(marks->key);
+      is_done = !marks;
+    } else {
+      const std::optional<BucketPages::DuePage> page = pages_[part].take_due(&store, watermark);
+      if (page) pages_[part].shrink(&store, *page, "", StateStore::kNeverDue);
+      is_done = !page;
+    }
+    RS_RETURN_IF_ERROR(part == kMarks ? store.make_room() : make_room_on(part));
   }
-  return store.make_room();
+  return Ok();
 }
 
 void JoinState::clear_side(size_t side) {
@@ -192,45 +232,52 @@ void JoinState::clear_side(size_t side) {
   pages_[side].clear();
 }
 
+StatusOr<bool> JoinState::scan_left_step(
+    const std::function<void(std::string_view bucket, std::string_view records)>& visit) {
+  StateStore& store = has_scanned_first_pages_ ? pages_[kLeftSide].store() : stores_[kLeftSide];
+  RS_ASSIGN_OR_RETURN(done, store.scan_step([&](const StateStore::Entry& page) {
+    visit(has_scanned_first_pages_ ? BucketPages::bucket_of(page.key.bytes) : page.key.bytes, page.value);
+  }));
+  if (done) has_scanned_first_pages_ = !has_scanned_first_pages_ && pages_[kLeftSide].most_pages() > 1;
+  return done && !has_scanned_first_pages_;
+}
+
 StatusOr<bool> JoinState::expire_at_end(const Watermarks& watermarks, EpochOutput* out) {
-  if (watermarks[kRightSide] == kEndOfTime) {
-    const auto emit_if_unmatched = [&](const StateStore::Entry& page) {
-      if (stores_[kMarks].get(has_emitted_first_pages_ ? BucketPages::bucket_of(page.key.bytes) : page.key)) return;
-      for (std::string_view rest = page.value; !rest.empty();) emit_unmatched(take_record(&rest, false).values, out);
-    };
-    while (spec_.is_left && out != nullptr) {
-      StateStore& store = has_emitted_first_pages_ ? pages_[kLeftSide].store() : stores_[kLeftSide];
-      RS_ASSIGN_OR_RETURN(done, store.scan_step(emit_if_unmatched));
-      RS_RETURN_IF_ERROR(stores_[kMarks].make_room());
-      if (!done) return false;
-      has_emitted_first_pages_ = !has_emitted_first_pages_;
-      if (!has_emitted_first_pages_) break;
-    }
+  const bool has_right_ended = watermarks[kRightSide] == kEndOfTime;
+  if (has_right_ended && spec_.marks_matches() && out != nullptr) {
+    RS_ASSIGN_OR_RETURN(done, scan_left_step([&](std::string_view bucket, std::string_view records) {
+                          if (stores_[kMarks].get(bucket)) return;
+                          while (!records.empty()) emit_unmatched(take_record(&records, false).values, out);
+                        }));
+    RS_RETURN_IF_ERROR(stores_[kMarks].make_room());
+    if (!done) return false;
+  }
+  if (has_right_ended) {
     clear_side(kLeftSide);
     stores_[kMarks].clear();
   }
-  if (watermarks[kLeftSide] == kEndOfTime) clear_side(kRightSide);
+  if (watermarks[kLeftSide] == kEndOfTime && (has_right_ended || !spec_.waits_for_right())) clear_side(kRightSide);
   return true;
 }
 
 StatusOr<bool> JoinState::expire_left_rows(int64_t watermark, EpochOutput* out) {
   while (out == nullptr || !out->is_step_full()) {
-    const std::optional<StateStore::Entry> bucket = stores_[kLeftSide].take_due(watermark);
-    if (bucket) expire_left_bucket(*bucket, watermark, out);
+    const std::optional<BucketPages::DuePage> page = pages_[kLeftSide].take_due(&stores_[kLeftSide], watermark);
+    if (page) expire_left_page(*page, watermark, out);
     RS_RETURN_IF_ERROR(make_room());
-    if (!bucket) return true;
+    if (!page) return true;
   }
   return false;
 }
 
-void JoinState::expire_left_bucket(const StateStore::Entry& bucket, int64_t watermark, EpochOutput* out) {
+void JoinState::expire_left_page(const BucketPages::DuePage& page, int64_t watermark, EpochOutput* out) {
   const int64_t within = *spec_.within_micros;
   std::vector<int64_t> marks;
-  if (const std::optional<StateStore::Entry> found = stores_[kMarks].get(bucket.key))
+  if (const std::optional<StateStore::Entry> found = stores_[kMarks].get(page.bucket))
     for (std::string_view rest = found->value; !rest.empty();) marks.push_back(take_record(&rest, true).time);
   std::ranges::sort(marks);
   std::string kept;
-  for (std::string_view rest = bucket.value; !rest.empty();) {
+  for (std::string_view rest = page.entry.value; !rest.empty();) {
     const char* const begin = rest.data();
     const JoinRecord row = take_record(&rest, true);
     if (row.time + within >= watermark) {
@@ -240,19 +287,17 @@ void JoinState::expire_left_bucket(const StateStore::Entry& bucket, int64_t wate
     const auto mark = std::ranges::lower_bound(marks, row.time - within);
     if (out != nullptr && (mark == marks.end() || *mark > row.time + within)) emit_unmatched(row.values, out);
   }
-  if (kept.empty())
-    stores_[kLeftSide].erase(bucket.key);
-  else
-    stores_[kLeftSide].put(bucket.key, kept, due_of(kLeftSide, bucket.key.bytes, kept));
+  pages_[kLeftSide].shrink(&stores_[kLeftSide], page, kept, due_of(kLeftSide, page.bucket, kept));
 }
 
 StatusOr<bool> JoinState::close_windows(int64_t watermark, EpochOutput* out) {
   while (!out->is_step_full()) {
     if (unpaired_.empty()) {
-      const std::optional<StateStore::Entry> left = stores_[kLeftSide].take_due(watermark);
-      if (left) open_window_bucket(*left);
+      const bool has_turned = turn_window_page();
+      const std::optional<StateStore::Entry> left = has_turned ? std::nullopt : stores_[kLeftSide].take_due(watermark);
+      if (left) open_window_bucket({*left, left->key.bytes});
       RS_RETURN_IF_ERROR(make_room());
-      if (!left) return true;
+      if (!has_turned && !left) return true;
       continue;
     }
     const JoinRecord left = take_record(&unpaired_, true);
@@ -263,20 +308,41 @@ StatusOr<bool> JoinState::close_windows(int64_t watermark, EpochOutput* out) {
   return false;
 }
 
-void JoinState::open_window_bucket(const StateStore::Entry& left) {
+void JoinState::open_window_bucket(const BucketPages::DuePage& left) {
   RS_CHECK(unpaired_.empty(), "the previous bucket has been emitted");
-  const std::optional<StateStore::Entry> right = stores_[kRightSide].get(left.key);
-  if (right || spec_.is_left) {
-    const int64_t window = number_of_bucket(left.key.bytes);
+  const std::optional<StateStore::Entry> right = stores_[kRightSide].get(left.entry.key);
+  if (right || spec_.marks_matches()) {
+    const int64_t window = number_of_bucket(left.bucket);
     bounds_.clear();
     for (const int64_t bound : {windows_->window_start(window), windows_->window_end(window)}) {
       rows::put_typed(rows::Value::of_time(std::clamp(bound, kFirstBound, kLastBound)), &bounds_);
       bounds_ += '\t';
     }
-    left_records_ = left.value;
+    window_bucket_ = left.bucket;
+    window_pages_ = {};
+    left_records_ = left.entry.value;
     right_records_ = right ? right->value : "";
     unpaired_ = left_records_;
   }
-  stores_[kLeftSide].erase(left.key);
+  pages_[kLeftSide].shrink(&stores_[kLeftSide], left, "", StateStore::kNeverDue);
+}
+
+// Moves on to the next two pages of the open bucket that have not been paired. Returns false if there are none.
+bool JoinState::turn_window_page() {
+  if (window_bucket_.empty()) return false;
+  auto& [left_page, right_page] = window_pages_;
+  if (const std::optional<StateStore::Entry> right = pages_[kRightSide].later_page(window_bucket_, ++right_page)) {
+    right_records_ = right->value;
+  } else if (const std::optional<StateStore::Entry> left = pages_[kLeftSide].later_page(window_bucket_, ++left_page)) {
+    left_records_ = left->value;
+    const std::optional<StateStore::Entry> first = stores_[kRightSide].get(std::string_view(window_bucket_));
+    right_records_ = first ? first->value : "";
+    right_page = 0;
+  } else {
+    window_bucket_.clear();
+    return false;
+  }
+  unpaired_ = left_records_;
+  return true;
 }
 }  // namespace rs::joins

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <cstring>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,8 +24,10 @@
 
 namespace rs::joins {
 // Beside the rows of each side, a left join keeps marks. A mark is the time of a right row, stored under a bucket of
-// the left side in which that row has found a match.
+// the left side in which that row has found a match. A mark covers the beginning or the end of its bucket, so two of
+// them say as much as all.
 constexpr size_t kMarks = 2;
+constexpr std::string_view kUntimedMark = {"\0", 1};
 
 struct JoinRecord {
   int64_t time = 0;
@@ -43,6 +46,8 @@ inline JoinRecord take_record(std::string_view* records, bool is_timed) {
   record.values.remove_prefix(sizeof record.time);
   return record;
 }
+std::string_view timed_record(int64_t time, std::string_view values, std::string* buffer);
+
 // The size of the first record, or 0 if it is malformed.
 size_t checked_record_bytes(std::string_view records, bool is_timed);
 
@@ -73,10 +78,14 @@ class JoinState final : public AggregateState {
 
   // `part` is a side or kMarks. Values that a store has returned are valid until make_room().
   StateStore& store(size_t part) { return stores_[part]; }
-  BucketPages& pages(size_t side) { return pages_[side]; }  // Only a join without times has several for a bucket.
+  BucketPages& pages(size_t side) { return pages_[side]; }
   void add(size_t part, const StateStore::Key& bucket, std::string_view records);
   void put_entry(size_t part, std::string_view bucket, std::string_view records, std::string* payload) const;
+  bool add_mark(const StateStore::Key& bucket, int64_t time);  // Returns false if it tells nothing new.
   Status make_room();
+  Status make_room_on(size_t side);
+  // Visits the next few MiB of left rows, and returns true after the last ones. See StateStore::scan_step().
+  StatusOr<bool> scan_left_step(const std::function<void(std::string_view bucket, std::string_view records)>& visit);
 
   // Deletes what no later row can match, and emits closed windows and unmatched left rows unless `out` is null. Returns
   // false if the step is full, and must then be called again before anything else.
@@ -106,9 +115,10 @@ class JoinState final : public AggregateState {
   Status erase_due(size_t part, int64_t watermark);
   StatusOr<bool> expire_at_end(const Watermarks& watermarks, EpochOutput* out);
   StatusOr<bool> expire_left_rows(int64_t watermark, EpochOutput* out);
-  void expire_left_bucket(const StateStore::Entry& bucket, int64_t watermark, EpochOutput* out);
+  void expire_left_page(const BucketPages::DuePage& page, int64_t watermark, EpochOutput* out);
   StatusOr<bool> close_windows(int64_t watermark, EpochOutput* out);
-  void open_window_bucket(const StateStore::Entry& left);
+  void open_window_bucket(const BucketPages::DuePage& left);
+  bool turn_window_page();
 
   const JoinSpec& spec_;
   const bool is_timed_;
@@ -118,10 +128,11 @@ class JoinState final : public AggregateState {
   mutable std::array<StateStore, 3> stores_;  // A snapshot moves their cursors.
   mutable std::array<BucketPages, 2> pages_;
   mutable size_t snapshot_store_ = 0;
-  bool has_emitted_first_pages_ = false;  // While the unmatched left rows are emitted at the end.
+  bool has_scanned_first_pages_ = false;  // See scan_left_step().
 
-  // The bucket of a window that is being emitted.
-  std::string bounds_, left_records_, right_records_;
+  // The bucket of a window that is being emitted, and one page of each side.
+  std::array<uint32_t, 2> window_pages_ = {};
+  std::string window_bucket_, bounds_, left_records_, right_records_;
   std::string_view unpaired_;  // The end of left_records_.
 };
 }  // namespace rs::joins

@@ -125,7 +125,7 @@ TestLines joined_by_loops(const JoinSpec& spec, const std::array<std::vector<Tes
     for (const TestRow& right : rows[kRightSide])
       if (right.key == left.key && right.time >= from && right.time <= to)
         lines.insert(prefix + left.name + "\t" + right.name);
-    if (spec.is_left && lines.size() == before) lines.insert(prefix + left.name + "\t");
+    if (spec.marks_matches() && lines.size() == before) lines.insert(prefix + left.name + "\t");
   };
   for (const TestRow& left : rows[kLeftSide]) {
     const int64_t within = spec.within_micros.value_or(1'000'000);
@@ -221,20 +221,87 @@ TEST(Join, ARangeIsNotQuadratic) {
 TEST(Join, GivesTheAnswerOfNestedLoopsThroughRestarts) {
   for (uint32_t seed = 0; seed < 120; ++seed) {
     std::mt19937 dice(seed);
-    JoinSpec spec{.is_left = seed % 2 == 1};
+    JoinSpec spec{.type = seed % 2 == 1 ? JoinType::kLeft : JoinType::kInner};
     if (seed % 3 == 1) spec.within_micros = dice() % 12;
     if (seed % 3 == 2) spec.windows = rows::FixedWindows{.size = 10, .step = dice() % 2 == 0 ? 10 : 5};
-    const std::array rows = {random_test_rows(dice, "l", spec.is_left), random_test_rows(dice, "r", false)};
+    const std::array rows = {random_test_rows(dice, "l", spec.marks_matches()), random_test_rows(dice, "r", false)};
     TestScratch disk(seed % 4 < 2 ? 1 : 3000);  // The rows of a frequent key then take many pages.
-    TestTask task(make_verb<JoinVerb>(spec), spec.is_timed() || seed % 5 == 0 ? nullptr : &disk.scratch);
+    TestTask task(make_verb<JoinVerb>(spec), seed % 5 == 0 ? nullptr : &disk.scratch);
     join_in_epochs(spec, rows, dice, &task);
     ASSERT_EQ(TestLines(task.lines.begin(), task.lines.end()), joined_by_loops(spec, rows)) << "seed " << seed;
     ASSERT_EQ(task.keys(), 0u) << "seed " << seed;
   }
 }
 
+// The condition is `left < right` of the only values of the rows. It fails on a text.
+rows::Program flagged_comparison() {
+  const auto column = [](rows::Slot slot) { return rows::column_expression(slot, "x"); };
+  const rows::Expression right =
+      rows::call_expression("+", {column(2), rows::constant_expression(rows::Value::of_integer(0))});
+  rows::Expression test = rows::call_expression(
+      "", {rows::call_expression("is_null", {column(3)}), rows::call_expression("<", {column(1), right})});
+  test.nodes.back().kind = rows::Node::Kind::kOr;
+  rows::Parse line{.format = {.kind = rows::InputFormat::Kind::kTyped, .width = 3}};
+  for (const uint32_t slot : {1, 2, 3}) line.columns.push_back({.position = slot - 1, .slot = slot});
+  return {4, {line, rows::Filter{test}}};
+}
+
+TestLines decided_by_loops(const JoinSpec& spec, const std::array<std::vector<TestRow>, 2>& rows) {
+  TestLines lines;
+  for (const TestRow& left : rows[kLeftSide]) {
+    bool has_match = false;
+    for (const TestRow& right : rows[kRightSide]) {
+      if (right.key != left.key || (spec.condition && left.time >= right.time)) continue;
+      has_match = true;
+      if (emits_pairs(spec.type)) lines.insert(left.name + "\t" + right.name + "\t");
+    }
+    if (has_match != emits_unmatched(spec.type)) lines.insert(left.name + (spec.condition ? "\t\t" : "\t"));
+  }
+  return lines;
+}
+
+TEST(Join, ThatWaitsForItsRightInputGivesTheAnswerOfNestedLoopsThroughRestarts) {
+  for (uint32_t seed = 0; seed < 150; ++seed) {
+    std::mt19937 dice(seed);
+    JoinSpec spec{.type = static_cast<JoinType>(1 + seed % 3)};
+    if (spec.type == JoinType::kLeft || dice() % 3 > 0) spec.condition = flagged_comparison();
+    if (spec.condition && dice() % 2 == 0) spec.inequalities = {{{0, 0}, true}};
+    std::array rows = {random_test_rows(dice, "l", emits_unmatched(spec.type)), random_test_rows(dice, "r", false)};
+    for (std::vector<TestRow>& side : rows)
+      for (TestRow& row : side) row.name = absl::StrCat("i:", row.time);
+    TestScratch disk(std::array<uint64_t, 3>{1, 3000, 20'000}.at(dice() % 3));
+    TestTask task(make_verb<JoinVerb>(spec), seed % 5 == 0 ? nullptr : &disk.scratch);
+    join_in_epochs(spec, rows, dice, &task);
+    ASSERT_EQ(TestLines(task.lines.begin(), task.lines.end()), decided_by_loops(spec, rows)) << "seed " << seed;
+    ASSERT_EQ(task.keys(), 0u) << "seed " << seed;
+  }
+}
+
+TEST(Join, PassesOnAPairThatItsConditionFailsOnUnlessAnEarlierOneMatches) {
+  const JoinSpec spec{.type = JoinType::kSemi, .condition = flagged_comparison()};
+  TestTask task(make_verb<JoinVerb>(spec));
+  std::array<std::string, 2> payloads;
+  for (const char* value : {"i:1", "i:5"}) put_join_row(spec, {"k", 0, value}, &payloads[kLeftSide]);
+  for (const char* value : {"i:3", "s:word", "i:9"}) put_join_row(spec, {"k", 0, value}, &payloads[kRightSide]);
+  task.run_epoch(payloads, {.left = kEndOfTime, .right = kEndOfTime});
+  EXPECT_EQ(task.lines, (std::vector<std::string>{"i:5\ts:word\tb:1", "i:1\t\t", "i:5\t\t"}));
+}
+
+// Testing each pair would take 10^10 steps.
+TEST(Join, ASemiJoinStopsAtTheFirstMatch) {
+  const JoinSpec spec{.type = JoinType::kSemi, .condition = flagged_comparison()};
+  TestTask task(make_verb<JoinVerb>(spec));
+  std::array<std::string, 2> payloads;
+  for (int i = 0; i < 100'000; ++i) {
+    put_join_row(spec, {"k", 0, "i:5"}, &payloads[kLeftSide]);
+    put_join_row(spec, {"k", 0, absl::StrCat("i:", i)}, &payloads[kRightSide]);
+  }
+  task.run_epoch(payloads, {.left = kEndOfTime, .right = kEndOfTime});
+  EXPECT_EQ(task.lines.size(), 100'000u);
+}
+
 TEST(Join, EmitsAnUnmatchedRowAsSoonAsTheWatermarkHasPassedItsReach) {
-  const JoinSpec spec{.is_left = true, .within_micros = 10};
+  const JoinSpec spec{.type = JoinType::kLeft, .within_micros = 10};
   TestTask task(make_verb<JoinVerb>(spec));
   std::string left;
   put_join_row(spec, {"k", 100, "a"}, &left);
@@ -302,8 +369,8 @@ TEST(DedupWithin, DecidesInTheOrderOfTimeThroughRestarts) {
 }
 
 TEST(JoinWords, AnySequenceOfWordsIsParsedOrGetsACaretInsideTheStage) {
-  const std::vector<std::string> words = {"on", "as", "v",     "a=b", "a", ",", "=",        "within",
-                                          "5m", "of", "(x,y)", "`",   "(", ")", "delay=1s", "left"};
+  const std::vector<std::string> words = {"on", "as",    "v", "a=b", "a", ",",        "=",    "within", "5m",
+                                          "of", "(x,y)", "`", "(",   ")", "delay=1s", "left", "where",  "(a<b)"};
   std::mt19937 dice(1);
   int parsed = 0;
   for (int round = 0; round < 20'000; ++round) {

@@ -12,7 +12,8 @@
 namespace rs::joins {
 namespace {
 using rows::expression_error;
-constexpr const char* kJoinUsage = "write: join [left] SOURCE [as NAME] on a[=b][, c[=d]] [within 10m of TIME[=TIME]]";
+constexpr const char* kJoinUsage =
+    "write: join [left|semi|anti] SOURCE [as NAME] on a[=b][, c[=d]] [where (EXPR)] [within 10m of TIME[=TIME]]";
 
 // Splits a stage into names, and the signs and commas between them.
 class JoinTokens {
@@ -84,10 +85,7 @@ StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) 
   RS_ASSIGN_OR_RETURN(options, cut_time_options(text));
   JoinWords words{.options = options};
   JoinTokens tokens(*text, 0);
-  words.is_left = tokens.peek().begin < second.begin && tokens.take("left");
-  if (!words.is_left && tokens.peek().begin < second.begin) tokens.take("inner");
-  if (!tokens.done() && tokens.peek().begin < second.begin)
-    return expression_error(tokens.peek().begin, "only inner and left joins are supported", kJoinUsage);
+  if (tokens.peek().begin < second.begin) words.type = join_type_of(tokens.take().text).value_or(JoinType::kInner);
   if (tokens.take("as")) {
     RS_ASSIGN_OR_RETURN(name, take_input_name(&tokens));
     words.name = std::move(name);
@@ -97,6 +95,15 @@ StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) 
     RS_ASSIGN_OR_RETURN(key, take_pair(&tokens, "the name of a column"));
     words.keys.push_back(key);
   } while (tokens.take(",") || tokens.take("and"));
+  if (tokens.take("where") || tokens.peek().text.starts_with("where(")) {
+    const StageWord condition = tokens.take();
+    if (!condition.text.starts_with('(') || !condition.text.ends_with(')') || tokens.take("and") || tokens.take("or"))
+      return expression_error(
+          condition.begin, "expected a condition in parentheses",
+          "put a space after `where`, and the whole condition in one pair: where (a < b and c > 0)");
+    RS_ASSIGN_OR_RETURN(tree, rows::parse_expression(std::string(condition.begin, ' ').append(condition.text)));
+    words.condition = std::move(tree);
+  }
   if (tokens.take("store")) {
     words.stores_right = tokens.take("=") && tokens.take("right") && tokens.done();
     if (!words.stores_right)
@@ -113,14 +120,14 @@ StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) 
     words.time = time;
   }
   if (!tokens.done())
-    return expression_error(tokens.peek().begin, "expected a comma, `within` or the end of the stage",
-                            std::string(kJoinUsage) + "; other conditions go into a later `where`");
+    return expression_error(tokens.peek().begin, "expected a comma, `where`, `within` or the end of the stage",
+                            kJoinUsage);
   return words;
 }
 
 StatusOr<JoinWords> join_words_of(const Operands& operands) {
   RS_RETURN_IF_ERROR(check_span(std::max(operands.within_micros, operands.delay_micros)));
-  JoinWords words{.is_left = operands.is_left,
+  JoinWords words{.type = operands.join_type,
                   .name = kCompiledInputName,
                   .within_micros = operands.within_micros,
                   .options = {operands.delay_micros},
@@ -128,7 +135,8 @@ StatusOr<JoinWords> join_words_of(const Operands& operands) {
   const auto column = [&](size_t index) {
     return StageWord{operands.items.at(index).value.text, operands.items[index].begin};
   };
-  for (size_t i = 0; i < operands.items.size(); i += 2) words.keys.push_back({column(i), column(i + 1)});
+  for (size_t i = 0; i + 1 < operands.items.size(); i += 2) words.keys.push_back({column(i), column(i + 1)});
+  if (operands.items.size() % 2 == 1) words.condition = operands.items.back().value;
   if (!words.within_micros) return words;
   words.time = words.keys.back();
   words.keys.pop_back();

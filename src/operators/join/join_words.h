@@ -8,14 +8,16 @@
 
 #include "base/status.h"
 #include "operators/join/join.h"
+#include "operators/join_type.h"
 #include "operators/table/event_time.h"
+#include "rows/expr/syntax.h"
 
 namespace rs::joins {
 // A or A=B: a column or an expression for each input. Without a sign, both are the same word.
 using WordPair = std::array<StageWord, 2>;
 
 struct JoinWords {
-  bool is_left = false;
+  JoinType type = JoinType::kInner;
   std::optional<std::string> name = {};
   std::vector<WordPair> keys = {};
   std::optional<int64_t> within_micros = {};
@@ -23,6 +25,7 @@ struct JoinWords {
   std::optional<WordPair> time = {};
   TimeOptions options = {};
   bool stores_right = false;
+  std::optional<rows::Syntax> condition = {};
 };
 
 // Blanks out the options and the second input in *text, to which the result refers.

@@ -12,9 +12,11 @@
 #include "operators/join/join_words.h"
 #include "operators/join/later_condition.h"
 #include "operators/join/specs.h"
+#include "operators/table/error_names.h"
 #include "operators/table/passed_times.h"
 #include "operators/table/row_join.h"
 #include "operators/weighted/plan.h"
+#include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
 
 namespace rs {
@@ -47,7 +49,14 @@ void add_inequalities(std::span<const rows::Node> nodes, const rows::Node& node,
   if (!is_equality) found->push_back(inequality);
 }
 
-// Returns up to two inequalities of the filters that directly follow a join. Two opposite ones enclose a range.
+// Two opposite inequalities enclose a range.
+std::vector<JoinInequality> best_inequalities(std::vector<JoinInequality> found) {
+  if (found.size() <= kMostJoinInequalities) return found;
+  const auto opposite = std::ranges::find(found, !found[0].is_left_lesser, &JoinInequality::is_left_lesser);
+  return {found[0], opposite != found.end() ? *opposite : found[1]};
+}
+
+// Returns up to two inequalities of the filters that directly follow a join.
 std::vector<JoinInequality> inequalities_after(const rows::Program& after, size_t left_values) {
   std::vector<JoinInequality> found;
   for (const rows::Step& step : std::span(after.steps).subspan(1)) {
@@ -56,15 +65,36 @@ std::vector<JoinInequality> inequalities_after(const rows::Program& after, size_
     add_inequalities(filter->condition.nodes, filter->condition.nodes.back(), std::get<rows::Parse>(after.steps[0]),
                      left_values, &found);
   }
-  if (found.size() <= kMostJoinInequalities) return found;
-  const auto opposite = std::ranges::find(found, !found[0].is_left_lesser, &JoinInequality::is_left_lesser);
-  return {found[0], opposite != found.end() ? *opposite : found[1]};
+  return best_inequalities(std::move(found));
+}
+
+// The first filter after the join is that of flagged_condition().
+void take_condition(const rows::Program& after, size_t left_values, JoinSpec* spec) {
+  const auto is_filter = [](const rows::Step& step) { return std::holds_alternative<rows::Filter>(step); };
+  const auto last = std::ranges::find_if(after.steps, is_filter);
+  RS_CHECK(last != after.steps.end(), "the condition follows the join");
+  rows::prune(&spec->condition.emplace(rows::Program{after.slots, {after.steps.begin(), last + 1}}), {});
+  clear_error_names(&*spec->condition);  // The join reports no errors, and a name must not count as a change of it.
+  const std::vector<rows::Node>& nodes = std::get<rows::Filter>(*last).condition.nodes;
+  std::vector<JoinInequality> found;
+  add_inequalities(nodes, nodes[nodes.back().arguments.back()], std::get<rows::Parse>(after.steps[0]), left_values,
+                   &found);
+  spec->inequalities = best_inequalities(std::move(found));
+}
+
+// The result is true without a test if the flag is null.
+rows::Expression flagged_condition(const rows::Expression& condition, rows::Slot flag) {
+  const rows::Expression is_tested = rows::call_expression("is_null", {rows::column_expression(flag, "flag")});
+  rows::Expression either = rows::call_expression("", {is_tested, condition});
+  either.nodes.back().kind = rows::Node::Kind::kOr;
+  return either;
 }
 
 class JoinPlanner {
  public:
-  JoinPlanner(JoinWords words, RowBuilder* left, RowBuilder* right)
+  JoinPlanner(JoinWords words, std::string_view text, RowBuilder* left, RowBuilder* right)
       : words_(std::move(words)),
+        text_(text),
         rows_{left, right},
         window_(left->take_window()),
         names_{kLeftInputName, words_.name.value_or(default_name(*left))} {}
@@ -74,10 +104,11 @@ class JoinPlanner {
     RS_RETURN_IF_ERROR(choose_weights());
     for (const WordPair& key : words_.keys) RS_RETURN_IF_ERROR(add_key(key));
     for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(add_time(side));
-    inputs_[kLeftSide].keeps_null_keys = spec_.is_left;
+    inputs_[kLeftSide].keeps_null_keys = emits_unmatched(spec_.type);
     const Rules& rules = *rows_[kLeftSide]->rules;
     for (JoinInputSpec& input : inputs_) input.packs_words = rules.packs_words && !spec_.has_weights;
-    const bool has_range = rules.joins_ranges && !spec_.is_left && !spec_.is_timed() && !spec_.has_weights;
+    const bool has_range =
+        rules.joins_ranges && spec_.type == JoinType::kInner && !spec_.is_timed() && !spec_.has_weights;
     const bool may_filter = rules.uses_statistics && !spec_.is_timed() && !spec_.has_weights;
     spec_.shift_micros = inputs_[kLeftSide].shift_micros = moves_[kLeftSide] - moves_[kRightSide];
     if (std::abs(spec_.shift_micros) > kMaxSpanMicros)
@@ -92,9 +123,11 @@ class JoinPlanner {
                  .shared_keys = shared_keys_,
                  .windowed = window_.has_value(),
                  .has_weights = spec_.has_weights,
-                 .complete = [verb, has_range, may_filter, inputs = inputs_, keys = key_names_,
+                 .has_flag = tests_pairs(),
+                 .complete = [verb, has_range, may_filter, tests = tests_pairs(), inputs = inputs_, keys = key_names_,
                               weights = std::array{rows_[kLeftSide]->weight(), rows_[kRightSide]->weight()}](
                                  std::array<JoinInputProgram, 2> programs, const rows::Program& after) {
+                   if (tests) take_condition(after, programs[kLeftSide].carried.size(), &verb->spec);
                    if (has_range)
                      verb->spec.inequalities = inequalities_after(after, programs[kLeftSide].carried.size());
                    complete(inputs, weights, keys, std::move(programs), verb.get());
@@ -102,13 +135,26 @@ class JoinPlanner {
                  }};
     RowBuilder& joined = *rows_[kLeftSide];
     rows_[kRightSide]->take_program(join.inputs[kRightSide].results);
-    joined.read_join(std::move(join));
+    const std::optional<rows::Slot> flag = joined.read_join(std::move(join));
+    if (words_.condition) {
+      RS_ASSIGN_OR_RETURN(condition, rows::bind_condition(*words_.condition, text_, joined.scope()));
+      joined.add_step(rows::Filter{tests_pairs() ? flagged_condition(condition, flag.value()) : condition});
+    }
+    if (!emits_pairs(spec_.type)) joined.forget_right_input();
     joined.changes.has_deletions = spec_.has_weights;
     if (!spec_.has_weights) mark_times(&joined);
     return verb;
   }
 
  private:
+  // The condition of an inner join is only a filter after it.
+  bool tests_pairs() const { return words_.condition && words_.type != JoinType::kInner; }
+  bool waits_for_right() const { return tests_pairs() || !emits_pairs(words_.type); }
+  std::string kind_of_join() const {
+    return words_.type == JoinType::kLeft ? "`join left` with `where`"
+                                          : "`join " + std::string(word_of(words_.type)) + "`";
+  }
+
   static std::string default_name(const RowBuilder& left) {
     return left.joins() == 0 ? "right" : absl::StrCat("right", left.joins() + 1);
   }
@@ -118,6 +164,7 @@ class JoinPlanner {
     verb->spec.right_values = static_cast<uint32_t>(std::max<size_t>(programs[kRightSide].carried.size(), 1));
     verb->spec.stored_form = absl::StrCat("keys", keys, "; left ", absl::StrJoin(programs[kLeftSide].labels, ", "),
                                           "; right ", absl::StrJoin(programs[kRightSide].labels, ", "));
+    if (verb->spec.waits_for_right()) verb->spec.stored_form += "; " + std::string(word_of(verb->spec.type));
     for (const size_t side : {kLeftSide, kRightSide}) {
       inputs[side].program = std::move(programs[side].program);
       inputs[side].carried = std::move(programs[side].carried);
@@ -130,7 +177,7 @@ class JoinPlanner {
   // A right row that is left out would turn its pairs into unmatched rows of a left join.
   static void add_filtering_inputs(const rows::Program& after, JoinVerb* verb) {
     size_t first = 0;
-    for (size_t side = kLeftSide; side <= (verb->spec.is_left ? kLeftSide : kRightSide); ++side) {
+    for (size_t side = kLeftSide; side <= (verb->spec.type == JoinType::kInner ? kRightSide : kLeftSide); ++side) {
       const JoinInputSpec& plain = *options_of<JoinInputSpec>(*verb->inputs[side]);
       std::optional<rows::Expression> condition = later_condition(after, plain.carried, first);
       first += std::max<size_t>(plain.carried.size(), 1);
@@ -164,7 +211,13 @@ class JoinPlanner {
       return error("`of` needs `within`, or a window in event time", "write: within 10m of TIME");
     if (window_ && words_.time && (*words_.time)[0].begin != (*words_.time)[1].begin)
       return error("the window already names the time of the left input", "name only that of the right: of TIME");
-    spec_.is_left = words_.is_left;
+    if (waits_for_right() && (window_ || words_.within_micros))
+      return rows::expression_error(words_.within_at, kind_of_join() + " takes neither a window nor `within`",
+                                    "compare the times in its condition, as in: where (right.time < left.time + 10m)");
+    if (waits_for_right() && !rows_[kLeftSide]->rules->joins_ranges)
+      return rows::expression_error(0, "a job under the rules of an older version lacks " + kind_of_join(),
+                                    "start a new job, on a cluster after upgrading all nodes");
+    spec_.type = words_.type;
     spec_.within_micros = words_.within_micros;
     if (window_) spec_.windows = window_->fixed;
     spec_.follows_epoch_time = window_ ? !window_->time : words_.within_micros && !words_.time;
@@ -176,8 +229,12 @@ class JoinPlanner {
 
   // A left join needs weights even for appended rows, if a match can come after the row has been emitted without one.
   Status choose_weights() {
-    spec_.has_weights = rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
-                        (spec_.is_left && !spec_.is_timed() && rows_[kRightSide]->changes.are_emitted);
+    spec_.has_weights =
+        rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
+        (spec_.marks_matches() && !tests_pairs() && !spec_.is_timed() && rows_[kRightSide]->changes.are_emitted);
+    if (spec_.has_weights && waits_for_right())
+      return weighted::refuse_changes(kind_of_join(), "it decides each row only once",
+                                      "write the job in SQL, whose EXISTS and LEFT JOIN also take rows that change");
     if (!spec_.has_weights || !(window_ || spec_.follows_epoch_time)) return Ok();
     return weighted::refuse_changes("a join in windows or in the time of arrival",
                                     "it forgets rows that may yet be deleted",
@@ -311,6 +368,7 @@ class JoinPlanner {
   }
 
   const JoinWords words_;
+  const std::string_view text_;  // The arguments of the stage.
   const std::array<RowBuilder*, 2> rows_;
   const std::optional<PendingWindow> window_;
   const std::array<std::string, 2> names_;
@@ -336,14 +394,15 @@ StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBui
   std::string text(call.arguments);
   RS_ASSIGN_OR_RETURN(
       words, call.operands != nullptr ? joins::join_words_of(*call.operands) : joins::parse_join_words(&text, second));
-  return joins::JoinPlanner(std::move(words), left, right).plan();
+  return joins::JoinPlanner(std::move(words), call.arguments, left, right).plan();
 }
 
 JoinFacts join_facts(const Verb& join) {
   const auto* verb = dynamic_cast<const JoinVerb*>(&join);
   RS_CHECK(verb != nullptr, "the verb is a join");
   const JoinSpec& spec = verb->spec;
-  return {.is_left = spec.is_left,
+  return {.emits_unmatched = emits_unmatched(spec.type),
+          .waits_for_right = spec.waits_for_right(),
           .keeps_all_rows = !spec.is_timed(),
           .stores_right = verb->stores_right,
           .stored_form = spec.stored_form};

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "operators/descriptor.h"
+#include "operators/join_type.h"
 #include "operators/second_version.h"
 #include "operators/verb.h"
 #include "rows/program/program.h"
@@ -27,7 +28,7 @@ constexpr size_t kMostJoinInequalities = 2;
 struct JoinSpec {
   static constexpr StoredForm kForm = {.name = "join"};
   static constexpr OperatorTraits kTraits = {.stateful = true, .keys = KeyEffect::kDrops, .passes_rows = true};
-  bool is_left = false;
+  JoinType type = JoinType::kInner;
   std::optional<int64_t> within_micros = {};  // At most one of these two is set.
   std::optional<rows::FixedWindows> windows = {};
   bool follows_epoch_time = false;  // The time of a row is that of its epoch.
@@ -35,11 +36,17 @@ struct JoinSpec {
   std::string stored_form = {};     // See JoinFacts.
   bool has_weights = false;         // It is stored as the name of the form.
   int64_t shift_micros = 0;  // With `within`: it is added to the time of each left row, and to the left watermark.
-  // The join may leave out the pairs that fail these. Only an inner join without times and weights has any.
+  // The join may leave out the pairs that fail these. It has none with times or weights, or if it marks_matches().
   std::vector<JoinInequality> inequalities = {};
+  // It selects the pairs that match, from lines like those that the join emits. These then end with a further cell, and
+  // the condition is tested only if that is not null. An inner join has none.
+  std::optional<rows::Program> condition = {};
 
   bool is_timed() const { return within_micros || windows; }
-  uint8_t version() const { return !inequalities.empty() ? 4 : shift_micros != 0 ? 3 : 1; }
+  // It decides each left row when the right input is complete. Such a join has neither times nor weights.
+  bool waits_for_right() const { return !emits_pairs(type) || condition; }
+  bool marks_matches() const { return type == JoinType::kLeft && !condition; }
+  uint8_t version() const { return waits_for_right() ? 5 : !inequalities.empty() ? 4 : shift_micros != 0 ? 3 : 1; }
 };
 
 // What the senders of one input of a join do.
@@ -51,7 +58,7 @@ struct JoinInputSpec {
   std::vector<rows::Slot> carried = {};
   bool is_timed = false;                // Each row begins with a time,
   std::optional<rows::Slot> time = {};  // which is zero without this slot.
-  bool keeps_null_keys = false;         // It is the left input of a left join.
+  bool keeps_null_keys = false;         // It is the left input of a left or anti join.
   bool passes_null_times = false;       // A row without a time matches nothing, like one without a key.
   int64_t shift_micros = 0;             // On the left input, that of JoinSpec.
   bool packs_words = false;             // See rows/vector/packed.h.
@@ -111,14 +118,14 @@ VerbDecoder join_input_decoder();
 VerbDecoder weighted_join_decoder();
 VerbDecoder dedup_within_decoder();
 
-// Stores a flag, with 2 added in version 3 and 4 added in version 4. Returns the version, or 1 for the first two.
+// Stores a flag, with 2, 4 or 6 added in versions 3, 4 and 5. Returns the version, or 1 for the first two.
 template <class Fields>
 uint8_t flag_and_version(bool& flag, uint8_t version, Fields& f) {
-  enum Byte : uint8_t { kFlag = 1, kThird = 2, kFourth = 4, kHighest = 5 };
-  auto byte = static_cast<Byte>((flag ? kFlag : 0) | (version == 4 ? kFourth : version == 3 ? kThird : 0));
+  enum Byte : uint8_t { kFlag = 1, kThird = 2, kHighest = 7 };
+  auto byte = static_cast<Byte>((flag ? kFlag : 0) | (version >= 3 ? 2 * (version - 2) : 0));
   f(choice(byte, kHighest));
   flag = (byte & kFlag) != 0;
-  return byte >= kFourth ? 4 : byte >= kThird ? 3 : 1;
+  return static_cast<uint8_t>(byte >= kThird ? 2 + byte / 2 : 1);
 }
 template <class Fields>
 void fields_of(JoinInequality& inequality, Fields& f) {
@@ -126,10 +133,13 @@ void fields_of(JoinInequality& inequality, Fields& f) {
 }
 template <class Fields>
 void fields_of(JoinSpec& spec, Fields& f) {
-  const uint8_t version = flag_and_version(spec.is_left, spec.version(), f);
+  bool is_left = spec.type == JoinType::kLeft;
+  const uint8_t version = flag_and_version(is_left, spec.version(), f);
+  if (is_left) spec.type = JoinType::kLeft;
   f(spec.within_micros, spec.windows, spec.follows_epoch_time, spec.right_values, spec.stored_form);
   if (version >= 3) f(spec.shift_micros);
   if (version >= 4) f(spec.inequalities);
+  if (version >= 5) f(choice(spec.type, JoinType::kAnti), spec.condition);
 }
 template <class Fields>
 void fields_of(JoinInputSpec& spec, Fields& f) {

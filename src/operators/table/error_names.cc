@@ -29,6 +29,11 @@ void rename_in_errors(const std::map<std::string, std::string>& new_names, rows:
     if (const auto found = new_names.find(*name); found != new_names.end()) *name = found->second;
 }
 
+void clear_error_names(rows::Program* program) {
+  for (rows::Step& step : program->steps)
+    for (std::string* const name : names_in_errors(&step)) name->clear();
+}
+
 // The options of a verb hold its program in one piece, which is exchanged for one without the names.
 std::string work_of(const OperatorSpecPtr& spec) {
   const auto* const verb = dynamic_cast<const Verb*>(spec.get());
@@ -39,8 +44,7 @@ std::string work_of(const OperatorSpecPtr& spec) {
   if (verb->row_input().program == nullptr) return bytes;
   rows::Program program = *verb->row_input().program;
   const std::string named = write_fields(program);
-  for (rows::Step& step : program.steps)
-    for (std::string* const name : names_in_errors(&step)) name->clear();
+  clear_error_names(&program);
   if (const size_t at = bytes.find(named); at != std::string::npos)
     bytes.replace(at, named.size(), write_fields(program));
   return bytes;

@@ -156,7 +156,9 @@ class RowBuilder {
   void read_results(std::vector<RowColumn> columns, size_t keys);
   // A join ends the programs of both inputs later, in the next take_program(), when it is known which of their columns
   // the job uses (row_join.h). From now on the builder describes the joined rows.
-  void read_join(RowJoin join);
+  // Returns the slot of the weight or the flag, if its lines have one.
+  std::optional<rows::Slot> read_join(RowJoin join);
+  void forget_right_input();  // From now on the rows of that join have only the columns of its left input.
   // Must be called before the builder is copied for a branch. If the rows come from a join, that carries all columns.
   void prepare_fork();
   // After the programs of both inputs of a union have been taken: the rows are typed lines with these columns.
@@ -281,7 +283,7 @@ class RowBuilder {
   void note_ambiguous(const std::string& name, const std::string& right_name);
   void note_if_ambiguous(const std::string& name);
   std::vector<rows::Step> computable_join_steps(std::vector<RowColumn>* members, std::vector<bool>* known);
-  void complete_join(rows::Program* program, std::span<const rows::Slot> results);
+  void complete_join(rows::Program* program, std::span<const rows::Slot> results, bool is_fork = false);
 
   // These are defined in row_types.cc.
   DeclaredType declared_at(const JsonPath& path, const std::string& name) const;

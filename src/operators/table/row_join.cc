@@ -21,7 +21,8 @@ struct RowBuilder::PendingJoin {
   RowJoin join;
   std::array<std::vector<Carried>, 2> carried = {};
   std::vector<rows::Slot> window_bounds = {};
-  std::optional<rows::Slot> weight = {};
+  std::optional<rows::Slot> last = {};  // Of the weight or the flag.
+  JoinedInput left = {};
   // The labels of the values that the join emits for each input. All copies of the builder share them.
   using Labels = std::array<std::vector<std::string>, 2>;
   std::shared_ptr<Labels> emitted = std::make_shared<Labels>();
@@ -122,7 +123,7 @@ RowBuilder::JoinedInput RowBuilder::carry_input(size_t side, PendingJoin* pendin
   return input;
 }
 
-void RowBuilder::read_join(RowJoin row_join) {
+std::optional<rows::Slot> RowBuilder::read_join(RowJoin row_join) {
   RS_CHECK(row_join.complete != nullptr && !row_join.right_name.empty(), "the join is described");
   const auto pending = std::make_shared<PendingJoin>(PendingJoin{.join = std::move(row_join)});
   const RowJoin& join = pending->join;
@@ -143,7 +144,9 @@ void RowBuilder::read_join(RowJoin row_join) {
   }
   std::vector<JoinedInput> inputs;
   for (const size_t side : {0, 1}) inputs.push_back(carry_input(side, pending.get()));
-  weight_ = pending->weight = join.has_weights ? std::optional(new_slot()) : std::nullopt;
+  pending->last = join.has_weights || join.has_flag ? std::optional(new_slot()) : std::nullopt;
+  weight_ = join.has_weights ? pending->last : std::nullopt;
+  pending->left = inputs[0];
   // complete_join() fills in the columns of this step.
   program_.steps.emplace_back(rows::Parse{.format = {.kind = rows::InputFormat::Kind::kTyped}});
   reads_checked_ = true;
@@ -152,6 +155,18 @@ void RowBuilder::read_join(RowJoin row_join) {
   else
     join_columns(std::move(inputs[0]), std::move(inputs[1]));
   join_ = pending;
+  return pending->last;
+}
+
+void RowBuilder::forget_right_input() {
+  RS_CHECK(join_ != nullptr && join_->window_bounds.empty(), "the rows come straight from a join without windows");
+  JoinedInput left = is_open() ? std::move(objects_.at(0).inputs.at(0)) : join_->left;
+  swap_names(left);
+  const RowBuilder& before = join_->join.inputs[0].rows;
+  ambiguous_ = before.ambiguous_;
+  dialect_ = before.dialect_;
+  from_lines_ = before.from_lines_;
+  joins_ = before.joins_;
 }
 
 void RowBuilder::join_columns(JoinedInput left, JoinedInput right) {
@@ -275,7 +290,7 @@ void RowBuilder::note_if_ambiguous(const std::string& name) {
   for (auto [entry, end] = ambiguous_.equal_range(name); entry != end; ++entry) note_ambiguous(name, entry->second);
 }
 
-void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slot> results) {
+void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slot> results, bool is_fork) {
   PendingJoin pending = *std::exchange(join_, nullptr);
   RS_CHECK(!program->steps.empty(), "the program begins by reading the joined rows");
   // Returns true if the step reads members of an input's record, which that input then parses instead.
@@ -327,8 +342,11 @@ void RowBuilder::complete_join(rows::Program* program, std::span<const rows::Slo
     (*pending.emitted)[side] = inputs[side].labels;
     inputs[side].program = pending.join.inputs[side].rows.take_program(needed);
   }
-  if (pending.weight) line.columns.push_back({.position = position++, .slot = *pending.weight});
+  if (pending.last) line.columns.push_back({.position = position++, .slot = *pending.last});
   line.format.width = position;
+  // The program of a fork only reads the lines, but the join also needs the filter of its flag.
+  if (is_fork && pending.join.has_flag)
+    program->steps.insert(program->steps.end(), program_.steps.begin() + 1, program_.steps.end());
   pending.join.complete(std::move(inputs), *program);
 }
 
@@ -340,7 +358,7 @@ void RowBuilder::prepare_fork() {
   rows::Program reader;
   reader.slots = program_.slots;
   reader.steps = {program_.steps.front()};
-  complete_join(&reader, all);
+  complete_join(&reader, all, true);
   program_.steps.front() = std::move(reader.steps.front());
 }
 
@@ -370,7 +388,7 @@ std::vector<rows::Step> RowBuilder::computable_join_steps(std::vector<RowColumn>
     }
     if ((*join_->emitted)[side].empty()) ++width;
   }
-  if (join_->weight) line.columns.push_back({.position = width++, .slot = *join_->weight});
+  if (join_->last) line.columns.push_back({.position = width++, .slot = *join_->last});
   known->assign(program_.slots, false);
   const auto is_known = [known](rows::Slot slot) -> bool { return (*known)[slot]; };
   (*known)[rows::kLineSlot] = true;

@@ -32,6 +32,7 @@ struct RowJoin {
   std::vector<std::string> shared_keys = {};  // Keys with the same name on both sides appear only once.
   bool windowed = false;
   bool has_weights = false;  // Each line of the join ends with a weight.
+  bool has_flag = false;     // It ends with another value instead, which the first filter after the join reads.
 
   // take_program() calls this. The join must then emit lines of InputFormat::Kind::kTyped: the start and the end of the
   // window if it has one, and the carried values of each input. An input that carries none contributes one null.

@@ -275,7 +275,7 @@ StatusOr<rows::BoundColumn> RowBuilder::bind(const rows::Syntax& column) {
   if (!is_open()) return no_column(column.text);
   // Backticks say that the name is meant, so it may be a key that the sample lacks.
   if (!column.quoted) RS_RETURN_IF_ERROR(check_member(column.text.substr(0, column.text.find('[')), true));
-  const bool unseen = !accepts_any_name() && !has_column(column.path.front().name);
+  const bool unseen = !accepts_any_name() && !has_column(column.path.front().name) && !has_column(column.text);
   return rows::BoundColumn{.slot = member(column.path, column.text),
                            .unseen = unseen,
                            .unchecked = accepts_any_name() && !has_column(column.text)};

@@ -80,7 +80,7 @@ class WeightedJoinOperator final : public WeightedOperator {
     }
     fail(insertions_.status());
     insertions_.drop_before(insertions_.end());
-    if (spec_.is_left) co_await emit_differences();
+    if (spec_.marks_matches()) co_await emit_differences();
   }
 
   // Rows without a match are collected as differences, because one may lose its last match and gain another.
@@ -95,7 +95,7 @@ class WeightedJoinOperator final : public WeightedOperator {
       if (__builtin_mul_overflow(weight, matches_.count(), &product))
         fail(make_error(ErrorId::kValueType, "a joined row would have more than 2^63 copies"));
       emit(is_left ? pair_of(own, other) : pair_of(other, own), product);
-      if (spec_.is_left && !is_left && (!has_match || spec_.within_micros)) {
+      if (spec_.marks_matches() && !is_left && (!has_match || spec_.within_micros)) {
         seek_matches(group, matches_.row(), &probe_);
         is_only_match = !is_match(matches_.row(), probe_);
       }
@@ -104,7 +104,7 @@ class WeightedJoinOperator final : public WeightedOperator {
       has_match = true;
       co_await pause();
     }
-    if (spec_.is_left && is_left && !has_match) add_difference(pair_of(typed_part(row), right_nulls_), weight);
+    if (spec_.marks_matches() && is_left && !has_match) add_difference(pair_of(typed_part(row), right_nulls_), weight);
     if (weight > 0) add_row(group, row, weight);
   }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/join_type.h"
 #include "operators/operands.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
@@ -141,8 +142,8 @@ Status cannot_rescale(const JobSpec& job, const StageSpec& stage) {
 
 std::string meant_instead(const std::vector<std::string>& argv, bool follows_stdin) {
   const VerbDescriptor* second = argv.size() > 1 ? find_verb(argv[1]) : nullptr;
-  if (argv[0] == "left" && second != nullptr && second->type == VerbType::kJoin)
-    return "write join left, in this order";
+  if (join_type_of(argv[0]) && second != nullptr && second->type == VerbType::kJoin)
+    return "write join " + argv[0] + ", in this order";
   if (const VerbDescriptor* verb = find_verb(argv[0]); verb != nullptr && verb->type == VerbType::kUnion)
     return "for the verb, begin with a source, as in union csv:FILE or union file:FILE";
   if (const std::string verb = near_verb(argv[0]); !verb.empty()) return "did you mean the verb " + verb + "?";

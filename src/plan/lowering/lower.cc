@@ -69,7 +69,8 @@ class Planner {
     if (!is_classic()) RS_RETURN_IF_ERROR(check_effects(job_, options_.state, &plan_.notes));
     note_kafka_copy(job_, &plan_.notes);
     if (options_.rate == 0) note_arrival_times(job_, &plan_.notes);
-    const BindOptions binding{options_.emit_changes, options_.no_chain, options_.early_windows, is_classic()};
+    const BindOptions binding{options_.emit_changes, options_.no_chain, options_.early_windows, is_classic(),
+                              !options_.state && !cluster_};
     RS_ASSIGN_OR_RETURN(logical, bind_job(job_, binding));
     logical_ = std::move(logical);
     const LogicalNode& sink = logical_.sink();
@@ -587,7 +588,11 @@ class Planner {
     const JoinFacts facts = join_facts(join);
     const Edge& right_rows = logical_.input_of(node(), 1);
     const bool right_ends = !job_.unbounded() || std::ranges::all_of(right.senders, reports_end);
-    if (facts.is_left && facts.keeps_all_rows && !right_ends && !node().output.has_weights)
+    if (facts.waits_for_right && !right_ends)
+      return at_stage(job_, stage,
+                      make_error(ErrorId::kNeedsRetractions, "this kind of join needs a second input that ends",
+                                 {{"next", "write the job in SQL, whose EXISTS and LEFT JOIN also take live input"}}));
+    if (facts.emits_unmatched && facts.keeps_all_rows && !right_ends && !node().output.has_weights)
       return at_stage(job_, stage,
                       make_error(ErrorId::kNeedsRetractions,
                                  "a left join would have to retract a row without a match when its match comes later",
@@ -606,7 +611,7 @@ class Planner {
     for (const Sender& sender : right.senders) of_right.merge(sender.time);
     pipeline().senders[0].time.join(of_right);
     // A left join passes a row with a null key on at once, without waiting for the final values of the other input.
-    pipeline().is_aggregated |= right.is_aggregated && (!facts.is_left || !job_.rules().appends_left_joins);
+    pipeline().is_aggregated |= right.is_aggregated && (!facts.emits_unmatched || !job_.rules().appends_left_joins);
     pipeline().sorted = false;
     return Ok();
   }

@@ -234,7 +234,9 @@ void copy_fields(Copier& copier, Operands& operands, stored::StageOperands& mess
   RS_COPY_VALUE(limit, limit);
   RS_COPY_VALUE(operands.offset, offset);
   RS_COPY_VALUE(operands.has_ties, has_ties);
-  RS_COPY_VALUE(operands.is_left, is_left);
+  auto join_type = static_cast<uint32_t>(operands.join_type);
+  RS_COPY_VALUE(join_type, join_type);
+  operands.join_type = static_cast<JoinType>(std::min<uint32_t>(join_type, UINT8_MAX));
   RS_COPY_VALUE(operands.stores_right, stores_right);
   RS_COPY_VALUE(within, within_micros);
   RS_COPY_VALUE(delay, delay_micros);

@@ -27,13 +27,13 @@ void print_delay(const Operands& operands, std::string* text) {
 }
 
 // Without parentheses, a condition could be taken for the short form of `where`.
-std::string printed_condition(rows::ListItem* condition) {
-  std::string text;
-  rows::print_item(condition, &text);
-  if (text.starts_with('(')) return text;
-  text = "(";
-  rows::print_item(condition, &text);
-  return text + ")";
+void print_condition(rows::ListItem* condition, std::string* text) {
+  const size_t begin = text->size();
+  rows::print_item(condition, text);
+  if ((*text)[begin] == '(') return;
+  text->replace(begin, std::string::npos, "(");
+  rows::print_item(condition, text);
+  *text += ')';
 }
 
 std::string printed_window(Operands* window) {
@@ -48,9 +48,9 @@ std::string printed_window(Operands* window) {
 
 // Empty parentheses stand for the second input, which one_line() fills in.
 void print_join(Operands* join, StageSpec* stage) {
-  const std::string kind = join->is_left ? "left " : "";
+  const std::string kind = join->join_type == JoinType::kInner ? "" : std::string(word_of(join->join_type)) + " ";
   std::string text = absl::StrCat(kind, "() as ", kCompiledInputName, " on ");
-  const std::span<rows::ListItem> columns = join->items;
+  const std::span<rows::ListItem> columns = std::span(join->items).first(join->items.size() / 2 * 2);
   for (size_t i = 0; i < columns.size(); i += 2) {
     if (join->within_micros && i + 2 == columns.size())
       absl::StrAppend(&text, " within ", rows::duration_literal(*join->within_micros), " of ");
@@ -58,6 +58,7 @@ void print_join(Operands* join, StageSpec* stage) {
       text += ", ";
     print_items(columns.subspan(i, 2), "=", &text);
   }
+  if (columns.size() < join->items.size()) print_condition(&join->items.back(), &(text += " where "));
   print_delay(*join, &text);
   if (join->stores_right) text += " store=right";
   stage->second = {kind.size(), kind.size() + 2};
@@ -66,9 +67,12 @@ void print_join(Operands* join, StageSpec* stage) {
 }
 
 std::string printed_arguments(VerbType type, Operands* operands) {
-  if (type == VerbType::kFilter) return printed_condition(operands->items.data());
   if (type == VerbType::kWindow) return printed_window(operands);
   std::string text;
+  if (type == VerbType::kFilter) {
+    print_condition(operands->items.data(), &text);
+    return text;
+  }
   if (type == VerbType::kLimit || type == VerbType::kTop)
     text = operands->limit ? absl::StrCat(*operands->limit, type == VerbType::kTop ? " " : "") : "all";
   if (operands->offset > 0) absl::StrAppend(&text, " offset ", operands->offset);
@@ -86,8 +90,9 @@ bool fits_verb(const Operands& operands, const StageSpec& stage) {
   const size_t count = operands.items.size();
   if (operands.delay_micros.value_or(0) < 0 || operands.within_micros.value_or(0) < 0) return false;
   if (verb->type == kJoin)
-    return count % 2 == 0 && count >= (operands.within_micros ? 4 : 2) &&
-           std::ranges::all_of(operands.items, is_bare_column);
+    return (operands.within_micros ? count % 2 == 0 && count >= 4 : count >= 2) &&
+           operands.join_type <= JoinType::kAnti &&
+           std::ranges::all_of(std::span(operands.items).first(count / 2 * 2), is_bare_column);
   if (verb->type == kLimit || verb->type == kDedup) return count == 0;
   if (verb->type == kWindow) return count <= 1 && !operands.size.empty();
   if (verb->type == kTop) return count > 0 && operands.limit.has_value();

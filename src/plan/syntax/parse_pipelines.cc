@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "engine/graph.h"
+#include "operators/join_type.h"
 #include "operators/table/event_time.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/syntax/pipeline_tree.h"
@@ -23,7 +24,7 @@ constexpr std::string_view kResultScheme = "result:";
 // The second input is one word in parentheses, or all words before `as` or `on`.
 SecondInputSpan find_second_input(std::string_view arguments) {
   StageWord word = next_stage_word(arguments, 0);
-  if (word.text == "left") word = next_stage_word(arguments, word.end());
+  if (join_type_of(word.text)) word = next_stage_word(arguments, word.end());
   if (word.text.starts_with('(')) return {word.begin, word.end()};
   SecondInputSpan span{word.begin, word.begin};
   for (; !word.text.empty() && word.text != "as" && word.text != "on"; word = next_stage_word(arguments, word.end()))
@@ -114,10 +115,10 @@ Status JobParser::add_merge(TokenSpan words, StageSpec stage) {
     stage.argv.resize(1);
   } else {
     StageWord kind = next_stage_word(stage.arguments, 0);
-    if (kind.text == "left") kind = next_stage_word(stage.arguments, kind.end());
+    if (join_type_of(kind.text)) kind = next_stage_word(stage.arguments, kind.end());
     if (kind.text == "inner" || kind.text == "outer" || kind.text == "right" || kind.text == "full")
       return fail(ErrorId::kVerbUse, words.front(), absl::StrCat("join: unexpected `", std::string(kind.text), "`"),
-                  "write `join` for an inner join or `join left` for an outer one; for a right join, swap the inputs");
+                  "write `join`, `join left`, `join semi` or `join anti`; for a right join, swap the inputs");
     stage.link = StageSpec::Link::kJoin;
     stage.second = find_second_input(stage.arguments);
     if (stage.second.begin == stage.second.end)

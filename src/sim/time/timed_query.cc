@@ -160,6 +160,14 @@ ResultLines join_lines(const TimedRows& left, const TimedRows& right) {
   return lines;
 }
 
+template <bool (*match)(int64_t, int64_t), bool wanted>
+ResultLines ids_with_match(const TimedRows& left, const TimedRows& right) {
+  ResultLines lines;
+  for (const TimedRow& row : left)
+    if (joined_rows({row}, right, match, false).empty() != wanted) lines.push_back(absl::StrCat(row.id));
+  return lines;
+}
+
 ResultLines windows_of_join(const TimedRows& left, const TimedRows& right) {
   TimedRows rows;
   for (const auto& [row, other] : joined_rows(left, right, near_times, true)) rows.push_back(row);
@@ -233,6 +241,11 @@ const std::map<std::string, QueryForm>& query_forms() {
       {"stored_inner", {"TASKS join RIGHT on k store=right | PAIRS", 1, join_lines<any_times, false>}},
       {"stored_left", {"TASKS join left RIGHT on k store=right | PAIRS", 1, join_lines<any_times, true>}},
       {"grouped_left", {"TASKS join left GROUPED_RIGHT on k store=right | PAIRS", 1, join_lines<any_times, true>}},
+      {"semi", {"TASKS join semi RIGHT on k | select id", 1, ids_with_match<any_times, true>}},
+      {"anti", {"TASKS join anti RIGHT on k store=right | select id", 1, ids_with_match<any_times, false>}},
+      {"semi_where", {"TASKS join semi RIGHT on k NEAR store=right | select id", 1, ids_with_match<near_times, true>}},
+      {"anti_where", {"TASKS join anti RIGHT on k NEAR | select id", 1, ids_with_match<near_times, false>}},
+      {"left_where", {"TASKS join left RIGHT on k NEAR | PAIRS", 1, join_lines<near_times, true>}},
       {"within", {"TASKS join RIGHT on k within 5ms of t DELAY | PAIRS", 1, join_lines<near_times, false>}},
       {"left_within", {"TASKS join left RIGHT on k within 5ms of t DELAY | PAIRS", 1, join_lines<near_times, true>}},
       {"window_join",
@@ -279,6 +292,7 @@ std::string TimedQuery::text(const std::vector<std::string>& sources, uint64_t t
       {{"SUMS", "by k | TASKS stats n=count(), s=sum(id)"},
        {"WINDOWS", "set a = epoch_ms(window_start), b = epoch_ms(window_end) | select a, b, k, n, s"},
        {"ORDER", "over (order by t, id)"},
+       {"NEAR", absl::StrCat("where (abs(left.t - right.t) <= ", kReach, ")")},
        {"PAIRS", "set partner = coalesce(other, 0) | select id, partner"},
        {"RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other)")},
        {"GROUPED_RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other | by k, other | count)")},

@@ -20,6 +20,8 @@ class JoinTranslator {
       : spec_(spec), inputs_(inputs), left_(*inputs[kLeftSide].frame), right_(*inputs[kRightSide].frame) {}
 
   Status translate(const std::string& zone) {
+    if (spec_.condition)
+      return cannot_translate("a join that is not an inner one has a condition", "write the job in SQL");
     RS_RETURN_IF_ERROR(check_live_inputs());
     for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(add_time(side, zone));
     std::array<std::map<std::string, std::string>, 2> event_times = {left_.event_times, right_.event_times};
@@ -34,7 +36,7 @@ class JoinTranslator {
     // A streaming query would otherwise read the finite input again for each micro-batch.
     if (is_live(left_) != is_live(right_)) (is_live(left_) ? right_ : left_).apply("persist", {});
     std::vector<std::string> arguments = {right_.variable, "[" + absl::StrJoin(conditions_, ", ") + "]"};
-    if (spec_.is_left) arguments.emplace_back("\"left\"");
+    if (spec_.type != JoinType::kInner) arguments.push_back(python_str(word_of(spec_.type)));
     left_.apply("join", arguments);
     if (spec_.windows) left_.apply("drop", {python_str(time_columns_[kRightSide])});
     if (spec_.windows && !is_live(right_)) left_.pending_order = {parts[1].value.code};
@@ -53,7 +55,7 @@ class JoinTranslator {
   static bool is_live(const Frame& frame) { return frame.phase != Frame::Phase::kFinite; }
 
   Status check_live_inputs() {
-    if (!is_live(left_) && is_live(right_) && (spec_.is_left || spec_.windows))
+    if (!is_live(left_) && is_live(right_) && (spec_.marks_matches() || spec_.windows))
       return cannot_translate("a streaming query cannot close the rows of a finite input", "put the live input first");
     if (is_live(left_) != is_live(right_) && (left_.numbers_rows || right_.numbers_rows))
       return cannot_translate("a streaming query cannot use the order of a finite input, as its `dedup` does",
@@ -115,15 +117,17 @@ class JoinTranslator {
   void carry(size_t side, const std::map<std::string, std::string>& event_times, std::vector<Datum>* parts) {
     const JoinInput& input = inputs_[side];
     // The right time of a left join is null where there is no match, and Spark would drop such rows from a window.
-    const bool has_watermark = is_live(*input.frame) && (side == kLeftSide || !spec_.is_left);
+    const bool has_watermark = is_live(*input.frame) && (side == kLeftSide || !spec_.marks_matches());
     if (input.spec->carried.empty()) parts->emplace_back();
+    if (side == kRightSide && !emits_pairs(spec_.type))
+      return parts->resize(parts->size() + input.spec->carried.size());
     for (const rows::Slot slot : input.spec->carried) {
       for_each_value(&parts->emplace_back(input.slots[slot]), [&](Value& value) {
         const auto time = event_times.find(value.code);
         const bool is_time =
             has_watermark && spec_.within_micros && time != event_times.end() && time->second == times_[side].column;
         value = select(side, value, value.name.empty() ? value.column.value_or("value") : value.name);
-        if (side == kRightSide && spec_.is_left) value.constant.reset();  // It is null where there is no match.
+        if (side == kRightSide && spec_.marks_matches()) value.constant.reset();  // It is null where there is no match.
         if (is_time) left_.event_times[value.code] = time_columns_[side];
       });
     }

@@ -31,18 +31,28 @@ Expr result_or_default(const Call& call, Expr result) {
   return call_expr("coalesce", types::kBigint, {std::move(result), integer_expr(0)});
 }
 
-// Succeeds if the subquery uses the outer columns only in equalities of its last filters. Those become the keys.
-std::optional<Decorrelated> pull_up_equalities(const RelationPtr& inner, const ColumnSet& outer, PlanBuilder* builder) {
+// Succeeds if the subquery uses the outer columns only in its last filters, and there together with its own columns.
+std::optional<Decorrelated> pull_up_conditions(const RelationPtr& inner, const ColumnSet& outer, bool allows_others,
+                                               PlanBuilder* builder) {
   if (!depends_on(*inner, outer)) return Decorrelated{inner, {}};
   const bool is_filter = inner->kind == Relation::Kind::kFilter;
   if (!is_filter && (inner->kind != Relation::Kind::kProject || own_values_use(*inner, outer))) return std::nullopt;
-  std::optional<Decorrelated> found = pull_up_equalities(inner->input(), outer, builder);
+  std::optional<Decorrelated> found = pull_up_conditions(inner->input(), outer, allows_others, builder);
   if (!found) return std::nullopt;
   if (is_filter) {
-    JoinConditions split = split_conditions(inner->conditions, outer, columns_of(*inner));
-    if (uses_any(all_of(split.others), outer)) return std::nullopt;
+    const ColumnSet own = columns_of(*inner);
+    ColumnSet both = outer;
+    both.insert(own.begin(), own.end());
+    JoinConditions split = split_conditions(inner->conditions, outer, own);
+    std::vector<Expr> remaining;
+    for (Expr& condition : split.others) {
+      const bool is_correlated = uses_any(condition, outer);
+      if (is_correlated && !(allows_others && uses_any(condition, own) && uses_only(condition, both)))
+        return std::nullopt;
+      (is_correlated ? found->others : remaining).push_back(std::move(condition));
+    }
     found->keys.insert(found->keys.end(), split.keys.begin(), split.keys.end());
-    found->relation = builder->filter(found->relation, std::move(split.others));
+    found->relation = builder->filter(found->relation, std::move(remaining));
     return found;
   }
   std::vector<Output> outputs = inner->outputs;
@@ -51,6 +61,10 @@ std::optional<Decorrelated> pull_up_equalities(const RelationPtr& inner, const C
     Expr& value = of_inner.is_call("collate") ? of_inner.arguments[0] : of_inner;
     value = builder->define(value, &outputs);
   }
+  Substitution passed;
+  for (const ColumnId id : columns_of(all_of(found->others)))
+    if (!outer.contains(id)) passed[id] = builder->define(builder->column(id), &outputs);
+  for (Expr& condition : found->others) condition = substituted(condition, passed);
   found->relation = builder->project(found->relation, std::move(outputs));
   return found;
 }
@@ -163,19 +177,30 @@ class DomainPusher {
 }  // namespace
 
 std::vector<Expr> Decorrelated::conditions() const {
-  std::vector<Expr> equalities;
-  for (const auto& [of_outer, of_inner] : keys) equalities.push_back(test_expr("=", {of_outer, of_inner}));
-  return equalities;
+  std::vector<Expr> all;
+  for (const auto& [of_outer, of_inner] : keys) all.push_back(test_expr("=", {of_outer, of_inner}));
+  all.insert(all.end(), others.begin(), others.end());
+  return all;
 }
 
 Decorrelated decorrelate(const RelationPtr& outer, const RelationPtr& inner, uint32_t at, PlanBuilder* builder) {
   const ColumnSet columns = correlated_columns(*outer, *inner);
-  if (std::optional<Decorrelated> simple = pull_up_equalities(inner, columns, builder)) return *std::move(simple);
+  if (std::optional<Decorrelated> simple = pull_up_conditions(inner, columns, false, builder))
+    return *std::move(simple);
   const Domain pushed = DomainPusher(outer, columns, at, builder).push(inner);
   Decorrelated result{pushed.relation, {}};
   for (const Expr& condition : builder->match_domain(pushed.columns))
     result.keys.emplace_back(condition.arguments[0], condition.arguments[1]);
   return result;
+}
+
+Decorrelated decorrelate_for_semi_join(const RelationPtr& outer, const RelationPtr& inner, uint32_t at,
+                                       PlanBuilder* builder) {
+  if (builder->may_wait_for_right(*outer) && builder->may_wait_for_right(*inner)) {
+    std::optional<Decorrelated> simple = pull_up_conditions(inner, correlated_columns(*outer, *inner), true, builder);
+    if (simple && (!simple->keys.empty() || simple->others.empty())) return *std::move(simple);
+  }
+  return decorrelate(outer, inner, at, builder);
 }
 
 RelationPtr attach_aggregate(const RelationPtr& outer, const RelationPtr& aggregate, Substitution* results,

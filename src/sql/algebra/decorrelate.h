@@ -11,12 +11,15 @@ struct Decorrelated {
   RelationPtr relation;
   // A row of `outer` gets the rows of `relation` for which the two sides of each pair are equal.
   std::vector<std::pair<Expr, Expr>> keys;
+  std::vector<Expr> others = {};  // These conditions must hold too. Only decorrelate_for_semi_join() returns any.
 
   std::vector<Expr> conditions() const;
 };
 
 // The result has the columns of `inner`, and others.
 Decorrelated decorrelate(const RelationPtr& outer, const RelationPtr& inner, uint32_t at, PlanBuilder* builder);
+Decorrelated decorrelate_for_semi_join(const RelationPtr& outer, const RelationPtr& inner, uint32_t at,
+                                       PlanBuilder* builder);
 
 // Joins each row of `outer` with the one row of `aggregate`, which has no keys. *results receives the expression that
 // stands for each of its columns.

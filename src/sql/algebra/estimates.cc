@@ -58,7 +58,7 @@ double selectivity_of_test(const Expr& condition, const PlanBuilder& builder) {
   if (const Expr& test = is_negated ? condition.arguments[0] : condition; test.is_call("is_null")) {
     const ColumnFacts* const column = source_column(test.arguments[0], builder);
     const double share = column != nullptr ? column->statistics.null_share.value_or(0.1) : 0.1;
-    // Who seeks nulls in a column that has none means the rows that an outer join has not matched.
+    // In a column without nulls, such a test finds the rows that an outer join has not matched.
     return is_negated ? 1 - share : share > 0 ? share : 0.5;
   }
   if (is_negated) return 1 - selectivity_of(condition.arguments[0], builder);

@@ -46,12 +46,16 @@ class PlanBuilder {
   bool optimizes = true;
   bool accumulates_values = false;  // For finite input, `stats` may compute distinct counts and exact quantiles.
 
+  bool has_join_types = false;  // For finite input, `join` may be a semi or anti join, and may have a condition.
   // They are set after binding. With the first, all sources count as live, and with the second, those with changes=.
   bool emits_changes = false, has_live_source = false;
   const Rules* rules = &current_rules();  // Those of CompileOptions::revision.
 
   std::string time_zone;   // The setting TimeZone at the current statement. It is empty for UTC.
   bool has_cells = false;  // A source so far is CSV with sampled types.
+  bool may_wait_for_right(const Relation& join) const {
+    return has_join_types && !has_live_source && !join.is_live && !join.has_changes && !join.has_windows;
+  }
   Keys keys() const { return {*rules, has_cells}; }
 
   const ColumnFacts& facts(ColumnId id) const { return columns_.at(id); }

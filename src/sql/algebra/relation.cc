@@ -23,6 +23,17 @@ Expr in_form_of_type(Expr value, bool is_cell) {
   return value;
 }
 
+JoinType type_of_verb(JoinKind kind) {
+  RS_CHECK(kind != JoinKind::kRight && kind != JoinKind::kFull, "the binder has rewritten those");
+  if (kind == JoinKind::kSemi) return JoinType::kSemi;
+  if (kind == JoinKind::kAnti) return JoinType::kAnti;
+  return kind == JoinKind::kLeft ? JoinType::kLeft : JoinType::kInner;
+}
+
+std::string join_name(JoinKind kind) {
+  return kind == JoinKind::kInner ? "join" : std::string(word_of(type_of_verb(kind))) + " join";
+}
+
 ColumnSet columns_of(const Relation& relation) {
   using enum Relation::Kind;
   ColumnSet columns;

@@ -11,6 +11,7 @@
 
 #include "base/status.h"
 #include "format/column_statistics.h"
+#include "operators/join_type.h"
 #include "plan/syntax/pipeline_tree.h"
 #include "rows/expr/over.h"
 #include "sql/algebra/expr.h"
@@ -158,6 +159,9 @@ struct Relation {
 
   const RelationPtr& input() const { return inputs.at(0); }
 };
+
+JoinType type_of_verb(JoinKind kind);
+std::string join_name(JoinKind kind);  // Such as "left join".
 
 ColumnSet columns_of(const Relation& relation);
 void for_each_expr(Relation* relation, const std::function<void(Expr*)>& visit);

@@ -58,9 +58,9 @@ bool Binder::join_semi(const Syntax& condition, Block* block) {
   const std::vector<Expr> wanted = is_exists ? std::vector<Expr>() : row_of(test.arguments[0], block);
   const Table rows = subquery(test.arguments.back(), block, wanted.size());
   if (builder_.failed()) return true;
-  const Decorrelated all = decorrelate(block->table.relation, rows.relation, test.at, &builder_);
+  const Decorrelated all = decorrelate_for_semi_join(block->table.relation, rows.relation, test.at, &builder_);
   std::vector<Expr> conditions = conjuncts_of(comparison("=", wanted, values_of(rows), test.at));
-  for (Expr& equality : all.conditions()) conditions.push_back(std::move(equality));
+  for (Expr& correlated : all.conditions()) conditions.push_back(std::move(correlated));
   block->table.relation = builder_.join(is_negated ? JoinKind::kAnti : JoinKind::kSemi, block->table.relation,
                                         all.relation, std::move(conditions), test.at);
   return true;

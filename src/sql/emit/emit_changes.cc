@@ -51,7 +51,7 @@ UniqueKey projected_key(const ColumnSet& key, const std::vector<Output>& outputs
 
 // A row has at most one match if the equalities name the whole key of the other input.
 UniqueKey key_of_join(const Relation& join, const UniqueKey& left, const UniqueKey& right) {
-  RS_CHECK(join.join <= JoinKind::kLeft, "lowering has removed the other kinds");
+  if (join.join >= JoinKind::kSemi) return left;
   if (!left || !right) return std::nullopt;
   ColumnSet free_left = *left, free_right = *right;
   for (const auto& [a, b] :

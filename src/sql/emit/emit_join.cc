@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/check.h"
 #include "base/rules.h"
 #include "plan/syntax/compiled_stage.h"
@@ -120,27 +121,29 @@ ColumnSet Emitter::convert_keys(const Relation& join, JoinConditions* split) con
 
 std::string Emitter::join_words(const Relation& join) const {
   if (join.conditions.empty() && join.join == JoinKind::kInner) return "CROSS JOIN";
-  return (join.join == JoinKind::kLeft ? "LEFT JOIN ON " : "JOIN ON ") + wording_.of(all_of(join.conditions));
+  return absl::AsciiStrToUpper(join_name(join.join)) + " ON " + wording_.of(all_of(join.conditions));
 }
 
 Pipeline Emitter::join(const Relation& relation) {
-  RS_CHECK(relation.join <= JoinKind::kLeft, "lowering has removed the other kinds");
   if (std::optional<Pipeline> rows = lookup(relation)) return *std::move(rows);
   Pipeline left = emit(relation.inputs[0]), right = emit(relation.inputs[1]);
   JoinConditions split =
       split_conditions(relation.conditions, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1]));
   const Flow &left_flow = flow_of(relation.inputs[0], left), &right_flow = flow_of(relation.inputs[1], right);
-  const std::optional<TimeBound> bound = time_bound(relation, left_flow, right_flow, &split);
-  const bool is_left = relation.join == JoinKind::kLeft,
-             may_grow = relation.inputs[0]->is_live && relation.inputs[1]->is_live;
-  RS_CHECK(!is_left || split.others.empty(), "lowering has left only equalities and a bound in time");
+  const JoinType type = type_of_verb(relation.join);
+  const bool is_inner = type == JoinType::kInner, may_grow = relation.inputs[0]->is_live && relation.inputs[1]->is_live;
+  const bool waits = !is_inner && builder_.may_wait_for_right(relation) && !(emits_pairs(type) && split.others.empty());
+  const std::optional<TimeBound> bound = waits ? std::nullopt : time_bound(relation, left_flow, right_flow, &split);
+  RS_CHECK(is_inner || waits || (emits_pairs(type) && split.others.empty()), "lowering has left what the verb can do");
   states_[&relation] = bound && !left_flow.changes && !right_flow.changes
                            ? "the rows of the last " + rows::duration_literal(bound->within_micros)
+                       : waits    ? "the matches, and the rows of the first input until the second ends"
                        : may_grow ? "all rows of both inputs, WITHOUT BOUND"
                                   : "the rows of each input until the other ends";
   const ColumnSet converted = convert_keys(relation, &split);
   // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.
-  if (!is_left && !bound && (has_one_row(*relation.inputs[0]) || has_one_row(*relation.inputs[1])) &&
+  if (!emits_unmatched(type) && !bound &&
+      (has_one_row(*relation.inputs[0]) || (is_inner && has_one_row(*relation.inputs[1]))) &&
       std::ranges::any_of(split.keys, [](auto& key) { return is_loose(key.first) || is_loose(key.second); }))
     split = {.others = relation.conditions};
   if (split.keys.empty() && builder_.rules->joins_ranges && !relation.is_live && !relation.has_changes &&
@@ -163,7 +166,7 @@ Pipeline Emitter::join(const Relation& relation) {
     places.emplace_back(Pipeline::include(a, &of_left), Pipeline::include(b, &of_right));
   left.select(&of_left, relation.at);
   right.select(&of_right, relation.at, left.names());
-  Operands operands{.is_left = is_left};
+  Operands operands{.join_type = type};
   for (const auto& [a, b] : places)
     operands.items.insert(operands.items.end(), {{of_left[a].column()}, {of_right[b].column()}});
   if (bound) {
@@ -173,9 +176,10 @@ Pipeline Emitter::join(const Relation& relation) {
     operands.stores_right =
         builder_.optimizes && !relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows;
   }
+  if (waits && !split.others.empty()) operands.items.push_back({left.syntax_of_pair(all_of(split.others), right)});
   left.link(compiled_stage("join", std::move(operands)), right, relation.at, join_words(relation));
-  left.append_columns(right);
-  if (!split.others.empty()) left.filter(all_of(split.others), relation.at);
+  if (emits_pairs(type)) left.append_columns(right);
+  if (is_inner && !split.others.empty()) left.filter(all_of(split.others), relation.at);
   return left;
 }
 }  // namespace rs::sql

@@ -151,7 +151,8 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
   if (!table || !suits_lookup(join, *table->scan.source)) return std::nullopt;
   const Source& source = *table->scan.source;
   JoinConditions split = split_conditions(join.conditions, columns_of(left), columns_of(right));
-  RS_CHECK(join.join == JoinKind::kInner || split.others.empty(), "lowering has left a finite table only equalities");
+  const bool needs_match = !emits_unmatched(type_of_verb(join.join));
+  if (!needs_match && !split.others.empty()) return std::nullopt;
   const std::optional<std::vector<LookupKey>> keys = lookup_keys(table->scan, builder_, &split);
   const std::optional<std::vector<std::string>> options = keys ? lookup_options(*table, needed(right)) : std::nullopt;
   if (!keys || !options) return std::nullopt;
@@ -185,8 +186,8 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
     read_column(id, rows::column_syntax({prefix + table->scan.paths.at(id)[0]}), source, &rows);
   rows.forget_names();
   // The other conditions could fail on the nulls of a row without a match, so they come in a later stage.
-  if (join.join == JoinKind::kInner)
-    rows.filter(is_not_null(builder_.keys().key_or_null(split.keys[0].second)), join.at);
+  const Expr key = builder_.keys().key_or_null(split.keys[0].second);
+  if (join.join != JoinKind::kLeft) rows.filter(needs_match ? is_not_null(key) : test_expr("is_null", {key}), join.at);
   if (!split.others.empty()) rows.filter(all_of(split.others), join.at);
   states_[&join] = "the second input, in each task";
   return rows;

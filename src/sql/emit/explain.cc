@@ -25,7 +25,7 @@ class Describer {
       case kAggregate:
         return "aggregate" + calls(relation) + list(values(relation.outputs), " by ");
       case kJoin:
-        return (relation.join == JoinKind::kLeft ? "left join" : "join") + list(relation.conditions, " on ");
+        return join_name(relation.join) + list(relation.conditions, " on ");
       case kUnion:
         return "union";
       case kSort:

@@ -166,6 +166,13 @@ rows::Syntax Pipeline::syntax(const Expr& value) const {
   });
 }
 
+rows::Syntax Pipeline::syntax_of_pair(const Expr& value, const Pipeline& right) const {
+  Pipeline pairs({}, builder_, wording_);
+  pairs.values_ = values_;
+  pairs.values_.insert(right.values_.begin(), right.values_.end());
+  return pairs.syntax(value);
+}
+
 std::vector<Selected> Pipeline::keep(const ColumnSet& columns) const {
   std::vector<Selected> kept;
   for (const ColumnId id : columns) kept.push_back({builder_->column(id), id});

@@ -47,9 +47,10 @@ class Pipeline {
   void write_result(std::string name, uint32_t at);  // Adds a tee.
   void set_sink(SinkSpec sink) { tree_.sink = std::move(sink); }
   void filter(const Expr& condition, uint32_t at);
-  rows::Syntax syntax(const Expr& value) const;                     // For the next stage.
-  void note_use(const std::string& name) { used_.insert(name); }    // By a stage that has no operands.
-  const std::vector<std::string>& names() const { return names_; }  // Empty before the first `select`.
+  rows::Syntax syntax(const Expr& value) const;                                 // For the next stage.
+  rows::Syntax syntax_of_pair(const Expr& value, const Pipeline& right) const;  // For a join as the next stage.
+  void note_use(const std::string& name) { used_.insert(name); }                // By a stage that has no operands.
+  const std::vector<std::string>& names() const { return names_; }              // Empty before the first `select`.
 
   std::vector<Selected> keep(const ColumnSet& columns) const;
   // Appends `select` unless the rows already have exactly these columns. New names avoid those in `taken`.

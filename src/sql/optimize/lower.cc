@@ -128,8 +128,42 @@ class Lowering {
     if (relation.join == JoinKind::kLeft && right->is_live &&
         (split.others.empty() || is_bounded_in_time(relation, split)))
       return builder_.make(relation);
+    if (builder_.may_wait_for_right(relation) && suits_verb(relation, split))
+      return split.others.empty() ? builder_.make(relation) : with_fewer_pairs(builder_.make(relation));
     if (!uses_only(all_of(split.others), columns_of(*left))) return join_through_domain(relation);
     return join_on_keys(relation, split);
+  }
+
+  // Where keys repeat often, it pays to remove the repetitions before the join.
+  bool suits_verb(const Relation& join, const JoinConditions& split) {
+    constexpr double kMostPairsPerRow = 32, kMostRowsPerKey = 16;
+    if (split.keys.empty()) return false;
+    const RelationPtr &left = join.inputs[0], &right = join.inputs[1];
+    std::vector<Expr> equalities;
+    std::vector<Output> keys;
+    for (const auto& [of_left, of_right] : split.keys) {
+      equalities.push_back(test_expr("=", {of_left, of_right}));
+      builder_.define(of_right, &keys);
+    }
+    if (split.others.empty())
+      return join.join == JoinKind::kLeft || right->rows <= left->rows ||
+             right->rows <= kMostRowsPerKey * builder_.aggregate(right, std::move(keys), {}, join.at)->rows;
+    if (!encloses_range(split.others, columns_of(*left), columns_of(*right)) && repeats_tested_values(join, split))
+      return false;
+    return builder_.join(JoinKind::kInner, left, right, std::move(equalities), join.at)->rows <=
+           kMostPairsPerRow * (left->rows + right->rows);
+  }
+
+  // The estimates do not show one frequent key. Its pairs are then far fewer after the repetitions have been removed.
+  bool repeats_tested_values(const Relation& join, const JoinConditions& split) {
+    constexpr double kMostRowsPerValue = 8;
+    const RelationPtr& left = join.inputs[0];
+    const ColumnSet of_left = columns_of(*left);
+    std::vector<Output> tested;
+    for (const ColumnId id : columns_of(all_of(split.others)))
+      if (of_left.contains(id)) builder_.define(builder_.column(id), &tested);
+    return tested.empty() ||
+           left->rows > kMostRowsPerValue * builder_.aggregate(left, std::move(tested), {}, join.at)->rows;
   }
 
   // The conditions of a live join stay as they are, because they may bound its state.
@@ -204,6 +238,8 @@ class Lowering {
 
   // Each left row has at most one match in `distinct`.
   RelationPtr test_existence(const Relation& join, const RelationPtr& distinct, std::vector<Expr> conditions) {
+    if (builder_.may_wait_for_right(join))
+      return builder_.join(join.join, join.inputs[0], distinct, std::move(conditions), join.at);
     if (join.join == JoinKind::kSemi)
       return builder_.join(JoinKind::kInner, join.inputs[0], distinct, std::move(conditions), join.at);
     std::vector<Output> marks;

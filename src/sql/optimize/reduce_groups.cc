@@ -66,9 +66,9 @@ Relation with_fewer_groups(Relation join, const std::map<const Relation*, int>& 
     if (other->rows > other->table_rows * kLargestShare) continue;
     const JoinConditions split = split_conditions(join.conditions, columns_of(*join.inputs[side]), columns_of(*other));
     RelationPtr changed = reduced(join.inputs[side], split.keys, other, consumers, builder);
-    // Lowering groups the right input of such a join by its keys.
+    // Lowering groups the right input of such a join by its keys, unless the verb can test for a match.
     const bool tests_existence = join.join == JoinKind::kSemi || join.join == JoinKind::kAnti;
-    if (changed == nullptr && tests_existence && split.others.empty())
+    if (changed == nullptr && tests_existence && split.others.empty() && !builder->may_wait_for_right(join))
       changed = matching_rows(join.inputs[side], split.keys, other, consumers, builder);
     if (changed != nullptr) {
       join.inputs[side] = std::move(changed);
