@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 
+#include "base/rules.h"
 #include "rows/value/reading.h"
 
 namespace rs::sql {
@@ -79,7 +81,9 @@ double selectivity_of_test(const Expr& condition, const PlanBuilder& builder) {
 double selectivity_of_conjuncts(const std::vector<Expr>& conjuncts, const PlanBuilder& builder) {
   std::map<const ColumnFacts*, RangeShare> shares;
   double fraction = 1;
+  std::set<Expr> seen;
   for (const Expr& condition : conjuncts) {
+    if (builder.rules->uses_statistics && !seen.insert(condition).second) continue;
     if (condition.is_call("and"))
       fraction *= selectivity_of(condition, builder);
     else if (!narrow_range(condition, builder, &shares))
