@@ -134,6 +134,17 @@ const char* final_result_advice(const JobSpec& job) {
   return job.unbounded() ? bounded_input_advice(job) : "omit --emit changes";
 }
 
+Status refuse_endless_right_input(const JobSpec& job, const StageSpec& stage, bool waits_for_right) {
+  if (waits_for_right)
+    return at_stage(job, stage,
+                    make_error(ErrorId::kNeedsRetractions, "this kind of join needs a second input that ends",
+                               {{"next", "write the job in SQL, whose EXISTS and LEFT JOIN also take live input"}}));
+  return at_stage(job, stage,
+                  make_error(ErrorId::kNeedsRetractions,
+                             "a left join would have to retract a row without a match when its match comes later",
+                             {{"next", "add `within DURATION of TIME`, put a window before it, or omit `left`"}}));
+}
+
 Status cannot_rescale(const JobSpec& job, const StageSpec& stage) {
   return at_stage(job, stage,
                   make_error(ErrorId::kBadParallel, "a stage on the way to a window or a join has no tasks of its own",

@@ -19,6 +19,8 @@ Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan);
 void warn_of_stale_results(const LogicalPlan& plan, std::vector<std::string>* notes);
 // The error for a stage that cannot follow `updating`, whose rows replace earlier ones.
 Status refuse_updates(const JobSpec& job, const std::string& updating, const StageSpec& stage);
+// The error for a join that must know all rows of its second input. `waits_for_right` is that of JoinFacts.
+Status refuse_endless_right_input(const JobSpec& job, const StageSpec& stage, bool waits_for_right);
 // The error for a range of tasks on a stage that must keep the order of its rows.
 Status cannot_rescale(const JobSpec& job, const StageSpec& stage);
 // What may have been meant if this program does not exist, or nothing. The parser cannot know which programs there are,

@@ -588,15 +588,9 @@ class Planner {
     const JoinFacts facts = join_facts(join);
     const Edge& right_rows = logical_.input_of(node(), 1);
     const bool right_ends = !job_.unbounded() || std::ranges::all_of(right.senders, reports_end);
-    if (facts.waits_for_right && !right_ends)
-      return at_stage(job_, stage,
-                      make_error(ErrorId::kNeedsRetractions, "this kind of join needs a second input that ends",
-                                 {{"next", "write the job in SQL, whose EXISTS and LEFT JOIN also take live input"}}));
-    if (facts.emits_unmatched && facts.keeps_all_rows && !right_ends && !node().output.has_weights)
-      return at_stage(job_, stage,
-                      make_error(ErrorId::kNeedsRetractions,
-                                 "a left join would have to retract a row without a match when its match comes later",
-                                 {{"next", "add `within DURATION of TIME`, put a window before it, or omit `left`"}}));
+    const bool retracts = facts.emits_unmatched && facts.keeps_all_rows && !node().output.has_weights;
+    if (!right_ends && (facts.waits_for_right || retracts))
+      return refuse_endless_right_input(job_, stage, facts.waits_for_right);
     const VerbPtr combine = join_input_verb(join, 1, !options_.state && !cluster_);
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 1, true));
     for (TaskId id : group()) {
