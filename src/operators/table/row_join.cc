@@ -160,7 +160,7 @@ std::optional<rows::Slot> RowBuilder::read_join(RowJoin row_join) {
 
 void RowBuilder::forget_right_input() {
   RS_CHECK(join_ != nullptr && join_->window_bounds.empty(), "the rows come straight from a join without windows");
-  JoinedInput left = is_open() ? std::move(objects_.at(0).inputs.at(0)) : join_->left;
+  JoinedInput left = is_open() ? objects_.at(0).inputs.at(0) : join_->left;
   swap_names(left);
   const RowBuilder& before = join_->join.inputs[0].rows;
   ambiguous_ = before.ambiguous_;
