@@ -32,6 +32,9 @@ StatusOr<bool> Matcher::run() {
   constexpr size_t kPrefetchedRows = 32;
   if (round_pairs_ == 0) {
     for (Row& row : rows_) undecided_.push_back(&row);
+    // The sorted copies of the pages of several frequent keys would otherwise evict each other.
+    if (state_.pages(kRightSide).most_pages() > 1)
+      std::ranges::stable_sort(undecided_, {}, [](const Row* row) { return row->key.hash; });
     round_pairs_ = emits_pairs(spec_.type) ? SIZE_MAX : kFirstRoundPairs;
   }
   while (!undecided_.empty()) {
