@@ -261,7 +261,7 @@ TestLines decided_by_loops(const JoinSpec& spec, const std::array<std::vector<Te
 }
 
 TEST(Join, ThatWaitsForItsRightInputGivesTheAnswerOfNestedLoopsThroughRestarts) {
-  for (uint32_t seed = 0; seed < 60; ++seed) {
+  for (uint32_t seed = 0; seed < 150; ++seed) {
     std::mt19937 dice(seed);
     JoinSpec spec{.type = static_cast<JoinType>(1 + seed % 3)};
     if (spec.type == JoinType::kLeft || dice() % 3 > 0) spec.condition = flagged_comparison();
@@ -292,12 +292,12 @@ TEST(Join, ASemiJoinStopsAtTheFirstMatch) {
   const JoinSpec spec{.type = JoinType::kSemi, .condition = flagged_comparison()};
   TestTask task(make_verb<JoinVerb>(spec));
   std::array<std::string, 2> payloads;
-  for (int i = 0; i < 30'000; ++i) {
+  for (int i = 0; i < 100'000; ++i) {
     put_join_row(spec, {"k", 0, "i:5"}, &payloads[kLeftSide]);
     put_join_row(spec, {"k", 0, absl::StrCat("i:", i)}, &payloads[kRightSide]);
   }
   task.run_epoch(payloads, {.left = kEndOfTime, .right = kEndOfTime});
-  EXPECT_EQ(task.lines.size(), 30'000u);
+  EXPECT_EQ(task.lines.size(), 100'000u);
 }
 
 TEST(Join, EmitsAnUnmatchedRowAsSoonAsTheWatermarkHasPassedItsReach) {
