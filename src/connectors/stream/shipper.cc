@@ -54,7 +54,7 @@ class ShipperSource final : public Source {
   }
 
   StatusOr<Offer> poll(const Demand& demand) override {
-    if (announced_logs_ < found_logs_) return Offer{.kind = Offer::Kind::kWait};
+    if (announced_logs_ < found_logs_ && !is_within_batch()) return Offer{.kind = Offer::Kind::kWait};
     RS_ASSIGN_OR_RETURN(offer, logs_->poll(demand));
     if (offer.kind == Offer::Kind::kSplit) {
       ++offered_;
@@ -77,6 +77,7 @@ class ShipperSource final : public Source {
   void partitions(const std::function<void(const PartitionInfo&)>& each) override { logs_->partitions(each); }
   bool is_caught_up() const override { return logs_->is_caught_up(); }
   size_t splits_left(size_t most) const override { return logs_->splits_left(most); }
+  bool is_within_batch() const override { return logs_->is_within_batch(); }
   bool has_moved() const override { return logs_->has_moved(); }
   // A report that arrived after the writer was closed would make readers wait for a job that has ended.
   bool is_acknowledging() const override { return (is_finite_ && reporting_) || logs_->is_acknowledging(); }
@@ -92,6 +93,7 @@ class ShipperSource final : public Source {
   Status read(const Split& split, Purpose purpose, const Lines& lines) override {
     return logs_->read(split, purpose, lines);
   }
+  const TypedRows* typed_rows(const Split& split) override { return logs_->typed_rows(split); }
   Status verify(std::span<const Split> splits) override { return logs_->verify(splits); }
   uint64_t partition_of(const Split& split) override { return logs_->partition_of(split); }
   const std::string& name(uint32_t file) override { return logs_->name(file); }
