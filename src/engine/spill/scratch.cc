@@ -67,12 +67,11 @@ Status Scratch::failure(const Status& cause) const {
 Status Scratch::check_value(uint64_t bytes) const {
   const uint64_t most = std::max<uint64_t>(options_.process_bytes / 8, 16u << 20);
   if (bytes <= most || options_.process_bytes == 0) return Ok();
-  return make_error(ErrorId::kMemory,
-                    absl::StrCat("the state of a single key has more than ", most >> 20,
-                                 " MiB, which is the most that --memory allows for one key"),
-                    {{"next",
-                      "raise --memory, or keep less for each key: use smaller windows or frames, "
-                      "or replace count_distinct with approx_distinct"}});
+  return make_error(
+      ErrorId::kMemory,
+      absl::StrCat("the state of a single key has more than ", most >> 20,
+                   " MiB, which is the most that --memory allows for one key"),
+      {{"next", "raise --memory, or keep less for each key, such as shorter rows or fewer open sessions"}});
 }
 
 StatusOr<uint32_t> Scratch::take_extent() {

@@ -7,9 +7,14 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "operators/over/pieces.h"
 #include "operators/over/spec.h"
 #include "rows/value/arena.h"
 #include "rows/value/value.h"
+
+namespace rs {
+class Scratch;
+}
 
 namespace rs::over {
 // The arguments of a row that has passed the filter. They are valid during the call that receives them.
@@ -33,20 +38,25 @@ class FrameAggregate {
   virtual std::optional<rows::Value> result(rows::Arena* arena) = 0;
   virtual size_t bytes() const = 0;  // An estimate.
 
+  // An aggregate that keeps many values moves them to its Scratch, if it has one.
+  virtual void spill() {}  // It does so now.
+  virtual uint64_t disk_bytes() const { return 0; }
+  virtual Status status() { return Ok(); }  // After an error, its results mean nothing.
+
   // These two are used only if the frame has no start, so that no row is ever removed.
-  virtual void write(std::string* out) const = 0;
-  virtual bool read(ByteReader& in) = 0;  // Into an empty aggregate. Returns false if the bytes are malformed.
+  virtual void write(PieceWriter* out) = 0;
+  virtual bool read(PieceReader& in) = 0;  // Into an empty aggregate. Returns false if the bytes are malformed.
 };
 
 // The call must outlive the result.
-std::unique_ptr<FrameAggregate> make_frame_aggregate(const WindowCall& call);
+std::unique_ptr<FrameAggregate> make_frame_aggregate(const WindowCall& call, Scratch* scratch);
 
 // Serves a state such as stats::RemovableSum.
 template <class Removable>
 class RemovingFrame final : public FrameAggregate {
  public:
   explicit RemovingFrame(Aggregation::Kind kind) : state_(kind) {}
-  static std::unique_ptr<FrameAggregate> make(const WindowCall& call) {
+  static std::unique_ptr<FrameAggregate> make(const WindowCall& call, Scratch*) {
     return std::make_unique<RemovingFrame>(call.aggregate()->kind);
   }
 
@@ -54,17 +64,15 @@ class RemovingFrame final : public FrameAggregate {
   void remove(const FrameRow& row) override { RS_CHECK(state_.add(row.value, -1), "the row has been added"); }
   std::optional<rows::Value> result(rows::Arena*) override { return state_.result(); }
   size_t bytes() const override { return sizeof *this + state_.heap_bytes(); }
-  void write(std::string* out) const override { state_.write(out); }
-  bool read(ByteReader& in) override { return state_.read(in); }
+  void write(PieceWriter* out) override { state_.write(out->next()); }
+  bool read(PieceReader& in) override { return state_.read(in.next()); }
 
  private:
   Removable state_;
 };
 
 // See AggregateMethod::for_frames.
-std::unique_ptr<FrameAggregate> make_frame_extreme(const WindowCall& call);
-std::unique_ptr<FrameAggregate> make_frame_quantile(const WindowCall& call);
-std::unique_ptr<FrameAggregate> make_frame_values(const WindowCall& call);
-
-std::string typed_text(const rows::Value& value);
+std::unique_ptr<FrameAggregate> make_frame_extreme(const WindowCall& call, Scratch* scratch);
+std::unique_ptr<FrameAggregate> make_frame_quantile(const WindowCall& call, Scratch* scratch);
+std::unique_ptr<FrameAggregate> make_frame_values(const WindowCall& call, Scratch* scratch);
 }  // namespace rs::over

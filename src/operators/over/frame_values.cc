@@ -1,9 +1,9 @@
 // The aggregates that pick or list values by their place in the frame. lag and lead are such picks too.
-#include <utility>
+#include <string>
 
 #include "base/check.h"
-#include "operators/over/fifo.h"
 #include "operators/over/frame_aggregate.h"
+#include "operators/over/row_buffer.h"
 #include "operators/stats/aggregates.h"
 #include "rows/value/convert.h"
 
@@ -13,12 +13,16 @@ namespace {
 // the others are full after their n-th row.
 class FrameValues final : public FrameAggregate {
  public:
-  explicit FrameValues(const WindowCall& call) : call_(call), wanted_(static_cast<uint64_t>(call.number)) {}
+  // A list has a limited size, and stays in memory.
+  FrameValues(const WindowCall& call, Scratch* scratch)
+      : call_(call), wanted_(static_cast<uint64_t>(call.number)), values_(is_list() ? nullptr : scratch, 1) {}
 
   void add(const FrameRow& row) override {
     RS_CHECK(!is_full(), "a full aggregate gets no rows");
     ++count_;
-    keep(typed_text(row.value));
+    typed_.clear();
+    rows::put_typed(row.value, &typed_);
+    keep(typed_);
     if (values_.size() > (call_.kind == Kind::kFromStart ? 1 : wanted_)) drop_oldest();
   }
   void remove(const FrameRow&) override {
@@ -32,45 +36,49 @@ class FrameValues final : public FrameAggregate {
 
   std::optional<rows::Value> result(rows::Arena* arena) override {
     if (lacks_row()) return rows::Value();
-    if (!is_list()) return rows::read_typed(values_.front(), arena).value_or(rows::Value());
-    const auto typed_at = [this](size_t i) -> std::string_view { return values_.items()[i]; };
+    if (!is_list()) return rows::read_typed(values_.at(values_.first()), arena).value_or(rows::Value());
+    const auto typed_at = [this](size_t i) { return values_.at(values_.first() + i); };
     return stats::list_result(call_.aggregate()->kind, call_.separator, values_.size(), typed_at, arena);
   }
-  size_t bytes() const override { return sizeof *this + values_.bytes() + text_bytes_; }
+  size_t bytes() const override { return sizeof *this + values_.bytes() + typed_.capacity(); }
+  void spill() override { values_.spill(); }
+  uint64_t disk_bytes() const override { return values_.disk_bytes(); }
+  Status status() override { return values_.status(); }
 
-  void write(std::string* out) const override {
-    put_varint(out, count_);
-    put_varint(out, values_.size());
-    for (const std::string& typed : values_.items()) put_string(out, typed);
+  void write(PieceWriter* out) override {
+    put_varint(out->next(), count_);
+    put_varint(out->next(), values_.size());
+    for (uint64_t index = values_.first(); index < values_.end(); ++index) put_string(out->next(), values_.at(index));
   }
-  bool read(ByteReader& in) override {
-    count_ = in.varint();
-    for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) keep(std::string(in.string()));
-    return in.ok() && values_.empty() == (count_ == 0);
+  bool read(PieceReader& in) override {
+    count_ = in.next().varint();
+    for (uint64_t left = in.next().varint(); left > 0 && in.ok(); --left) keep(in.string());
+    return in.ok() && (values_.size() == 0) == (count_ == 0);
   }
 
  private:
   using Kind = WindowCall::Kind;
 
   bool is_list() const { return call_.kind > Kind::kFromEnd; }
-  void keep(std::string typed) {
+  void keep(std::string_view typed) {
     text_bytes_ += typed.size();
-    values_.push_back(std::move(typed));
+    values_.push(typed);
   }
   void drop_oldest() {
-    text_bytes_ -= values_.front().size();
-    values_.pop_front();
+    text_bytes_ -= values_.at(values_.first()).size();
+    values_.drop_before(values_.first() + 1);
   }
 
   const WindowCall& call_;
   const uint64_t wanted_;
   uint64_t count_ = 0;
-  Fifo<std::string> values_;
+  RowBuffer values_;
+  std::string typed_;
   size_t text_bytes_ = 0;
 };
 }  // namespace
 
-std::unique_ptr<FrameAggregate> make_frame_values(const WindowCall& call) {
-  return std::make_unique<FrameValues>(call);
+std::unique_ptr<FrameAggregate> make_frame_values(const WindowCall& call, Scratch* scratch) {
+  return std::make_unique<FrameValues>(call, scratch);
 }
 }  // namespace rs::over

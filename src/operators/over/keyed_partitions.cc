@@ -1,14 +1,19 @@
 #include "operators/over/keyed_partitions.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/variants.h"
-#include "engine/group_payloads.h"
 #include "engine/spill/earliest_due.h"
 #include "operators/aggregate/faults.h"
 
 namespace rs::over {
+namespace {
+constexpr size_t kOpenEntryBytes = 128;  // For the table's node, and for what the allocator adds.
+constexpr size_t kSnapshotPieceBytes = size_t{32} << 10;
+}  // namespace
+
 KeyedPartitions::KeyedPartitions(const OverSpec& spec, Scratch* scratch)
     : Holder(scratch),
       spec_(spec),
@@ -19,14 +24,17 @@ KeyedPartitions::KeyedPartitions(const OverSpec& spec, Scratch* scratch)
 
 StatusOr<KeyedPartitions::Open*> KeyedPartitions::open(std::string_view key) {
   key_.assign(key);
-  const auto [entry, is_new] = open_.try_emplace(key_, spec_);
+  const auto [entry, is_new] = open_.try_emplace(key_, spec_, scratch());
   Open* const open = &entry->second;
-  const std::optional<StateStore::Entry> stored = is_new ? stored_.get(std::string_view(key_)) : std::nullopt;
-  if (!stored) return open;
-  ByteReader in(stored->value);
-  open->due = in.fixed<int64_t>();
-  if (!open->partition.read(in.raw(in.remaining()))) return aggregate::malformed_payload();
-  stored_.erase(std::string_view(key_));
+  if (!is_new) return open;
+  const auto restored = restored_.extract(key_);
+  const std::optional<StateStore::Entry> stored = restored ? std::nullopt : stored_.get(std::string_view(key_));
+  if (!restored && !stored) return open;
+  if (stored) work_.text = stored->value;  // Reading a partition may make the store spill.
+  PieceReader in = restored ? PieceReader(&restored.mapped()) : PieceReader(work_.text);
+  open->due = in.next().fixed<int64_t>();
+  RS_RETURN_IF_ERROR(open->partition.read(in));
+  if (stored) stored_.erase(std::string_view(key_));
   return open;
 }
 
@@ -52,7 +60,6 @@ StatusOr<bool> KeyedPartitions::wake_one(int64_t horizon, joins::EpochOutput* ou
 
 // Emits the finished rows of key_, and then sets its timer or forgets it.
 Status KeyedPartitions::settle(Open* open, int64_t horizon, joins::EpochOutput* out) {
-  constexpr size_t kEntryBytes = 128;  // For the table's node, and for what the allocator adds.
   Partition& partition = open->partition;
   for (;;) {
     RS_ASSIGN_OR_RETURN(has_row, partition.next(horizon, &work_));
@@ -69,19 +76,24 @@ Status KeyedPartitions::settle(Open* open, int64_t horizon, joins::EpochOutput* 
   if (std::exchange(open->due, timer) != timer)
     timer == StateStore::kNeverDue ? timers_.erase(std::string_view(key_))
                                    : timers_.put(std::string_view(key_), "", timer);
-  open_bytes_ -= open->bytes;
-  open->bytes = due > horizon ? kEntryBytes + key_.size() + partition.bytes() : 0;
-  open_bytes_ += open->bytes;
-  if (scratch() != nullptr) RS_RETURN_IF_ERROR(scratch()->check_value(open->bytes));
-  if (due <= horizon) {
+  if (due > horizon) {
+    RS_RETURN_IF_ERROR(note_size(open));
+  } else {
+    hold(open_bytes_ -= open->bytes);
     open_.erase(key_);
-  } else if (scratch() != nullptr && open_bytes_ > scratch()->state_bytes() / 2) {
-    RS_RETURN_IF_ERROR(close_all_but(open));
   }
-  hold(open_bytes_);
   RS_RETURN_IF_ERROR(timers_.make_room());
   RS_RETURN_IF_ERROR(waiting_.make_room());
   return stored_.make_room();
+}
+
+Status KeyedPartitions::note_size(Open* open) {
+  open_bytes_ -= open->bytes;
+  open->bytes = kOpenEntryBytes + key_.size() + open->partition.bytes();
+  hold(open_bytes_ += open->bytes);
+  unclosed_bytes_ = std::min(unclosed_bytes_, open_bytes_);
+  const bool is_full = scratch() != nullptr && open_bytes_ - unclosed_bytes_ > scratch()->state_bytes() / 2;
+  return is_full ? close_all_but(open) : Ok();
 }
 
 void KeyedPartitions::note_waiting(const StateStore::Key& key, Partition* partition) {
@@ -93,61 +105,116 @@ void KeyedPartitions::note_waiting(const StateStore::Key& key, Partition* partit
 
 StatusOr<int64_t> KeyedPartitions::oldest_waiting_time() {
   RS_CHECK(spec_.held_time.has_value(), "the rows have their times");
-  if (!tracks_waiting_) RS_RETURN_IF_ERROR(close_all_but(nullptr));
-  bool is_whole = true;
+  if (tracks_waiting_) return earliest_due(&waiting_);
+  RS_RETURN_IF_ERROR(close_all());
+  for (auto& [key, large] : open_) note_waiting(std::string_view(key), &large.partition);
+  Status status;
   const auto note = [&](const StateStore::Entry& entry) {
     Partition partition(spec_, nullptr);
-    is_whole &= partition.read(entry.value.substr(sizeof(int64_t)));
-    if (is_whole) note_waiting(entry.key, &partition);
+    PieceReader in(entry.value.substr(sizeof(int64_t)));
+    status.Update(partition.read(in));
+    if (status.ok()) note_waiting(entry.key, &partition);
   };
   while (!tracks_waiting_) {
     RS_ASSIGN_OR_RETURN(done, stored_.scan_step(note));
-    RS_RETURN_IF_ERROR(is_whole ? waiting_.make_room() : aggregate::malformed_payload());
+    RS_RETURN_IF_ERROR(status.ok() ? waiting_.make_room() : status);
     tracks_waiting_ = done;
   }
   return earliest_due(&waiting_);
 }
 
 Status KeyedPartitions::close_all_but(const Open* kept) {
+  const uint64_t largest_stored =
+      scratch() == nullptr ? UINT64_MAX : std::max<uint64_t>(scratch()->state_bytes() / 16, 2 * kSnapshotPieceBytes);
+  unclosed_bytes_ = 0;
   for (auto entry = open_.begin(); entry != open_.end();) {
     Open& open = entry->second;
     if (&open == kept) {
       ++entry;
       continue;
     }
-    work_.text.clear();
-    put_fixed(&work_.text, open.due);
-    open.partition.write(&work_.text);
-    stored_.put(std::string_view(entry->first), work_.text);
     open_bytes_ -= open.bytes;
-    entry = open_.erase(entry);
+    if (open.partition.bytes() + open.partition.disk_bytes() > largest_stored) {
+      RS_RETURN_IF_ERROR(open.partition.spill());
+      open.bytes = kOpenEntryBytes + entry++->first.size() + open.partition.bytes();
+      open_bytes_ += open.bytes;
+      unclosed_bytes_ += open.bytes;
+    } else {
+      work_.text.clear();
+      PieceWriter out(&work_.text);
+      put_fixed(out.next(), open.due);
+      RS_RETURN_IF_ERROR(open.partition.write(&out));
+      stored_.put(std::string_view(entry->first), work_.text);
+      entry = open_.erase(entry);
+    }
     hold(open_bytes_);
     RS_RETURN_IF_ERROR(stored_.make_room());
   }
   return Ok();
 }
 
+// Afterwards each key is in stored_, or is a large one in open_.
+Status KeyedPartitions::close_all() {
+  while (!restored_.empty()) {
+    RS_ASSIGN_OR_RETURN(opened, open(restored_.begin()->first));
+    RS_RETURN_IF_ERROR(note_size(opened));
+  }
+  return close_all_but(nullptr);
+}
+
 // A large value is cut into pieces. Each is followed by the due time and the mark.
+void KeyedPartitions::put_piece(std::string_view key, std::string_view piece, int64_t due, GroupPayloads* groups) {
+  put_fixed(&work_.text.assign(piece), due);
+  put_string(groups->of(key), key);
+  put_string(groups->of(key), work_.text += kKeyStateMark);
+}
+
 StatusOr<bool> KeyedPartitions::snapshot_step(const AggregateState::Groups& sink) {
-  constexpr size_t kPieceBytes = size_t{32} << 10;
-  RS_RETURN_IF_ERROR(close_all_but(nullptr));
   GroupPayloads groups(sink);
-  return stored_.scan_step([&](const StateStore::Entry& entry) {
-    std::string* const payload = groups.of(entry.key.bytes);
-    for (size_t at = 0; at < entry.value.size(); at += kPieceBytes) {
-      work_.text.assign(entry.value.substr(at, kPieceBytes)).append(entry.value.substr(0, sizeof(int64_t)));
-      work_.text += kKeyStateMark;
-      put_string(payload, entry.key.bytes);
-      put_string(payload, work_.text);
-    }
-  });
+  if (large_scan_) return snapshot_large_step(&groups);
+  if (!std::exchange(is_scanning_, true)) RS_RETURN_IF_ERROR(close_all());
+  RS_ASSIGN_OR_RETURN(done, stored_.scan_step([&](const StateStore::Entry& entry) {
+    const auto due = ByteReader(entry.value).fixed<int64_t>();
+    for (size_t at = 0; at < entry.value.size(); at += kSnapshotPieceBytes)
+      put_piece(entry.key.bytes, entry.value.substr(at, kSnapshotPieceBytes), due, &groups);
+  }));
+  is_scanning_ = !done;
+  if (done && !open_.empty()) large_scan_ = LargeScan{open_.begin()};
+  return done && open_.empty();
+}
+
+StatusOr<bool> KeyedPartitions::snapshot_large_step(GroupPayloads* groups) {
+  constexpr int kStepPieces = 64;
+  auto& [entry, file, offset] = large_scan_.value();
+  std::string buffer;
+  if (!file) {
+    file = std::make_unique<ScratchFile>(scratch());
+    PieceWriter out(&buffer, file.get());
+    put_fixed(out.next(), entry->second.due);
+    RS_RETURN_IF_ERROR(entry->second.partition.write(&out));
+    RS_RETURN_IF_ERROR(out.finish());
+    RS_RETURN_IF_ERROR(entry->second.partition.spill());
+  }
+  for (int pieces = 0; pieces < kStepPieces && offset < file->size(); ++pieces, offset += buffer.size()) {
+    buffer.resize(std::min<uint64_t>(kSnapshotPieceBytes, file->size() - offset));
+    RS_RETURN_IF_ERROR(file->read(offset, buffer));
+    put_piece(entry->first, buffer, entry->second.due, groups);
+  }
+  if (offset < file->size()) return false;
+  const auto next = std::next(entry);
+  large_scan_ = next != open_.end() ? std::optional(LargeScan{next}) : std::nullopt;
+  return !large_scan_;
 }
 
 Status KeyedPartitions::restore(std::string_view key, std::string_view body) {
   RS_CHECK(body.ends_with(kKeyStateMark), "the entry is no row");
   if (body.size() <= sizeof(int64_t) + 1) return aggregate::malformed_payload();
   ByteReader in(body);
-  stored_.append(key, in.raw(body.size() - sizeof(int64_t) - 1));
+  const std::string_view piece = in.raw(body.size() - sizeof(int64_t) - 1);
+  if (scratch() != nullptr && (piece.size() == kSnapshotPieceBytes || restored_.contains(key_.assign(key))))
+    RS_RETURN_IF_ERROR(restored_.try_emplace(std::string(key), scratch()).first->second.append(piece));
+  else
+    stored_.append(key, piece);
   const auto due = in.fixed<int64_t>();
   if (due != StateStore::kNeverDue && !broken(Variant::kFrameTimersLost)) timers_.put(key, "", due);
   RS_RETURN_IF_ERROR(timers_.make_room());

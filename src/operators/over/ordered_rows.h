@@ -38,18 +38,19 @@ class OrderedRows {
   }
 
   RowBuffer& buffer() { return buffer_; }
+  const RowBuffer& buffer() const { return buffer_; }
   size_t bytes() const { return buffer_.bytes() + last_order_.size(); }
 
-  void write(std::string* out) {
-    put_string(out, last_order_);
-    put_varint(out, last_group_);
-    put_fixed(out, last_time_);
+  void write(PieceWriter* out) {
+    put_string(out->next(), last_order_);
+    put_varint(out->next(), last_group_);
+    put_fixed(out->next(), last_time_);
     buffer_.write(out);
   }
-  bool read(ByteReader& in) {
+  bool read(PieceReader& in) {
     last_order_ = in.string();
-    last_group_ = in.varint();
-    last_time_ = in.fixed<int64_t>();
+    last_group_ = in.next().varint();
+    last_time_ = in.next().fixed<int64_t>();
     return buffer_.read(in);
   }
 

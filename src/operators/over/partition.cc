@@ -18,7 +18,7 @@ uint64_t tile_of(uint64_t row, uint64_t rows, uint64_t tiles) {
 Partition::Partition(const OverSpec& spec, Scratch* scratch)
     : spec_(spec), rows_(scratch, 1 + 3 * spec.calls.size()), lines_(scratch, 1) {
   frames_.reserve(spec.calls.size());
-  for (const WindowCall& call : spec.calls) frames_.emplace_back(spec, call);
+  for (const WindowCall& call : spec.calls) frames_.emplace_back(spec, call, scratch);
 }
 
 void Partition::push(const Record& record, int64_t time, Workspace* work) {
@@ -74,6 +74,13 @@ Status Partition::write_row(Workspace* work) {
     }
   }
   work->text.append(line.substr(end));
+  return status();
+}
+
+Status Partition::status() const {
+  for (const SlidingFrame& frame : frames_)
+    if (frame.aggregate() != nullptr) RS_RETURN_IF_ERROR(frame.aggregate()->status());
+  RS_RETURN_IF_ERROR(lines_.status());
   return rows_.buffer().status();
 }
 
@@ -92,29 +99,43 @@ rows::Value Partition::ranking(const WindowCall& call, const SlidingFrame& frame
   return integer(tile_of(lines_.first(), rows_.size(), static_cast<uint64_t>(call.number)));
 }
 
-size_t Partition::aggregate_bytes() const {
-  size_t bytes = 0;
+size_t Partition::bytes() const {
+  size_t bytes = sizeof *this + rows_.bytes() + lines_.bytes();
   for (const SlidingFrame& frame : frames_) bytes += frame.bytes();
   return bytes;
 }
 
-size_t Partition::bytes() const { return sizeof *this + rows_.bytes() + lines_.bytes() + aggregate_bytes(); }
+uint64_t Partition::disk_bytes() const {
+  uint64_t bytes = rows_.buffer().disk_bytes() + lines_.disk_bytes();
+  for (const SlidingFrame& frame : frames_) bytes += frame.aggregate() != nullptr ? frame.aggregate()->disk_bytes() : 0;
+  return bytes;
+}
 
-void Partition::write(std::string* out) {
-  put_varint(out, group_);
-  put_varint(out, first_peer_);
+Status Partition::spill() {
+  rows_.buffer().spill();
+  lines_.spill();
+  for (const SlidingFrame& frame : frames_)
+    if (frame.aggregate() != nullptr) frame.aggregate()->spill();
+  return status();
+}
+
+Status Partition::write(PieceWriter* out) {
+  put_varint(out->next(), group_);
+  put_varint(out->next(), first_peer_);
   rows_.write(out);
   lines_.write(out);
   for (const SlidingFrame& frame : frames_) frame.write(out);
+  return status();
 }
 
-bool Partition::read(std::string_view bytes) {
-  ByteReader in(bytes);
-  group_ = in.varint();
-  first_peer_ = in.varint();
-  return rows_.read(in) && lines_.read(in) && lines_.end() == rows_.size() &&
-         lines_.first() >= rows_.buffer().first() &&
-         std::ranges::all_of(frames_, [&](SlidingFrame& frame) { return frame.read(in, &rows_); }) && in.ok() &&
-         in.done();
+Status Partition::read(PieceReader& in) {
+  group_ = in.next().varint();
+  first_peer_ = in.next().varint();
+  const bool is_whole = rows_.read(in) && lines_.read(in) && lines_.end() == rows_.size() &&
+                        lines_.first() >= rows_.buffer().first() &&
+                        std::ranges::all_of(frames_, [&](SlidingFrame& frame) { return frame.read(in, &rows_); }) &&
+                        in.next().done() && in.ok();
+  RS_RETURN_IF_ERROR(in.status());
+  return is_whole ? status() : aggregate::malformed_payload();
 }
 }  // namespace rs::over

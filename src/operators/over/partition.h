@@ -20,7 +20,7 @@ struct Workspace {
 
 class Partition {
  public:
-  // With a Scratch, rows move to disk if the frames are large, and the partition cannot be written.
+  // With a Scratch, large frames move to disk. Each method may then make any holder of that Scratch spill.
   Partition(const OverSpec& spec, Scratch* scratch);
 
   void push(const Record& record, int64_t time, Workspace* work);  // The time matters only in event time.
@@ -33,11 +33,13 @@ class Partition {
   int64_t last_time() const { return rows_.last_time(); }
 
   size_t bytes() const;
-  size_t aggregate_bytes() const;  // The part that never moves to disk.
-  void write(std::string* out);
-  bool read(std::string_view bytes);  // Into a new partition. Returns false if the bytes are malformed.
+  uint64_t disk_bytes() const;
+  Status spill();  // Frees nearly all its memory.
+  Status write(PieceWriter* out);
+  Status read(PieceReader& in);  // Into a new partition.
 
  private:
+  Status status() const;
   Status write_row(Workspace* work);
   rows::Value ranking(const WindowCall& call, const SlidingFrame& frame) const;
 

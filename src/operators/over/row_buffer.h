@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/bytes.h"
 #include "base/status.h"
+#include "operators/over/pieces.h"
 
 namespace rs {
 class Scratch;
@@ -20,19 +20,24 @@ class RowBuffer {
   // With a null pointer everything stays in memory. `cursors` is the number of places at which it is read in turn.
   RowBuffer(Scratch* scratch, size_t cursors);
   ~RowBuffer();
+  RowBuffer(const RowBuffer&) = delete;
+  RowBuffer& operator=(const RowBuffer&) = delete;
 
   uint64_t first() const { return first_; }
   uint64_t end() const { return tail_first_ + starts_.size(); }
+  uint64_t size() const { return end() - first_; }
   void push(std::string_view row);
+  void pop_back();
   void drop_before(uint64_t index);
   // The result is valid until the next call of any method. It is empty after an error.
   std::string_view at(uint64_t index);
   Status status() const;
-  size_t bytes() const { return tail_.capacity() + starts_.capacity() * sizeof(size_t); }
+  size_t bytes() const;
+  uint64_t disk_bytes() const;
+  void spill();  // Frees its memory, if it has a Scratch.
 
-  // These two require that it has no Scratch.
-  void write(std::string* out);
-  bool read(ByteReader& in);  // Into an empty buffer. Returns false if the bytes are malformed.
+  void write(PieceWriter* out);
+  bool read(PieceReader& in);  // Into an empty buffer. Returns false if the bytes are malformed.
 
  private:
   class Pages;

@@ -23,8 +23,8 @@ rows::Value shifted(const rows::Value& number, const aggregate::Decimal& offset)
 }
 }  // namespace
 
-SlidingFrame::SlidingFrame(const OverSpec& spec, const WindowCall& call)
-    : spec_(spec), call_(call), aggregate_(call.has_aggregate() ? make_frame_aggregate(call) : nullptr) {}
+SlidingFrame::SlidingFrame(const OverSpec& spec, const WindowCall& call, Scratch* scratch)
+    : spec_(spec), call_(call), aggregate_(call.has_aggregate() ? make_frame_aggregate(call, scratch) : nullptr) {}
 
 // Returns the first row from `from` on that lies at the bound or after it. For an end, it must lie after it.
 uint64_t SlidingFrame::seek(const Bound& bound, bool is_end, uint64_t from, uint64_t row, OrderedRows* rows,
@@ -113,14 +113,14 @@ bool SlidingFrame::put_result(uint64_t row, OrderedRows* rows, rows::Arena* aren
 }
 
 // The aggregate of a moving frame is left out, because the rows are stored anyway.
-void SlidingFrame::write(std::string* out) const {
+void SlidingFrame::write(PieceWriter* out) const {
   const bool moves = call_.start.is_bounded();
-  for (const uint64_t index : {start_, moves ? start_ : added_, end_}) put_varint(out, index);
+  for (const uint64_t index : {start_, moves ? start_ : added_, end_}) put_varint(out->next(), index);
   if (aggregate_ && !moves) aggregate_->write(out);
 }
 
-bool SlidingFrame::read(ByteReader& in, OrderedRows* rows) {
-  for (uint64_t* const index : {&start_, &added_, &end_}) *index = in.varint();
+bool SlidingFrame::read(PieceReader& in, OrderedRows* rows) {
+  for (uint64_t* const index : {&start_, &added_, &end_}) *index = in.next().varint();
   if (aggregate_ && !call_.start.is_bounded() && !aggregate_->read(in)) return false;
   return start_ <= added_ && added_ <= end_ && end_ <= rows->size() && first_needed_row() >= rows->buffer().first();
 }

@@ -16,7 +16,7 @@ constexpr int64_t kAfterAllRows = kEndOfTime / 2;
 
 class SlidingFrame {
  public:
-  SlidingFrame(const OverSpec& spec, const WindowCall& call);  // Both must outlive it.
+  SlidingFrame(const OverSpec& spec, const WindowCall& call, Scratch* scratch);  // They must outlive it.
 
   // Moves to the frame of this row, as far as the rows are known. Returns the horizon at which the frame is complete if
   // no further row comes before it, or kNoWatermark if it already is. The arena is cleared along the way.
@@ -28,8 +28,10 @@ class SlidingFrame {
   bool put_result(uint64_t row, OrderedRows* rows, rows::Arena* arena, std::string* out);
   size_t bytes() const { return sizeof *this + result_.size() + (aggregate_ ? aggregate_->bytes() : 0); }
 
-  void write(std::string* out) const;
-  bool read(ByteReader& in, OrderedRows* rows);  // Returns false if the bytes are malformed.
+  FrameAggregate* aggregate() const { return aggregate_.get(); }  // A ranking function has none.
+
+  void write(PieceWriter* out) const;
+  bool read(PieceReader& in, OrderedRows* rows);  // Returns false if the bytes are malformed.
 
  private:
   uint64_t seek(const Bound& bound, bool is_end, uint64_t from, uint64_t row, OrderedRows* rows, rows::Arena* arena);
@@ -40,7 +42,7 @@ class SlidingFrame {
 
   const OverSpec& spec_;
   const WindowCall& call_;
-  std::unique_ptr<FrameAggregate> aggregate_;  // A ranking function has none.
+  std::unique_ptr<FrameAggregate> aggregate_;
   // The frame is [start_, end_), and the aggregate has been offered the rows [start_, added_).
   uint64_t start_ = 0, added_ = 0, end_ = 0;
   std::string result_;

@@ -101,7 +101,6 @@ class SortingOperator final : public stats::EpochOperator {
       has_taken_all_ = is_last;
       rest_ = sorted_;
     }
-    if (partition_ && scratch_ != nullptr) RS_RETURN_IF_ERROR(scratch_->check_value(partition_->aggregate_bytes()));
     while (!out_.is_step_full()) {
       RS_ASSIGN_OR_RETURN(has_emitted, emit_row());
       if (has_emitted) continue;

@@ -12,6 +12,7 @@
 #include "operators/stats/specs.h"
 
 namespace rs {
+class Scratch;
 namespace stats {
 class Aggregate;
 }
@@ -42,7 +43,7 @@ struct AggregateMethod {
   // Adds rows and merges states, for groups and windows.
   std::unique_ptr<stats::Aggregate> (*for_groups)(const Aggregation& aggregation) = nullptr;
   // Adds rows and removes the oldest. The call must outlive the result.
-  std::unique_ptr<over::FrameAggregate> (*for_frames)(const over::WindowCall& call) = nullptr;
+  std::unique_ptr<over::FrameAggregate> (*for_frames)(const over::WindowCall& call, Scratch* scratch) = nullptr;
   // Adds rows and removes any. It is null if follows_order, or if there are no frames either. `number` is unique within
   // the stage.
   std::unique_ptr<weighted::GroupAggregate> (*for_weights)(const Aggregation& aggregation, size_t number,

@@ -103,7 +103,9 @@ class ExactQuantile final : public PerGroup<GroupValues, ValueKeeper> {
     std::sort(cells.begin(), cells.end());
     for (RankedCell& each : cells) {
       put_fixed(&each.rank, __builtin_bswap64(visited_++));
-      visit(each.rank, each.cell);
+      std::string part;
+      put_string(&part, each.cell);
+      visit(each.rank, part);
     }
   }
 
@@ -112,11 +114,11 @@ class ExactQuantile final : public PerGroup<GroupValues, ValueKeeper> {
     std::sort(passing_->held.rbegin(), passing_->held.rend());
   }
 
-  void take_spilled(std::string_view order, std::string_view element) override {
+  void take_spilled(std::string_view order, std::string_view part) override {
     RS_CHECK(passing_.has_value(), "the count comes before the values");
     for (auto& held = passing_->held; !held.empty() && held.back().rank < order; held.pop_back())
       pass(held.back().cell, &*passing_);
-    pass(element, &*passing_);
+    pass(ByteReader(part).string(), &*passing_);
   }
 
  private:

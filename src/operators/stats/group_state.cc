@@ -292,6 +292,7 @@ Status GroupState::print_records(spill::Merger& records, const Lines& sink, spil
   if (value_records_) {
     value_records_->read(records, std::bind_front(&GroupState::merge_record, this),
                          [&](std::string_view key, GroupId group) { print(key, group, writer); });
+    after_printing(writer);
     return print_status_;
   }
   for (GroupId group = kGroupBatch; group == kGroupBatch;) {

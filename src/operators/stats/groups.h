@@ -80,7 +80,7 @@ class GroupState : public SpillableState {
  protected:
   virtual void print(std::string_view /*key*/, GroupId /*group*/, aggregate::LineWriter& /*out*/) {}
   virtual void after_printing(aggregate::LineWriter& /*out*/) {}
-  // It replaces after_printing() for spilled groups, and is called after each batch of them.
+  // It replaces after_printing() for spilled groups without single values, and is called after each batch of them.
   virtual void sort_printed(spill::Sorter& /*sorter*/) {}
   virtual void print_for_no_input(bool /*emit_changes*/, aggregate::LineWriter& /*out*/) {}
 

@@ -35,6 +35,7 @@ class TopRows final : public Accumulator {
   void add(const GroupedRows& in) override;
   void write(GroupId group, PartWriter& out) const override;
   bool merge(GroupId group, ByteReader& in) override;
+  size_t size(GroupId group) const { return leaders_[group].size; }
   std::span<const RankedRow> sorted(GroupId group) const;  // Valid until the next call of any method.
 
  private:

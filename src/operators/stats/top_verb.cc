@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "operators/stats/groups.h"
+#include "operators/stats/long_top.h"
 #include "operators/stats/results.h"
 #include "operators/stats/top_rows.h"
 
@@ -34,6 +35,16 @@ class TopState final : public GroupState {
   const TopRows* const rows_;
 };
 
+class LongTopState final : public GroupState {
+ public:
+  explicit LongTopState(const TopSpec& spec) : rows_(accumulators_.append(std::make_unique<LongTop>(spec))) {}
+
+ private:
+  void print(std::string_view, GroupId group, aggregate::LineWriter& out) override { rows_->print(group, out); }
+  void after_printing(aggregate::LineWriter& out) override { rows_->print_passed(out); }
+  LongTop* const rows_;
+};
+
 class TopVerb final : public VerbOf<TopSpec> {
  public:
   using VerbOf::VerbOf;
@@ -57,6 +68,9 @@ class TopVerb final : public VerbOf<TopSpec> {
   std::unique_ptr<AggregateState> make_state() const override { return std::make_unique<TopState>(options()); }
   std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
     RS_CHECK(!context.emit_changes, "the first rows are known only at the end");
+    constexpr uint64_t kMostShortRows = 1000;  // Fewer rows spill as one record, so that merges drop the losers.
+    if (options().limit > kMostShortRows || options().with_ties)
+      return make_group_operator(std::make_unique<LongTopState>(options()), context);
     return make_group_operator(std::make_unique<TopState>(options()), context);
   }
 };

@@ -1,5 +1,5 @@
 // An aggregate that keeps every value of a group, so that one group may be larger than memory
-// (docs/internals/design/0090-kept-values.md). Each of its parts is a string with one or more elements.
+// (docs/internals/design/0090-kept-values.md).
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -15,14 +15,14 @@ class ValueKeeper : public Aggregate {
   virtual void share_with(ValueKeeper* /*earlier*/) {}
   virtual size_t count_values(GroupId group) const = 0;
   // Visits the values in the order of the bytes of `order`, which is the same for two values only if they count as one.
-  // An empty `element` stands for the same bytes as `order`.
-  using Visit = std::function<void(std::string_view order, std::string_view element)>;
+  // `part` is what merge() reads for this value. If it is empty, that is `order` after its length.
+  using Visit = std::function<void(std::string_view order, std::string_view part)>;
   virtual void visit_sorted(GroupId group, const Visit& visit) const = 0;
 
   // These two pass the spilled values of one group, after its other parts have been merged and before its result is
   // asked for. `count` is the sum of count_values() for the visits that have spilled them.
   virtual void begin_spilled(GroupId group, uint64_t count) = 0;
-  virtual void take_spilled(std::string_view order, std::string_view element) = 0;  // They come in order, each once.
+  virtual void take_spilled(std::string_view order, std::string_view part) = 0;  // They come in order, each once.
 };
 
 // A keeper that only counts its values, which LargeSets may therefore hold in its place.

@@ -8,8 +8,9 @@
 namespace rs::stats {
 namespace {
 constexpr size_t kMostValuesInFirstRecord = 64;
+}  // namespace
 
-// The keys keep their order, and none is a prefix of another: 0xff follows each zero byte, and two zero bytes end them.
+// 0xff follows each zero byte, and two zero bytes end the key.
 void put_ended_key(std::string_view key, std::string* out) {
   for (size_t zero = key.find('\0'); zero != key.npos; zero = key.find('\0')) {
     out->append(key.substr(0, zero + 1)).push_back('\xff');
@@ -17,7 +18,6 @@ void put_ended_key(std::string_view key, std::string* out) {
   }
   out->append(key).append(2, '\0');
 }
-}  // namespace
 
 void ValueRecords::write(uint64_t rank, std::string_view key, GroupId group, spill::SortedRun& run) {
   const auto has_many = [&](size_t index) {
@@ -41,9 +41,9 @@ void ValueRecords::write(uint64_t rank, std::string_view key, GroupId group, spi
     put_varint(&value_, accumulators_.keeper(index)->count_values(group));
     run.add({rank, record_key_, value_});
     record_key_.push_back('=');
-    accumulators_.keeper(index)->visit_sorted(group, [&](std::string_view order, std::string_view element) {
+    accumulators_.keeper(index)->visit_sorted(group, [&](std::string_view order, std::string_view part) {
       record_key_.resize(key_bytes + sizeof index + 1);
-      run.add({rank, record_key_.append(order), element});
+      run.add({rank, record_key_.append(order), part});
     });
   }
 }
@@ -66,7 +66,8 @@ void ValueRecords::put_entry(const Name& name, std::string_view value, std::stri
   if (!name.order || !name.keeper) return;
   std::string body;
   put_varint(&body, *name.keeper);
-  put_string(&body, value.empty() ? *name.order : value);
+  if (value.empty()) put_string(&body, *name.order);
+  body += value;
   put_string(payload, name.key);
   put_string(payload, body);
 }

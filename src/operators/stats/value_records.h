@@ -12,6 +12,9 @@
 #include "operators/stats/accumulator.h"
 
 namespace rs::stats {
+// Appends bytes that have the order of the keys, and of which none are a prefix of others.
+void put_ended_key(std::string_view key, std::string* out);
+
 class ValueRecords {
  public:
   explicit ValueRecords(Accumulators* accumulators) : accumulators_(*accumulators) {}

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "engine/chunk_router.h"
@@ -63,9 +64,10 @@ class SpillingTask final : private Emitter {
     RowBuilder rows;
     rows.read_source({}, {}, {});
     rows.set_keys({rows.find("k").value()});
-    const std::vector<std::string> argv = {"stats", aggregates};
+    const bool is_top = absl::ascii_isdigit(aggregates[0]);
+    const std::vector<std::string> argv = {is_top ? "top" : "stats", aggregates};
     TaskSpec task;
-    task.fold = plan_stats({.argv = argv, .arguments = argv[1], .as_typed = true}, &rows).value();
+    task.fold = (is_top ? plan_top : plan_stats)({.argv = argv, .arguments = argv[1], .as_typed = true}, &rows).value();
     const rows::Slot line = rows.line();
     task.chain = {run_rows_verb({.program = rows.take_program({&line, 1}), .line = line})};
     return task;
@@ -93,6 +95,25 @@ std::string expected_line(int key, std::vector<int> values) {
                       std::set(values.begin(), values.end()).size(), "\t",
                       spelled(key, values[((count - 1) * 3 + 9) / 10]), "\t",
                       spelled(key, values[(count * 3 + 3) / 4 - 1]));
+}
+
+TEST(ValueRecords, ALongTopHasTheSameRowsWhateverHasSpilled) {
+  for (const char* const words : {"1500 x desc", "70 x asc with ties"}) {
+    TestScratch disk(40'000);
+    SpillingTask limited(&disk.scratch, words);
+    SpillingTask unlimited(nullptr, words);
+    std::mt19937 random(GTEST_FLAG_GET(random_seed));
+    for (int epoch = 1, id = 0; epoch <= 12; ++epoch) {
+      std::string records;
+      for (size_t rows = epoch % 3 == 0 ? 40 : 1000; rows > 0; --rows)
+        absl::StrAppend(&records, R"({"k":)", random() % 9 == 0 ? random() % 50 : random() % 2, R"(,"x":)",
+                        random() % 40, R"(,"id":)", ++id, "}\n");
+      for (SpillingTask* const task : {&limited, &unlimited}) task->run_epoch(records, epoch == 12);
+      if (epoch % 5 == 0) limited.restart();
+    }
+    EXPECT_EQ(limited.lines, unlimited.lines) << words;
+    EXPECT_TRUE(disk.scratch.has_spilled_state() && limited.lines.size() > 1000);
+  }
 }
 
 TEST(ValueRecords, GiveTheSameResultsWhateverHasSpilled) {

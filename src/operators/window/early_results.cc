@@ -28,10 +28,9 @@ Status EarlyResults::add(std::span<const TimedEntry> entries, std::optional<int6
   for (const TimedEntry& entry : entries) {
     const auto [first, last] = entry.interval;
     if (last - first >= rows::kMaxWindowsPerRow) return aggregate::malformed_payload();
-    value_.clear();
-    put_string(&value_, entry.parts);
     for (int64_t window = std::max(first, first_open.value_or(first)); window <= last; ++window) {
-      store_.append(stored_key(window, entry.key), value_, window);
+      store_.append(stored_key(window, entry.key), list_of_parts({&entry.parts, 1}, &value_), window);
+      if (groups_.chooses(value_.size())) RS_RETURN_IF_ERROR(compact(window, entry.key));
       if (first_open) changed_.push({entry.key, {window, window}, ""});
       if (++changes % kChangesBetweenSpills == 0 || changed_.is_full()) RS_RETURN_IF_ERROR(make_room());
     }
@@ -43,25 +42,19 @@ Status EarlyResults::forget_before(int64_t first_open) {
   for (size_t changes = 1;; ++changes) {
     const std::optional<StateStore::Entry> closed = store_.take_due(first_open - 1);
     if (!closed) return store_.make_room();
+    for (const std::string_view parts : parts_of_list(closed->value, &parts_)) groups_.release(parts);
     store_.erase(closed->key);
     if (changes % kChangesBetweenSpills == 0) RS_RETURN_IF_ERROR(store_.make_room());
   }
 }
 
-Status EarlyResults::merge_group(int64_t window) {
-  const StateStore::Key key = stored_key(window, key_);
+Status EarlyResults::compact(int64_t window, std::string_view key_of_group) {
+  const StateStore::Key key = stored_key(window, key_of_group);
   const std::optional<StateStore::Entry> stored = store_.get(key);
   if (!stored) RS_RETURN_IF_ERROR(store_.make_room());  // It reports a failed read.
   RS_CHECK(stored.has_value(), "an open window that has changed is stored");
-  merger_.begin();
-  for (ByteReader in(stored->value); !in.done();) {
-    const std::string_view parts = in.string();
-    RS_CHECK(in.ok(), "this process has written the value");
-    RS_RETURN_IF_ERROR(merger_.merge(parts));
-  }
-  value_.clear();
-  for (const std::string_view parts : merger_.parts()) put_string(&value_, parts);
-  store_.put(key, value_, window);
+  RS_ASSIGN_OR_RETURN(parts, groups_.compact(parts_of_list(stored->value, &parts_)));
+  store_.put(key, list_of_parts(parts, &value_), window);
   return Ok();
 }
 
@@ -75,8 +68,8 @@ StatusOr<bool> EarlyResults::emit_step(int64_t first_open, const Visit& visit) {
          entry = changed_.front(kEndOfTime))
       changed_.pop();
     if (window < first_open) continue;  // It has closed in this epoch.
-    RS_RETURN_IF_ERROR(merge_group(window));
-    RS_ASSIGN_OR_RETURN(rows, merger_.rows(key_));
+    RS_RETURN_IF_ERROR(compact(window, key_));
+    RS_ASSIGN_OR_RETURN(rows, groups_.rows_of_compacted(key_));
     for (const std::string_view row : rows) visit(window, row);
     bytes += key_.size() + value_.size() + sizeof(TimedEntry);
     if (changes % kChangesBetweenSpills == 0) RS_RETURN_IF_ERROR(make_room());

@@ -9,15 +9,17 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "engine/spill/state_store.h"
-#include "operators/window/group_merger.h"
+#include "operators/window/stored_groups.h"
 #include "operators/window/time_queue.h"
 
 namespace rs::window {
 class EarlyResults {
  public:
-  EarlyResults(const TimedSpec& spec, Scratch* scratch) : store_(scratch), changed_(spec, scratch), merger_(spec) {}
+  EarlyResults(const TimedSpec& spec, Scratch* scratch)
+      : store_(scratch), changed_(spec, scratch), groups_(spec, scratch) {}
 
   // For the entries of a running epoch, `first_open` is the first window that it leaves open. Recovery passes nullopt,
   // because the changes that it folds have been emitted.
@@ -31,12 +33,13 @@ class EarlyResults {
 
  private:
   StateStore::Key stored_key(int64_t window, std::string_view key);
-  Status merge_group(int64_t window);  // Leaves the group of key_ in merger_, and stores its merged parts.
+  Status compact(int64_t window, std::string_view key_of_group);
   Status make_room();
 
   StateStore store_;   // A value is a list of parts, each with its length. It is due at the number of its window.
   TimeQueue changed_;  // Entries without parts.
-  GroupMerger merger_;
+  StoredGroups groups_;
+  std::vector<std::string_view> parts_;
   std::string key_, stored_key_, value_;
 };
 }  // namespace rs::window

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "engine/spill/state_store.h"
 #include "operators/stats/groups.h"
-#include "operators/window/group_merger.h"
+#include "operators/window/stored_groups.h"
 #include "operators/window/timed_state.h"
 
 namespace rs::window {
@@ -28,7 +28,7 @@ class ExpiringState final : public TimedState {
       : span_micros_(spec.timing.span_micros),
         keeps_only_keys_(keeps_first_rows(spec)),
         store_(std::make_unique<StateStore>(scratch)),
-        merger_(spec) {
+        groups_(spec, scratch) {
     RS_CHECK(span_micros_ > 0 && !std::holds_alternative<TopSpec>(spec.inner), "the plan has been checked");
     const auto* aggregate = std::get_if<StatsSpec>(&spec.inner);
     reports_only_new_keys_ = keeps_only_keys_ || (aggregate != nullptr && aggregate->aggregations.empty());
@@ -54,6 +54,7 @@ class ExpiringState final : public TimedState {
   Status restore_progress(const TimeProgress& progress) override {
     for (size_t keys = 1; const std::optional<StateStore::Entry> key = store_->take_due(progress.epoch_micros);
          ++keys) {
+      for (const TimedEntry& entry : entries_of(*key)) groups_.release(entry.parts);
       store_->erase(key->key);
       if (keys % 4096 == 0) RS_RETURN_IF_ERROR(store_->make_room());
     }
@@ -74,13 +75,16 @@ class ExpiringState final : public TimedState {
 
  private:
   void share_entries(TimedState* empty) override {
-    store_->share_with(dynamic_cast<ExpiringState&>(*empty).store_.get());
+    auto& copy = dynamic_cast<ExpiringState&>(*empty);
+    store_->share_with(copy.store_.get());
+    groups_.share_with(&copy.groups_);
   }
 
   StatusOr<bool> scan_step(const Visit& visit) const override {
-    return store_->scan_step([&](const StateStore::Entry& key) {
-      for (const TimedEntry& entry : entries_of(key)) visit(entry);
-    });
+    const auto visit_key = [&](const StateStore::Entry& key) {
+      for (const TimedEntry& entry : entries_of(key)) groups_.visit(entry, visit);
+    };
+    return groups_.scan_step([&] { return store_->scan_step(visit_key); }, visit);
   }
 
   std::span<const TimedEntry> entries_of(const StateStore::Entry& key) const {
@@ -90,9 +94,8 @@ class ExpiringState final : public TimedState {
     return stored_;
   }
 
-  Status merge(std::span<const TimedEntry> entries) {
-    for (const TimedEntry& entry : entries) RS_RETURN_IF_ERROR(merger_.merge(entry.parts));
-    return Ok();
+  void collect(std::span<const TimedEntry> entries) {
+    for (const TimedEntry& entry : entries) parts_.push_back(entry.parts);
   }
 
   // The entries have the same key and time.
@@ -101,26 +104,29 @@ class ExpiringState final : public TimedState {
     const Interval time = entries[0].interval;
     const std::optional<StateStore::Entry> old = store_->get(key);
     const bool is_new = !old || entries_of(*old)[0].interval.last + span_micros_ <= time.last;
-    merger_.begin();
-    if (!is_new) RS_RETURN_IF_ERROR(merge(stored_));
-    RS_RETURN_IF_ERROR(merge(entries));
+    parts_.clear();
+    if (!is_new) collect(stored_);
+    for (size_t i = 0; old && is_new && i < stored_.size(); ++i) groups_.release(stored_[i].parts);
+    collect(entries);
     value_.clear();
     if (keeps_only_keys_) {
       put_timed_entry({"", time, ""}, &value_);
     } else {
-      for (const std::string_view parts : merger_.parts()) put_timed_entry({"", time, parts}, &value_);
+      RS_ASSIGN_OR_RETURN(compacted, groups_.compact(parts_));
+      for (const std::string_view parts : compacted) put_timed_entry({"", time, parts}, &value_);
     }
     store_->put(key, value_, time.last == kFarFuture ? StateStore::kNeverDue : time.last + span_micros_);
     if (changed == nullptr || (reports_only_new_keys_ && !is_new)) return Ok();
-    RS_ASSIGN_OR_RETURN(rows, merger_.rows(key.bytes));
-    for (const std::string_view row : rows) changed->push_back({std::string(merger_.input_order()), std::string(row)});
+    RS_ASSIGN_OR_RETURN(rows,
+                        keeps_only_keys_ ? groups_.rows(key.bytes, parts_) : groups_.rows_of_compacted(key.bytes));
+    for (const std::string_view row : rows) changed->push_back({std::string(groups_.input_order()), std::string(row)});
     return Ok();
   }
 
   Status print(const StateStore::Entry& key, aggregate::LineWriter& out) {
-    merger_.begin();
-    RS_RETURN_IF_ERROR(merge(entries_of(key)));
-    RS_ASSIGN_OR_RETURN(rows, merger_.rows(key.key.bytes));
+    parts_.clear();
+    collect(entries_of(key));
+    RS_ASSIGN_OR_RETURN(rows, groups_.rows(key.key.bytes, parts_));
     for (const std::string_view row : rows) out.add(row);
     return Ok();
   }
@@ -129,7 +135,8 @@ class ExpiringState final : public TimedState {
   const bool keeps_only_keys_;
   bool reports_only_new_keys_ = false;
   const std::unique_ptr<StateStore> store_;
-  GroupMerger merger_;
+  mutable StoredGroups groups_;
+  std::vector<std::string_view> parts_;
   mutable std::vector<TimedEntry> stored_;
   std::string value_;
 };

@@ -2,6 +2,7 @@
 
 #include <bit>
 #include <cstring>
+#include <utility>
 
 #include "base/check.h"
 #include "operators/aggregate/faults.h"
@@ -91,6 +92,7 @@ GroupMerger::GroupMerger(const TimedSpec& spec, Scratch* scratch)
 void GroupMerger::begin() {
   constexpr size_t kBatchBytes = size_t{64} << 10;
   if (++group_ >= groups_ || merged_bytes_ >= kBatchBytes) start_batch();
+  if (has_spilled()) runs_.clear();
 }
 
 void GroupMerger::start_batch() {
@@ -111,7 +113,7 @@ Status GroupMerger::merge(std::string_view parts) {
 
 // The bytes of the parts are known without a call, and the accumulators need at most a few times as many.
 bool GroupMerger::is_large(const Scratch* scratch) const {
-  constexpr uint64_t kGroupsInBudget = 4, kMostGrowth = 8;
+  constexpr uint64_t kGroupsInBudget = 8, kMostGrowth = 8;
   const uint64_t most = scratch != nullptr ? scratch->state_bytes() / kGroupsInBudget : UINT64_MAX;
   return merged_bytes_ > most / kMostGrowth && accumulators_.bytes() > most;
 }
@@ -134,6 +136,28 @@ std::span<const std::string_view> GroupMerger::parts() {
     views_.push_back(entry->body);
   }
   return views_;
+}
+
+Status GroupMerger::visit_parts(const Visit& visit) {
+  if (!has_spilled()) {
+    for (const std::string_view piece : parts()) RS_RETURN_IF_ERROR(visit(piece));
+    return Ok();
+  }
+  RS_RETURN_IF_ERROR(spill());
+  spill::Merger records(runs_.runs());
+  std::string piece;
+  while (const spill::Record* const record = records.next()) {
+    const stats::ValueRecords::Name name = stats::ValueRecords::name_of(record->key);
+    entries_.clear();
+    stats::ValueRecords::put_entry(name, record->value, &entries_);
+    std::string_view entries = name.keeper ? entries_ : record->value;
+    while (const std::optional<stats::GroupEntry> entry = stats::take_entry(&entries)) {
+      if (piece.size() >= stats::PartWriter::kEntryBytes) RS_RETURN_IF_ERROR(visit(std::exchange(piece, {})));
+      piece += entry->body;
+    }
+  }
+  RS_RETURN_IF_ERROR(records.status());
+  return visit(piece);
 }
 
 StatusOr<std::span<const std::string_view>> GroupMerger::rows(std::string_view key) {

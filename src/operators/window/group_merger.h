@@ -1,5 +1,6 @@
 // Timed verbs keep their state as the written parts of accumulators. This merges such parts, one group at a time.
 #pragma once
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -17,7 +18,7 @@ std::unique_ptr<stats::GroupResults> make_timed_results(const TimedSpec& spec, s
 
 class GroupMerger {
  public:
-  // With a Scratch, the values of a large group move to disk. Such a merger can give rows, but no parts.
+  // With a Scratch, the values of a large group move to disk. It then gives its parts only by visit_parts().
   explicit GroupMerger(const TimedSpec& spec, Scratch* scratch = nullptr);
 
   void begin();  // Starts an empty group.
@@ -25,6 +26,9 @@ class GroupMerger {
   bool is_large(const Scratch* scratch) const;  // The group takes more memory than one group should.
   // These results are valid until the next call of a method.
   std::span<const std::string_view> parts();  // The merged state, in one or more pieces of bounded size.
+  using Visit = std::function<Status(std::string_view parts)>;
+  Status visit_parts(const Visit& visit);
+  bool has_spilled() const { return !runs_.empty(); }
   StatusOr<std::span<const std::string_view>> rows(std::string_view key);
   std::string_view input_order() const { return results_->input_order(group_); }
 

@@ -21,7 +21,7 @@ Status OpenSessions::add(std::span<const TimedEntry> parts) {
     const size_t count = std::min(kBatch, parts.size() - begin);
     for (size_t i = 0; i < count; ++i) keys[i] = parts[begin + i].key;
     store_.prefetch({keys, count});
-    for (size_t i = 0; i < count; ++i) store_part(keys[i], parts[begin + i]);
+    for (size_t i = 0; i < count; ++i) RS_RETURN_IF_ERROR(store_part(keys[i], parts[begin + i]));
   }
   return store_.make_room();
 }
@@ -40,12 +40,17 @@ int64_t OpenSessions::oldest_start() const {
   return oldest;
 }
 
-void OpenSessions::store_part(const StateStore::Key& key, const TimedEntry& part) {
+Status OpenSessions::store_part(const StateStore::Key& key, const TimedEntry& part) {
   constexpr int64_t kMergeMicros = 30'000'000;  // The parts of a busy key are merged at least this often.
   note_start(part.interval);
   value_.clear();
   put_timed_entry({"", part.interval, part.parts}, &value_);
   store_.append(key, value_, part.interval.last + std::min(gap_micros_, kMergeMicros));
+  const std::optional<StateStore::Entry> stored = groups_.chooses(value_.size()) ? store_.get(key) : std::nullopt;
+  if (!stored) return Ok();
+  RS_RETURN_IF_ERROR(close_key(*stored, kNoWatermark, nullptr).status());
+  store_.put(key, value_, stored->due);
+  return Ok();
 }
 
 StatusOr<bool> OpenSessions::close_step(int64_t watermark, TimeQueue* closed) {
@@ -56,7 +61,13 @@ StatusOr<bool> OpenSessions::close_step(int64_t watermark, TimeQueue* closed) {
     RS_RETURN_IF_ERROR(admit_step(watermark, closed));
     return false;
   }
-  return watermark == kEndOfTime ? close_all_step(closed) : close_due_step(watermark, closed);
+  if (groups_.has_unvisited()) {
+    RS_RETURN_IF_ERROR(groups_.visit_step(std::bind_front(&TimeQueue::push, closed)).status());
+    RS_RETURN_IF_ERROR(closed->make_room());
+    return false;
+  }
+  RS_ASSIGN_OR_RETURN(done, watermark == kEndOfTime ? close_all_step(closed) : close_due_step(watermark, closed));
+  return done && !groups_.has_unvisited();
 }
 
 // No waiting part can extend a session that ends at or before the start of the first one.
@@ -68,7 +79,7 @@ Status OpenSessions::admit_step(int64_t watermark, TimeQueue* closed) {
   for (size_t bytes = 0; are_closed && bytes < kStepBytes; waiting_.pop()) {
     part = waiting_.front(kEndOfTime);
     if (part == nullptr) break;
-    store_part(part->key, *part);
+    RS_RETURN_IF_ERROR(store_part(part->key, *part));
     bytes += kPartOverheadBytes + part->key.size() + part->parts.size();
   }
   return waiting_.make_room();
@@ -118,8 +129,11 @@ StatusOr<int64_t> OpenSessions::close_key(const StateStore::Entry& key, int64_t 
     const std::span<const TimedEntry> parts = std::span(parts_).subspan(begin, end - begin);
     const int64_t session_end = session.last + gap_micros_;
     if (session_end <= watermark) {
-      for (const TimedEntry& part : parts)
-        closed->push({part.key, {session_end, 2 * session_end - session.first}, part.parts});
+      for (const TimedEntry& part : parts) {
+        groups_.visit({part.key, {session_end, 2 * session_end - session.first}, part.parts},
+                      [closed](const TimedEntry& entry) { closed->push(entry); });
+        groups_.release(part.parts);
+      }
     } else {
       due = std::min(due, session_end);
       note_start(session);
@@ -134,9 +148,10 @@ Status OpenSessions::keep_open(std::span<const TimedEntry> parts, Interval sessi
     put_timed_entry({"", session, parts[0].parts}, &value_);
     return Ok();
   }
-  merger_.begin();
-  for (const TimedEntry& part : parts) RS_RETURN_IF_ERROR(merger_.merge(part.parts));
-  for (const std::string_view merged : merger_.parts()) put_timed_entry({"", session, merged}, &value_);
+  pieces_.clear();
+  for (const TimedEntry& part : parts) pieces_.push_back(part.parts);
+  RS_ASSIGN_OR_RETURN(compacted, groups_.compact(pieces_));
+  for (const std::string_view merged : compacted) put_timed_entry({"", session, merged}, &value_);
   return Ok();
 }
 
@@ -145,11 +160,12 @@ StatusOr<bool> OpenSessions::scan_step(const std::function<void(const TimedEntry
     RS_ASSIGN_OR_RETURN(done, waiting_.scan_step(&scan_, visit));
     if (!done) return false;
   }
-  RS_ASSIGN_OR_RETURN(done, store_.scan_step([&](const StateStore::Entry& key) {
+  const auto visit_key = [&](const StateStore::Entry& key) {
     parts_.clear();
     read_stored_entries(key.key.bytes, key.value, &parts_);
-    for (const TimedEntry& part : parts_) visit(part);
-  }));
+    for (const TimedEntry& part : parts_) groups_.visit(part, visit);
+  };
+  RS_ASSIGN_OR_RETURN(done, groups_.scan_step([&] { return store_.scan_step(visit_key); }, visit));
   has_scanned_waiting_ = !done;
   return done;
 }

@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "engine/spill/state_store.h"
-#include "operators/window/group_merger.h"
+#include "operators/window/stored_groups.h"
 #include "operators/window/time_queue.h"
 
 namespace rs::window {
 class OpenSessions {
  public:
   OpenSessions(const TimedSpec& spec, Scratch* scratch)
-      : gap_micros_(spec.timing.span_micros), waiting_(spec, scratch), store_(scratch), merger_(spec) {}
+      : gap_micros_(spec.timing.span_micros), waiting_(spec, scratch), store_(scratch), groups_(spec, scratch) {}
 
   Status add(std::span<const TimedEntry> parts);
   // Moves some of the sessions that end at or before the watermark to the queue. Returns true if none is left. Their
@@ -32,6 +32,7 @@ class OpenSessions {
   void share_with(OpenSessions* empty) {  // See AggregateState.
     waiting_.share_with(&empty->waiting_);
     store_.share_with(&empty->store_);
+    groups_.share_with(&empty->groups_);
   }
   // Returns a watermark before which no session closes.
   int64_t next_end() const { return waiting_.entries() > 0 ? kNoWatermark : store_.next_due(); }
@@ -40,7 +41,7 @@ class OpenSessions {
 
  private:
   void note_start(Interval session);
-  void store_part(const StateStore::Key& key, const TimedEntry& part);
+  Status store_part(const StateStore::Key& key, const TimedEntry& part);
   StatusOr<bool> close_due_step(int64_t watermark, TimeQueue* closed);
   Status admit_step(int64_t watermark, TimeQueue* closed);
   // Leaves the open sessions of the key in value_, and returns the end of the first one, or StateStore::kNeverDue.
@@ -58,7 +59,8 @@ class OpenSessions {
   TimeQueue::Scan scan_;
   bool has_scanned_waiting_ = false;
   StateStore store_;
-  GroupMerger merger_;
+  StoredGroups groups_;
+  std::vector<std::string_view> pieces_;
   std::vector<TimedEntry> parts_;
   std::string value_;
 };

@@ -11,6 +11,7 @@
 #include "operators/aggregate/faults.h"
 #include "operators/stats/groups.h"
 #include "operators/window/row_windows.h"
+#include "operators/window/stored_groups.h"
 #include "operators/window/time_queue.h"
 #include "operators/window/timed_state.h"
 #include "rows/value/convert.h"
@@ -27,7 +28,8 @@ class RowWindowState final : public TimedState {
         incomplete_(spec, scratch),
         counts_(scratch),
         open_(scratch),
-        merger_(spec) {
+        groups_(spec, scratch),
+        merger_(spec, scratch) {
     RS_CHECK(spec.timing.kind == Timing::Kind::kRows && size_ > 0, "a window has rows");
   }
 
@@ -43,7 +45,8 @@ class RowWindowState final : public TimedState {
       else if (entry.interval.first > 0)
         set_count(entry.key, entry.interval.first);
       else
-        append_parts(entry.key, body->parts, entry.interval.last > 0 ? entry.interval.last : StateStore::kNeverDue);
+        RS_RETURN_IF_ERROR(append_parts(entry.key, body->parts,
+                                        entry.interval.last > 0 ? entry.interval.last : StateStore::kNeverDue));
       if (waiting_.is_full()) RS_RETURN_IF_ERROR(make_room());
     }
     return make_room();
@@ -93,15 +96,6 @@ class RowWindowState final : public TimedState {
     return queued.key.substr(body_of(queued).order.size() + kTieBytes);
   }
 
-  template <class Take>
-  static void for_each_piece(std::string_view value, Take take) {
-    for (ByteReader in(value); !in.done();) {
-      const std::string_view parts = in.string();
-      RS_CHECK(in.ok(), "this process has written the value");
-      take(parts);
-    }
-  }
-
   // The queue sorts the rows of one time by their keys there. Copies of a row that a union has joined have the same
   // order, so a hash orders those that differ, and a serial number keeps the queue from combining the others.
   void queue_row(const TimedEntry& row, std::string_view order) {
@@ -122,10 +116,19 @@ class RowWindowState final : public TimedState {
     counts_.put(key, text_);
   }
 
-  void append_parts(const StateStore::Key& key, std::string_view parts, int64_t time) {
+  Status append_parts(const StateStore::Key& key, std::string_view parts, int64_t time) {
     text_.clear();
     put_string(&text_, parts);
     open_.append(key, text_, time);
+    return groups_.chooses(text_.size()) ? compact(key) : Ok();
+  }
+
+  Status compact(const StateStore::Key& key) {
+    const std::optional<StateStore::Entry> stored = open_.get(key);
+    if (!stored) return Ok();  // The next make_room() reports the failed read.
+    RS_ASSIGN_OR_RETURN(parts, groups_.compact(parts_of_list(stored->value, &parts_)));
+    open_.put(key, list_of_parts(parts, &text_), stored->due);
+    return Ok();
   }
 
   Status count_row(const TimedEntry& queued, aggregate::LineWriter* out) {
@@ -133,45 +136,43 @@ class RowWindowState final : public TimedState {
     const StateStore::Key key = std::string_view(key_);
     const int64_t count = count_of(key) + 1;
     set_count(key, count);
-    append_parts(key, body_of(queued).parts, has_time_ ? queued.interval.first : StateStore::kNeverDue);
+    RS_RETURN_IF_ERROR(
+        append_parts(key, body_of(queued).parts, has_time_ ? queued.interval.first : StateStore::kNeverDue));
     waiting_.pop();
     if (count % size_ % merge_every_ != 0) return Ok();
-
-    Status status;
-    merger_.begin();
+    if (count % size_ != 0) return compact(key);
     const std::optional<StateStore::Entry> stored = open_.get(key);
-    const int64_t first_time = stored ? stored->due : StateStore::kNeverDue;
-    if (stored) for_each_piece(stored->value, [&](std::string_view parts) { status.Update(merger_.merge(parts)); });
-    RS_RETURN_IF_ERROR(status);
-    if (count % size_ == 0) {
-      open_.erase(key);
-      return write_window(count, out);
+    const StoredGroups::Parts parts = parts_of_list(stored ? stored->value : "", &parts_);
+    if (out != nullptr) {
+      RS_ASSIGN_OR_RETURN(results, groups_.rows(key_, parts));
+      write_window(count, results.front(), out);
     }
-    text_.clear();
-    for (const std::string_view parts : merger_.parts()) put_string(&text_, parts);
-    open_.put(key, text_, first_time);
+    for (const std::string_view piece : parts) groups_.release(piece);
+    open_.erase(key);
     return Ok();
   }
 
-  // Writes the window in merger_, which ends after `count` rows of key_.
-  Status write_window(int64_t count, aggregate::LineWriter* out) {
-    if (out == nullptr) return Ok();
-    RS_ASSIGN_OR_RETURN(results, merger_.rows(key_));
+  // The window ends after `count` rows of its key.
+  void write_window(int64_t count, std::string_view results, aggregate::LineWriter* out) {
     text_.clear();
     for (const int64_t bound : {(count - 1) / size_ * size_, count}) {
       rows::put_typed(rows::Value::of_integer(bound), &text_);
       text_ += '\t';
     }
-    out->add(text_.append(results.front()));
-    return Ok();
+    out->add(text_.append(results));
   }
 
   // The open windows pass through a second queue, which orders them by their keys.
   StatusOr<bool> emit_incomplete_step(aggregate::LineWriter* out) {
     if (!has_queued_incomplete_) {
-      RS_ASSIGN_OR_RETURN(scanned, open_.scan_step([&](const StateStore::Entry& window) {
-        for_each_piece(window.value, [&](std::string_view parts) { incomplete_.push({window.key.bytes, {}, parts}); });
-      }));
+      const StoredGroups::Visit queue = std::bind_front(&TimeQueue::push, &incomplete_);
+      const auto queue_window = [&](const StateStore::Entry& window) {
+        for (const std::string_view parts : parts_of_list(window.value, &parts_)) {
+          groups_.visit({window.key.bytes, {}, parts}, queue);
+          groups_.release(parts);
+        }
+      };
+      RS_ASSIGN_OR_RETURN(scanned, groups_.scan_step([&] { return open_.scan_step(queue_window); }, queue));
       if (scanned) open_.clear();
       has_queued_incomplete_ = scanned;
       RS_RETURN_IF_ERROR(incomplete_.make_room());
@@ -185,7 +186,9 @@ class RowWindowState final : public TimedState {
         RS_RETURN_IF_ERROR(merger_.merge(piece->parts));
         incomplete_.pop();
       }
-      RS_RETURN_IF_ERROR(write_window(count_of(std::string_view(key_)), out));
+      if (out == nullptr) continue;
+      RS_ASSIGN_OR_RETURN(results, merger_.rows(key_));
+      write_window(count_of(std::string_view(key_)), results.front(), out);
     }
     has_queued_incomplete_ = incomplete_.front(kEndOfTime) != nullptr;
     RS_RETURN_IF_ERROR(incomplete_.make_room());
@@ -204,6 +207,7 @@ class RowWindowState final : public TimedState {
     waiting_.share_with(&copy.waiting_);
     counts_.share_with(&copy.counts_);
     open_.share_with(&copy.open_);
+    groups_.share_with(&copy.groups_);
   }
 
   StatusOr<bool> scan_step(const Visit& visit) const override {
@@ -212,15 +216,18 @@ class RowWindowState final : public TimedState {
       const auto count = static_cast<int64_t>(ByteReader(key.value).varint());
       visit({key.key.bytes, {count, count}, std::string(1, '\0')});
     };
+    const StoredGroups::Visit visit_piece = [&](const TimedEntry& piece) {
+      visit({piece.key, piece.interval, std::string(1, '\0').append(piece.parts)});
+    };
     const auto visit_window = [&](const StateStore::Entry& key) {
       const int64_t first_time = key.due == StateStore::kNeverDue ? 0 : std::max<int64_t>(key.due, 1);
-      for_each_piece(key.value, [&](std::string_view parts) {
-        visit({key.key.bytes, {0, first_time}, std::string(1, '\0').append(parts)});
-      });
+      for (const std::string_view parts : parts_of_list(key.value, &parts_))
+        groups_.visit({key.key.bytes, {0, first_time}, parts}, visit_piece);
     };
+    const auto scan_windows = [&] { return open_.scan_step(visit_window); };
     RS_ASSIGN_OR_RETURN(done, scanned_ == 0   ? waiting_.scan_step(&scan_, visit_row)
                               : scanned_ == 1 ? counts_.scan_step(visit_count)
-                                              : open_.scan_step(visit_window));
+                                              : groups_.scan_step(scan_windows, visit_piece));
     if (done) scanned_ = (scanned_ + 1) % 3;
     return done && scanned_ == 0;
   }
@@ -231,7 +238,9 @@ class RowWindowState final : public TimedState {
   TimeQueue waiting_, incomplete_;
   mutable StateStore counts_;  // The number of rows that each key has had, as a varint.
   mutable StateStore open_;    // The pieces of its open window, each with its length. It is due at its first row.
-  GroupMerger merger_;
+  mutable StoredGroups groups_;
+  GroupMerger merger_;  // For the incomplete windows.
+  mutable std::vector<std::string_view> parts_;
   uint64_t serial_ = 0;
   bool has_queued_incomplete_ = false;
   mutable TimeQueue::Scan scan_;

@@ -16,6 +16,7 @@
 #include "engine/chunk_router.h"
 #include "engine/spill/test_scratch.h"
 #include "engine/stateful_operator.h"
+#include "operators/over/over.h"
 #include "operators/registry.h"
 #include "operators/table/row_builder.h"
 #include "operators/table/run_rows.h"
@@ -33,7 +34,8 @@ StatusOr<VerbPtr> plan_stage(const std::string& stage, RowBuilder* rows) {
   const std::string arguments = stage.substr(std::min(space + 1, stage.size()));
   Texts argv = {stage.substr(0, space)};
   if (!arguments.empty()) argv.push_back(arguments);
-  return find_verb(argv[0])->plan_rows({.argv = argv, .arguments = arguments, .as_typed = true}, rows);
+  const VerbCall call{.argv = argv, .arguments = arguments, .as_typed = true};
+  return stage.find(" over (") != stage.npos ? plan_over(call, true, rows) : find_verb(argv[0])->plan_rows(call, rows);
 }
 
 // The stages get JSON records, and exactly one of them is stateful.
@@ -357,6 +359,56 @@ TEST(Windows, TheDistinctValuesOfOneMayExceedTheBudget) {
     ASSERT_EQ(task.epoch({records}, {}), Texts());
   }
   EXPECT_EQ(task.epoch({}, {kEndOfTime}), (Texts{"30000\t10000", "60000\t20000", "30000\t10000"}));
+}
+
+// A task with little memory, which takes snapshots and restarts, must emit what one without a limit does.
+void expect_same_with_little_memory(const Texts& stages, bool has_event_time, int64_t epoch_rows = 4000) {
+  constexpr int64_t kBudget = 256 << 10, kEpochs = 12;
+  SCOPED_TRACE(absl::StrJoin(stages, " | "));
+  TestScratch disk(kBudget);
+  TimedTask limited(stages, &disk.scratch);
+  TimedTask unlimited(stages);
+  std::mt19937_64 random(1);
+  size_t lines = 0;
+  for (int64_t epoch = 1; epoch <= kEpochs; ++epoch) {
+    const int64_t second = 1'700'000'000 + epoch + (epoch > 9 ? 100 : 0);
+    Texts records;
+    for (int64_t i = 0; i < epoch_rows; ++i) {
+      const auto value = static_cast<int64_t>(i % 3 == 0 ? random() % 9000 : epoch * epoch_rows + i);
+      records.push_back(Event{i % 50 == 0 ? 2 + i % 7 : i % 2, second, value}.record());
+    }
+    const TimeProgress progress{.left = epoch == kEpochs ? kEndOfTime
+                                        : has_event_time ? second * kSecond
+                                                         : kNoWatermark,
+                                .epoch_micros = second * kSecond};
+    Texts got = limited.epoch({records}, progress), wanted = unlimited.epoch({records}, progress);
+    std::ranges::sort(got);
+    std::ranges::sort(wanted);
+    ASSERT_EQ(got, wanted) << "epoch " << epoch;
+    lines += got.size();
+    if (epoch % 3 == 1) limited.snapshot();
+    if (epoch % 3 == 2 && epoch > 2) limited.restart();
+    EXPECT_LT(limited.state().bytes(), 4 * kBudget);
+  }
+  EXPECT_GT(lines, 0U);
+}
+
+TEST(Windows, TheValuesOfOneStoredGroupMayExceedTheBudget) {
+  const std::string stats = "stats n=count(), d=count_distinct(v)";
+  expect_same_with_little_memory({"window session 10s on t", "by k", stats}, true);
+  expect_same_with_little_memory({"window 15000 rows", "by k", stats}, false);
+  expect_same_with_little_memory({"window 1m on t", "by k", stats, "--emit changes"}, true);
+  expect_same_with_little_memory({"expire 10s", "by k", stats}, false);
+}
+
+TEST(WindowFunctions, TheFramesOfOneKeyMayExceedTheBudget) {
+  const auto expect_same = [](const std::string& call, int64_t epoch_rows) {
+    expect_same_with_little_memory({"by k", "set w = " + call, "select k, v, w"}, false, epoch_rows);
+  };
+  for (const std::string frame : {" over (rows 1500 preceding)", " over (rows unbounded preceding)"})
+    for (const char* const call : {"count(distinct v)", "sum(distinct v)", "median(v)"}) expect_same(call + frame, 400);
+  expect_same("min(if(v < 9000 and v % 999 != 0, null, v)) over (rows 9000 preceding)", 3000);
+  expect_same("lag(v, 12000) over ()", 3000);
 }
 
 TimeProgress at_second(int64_t second) { return {.epoch_micros = second * kSecond}; }
