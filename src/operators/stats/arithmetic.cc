@@ -22,6 +22,15 @@ bool merge_count(ByteReader& in, uint64_t* count) {
   return true;
 }
 
+// A finite double is its digits times 2 to the power of its exponent minus kExponentBias. An exponent of 0 means 1.
+constexpr int kNotFiniteExponent = 0x7ff, kExponentBias = 1075;
+int exponent_of(int64_t bits) { return static_cast<int>(bits >> 52 & kNotFiniteExponent); }
+int64_t digits_of(int64_t bits) {
+  constexpr int64_t kLeadingBit = int64_t{1} << 52;
+  const int64_t size = (bits & (kLeadingBit - 1)) | (exponent_of(bits) > 0 ? kLeadingBit : 0);
+  return (size ^ bits >> 63) - (bits >> 63);
+}
+
 class Count final : public PerGroup<uint64_t> {
  public:
   explicit Count(const Aggregation& aggregation) : spec_(aggregation) {}
@@ -156,21 +165,16 @@ class Sum final : public PerGroup<Total> {
   // Finite doubles of similar size are integers in the unit of the smallest one, and their sum fits into 128 bits.
   // Returns false, and adds nothing, for other doubles.
   bool add_floats(const GroupedRows& in, const rows::Vector& vector) {
-    constexpr int kMostShift = 62, kNotFinite = 0x7ff, kBias = 1075;
+    constexpr int kMostShift = 62;
     constexpr size_t kMostTerms = size_t{1} << (127 - 53 - kMostShift);
-    constexpr int64_t kLeadingBit = int64_t{1} << 52;
     if (!has_few_groups(in) || in.rows.size() > kMostTerms) return false;
     const std::pair<int, int> range = rows::exponent_range({vector.words, in.rows.back() + size_t{1}});
     const int least = range.first;
-    if (range.second == kNotFinite || range.second - least > kMostShift) return false;
-    const auto exponent_of = [](int64_t bits) { return static_cast<int>(bits >> 52 & kNotFinite); };
-    const auto digits_of = [exponent_of](int64_t bits) {
-      const int64_t size = (bits & (kLeadingBit - 1)) | (exponent_of(bits) > 0 ? kLeadingBit : 0);
-      return (size ^ bits >> 63) - (bits >> 63);
-    };
+    if (range.second == kNotFiniteExponent || range.second - least > kMostShift) return false;
     add_subtotals(
-        in, vector, digits_of, [=](int64_t bits) { return int64_t{1} << std::max(exponent_of(bits) - least, 0); },
-        [least](ExactSum& sum, __int128 digits) { sum.add_floats(digits, least - kBias); });
+        in, vector, [](int64_t bits) { return digits_of(bits); },
+        [=](int64_t bits) { return int64_t{1} << std::max(exponent_of(bits) - least, 0); },
+        [least](ExactSum& sum, __int128 digits) { sum.add_floats(digits, least - kExponentBias); });
     return true;
   }
 
@@ -188,9 +192,15 @@ class Variance final : public PerGroup<Moments> {
   explicit Variance(const Aggregation& aggregation) : argument_(aggregation.argument), kind_(aggregation.kind) {}
 
   void add(const GroupedRows& in) override {
-    for_each_value(in, argument_, [](Moments& moments, const Value& value) {
+    const auto add_value = [](Moments& moments, const Value& value) {
       if (moments.total.add(value)) moments.squares.add_square(value);
-    });
+    };
+    const rows::Vector vector = in.slots.vector(argument_);
+    if (vector.form.type == rows::WordType::kExact)
+      return for_each_word(in, vector, [&](Moments& moments, int64_t word) {
+        add_value(moments, rows::exact_value({word, vector.form.scale}));
+      });
+    if (vector.form.type != rows::WordType::kFloat || !add_floats(in, vector)) for_each_value(in, argument_, add_value);
   }
   void write(GroupId group, PartWriter& out) const override {
     const Moments& moments = states_[group];
@@ -215,8 +225,44 @@ class Variance final : public PerGroup<Moments> {
   }
 
  private:
+  // The doubles of one group in one batch whose exponents lie close together, as integers in the smallest unit.
+  struct Bin {
+    __int128 sum = 0, squares = 0;
+    uint64_t count = 0;
+  };
+
+  // Returns false, and adds nothing, unless the doubles are finite and there are far fewer bins than rows.
+  bool add_floats(const GroupedRows& in, const rows::Vector vector) {
+    constexpr int kExponentsInBin = 6;
+    constexpr size_t kMostTerms = size_t{1} << (127 - 2 * (52 + kExponentsInBin));
+    const auto [least, greatest] = rows::exponent_range({vector.words, in.rows.back() + size_t{1}});
+    const size_t width = static_cast<size_t>(std::max(greatest - least, 0)) / kExponentsInBin + 1;
+    if (greatest == kNotFiniteExponent || 4 * states_.size() * width > in.rows.size() || in.rows.size() > kMostTerms)
+      return false;
+    bins_.assign(states_.size() * width, {});
+    for (size_t i = 0; i < in.rows.size(); ++i) {
+      if (vector.has_null_word(in.rows[i])) continue;
+      const int64_t bits = vector.words[in.rows[i]];
+      const auto shift = static_cast<unsigned>(std::max(exponent_of(bits) - least, 0));
+      const int64_t term = digits_of(bits) * (int64_t{1} << shift % kExponentsInBin);
+      Bin& bin = bins_[in.groups[i] * width + shift / kExponentsInBin];
+      bin = {bin.sum + term, bin.squares + __int128{term} * term, bin.count + 1};
+    }
+    for (size_t i = 0; i < bins_.size(); ++i) {
+      if (bins_[i].count == 0) continue;
+      auto& [total, squares] = states_[i / width];
+      const int exponent = least + static_cast<int>(i % width) * kExponentsInBin - kExponentBias;
+      total.units.note(Value::of_integer(bins_[i].squares != 0 ? 1 : 0));
+      total.count += bins_[i].count;
+      total.sum.add_floats(bins_[i].sum, exponent);
+      squares.add_floats(bins_[i].squares, 2 * exponent);
+    }
+    return true;
+  }
+
   const rows::Slot argument_;
   const Aggregation::Kind kind_;
+  std::vector<Bin> bins_;
 };
 
 uint64_t divisor_of_spread(Aggregation::Kind kind, uint64_t count) {

@@ -51,6 +51,13 @@ class Extreme final : public PerGroup<Best> {
 
   void add(const GroupedRows& in) override {
     const rows::Vector vector = in.slots.vector(spec_.argument);
+    const bool has_codes = vector.has_words() && vector.form.type != rows::WordType::kShortestDecimal &&
+                           vector.form.type != rows::WordType::kBoolean;
+    if (states_.size() == 1 && in.rows.size() > 1 && !has_order_ && has_codes) {
+      const uint32_t* const best =
+          greatest_ ? best_row<std::greater<>>(in.rows, vector) : best_row<std::less<>>(in.rows, vector);
+      if (best != nullptr) return add({in.slots, {best, 1}, in.groups.first(1), in.arena});
+    }
     if (!has_order_ && vector.form.type == rows::WordType::kExact)
       return greatest_ ? add_exact<std::greater<>>(in, vector) : add_exact<std::less<>>(in, vector);
     if (!has_order_ && (vector.form.type == rows::WordType::kFloat || vector.has_times()))
@@ -108,6 +115,21 @@ class Extreme final : public PerGroup<Best> {
  private:
   static constexpr uint8_t kOtherValue = 0xff;  // In a part, in place of a scale.
   static constexpr size_t kLongestRepeatedText = 40;
+
+  // Returns null if there is no word, or if the best is a zero or NaN of doubles, which have several spellings.
+  template <class IsBetter>
+  static const uint32_t* best_row(rows::Selected rows, const rows::Vector vector) {
+    const uint32_t* best = nullptr;
+    int64_t best_code = 0;
+    for (const uint32_t& row : rows) {
+      const int64_t code = code_of_word(vector, vector.words[row]);
+      if ((IsBetter()(code, best_code) || best == nullptr) && !vector.has_null_word(row)) [[unlikely]] {
+        best = &row;
+        best_code = code;
+      }
+    }
+    return vector.has_doubles() && (best_code == 0 || best_code == kNanCode) ? nullptr : best;
+  }
 
   template <class IsBetter>
   void add_exact(const GroupedRows& in, const rows::Vector& vector) {

@@ -120,6 +120,7 @@ Evaluator::Evaluator(const Expression& expression) : nodes_(expression.nodes), s
       RS_CHECK(state.kernel != nullptr, "the call has been checked");
       state.vectors.resize(node.arguments.size());
       state.arguments.resize(node.arguments.size());
+      if (state.kernel->reads_numbers()) state.cell_words.resize(node.arguments.size());
       const auto varies = [this](uint32_t argument) { return nodes_[argument].kind != Node::Kind::kConstant; };
       if (std::ranges::count_if(node.arguments, varies) == 1)
         state.only_varying = std::ranges::find_if(node.arguments, varies) - node.arguments.begin();
@@ -213,8 +214,16 @@ Argument Evaluator::values_of(uint32_t index, const Vector& vector, Selected row
 }
 
 std::optional<Vector> Evaluator::call_on_vectors(NodeState* state, Selected rows) const {
-  if (std::ranges::any_of(state->vectors, &Vector::has_words)) {
-    if (std::optional<Vector> result = state->kernel->run_vectors(state->vectors, rows)) return result;
+  if (!state->cell_words.empty()) state->numbers = state->vectors;
+  for (size_t i = 0; i < state->cell_words.size(); ++i) {
+    Vector& argument = state->numbers[i];
+    if (argument.values == nullptr || argument.is_constant) continue;
+    argument = state->cell_words[i].read(argument.values, rows).value_or(argument);
+    if (!argument.has_words()) break;
+  }
+  const std::vector<Vector>& vectors = state->cell_words.empty() ? state->vectors : state->numbers;
+  if (std::ranges::any_of(vectors, &Vector::has_words)) {
+    if (std::optional<Vector> result = state->kernel->run_vectors(vectors, rows)) return result;
   }
   // The runner shortens the batches of a large program, so this bounds the memory of all its calls together.
   constexpr size_t kMostEntriesPerRow = 32;

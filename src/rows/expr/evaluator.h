@@ -17,6 +17,7 @@
 #include "rows/value/arena.h"
 #include "rows/value/refusals.h"
 #include "rows/value/value.h"
+#include "rows/vector/cell_words.h"
 #include "rows/vector/columns.h"
 
 namespace rs::rows {
@@ -59,6 +60,8 @@ class Evaluator {
     std::unique_ptr<Kernel> kernel;
     std::vector<Vector> vectors;  // These two have the arguments of a call.
     std::vector<Argument> arguments;
+    std::vector<CellWords> cell_words;  // These two have one for each argument if the kernel reads numbers.
+    std::vector<Vector> numbers;
     std::optional<size_t> only_varying;  // The index of the argument that is no constant, if all others are.
     std::unique_ptr<DictionaryCall> by_entry;
     Column values;                           // Unless the node writes directly into its parent's result.

@@ -171,6 +171,7 @@ class ShortArithmetic final : public Kernel {
     if (!others_.empty()) general_->run(rest);
   }
 
+  bool reads_numbers() const override { return kOperation <= Arithmetic::kMultiply; }
   std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) override {
     if constexpr (kOperation > Arithmetic::kDivide) {
       return words_.divide_whole(kOperation == Arithmetic::kRemainder, arguments[0], arguments[1], rows);

@@ -52,6 +52,8 @@ class Kernel {
   virtual std::optional<Vector> run_vectors(std::span<const Vector> /*arguments*/, Selected /*rows*/) {
     return std::nullopt;
   }
+  // True if a cell that spells a short exact number gives the same result as that number. See CellWords.
+  virtual bool reads_numbers() const { return false; }
 };
 
 // What is known about an argument before any row is read.

@@ -34,6 +34,9 @@ class ConversionKernel final : public Kernel {
     for (const uint32_t row : call.rows) call.result[row] = convert(call, row);
   }
 
+  bool reads_numbers() const override {
+    return type_.kind == DataType::Kind::kInt64 || type_.kind == DataType::Kind::kInt32;
+  }
   std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected rows) override {
     using enum DataType::Kind;
     const Vector& from = arguments[0];

@@ -60,6 +60,7 @@ class AggregateInput final : public Kernel {
     }
   }
 
+  bool reads_numbers() const override { return true; }
   std::optional<Vector> run_vectors(std::span<const Vector> arguments, Selected) override {
     const Vector& from = arguments[0];
     if (from.form.type == WordType::kExact) return from.read_as({WordType::kExact, from.form.scale});

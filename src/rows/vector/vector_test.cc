@@ -8,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "rows/expr/bind.h"
 #include "rows/expr/evaluator.h"
+#include "rows/program/forced_batches.h"
 #include "rows/value/convert.h"
 #include "rows/vector/test_vectors.h"
 
@@ -188,6 +189,42 @@ TEST(Vectors, RandomExpressionsAgreeWithTheirValues) {
   }
   EXPECT_GT(seen.with_words, 500);
   EXPECT_GT(seen.with_dictionary, 100);
+}
+
+TEST(Vectors, CellsThatAgreeBecomeWordsWithTheSameResults) {
+  constexpr const char* kWhole[] = {"0", "-0", "7", "007", "-12", "2147483648", "999999999999999999"};
+  constexpr const char* kCents[] = {"0.00", "-0.00", "1.50", ".25", "-3.10", "9999999999999999.99"};
+  constexpr const char* kOthers[] = {"NA", "1.5", "1e3", "+1", "1.", "2026-03-01", "5s"};
+  std::mt19937_64 random(GTEST_FLAG_GET(random_seed));
+  const auto random_cells = [&] {
+    const bool is_whole = random() % 2 == 0;
+    const auto mark = static_cast<DecimalMark>(random() % 4);
+    Column cells(kRows);
+    for (Value& cell : cells)
+      if (random() % 9 != 0)
+        cell = Value::of_cell(is_whole ? random_element(kWhole, random) : random_element(kCents, random), mark);
+    if (random() % 4 == 0) cells[1] = Value::of_cell(random_element(kOthers, random));
+    return cells;
+  };
+  int with_words = 0;
+  for (const char* const text : {"a + b", "a - b", "a * b", "1.5 - a", "conform(a, 'bigint')", "cast_to(a, 'int')",
+                                 "summand(a)", "ordered(a)", "a + timestamp '2026-03-01 02:00:00'"}) {
+    const Expression expression = bound_text(text).value().expression;
+    for (int round = 0; round < 200; ++round) {
+      const Column cells[] = {random_cells(), random_cells()};
+      const Vector vectors[] = {{.values = cells[0].data()}, {.values = cells[1].data()}};
+      Evaluator on_words(expression);
+      Evaluator on_cells(expression);
+      const Outcome outcome = outcome_of(&on_words, vectors, {0, 1, 5});
+      forced_batches.kind = ForcedBatches::Kind::kValues;
+      const Outcome expected = outcome_of(&on_cells, vectors, {0, 1, 5});
+      forced_batches = {};
+      ASSERT_EQ(outcome.texts, expected.texts) << text;
+      ASSERT_FALSE(expected.has_words);
+      with_words += outcome.has_words ? 1 : 0;
+    }
+  }
+  EXPECT_GT(with_words, 300);
 }
 
 TEST(Vectors, ValuesAreMadeOnlyForTheRowsThatAreAskedFor) {
