@@ -7,9 +7,11 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/rules.h"
 #include "base/time.h"
 #include "connectors/partitions.h"
 #include "connectors/reading_order.h"
+#include "connectors/sampled_output.h"
 #include "connectors/stream/stream_source.h"
 
 namespace rs {
@@ -54,6 +56,20 @@ uint64_t known_size(const Graph& graph) {
   return graph.files.empty() && extents.empty() ? UINT64_MAX : bytes;
 }
 
+// Sampling takes longer than storing a small input. Compressed text can only be read from its start.
+bool pays_to_sample(const Graph& graph, const std::vector<uint64_t>& sizes) {
+  constexpr uint64_t kLargeBytes = 4u << 20;
+  constexpr size_t kMostFiles = 256;
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    const auto& source = graph.source_of(input);
+    if (source.connector != "file" || (source.packed && source.columnar.empty()) || sizes[input] == UINT64_MAX ||
+        graph.files_of(input).size() > kMostFiles)
+      return false;
+  }
+  return graph.rules().uses_statistics && std::ranges::none_of(graph.tasks, &TaskSpec::stores_right) &&
+         std::ranges::count_if(sizes, [](uint64_t bytes) { return bytes >= kLargeBytes; }) > 1;
+}
+
 // The id of a file is Split::file, with the input's bits. Other ids only have to differ within their input.
 uint64_t joined_id(size_t input, uint64_t id) { return id == kUnlistedPartitions ? id : id ^ file_of_input(input, 0); }
 }  // namespace
@@ -86,6 +102,15 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
   }
   std::vector<uint64_t> sizes;
   for (const auto& input : inputs_) sizes.push_back(input->size);
+  if (has_join && !traits_.sequential && context.task == graph.sources.at(0) && pays_to_sample(graph, sizes)) {
+    std::vector<uint64_t> sent;
+    for (size_t i = 0; i < inputs_.size() && sent.size() == i; ++i) {
+      if (const auto bytes = sampled_output_bytes(graph, context.task, i, inputs_[i]->source.get()))
+        sent.push_back(*bytes);
+      open_input(i);
+    }
+    for (size_t i = 0; i < sent.size() && sent.size() == sizes.size(); ++i) inputs_[i]->size = sizes[i] = sent[i];
+  }
   const std::vector<uint64_t> ranks = ranks_of_inputs(graph, sizes);
   for (size_t i = 0; i < ranks.size(); ++i)
     if (sizes[i] != UINT64_MAX) inputs_[i]->size = ranks[i];

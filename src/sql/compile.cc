@@ -67,6 +67,7 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   builder.emits_changes = options.emits_changes;
   builder.has_live_source = std::ranges::any_of(roots, &Relation::is_live);
   push_filters(&roots, &builder);
+  test_uncounted_pairs(&roots, &builder);
   lower(&roots, &builder);
   RS_RETURN_IF_ERROR(builder.error());
   binder.take_optimized(roots, &bound);

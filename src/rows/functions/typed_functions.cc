@@ -258,6 +258,27 @@ class ContainsText {
   std::vector<Value> elements_;
 };
 
+// The mean of `count` numbers with this sum. It is rounded once, like that of `stats`.
+Value mean_of_sum(Operands& in) {
+  constexpr int kQuotientBits = 55;  // Those of a double, and two that decide its rounding.
+  const int64_t count = in.integer(1);
+  if (count <= 0) return {};
+  if (in[0].type == Type::kFloat || in[0].scale > kMostWordScale)
+    return Value::of_float(to_double(in[0]) / static_cast<double>(count));
+  const aggregate::Decimal sum = to_decimal(in[0]);
+  const auto size = static_cast<unsigned __int128>(sum.mantissa < 0 ? -sum.mantissa : sum.mantissa);
+  const auto divisor = static_cast<unsigned __int128>(count * power_of_ten(sum.scale));
+  unsigned __int128 quotient = size / divisor, rest = size % divisor;
+  int exponent = 0;
+  for (; size != 0 && quotient >> kQuotientBits == 0; --exponent) {
+    const bool fits = (rest *= 2) >= divisor;
+    quotient = 2 * quotient + (fits ? 1 : 0);
+    rest -= fits ? divisor : 0;
+  }
+  const double mean = std::ldexp(static_cast<double>(quotient | (rest != 0 ? 1 : 0)), exponent);
+  return Value::of_float(sum.mantissa < 0 ? -mean : mean);
+}
+
 Value unchanged_value(Operands& in) { return in[0]; }
 
 constexpr Function typed_function(std::string_view name, uint32_t least, uint32_t most, decltype(Function::make) make) {
@@ -272,6 +293,7 @@ constexpr Function kTypedFunctions[] = {
     typed_function("collate", 2, 2, CollateKernel::make),
     typed_function("uncollate", 1, 1, CollateKernel::make),
     typed_function("spelling_key", 1, kAnyCount, by_row<key_of_spellings, Need::kNullable>),
+    typed_function("exact_mean", 2, 2, by_row<mean_of_sum, Need::kNumber, Need::kInteger>),
     typed_function("add_interval", 2, 2, by_row<add_calendar_interval, Need::kAny>),
     typed_function("scale_interval", 2, 2, by_row<scale_calendar_interval, Need::kAny, Need::kNumber>),
     typed_function("concat_lists", 2, 2, with_state<ConcatenateLists, Need::kAny>),

@@ -83,6 +83,7 @@ constexpr Function kTypedTranslations[] = {
     {"add_interval", [](Arguments in) { return apply_to_interval("+", in, 1); }},
     {"scale_interval", [](Arguments in) { return apply_to_interval("*", in, 0); }},
     {"concat_lists", nullptr},
+    {"exact_mean", nullptr},  // A plan for Spark computes each grouping set from the rows.
     // No plan calls these two.
     {"as_type", nullptr},
     {"untrimmed", nullptr},

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "sql/algebra/grouping_sets.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/rewrites.h"
 #include "sql/bind/binder.h"
@@ -167,23 +168,24 @@ void Binder::aggregate_sets(const std::vector<GroupingSet>& sets, const std::vec
     return;
   }
   for (const Syntax* call : groupings) block->computed[call] = builder_.new_column("grouping", types::kBigint);
-  for (const GroupingSet& set : sets) {
-    std::vector<Output> own_keys, outputs;
+  bool is_first = true;
+  for (const GroupedSet& set : grouped_sets(input, keys, sets, calls, at, &builder_)) {
+    std::vector<Output> outputs;
     for (size_t i = 0; i < keys.size(); ++i)
-      outputs.push_back({keys[i].id, set.contains(i) ? builder_.define(keys[i].value, &own_keys) : Expr()});
-    for (const Call& call : calls) outputs.push_back({call.id, builder_.column(call.id)});
+      outputs.push_back({keys[i].id, set.keys.contains(i) ? set.keys.at(i) : Expr()});
+    for (size_t i = 0; i < calls.size(); ++i) outputs.push_back({calls[i].id, set.results[i]});
     for (const Syntax* call : groupings) {
       int64_t absent = 0;
       for (const Syntax& argument : call->arguments) {
         const auto key = std::ranges::find(block->keys, expression(argument, block), &GroupKey::value);
         if (key == block->keys.end() || absent >> 60 != 0)
           return builder_.fail(argument.begin, "the arguments of `grouping` must be keys of GROUP BY", "");
-        absent = 2 * absent + (set.contains(static_cast<size_t>(key - block->keys.begin())) ? 0 : 1);
+        absent = 2 * absent + (set.keys.contains(static_cast<size_t>(key - block->keys.begin())) ? 0 : 1);
       }
       outputs.push_back({block->computed[call].column, integer_expr(absent)});
     }
-    const RelationPtr rows = builder_.project(grouped(input, own_keys, calls, at, &builder_), std::move(outputs));
-    block->table.relation = &set == sets.data() ? rows : builder_.unite(block->table.relation, rows, at);
+    const RelationPtr rows = builder_.project(set.relation, std::move(outputs));
+    block->table.relation = std::exchange(is_first, false) ? rows : builder_.unite(block->table.relation, rows, at);
   }
   RS_CHECK(block->table.relation != input, "there is at least one set");
 }

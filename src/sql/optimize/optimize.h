@@ -7,6 +7,8 @@
 namespace rs::sql {
 // Moves filters towards the sources, orders joins, and turns sorts with a limit into kTop.
 void push_filters(std::vector<RelationPtr>* roots, PlanBuilder* builder);
+// Turns a join into a semi join if only one of its inputs is used, and nothing depends on how often a row occurs.
+void test_uncounted_pairs(std::vector<RelationPtr>* roots, PlanBuilder* builder);
 // Leaves only what the verbs can do: inner joins, left joins on equalities or of live inputs, and a kTimeWindow right
 // before the kAggregate or kTop that takes it.
 void lower(std::vector<RelationPtr>* roots, PlanBuilder* builder);
