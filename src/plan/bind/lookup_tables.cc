@@ -1,6 +1,7 @@
 #include "plan/bind/lookup_tables.h"
 
 #include <algorithm>
+#include <bit>
 #include <memory>
 #include <numeric>
 #include <unordered_set>
@@ -182,7 +183,16 @@ class LookupWriter final : public rows::RowReceiver {
   Status take(const rows::RowBatch& batch) override {
     RS_CHECK(batch.slots.size() > slots_.size(), "each column has a slot");
     encoder_.begin_batch(batch.slots, slots_, batch.rows);
-    for (const uint32_t row : batch.rows) RS_RETURN_IF_ERROR(add(batch, row));
+    const rows::Vector key = batch.slots.vector(slots_[0]);
+    const bool has_words =
+        !allows_repeats_ && table_.keys == 1 && key.form.type == rows::WordType::kExact && key.form.scale == 0;
+    for (const uint32_t row : batch.rows) {
+      if (has_words && static_cast<uint64_t>(key.words[row]) < kSmallKeys && !key.has_null_word(row)) {
+        if (!add_small_integer(static_cast<uint64_t>(key.words[row]), row)) return duplicate(batch, row);
+      } else {
+        RS_RETURN_IF_ERROR(add(batch, row));
+      }
+    }
     return table_.rows.size() > kMostEncodedLookupBytes / 4 * 3 ? lookup_too_long(name_) : Ok();
   }
   Status refuse(std::string_view, const Status& why) override { return in_lookup_table(why, name_); }
@@ -202,22 +212,29 @@ class LookupWriter final : public rows::RowReceiver {
     });
   }
 
-  // A row without a key matches nothing. A row that is repeated exactly changes nothing.
-  Status add(const rows::RowBatch& batch, uint32_t row) {
-    if (!read_key(batch, row)) return Ok();
+  std::string_view line_of(uint32_t row) {
     char* const begin = rows::room_in(&line_, encoder_.most_bytes(row) + 1);
     char* const end = encoder_.put(row, begin);
     *end = '\n';
-    const std::string_view line(begin, end + 1);
-    std::string& text = table_.rows;
+    return {begin, end + 1};
+  }
+
+  // Returns false if the key is repeated.
+  bool add_small_integer(uint64_t key, uint32_t row) {
+    uint8_t& bits = rows::room_in(&has_small_integer_, std::bit_ceil(key / 8 + 1))[key / 8];
+    if ((std::exchange(bits, bits | 1 << key % 8) >> key % 8 & 1) != 0) return false;
+    table_.rows += line_of(row);
+    return true;
+  }
+
+  // A row without a key matches nothing. A row that is repeated exactly changes nothing.
+  Status add(const rows::RowBatch& batch, uint32_t row) {
+    if (!read_key(batch, row)) return Ok();
     if (const auto number = static_cast<uint64_t>(rows::integer_of_key(key_).value_or(-1));
-        !allows_repeats_ && number < kSmallKeys) {
-      if (number >= has_small_integer_.size()) has_small_integer_.resize(2 * number + 1);
-      if (has_small_integer_[number]) return duplicate(batch, row);
-      has_small_integer_[number] = true;
-      text += line;
-      return Ok();
-    }
+        !allows_repeats_ && number < kSmallKeys)
+      return add_small_integer(number, row) ? Ok() : duplicate(batch, row);
+    const std::string_view line = line_of(row);
+    std::string& text = table_.rows;
     size_t key_bytes = 0;
     for (size_t key = 0; key < table_.keys; ++key) key_bytes = line.find('\t', key_bytes) + 1;
     const std::string_view own = line.substr(key_bytes);
@@ -248,7 +265,7 @@ class LookupWriter final : public rows::RowReceiver {
   rows::RowEncoder encoder_;
   std::string key_;
   std::vector<char> line_;
-  std::vector<bool> has_small_integer_;                 // It stands in for the map where rows may not be repeated.
+  std::vector<uint8_t> has_small_integer_;              // Its bits stand in for the map where rows may not be repeated.
   absl::flat_hash_map<std::string, size_t> values_at_;  // For each key, where the rest of its row starts in the rows.
 };
 

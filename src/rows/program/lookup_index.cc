@@ -56,8 +56,9 @@ Value value_of_table_cell(std::string_view cell, Arena* arena) {
 }
 
 // The tag is 0 unless the value has a word.
-TaggedWord word_of_cell(std::string_view cell, Arena* arena) {
-  if (int64_t word = 0; is_packed(cell) && read_packed(cell, &word)) return {static_cast<uint8_t>(cell[0]), word};
+[[gnu::always_inline]] inline TaggedWord word_of_cell(std::string_view cell, Arena* arena) {
+  if (int64_t word = 0; is_packed(cell) && read_packed(cell, &word)) [[likely]]
+    return {static_cast<uint8_t>(cell[0]), word};
   return word_of_value(value_of_table_cell(cell, arena)).value_or(TaggedWord());
 }
 
@@ -84,6 +85,7 @@ void read_table_columns(const Lookup& lookup, size_t rows, std::vector<LookupInd
   for (LookupIndex::Column& column : *columns) {
     column.words.reserve(rows + 1);
     column.words.push_back(0);
+    column.nulls.reserve(rows + 1);
     column.nulls.push_back(1);
   }
   for_each_cell(lookup, [&](size_t position, std::string_view cell) {
@@ -142,16 +144,25 @@ void for_each_key(const Lookup& lookup, Visit visit) {
 }
 
 // Returns false unless each key is one integer, and they lie close together.
-bool index_by_integer(const Lookup& lookup, LookupIndex* index) {
+bool index_by_integer(const Lookup& lookup, size_t count, LookupIndex* index) {
   constexpr uint64_t kSmallSpan = uint64_t{1} << 18, kMostSpanOfKey = 16;
+  if (lookup.keys.size() != 1) return false;
   std::vector<std::pair<int64_t, uint32_t>> rows;
-  bool are_integers = lookup.keys.size() == 1;
-  if (are_integers)
-    for_each_key(lookup, [&](uint32_t row, const std::string& key) {
-      const std::optional<int64_t> number = integer_of_key(key);
-      are_integers &= number.has_value();
-      rows.emplace_back(number.value_or(0), row);
-    });
+  rows.reserve(count);
+  bool are_integers = true;
+  Arena arena;
+  std::string key;
+  uint32_t number = 0;
+  for_each_line(lookup.table, [&](std::string_view line) {
+    const std::string_view cell(line.begin(), std::ranges::find(line, '\t'));
+    ++number;
+    if (int64_t word = 0; cell.starts_with(static_cast<char>(kPackedSpelledInteger)) && read_packed(cell, &word)) {
+      rows.emplace_back(word, number);
+    } else if (key.clear(); are_integers && put_lookup_key(value_of_table_cell(cell, &arena), &key)) {
+      are_integers = integer_of_key(key).has_value();
+      rows.emplace_back(integer_of_key(key).value_or(0), number);
+    }
+  });
   if (!are_integers || rows.empty()) return false;
   const auto [first, last] = std::ranges::minmax(rows);
   const auto place_of = [least = first.first](int64_t key) {
@@ -167,7 +178,7 @@ bool index_by_integer(const Lookup& lookup, LookupIndex* index) {
 LookupIndex index_of_table(const Lookup& lookup) {
   LookupIndex index;
   const size_t rows = count_newlines(lookup.table);
-  if (!index_by_integer(lookup, &index)) {
+  if (!index_by_integer(lookup, rows, &index)) {
     index.by_key.reserve(rows);
     for_each_key(lookup, [&](uint32_t row, const std::string& key) { index.by_key.try_emplace(key, row); });
   }

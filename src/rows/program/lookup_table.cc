@@ -1,5 +1,6 @@
 #include "rows/program/lookup_table.h"
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 
@@ -8,6 +9,7 @@
 #include "format/text/scan.h"
 #include "rows/value/convert.h"
 #include "rows/value/typed.h"
+#include "rows/vector/packed.h"
 
 namespace rs::rows {
 namespace {
@@ -37,16 +39,14 @@ void put_decimal_key(aggregate::Decimal number, std::string* out) {
   out->push_back(static_cast<char>(number.scale));
 }
 
-// Replaces *values with those of one line of the table.
-bool read_table_row(std::string_view line, Arena* arena, std::vector<Value>* values) {
-  values->clear();
-  while (true) {
-    const size_t tab = line.find('\t');
-    const std::optional<Value> value = read_typed(line.substr(0, tab), arena);
-    if (!value) return false;
-    values->push_back(*value);
-    if (tab == std::string_view::npos) return true;
-    line.remove_prefix(tab + 1);
+// Returns the number of values in one line of the table, or 0 if one of them is malformed.
+size_t count_table_values(std::string_view line, Arena* arena) {
+  for (size_t count = 1;; ++count) {
+    const std::string_view cell(line.begin(), std::ranges::find(line, '\t'));
+    int64_t word = 0;
+    if (is_packed(cell) ? !read_packed(cell, &word) : !read_typed(cell, arena)) return 0;
+    if (cell.size() == line.size()) return count;
+    line.remove_prefix(cell.size() + 1);
   }
 }
 }  // namespace
@@ -93,11 +93,10 @@ bool put_lookup_key(const Value& value, std::string* out) {
 
 bool is_valid_table(const Lookup& lookup) {
   Arena arena;
-  std::vector<Value> row;
   bool valid = !lookup.keys.empty() && (lookup.table.empty() || lookup.table.back() == '\n');
   for_each_line(lookup.table, [&](std::string_view line) {
     arena.clear();
-    valid = valid && read_table_row(line, &arena, &row) && row.size() == lookup.keys.size() + lookup.slots.size();
+    valid = valid && count_table_values(line, &arena) == lookup.keys.size() + lookup.slots.size();
   });
   return valid;
 }
