@@ -35,7 +35,7 @@ class FileEncoder {
  public:
   using Output = std::function<Status(std::string_view bytes)>;
   virtual ~FileEncoder() = default;
-  virtual Status add_row(std::string_view json_object) = 0;  // Parquet also takes a row of rows/parquet/packed_row.h.
+  virtual Status add_row(std::string_view json_object) = 0;  // It also takes a row of rows/parquet/packed_row.h.
   // The same for a caller that has the keys and values of the row already.
   virtual Status add_parsed_row(std::string_view json_object, std::span<const codecs::JsonValue>) {
     return add_row(json_object);

@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <utility>
 
 #include "base/hash.h"
@@ -6,14 +8,19 @@
 #include "codecs/avro/encoder.h"
 #include "codecs/avro/row_type.h"
 #include "codecs/infer_types.h"
+#include "codecs/parquet/write_packed.h"
+#include "rows/parquet/packed_row.h"
 
 namespace rs::codecs::avro {
 namespace {
 class ContainerEncoder final : public FileEncoder {
  public:
   // The marker is not random, so that a file that is written again after a crash has the same bytes.
-  ContainerEncoder(std::unique_ptr<Schema> schema, std::string_view text, const BlockCodec& codec, Output output)
+  ContainerEncoder(const DataType& columns, std::unique_ptr<Schema> schema, std::string_view text,
+                   const BlockCodec& codec, Output output)
       : schema_(std::move(schema)),
+        batches_(columns.children.size()),
+        packed_(columns, &batches_),
         compression_(codec.compression),
         output_(std::move(output)),
         unwritten_(kMagic),
@@ -28,16 +35,57 @@ class ContainerEncoder final : public FileEncoder {
   }
 
   Status add_row(std::string_view json_object) override {
-    constexpr size_t kBlockBytes = 128u << 10;
+    constexpr size_t kPackedRows = 512;
+    if (rows::is_packed_row(json_object)) {
+      RS_RETURN_IF_ERROR(packed_.add(json_object));
+      packed_bytes_ += json_object.size();
+      return ++packed_rows_ < kPackedRows && packed_bytes_ < kBlockBytes ? Ok() : encode_packed_rows();
+    }
+    RS_RETURN_IF_ERROR(encode_packed_rows());
     Status status = encoder_.encode(*schema_->row, json_object, &rows_);
     if (!status.ok() && more_columns_) status = encoder_.encode(*schema_->row, with_more_columns(json_object), &rows_);
     RS_RETURN_IF_ERROR(status);
-    return ++row_count_ < kMostEmptyRows && rows_.size() < kBlockBytes ? Ok() : flush();
+    return count_row();
   }
 
-  Status close() override { return flush(); }
+  Status close() override {
+    RS_RETURN_IF_ERROR(encode_packed_rows());
+    return flush();
+  }
 
  private:
+  static constexpr size_t kBlockBytes = 128u << 10;
+
+  Status count_row() { return ++row_count_ < kMostEmptyRows && rows_.size() < kBlockBytes ? Ok() : flush(); }
+
+  // Each field is a union of null and its type, in this order.
+  Status encode_packed_rows() {
+    if (packed_rows_ == 0) return Ok();
+    RS_RETURN_IF_ERROR(packed_.flush());
+    std::vector<size_t> taken(batches_.size());
+    for (size_t row = 0; row < packed_rows_; ++row) {
+      for (size_t column = 0; column < batches_.size(); ++column) {
+        const int16_t branch = batches_[column].definitions[row];
+        put_long(branch, &rows_);
+        if (branch != 0) put_value(*schema_->row->fields[column].type->children[1], batches_[column], taken[column]++);
+      }
+      RS_RETURN_IF_ERROR(count_row());
+    }
+    for (ColumnBatch& batch : batches_) batch.clear();
+    packed_rows_ = packed_bytes_ = 0;
+    return Ok();
+  }
+
+  void put_value(const Type& type, const ColumnBatch& values, size_t index) {
+    if (type.base == Base::kString) return put_bytes(values.bytes_at(index), &rows_);
+    if (type.base == Base::kDouble) return put_fixed(&rows_, values.reals[index]);
+    const int64_t word = values.integers[index];
+    if (type.base == Base::kBoolean) return rows_.push_back(static_cast<char>(word));
+    if (type.base != Base::kBytes) return put_long(word, &rows_);
+    const auto digits = std::bit_cast<std::array<char, sizeof word>>(__builtin_bswap64(static_cast<uint64_t>(word)));
+    put_bytes(without_sign_extension({digits.data(), digits.size()}), &rows_);
+  }
+
   // Moves the members that the schema lacks into the column kMoreColumns.
   std::string with_more_columns(std::string_view json_object) {
     const std::vector<JsonValue>* pairs = json_.members_of_row(json_object);
@@ -70,6 +118,9 @@ class ContainerEncoder final : public FileEncoder {
   }
 
   const std::unique_ptr<Schema> schema_;
+  std::vector<ColumnBatch> batches_;
+  PackedWriter packed_;
+  size_t packed_rows_ = 0, packed_bytes_ = 0;  // Of the rows that it has and rows_ lacks.
   const Compression compression_;
   const Output output_;
   std::string unwritten_, marker_, rows_;
@@ -87,6 +138,6 @@ StatusOr<std::unique_ptr<FileEncoder>> open_encoder(const DataType& columns, std
     return absl::InvalidArgumentError("Avro has no compression " + std::string(compression));
   RS_ASSIGN_OR_RETURN(text, schema_for(columns));
   RS_ASSIGN_OR_RETURN(schema, parse({.text = text, .options = {.has_all_types = true}}));
-  return std::make_unique<ContainerEncoder>(std::move(schema), text, *codec, std::move(output));
+  return std::make_unique<ContainerEncoder>(columns, std::move(schema), text, *codec, std::move(output));
 }
 }  // namespace rs::codecs::avro

@@ -1,4 +1,4 @@
-// Divides packed rows (rows/parquet/packed_row.h) among the columns of a Parquet file, a vector at a time.
+// Divides packed rows (rows/parquet/packed_row.h) among the columns of a Parquet or Avro file, a vector at a time.
 #pragma once
 #include <string>
 #include <string_view>

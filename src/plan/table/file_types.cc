@@ -110,7 +110,7 @@ DataType planned_file_types(const JobSpec& job, const RowBuilder& rows) {
 
 std::string packed_schema(const JobSpec& job, const RowBuilder& rows) {
   const SinkSpec& sink = job.sink;
-  if (!job.rules().packs_words || sink.codec != &kParquetCodec || !sink.is_local_file() || !sink.partitions.empty() ||
+  if (!job.rules().packs_words || !sink.is_container() || !sink.is_local_file() || !sink.partitions.empty() ||
       sink.options.contains("types") || rows.is_open() || rows.columns().size() >= codecs::kMaxStructMembers)
     return "";
   const DataType planned = planned_file_types(job, rows);

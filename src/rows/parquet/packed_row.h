@@ -1,4 +1,4 @@
-// A row on its way to a Parquet file, with its values as the file stores them
+// A row on its way to a Parquet or Avro file, with its values as the file stores them
 // (docs/internals/design/0094-packed-rows.md). It is a typed line whose first cell is a packed zero. The other cells
 // are texts, or packed integers that hold a number's digits, a double's bits, a date's days or a timestamp's
 // microseconds.
