@@ -124,6 +124,8 @@ struct Rules {
   bool has_message_formats = true;
   // The id of a schema in a Kafka message is looked up for the topic of that message.
   bool has_schema_ids_by_topic = true;
+  // The lines and digests of a Kafka source hold Avro and Protobuf undecoded (connectors/kafka/kept_message.h).
+  bool keeps_messages = true;
 
   // Time.
 

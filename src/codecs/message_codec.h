@@ -2,14 +2,20 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/status.h"
 #include "format/data_type.h"
+#include "format/field_spec.h"
 
 namespace rs {
+namespace codecs {
+class FieldColumns;
+}
+
 // How a job maps the values of a schema to rows. The defaults are those of release 0.4.0.
 struct SchemaOptions {
   bool has_all_types = false;      // Intervals, durations and decimals of any size have types of their own.
@@ -56,6 +62,10 @@ class MessageSchema {
   // Appends one JSON object of at most `most_bytes`, without a line feed. Replays compare this text, so it depends on
   // the schemas, their options and the message alone and never changes with a release.
   virtual Status decode(std::string_view message, Framing framing, size_t most_bytes, std::string* json_object) = 0;
+  // Returns what reads messages of this one's type into vectors, and removes the framing. The paths are the same in all
+  // calls. The result belongs to the schema, and is null if whole rows would have to pass through JSON.
+  virtual codecs::FieldColumns* columns_of(std::string_view* message, Framing framing,
+                                           std::span<const JsonPath> paths) = 0;
   // Appends the message. A member that is not null and has no field in the schema is an error.
   virtual Status encode(std::string_view json_object, Framing framing, std::string* message) = 0;
 };

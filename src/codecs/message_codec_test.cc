@@ -2,8 +2,11 @@
 #include <gtest/gtest.h>
 
 #include <bit>
+#include <random>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "base/bytes.h"
 #include "codecs/avro/test_columns.h"
 #include "codecs/message_types.h"
 #include "codecs/test_messages.h"
@@ -96,6 +99,35 @@ struct Generator : io::SimRandom {
   }
 };
 
+TEST(MessageCodecs, VectorsOfProtobufHaveItsDefaultsAndWireTypes) {
+  const std::string fields =
+      "int32 a = 1; sint32 b = 2; uint32 c = 3; sint64 d = 4; bool e = 5; float f = 6; double g = 7;"
+      "string h = 8; sfixed32 i = 9; fixed64 j = 10; E k = 11; M l = 12;";
+  const std::string optional = "optional " + absl::StrReplaceAll(fields, {{";", "; optional "}});
+  for (const std::string& text :
+       {"syntax = \"proto3\"; message M {" + fields + " oneof o { int64 m = 13; string n = 14; } }",
+        "syntax = \"proto2\"; message M {" + optional + " int64 m = 13 [default = 5]; repeated int32 n = 14; }"}) {
+    const auto schema = kProtobufCodec.messages->compile({text + " enum E { X = 0; Y = 1; }"}).value();
+    std::mt19937_64 random(1);
+    for (int round = 0; round < 3000; ++round) {
+      std::string message;
+      for (uint64_t left = random() % 6; left > 0; --left) {
+        constexpr uint64_t kWires[] = {0, 0, 0, 0, 0, 5, 1, 2, 5, 1, 0, 2, 0, 2};
+        const uint64_t field = random() % std::size(kWires);
+        const uint64_t bits = random() >> random() % 64;
+        put_varint(&message, (field + 1) << 3 | kWires[field]);
+        if (kWires[field] == 0) put_varint(&message, bits);
+        if (kWires[field] == 1) put_fixed(&message, bits);
+        if (kWires[field] == 2) put_string(&message, std::string(bits % 3, static_cast<char>(bits)));
+        if (kWires[field] == 5) put_fixed(&message, static_cast<uint32_t>(bits));
+      }
+      check_vectors_of_message(*schema, message, Framing::kBare);
+    }
+    std::string_view empty;
+    EXPECT_NE(schema->columns_of(&empty, Framing::kBare, {}), nullptr);
+  }
+}
+
 TEST(MessageCodecs, KeepTypesAndValuesAndSurviveDamage) {
   for (const Codec* codec : all_codecs()) {
     for (uint64_t seed = 0; codec->messages != nullptr && seed < 200; ++seed) {
@@ -109,6 +141,7 @@ TEST(MessageCodecs, KeepTypesAndValuesAndSurviveDamage) {
         const std::string row = random.value(columns), message = encoded(*schema, row, framing);
         ASSERT_EQ(decoded(*schema, message, framing, row.size()), row) << message;
         ASSERT_TRUE(decoded(*schema, message, framing, row.size() - 1).ends_with("bytes as JSON"));
+        check_vectors_of_message(*schema, message, framing);
         for (int i = 0; i < 6; ++i) exercise_schema(*schema, random.damaged(i == 0 ? row : message));
         exercise_codec(*codec, random.damaged(text) + '\0' + message);
       }

@@ -5,10 +5,13 @@
 #include "absl/strings/escaping.h"
 #include "base/check.h"
 #include "codecs/codec.h"
+#include "codecs/field_columns.h"
 #include "codecs/file_codec.h"
 #include "codecs/message_codec.h"
 #include "format/file_view.h"
 #include "format/json/scanner.h"
+#include "format/text/byte_vector.h"
+#include "rows/value/convert.h"
 
 namespace rs::codecs {
 using Framing = MessageSchema::Framing;
@@ -43,9 +46,35 @@ inline std::string compiled_columns(const Codec& codec, const SchemaText& text) 
   return schema.ok() ? schema_text((*schema)->row_type()) : std::string(schema.status().message());
 }
 
+// Checks that the vectors of a message stand for what parsing its row gives, and that a message without a row has none.
+inline void check_vectors_of_message(MessageSchema& schema, std::string_view message, Framing framing) {
+  std::vector<JsonPath> paths;
+  for (const DataType& column : schema.row_type().children) paths.push_back({{column.name}});
+  PaddedText padded;
+  std::string_view body(padded.assign(message), message.size());
+  FieldColumns* const reader = schema.columns_of(&body, framing, paths);
+  const std::string row = decoded(schema, message, framing);
+  if (reader == nullptr || row.ends_with("as JSON")) return;
+  rows::Arena arena;
+  reader->begin_batch(1);
+  const Status status = reader->read(&body, 0, &arena);
+  if (std::string(status.message()).ends_with("64 bytes")) return;
+  RS_CHECK((status.ok() && body.empty()) == (row[0] == '{'), "both accept the same messages");
+  if (row[0] != '{') return;
+  std::vector<rows::Vector> columns(paths.size());
+  reader->end_batch(1, columns, &arena);
+  for (size_t i = 0; i < paths.size(); ++i) {
+    const rows::Value of_vector = rows::value_at(columns[i], 0, &arena);
+    const rows::Value of_row = ValueMaker(paths[i]).of_json(row, &arena);
+    RS_CHECK(of_vector.type == of_row.type && rows::to_text(of_vector, &arena) == rows::to_text(of_row, &arena),
+             "a vector has the values of the rows");
+  }
+}
+
 // Takes any bytes as a message and as a row.
 inline void exercise_schema(MessageSchema& schema, std::string_view bytes) {
   decoded(schema, bytes, Framing::kRegistry, 500);
+  check_vectors_of_message(schema, bytes, Framing::kBare);
   for (const std::string& row : {decoded(schema, bytes, Framing::kBare, 2000), std::string(bytes)}) {
     if (std::string message; schema.encode(row, Framing::kBare, &message).ok()) {
       const std::string again = decoded(schema, message);

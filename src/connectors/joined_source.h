@@ -35,6 +35,7 @@ class JoinedSource final : public Source {
   void release(const Split& split) override { source_of(split.file).release(within_input(split)); }
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
   Status refusal(const Split& split) override { return source_of(split.file).refusal(within_input(split)); }
+  bool offers_text(const Split& split) override { return source_of(split.file).offers_text(within_input(split)); }
   const TypedRows* typed_rows(const Split& split) override {
     return source_of(split.file).typed_rows(within_input(split));
   }

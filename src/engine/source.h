@@ -143,6 +143,8 @@ class SplitReading {
   // Passes the lines that start in the split to `lines`. The borders of the blocks depend on the split alone, so a
   // replay makes the same chunks (E3). A sequential source passes what it offered.
   virtual Status read(const Split& split, Purpose purpose, const Lines& lines) = 0;
+  // False if the lines of an Offer only count the rows, so that a sequential source has to be read too.
+  virtual bool offers_text(const Split&) { return true; }
   // During a call of `lines`: the rows for which the lines stand, or null if they are the text itself.
   virtual const TypedRows* typed_rows(const Split&) { return nullptr; }
   // An error if the split is a record that cannot be a tuple. Its one line then describes it, and is refused.

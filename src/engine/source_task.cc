@@ -325,7 +325,7 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetC
     if (fault.offset) fault.line = tuples->get() - count_newlines(block.substr(*fault.offset - offset)) + 1;
     return status;
   };
-  const bool has_text = !text.empty() && graph_.source_of(time_.input_of(split)).columnar.empty();
+  const bool has_text = !text.empty() && source_->offers_text(split);
   const Status read =
       !has_text ? source_->read(split, Source::Purpose::kProcess, process_block) : process_block(split.begin, text);
   if (!read.ok()) return placed(read, source_->place(split, fault));

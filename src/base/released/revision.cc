@@ -15,7 +15,7 @@ constexpr void before_revision_3(Rules& r) {
   r.holds_watermarks = r.has_one_event_time = r.ends_operators_early = r.appends_left_joins = false;
   r.keeps_column_order = r.has_distinct_json_keys = r.compresses_by_name = r.has_schema_ids_by_topic = false;
   r.packs_words = r.bounds_combiners = r.joins_ranges = r.logs_key_filters = false;
-  r.uses_statistics = r.accumulates_values = false;
+  r.uses_statistics = r.accumulates_values = r.keeps_messages = false;
 }
 
 constexpr void before_revision_2(Rules& r) {

@@ -4,6 +4,7 @@
 #include "codecs/avro/decoder.h"
 #include "codecs/avro/encoder.h"
 #include "codecs/avro/resolve.h"
+#include "codecs/avro/row_columns.h"
 #include "codecs/avro/row_type.h"
 #include "codecs/codec.h"
 
@@ -44,6 +45,12 @@ class CompiledSchema final : public MessageSchema {
         absl::StrCat("the row ends after ", message.size() - rest.size(), " of ", message.size(), " bytes"));
   }
 
+  FieldColumns* columns_of(std::string_view*, Framing framing, std::span<const JsonPath> paths) override {
+    if (is_wrong_choice(framing) || omits_length(framing)) return nullptr;
+    if (!columns_) columns_ = has_own_fields(*schema_->row) ? make_row_columns(*schema_->row, paths) : nullptr;
+    return columns_->get();
+  }
+
   Status encode(std::string_view json_object, Framing framing, std::string* message) override {
     if (is_wrong_choice(framing)) return wrong_choice();
     RS_CHECK(schema_->reader == nullptr, "a resolved schema only decodes");
@@ -75,6 +82,7 @@ class CompiledSchema final : public MessageSchema {
   DataType row_type_;
   PaddedText padded_;
   Decoder decoder_;
+  std::optional<std::unique_ptr<FieldColumns>> columns_;
   std::unique_ptr<Encoder> encoder_;
 };
 

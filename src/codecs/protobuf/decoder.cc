@@ -221,6 +221,17 @@ char* Decoder::message(const Field& field, Occurrence first, size_t depth, char*
   return to;
 }
 
+Status Decoder::split_row(const Message& row, std::string_view bytes) {
+  occurrences_.resize(1);
+  slots_.assign(row.fields.size() + row.oneofs, {});
+  out_.begin(0);  // It forgets the last fault.
+  return split(row, bytes, 0, 0) ? Ok() : out_.finish(nullptr, nullptr);
+}
+
+Status Decoder::decode_field(const Message& row, size_t position, size_t most_bytes, std::string* json) {
+  return out_.finish(member(row.fields[position], slots_[position].first, 1, out_.begin(most_bytes)), json);
+}
+
 Status Decoder::decode(const Message& row, std::string_view bytes, size_t most_bytes, std::string* json_object) {
   occurrences_.resize(1);
   RS_CHECK(occurrences_[0].next == 0, "nothing is appended to an absent field");

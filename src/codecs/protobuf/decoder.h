@@ -13,7 +13,6 @@ class Decoder {
   // Errors: plain kInvalidArgument.
   Status decode(const Message& row, std::string_view bytes, size_t most_bytes, std::string* json_object);
 
- private:
   // Occurrence 0 has no bytes. It ends each list, and stands for an absent field.
   struct Occurrence {
     const char* data = nullptr;  // Null for a number.
@@ -21,6 +20,15 @@ class Decoder {
     uint32_t next = 0;
     std::string_view bytes() const { return {data, static_cast<size_t>(bits)}; }
   };
+
+  // These three decode a message field by field. REQUIRES: PaddedText::kPadding bytes after the message can be read.
+  Status split_row(const Message& row, std::string_view bytes);
+  const Occurrence* value_of_field(size_t position) const {  // Returns null if the field is absent.
+    return slots_[position].first != 0 ? &occurrences_[slots_[position].first] : nullptr;
+  }
+  Status decode_field(const Message& row, size_t position, size_t most_bytes, std::string* json);
+
+ private:
   // The list of one field's occurrences. The slot of a oneof has the position of its field, plus one, in `first`.
   struct Slot {
     uint32_t first = 0, last = 0;

@@ -1,8 +1,11 @@
 // The descriptor of Protobuf, and the framing of its messages.
+#include <map>
+
 #include "base/bytes.h"
 #include "codecs/codec.h"
 #include "codecs/protobuf/decoder.h"
 #include "codecs/protobuf/encoder.h"
+#include "codecs/protobuf/row_columns.h"
 #include "codecs/protobuf/row_type.h"
 
 namespace rs::codecs::protobuf {
@@ -29,6 +32,14 @@ class CompiledSchema final : public MessageSchema {
     if (type == nullptr)
       return absl::InvalidArgumentError("the indexes after the schema's id name none of its messages");
     return decoder_.decode(*type, message, most_bytes, json_object);
+  }
+
+  FieldColumns* columns_of(std::string_view* message, Framing framing, std::span<const JsonPath> paths) override {
+    const Message* const type = framing == Framing::kBare ? schema_->row : take_indexes(message);
+    const auto [entry, is_new] = columns_.try_emplace(type);
+    if (is_new && type != nullptr && FieldColumns::can_find_fields(type->names))
+      entry->second = make_row_columns(*type, paths);
+    return entry->second.get();
   }
 
   Status encode(std::string_view json_object, Framing framing, std::string* message) override {
@@ -70,6 +81,7 @@ class CompiledSchema final : public MessageSchema {
   const std::unique_ptr<Schema> schema_;
   const DataType row_type_;
   Decoder decoder_;
+  std::map<const Message*, std::unique_ptr<FieldColumns>> columns_;
   std::unique_ptr<Encoder> encoder_;
 };
 

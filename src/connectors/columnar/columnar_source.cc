@@ -65,6 +65,7 @@ class ColumnarSource final : public Source {
     keep(split);
     return scan->read(split, purpose, lines);
   }
+  bool offers_text(const Split&) override { return false; }
   const TypedRows* typed_rows(const Split& split) override { return plan_.paths ? find_scan(split.file) : nullptr; }
 
   Status verify(std::span<const Split> splits) override {

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "base/variants.h"
+#include "connectors/columnar/scan_plan.h"
 #include "format/text/scan.h"
 
 namespace rs {
@@ -18,8 +20,11 @@ constexpr int64_t kSeekTopicsNs = 2 * kSecond;     // For a pattern, a broker li
 KafkaReading kafka_reading(const SourceContext& context, const ExternalEnd& end) {
   const std::vector<TaskId>& sources = context.graph.sources;
   const auto reader = static_cast<uint32_t>(std::ranges::find(sources, context.task) - sources.begin());
+  KafkaLineFormat format = kafka_line_format(end, context.graph.rules());
+  format.keeps_messages =
+      context.graph.rules().keeps_messages && format.codec != nullptr && !format.envelope && !format.has_changes;
   return {.catalog = {end.url, end.config, reader, static_cast<uint32_t>(std::max<size_t>(sources.size(), 1))},
-          .format = kafka_line_format(end, context.graph.rules()),
+          .format = std::move(format),
           .skips_missing = context.graph.source.skip_missing};
 }
 
@@ -37,7 +42,18 @@ KafkaSource::KafkaSource(const SourceContext& context, const ExternalEnd& end, c
       reading_(kafka_reading(context, end)),
       splits_(context, end_.url, access, &reading_, waits_of(kReplaying)),
       monitor_(context, end_.url, access, lag_group(end), waits_of(kMonitoring)),
-      backoff_(context.clock, waits_of(kFetching)) {}
+      backoff_(context.clock, waits_of(kFetching)) {
+  if (reading_.format.keeps_messages)
+    rows_.emplace(reading_.format,
+                  columnar::plan_scan(context.graph.tasks.at(context.task.value), context.graph).paths);
+}
+
+Status KafkaSource::read(const Split& split, Purpose purpose, const Lines& lines) {
+  if (!rows_ || purpose == Purpose::kCount) return splits_.read(split, purpose, lines);
+  return splits_.read(split, purpose, [&](uint64_t offset, std::string_view) {
+    return rows_->read(*splits_.run_of(split), offset, lines);
+  });
+}
 
 // The task shows one cause for as long as any of its parts waits.
 Backoff::Waits KafkaSource::waits_of(Waiter waiter) {
@@ -275,7 +291,8 @@ std::string KafkaSource::place(const Split& split, const Fault& fault) {
   if (run == nullptr) return name(split.file);
   if (!fault.offset) return kafka_range_text(name(split.file), run->first, run->end);
   const std::string_view before = std::string_view(run->lines).substr(0, *fault.offset - split.begin);
-  const int64_t offset = run->offset_of(static_cast<uint32_t>(count_newlines(before)));
+  const int64_t offset =
+      run->offset_of(rows_ ? rows_->line_at(*fault.offset) : static_cast<uint32_t>(count_newlines(before)));
   return kafka_range_text(name(split.file), offset, offset + 1);
 }
 }  // namespace rs

@@ -13,6 +13,7 @@
 #include "connectors/external/client_queue.h"
 #include "connectors/kafka/fetcher.h"
 #include "connectors/kafka/lag_monitor.h"
+#include "connectors/kafka/message_rows.h"
 #include "connectors/kafka/split_store.h"
 #include "engine/source.h"
 
@@ -36,9 +37,9 @@ class KafkaSource final : public Source {
 
   bool fetch(const Split& split) override { return splits_.fetch(split); }
   void release(const Split& split) override { splits_.release(split); }
-  Status read(const Split& split, Purpose purpose, const Lines& lines) override {
-    return splits_.read(split, purpose, lines);
-  }
+  Status read(const Split& split, Purpose purpose, const Lines& lines) override;
+  bool offers_text(const Split&) override { return !rows_; }
+  const TypedRows* typed_rows(const Split&) override { return rows_ && rows_->has_vectors() ? &*rows_ : nullptr; }
   Status refusal(const Split& split) override;
   const std::string& name(uint32_t file) override { return partition(file).name; }
   std::string place(const Split& split, const Fault& fault) override;
@@ -73,6 +74,7 @@ class KafkaSource final : public Source {
   KafkaReading reading_;                      // Its catalog follows that of the fetcher.
   std::array<std::string, kWaiters> causes_;  // Why each part waits for the server.
   KafkaSplitStore splits_;
+  std::optional<KafkaMessageRows> rows_;  // It is set if the lines may be kept messages.
   KafkaLagMonitor monitor_;
   Backoff backoff_;
   std::optional<ClientQueue<KafkaFetcher>> queue_;  // Opened by restore().

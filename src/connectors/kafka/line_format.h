@@ -26,8 +26,9 @@ struct KafkaLineFormat {
   std::optional<RecordLayout> records = {};  // If it is set, a value is read like a file of JSON or CSV.
   bool drops_prefix = false;                 // The id of a schema may stand before JSON.
   const Codec* codec = nullptr;
-  Settings settings = {};  // They say where the schemas of a codec are.
-  std::string topic = {};  // The topic of the messages that name none.
+  bool keeps_messages = false;  // Lines may be those of kept_message.h.
+  Settings settings = {};       // They say where the schemas of a codec are.
+  std::string topic = {};       // The topic of the messages that name none.
   // Topics may belong to different contexts of the registry, in which one id means different schemas.
   bool has_ids_by_topic = false;
   ReaderSchemas schemas = {};

@@ -97,8 +97,9 @@ Status KafkaLineMaker::decode_key(const KafkaMessage& message) {
 Status KafkaLineMaker::make_decoded(const KafkaMessage& message, MessageLines* lines) {
   const bool has_row = decoder_ && message.value;
   scratch_.clear();
-  if (has_row) RS_RETURN_IF_ERROR(decoder_->decode(message, &scratch_));
-  RS_CHECK(!has_row || scratch_.ends_with('}'), "a row is an object");
+  RS_ASSIGN_OR_RETURN(is_kept, has_row && format_.keeps_messages ? decoder_->keep(message, &scratch_) : false);
+  if (has_row && !is_kept) RS_RETURN_IF_ERROR(decoder_->decode(message, &scratch_));
+  RS_CHECK(!has_row || is_kept || scratch_.ends_with('}'), "a row is an object");
   if (format_.envelope) {
     RS_RETURN_IF_ERROR(decode_key(message));
     KafkaMessage shown = message;

@@ -93,6 +93,7 @@ class ShipperSource final : public Source {
   Status read(const Split& split, Purpose purpose, const Lines& lines) override {
     return logs_->read(split, purpose, lines);
   }
+  bool offers_text(const Split& split) override { return logs_->offers_text(split); }
   const TypedRows* typed_rows(const Split& split) override { return logs_->typed_rows(split); }
   Status verify(std::span<const Split> splits) override { return logs_->verify(splits); }
   uint64_t partition_of(const Split& split) override { return logs_->partition_of(split); }

@@ -7,9 +7,11 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "codecs/field_columns.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/schemas/widen.h"
 #include "format/line_limit.h"
+#include "format/text/byte_vector.h"
 
 namespace rs {
 namespace {
@@ -62,9 +64,7 @@ Status ValueDecoder::decode(const KafkaMessage& message, std::string* json) {
   if (has_file_) return decode_bare(*message.value, json);
   const std::optional<FramedValue> framed = unframe(message, &scratch_);
   if (!framed) return unframed_message(message);
-  const std::string_view last_id = last_ == nullptr ? std::string_view() : last_->writer->id;
-  if (!last_id.starts_with(framed->id) || (has_ids_by_topic_ && last_id.substr(framed->id.size()) != message.topic))
-    RS_RETURN_IF_ERROR(select(framed->id, message.topic));
+  RS_RETURN_IF_ERROR(choose(framed->id, message.topic));
   const Status decoded =
       last_->compiled->decode(framed->payload, MessageSchema::Framing::kRegistry, kLargestLineLimitBytes / 2, json);
   if (decoded.ok()) return checks_copy_ ? check_copy(message) : Ok();
@@ -73,12 +73,51 @@ Status ValueDecoder::decode(const KafkaMessage& message, std::string* json) {
                                  schema_id_text(framed->id), ": ", decoded.message()));
 }
 
-Status ValueDecoder::decode_bare(std::string_view value, std::string* json) {
-  if (last_ == nullptr) {
-    RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(codec_, settings_, schema_options(settings_)));
-    last_ = &entries_[""];
-    last_->compiled = std::move(compiled);
+// Splits and epochs are limited by the bytes of their lines, so a message is not kept if its row may be far larger.
+StatusOr<bool> ValueDecoder::keep(const KafkaMessage& message, std::string* line) {
+  constexpr size_t kLargestKeptBytes = 16u << 10, kMostGrowth = 32;
+  const std::optional<FramedValue> framed = has_file_ ? FramedValue{"", *message.value} : unframe(message, &scratch_);
+  if (!framed || framed->payload.size() > kLargestKeptBytes) return false;
+  const KeptMessage kept{framed->id, message.topic, {padded_.assign(framed->payload), framed->payload.size()}};
+  std::string_view body;
+  RS_ASSIGN_OR_RETURN(columns, columns_of(kept, {}, &body));
+  if (columns == nullptr) return false;
+  columns->begin_batch(1);
+  if (!columns->read(&body, 0, nullptr).ok() || !body.empty()) return false;
+  if (columns->fixed_bytes() + columns->json_bytes() > kMostGrowth * (framed->payload.size() + 16)) return false;
+  put_kept_message(kept, line);
+  if (checks_copy_ && !has_file_) RS_RETURN_IF_ERROR(check_copy(message));
+  return true;
+}
+
+Status ValueDecoder::decode(const KeptMessage& message, std::string* json) {
+  RS_RETURN_IF_ERROR(choose(message.id, message.topic));
+  return last_->compiled->decode(message.payload, framing(), kLargestLineLimitBytes - 1, json);
+}
+
+StatusOr<codecs::FieldColumns*> ValueDecoder::columns_of(const KeptMessage& message, std::span<const JsonPath> paths,
+                                                         std::string_view* body) {
+  RS_RETURN_IF_ERROR(choose(message.id, message.topic));
+  *body = message.payload;
+  return last_->compiled->columns_of(body, framing(), paths);
+}
+
+Status ValueDecoder::choose(std::string_view id, std::string_view topic) {
+  if (!has_file_) {
+    const std::string_view last_id = last_ == nullptr ? std::string_view() : last_->writer->id;
+    const bool is_last =
+        last_ != nullptr && last_id.starts_with(id) && (!has_ids_by_topic_ || last_id.substr(id.size()) == topic);
+    return is_last ? Ok() : select(id, topic);
   }
+  if (last_ != nullptr) return Ok();
+  RS_ASSIGN_OR_RETURN(compiled, compile_pinned_schema(codec_, settings_, schema_options(settings_)));
+  last_ = &entries_[""];
+  last_->compiled = std::move(compiled);
+  return Ok();
+}
+
+Status ValueDecoder::decode_bare(std::string_view value, std::string* json) {
+  RS_RETURN_IF_ERROR(choose("", ""));
   const Status decoded =
       last_->compiled->decode(value, MessageSchema::Framing::kBare, kLargestLineLimitBytes / 2, json);
   if (decoded.ok()) return Ok();

@@ -9,10 +9,12 @@
 #include <utility>
 
 #include "connectors/kafka/client.h"
+#include "connectors/kafka/kept_message.h"
 #include "connectors/kafka/line_format.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/schemas/registry.h"
 #include "connectors/kafka/schemas/writer_schema.h"
+#include "format/text/byte_vector.h"
 
 namespace rs {
 class ValueDecoder {
@@ -25,6 +27,12 @@ class ValueDecoder {
 
   // Appends the value as a JSON object. kBadMessage is the fault of the message, and any other error is not.
   Status decode(const KafkaMessage& message, std::string* json);
+  // Does the same, but makes the line of a KeptMessage. Returns false if the message is left to decode().
+  StatusOr<bool> keep(const KafkaMessage& message, std::string* line);
+  // These two read such a message. See MessageSchema::columns_of() for the second, which sets *body.
+  Status decode(const KeptMessage& message, std::string* json);
+  StatusOr<codecs::FieldColumns*> columns_of(const KeptMessage& message, std::span<const JsonPath> paths,
+                                             std::string_view* body);
   // These describe the message that decode() has just accepted. The schema is null if it is that of the file.
   const WriterSchemaPtr& schema() const { return last_->writer; }
   DataType row_type(const KafkaMessage& message);
@@ -44,7 +52,11 @@ class ValueDecoder {
     std::string fault = {};                          // Why the messages with this id cannot be decoded.
     std::set<std::string, std::less<>> copied = {};  // The records that check_copy() has accepted.
   };
+  MessageSchema::Framing framing() const {
+    return has_file_ ? MessageSchema::Framing::kBare : MessageSchema::Framing::kRegistry;
+  }
   Status decode_bare(std::string_view value, std::string* json);
+  Status choose(std::string_view id, std::string_view topic);  // Sets last_.
   Status select(std::string_view id, std::string_view topic);
   StatusOr<std::unique_ptr<MessageSchema>> compile(const SchemaText& writer, std::string_view topic) const;
   Status check_copy(const KafkaMessage& message);
@@ -63,6 +75,7 @@ class ValueDecoder {
   Entry* last_ = nullptr;                              // It is compiled.
   std::string awaited_, awaited_topic_;                // The id for which the last request has failed.
   std::string scratch_, warning_;
+  PaddedText padded_;
 };
 
 // Returns a message whose value is the key of this one. It borrows from both arguments.

@@ -1,0 +1,19 @@
+// The line that stands for a valid message of Avro or Protobuf until its split is read, so that it can be decoded
+// straight into vectors (docs/internals/design/0095-kept-messages.md). Digests and logs hold such lines.
+#pragma once
+#include <string>
+#include <string_view>
+
+#include "rows/value/arena.h"
+
+namespace rs {
+struct KeptMessage {
+  std::string_view id, topic;  // They name its schema. The id is empty for that of a file.
+  std::string_view payload;    // What follows the id.
+};
+
+constexpr char kKeptMessageMark = '\x01';  // The first byte of the line. All other lines of such a source are JSON.
+void put_kept_message(const KeptMessage& message, std::string* line);
+// The result lies in the arena, and PaddedText::kPadding bytes after it can be read. The line has no line feed.
+KeptMessage read_kept_message(std::string_view line, rows::Arena* arena);
+}  // namespace rs
