@@ -46,6 +46,8 @@ QUERIES = {
     "join": "SELECT country, count(*), sum(price) FROM visits JOIN visitors USING (visitor) GROUP BY ALL ORDER BY 1",
     "range join": "SELECT count(*) FROM spans a JOIN spans b ON a.begins BETWEEN b.begins AND b.ends",
 }
+WEIGHTED_JOBS = {"groups": "by visitor | stats n=count(), s=sum(width) | stats max(n), sum(s)",
+                 "a join": "join parquet:{}/visitors.parquet on visitor | stats count(country), sum(width)"}
 
 
 def generated(place: Place, rows: int) -> str:
@@ -68,7 +70,7 @@ def parquet(options: argparse.Namespace) -> Result:
 
 
 def costs(options: argparse.Namespace) -> Result:
-    """A state, ten times the rows, Avro, and writing Parquet"""
+    """A state, ten times the rows, weights, Avro, and writing Parquet"""
     with scratch(options) as place:
         install(place)
         large, small = generated(place, options.rows), generated(place, options.rows // 10)
@@ -89,6 +91,16 @@ def costs(options: argparse.Namespace) -> Result:
                            cwd=place.folder, check=True)
             return time.monotonic() - start
 
+        def verbs(setting: str, stages: str) -> float:
+            start = time.monotonic()
+            done = subprocess.run([place.binary, "run", "-q", f"parquet:{folder}/weights.parquet {setting} | {stages}"],
+                                  cwd=place.folder, check=True, capture_output=True)
+            check(results.setdefault(stages, done.stdout) == done.stdout, "weights of 1 change the answer")
+            return time.monotonic() - start
+
+        results: dict[str, bytes] = {}
+        subprocess.run([place.binary, "sql", "-q", f"COPY (SELECT 1 AS weight, visitor, width FROM '{small}/visits.parquet') "
+                                                   f"TO '{folder}/weights.parquet'"], cwd=place.folder, check=True)
         copy_to("visits.avro")
         copy_to("visits.jsonl")
         state = ("--state", place.path("scratch/state"), "--fresh", "--overwrite")
@@ -97,6 +109,10 @@ def costs(options: argparse.Namespace) -> Result:
             plain = partial(ours, large, "parquet", QUERIES[name])
             pairs[f"{name}: with `--state`; without"] = (partial(plain, *state), plain)
             pairs[f"{name}: all rows; a tenth"] = (plain, partial(ours, small, "parquet", QUERIES[name]))
+        for name, stages in WEIGHTED_JOBS.items():
+            stages = stages.format(small)
+            pairs[f"{name} of a tenth: with weights; appended"] = (partial(verbs, "changes=weights", stages),
+                                                                   partial(verbs, "", stages))
         pairs["an aggregate of a tenth: from Avro; from JSON"] = (partial(from_format, "avro"), partial(from_format, "jsonl"))
         pairs["a tenth to Parquet with zstd: RainStorm; DuckDB"] = (partial(copy_to, "copy.parquet"), partial(
             run_theirs, place, small, "parquet", f"COPY visits TO '{folder}/peer.parquet' (COMPRESSION zstd); SELECT 1"))
