@@ -124,8 +124,13 @@ StatusOr<int64_t> KeyedPartitions::oldest_waiting_time() {
 }
 
 Status KeyedPartitions::close_all_but(const Open* kept) {
-  const uint64_t largest_stored =
-      scratch() == nullptr ? UINT64_MAX : std::max<uint64_t>(scratch()->state_bytes() / 16, 2 * kSnapshotPieceBytes);
+  // A stored partition is read whole for one row. One that stays open takes a little memory, so their number is
+  // limited.
+  const auto largest_stored = [this]() -> uint64_t {
+    if (scratch() == nullptr) return UINT64_MAX;
+    const uint64_t budget = scratch()->state_bytes();
+    return std::max<uint64_t>(unclosed_bytes_ < budget / 64 ? 0 : budget / 16, 2 * kSnapshotPieceBytes);
+  };
   unclosed_bytes_ = 0;
   for (auto entry = open_.begin(); entry != open_.end();) {
     Open& open = entry->second;
@@ -134,7 +139,7 @@ Status KeyedPartitions::close_all_but(const Open* kept) {
       continue;
     }
     open_bytes_ -= open.bytes;
-    if (open.partition.bytes() + open.partition.disk_bytes() > largest_stored) {
+    if (open.partition.bytes() + open.partition.disk_bytes() > largest_stored()) {
       RS_RETURN_IF_ERROR(open.partition.spill());
       open.bytes = kOpenEntryBytes + entry++->first.size() + open.partition.bytes();
       open_bytes_ += open.bytes;
