@@ -43,9 +43,12 @@ KafkaSource::KafkaSource(const SourceContext& context, const ExternalEnd& end, c
       splits_(context, end_.url, access, &reading_, waits_of(kReplaying)),
       monitor_(context, end_.url, access, lag_group(end), waits_of(kMonitoring)),
       backoff_(context.clock, waits_of(kFetching)) {
-  if (reading_.format.keeps_messages)
-    rows_.emplace(reading_.format,
-                  columnar::plan_scan(context.graph.tasks.at(context.task.value), context.graph).paths);
+  if (!reading_.format.keeps_messages) return;
+  const Graph& graph = context.graph;
+  // Only the line of a kept message can show that it exceeds a limit that is lower than the default.
+  rows_.emplace(reading_.format, graph.max_line_bytes < kDefaultLineLimitBytes
+                                     ? std::nullopt
+                                     : columnar::plan_scan(graph.tasks.at(context.task.value), graph).paths);
 }
 
 Status KafkaSource::read(const Split& split, Purpose purpose, const Lines& lines) {
