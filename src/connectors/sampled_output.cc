@@ -4,11 +4,13 @@
 #include <vector>
 
 #include "engine/source_pipeline.h"
+#include "format/text/scan.h"
 
 namespace rs {
 namespace {
 constexpr uint64_t kSampledSplitBytes = 64U << 10U;
 constexpr size_t kMostSampledSplits = 8;
+constexpr uint64_t kSampledLines = 1024;  // Of each split, because one of Parquet may be a whole row group.
 
 struct ByteCounter final : ChunkSink {
   void made(size_t /*out*/, Chunk chunk) override { bytes += chunk.payload->size(); }
@@ -43,19 +45,30 @@ std::optional<uint64_t> sampled_output_bytes(const Graph& job, TaskId task, size
   if (!sample) return std::nullopt;
   ByteCounter sent;
   SourcePipeline pipeline(job, job.tasks[task.value], &sent);
-  uint64_t read_bytes = 0;
+  double read_bytes = 1;
   for (const Split& split : sample->splits) {
-    pipeline.begin(Epoch(1), {.split = split.number}, source->name(split.file), input);
+    uint64_t all_lines = 0;
+    uint64_t passed_lines = 0;
+    const auto count = [&all_lines](uint64_t, std::string_view lines) {
+      all_lines += count_newlines(lines);
+      return Ok();
+    };
     const auto pass = [&](uint64_t offset, std::string_view lines) {
+      if (passed_lines >= kSampledLines) return absl::CancelledError();
+      passed_lines += count_newlines(lines);
       return pipeline.lines(file_of_input(input, split.file), offset, lines, source->typed_rows(split));
     };
-    if (!source->read(split, Source::Purpose::kProcess, pass).ok()) return std::nullopt;
+    pipeline.begin(Epoch(1), {.split = split.number}, source->name(split.file), input);
+    Status status = source->read(split, Source::Purpose::kCount, count);
+    status.Update(source->read(split, Source::Purpose::kProcess, pass));
+    if (!status.ok() && !absl::IsCancelled(status)) return std::nullopt;
     pipeline.end_split();
-    read_bytes += split.end - split.begin;
+    read_bytes += static_cast<double>((split.end - split.begin) * passed_lines) /
+                  static_cast<double>(std::max<uint64_t>(all_lines, 1));
   }
   pipeline.end_epoch();
   // A sample without a match proves only that matches are rare.
-  const double share = static_cast<double>(sent.bytes + 64) / static_cast<double>(std::max<uint64_t>(read_bytes, 1));
+  const double share = static_cast<double>(sent.bytes + 64) / read_bytes;
   return static_cast<uint64_t>(share * static_cast<double>(sample->all_bytes));
 }
 }  // namespace rs

@@ -88,6 +88,7 @@ class ShipperSource final : public Source {
   std::string_view partition_name(const Split& split) override { return logs_->partition_name(split); }
   std::string position() override { return logs_->position(); }
   bool is_complete(std::string_view position) const override { return logs_->is_complete(position); }
+  void require_complete_position() override { logs_->require_complete_position(); }
   bool fetch(const Split& split) override { return logs_->fetch(split); }
   void release(const Split& split) override { logs_->release(split); }
   Status read(const Split& split, Purpose purpose, const Lines& lines) override {
