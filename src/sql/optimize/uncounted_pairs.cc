@@ -69,7 +69,7 @@ void test_uncounted_pairs(std::vector<RelationPtr>* roots, PlanBuilder* builder)
     RelationPtr& result = replaced[relation.get()];
     const auto kept = kept_sides.find(relation.get());
     if (kept == kept_sides.end()) {
-      result = inputs == relation->inputs ? relation : builder->with_inputs(*relation, std::move(inputs));
+      result = inputs == relation->inputs ? relation : builder->with_inputs(*relation, inputs);
       continue;
     }
     const RelationPtr& tested = inputs[1 - kept->second];
