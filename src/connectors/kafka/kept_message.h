@@ -9,11 +9,11 @@
 namespace rs {
 struct KeptMessage {
   std::string_view id, topic;  // They name its schema. The id is empty for that of a file.
-  std::string_view payload;    // What follows the id.
+  std::string_view payload;    // What follows the id. PaddedText::kPadding bytes after it can be read.
 };
 
 constexpr char kKeptMessageMark = '\x01';  // The first byte of the line. All other lines of such a source are JSON.
 void put_kept_message(const KeptMessage& message, std::string* line);
-// The result lies in the arena, and PaddedText::kPadding bytes after it can be read. The line has no line feed.
+// The result lies in the arena. The line has no line feed.
 KeptMessage read_kept_message(std::string_view line, rows::Arena* arena);
 }  // namespace rs
