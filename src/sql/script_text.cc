@@ -22,8 +22,10 @@ bool looks_like_sql(std::string_view text) {
   int depth = 0;
   for (rows::Lexeme word = word_after(text, first.end); word.kind != rows::Lexeme::Kind::kEnd;
        word = word_after(text, word.end)) {
-    if (word.kind == rows::Lexeme::Kind::kInvalid) return false;  // Such as a pipe, or the colon of a sink.
-    depth += (word.keyword == "(") - (word.keyword == ")");
+    const bool is_of_job = depth == 0 && (word.keyword == "|" || word.keyword == ":");  // A pipe, or a sink.
+    if (word.kind == rows::Lexeme::Kind::kInvalid || is_of_job) return false;
+    if (word.kind == rows::Lexeme::Kind::kSign)
+      depth += int{word.keyword.find_first_of("([{") == 0} - int{word.keyword.find_first_of(")]}") == 0};
     if (word.keyword == "select" || word.keyword == ";" || (word.keyword == "from" && depth == 0)) return true;
     if (takes_source && word.kind == rows::Lexeme::Kind::kText) return true;
   }

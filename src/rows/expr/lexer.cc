@@ -18,7 +18,9 @@ namespace {
 constexpr std::string_view kLexedSigns[] = {
     "->>", "->", "==", "::", "**", "//", "||", "<=", ">=", "<>", "!=", "!~", "(", ")",
     "[",   "]",  ",",  "+",  "-",  "*",  "/",  "%",  "^",  "=",  "<",  ">",  "~"};
-constexpr std::string_view kSqlSigns[] = {";", ".", "=>"};
+// SQL has these too. The first are tried before the signs above, and the second after them.
+constexpr std::string_view kSqlSigns[] = {";", ".", "=>", ":=", "<<", ">>", "^@", "@>", "<@"};
+constexpr std::string_view kShortSqlSigns[] = {"{", "}", ":", "&", "|", "?", "$"};
 
 // Signs of other languages.
 struct ForeignSign {
@@ -117,7 +119,7 @@ class Lexer {
       if (std::optional<std::string> content = read_quoted()) token_.text = *std::move(content);
       return;
     }
-    if (read_sign(kLexedSigns)) return;
+    if (read_sign(kLexedSigns) || (is_sql_ && read_sign(kShortSqlSigns))) return;
     const auto* stray = std::ranges::find(kStrayCharacters, rest.substr(0, 1), &ForeignSign::sign);
     const bool visible = absl::ascii_isgraph(static_cast<unsigned char>(peek()));
     reject(at_ + 1, visible ? std::string("unexpected ") + peek() : "unexpected control character",
@@ -201,13 +203,15 @@ class Lexer {
     static const RE2 iso_date(R"((?:19|20)\d\d-(?:0\d|1[0-2])-[0-3]\d\b)");
     static const RE2 duration(R"((?:\d+(?:\.\d+)?(?:ns|us|ms|s|m|h|d|w))+)");
     static const RE2 number(R"((?:\d+(?:_\d+)*(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?)");
+    static const RE2 clock(R"(\d\d?:\d\d(?::\d\d)?(?:\s+[a-zA-Z]|\s*[;)]|\s*$))");  // As opposed to a slice.
     const size_t as_duration = match(duration);
     const size_t size = std::max(as_duration, match(number));
     RS_CHECK(size > 0, "a digit starts a number");
     const char after = peek(size);
     if (match(is_sql_ ? iso_date : date) > 0)
       return reject_value(" would be read as arithmetic", "; for arithmetic, add spaces");
-    if (is_name_character(after) || after == '.' || (after == ':' && peek(size + 1) != ':'))
+    const bool is_clock = is_sql_ ? match(clock) > 0 : after == ':' && peek(size + 1) != ':';
+    if (is_name_character(after) || after == '.' || is_clock)
       return reject_value(" is neither a number nor a duration", "; durations have the units us, ms, s, m, h, d and w");
     if (!is_sql_ && as_duration != size && peek() == '0' && digit_at(1))
       return reject_value(" has a leading zero", "; for a number, leave out the zero");

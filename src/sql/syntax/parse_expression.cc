@@ -33,6 +33,7 @@ Syntax ScriptParser::operand() {
   }
   if (at("array") && peek().keyword == "[") advance();
   if (at("[")) return list_literal();
+  if (at("{")) return struct_literal();
   if (at_typed_literal()) return typed_literal();
   if (is_reserved_word(token_.keyword)) {
     fail_expected("a value", absl::StrCat("if this is the name of a column, write \"", token_.text, "\""));
@@ -55,6 +56,22 @@ Syntax ScriptParser::list_literal() {
   std::vector<Syntax> elements = at("]") ? std::vector<Syntax>() : expressions();
   expect("]", "add the closing ]");
   return call("list_value", begin, std::move(elements));
+}
+
+// The arguments of the result are the name of each member, as a text, and its value.
+Syntax ScriptParser::struct_literal() {
+  constexpr std::string_view kForm = "write {'name': VALUE, ...}";
+  const uint32_t begin = token_.begin;
+  advance();
+  std::vector<Syntax> members;
+  do {
+    const Name name = token_.kind == Lexeme::Kind::kText ? quoted_text("a name", kForm) : identifier("a name");
+    members.push_back(literal(rows::Type::kText, name.text, name.at));
+    expect(":", kForm);
+    members.push_back(expression());
+  } while (accept(",") && !at("}"));
+  expect("}", kForm);
+  return call("struct_pack", begin, std::move(members));
 }
 
 Syntax ScriptParser::function(const std::string& name, uint32_t begin) {

@@ -57,6 +57,7 @@ class ScriptParser final : public rows::SyntaxParser {
   Syntax keyword_function(const std::string& name, uint32_t begin);
   Syntax trim_function(uint32_t begin);
   Syntax list_literal();
+  Syntax struct_literal();
   Syntax with_null_order(Syntax tree) const;  // Applies default_null_order to all order keys in the tree.
   std::vector<Syntax> expressions();
   bool at_identifier() const;
