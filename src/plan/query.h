@@ -42,10 +42,17 @@ struct StageOrigin {
   void rename_results(std::vector<std::string>* names) const;
 };
 
+// What now() and random() follow from. A job keeps it from its first start, if it calls either.
+struct QueryStart {
+  int64_t micros = 0;  // Since 1970. Zero: the job has none.
+  uint64_t seed = 0;
+};
+
 struct JobQuery {
   // For each source, by its one-liner: a kStruct with the types that samples have given to its columns.
   std::map<std::string, DataType> sampled_types = {};
   std::string listed_text = {};  // What the user has typed, cut for lists.
+  QueryStart start = {};
 };
 
 // The part of a job that its one-liner lacks.

@@ -4,7 +4,10 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
@@ -47,9 +50,40 @@ struct Compilation {
   Status planner_error = {};
 };
 
+void optimize(std::vector<RelationPtr>* roots, PlanBuilder* builder) {
+  push_filters(roots, builder);
+  test_uncounted_pairs(roots, builder);
+  lower(roots, builder);
+}
+
+// The one column of `result` has an x and hexadecimal digits, which no format of the output changes.
+StatusOr<std::vector<std::string>> run_query(Sink result, PlanBuilder builder,
+                                             const std::shared_ptr<const QueryScript>& source,
+                                             const CompileOptions& options) {
+  std::vector<RelationPtr> roots = {result.relation};
+  optimize(&roots, &builder);
+  RS_RETURN_IF_ERROR(builder.error());
+  result.relation = roots[0];
+  const BoundScript bound{.sinks = {std::move(result)}};
+  const Pipeline stages =
+      Emitter(bound, "sql_", Emitter::StandardOutput::kRows, source, options.revision, &builder).job();
+  RS_RETURN_IF_ERROR(builder.error());
+  RS_ASSIGN_OR_RETURN(job, job_of(stages.tree()));
+  if (!options.run_job || job.reads_stdin())
+    return make_error(ErrorId::kQuery, "here, PIVOT cannot read its input twice to find its columns",
+                      {{"next", "list them: ON a IN ('x', 'y')"}});
+  job.text = one_line(job);
+  RS_ASSIGN_OR_RETURN(output, options.run_job(std::move(job)));
+  std::vector<std::string> values;
+  for (absl::string_view line : absl::StrSplit(output, '\n'))
+    if (absl::ConsumePrefix(&line, "x")) values.push_back(absl::HexStringToBytes(line));
+  return values;
+}
+
 // `pipe` is the job before the verb `sql`, or null. Each error has its offset in the script.
 StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, const InspectSource& inspect,
-                              const JobSpec* pipe, const std::string& prefix, const CompileOptions& options) {
+                              const JobSpec* pipe, const std::string& prefix, const CompileOptions& options,
+                              bool fixes_now = true) {
   const std::string_view text = source->text;
   JobQuery query{.sampled_types = options.sampled_types};
   RS_ASSIGN_OR_RETURN(script, parse_script(text));
@@ -57,18 +91,26 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   builder.rules = &rules_of({.number = options.revision});
   builder.has_join_types = builder.rules->joins_ranges && !options.is_for_spark && !options.emits_changes;
   builder.accumulates_values = builder.rules->accumulates_values && !options.is_for_spark && !options.emits_changes;
-  Binder binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, &builder);
+  builder.will_emit_changes = options.emits_changes;
+  if (options.start.micros != 0 && builder.rules->has_column_types) {
+    builder.random_seed = options.start.seed;
+    if (fixes_now) builder.now_micros = options.start.micros;
+  }
+  const RunQuery run = [&](const Sink& result) { return run_query(result, builder, source, options); };
+  Binder binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, run, &builder);
   BoundScript bound = binder.bind();
   RS_RETURN_IF_ERROR(builder.error());
+  if (builder.uses_start) query.start = options.start;
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};
   if (bound.sinks.empty()) return Compilation{std::move(compiled)};
   std::vector<RelationPtr> roots;
   for (const Sink& sink : bound.sinks) roots.push_back(sink.relation);
   builder.emits_changes = options.emits_changes;
   builder.has_live_source = std::ranges::any_of(roots, &Relation::is_live);
-  push_filters(&roots, &builder);
-  test_uncounted_pairs(&roots, &builder);
-  lower(&roots, &builder);
+  // Only binding shows that a job is live, and that now() must therefore advance.
+  if (builder.has_live_source && builder.uses_start && fixes_now)
+    return compile(source, inspect, pipe, prefix, options, false);
+  optimize(&roots, &builder);
   RS_RETURN_IF_ERROR(builder.error());
   binder.take_optimized(roots, &bound);
   RS_RETURN_IF_ERROR(builder.error());

@@ -45,6 +45,10 @@ struct CompileOptions {
   std::map<std::string, DataType> sampled_types = {};
   uint32_t hidden_bytes = 0;  // See QueryScript.
   bool is_for_spark = false;  // The stages are to be translated, and Spark lacks some of the aggregates.
+  // Without it, now() can only limit a time in a filter, and random() is refused.
+  QueryStart start = {};
+  // Runs a finite job and returns its standard output. With it, PIVOT can find its columns.
+  std::function<StatusOr<std::string>(JobSpec job)> run_job = nullptr;
 };
 
 // A key of the last ORDER BY. Rows that change have no order, but a display of them can have one.

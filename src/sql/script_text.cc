@@ -1,6 +1,8 @@
 // The parts of compile.h that only look at words.
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "rows/expr/lexer.h"
 #include "sql/compile.h"
 #include "sql/syntax/ast.h"
@@ -14,9 +16,15 @@ rows::Lexeme word_after(std::string_view text, size_t at) { return rows::next_le
 bool looks_like_sql(std::string_view text) {
   text = text.substr(0, kMaxScriptBytes);
   const rows::Lexeme first = word_after(text, text.starts_with("\xef\xbb\xbf") ? 3 : 0);
-  constexpr std::string_view kFirstWords[] = {"with",   "create", "copy", "explain",  "from",
-                                              "values", "select", "set",  "describe", "("};
+  constexpr std::string_view kFirstWords[] = {"with", "create",   "copy", "explain", "from",    "values",   "select",
+                                              "set",  "describe", "(",    "pivot",   "unpivot", "summarize"};
   if (std::ranges::count(kFirstWords, std::string_view(first.keyword)) == 0) return false;
+  if (first.keyword.ends_with("pivot") || first.keyword == "summarize") {  // A verb or a program may have this name.
+    const std::string_view rest = text.substr(word_after(text, first.end).begin);
+    return text.find('|') == text.npos &&
+           (rest.starts_with('(') || rest.starts_with('\'') || rest.starts_with("SELECT")) &&
+           (first.keyword == "summarize" || absl::StrContains(absl::AsciiStrToLower(std::string(rest)), " on "));
+  }
   if (first.keyword == "(" || (first.text != first.keyword && first.end < text.size())) return true;
   const bool takes_source = first.keyword == "from" || first.keyword == "copy" || first.keyword == "describe";
   int depth = 0;
@@ -46,14 +54,15 @@ std::vector<std::string_view> split_statements(std::string_view text) {
 }
 
 std::vector<std::string_view> keywords() {
-  return {"ALL",       "AND",   "ANTI",    "ANY",       "AS",      "ASC",    "ASOF",    "BETWEEN",   "BY",
-          "CASE",      "CAST",  "COPY",    "CREATE",    "CROSS",   "CUBE",   "CURRENT", "DESC",      "DESCRIBE",
-          "DISTINCT",  "ELSE",  "END",     "EXCEPT",    "EXCLUDE", "EXISTS", "EXPLAIN", "FILTER",    "FOLLOWING",
-          "FROM",      "FULL",  "GROUP",   "GROUPING",  "HAVING",  "ILIKE",  "IN",      "INNER",     "INTERSECT",
-          "INTERVAL",  "IS",    "JOIN",    "LATERAL",   "LEFT",    "LIKE",   "LIMIT",   "NATURAL",   "NOT",
-          "NULL",      "NULLS", "OFFSET",  "ON",        "OR",      "ORDER",  "OVER",    "PARTITION", "PRECEDING",
-          "QUALIFY",   "RANGE", "REPLACE", "RIGHT",     "ROLLUP",  "ROWS",   "SELECT",  "SEMI",      "SET",
-          "TABLE",     "THEN",  "TO",      "UNBOUNDED", "UNION",   "UNNEST", "USING",   "VALUES",    "VIEW",
-          "WATERMARK", "WHEN",  "WHERE",   "WINDOW",    "WITH"};
+  return {"ALL",       "AND",    "ANTI",    "ANY",       "AS",      "ASC",     "ASOF",    "BETWEEN",   "BY",
+          "CASE",      "CAST",   "COPY",    "CREATE",    "CROSS",   "CUBE",    "CURRENT", "DESC",      "DESCRIBE",
+          "DISTINCT",  "ELSE",   "END",     "EXCEPT",    "EXCLUDE", "EXISTS",  "EXPLAIN", "FILTER",    "FOLLOWING",
+          "FROM",      "FULL",   "GROUP",   "GROUPING",  "HAVING",  "ILIKE",   "IN",      "INNER",     "INTERSECT",
+          "INTERVAL",  "IS",     "JOIN",    "LATERAL",   "LEFT",    "LIKE",    "LIMIT",   "NATURAL",   "NOT",
+          "NULL",      "NULLS",  "OFFSET",  "ON",        "OR",      "ORDER",   "OVER",    "PARTITION", "PRECEDING",
+          "QUALIFY",   "RANGE",  "REPLACE", "RIGHT",     "ROLLUP",  "ROWS",    "SELECT",  "SEMI",      "SET",
+          "TABLE",     "THEN",   "TO",      "UNBOUNDED", "UNION",   "UNNEST",  "USING",   "VALUES",    "VIEW",
+          "WATERMARK", "WHEN",   "WHERE",   "WINDOW",    "WITH",    "COLUMNS", "MACRO",   "PIVOT",     "RECURSIVE",
+          "SUMMARIZE", "UNPIVOT"};
 }
 }  // namespace rs::sql

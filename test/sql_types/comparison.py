@@ -7,7 +7,7 @@ import re
 import subprocess
 import tempfile
 from dataclasses import dataclass
-from datetime import date, datetime
+from datetime import date, datetime, time
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -31,6 +31,13 @@ def same_value(ours: Any, theirs: Any) -> bool:
     """JSON has no times, and one kind of number. Apart from that, the kinds must agree."""
     if isinstance(theirs, list):
         return isinstance(ours, list) and same_row(ours, theirs)
+    if isinstance(theirs, dict):
+        return isinstance(ours, dict) and len(ours) == len(theirs) and all(
+            same_value(ours.get(str(key).lower() if isinstance(key, bool) else str(key)), value) for key, value in theirs.items())
+    if isinstance(theirs, str) and isinstance(ours, (list, dict)):  # DuckDB gives the text of a value of the type JSON.
+        return theirs[:1] in ("[", "{") and bool(ours == json.loads(theirs, parse_float=Decimal))
+    if isinstance(ours, str) and isinstance(theirs, time):
+        return ours == theirs.isoformat()
     if isinstance(theirs, (int, float, Decimal)) and not isinstance(theirs, bool):
         if isinstance(ours, bool) or not isinstance(ours, (int, float, Decimal)):
             return False

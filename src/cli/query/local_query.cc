@@ -66,6 +66,9 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     Query to_run = query;
     to_run.is_for_spark = is_for_spark(to->command, options);
     continue_stored_job(options, run, backend.directory, &to_run);
+    to_run.allow_running(cluster_connector(options.cluster, options.node, console, backend), console, backend);
+    // A saved or exported job starts at another time, and perhaps many times.
+    if (!options.save.empty() || to->command == Invocation::Command::kExport) to_run.earlier.start = {};
     to_run.emits_changes = !options.emit.empty();
     to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&
                          !options.json && options.emit.empty() && !options.engine.starts_with("spark");

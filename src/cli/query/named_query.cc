@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "cli/client/download.h"
 #include "cli/client/job_revision.h"
+#include "cli/client/submit_table.h"
 #include "cli/client/upload.h"
 #include "cli/json.h"
 #include "cli/query/sources.h"
@@ -80,6 +81,10 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
     // A command of 0.4.0 has compiled the job's query, and the keys must keep the form that it gave them.
     if (!known.empty() && plan->definition && !plan->definition->query) to_compile.revision = kRevision040;
   }
+  const ClusterCall call = [client](const storage::Request& request, const auto&) {
+    return storage_calls(client)(request);
+  };
+  to_compile.allow_running([call] { return call; }, console, client->backend());
   RS_ASSIGN_OR_RETURN(compiled,
                       compile_query(to_compile, sources_of_submit(console, client), client->backend().directory));
   // While an update is pending, the node also accepts the job that it leads to.

@@ -45,6 +45,29 @@ void Query::continue_job(uint32_t its_revision, const JobSpec* definition) {
   if (definition != nullptr && definition->query) earlier = *definition->query;
 }
 
+void Query::allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend) {
+  if (earlier.start.micros == 0 && backend.wall_ns && backend.random)
+    earlier.start = {backend.wall_ns() / 1000, backend.random()};
+  run_job = [connect, &console, files = backend.directory](JobSpec each) -> StatusOr<std::string> {
+    resolve_local_programs(&each, console, files);
+    std::string output;
+    const RunWatch watch{.open_result = [](const ResultShape&) { return Ok(); },
+                         .result =
+                             [&output](std::string_view bytes) {
+                               output += bytes;
+                               return Ok();
+                             },
+                         .open_other_result = [](const JobSpec&) { return true; }};
+    const RunOptions options{
+        .job = each, .line = each.text, .working_directory = console.working_directory, .connect = connect};
+    RS_ASSIGN_OR_RETURN(report, rs::run_job(options, watch));
+    if (report.end != RunEnd::kFinished)
+      return make_error(ErrorId::kQuery, "the search for the columns of PIVOT was interrupted",
+                        {{"next", "run the query again"}});
+    return output;
+  };
+}
+
 std::string Query::identity() const { return std::string(absl::StripAsciiWhitespace(text)); }
 
 bool names_script(const std::string& word, io::Directory* files) {
@@ -85,7 +108,9 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
                               .revision = query.revision,
                               .sampled_types = query.earlier.sampled_types,
                               .hidden_bytes = static_cast<uint32_t>(query.definitions.size()),
-                              .is_for_spark = query.is_for_spark};
+                              .is_for_spark = query.is_for_spark,
+                              .start = query.earlier.start,
+                              .run_job = query.run_job};
   if (query.job) {
     RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
     options.path = {};
@@ -108,7 +133,9 @@ StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& 
     return make_error(ErrorId::kQuery, "the script has no query, so there is nothing to run",
                       {{"next", "end it with a SELECT, or with COPY ... TO 'SINK'"}});
   JobSpec job = *compiled.job;
-  if (job.query) job.query = std::make_shared<const JobQuery>(JobQuery{job.query->sampled_types, cut_for_lists(query)});
+  if (job.query)
+    job.query =
+        std::make_shared<const JobQuery>(JobQuery{job.query->sampled_types, cut_for_lists(query), job.query->start});
   if (query.is_piped && job.reads_stdin())
     return make_error(ErrorId::kOptionClash, "standard input holds the script, so the query cannot read rows from it",
                       {{"next", "give the script as an argument, or with -f FILE"}});

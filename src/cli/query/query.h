@@ -5,6 +5,7 @@
 
 #include "cli/client/backend.h"
 #include "cli/console.h"
+#include "embedded/run.h"
 #include "plan/job.h"
 #include "sql/compile.h"
 
@@ -19,9 +20,12 @@ struct Query {
   std::string definitions = {};          // The statements that were entered at the prompt before `text`.
   uint32_t revision = kCurrentRevision;  // Of the job that it updates or restores, if any.
   JobQuery earlier = {};                 // The same job's.
+  std::function<StatusOr<std::string>(JobSpec job)> run_job = nullptr;  // See sql::CompileOptions.
 
   // The query is compiled by the rules and with the types of a stored plan, whose definition may be null.
   void continue_job(uint32_t its_revision, const JobSpec* definition);
+  // Lets the query use the clock, a seed and jobs of its own. Call it after continue_job(), whose clock and seed stay.
+  void allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend);
   bool is_script() const { return !job; }
   // A state or a named job keeps its plan for as long as this stays the same.
   std::string identity() const;

@@ -1,23 +1,18 @@
 #include "cli/query/sql_completion.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
-#include "rows/functions/function.h"
 #include "sql/compile.h"
+#include "sql/syntax/sql_functions.h"
 
 namespace rs {
 namespace {
-// The common functions over several rows. rows::all_functions() has only those of one row.
-constexpr std::array<std::string_view, 24> kRowSetFunctions = {
-    "count",  "count_if", "sum",         "avg",        "min",        "max",    "median",     "quantile",
-    "stddev", "variance", "arg_min",     "arg_max",    "row_number", "rank",   "dense_rank", "ntile",
-    "lag",    "lead",     "first_value", "last_value", "unnest",     "tumble", "hop",        "session"};
+constexpr std::string_view kWindowTables[] = {"tumble", "hop", "session"};
 
 bool is_sql_letter(char c) { return absl::ascii_isalnum(c) || c == '_' || (c & 0x80) != 0; }
 
@@ -99,9 +94,9 @@ io::Completion complete_sql_word(const std::string& begun, bool follows_dot, con
     if (absl::StartsWithIgnoreCase(spelled, begun)) candidates[spelled] = ending;
   };
   if (!follows_dot && !begun.empty()) {
-    for (const rows::Function& function : rows::all_functions())
-      if (!function.usage.empty()) offer(function.name, "(");
-    for (const std::string_view function : kRowSetFunctions) offer(function, "(");
+    for (const rows::Description* about : sql::function_descriptions())
+      if (std::ranges::all_of(about->name(), is_sql_letter)) offer(about->name(), "(");
+    for (const std::string_view function : kWindowTables) offer(function, "(");
     for (const std::string_view keyword : sql::keywords()) offer(keyword, " ");
   }
   const auto is_plain = [](char c) { return is_sql_letter(c) || c == '.'; };

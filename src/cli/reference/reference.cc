@@ -34,6 +34,7 @@ std::string reference_text(std::span<const ReferenceGroup> groups, size_t column
     if (!group.text.empty()) page += with_margin(wrapped(group.text, columns - kUsageMargin), kUsageMargin) + "\n";
     for (const ReferenceEntry& entry : group.entries) {
       page += with_margin(std::string(entry.usage), kUsageMargin);
+      page += with_margin(std::string(entry.types), kTextMargin);
       page += with_margin(wrapped(on_one_line(entry.text), columns - kTextMargin), kTextMargin);
       page += with_margin(std::string(entry.example), kExampleMargin);
     }
@@ -47,6 +48,7 @@ std::string reference_json(std::span<const ReferenceGroup> groups) {
                  .text("usage", entry.usage)
                  .text("text", on_one_line(entry.text))
                  .text("example", entry.example)
+                 .text("types", entry.types)
                  .str();
   };
   return absl::StrJoin(groups, ",", [&append_entry](std::string* json, const ReferenceGroup& group) {

@@ -8,8 +8,10 @@
 
 namespace rs {
 struct ReferenceEntry {
-  std::string_view usage, text;
-  std::string_view example;  // A script for a statement, a job for a verb, and an expression of SQL for a function.
+  std::string_view usage;
+  std::string text;
+  std::string_view example;     // A script for a statement, a job for a verb, and an expression of SQL for a function.
+  std::string_view types = {};  // Of a function. See rows::Description.
 };
 
 struct ReferenceGroup {

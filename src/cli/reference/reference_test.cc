@@ -22,7 +22,7 @@ TEST(Reference, EveryDocumentedFunctionHasAnEntry) {
   for (const ReferenceGroup& group : function_reference())
     for (const ReferenceEntry& entry : group.entries) usages.insert(entry.usage);
   for (const rows::Function& function : rows::all_functions())
-    EXPECT_TRUE(function.usage.empty() || usages.contains(function.usage)) << function.name;
+    EXPECT_TRUE(function.about.usage.empty() || usages.contains(function.about.usage)) << function.name;
 }
 }  // namespace
 }  // namespace rs

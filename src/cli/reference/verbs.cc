@@ -44,6 +44,7 @@ constexpr VerbExample kVerbExamples[] = {
     {"sort [OPTIONS]", "file:teams.csv | sort -r"},
     {"sort A [desc], ...", "csv:teams.csv | sort team desc"},
     {"limit N [offset M]", "csv:sales.csv | limit 1 offset 2"},
+    {"recurse A = E, ...", "range:1 | select n = 1 | recurse n = n * 2, while(n < 8)"},
     {"sql \"QUERY\"", "csv:sales.csv | sql \"SELECT max(amount) FROM input\""},
 };
 }  // namespace
@@ -53,7 +54,8 @@ std::vector<ReferenceGroup> verb_reference() {
   for (const OperatorDescriptor& folder : operator_descriptors()) {
     for (const VerbHelp& row : folder.help) {
       const auto* const example = std::ranges::find(kVerbExamples, row.usage, &VerbExample::first);
-      group.entries.push_back({row.usage, row.text, example == std::end(kVerbExamples) ? "" : example->second});
+      group.entries.push_back(
+          {row.usage, std::string(row.text), example == std::end(kVerbExamples) ? "" : example->second});
     }
   }
   return {group};

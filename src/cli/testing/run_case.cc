@@ -96,8 +96,10 @@ class CaseRun {
  private:
   StatusOr<ScriptedResult> execute() {
     if (query_) {
+      Query at_start = *query_;
+      at_start.earlier.start = {.micros = test_.wall_ns / 1000};
       RS_ASSIGN_OR_RETURN(compiled, compile_query(
-                                        *query_, [this](JobSpec* job) { return inspect(job); }, files_));
+                                        at_start, [this](JobSpec* job) { return inspect(job); }, files_));
       RS_ASSIGN_OR_RETURN(job, compiled_job(compiled, *query_, console_, files_));
       run_.job = std::move(job);
     }

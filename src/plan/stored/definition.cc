@@ -37,6 +37,7 @@ struct StoredQuery {
   std::vector<StoredOrigin> origins;
   std::vector<DataType> sampled_types;
   std::string listed_text;
+  QueryStart start;
 };
 
 template <class Copier>
@@ -283,6 +284,8 @@ void copy_fields(Copier& copier, StoredQuery& query, stored::Query& message) {
   RS_COPY_MESSAGES(query.origins, origins);
   RS_COPY_MESSAGES(query.sampled_types, sampled_types);
   RS_COPY_VALUE(query.listed_text, listed_text);
+  RS_COPY_VALUE(query.start.micros, start_micros);
+  RS_COPY_VALUE(query.start.seed, seed);
 }
 
 namespace {
@@ -379,6 +382,7 @@ std::string encode_query(const QueryFacts& facts) {
     if (facts.operands[i]) query.origins.at(i).operands = *facts.operands[i];
   for (const auto& [source, columns] : facts.query->sampled_types) query.sampled_types.push_back(columns.named(source));
   query.listed_text = facts.query->listed_text;
+  query.start = facts.query->start;
   stored::Query message;
   DefinitionCopier<true>().message(query, message);
   return message.SerializeAsString();
@@ -393,7 +397,7 @@ Status decode_query(std::string_view bytes, JobSpec* job) {
   if (query.origins.size() != job->stages.size()) return damaged_definition();
   std::vector<std::shared_ptr<const QueryScript>> scripts;
   for (QueryScript& script : query.scripts) scripts.push_back(std::make_shared<const QueryScript>(std::move(script)));
-  JobQuery types{.listed_text = query.listed_text};
+  JobQuery types{.listed_text = query.listed_text, .start = query.start};
   for (const DataType& columns : query.sampled_types) types.sampled_types[columns.name] = columns.named("");
   QueryFacts facts{.query = std::make_shared<const JobQuery>(std::move(types))};
   for (auto& [script, origin, operands] : query.origins) {

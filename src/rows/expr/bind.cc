@@ -40,12 +40,13 @@ bool compares_values(std::string_view function) {
 Status unrepeatable_error(const Syntax& tree) {
   if (tree.text == "now")
     return expression_error(tree.at, "now() is allowed only in a filter, because a replay must compute the same values",
-                            "compare it with a time, as in: where ts > now() - interval 1 hour");
+                            "compare it with a time, as in: where ts > now() - interval 1 hour; SQL takes it anywhere "
+                            "if the job is finite, and is neither saved nor exported");
   const bool is_random = tree.text.find("rand") != std::string::npos || tree.text == "uuid";
   return expression_error(
       tree.at, "`" + tree.text + "` is not available, because a replay after a crash must compute the same values",
       is_random
-          ? "derive the value from a column, for example id % 100 < 5 for a sample"
+          ? "derive the value from a column, as in hash(id) % 100 < 5, or use SQL, which stores a seed"
           : "write the time into the job, as in timestamp '2026-03-01 10:00:00'; `date -u` prints the current one");
 }
 
@@ -56,7 +57,7 @@ Status unknown_function_error(const Syntax& call) {
                             "write TIME + interval 1 month, or use days");
   std::vector<std::string_view> known = {"if", "coalesce", "cast", "try_cast", "extract"};
   for (const Function& function : all_functions())
-    if (!function.usage.empty()) known.push_back(function.name);
+    if (!function.about.usage.empty()) known.push_back(function.name);
   known.insert(known.end(), aggregate_names().begin(), aggregate_names().end());
   const std::string meant(nearest(call.text, known));
   std::string next = meant.empty() ? "`rainstorm help expressions` lists the functions" : "did you mean " + meant + "?";
@@ -84,7 +85,7 @@ Status check_arity(const Syntax& call, const Function& function, uint32_t hidden
     count += (most == least + 1 ? " or " : " to ") + std::to_string(most);
   const char* noun = count == "1" || count == "at least 1" ? " argument, not " : " arguments, not ";
   return expression_error(call.at, "`" + call.text + "` takes " + count + noun + std::to_string(call.arguments.size()),
-                          function.usage.empty() ? "" : "write " + std::string(function.usage));
+                          function.about.usage.empty() ? "" : "write " + std::string(function.about.usage));
 }
 
 class Binder {
@@ -272,7 +273,8 @@ class Binder {
     std::vector<Argument> constants;
     for (const ArgumentShape& shape : shapes)
       if (shape.constant) constants.push_back({.values = &*shape.constant, .mask = 0});
-    if (constants.size() < shapes.size()) return append(std::move(node), function.result, offset);
+    if (constants.size() < shapes.size() || takes_lambda(function.name) || function.name == kLambdaArgumentCall)
+      return append(std::move(node), function.result, offset);
 
     const uint32_t only_row[] = {0};
     Value value;

@@ -126,6 +126,8 @@ Evaluator::Evaluator(const Expression& expression) : nodes_(expression.nodes), s
         state.only_varying = std::ranges::find_if(node.arguments, varies) - node.arguments.begin();
     }
   }
+  std::vector<uint32_t> enclosing;
+  connect_lambdas(static_cast<uint32_t>(nodes_.size() - 1), &enclosing);
 }
 
 Vector Evaluator::compute(const Input& input, Selected rows, Value* space) {
@@ -238,6 +240,8 @@ std::optional<Vector> Evaluator::call_on_vectors(NodeState* state, Selected rows
 Vector Evaluator::call(uint32_t index, Selected rows, Value* space) {
   const std::vector<uint32_t>& arguments = nodes_[index].arguments;
   NodeState& state = states_[index];
+  if (state.lambda != nullptr) return apply_lambda(index, rows, space);
+  if (state.lambda_argument != nullptr) return {.values = state.lambda_argument->data()};
   for (size_t i = 0; i < arguments.size(); ++i) state.vectors[i] = evaluate(arguments[i], rows);
   if (const std::optional<Vector> result = call_on_vectors(&state, rows)) return *result;
   for (size_t i = 0; i < arguments.size(); ++i) state.arguments[i] = values_of(arguments[i], state.vectors[i], rows);

@@ -1,5 +1,6 @@
 // Evaluates an expression for the selected rows of a batch, one node at a time.
 #pragma once
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include "rows/expr/branch_results.h"
 #include "rows/expr/dictionary_call.h"
 #include "rows/expr/expression.h"
+#include "rows/formats/format.h"
 #include "rows/functions/function.h"
 #include "rows/value/arena.h"
 #include "rows/value/refusals.h"
@@ -55,6 +57,14 @@ class Evaluator {
   void filter(const Input& input, std::vector<uint32_t>* rows);
 
  private:
+  struct Lambda {
+    std::array<Column, 3> arguments;  // By LambdaArgument.
+    JsonReader reader;
+    std::vector<Value> elements;                     // Of all rows.
+    std::vector<std::pair<size_t, size_t>> extents;  // For each row: its first element, and their number.
+    std::vector<std::string> lists;                  // For each row: its result so far.
+    std::vector<uint32_t> rows;                      // Those that have further elements.
+  };
   struct NodeState {
     Value constant;
     std::unique_ptr<Kernel> kernel;
@@ -69,6 +79,8 @@ class Evaluator {
     BranchResults branches;
     std::vector<int64_t> truths;  // These two are the result of `and` or `or`.
     std::vector<uint8_t> nulls;
+    std::unique_ptr<Lambda> lambda;           // Of a call that takes one.
+    const Column* lambda_argument = nullptr;  // Of a call that reads one.
   };
   enum class Truth : uint8_t { kFalse, kTrue, kUnknown };
 
@@ -80,6 +92,10 @@ class Evaluator {
   Vector junction(uint32_t index, Selected rows);
   Vector choose(uint32_t index, Selected rows, Value* space);
   Vector coalesce(uint32_t index, Selected rows, Value* space);
+  // These three are defined in lambda.cc. `enclosing` has the calls in whose bodies the node lies.
+  void connect_lambdas(uint32_t index, std::vector<uint32_t>* enclosing);
+  void read_lists(uint32_t index, Selected rows, Value* space);
+  Vector apply_lambda(uint32_t index, Selected rows, Value* space);
   void keep_true(uint32_t index, std::vector<uint32_t>* rows);
 
   // Evaluates the node, and calls visit(row, Truth) for each row in order. `visit` may overwrite the earlier rows.

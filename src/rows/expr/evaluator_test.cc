@@ -218,7 +218,7 @@ TEST(ExpressionValues, DoNotDependOnOtherRows) {
 
 TEST(ExpressionHelp, ListsEveryDocumentedFunctionWithinEightyColumns) {
   const std::string page = expression_help();
-  for (const Function& function : all_functions()) EXPECT_NE(page.find(function.usage), std::string::npos);
+  for (const Function& function : all_functions()) EXPECT_NE(page.find(function.about.usage), std::string::npos);
   for (size_t begin = 0; begin < page.size(); begin = page.find('\n', begin) + 1)
     EXPECT_LE(page.find('\n', begin) - begin, 80u) << page.substr(begin, 80);
 }

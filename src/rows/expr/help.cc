@@ -72,11 +72,11 @@ Functions:
 constexpr size_t kHelpColumns = 80, kDescriptionColumn = 32;
 
 void append_entry(const Function& function, std::string* page) {
-  RS_CHECK(function.usage.size() + 2 <= kHelpColumns, "a function's usage fits on a line");
-  std::string line = "  " + std::string(function.usage);
-  for (std::string_view rest = function.help; !rest.empty();) {
+  RS_CHECK(function.about.usage.size() + 2 <= kHelpColumns, "a function's usage fits on a line");
+  std::string line = "  " + std::string(function.about.usage);
+  for (std::string_view rest = function.about.help; !rest.empty();) {
     const std::string_view word = rest.substr(0, rest.find(' '));
-    const bool is_first = rest.size() == function.help.size();
+    const bool is_first = rest.size() == function.about.help.size();
     if (is_first ? line.size() + 2 > kDescriptionColumn : line.size() + 1 + word.size() > kHelpColumns) {
       page->append(line).push_back('\n');
       line.clear();
@@ -92,7 +92,7 @@ void append_entry(const Function& function, std::string* page) {
 std::string expression_help() {
   std::string page(kLanguageHelp);
   for (const Function& function : all_functions())
-    if (!function.usage.empty()) append_entry(function, &page);
+    if (!function.about.usage.empty()) append_entry(function, &page);
   return page;
 }
 }  // namespace rs::rows

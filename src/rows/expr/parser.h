@@ -52,6 +52,11 @@ class SyntaxParser {
   virtual Syntax operand();
   virtual Syntax function(const std::string& name, uint32_t begin);  // The current token is the opening parenthesis.
 
+  virtual Syntax argument(const std::string& function);  // Reads one argument of a call.
+  // These two read what SQL allows after a value: a subscript, whose bracket has been read, and the names of members.
+  virtual Syntax subscript(Syntax left, uint32_t sign);
+  virtual Syntax with_members(Syntax value) { return value; }
+
   void advance();
   Lexeme peek() const;
   bool at(std::string_view keyword) const { return token_.keyword == keyword; }
@@ -68,10 +73,12 @@ class SyntaxParser {
   Syntax literal(Type type, std::string_view text, uint32_t at);
 
   Syntax star();
+  Syntax repeated(const Syntax& tree);  // Returns a copy, unless the copies have become too large.
   virtual Syntax cast(std::string_view verb, Syntax value, uint32_t sign);  // The current token begins the type.
-  // These two are defined in over.cc, and make the nodes that over.h describes.
+  // These three are defined in over.cc, and make the nodes that over.h describes.
   Syntax order_keys();  // The current token follows `order by`.
   Syntax window_definition(Syntax function);
+  Syntax with_call_clauses(Syntax function);
 
   const std::string_view text_;
   Lexeme token_;
@@ -83,7 +90,6 @@ class SyntaxParser {
   bool is_sql() const { return dialect_ == Dialect::kSql; }
   Syntax take_literal(Type type);
   Syntax negated_if(bool negated, Syntax tree);
-  Syntax repeated(const Syntax& tree);
   ListItem item();
   bool at_name() const;
   std::string take_name();
@@ -99,11 +105,8 @@ class SyntaxParser {
   Syntax predicate(std::string_view function, uint32_t sign, std::vector<Syntax> operands);
   Syntax is_test(Syntax left, uint32_t sign);
   Syntax match(Syntax left);
-  Syntax subscript(Syntax left, uint32_t sign);
-  Syntax with_members(Syntax value);
   // These are defined in over.cc.
   Syntax with_null_treatment(Syntax function);
-  Syntax with_call_clauses(Syntax function);
   Syntax frame();
   Syntax frame_bound();
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "re2/re2.h"
 #include "rows/expr/lexer.h"
 #include "rows/expr/spellings.h"
@@ -83,7 +84,11 @@ bool is_computed_value(std::string_view sign, std::string_view value, const IsCo
   static const RE2 like_a_call(R"(^[\w.]+ ?\(\d*\)$)");  // Such as main() or Error (404).
   if (contains_match(value, like_a_call)) {
     const std::string name = next_lexeme(value, 0).keyword;
-    return find_function(name) != nullptr || is_unrepeatable(name);
+    const Function* const function = find_function(name);
+    // A test for equality with format() or pi() has always been about that text.
+    const bool was_released =
+        function != nullptr && function->name == name && function->rule != &Rules::has_column_types;
+    return was_released || (orders && function != nullptr) || is_unrepeatable(name);
   }
   return computes_from_columns(value, is_column);
 }

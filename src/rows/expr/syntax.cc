@@ -38,6 +38,11 @@ constexpr Infix kInfixes[] = {
     {"~", Level::kMatch},
     {"!~", Level::kMatch},
     {"||", Level::kConcatenation},
+    {"&", Level::kConcatenation, "bitwise_and"},  // Only SQL has the signs of this line and the next four.
+    {"|", Level::kConcatenation, "bitwise_or"},
+    {"<<", Level::kConcatenation, "shift_left"},
+    {">>", Level::kConcatenation, "shift_right"},
+    {"^@", Level::kConcatenation, "starts_with"},
     {"+", Level::kSum},
     {"-", Level::kSum},
     {"*", Level::kProduct},
@@ -94,8 +99,6 @@ Syntax SyntaxParser::expression(Level above) {
   Syntax left = operand();
   for (const Infix* infix = find_infix(token_); infix && infix->level > above; infix = find_infix(token_))
     left = operation(std::move(left), *infix);
-  if (is_sql() && at("similar") && peek().keyword == "to")
-    fail(token_.begin, "SIMILAR TO is not supported", "write regexp_full_match(text, pattern)");
   --depth_;
   return left;
 }
@@ -346,7 +349,7 @@ Syntax SyntaxParser::function(const std::string& name, uint32_t begin) {
   if (is_sql() && !distinct) accept("all");
   std::vector<Syntax> arguments;
   if (!at(")")) {
-    do arguments.push_back(at("*") ? star() : expression());
+    do arguments.push_back(argument(name));
     while (accept(","));
   }
   Syntax result = call(name, begin, std::move(arguments));
@@ -362,6 +365,8 @@ Syntax SyntaxParser::function(const std::string& name, uint32_t begin) {
   result.end = std::max(begin, previous_end_);
   return result;
 }
+
+Syntax SyntaxParser::argument(const std::string&) { return at("*") ? star() : expression(); }
 
 // These functions do not evaluate all of their arguments.
 Syntax SyntaxParser::as_special_form(Syntax tree) {
@@ -482,11 +487,15 @@ Syntax SyntaxParser::match(Syntax left) {
     fail_expected("`in`, `between` or `like`", "write x is not null, x != 1, or not before a whole condition");
   advance();
   std::vector<Syntax> operands = trees(std::move(left));
+  if (word == "in" && is_sql() && !at("(")) {
+    operands.insert(operands.begin(), expression(Level::kMatch));
+    return negated_if(negated, call("contains", sign, std::move(operands)));
+  }
   if (word == "in") {
     const uint32_t opened = token_.begin;
     expect("(", "write x in (1, 2, 3); to search, use list_contains(ARRAY, x) or contains(TEXT, x)");
     do operands.push_back(expression());
-    while (accept(","));
+    while (accept(",") && !(is_sql() && at(")")));
     close(opened);
     return negated_if(negated, predicate(word, sign, std::move(operands)));
   }
@@ -510,24 +519,12 @@ Syntax SyntaxParser::match(Syntax left) {
 // The lexer has taken the subscripts that are part of a path, which count from 0. These count from 1, as in SQL.
 Syntax SyntaxParser::subscript(Syntax left, uint32_t sign) {
   const bool same_from_either_base = token_.kind == Lexeme::Kind::kText || at("-");
-  if (!is_sql() && left.kind == Syntax::Kind::kColumn && !same_from_either_base)
+  if (left.kind == Syntax::Kind::kColumn && !same_from_either_base)
     fail(token_.begin, "the index in a path must be a number, without spaces",
          "write items[0] for the first element, or list_extract(items, n), which counts from 1");
   Syntax index = expression();
   expect("]", "add the closing ]");
-  return with_members(call("list_extract", sign, trees(std::move(left), std::move(index))));
-}
-
-// In SQL, the names of members may follow a subscript or a parenthesis.
-Syntax SyntaxParser::with_members(Syntax value) {
-  if (!at(".") || peek().kind != Lexeme::Kind::kName) return value;
-  advance();
-  const Lexeme name = token_;
-  advance();
-  for (const JsonStep& step : name.path)
-    if (error_.ok())
-      value = call("list_extract", name.begin, trees(std::move(value), literal(Type::kText, step.name, name.begin)));
-  return value;
+  return call("list_extract", sign, trees(std::move(left), std::move(index)));
 }
 
 StatusOr<Syntax> parse_expression(std::string_view text, size_t* end) {

@@ -65,9 +65,19 @@ class OrderAddresses {
 };
 
 constexpr Function kAddressFunctions[] = {
-    {"enclosing_range", 2, kAnyCount, "", "", std::nullopt, with_state<EnclosingRange, Need::kNullable, Need::kSetting>,
+    {"enclosing_range",
+     2,
+     kAnyCount,
+     {},
+     std::nullopt,
+     with_state<EnclosingRange, Need::kNullable, Need::kSetting>,
      &Rules::compares_addresses},
-    {"order_addresses", 3, 3, "", "", Type::kBoolean, with_state<OrderAddresses, Need::kAny, Need::kSetting>,
+    {"order_addresses",
+     3,
+     3,
+     {},
+     Type::kBoolean,
+     with_state<OrderAddresses, Need::kAny, Need::kSetting>,
      &Rules::compares_addresses},
 };
 }  // namespace

@@ -224,15 +224,20 @@ Value change_sign(Operands& in) {
 }
 
 constexpr Function kArithmeticFunctions[] = {
-    {"+", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kAdd>},
-    {"-", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kSubtract>},
-    {"*", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kMultiply>},
-    {"/", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kDivide>},
-    {"//", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kQuotient>},
-    {"%", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kRemainder>},
-    {"mod", 2, 2, {}, {}, {}, make_arithmetic<Arithmetic::kRemainder>},
-    {"negate", 1, 1, {}, {}, {}, by_row<change_sign<true>, Need::kAny>},
-    {"abs", 1, 1, "abs(x)", "a number or a duration without its sign", {}, by_row<change_sign<false>, Need::kAny>},
+    {"+", 2, 2, {}, {}, make_arithmetic<Arithmetic::kAdd>},
+    {"-", 2, 2, {}, {}, make_arithmetic<Arithmetic::kSubtract>},
+    {"*", 2, 2, {}, {}, make_arithmetic<Arithmetic::kMultiply>},
+    {"/", 2, 2, {}, {}, make_arithmetic<Arithmetic::kDivide>},
+    {"//", 2, 2, {}, {}, make_arithmetic<Arithmetic::kQuotient>},
+    {"%", 2, 2, {}, {}, make_arithmetic<Arithmetic::kRemainder>},
+    {"mod", 2, 2, {}, {}, make_arithmetic<Arithmetic::kRemainder>},
+    {"negate", 1, 1, {}, {}, by_row<change_sign<true>, Need::kAny>},
+    {"abs",
+     1,
+     1,
+     {Topic::kNumbers, "abs(x)", "number -> number", "a number or a duration without its sign", "abs(-1.5)"},
+     {},
+     by_row<change_sign<false>, Need::kAny>},
 };
 }  // namespace
 

@@ -68,17 +68,59 @@ struct CallProblem {
   std::string message, next;
 };
 
+// The sections of the reference, in its order.
+enum class Topic : uint8_t {
+  kConditions,
+  kNumbers,
+  kText,
+  kPatterns,
+  kDates,
+  kLists,
+  kMaps,
+  kJson,
+  kOther,
+  kLines,
+  kAggregates,
+  kWindows,
+};
+
+// What users know of a function. The help, the reference, SQL's result types and the comparison with DuckDB read it.
+struct Description {
+  Topic topic = Topic::kOther;
+  std::string_view usage = {};  // It is empty for operators, and for functions that only compilers call.
+  // The types of the arguments and of the result, as in "list(T), integer[, text] -> T". T, K and V stand for the types
+  // that the arguments have in these places, and "..." for further arguments.
+  std::string_view types = {};
+  std::string_view help = {};
+  std::string_view example = {};  // An expression of SQL.
+  std::string_view aliases = {};  // Further names, with spaces between them.
+
+  constexpr std::string_view name() const { return usage.substr(0, usage.find('(')); }
+  constexpr std::string_view parameter_types() const { return types.substr(0, types.rfind("->")); }
+  constexpr std::string_view result_type() const { return types.substr(types.rfind(' ') + 1); }
+  bool has_alias(std::string_view lower_case) const;
+};
+
 struct Function {
   // Stored in plans. Operators are named by their signs, such as "+", "<=" and "||".
   std::string_view name;
   uint32_t least_arguments = 0, most_arguments = 0;
-  std::string_view usage = {}, help = {};  // For the reference; empty for operators and aliases.
-  std::optional<Type> result = {};         // nullopt: it depends on the arguments.
+  Description about = {};
+  std::optional<Type> result = {};  // nullopt: it depends on the arguments.
   // Returns null and sets *problem if these arguments are wrong for every row.
   std::unique_ptr<Kernel> (*make)(std::span<const ArgumentShape> arguments, CallProblem* problem) = nullptr;
   bool Rules::*rule = nullptr;  // Jobs without this rule lack the function, because their nodes may.
 };
 
 std::span<const Function> all_functions();
-const Function* find_function(std::string_view name);  // In any case. Null if there is none.
+const Function* find_function(std::string_view name);  // By name or alias, in any case. Null if there is none.
+
+// The calls NAME(list, body, number[, initial]) evaluate `body` for each element, and the evaluator computes them
+// itself. Within the body, lambda_argument(number, n) is a LambdaArgument of the nearest such call with that number.
+constexpr std::string_view kTransformCall = "transform_elements", kSelectCall = "select_elements",
+                           kReduceCall = "reduce_elements", kLambdaArgumentCall = "lambda_argument";
+enum class LambdaArgument : uint8_t { kElement, kPosition, kAccumulator };
+constexpr bool takes_lambda(std::string_view function) {
+  return function == kTransformCall || function == kSelectCall || function == kReduceCall;
+}
 }  // namespace rs::rows

@@ -347,7 +347,7 @@ TEST(Functions, AnyArgumentsGiveAResultOrARefusal) {
                                       "'<"};
   std::mt19937_64 random(4);
   for (const Function& function : all_functions()) {
-    EXPECT_EQ(function.usage.empty(), function.help.empty()) << function.name;
+    EXPECT_EQ(function.about.usage.empty(), function.about.help.empty()) << function.name;
     for (int round = 0; round < 150; ++round) {
       std::vector<Value> values(std::min<size_t>(function.least_arguments + random() % 3, function.most_arguments));
       for (Value& value : values) value = written_value(kSamples[random() % std::size(kSamples)]);

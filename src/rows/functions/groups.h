@@ -23,6 +23,16 @@ std::span<const Function> verb_functions();
 std::span<const Function> address_functions();
 std::span<const Function> query_functions();
 std::span<const Function> typed_functions();
+std::span<const Function> trigonometric_functions();
+std::span<const Function> integer_functions();
+std::span<const Function> letter_functions();
+std::span<const Function> template_functions();
+std::span<const Function> similarity_functions();
+std::span<const Function> encoding_functions();
+std::span<const Function> date_functions();
+std::span<const Function> to_char_functions();
+std::span<const Function> list_functions();
+std::span<const Function> object_functions();
 
 // A time of syslog has no year. A time that is computed from one is spelled without a year too, so that it is still
 // refused in a comparison with a dated time.

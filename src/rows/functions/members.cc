@@ -127,10 +127,15 @@ class NthArgument final : public Kernel {
 };
 
 constexpr Function kMemberFunctions[] = {
-    {"edit_members", 3, kAnyCount, "", "", Type::kText, with_state<EditMembers, Need::kText, Need::kSetting>,
+    {"edit_members",
+     3,
+     kAnyCount,
+     {},
+     Type::kText,
+     with_state<EditMembers, Need::kText, Need::kSetting>,
      &Rules::has_reshaping_verbs},
-    {"member_pairs", 1, 1, "", "", {}, with_state<MemberPairs, Need::kText>, &Rules::has_reshaping_verbs},
-    {"nth_argument", 2, kAnyCount, "", "", {}, NthArgument::make, &Rules::has_reshaping_verbs},
+    {"member_pairs", 1, 1, {}, {}, with_state<MemberPairs, Need::kText>, &Rules::has_reshaping_verbs},
+    {"nth_argument", 2, kAnyCount, {}, {}, NthArgument::make, &Rules::has_reshaping_verbs},
 };
 }  // namespace
 

@@ -85,9 +85,9 @@ Value with_decimal_mark(Operands& in) {
 }
 
 constexpr Function kPartitionFunctions[] = {
-    {"partition_part", 2, 2, "", "", Type::kText, by_row<partition_part, Need::kNullable, Need::kText>},
-    {"partition_path", 2, 2, "", "", Type::kText, by_row<partition_path, Need::kText, Need::kInteger>},
-    {"with_decimal_mark", 2, 2, "", "", {}, by_row<with_decimal_mark, Need::kNullable, Need::kText>},
+    {"partition_part", 2, 2, {}, Type::kText, by_row<partition_part, Need::kNullable, Need::kText>},
+    {"partition_path", 2, 2, {}, Type::kText, by_row<partition_path, Need::kText, Need::kInteger>},
+    {"with_decimal_mark", 2, 2, {}, {}, by_row<with_decimal_mark, Need::kNullable, Need::kText>},
 };
 }  // namespace
 

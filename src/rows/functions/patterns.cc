@@ -4,6 +4,7 @@
 #include <array>
 
 #include "format/text/utf8_bytes.h"
+#include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/characters.h"
@@ -112,6 +113,32 @@ struct RegexExtractAll : PatternBody {
   }
 };
 
+// An empty match splits the text between two characters, but not at either end.
+struct RegexSplit : PatternBody {
+  bool compile(Operands& in) { return compile_regex(in, in.text(1), 2); }
+  Value operator()(Operands& in) {
+    const std::string_view text = in.text(0);
+    std::string& out = in.empty_buffer().append("[");
+    size_t part = 0;
+    for (size_t from = 0; from < text.size() && !in.is_too_long(out.size()) && search(text, from, 0);
+         from = next_start(text)) {
+      const auto begin = static_cast<size_t>(groups_[0].data() - text.data());
+      if (groups_[0].empty() && (begin == part || begin == text.size())) continue;
+      put_json_string(text.substr(part, begin - part), &out);
+      out += ',';
+      part = begin + groups_[0].size();
+    }
+    put_json_string(text.substr(part), &out);
+    out += ']';
+    return in.buffered(Type::kJson);
+  }
+};
+
+Value quote_for_regex(Operands& in) {
+  in.empty_buffer() = re2::RE2::QuoteMeta(piece_of(in.text(0)));
+  return in.buffered();
+}
+
 struct RegexReplace : PatternBody {
   bool compile(Operands& in) { return compile_regex(in, in.text(1), 3); }
   Value operator()(Operands& in) {
@@ -202,19 +229,51 @@ class LikeTest : PatternBody {
 
 constexpr auto kMakeSearch = with_state<RegexTest<re2::RE2::UNANCHORED>, Need::kText, Need::kSetting>;
 constexpr Function kPatternFunctions[] = {
-    {"like", 2, 3, {}, {}, Type::kBoolean, with_state<LikeTest<true>, Need::kText, Need::kSetting>},
-    {"ilike", 2, 3, {}, {}, Type::kBoolean, with_state<LikeTest<false>, Need::kText, Need::kSetting>},
-    {"~", 2, 2, {}, {}, Type::kBoolean, kMakeSearch},
-    {"regexp_matches", 2, 3, "regexp_matches(text, re[, 'i'])", "true if the text contains a match", Type::kBoolean,
+    {"like", 2, 3, {}, Type::kBoolean, with_state<LikeTest<true>, Need::kText, Need::kSetting>},
+    {"ilike", 2, 3, {}, Type::kBoolean, with_state<LikeTest<false>, Need::kText, Need::kSetting>},
+    {"~", 2, 2, {}, Type::kBoolean, kMakeSearch},
+    {"regexp_matches",
+     2,
+     3,
+     {Topic::kPatterns, "regexp_matches(text, re[, 'i'])", "text, pattern[, options] -> boolean",
+      "true if the text contains a match", "regexp_matches('Error 5', 'error', 'i')", "regexp_like"},
+     Type::kBoolean,
      kMakeSearch},
-    {"regexp_full_match", 2, 3, "regexp_full_match(text, re)", "true if the whole text matches", Type::kBoolean,
+    {"regexp_full_match",
+     2,
+     3,
+     {Topic::kPatterns, "regexp_full_match(text, re)", "text, pattern[, options] -> boolean",
+      "true if the whole text matches", "regexp_full_match('a12', '[a-z]\\d')"},
+     Type::kBoolean,
      with_state<RegexTest<re2::RE2::ANCHOR_BOTH>, Need::kText, Need::kSetting>},
-    {"regexp_extract", 2, 4, "regexp_extract(text, re[, n])", "the first match or its nth group; '' if none",
-     Type::kText, with_state<RegexExtract, Need::kText, Need::kSetting, Need::kInteger, Need::kSetting>},
-    {"regexp_extract_all", 2, 4, "regexp_extract_all(text, re[, n])", "an array of all matches or their nth groups",
-     Type::kJson, with_state<RegexExtractAll, Need::kText, Need::kSetting, Need::kInteger, Need::kSetting>},
-    {"regexp_replace", 3, 4, "regexp_replace(text, re, new[, 'g'])", "replaces the first match, or all; \\1 is a group",
-     Type::kText, with_state<RegexReplace, Need::kText, Need::kSetting, Need::kText, Need::kSetting>},
+    {"regexp_extract",
+     2,
+     4,
+     {Topic::kPatterns, "regexp_extract(text, re[, n])", "text, pattern[, integer[, options]] -> text",
+      "the first match or its nth group; '' if none", "regexp_extract('order 1041', '\\d+')"},
+     Type::kText,
+     with_state<RegexExtract, Need::kText, Need::kSetting, Need::kInteger, Need::kSetting>},
+    {"regexp_extract_all",
+     2,
+     4,
+     {Topic::kPatterns, "regexp_extract_all(text, re[, n])", "text, pattern[, integer[, options]] -> list(text)",
+      "an array of all matches or their nth groups", "regexp_extract_all('1 and 22', '\\d+')"},
+     Type::kJson,
+     with_state<RegexExtractAll, Need::kText, Need::kSetting, Need::kInteger, Need::kSetting>},
+    {"regexp_replace",
+     3,
+     4,
+     {Topic::kPatterns, "regexp_replace(text, re, new[, 'g'])", "text, pattern, text[, options] -> text",
+      "replaces the first match, or all; \\1 is a group", "regexp_replace('a1b2', '\\d', '#', 'g')"},
+     Type::kText,
+     with_state<RegexReplace, Need::kText, Need::kSetting, Need::kText, Need::kSetting>},
+    described({Topic::kPatterns, "regexp_split_to_array(text, re)", "text, pattern[, options] -> list(text)",
+               "an array of the parts between the matches", "regexp_split_to_array('a, b;c', '[,;] ?')",
+               "string_split_regex str_split_regex"},
+              with_state<RegexSplit, Need::kText, Need::kSetting>),
+    described({Topic::kPatterns, "regexp_escape(text)", "text -> text", "a pattern that matches just this text",
+               "regexp_escape('a.csv')"},
+              by_row<quote_for_regex, Need::kText>),
 };
 }  // namespace
 

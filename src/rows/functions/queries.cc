@@ -90,20 +90,31 @@ Value list_of_values(Operands& in) {
 }
 
 constexpr Function kQueryFunctions[] = {
-    {"canonical", 1, 1, {}, {}, {}, make_canonical<false>, &Rules::has_query_functions},
-    {"canonical_key", 1, 1, {}, {}, {}, make_canonical<true>, &Rules::has_query_functions},
+    {"canonical", 1, 1, {}, {}, make_canonical<false>, &Rules::has_query_functions},
+    {"canonical_key", 1, 1, {}, {}, make_canonical<true>, &Rules::has_query_functions},
     {"limited",
      4,
      4,
      {},
      {},
-     {},
      by_row<value_within_limit, Need::kNullable, Need::kNullable, Need::kInteger, Need::kText>,
      &Rules::has_query_functions},
-    {"hash", 1, kAnyCount, "hash(a, ...)", "a number that depends only on the values' text", Type::kInteger,
-     by_row<hash_of_texts, Need::kNullable>, &Rules::has_query_functions},
-    {"list_value", 0, kAnyCount, "list_value(a, ...)", "an array of the values", Type::kJson,
-     by_row<list_of_values, Need::kNullable>, &Rules::has_query_functions},
+    {"hash",
+     1,
+     kAnyCount,
+     {Topic::kOther, "hash(a, ...)", "any, ... -> bigint", "a number that depends only on the values' text",
+      "hash('Oslo')"},
+     Type::kInteger,
+     by_row<hash_of_texts, Need::kNullable>,
+     &Rules::has_query_functions},
+    {"list_value",
+     0,
+     kAnyCount,
+     {Topic::kLists, "list_value(a, ...)", "T, ... -> list(T)", "an array of the values", "list_value(1, 2)",
+      "list_pack"},
+     Type::kJson,
+     by_row<list_of_values, Need::kNullable>,
+     &Rules::has_query_functions},
 };
 }  // namespace
 

@@ -218,15 +218,35 @@ class ParseTime {
 };
 
 constexpr Function kTimeFormatFunctions[] = {
-    {"strftime", 2, 2, "strftime(time, '%H:%M')", "the time as text in this format", Type::kText,
+    {"strftime",
+     2,
+     2,
+     {Topic::kDates, "strftime(time, '%H:%M')", "timestamp, format -> text", "the time as text in this format",
+      "strftime(TIMESTAMP '2026-03-02 10:30:15', '%d.%m. %H:%M')"},
+     Type::kText,
      with_state<FormatTime, Need::kTime, Need::kSetting>},
-    {"strptime", 2, 2, "strptime(text, '%m/%d/%Y')", "reads a time in this format", Type::kTime,
+    {"strptime",
+     2,
+     2,
+     {Topic::kDates, "strptime(text, '%m/%d/%Y')", "text, format -> timestamp", "reads a time in this format",
+      "strptime('03/02/2026', '%m/%d/%Y')"},
+     Type::kTime,
      with_state<ParseTime<true>, Need::kText, Need::kSetting>},
-    {"try_strptime", 2, 2, "try_strptime(text, format)", "the same, but null if the text does not match", Type::kTime,
+    {"try_strptime",
+     2,
+     2,
+     {Topic::kDates, "try_strptime(text, format)", "text, format -> timestamp",
+      "the same, but null if the text does not match", "try_strptime('soon', '%m/%d/%Y')"},
+     Type::kTime,
      with_state<ParseTime<false>, Need::kText, Need::kSetting>},
     // The planner calls this before a ReadTime step, because 1900 has no February 29.
-    {"strptime_without_year", 2, 2, "", "", Type::kTime,
-     with_state<ParseTime<true, kAssumedYear>, Need::kText, Need::kSetting>, &Rules::checks_times},
+    {"strptime_without_year",
+     2,
+     2,
+     {},
+     Type::kTime,
+     with_state<ParseTime<true, kAssumedYear>, Need::kText, Need::kSetting>,
+     &Rules::checks_times},
 };
 }  // namespace
 

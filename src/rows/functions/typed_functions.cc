@@ -6,6 +6,7 @@
 #include "base/rules.h"
 #include "rows/formats/format.h"
 #include "rows/functions/conversion.h"
+#include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/interval.h"
@@ -281,27 +282,23 @@ Value mean_of_sum(Operands& in) {
 
 Value unchanged_value(Operands& in) { return in[0]; }
 
-constexpr Function typed_function(std::string_view name, uint32_t least, uint32_t most, decltype(Function::make) make) {
-  return {name, least, most, {}, {}, {}, make, &Rules::has_column_types};
-}
-
 constexpr Function kTypedFunctions[] = {
-    typed_function("cast_to", 2, 2, make_conversion<Conversion::kCast, Misfit::kRefused>),
-    typed_function("try_cast_to", 2, 2, make_conversion<Conversion::kCast, Misfit::kNull>),
-    typed_function("constrain", 2, 2, make_conversion<Conversion::kConstraint, Misfit::kRefused>),
-    typed_function("conform", 2, 2, make_conversion<Conversion::kLossless, Misfit::kKept>),
-    typed_function("collate", 2, 2, CollateKernel::make),
-    typed_function("uncollate", 1, 1, CollateKernel::make),
-    typed_function("spelling_key", 1, kAnyCount, by_row<key_of_spellings, Need::kNullable>),
-    typed_function("exact_mean", 2, 2, by_row<mean_of_sum, Need::kNumber, Need::kInteger>),
-    typed_function("add_interval", 2, 2, by_row<add_calendar_interval, Need::kAny>),
-    typed_function("scale_interval", 2, 2, by_row<scale_calendar_interval, Need::kAny, Need::kNumber>),
-    typed_function("concat_lists", 2, 2, with_state<ConcatenateLists, Need::kAny>),
-    typed_function("has_only_nulls", 1, 1, with_state<HasOnlyNulls, Need::kAny>),
-    typed_function("list_contains_text", 2, 2, with_state<ContainsText, Need::kAny, Need::kText>),
+    internal_function("cast_to", 2, 2, make_conversion<Conversion::kCast, Misfit::kRefused>),
+    internal_function("try_cast_to", 2, 2, make_conversion<Conversion::kCast, Misfit::kNull>),
+    internal_function("constrain", 2, 2, make_conversion<Conversion::kConstraint, Misfit::kRefused>),
+    internal_function("conform", 2, 2, make_conversion<Conversion::kLossless, Misfit::kKept>),
+    internal_function("collate", 2, 2, CollateKernel::make),
+    internal_function("uncollate", 1, 1, CollateKernel::make),
+    internal_function("spelling_key", 1, kAnyCount, by_row<key_of_spellings, Need::kNullable>),
+    internal_function("exact_mean", 2, 2, by_row<mean_of_sum, Need::kNumber, Need::kInteger>),
+    internal_function("add_interval", 2, 2, by_row<add_calendar_interval, Need::kAny>),
+    internal_function("scale_interval", 2, 2, by_row<scale_calendar_interval, Need::kAny, Need::kNumber>),
+    internal_function("concat_lists", 2, 2, with_state<ConcatenateLists, Need::kAny>),
+    internal_function("has_only_nulls", 1, 1, with_state<HasOnlyNulls, Need::kAny>),
+    internal_function("list_contains_text", 2, 2, with_state<ContainsText, Need::kAny, Need::kText>),
     // The binder replaces these two by their first argument, so no plan calls them. See Scope::untrimmed.
-    typed_function("as_type", 2, 2, by_row<unchanged_value, Need::kNullable>),
-    typed_function("untrimmed", 1, 1, by_row<unchanged_value, Need::kNullable>),
+    internal_function("as_type", 2, 2, by_row<unchanged_value, Need::kNullable>),
+    internal_function("untrimmed", 1, 1, by_row<unchanged_value, Need::kNullable>),
 };
 }  // namespace
 

@@ -2,11 +2,13 @@
 #include "spark/values/expression.h"
 
 #include <gtest/gtest.h>
+#include <set>
 
 #include "base/error.h"
 #include "rows/expr/bind.h"
 #include "rows/expr/syntax.h"
 #include "rows/functions/function.h"
+#include "rows/functions/groups.h"
 
 namespace rs::spark {
 namespace {
@@ -20,14 +22,21 @@ StatusOr<Value> translation_of(const std::string& text, Type type = Type::kCell)
 }
 
 TEST(SparkExpression, ListsEveryFunction) {
+  std::set<std::string_view> untranslated = {"regexp_split_to_array", "regexp_escape"};  // They are refused by name.
+  for (const auto group : {rows::trigonometric_functions, rows::integer_functions, rows::letter_functions,
+                           rows::template_functions, rows::similarity_functions, rows::encoding_functions,
+                           rows::date_functions, rows::to_char_functions, rows::list_functions, rows::object_functions})
+    for (const rows::Function& function : group()) untranslated.insert(function.name);
   for (const rows::Function& function : rows::all_functions()) {
+    if (untranslated.contains(function.name)) continue;
     if (function.name == "join_objects") continue;  // The stages translate it themselves.
     EXPECT_NE(find_translation(function.name), nullptr) << function.name;
   }
 }
 
 TEST(SparkExpression, RefusesByName) {
-  for (const auto& [text, name] : {std::pair("typeof(a)", "typeof"), {"round(a, a)", "round"}, {"a > '$5'", "$5"}}) {
+  for (const auto& [text, name] :
+       {std::pair("typeof(a)", "typeof"), {"round(a, a)", "round"}, {"md5(a)", "md5"}, {"a > '$5'", "$5"}}) {
     const Status status = translation_of(text).status();
     ASSERT_EQ(error_id(status), ErrorId::kNotInSpark) << text;
     EXPECT_NE(report_of(status).message.find(name), std::string::npos) << status;

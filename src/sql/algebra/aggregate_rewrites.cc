@@ -11,9 +11,21 @@ namespace rs::sql {
 namespace {
 bool is_quantile(const Call& call) { return call.function.starts_with("value_"); }
 
+// What must be done to the rows before the aggregate.
+enum class Preparation : uint8_t { kNothing, kNumberValues, kCountValues, kNumberEntries };
+
+Preparation preparation_of(const Call& call) {
+  if (call.function == kModeCall || call.function == kFrequenciesCall || call.function == kFrequencyCountCall)
+    return Preparation::kCountValues;
+  if (call.function == kFirstEntriesCall) return Preparation::kNumberEntries;
+  return is_quantile(call) ? Preparation::kNumberValues : Preparation::kNothing;
+}
+
+bool is_prepared(const Call& call) { return preparation_of(call) != Preparation::kNothing; }
+
 bool share_input(const Call& a, const Call& b) {
-  if (a.is_distinct != b.is_distinct || is_quantile(a) != is_quantile(b) || a.order != b.order) return false;
-  return (!a.is_distinct && !is_quantile(a)) || a.arguments.at(0) == b.arguments.at(0);
+  if (a.is_distinct != b.is_distinct || preparation_of(a) != preparation_of(b) || a.order != b.order) return false;
+  return (!a.is_distinct && !is_prepared(a)) || a.arguments.at(0) == b.arguments.at(0);
 }
 
 // An aggregate while its input is being prepared.
@@ -67,10 +79,49 @@ void number_values(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
   group->input = builder->make(std::move(over));
 }
 
+void count_values(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
+  std::vector<Output> keys;
+  for (Output& key : group->keys) key.value = builder->define(key.value, &keys);
+  const Expr value = builder->define(builder->keys().group_key(group->calls[0].arguments[0]), &keys);
+  const Expr count = builder->new_column("count", types::kBigint);
+  group->input = builder->aggregate(group->input, std::move(keys), {{.id = count.column, .function = "count"}}, at);
+  const SortKey by_value{builder->keys().collated(value)};
+  for (Call& call : group->calls) {
+    if (call.function == kModeCall) {
+      call = {call.id, "arg_min", {value, entry_text(sort_entry(value, {{count, true}, by_value}), *builder)}};
+    } else if (call.function == kFrequenciesCall) {
+      const Expr pair = only_if(is_not_null(value), call_expr("list_value", types::kAny, {value, count}));
+      call = {call.id, "list", {sort_entry(pair, {by_value}), call.arguments.at(1)}};
+    } else {
+      call = {call.id, "count", {value}};
+    }
+  }
+}
+
+void number_entries(GroupedCalls* group, uint32_t at, PlanBuilder* builder) {
+  const Expr entry = group->calls[0].arguments[0], number = builder->new_column("row_number", types::kBigint);
+  Relation over{.kind = Relation::Kind::kOver,
+                .at = at,
+                .inputs = {group->input},
+                .calls = {{.id = number.column, .function = "row_number"}},
+                .order = {{entry_text(entry, *builder)}}};
+  for (const Output& key : group->keys) over.partition.push_back(key.value);
+  int64_t most = 0;
+  for (Call& call : group->calls) {
+    most = std::max<int64_t>(most, std::stoll(call.arguments.at(1).text));
+    call = {call.id, "list", {only_if(test_expr("<=", {number, call.arguments[1]}), entry), call.arguments[1]}};
+  }
+  // Every group keeps a row, and the optimizer can drop the others early.
+  group->input = builder->filter(builder->make(std::move(over)), {test_expr("<=", {number, integer_expr(most)})});
+}
+
 RelationPtr aggregate_group(GroupedCalls group, uint32_t at, PlanBuilder* builder) {
   if (group.calls.empty()) return builder->aggregate(group.input, std::move(group.keys), {}, at);
   if (group.calls[0].is_distinct) remove_duplicates(&group, at, builder);
-  if (is_quantile(group.calls[0])) number_values(&group, at, builder);
+  const Preparation preparation = preparation_of(group.calls[0]);
+  if (preparation == Preparation::kNumberValues) number_values(&group, at, builder);
+  if (preparation == Preparation::kCountValues) count_values(&group, at, builder);
+  if (preparation == Preparation::kNumberEntries) number_entries(&group, at, builder);
   if (!group.calls[0].order.empty())
     group.input = builder->make(
         {.kind = Relation::Kind::kSort, .at = at, .inputs = {group.input}, .order = group.calls[0].order});
@@ -84,8 +135,10 @@ std::vector<Call> in_one_piece(std::vector<Call> calls, std::optional<TimeWindow
   for (Call& call : calls) {
     if (call.is_distinct && call.function == "count")
       call = {.id = call.id, .function = "count_distinct", .arguments = {builder->keys().group_key(call.arguments[0])}};
-    if (kind == TimeWindow::Kind::kSession && (call.is_distinct || is_quantile(call) || !call.order.empty()))
-      builder->fail(at, "in sessions, exact quantiles and aggregates with DISTINCT or ORDER BY are not supported",
+    if (kind == TimeWindow::Kind::kSession && (call.is_distinct || is_prepared(call) || !call.order.empty()))
+      builder->fail(at,
+                    "in sessions, exact quantiles, mode, histogram, max(x, n) and aggregates with DISTINCT or ORDER BY "
+                    "are not supported",
                     "count(DISTINCT x) and approx_quantile(x, 0.5) work, and first(x) and list(x) follow the time");
   }
   return calls;
@@ -94,21 +147,36 @@ std::vector<Call> in_one_piece(std::vector<Call> calls, std::optional<TimeWindow
 bool has_accumulator(const Call& call) {
   constexpr int kMostFractionDigits = 9;
   if (!call.order.empty() || (call.is_distinct && call.function != "count")) return false;
-  if (!is_quantile(call)) return true;
+  if (!is_quantile(call)) return !is_prepared(call);
   const DataType& fraction = call.arguments.at(1).type;
   return !has_collation(call.arguments[0].type) && !fraction.is_floating() && fraction.scale <= kMostFractionDigits;
 }
 }  // namespace
+
+Expr sort_entry(Expr value, const std::vector<SortKey>& order) {
+  std::vector<Expr> arguments = {std::move(value)};
+  for (const SortKey& key : order) {
+    if (key.nulls_first) arguments.insert(arguments.end(), {boolean_expr(true), test_expr("is_null", {key.value})});
+    arguments.insert(arguments.end(), {boolean_expr(key.descending), key.value});
+  }
+  return call_expr("sort_entry", {TypeKind::kJson}, std::move(arguments));
+}
+
+Expr entry_text(Expr entry, const PlanBuilder& builder) {
+  return builder.keys().collated(call_expr("cast_text", types::kText, {std::move(entry)}));
+}
 
 RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, const std::vector<Call>& calls,
                     uint32_t at, PlanBuilder* builder) {
   std::optional<TimeWindow::Kind> windows;
   for (const Output& key : keys)
     if (key.value.is_column() && !windows) windows = builder->facts(key.value.column).bounds;
-  const auto needs_sorting = [](const Call& call) { return is_quantile(call) || !call.order.empty(); };
+  const auto needs_sorting = [](const Call& call) {
+    return is_quantile(call) || call.function == kFirstEntriesCall || !call.order.empty();
+  };
   if (windows && input->is_live && std::ranges::any_of(calls, needs_sorting))
-    builder->fail(at, "on live input, exact quantiles and aggregates with ORDER BY are not supported",
-                  "use approx_quantile(x, 0.5); first(x) and list(x) follow the time of the window");
+    builder->fail(at, "in live windows, exact quantiles and max(x, n) are not supported",
+                  "use approx_quantile(x, 0.5), or list(x ORDER BY x DESC)[1:n]");
   if (builder->accumulates_values && !input->is_live && !input->has_changes && !input->has_windows &&
       std::ranges::all_of(calls, has_accumulator))
     return builder->aggregate(input, keys, in_one_piece(calls, windows, at, builder), at);

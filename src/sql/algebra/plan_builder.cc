@@ -185,6 +185,16 @@ RelationPtr PlanBuilder::range(uint64_t count, Expr* value) {
   return make({.scan = scan});
 }
 
+Expr PlanBuilder::unnest(RelationPtr* rows, Expr list, DataType element, uint32_t at) {
+  const Expr column = new_column("element", std::move(element)), value = in_form_of_type(column, false);
+  *rows = make(
+      {.kind = Relation::Kind::kUnnest, .at = at, .inputs = {*rows}, .outputs = {{column.column, std::move(list)}}});
+  std::vector<Output> outputs;
+  Expr result = value.is_column() ? value : define(value, &outputs);
+  *rows = extend(*rows, std::move(outputs));
+  return result;
+}
+
 RelationPtr PlanBuilder::rename(RelationPtr input, const std::vector<Expr*>& columns) {
   std::vector<Output> outputs;
   for (Expr* column : columns) *column = define(*column, &outputs);

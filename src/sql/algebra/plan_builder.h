@@ -22,6 +22,7 @@ struct ColumnFacts {
   std::string warning = {};                     // For a query that uses it.
   bool is_beside_watermark = false;             // Its table declares a watermark for another column.
   std::optional<ColumnId> origin = {};          // The first column from which it has its values.
+  bool seeds_random_values = false;             // It numbers the rows for random() or uuid().
   // PlanBuilder::make() sets these two for the columns of a scan.
   ColumnStatistics statistics = {};
   double source_rows = 0;
@@ -49,6 +50,11 @@ class PlanBuilder {
   bool has_join_types = false;  // For finite input, `join` may be a semi or anti join, and may have a condition.
   // They are set after binding. With the first, all sources count as live, and with the second, those with changes=.
   bool emits_changes = false, has_live_source = false;
+  bool will_emit_changes = false;  // The binder reads this instead.
+  // The value of now() in microseconds, unless that is a call. Binding sets `uses_start` if it needs this or the seed.
+  std::optional<int64_t> now_micros = {};
+  std::optional<uint64_t> random_seed = {};
+  bool uses_start = false;
   const Rules* rules = &current_rules();  // Those of CompileOptions::revision.
 
   std::string time_zone;   // The setting TimeZone at the current statement. It is empty for UTC.
@@ -82,6 +88,8 @@ class PlanBuilder {
   // The integers from 0 to count - 1. *value receives their column.
   RelationPtr range(uint64_t count, Expr* value = nullptr);
 
+  // Adds a row for each element of a list to *rows, and returns the element.
+  Expr unnest(RelationPtr* rows, Expr list, DataType element, uint32_t at);
   // Gives `columns` new ids, so that a relation can be joined with another use of itself.
   RelationPtr rename(RelationPtr input, const std::vector<Expr*>& columns);
   Domain domain(RelationPtr input, const ColumnSet& columns, uint32_t at);

@@ -39,7 +39,7 @@ ColumnSet columns_of(const Relation& relation) {
   ColumnSet columns;
   if (relation.kind == kScan) {
     for (const auto& [id, path] : relation.scan->paths) columns.insert(id);
-  } else if (relation.kind != kProject && relation.kind != kAggregate) {
+  } else if (relation.kind != kProject && relation.kind != kAggregate && relation.kind != kRecursion) {
     columns = columns_of(*relation.input());
   }
   if (relation.kind == kJoin && relation.join <= JoinKind::kLeft) columns.merge(columns_of(*relation.inputs.at(1)));

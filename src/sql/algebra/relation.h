@@ -133,6 +133,10 @@ struct Relation {
     kOver,        // Adds `calls` over `partition` and `order`.
     kUnnest,      // Adds the one of `outputs`, with a row for each element of its value.
     kTimeWindow,  // Adds the bounds of `window`. The time is the one of `order`, or that of processing.
+    // The first of `partition` is true in the start rows, and the others are their columns. Each round pairs the last
+    // round's rows with the other rows of the input, if `has_table`, keeps the pairs that meet the `conditions`, and
+    // computes the next values of those columns as `outputs`. It has the rows of at most `limit` rounds, in those ids.
+    kRecursion,
   };
   Kind kind = Kind::kScan;
   uint32_t at = 0;  // The offset in the script, for errors.
@@ -146,7 +150,8 @@ struct Relation {
   JoinKind join = JoinKind::kInner;
   std::optional<uint64_t> limit = {};
   uint64_t offset = 0;
-  bool has_ties = false;  // A kTop also keeps the rows that equal its last one.
+  bool has_ties = false;                        // A kTop also keeps the rows that equal its last one.
+  bool has_table = false, is_distinct = false;  // Of a kRecursion. With the second, a repeated row is dropped.
   TimeWindow window = {};
 
   // PlanBuilder::make() derives these.

@@ -16,7 +16,17 @@ RelationPtr asof_join(JoinKind kind, const RelationPtr& left, const RelationPtr&
 // values, or the first one that reaches it.
 constexpr std::string_view kValueBelow = "value_below", kValueAbove = "value_above", kValueReaching = "value_reaching";
 
-// An aggregate whose calls may be distinct or ordered, or may have those three names.
+// These take a value. They give the most frequent one, a list with a sort_entry() of [value, count] for each value, and
+// the length that this list should have.
+constexpr std::string_view kModeCall = "mode", kFrequenciesCall = "frequencies",
+                           kFrequencyCountCall = "frequency_count";
+constexpr std::string_view kFirstEntriesCall = "first_entries";  // It lists the first n results of sort_entry().
+
+// Returns a value with the place that it has in this order, or null for null. See sort_entry() in rows/functions.
+Expr sort_entry(Expr value, const std::vector<SortKey>& order);
+Expr entry_text(Expr entry, const PlanBuilder& builder);  // Such texts have the order of the entries.
+
+// An aggregate whose calls may be distinct or ordered, or may have the names above.
 RelationPtr grouped(const RelationPtr& input, const std::vector<Output>& keys, const std::vector<Call>& calls,
                     uint32_t at, PlanBuilder* builder);
 }  // namespace rs::sql

@@ -13,6 +13,8 @@
 #include "sql/algebra/rewrites.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/functions.h"
+#include "sql/bind/library_functions.h"
+#include "sql/bind/result_types.h"
 #include "sql/released/untyped_functions.h"
 
 namespace rs::sql {
@@ -46,6 +48,25 @@ bool takes_fraction(const std::string& function) {
   return function.find("quantile") != function.npos || function.starts_with("value_");
 }
 
+// True for mode, histogram, and the extremes with a number of values.
+bool ranks_values(const Call& call) {
+  const std::string& name = call.function;
+  if (name == "mode" || name == "histogram") return true;
+  const size_t usual = name == "min" || name == "max" ? 1 : name.starts_with("arg_") ? 2 : SIZE_MAX;
+  return call.arguments.size() > usual && call.arguments.size() == usual + 1 && integer_of(call.arguments.back());
+}
+
+// The verbs cut a long list. In SQL, that is an error. `count` is the number of values that the list should have.
+Expr whole_list(const std::string& name, const Expr& list, Expr count) {
+  constexpr int64_t kMostBytes = 500'000;  // A list that the verbs have cut by its size is longer than this.
+  const auto limit = [&](Expr value, Expr size, int64_t most, const char* unit) {
+    const Expr problem = text_expr(absl::StrCat(unit, " are more than the ", most, " that ", name, " can hold"));
+    return call_expr("limited", list.type, {std::move(value), std::move(size), integer_expr(most), problem});
+  };
+  return limit(limit(list, std::move(count), Aggregation::kMostValues, "values"),
+               call_expr("strlen", types::kBigint, {list}), kMostBytes, "bytes");
+}
+
 // Cuts a decimal to `places`, towards zero, as DuckDB does with an interpolated quantile.
 Expr truncated(const Expr& value, int places) {
   const std::string unit = places == 0 ? "1" : "0." + std::string(static_cast<size_t>(places - 1), '0') + "1";
@@ -59,7 +80,8 @@ bool is_window_call(const Syntax& tree) { return tree.kind == Syntax::Kind::kCal
 bool is_aggregate_call(const Syntax& tree) {
   if (tree.kind != Syntax::Kind::kCall || is_window_call(tree)) return false;
   const Syntax& function = *rows::clauses_of(tree).function;
-  return function.kind == Syntax::Kind::kCall && rows::is_aggregate_name(verb_function(function.text));
+  return function.kind == Syntax::Kind::kCall && (rows::is_aggregate_name(verb_function(function.text)) ||
+                                                  function.text == "mode" || function.text == "histogram");
 }
 
 DataType aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder) {
@@ -102,6 +124,8 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
     }
   }
   call.order = order_of(clauses.argument_order, block);
+  if (function.text == "mode" && call.arguments.empty() && call.order.size() == 1)
+    call.arguments = {value(*clauses.argument_order[0].value, block)};
   if (function.text.starts_with("percentile_") && call.order.size() == 1) {
     if (call.order[0].descending) builder_.fail(function.at, "a descending percentile is not supported", "use 1 - q");
     call.arguments.insert(call.arguments.begin(), value(*clauses.argument_order[0].value, block));
@@ -126,8 +150,9 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
   if (call.function == "approx_distinct" && builder_.rules->has_column_types)
     call.arguments[0] = builder_.keys().group_key(call.arguments[0]);
   if (call.function == "min" || call.function == "max" || call.function.starts_with("arg_")) {
-    call.arguments.back() = ordered_value(call.arguments.back());
-    call.is_distinct = false;
+    const size_t place = std::min<size_t>(call.function.starts_with("arg_") ? 1 : 0, call.arguments.size() - 1);
+    call.arguments[place] = ordered_value(call.arguments[place]);
+    call.is_distinct &= call.arguments.size() > place + 1;
   }
   const bool takes_constant = call.function == "string_agg" || takes_fraction(call.function);
   if (takes_constant && call.arguments.size() == 2 && !call.arguments[1].is_literal())
@@ -148,7 +173,7 @@ std::vector<SortKey> Binder::order_of(const std::vector<rows::OrderKey>& keys, B
 Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block* block) {
   Call call = call_with_arguments(rows::clauses_of(tree), block);
   if (call.is_distinct && call.arguments.empty()) builder_.fail(tree.at, "DISTINCT needs a value", "name a column");
-  const DataType type = aggregate_type(call, tree.at, &builder_);
+  const DataType type = ranks_values(call) ? types::kAny : aggregate_type(call, tree.at, &builder_);
   if (builder_.failed()) return {};
   const Expr arguments = all_of(call.arguments);
   if (block->outer != nullptr && !uses_only(arguments, {}) && !uses_any(arguments, columns_of(*block->table.relation)))
@@ -160,6 +185,11 @@ Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block*
     counted = only_if(condition, counted);
   }
   const std::string name = call.function;
+  if (ranks_values(call)) return ranking_call(std::move(call), calls, tree.at);
+  const Relation& rows = *block->table.relation;
+  if (!call.order.empty() && builder_.rules->has_column_types &&
+      (rows.is_live || rows.has_changes || builder_.will_emit_changes))
+    return ordered_call(std::move(call), type, calls, tree.at);
   if (name == "median" || name.starts_with("quantile_")) return quantile_call(std::move(call), type, calls, tree.at);
   if (name == "list" || name == "string_agg") return list_call(std::move(call), calls, tree.at);
   const Expr result = add_call(std::move(call), type, calls);
@@ -226,23 +256,66 @@ Expr Binder::quantile_call(Call call, const DataType& result_type, std::vector<C
   return apply("+", {below, apply("*", {distance, weight})});
 }
 
-// The verbs cut a long list. In SQL, that is an error.
 Expr Binder::list_call(Call call, std::vector<Call>* calls, uint32_t at) {
-  constexpr int64_t kMostBytes = 500'000;  // A list that the verbs have cut by its size is longer than this.
   const std::string name = call.function;
   const DataType type = aggregate_type(call, at, &builder_);
   if (call.arguments.size() > (name == "list" ? 1 : 2)) builder_.fail(at, "`" + name + "` has too many arguments", "");
   Call count = call;
   count.function = "count";
   count.arguments.resize(1);
-  const auto limit = [&](Expr list, Expr size, int64_t most, const char* unit) {
-    const Expr problem = text_expr(absl::StrCat(unit, " are more than the ", most, " that ", name, " can hold"));
-    return call_expr("limited", type, {std::move(list), std::move(size), integer_expr(most), problem});
-  };
   call.arguments.push_back(integer_expr(Aggregation::kMostValues));
   const Expr list = add_call(std::move(call), type, calls);
-  const Expr values = add_call(std::move(count), types::kBigint, calls);
-  return limit(limit(list, values, Aggregation::kMostValues, "values"), call_expr("strlen", types::kBigint, {list}),
-               kMostBytes, "bytes");
+  return whole_list(name, list, add_call(std::move(count), types::kBigint, calls));
+}
+
+// Rows that arrive or change cannot be sorted before the aggregate, so each value carries its place.
+Expr Binder::ordered_call(Call call, const DataType& type, std::vector<Call>* calls, uint32_t at) {
+  const Expr value = call.arguments[0];
+  for (const SortKey& key : call.order)
+    if (call.is_distinct && key.value != builder_.keys().collated(value))
+      builder_.fail(key.value.at, "with DISTINCT, an aggregate can only be ordered by its argument", "");
+  const Expr entry = sort_entry(call.is_distinct ? builder_.keys().group_key(value) : value, call.order);
+  if (call.function == "first" || call.function == "last")
+    return add_call({.function = call.function == "first" ? "arg_min" : "arg_max",
+                     .arguments = {value, entry_text(entry, builder_)}},
+                    type, calls);
+  const Expr entries =
+      list_call({.function = "list", .arguments = {entry}, .is_distinct = call.is_distinct}, calls, at);
+  const Expr values = call_expr("entry_values", call.function == "list" ? type : types::kAny, {entries});
+  return call.function == "list" ? values : call_expr("array_to_string", type, {values, call.arguments.at(1)});
+}
+
+Expr Binder::ranking_call(Call call, std::vector<Call>* calls, uint32_t at) {
+  const std::string name = call.function;
+  const bool counts = name == "mode" || name == "histogram";
+  if (!builder_.rules->has_column_types) fail_without_types(at, "this form of `" + name + "`", &builder_);
+  if (counts && call.arguments.size() != 1)
+    builder_.fail(at, "`" + name + "` takes one argument", "for bins, write histogram(width_bucket(x, 0, 100, 10))");
+  if (call.is_distinct)
+    builder_.fail(at, "DISTINCT is not supported in this call", "select the distinct rows in a subquery");
+  if (builder_.failed()) return {};
+  const Expr value = builder_.keys().missing_as_null(call.arguments[0]), most = integer_expr(Aggregation::kMostValues);
+  const DataType type = value.type;
+  if (name == "mode")
+    return add_call({.function = std::string(kModeCall), .arguments = {value}}, builder_.keys().group_key(value).type,
+                    calls);
+  if (counts) {
+    if (type.is_nested()) builder_.fail(at, "the keys of a map cannot be lists or structs", "cast them to text");
+    const Expr entries =
+        add_call({.function = std::string(kFrequenciesCall), .arguments = {value, most}}, types::kAny, calls);
+    const Expr count =
+        add_call({.function = std::string(kFrequencyCountCall), .arguments = {value}}, types::kBigint, calls);
+    return map_of_pairs(call_expr("entry_values", types::kAny, {whole_list(name, entries, count)}), type,
+                        types::kBigint);
+  }
+  const int64_t count = integer_of(call.arguments.back()).value_or(0);
+  if (count < 1 || std::cmp_greater(count, Aggregation::kMostValues))
+    builder_.fail(call.arguments.back().at, "expected a number of values from 1 to " + most.text,
+                  "for the values of one row, use least() or greatest()");
+  const Expr& key = call.arguments[call.arguments.size() - 2];
+  const Expr entry = only_if(is_not_null(key), sort_entry(value, {{key, name.ends_with("max")}}));
+  const Expr entries = add_call({.function = std::string(kFirstEntriesCall), .arguments = {entry, integer_expr(count)}},
+                                types::kAny, calls);
+  return call_expr("entry_values", list_type(type), {whole_list(name, entries, integer_expr(count))});
 }
 }  // namespace rs::sql

@@ -1,25 +1,26 @@
 // Names, operators and calls.
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/hash.h"
 #include "rows/expr/spellings.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
+#include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
+#include "sql/bind/time_functions.h"
+#include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
 namespace {
-bool is_named_call(const Syntax& tree, std::string_view name) {
-  return tree.kind == Syntax::Kind::kCall && tree.text == name;
-}
-
 bool wraps_subquery(const Syntax& tree, std::string_view name) {
-  return is_named_call(tree, name) && tree.arguments.size() == 1 && is_named_call(tree.arguments[0], kSubqueryCall);
+  return is_call_of(tree, name) && tree.arguments.size() == 1 && is_call_of(tree.arguments[0], kSubqueryCall);
 }
 
 bool is_comparison_sign(std::string_view name) {
@@ -40,7 +41,11 @@ std::string misplaced_call(const std::string& name) {
   if (name == "row")
     return "a row of several values is only supported in comparisons, GROUP BY and count(DISTINCT ...)";
   if (name == "unnest") return "UNNEST cannot stand here; write FROM t, UNNEST(array) AS u(x)";
-  if (name == "any" || name == "some" || name == "all" || name == "exists" || name == "array")
+  if (name == kColumnsCall || name == kUnpackCall)
+    return "COLUMNS is only supported in a select list, in WHERE and in UNPIVOT";
+  if (name == kNamedArgumentCall) return "a named argument is not supported here";
+  if (name == kLambdaCall) return "a lambda can only be the second argument";
+  if (name == "any" || name == "some" || name == "all" || name == "exists")
     return absl::AsciiStrToUpper(name) + " is not supported in this form";
   return is_ranking_or_offset(name) ? "`" + name + "` is a window function, so it needs OVER (...)" : "";
 }
@@ -115,6 +120,8 @@ std::vector<const Binder::Item*> Binder::Block::items_named(const std::string& n
 // TABLE.column wins over a member of a column. For a bare name, a known column wins, then an alias of the select list,
 // and then a name that a later record may have.
 Expr Binder::column(const Syntax& name, Block* block) {
+  for (const NamedColumn& variable : std::views::reverse(variables_))
+    if (std::optional<Expr> found = find_column({.columns = {variable}}, name, false, &builder_)) return *found;
   const auto is_of_named_table = [&](const NamedColumn& each) { return same_name(each.table, name.path[0].name); };
   for (Block* each = block; each != nullptr && name.path.size() > 1; each = each->outer) {
     Table named = each->columns_like(name);
@@ -150,8 +157,7 @@ Expr Binder::unknown_column(const Syntax& name, Block* block) {
                               return same_name(table, name.path[0].name);
                             });
   const std::string& wanted = name.path[is_qualified].name;
-  if (const std::string lower = absl::AsciiStrToLower(wanted);
-      !name.quoted && !is_qualified && lower.starts_with("current_") && rows::is_unrepeatable(lower))
+  if (const std::string lower = absl::AsciiStrToLower(wanted); !name.quoted && !is_qualified && is_clock_keyword(lower))
     return bind_function(lower, {}, name.at, &builder_);
   const std::string near = nearest_name(wanted, names);
   for (Block* each = block; each != nullptr && (near.empty() || name.quoted || is_qualified); each = each->outer) {
@@ -174,13 +180,17 @@ Expr Binder::unknown_column(const Syntax& name, Block* block) {
 Expr Binder::call(const Syntax& tree, Block* block) {
   const std::string& name = tree.text;
   if (name == kSubqueryCall) return scalar_subquery(tree, block);
+  if (name == kMacroCall || name == kMacroArgumentCall) return macro_part(tree, block);
+  if (name == "list_transform" || name == "list_filter" || name == "list_reduce") return lambda_call(tree, block);
+  if (name == "random" || name == "uuid") return random_value(tree, block);
+  if (name == "array") builder_.fail(tree.at, "ARRAY(...) is not supported", advice_for_function(name));
   if (wraps_subquery(tree, "exists")) return exists(tree.arguments[0], block);
-  if (name == "in" && tree.arguments.size() == 2 && is_named_call(tree.arguments[1], kSubqueryCall))
+  if (name == "in" && tree.arguments.size() == 2 && is_call_of(tree.arguments[1], kSubqueryCall))
     return quantified("=", tree.arguments[0], tree.arguments[1], false, block);
   for (const char* word : {"any", "some", "all"})
     if (is_comparison_sign(name) && wraps_subquery(tree.arguments[1], word))
       return quantified(name, tree.arguments[0], tree.arguments[1].arguments[0], word[1] == 'l', block);
-  if (name == "=" && is_named_call(tree.arguments[1], "any") && tree.arguments[1].arguments.size() == 1)
+  if (name == "=" && is_call_of(tree.arguments[1], "any") && tree.arguments[1].arguments.size() == 1)
     return bind_function("list_contains",
                          {expression(tree.arguments[1].arguments[0], block), expression(tree.arguments[0], block)},
                          tree.at, &builder_);
@@ -192,7 +202,7 @@ Expr Binder::call(const Syntax& tree, Block* block) {
                              : "filter on it with HAVING, or compute it in a subquery");
     return {};
   }
-  if ((is_comparison_sign(name) || name == "in") && is_named_call(tree.arguments[0], "row")) {
+  if ((is_comparison_sign(name) || name == "in") && is_call_of(tree.arguments[0], "row")) {
     std::vector<Expr> tests;
     for (size_t i = 1; i < tree.arguments.size(); ++i)
       tests.push_back(comparison(name == "in" ? "=" : name, row_of(tree.arguments[0], block),
@@ -204,15 +214,19 @@ Expr Binder::call(const Syntax& tree, Block* block) {
     return block->window_bounds[*bound];
   const bool is_series = name == "generate_series";  // As in PostgreSQL, it gives rows in a select list.
   if ((is_series || (name == "unnest" && tree.arguments.size() == 1)) && block->clause == std::string_view("SELECT")) {
-    if (std::exchange(block->has_unnest, true))
-      builder_.fail(tree.at, "several UNNESTs in a select list are not supported", "join them in FROM");
-    return unnest(is_series ? tree : tree.arguments[0], tree.at, block);
+    if (block->has_unnest || !variables_.empty())
+      builder_.fail(tree.at, "this call cannot give further rows", "write UNNEST(...) around it, or join it in FROM");
+    Expr element = unnest(is_series ? tree : tree.arguments[0], tree.at, block);
+    block->has_unnest = true;
+    return element;
   }
   if (const std::string message = misplaced_call(name); !message.empty()) builder_.fail(tree.at, message, "");
   if (tree.distinct) builder_.fail(tree.at, "DISTINCT is only allowed in an aggregate", "remove it");
   std::vector<Expr> arguments;
   for (const Syntax& argument : tree.arguments)
-    arguments.push_back(name == "not" ? condition(argument, block) : expression(argument, block));
+    arguments.push_back(name == "not"      ? condition(argument, block)
+                        : takes_list(name) ? list_argument(argument, block)
+                                           : expression(argument, block));
   if (tree.target != nullptr) return bind_cast(tree, std::move(arguments), false, &builder_);
   if (name == "cast_duration" && arguments.size() == 1) {  // This is INTERVAL '...'.
     Syntax cast{.text = name, .at = tree.at, .target = std::make_shared<const DataType>(types::kInterval)};
@@ -239,7 +253,7 @@ Expr Binder::comparison(const std::string& sign, const std::vector<Expr>& left, 
 }
 
 std::vector<Expr> Binder::row_of(const Syntax& tree, Block* block) {
-  if (!is_named_call(tree, "row")) return {value(tree, block)};
+  if (!is_call_of(tree, "row")) return {value(tree, block)};
   std::vector<Expr> values;
   for (const Syntax& element : tree.arguments) values.push_back(value(element, block));
   return values;
@@ -265,25 +279,45 @@ Expr Binder::regrouped(Expr value, const Block& block) {
   return value;
 }
 
-Expr Binder::unnest(const Syntax& array, uint32_t at, Block* block) {
-  const bool is_series = is_named_call(array, "generate_series");
-  std::vector<Expr> bounds;
-  for (size_t i = 0; is_series && i < array.arguments.size(); ++i) bounds.push_back(value(array.arguments[i], block));
-  const Expr elements = is_series ? bind_function(array.text, std::move(bounds), at, &builder_) : value(array, block);
-  const bool is_split = elements.is_call("string_split");  // Without column types, no list has a type.
-  Expr element = builder_.new_column("element", is_series  ? types::kBigint
-                                                : is_split ? types::kText
-                                                           : element_type(elements.type));
-  RS_CHECK(block->table.relation != nullptr, "the clause has rows");
-  block->table.relation = builder_.make({.kind = Relation::Kind::kUnnest,
-                                         .at = at,
+Expr Binder::macro_part(const Syntax& tree, Block* block) {
+  const std::string& number = tree.arguments.at(1).text;
+  if (tree.text == kMacroCall) {
+    macro_calls_[number] = {block, variables_};
+    Expr body = expression(tree.arguments[0], block);
+    macro_calls_.erase(number);
+    return body;
+  }
+  const auto found = macro_calls_.find(number);  // Aggregates are bound before the expression that has them.
+  MacroCall caller = found != macro_calls_.end() ? found->second : MacroCall{block};
+  std::swap(variables_, caller.variables);
+  Expr argument = caller.block == block ? expression(tree.arguments[0], block) : value(tree.arguments[0], caller.block);
+  std::swap(variables_, caller.variables);
+  return argument;
+}
+
+// The origin of a row is its number in the order of the input, which a replay repeats. Numbering also keeps the
+// optimizer from moving or copying the call.
+Expr Binder::random_value(const Syntax& tree, Block* block) {
+  const std::string call = "`" + tree.text + "()`";
+  if (!builder_.rules->has_column_types) fail_without_types(tree.at, call, &builder_);
+  if (!tree.arguments.empty()) builder_.fail(tree.at, call + " takes no arguments", "the job stores its own seed");
+  if (!builder_.random_seed)
+    builder_.fail(tree.at, call + " is not supported in a job that is saved, exported or previewed",
+                  "run the script itself, or write hash(id)");
+  if (block->table.relation == nullptr || !variables_.empty())
+    builder_.fail(tree.at, call + " is not supported in " + (variables_.empty() ? block->clause : "a lambda"),
+                  "compute it as a column of a subquery");
+  if (builder_.failed()) return {};
+  builder_.uses_start = true;
+  const Expr number = builder_.new_column("row_number", types::kBigint);
+  builder_.facts(number.column).seeds_random_values = true;
+  block->table.relation = builder_.make({.kind = Relation::Kind::kOver,
+                                         .at = tree.at,
                                          .inputs = {block->table.relation},
-                                         .outputs = {{element.column, elements}}});
-  const Expr value = in_form_of_type(element, false);
-  if (value.is_column()) return value;
-  std::vector<Output> outputs;
-  element = builder_.define(value, &outputs);
-  block->table.relation = builder_.extend(block->table.relation, std::move(outputs));
-  return element;
+                                         .calls = {{.id = number.column, .function = "row_number"}}});
+  const Expr seed =
+      integer_expr(static_cast<int64_t>(hash64(absl::StrCat(++random_calls_), builder_.random_seed.value_or(0)) >> 1));
+  const DataType type = tree.text == "uuid" ? DataType{TypeKind::kUuid} : types::kDouble;
+  return block->computed[&tree] = call_expr("seeded_" + tree.text, type, {seed, number});
 }
 }  // namespace rs::sql

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/rules.h"
@@ -76,11 +77,20 @@ Table Binder::from(const TableReference& reference, Block* outer) {
                 : reference.kind == kSource   ? source({reference.name.text}, reference.name.at)
                 : reference.kind == kSubquery ? query(*reference.query, outer)
                 : reference.kind == kFunction ? table_function(reference, outer)
+                : reference.kind == kPivot    ? pivot(reference, outer)
+                : reference.kind == kUnpivot  ? unpivot(reference, outer)
                                               : join(reference, outer);
   std::string name = reference.alias.text;
   if (name.empty() && reference.kind == kNamed) name = reference.name.text;
   if (name.empty() && reference.kind == kSource) name = table_name_of(reference.name.text);
   table = renamed(std::move(table), reference.column_aliases);
+  if (script_.counted_tables.contains(absl::AsciiStrToLower(name))) {
+    std::erase_if(table.columns, [](const NamedColumn& each) { return !each.is_shown() && each.name() == kRowMarker; });
+    std::vector<Output> marker;
+    table.columns.push_back(
+        {"", {std::string(kRowMarker)}, builder_.define(boolean_expr(true), &marker, "row"), Visibility::kMember});
+    table.relation = builder_.extend(table.relation, std::move(marker));
+  }
   if (!name.empty() || reference.kind == kSubquery)
     for (NamedColumn& column : table.columns) column.table = name;
   return table;
@@ -154,6 +164,9 @@ Table Binder::named_table(const Name& name) {
     if (std::exchange(definition->is_used, true)) table.relation = builder_.rename(table.relation, values);
     return table;
   }
+  if (same_name(name.text, recursive_name_))
+    builder_.fail(name.at, "a recursive query can only refer to itself after its last UNION",
+                  "write START_ROWS UNION ALL SELECT ... FROM " + name.text);
   const std::string near = nearest_name(name.text, names);
   builder_.fail(name.at, "there is no table `" + name.text + "`",
                 !near.empty()      ? "did you mean " + near + "?"
@@ -169,8 +182,7 @@ Table Binder::join(const TableReference& reference, Block* outer) {
   // The elements of an array need no join, which matters on live input.
   if (second.kind == TableReference::Kind::kFunction && second.name.text == "unnest" &&
       reference.join == JoinKind::kInner && !reference.is_natural && reference.using_columns.empty()) {
-    NamedColumn element = unnest_column(second, &left);
-    left.table.columns.push_back(std::move(element));
+    for (NamedColumn& element : unnest_columns(second, &left)) left.table.columns.push_back(std::move(element));
     if (reference.condition) filter(*reference.condition, "ON", &left);
     return std::move(left.table);
   }

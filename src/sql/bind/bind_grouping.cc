@@ -13,10 +13,7 @@ namespace rs::sql {
 namespace {
 constexpr size_t kMaxGroupingSets = 64;
 
-bool has_name(const Syntax& tree, std::string_view name) {
-  return tree.kind == Syntax::Kind::kCall && tree.text == name;
-}
-bool is_grouping_call(const Syntax& tree) { return has_name(tree, "grouping") || has_name(tree, "grouping_id"); }
+bool is_grouping_call(const Syntax& tree) { return is_call_of(tree, "grouping") || is_call_of(tree, "grouping_id"); }
 bool summarizes_rows(const Syntax& tree) { return is_aggregate_call(tree) || is_grouping_call(tree); }
 
 // The function before OVER is not an aggregate of the block, although its arguments may be.
@@ -118,12 +115,12 @@ bool Binder::uses_aggregate_alias(const Syntax& tree, const Block& block) {
 
 std::vector<Binder::GroupingSet> Binder::grouping_sets(const Syntax& element, Block* block) {
   std::vector<GroupingSet> sets;
-  if (has_name(element, "grouping sets")) {
+  if (is_call_of(element, "grouping sets")) {
     for (const Syntax& inner : element.arguments)
       for (GroupingSet& set : grouping_sets(inner, block)) sets.push_back(std::move(set));
     return sets;
   }
-  if (!has_name(element, "rollup") && !has_name(element, "cube")) return {group_keys(element, block)};
+  if (!is_call_of(element, "rollup") && !is_call_of(element, "cube")) return {group_keys(element, block)};
   sets = {{}};
   for (const Syntax& inner : element.arguments) {
     const GroupingSet keys = group_keys(inner, block);
@@ -141,9 +138,9 @@ Binder::GroupingSet Binder::group_keys(const Syntax& element, Block* block) {
     if (!block->key_places.contains(value)) block->add_key({.value = value, .syntax = syntax});
     set.insert(block->key_places.at(value));
   };
-  if (has_name(element, "row")) {
+  if (is_call_of(element, "row")) {
     for (const Syntax& inner : element.arguments) set.merge(group_keys(inner, block));
-  } else if (has_name(element, "tumble") || has_name(element, "hop") || has_name(element, "session")) {
+  } else if (is_call_of(element, "tumble") || is_call_of(element, "hop") || is_call_of(element, "session")) {
     block->window_bounds = time_window({.name = {element.text, element.at}, .arguments = element.arguments}, block);
     for (const Expr& bound : block->window_bounds) {
       add(bound, nullptr);

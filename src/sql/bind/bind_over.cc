@@ -8,6 +8,7 @@
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
+#include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
 namespace {
@@ -32,6 +33,11 @@ DataType window_type(Call* call, uint32_t at, PlanBuilder* builder) {
   const auto* found = std::ranges::find(kWindowFunctions, std::string_view(call->function), &WindowFunction::name);
   if (found == std::end(kWindowFunctions)) {
     if (rows::is_aggregate_name(call->function)) return aggregate_type(*call, at, builder);
+    if (call->function == "mode" || call->function == "histogram")
+      builder->fail(at, "`" + call->function + "` is not supported as a window function",
+                    "compute it with GROUP BY in a subquery, and join that");
+    if (const std::string_view advice = advice_for_function(call->function); !advice.empty())
+      builder->fail(at, "the function `" + call->function + "` is not supported", advice);
     std::vector<std::string> names(rows::aggregate_names().begin(), rows::aggregate_names().end());
     for (const WindowFunction& function : kWindowFunctions) names.emplace_back(function.name);
     const std::string near = nearest_name(call->function, names);

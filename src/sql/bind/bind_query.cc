@@ -64,14 +64,16 @@ Table Binder::query(const Query& query, Block* outer) {
   if (!builder_.spend(1, query.at)) return {builder_.range(1), {{.path = {"error"}}}};
   const size_t defined = definitions_.size();
   for (const NamedQuery& named : query.with) {
-    Table table = renamed(this->query(*named.query, outer), named.columns);
-    definitions_.push_back({named.name.text, std::move(table)});
+    std::optional<Table> table = named.is_recursive ? recursion(named, outer) : std::nullopt;
+    if (!table) table = renamed(this->query(*named.query, outer), named.columns);
+    definitions_.push_back({named.name.text, *std::move(table)});
   }
-  Table table = query.kind == Query::Kind::kSelect     ? select(query, outer)
-                : query.kind == Query::Kind::kValues   ? ordered(values(query, outer), query, outer)
-                : query.kind == Query::Kind::kDescribe ? description(*query.left)
-                : query.kind == Query::Kind::kNested   ? ordered(this->query(*query.left, outer), query, outer)
-                                                       : ordered(set_operation(query, outer), query, outer);
+  Table table = query.kind == Query::Kind::kSelect      ? select(query, outer)
+                : query.kind == Query::Kind::kValues    ? ordered(values(query, outer), query, outer)
+                : query.kind == Query::Kind::kDescribe  ? description(*query.left)
+                : query.kind == Query::Kind::kSummarize ? summary(*query.left)
+                : query.kind == Query::Kind::kNested    ? ordered(this->query(*query.left, outer), query, outer)
+                                                        : ordered(set_operation(query, outer), query, outer);
   definitions_.resize(defined);
   return table;
 }

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/result_types.h"
 
 namespace rs::sql {
 namespace {
@@ -19,6 +20,14 @@ void add_terms(const Syntax& condition, std::vector<const Syntax*>* terms) {
   for (const Syntax& term : condition.arguments) add_terms(term, terms);
 }
 
+bool is_only_star(const Select& select) {
+  const SelectItem& item = select.items.front();
+  return select.items.size() == 1 && item.value.kind == Syntax::Kind::kStar && item.value.path.empty() &&
+         item.excluded.empty() && item.replaced.empty() && item.renamed.empty() && !select.is_distinct &&
+         select.group_by.empty() && !select.groups_by_all && !select.having;
+}
+}  // namespace
+
 // An expression without an alias is named by its text, on one line.
 std::string default_name(const Syntax& value, std::string_view script) {
   if (value.kind == Syntax::Kind::kColumn) return value.path.back().name;
@@ -28,21 +37,16 @@ std::string default_name(const Syntax& value, std::string_view script) {
   return absl::StrJoin(absl::StrSplit(typed, absl::ByAnyChar(" \t\r\n"), absl::SkipEmpty()), " ");
 }
 
-bool is_only_star(const Select& select) {
-  const SelectItem& item = select.items.front();
-  return select.items.size() == 1 && item.value.kind == Syntax::Kind::kStar && item.value.path.empty() &&
-         item.excluded.empty() && item.replaced.empty() && !select.is_distinct && select.group_by.empty() &&
-         !select.groups_by_all && !select.having;
-}
-}  // namespace
-
-Table Binder::select(const Query& query, Block* outer) {
+Table Binder::select(const Query& written, Block* outer) {
+  const bool reads_pipe = pipe_ != nullptr && &written == script_.statements.back().definition.query.get();
+  Block block{.outer = outer,
+              .table = written.select.from != nullptr ? from(*written.select.from, outer)
+                       : reads_pipe                   ? named_table({"input", written.at})
+                                                      : Table{builder_.range(1)}};
+  const std::optional<Query> expanded = with_columns_expanded(written, block.table);
+  const Query& query = expanded ? *expanded : written;
   const Select& select = query.select;
-  Block block{.outer = outer, .select = &select};
-  const bool reads_pipe = pipe_ != nullptr && &query == script_.statements.back().definition.query.get();
-  block.table = select.from != nullptr ? from(*select.from, outer)
-                : reads_pipe           ? named_table({"input", query.at})
-                                       : Table{builder_.range(1)};
+  block.select = &select;
   // `SELECT *` changes nothing, so its records keep the members that no sample has shown.
   const bool passes_rows = is_only_star(select) && (select.from != nullptr || reads_pipe);
   if (passes_rows)
@@ -55,6 +59,7 @@ Table Binder::select(const Query& query, Block* outer) {
   window_functions(query, &block);
   if (select.qualify) filter(*select.qualify, "QUALIFY", &block);
   block.clause = "SELECT";
+  unnest_select_list(&block);
   for (Item& item : block.items) {
     item.value = regrouped(item_value(item, &block), block);
     if (item.syntax != nullptr) block.computed[item.syntax] = item.value;
@@ -102,7 +107,7 @@ void Binder::list_items(Block* block) {
     const bool has_alias = !item.alias.text.empty();
     if (item.value.kind == Syntax::Kind::kStar)
       expand_star(item, block);
-    else
+    else if (!list_members(item, block))
       block->items.push_back(
           {has_alias ? item.alias.text : default_name(item.value, text_), &item.value, {}, has_alias});
   }
@@ -118,6 +123,12 @@ void Binder::expand_star(const SelectItem& star, Block* block) {
     std::erase_if(listed.columns, [&](auto& each) { return !same_name(each.table, star.value.path[0].name); });
     for (NamedColumn& column : listed.columns)
       if (column.visibility == NamedColumn::Visibility::kQualified) column.visibility = NamedColumn::Visibility::kShown;
+  }
+  if (listed.columns.empty() && !star.value.path.empty()) {  // It may name a struct.
+    const Syntax name{.kind = Syntax::Kind::kColumn, .text = star.value.path[0].name, .path = star.value.path};
+    const Expr whole = find_column(block->table, name, false, &builder_).value_or(Expr());
+    for (const DataType& member : whole.has_type(TypeKind::kStruct) ? whole.type.children : std::vector<DataType>())
+      listed.columns.push_back({"", {member.name}, element_of(whole, text_expr(member.name))});
   }
   if (listed.columns.empty())
     builder_.fail(star.value.begin,
@@ -139,6 +150,13 @@ void Binder::expand_star(const SelectItem& star, Block* block) {
   };
   for (const Name& name : star.excluded) edit(name, nullptr);
   for (const NamedValue& replaced : star.replaced) edit(replaced.name, &replaced.value);
+  std::map<size_t, std::string> new_names;
+  for (const auto& [old_name, new_name] : star.renamed) {
+    const std::vector<size_t> places = index.places_of(old_name.text, items, &Item::name);
+    if (places.empty()) return builder_.fail(old_name.at, "`*` has no column `" + old_name.text + "`", "");
+    new_names[places[0]] = new_name.text;
+  }
+  for (const auto& [place, name] : new_names) items[place].name = name;
   for (size_t place = 0; place < items.size(); ++place)
     if (!excluded.contains(place)) block->items.push_back(std::move(items[place]));
 }
@@ -146,7 +164,9 @@ void Binder::expand_star(const SelectItem& star, Block* block) {
 Expr Binder::item_value(const Item& item, Block* block) {
   if (item.syntax == nullptr) return item.value;
   block->open_items.insert(item.syntax);
+  std::vector<NamedColumn> variables = std::exchange(variables_, {});
   Expr result = expression(*item.syntax, block);
+  variables_ = std::move(variables);
   block->open_items.erase(item.syntax);
   constexpr size_t kLargestItem = 20'000;  // In nodes. Aliases of aliases can double the size at each step.
   if (size_of(result) > kLargestItem)

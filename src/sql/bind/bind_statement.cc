@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/rules.h"
@@ -56,8 +57,8 @@ bool boolean_setting(const Statement& statement, PlanBuilder* builder) {
 std::string Sink::text() const { return is_stdout() && !spec.is_table() ? "" : sink_text(spec); }
 
 Binder::Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe,
-               PlanBuilder* builder)
-    : text_(text), script_(script), access_(access), pipe_(pipe), builder_(*builder) {
+               RunQuery run_query, PlanBuilder* builder)
+    : text_(text), script_(script), access_(access), pipe_(pipe), run_query_(std::move(run_query)), builder_(*builder) {
   for (rows::Lexeme token = next_lexeme(text, 0, rows::Dialect::kSql); token.kind != rows::Lexeme::Kind::kEnd;
        token = next_lexeme(text, token.end, rows::Dialect::kSql)) {
     std::vector<std::string> path;
@@ -95,6 +96,8 @@ void Binder::statement(const Statement& statement) {
       return define(statement, declared_table(statement));
     case Statement::Kind::kView:
       return define(statement, renamed(query(*statement.definition.query, nullptr), statement.definition.columns));
+    case Statement::Kind::kMacro:
+      return;  // The parser has expanded its calls.
     case Statement::Kind::kSet:
       return apply_setting(statement);
     default:
@@ -108,11 +111,15 @@ void Binder::apply_setting(const Statement& statement) {
     integer_division_ = boolean_setting(statement, &builder_);
   } else if (same_name(name.text, "enable_optimizer")) {
     builder_.optimizes = boolean_setting(statement, &builder_);
+  } else if (same_name(name.text, "max_recursion_rounds")) {
+    if (!absl::SimpleAtoi(statement.text.text, &most_rounds_) || most_rounds_ > INT32_MAX)
+      builder_.fail(statement.text.at, "expected a number of rounds", "write SET max_recursion_rounds = 100000");
   } else if (same_name(name.text, "timezone")) {
     set_time_zone(statement.text, &builder_);
   } else if (!same_name(name.text, "default_null_order")) {  // The parser has applied that one.
-    builder_.fail(name.at, "the setting `" + name.text + "` is not supported",
-                  "the settings are TimeZone, integer_division, default_null_order and enable_optimizer");
+    builder_.fail(
+        name.at, "the setting `" + name.text + "` is not supported",
+        "the settings are TimeZone, integer_division, default_null_order, max_recursion_rounds and enable_optimizer");
   }
 }
 

@@ -37,6 +37,8 @@ Table Binder::subquery(const Syntax& tree, Block* block, size_t columns) {
   if (block->table.relation == nullptr)
     builder_.fail(tree.at, absl::StrCat("a subquery is not supported in ", block->clause, " here"),
                   "of all joins, only an inner one takes it in ON; move it into a WITH query");
+  if (!variables_.empty())
+    builder_.fail(tree.at, "a subquery is not supported in a lambda", "compute it as a column first");
   const size_t depth = std::exchange(depth_, 0);
   Table rows = query(*script_.subqueries.at(index), block);
   depth_ = depth;

@@ -14,6 +14,7 @@
 #include "sql/bind/ends.h"
 #include "sql/bind/result_types.h"
 #include "sql/bind/time_functions.h"
+#include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
 namespace {
@@ -45,51 +46,91 @@ Table Binder::table_function(const TableReference& function, Block* outer) {
   if (function.arguments.size() == 1 && function.arguments[0].kind == Syntax::Kind::kLiteral)
     if (const std::string format = format_of_reader(name); !format.empty())
       return source({.text = function.arguments[0].text, .format = format}, function.arguments[0].at);
-  if (name == "range" || name == "generate_series") return range(function);
+  if (name == "range" || name == "generate_series") return range(function, outer);
   Block block{.outer = outer, .table = {builder_.range(1)}, .clause = "FROM"};
   if (name != "unnest") {
+    if (const std::string_view advice = advice_for_function(name); !advice.empty())
+      builder_.fail(function.name.at, "the table function `" + name + "` is not supported", advice);
     builder_.fail(function.name.at, "the table function `" + name + "` is not supported",
                   name.starts_with("read_") ? "write the source itself: FROM 'csv:a.txt separator=tab'"
                                             : "there are unnest, range, generate_series, tumble, hop and session");
     return std::move(block.table);
   }
-  NamedColumn element = unnest_column(function, &block);
-  return {block.table.relation, {std::move(element)}};
+  std::vector<NamedColumn> elements = unnest_columns(function, &block);
+  return {block.table.relation, std::move(elements)};
 }
 
-NamedColumn Binder::unnest_column(const TableReference& function, Block* block) {
-  if (function.arguments.size() != 1 || function.column_aliases.size() > 1) {
-    builder_.fail(function.name.at, "UNNEST takes one array and gives one column", "write UNNEST(tags) AS u(tag)");
-    return {.path = {"error"}};
+std::vector<NamedColumn> Binder::unnest_columns(const TableReference& function, Block* block) {
+  const size_t count = function.arguments.size() + (function.has_ordinality ? 1 : 0);
+  const uint32_t at = function.name.at;
+  if (function.arguments.empty() || function.column_aliases.size() > count) {
+    builder_.fail(at, "UNNEST gives one column for each array", "write UNNEST(tags) AS u(tag)");
+    return {{.path = {"error"}}};
+  }
+  std::vector<Expr> lists;
+  for (size_t i = 0; count > 1 && i < function.arguments.size(); ++i)
+    lists.push_back(list_argument(function.arguments[i], block));
+  if (function.has_ordinality) {
+    std::vector<Expr> lengths;
+    for (const Expr& list : lists) lengths.push_back(bind_function("array_length", {list}, at, &builder_));
+    lists.push_back(bind_function("generate_series",
+                                  {integer_expr(1), bind_function("greatest", lengths, at, &builder_)}, at, &builder_));
   }
   const std::string& table = function.alias.text;
-  const std::string name = !function.column_aliases.empty() ? function.column_aliases[0].text
-                           : table.empty()                  ? "unnest"
-                                                            : table;
-  const Expr element = unnest(function.arguments[0], function.name.at, block);
-  builder_.facts(element.column).name = name;
-  return {table, {name}, element};
+  std::vector<NamedColumn> columns;
+  for (const Expr& element :
+       count > 1 ? unnest_together(lists, at, block) : std::vector{unnest(function.arguments[0], at, block)}) {
+    const size_t i = columns.size();
+    const std::string name = i < function.column_aliases.size() ? function.column_aliases[i].text
+                             : i == function.arguments.size()   ? "ordinality"
+                             : table.empty() || count > 1       ? "unnest"
+                                                                : table;
+    builder_.facts(element.column).name = name;
+    columns.push_back({table, {name}, element});
+  }
+  return columns;
 }
 
-Table Binder::range(const TableReference& function) {
-  std::vector<int64_t> numbers;
-  for (const Syntax& argument : function.arguments)
-    if (const std::optional<int64_t> number = integer_of(constant(argument))) numbers.push_back(*number);
-  if (numbers.size() != function.arguments.size() || numbers.size() > 3 || (numbers.size() == 3 && numbers[2] == 0) ||
-      numbers.empty()) {
-    builder_.fail(function.name.at, "expected one to three whole numbers", "write range(START, END, STEP)");
-    return {builder_.range(1)};
+// With constant bounds and a fixed step, the rows are counted. Otherwise they are the elements of a list.
+Table Binder::range(const TableReference& function, Block* outer) {
+  const std::string& name = function.name.text;
+  const uint32_t at = function.name.at;
+  Block block{.outer = outer, .table = {builder_.range(1)}, .clause = "FROM"};
+  std::vector<Expr> bounds;
+  for (const Syntax& argument : function.arguments) bounds.push_back(expression(argument, &block));
+  if (bounds.size() == 1) bounds.insert(bounds.begin(), integer_expr(0));
+  if (bounds.size() == 2) bounds.push_back(integer_expr(1));
+  if (bounds.size() != 3 || integer_of(bounds[2]) == 0) {
+    builder_.fail(at, "expected one to three whole numbers, or two times and an interval",
+                  "write range(START, END, STEP)");
+    return std::move(block.table);
   }
-  if (numbers.size() == 1) numbers.insert(numbers.begin(), 0);
-  const int64_t start = numbers[0], step = numbers.size() == 3 ? numbers[2] : 1;
-  const int64_t span = (step > 0 ? numbers[1] - start : start - numbers[1]) - (function.name.text == "range" ? 1 : 0);
+  const bool has_times = bounds[2].type.is_interval();
+  const auto number_in = [&](const Expr& bound) {
+    if (!has_times) return integer_of(bound);
+    return bound.has_type(TypeKind::kInterval) ? std::nullopt
+           : &bound == &bounds[2]
+               ? constant_micros(bound)
+               : constant_micros(call_expr("-", types::kDuration,
+                                           {wrapped("cast_time", bound),
+                                            call_expr("cast_time", types::kTimestamp, {text_expr("1970-01-01")})}));
+  };
+  const std::optional<int64_t> start = number_in(bounds[0]), end = number_in(bounds[1]), step = number_in(bounds[2]);
+  if (!start || !end || !step || *step == 0 || (has_times && !builder_.time_zone.empty())) {
+    const Expr list = bind_function(name, bounds, at, &builder_);
+    const Expr element = builder_.unnest(&block.table.relation, list, element_type(list.type), at);
+    return {block.table.relation, {{name, {name}, element}}};
+  }
+  const int64_t span = (*step > 0 ? *end - *start : *start - *end) - (name == "range" ? 1 : 0);
   Expr number;
-  const RelationPtr rows = builder_.range(span < 0 ? 0 : static_cast<uint64_t>(span / std::abs(step) + 1), &number);
-  if (step != 1) number = call_expr("*", types::kBigint, {number, integer_expr(step)});
-  if (start != 0) number = call_expr("+", types::kBigint, {number, integer_expr(start)});
+  const RelationPtr rows = builder_.range(span < 0 ? 0 : static_cast<uint64_t>(span / std::abs(*step) + 1), &number);
+  if (*step != 1) number = call_expr("*", types::kBigint, {number, integer_expr(*step)});
+  if (*start != 0) number = call_expr("+", types::kBigint, {number, integer_expr(*start)});
+  if (has_times)
+    number = call_expr("epoch_us", bounds[0].type.has_zone() ? types::kTimestampUtc : types::kTimestamp, {number});
   std::vector<Output> outputs;
-  number = builder_.define(number, &outputs, function.name.text);
-  return {builder_.project(rows, std::move(outputs)), {{function.name.text, {function.name.text}, number}}};
+  number = builder_.define(number, &outputs, name);
+  return {builder_.project(rows, std::move(outputs)), {{name, {name}, number}}};
 }
 
 // Adds the window to the block's relation, and returns its start and its end.

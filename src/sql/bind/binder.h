@@ -1,5 +1,6 @@
 // Turns the statements of a script into relations without subqueries. Errors go to the PlanBuilder.
 #pragma once
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -32,10 +33,15 @@ struct BoundScript {
   std::vector<std::string> names, warnings;
 };
 
+// Runs a finite query while the script is being bound. Its one column has an x and a text in hexadecimal digits, and
+// the function returns those texts.
+using RunQuery = std::function<StatusOr<std::vector<std::string>>(const Sink& result)>;
+
 class Binder {
  public:
   // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is null otherwise.
-  Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe, PlanBuilder* builder);
+  Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe, RunQuery run_query,
+         PlanBuilder* builder);
   BoundScript bind();
   void take_optimized(const std::vector<RelationPtr>& roots, BoundScript* bound);  // One root for each sink.
 
@@ -77,6 +83,11 @@ class Binder {
     void add_key(GroupKey key);
     Table columns_like(const Syntax& name) const;  // Those of `table` that the name could refer to.
     std::vector<const Item*> items_named(const std::string& name) const;
+  };
+  // What the names in the arguments of a macro refer to.
+  struct MacroCall {
+    Block* block = nullptr;
+    std::vector<NamedColumn> variables = {};
   };
   using GroupingSet = std::set<size_t>;  // Indexes into Block::keys.
 
@@ -121,8 +132,8 @@ class Binder {
 
   // These are defined in bind_table_function.cc.
   Table table_function(const TableReference& function, Block* outer);
-  NamedColumn unnest_column(const TableReference& function, Block* block);
-  Table range(const TableReference& function);
+  std::vector<NamedColumn> unnest_columns(const TableReference& function, Block* block);
+  Table range(const TableReference& function, Block* outer);
   std::vector<Expr> time_window(const TableReference& function, Block* block);
   std::string window_length(const Syntax& length, int64_t* micros);
 
@@ -137,7 +148,31 @@ class Binder {
   Expr comparison(const std::string& sign, const std::vector<Expr>& left, const std::vector<Expr>& right, uint32_t at);
   std::vector<Expr> row_of(const Syntax& tree, Block* block);
   Expr regrouped(Expr value, const Block& block);
+  Expr macro_part(const Syntax& tree, Block* block);
+  Expr random_value(const Syntax& tree, Block* block);
+
+  // These are defined in bind_nested.cc.
+  Expr list_argument(const Syntax& tree, Block* block);
+  Expr lambda_call(const Syntax& tree, Block* block);
+  Expr lambda_body(const Syntax& lambda, const std::vector<Expr>& values, bool is_condition, Block* block);
   Expr unnest(const Syntax& array, uint32_t at, Block* block);
+  std::vector<Expr> unnest_together(const std::vector<Expr>& lists, uint32_t at, Block* block);
+  void unnest_select_list(Block* block);
+  bool list_members(const SelectItem& item, Block* block);
+
+  // These are defined in bind_columns.cc.
+  std::optional<Query> with_columns_expanded(const Query& query, const Table& table);
+  std::vector<NamedColumn> chosen_columns(const Syntax& call, const Table& table);
+  std::vector<SelectItem> expanded_item(const SelectItem& item, const Table& table);
+
+  // These are defined in bind_reshaping.cc.
+  Table pivot(const TableReference& reference, Block* outer);
+  std::vector<SelectItem> pivot_conditions(const PivotKey& key, size_t number, Block* block);
+  Table unpivot(const TableReference& reference, Block* outer);
+  Table summary(const Query& query);
+
+  // This is defined in bind_recursion.cc.
+  std::optional<Table> recursion(const NamedQuery& named, Block* outer);  // Nothing unless it refers to itself.
 
   // These are defined in bind_subquery.cc.
   Table subquery(const Syntax& tree, Block* block, size_t columns);
@@ -160,6 +195,8 @@ class Binder {
   Expr add_call(Call call, DataType type, std::vector<Call>* calls);
   Expr quantile_call(Call call, const DataType& result_type, std::vector<Call>* calls, uint32_t at);
   Expr list_call(Call call, std::vector<Call>* calls, uint32_t at);
+  Expr ordered_call(Call call, const DataType& type, std::vector<Call>* calls, uint32_t at);
+  Expr ranking_call(Call call, std::vector<Call>* calls, uint32_t at);
   Call call_with_arguments(const rows::CallClauses& clauses, Block* block);
   std::vector<SortKey> order_of(const std::vector<rows::OrderKey>& keys, Block* block);
 
@@ -172,18 +209,24 @@ class Binder {
   const Script& script_;
   const SourceAccess access_;
   const JobSpec* const pipe_;
+  const RunQuery run_query_;
   PlanBuilder& builder_;
   std::set<std::vector<std::string>> typed_paths_;  // Every name and path in the script.
   std::map<SourceString, std::shared_ptr<const Source>> sources_;
   std::vector<Definition> definitions_;  // Later ones win.
   // The ids of all calls so far, by their arguments. Within one list of calls, the ids ascend.
   std::multimap<std::vector<Expr>, ColumnId> call_ids_;
+  std::vector<NamedColumn> variables_;            // Of the enclosing lambdas. Later ones win.
+  std::map<std::string, MacroCall> macro_calls_;  // Those whose bodies are being bound, by their numbers.
+  std::string recursive_name_;                    // Of the query whose start rows are being bound.
+  uint64_t random_calls_ = 0, most_rounds_ = 10'000;
   bool integer_division_ = false;
   size_t depth_ = 0;  // Of expression(), which aliases can make deeper than the syntax.
   BoundScript result_;
 };
 
-bool is_aggregate_call(const Syntax& tree);  // With any clauses but OVER.
+bool is_aggregate_call(const Syntax& tree);                              // With any clauses but OVER.
+std::string default_name(const Syntax& value, std::string_view script);  // Of an expression without an alias.
 bool is_window_call(const Syntax& tree);
 bool is_ranking_or_offset(std::string_view function);  // It exists only as a window function.
 bool contains_call(const Syntax& tree, bool (*wanted)(const Syntax&));

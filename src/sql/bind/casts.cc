@@ -115,6 +115,11 @@ Expr bind_cast(const Syntax& cast, std::vector<Expr> arguments, bool is_declarat
   return result;
 }
 
+Expr cast_to_type(Expr value, const DataType& target, uint32_t at, PlanBuilder* builder) {
+  const Syntax cast{.text = "cast_to", .at = at, .target = std::make_shared<const DataType>(target)};
+  return bind_cast(cast, {std::move(value)}, false, builder);
+}
+
 DataType unify(const std::vector<Expr*>& values, PlanBuilder* builder) {
   if (!builder->rules->has_column_types) return released::unify(values);
   adapt_literals(values);

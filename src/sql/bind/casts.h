@@ -9,6 +9,7 @@ namespace rs::sql {
 // `arguments` are those of the tree, which has a target. The type of a declared column is a constraint.
 Expr bind_cast(const Syntax& cast, std::vector<Expr> arguments, bool is_declaration, PlanBuilder* builder);
 
+Expr cast_to_type(Expr value, const DataType& target, uint32_t at, PlanBuilder* builder);  // As CAST does.
 // Converts values that become one column, and returns its type.
 DataType unify(const std::vector<Expr*>& values, PlanBuilder* builder);
 

@@ -15,9 +15,13 @@
 #include "rows/value/convert.h"
 #include "rows/value/reading.h"
 #include "sql/bind/casts.h"
+#include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
+#include "sql/bind/scope.h"
 #include "sql/bind/time_functions.h"
 #include "sql/released/untyped_functions.h"
+#include "sql/syntax/sql_functions.h"
+#include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
 namespace {
@@ -135,6 +139,24 @@ std::optional<Expr> call_on_lists(const std::string& name, std::vector<Expr> arg
              : test_expr("case", {is_empty, boolean_expr(false), found});
 }
 
+// The verbs report the name of a type, with the cast that it needs.
+void refuse_unknown_function(const std::string& name, uint32_t at, PlanBuilder* builder) {
+  if (is_one_of(name, {"case", "coalesce", "and", "or", "mod", "nvl", rows::kMonthsCall})) return;
+  if (const std::vector<const SqlFunction*> named = sql_functions_named(name); !named.empty())
+    return builder->fail(at, "`" + name + "` is not supported with these arguments",
+                         "write " + std::string(named[0]->about.usage));
+  std::vector<std::string> names;
+  for (const rows::Description* about : function_descriptions()) names.emplace_back(about->name());
+  const std::string near = nearest_name(name, names);
+  const std::string_view advice = advice_for_function(name);
+  if (!advice.empty())
+    builder->fail(at, "the function `" + name + "` is not supported", advice);
+  else if (rows::cast_target(name).empty())
+    builder->fail(at, "there is no function `" + name + "`",
+                  near.empty() ? "`rainstorm help functions` lists the functions, and CREATE MACRO defines one"
+                               : "did you mean " + near + "?");
+}
+
 Expr typed_call(const std::string& name, std::vector<Expr> arguments, PlanBuilder* builder) {
   if (std::optional<Expr> call = time_call(name, arguments, *builder)) return *std::move(call);
   if (std::optional<Expr> call = call_on_lists(name, arguments, builder)) return *std::move(call);
@@ -144,6 +166,9 @@ Expr typed_call(const std::string& name, std::vector<Expr> arguments, PlanBuilde
     return comparing_call(name, std::move(arguments), builder);
   if (is_one_of(name, {"||", "concat", "concat_ws"}))
     for (Expr& part : arguments) part = builder->keys().missing_as_null(std::move(part));
+  if (const rows::Function* function = rows::find_function(name);
+      function != nullptr && function->rule == &Rules::has_column_types && !function->about.types.empty())
+    return described_call(*function, std::move(arguments), builder);
   DataType type = function_type(name, arguments);
   return call_expr(name, std::move(type), std::move(arguments));
 }
@@ -162,8 +187,9 @@ DataType type_of_literal(const std::string& digits, const rows::Value& number, c
 // Turns the pattern of PostgreSQL's to_timestamp(text, pattern) into a format of strptime().
 Expr strptime_format(const Expr& pattern, PlanBuilder* builder) {
   constexpr std::pair<std::string_view, std::string_view> kFields[] = {
-      {"YYYY", "%Y"}, {"MONTH", "%B"}, {"MON", "%b"}, {"MM", "%m"}, {"DDD", "%j"}, {"DD", "%d"}, {"HH24", "%H"},
-      {"HH12", "%I"}, {"HH", "%I"},    {"MI", "%M"},  {"SS", "%S"}, {"AM", "%p"},  {"PM", "%p"}, {"%", "%%"}};
+      {"YYYY", "%Y"}, {"YY", "%y"}, {"MONTH", "%B"}, {"MON", "%b"},  {"MM", "%m"},
+      {"DDD", "%j"},  {"DD", "%d"}, {"HH24", "%H"},  {"HH12", "%I"}, {"HH", "%I"},
+      {"MI", "%M"},   {"SS", "%S"}, {"AM", "%p"},    {"PM", "%p"},   {"%", "%%"}};
   const std::string text = absl::AsciiStrToUpper(pattern.text);
   bool is_known = pattern.is_literal() && pattern.has_type(TypeKind::kText) && text.find("SSSS") == text.npos;
   std::string format;
@@ -221,11 +247,18 @@ void fail_without_types(uint32_t at, const std::string& feature, PlanBuilder* bu
 Expr bind_function(std::string name, std::vector<Expr> arguments, uint32_t at, PlanBuilder* builder) {
   if (name == "field")
     builder->fail(at, "`field` is not supported in SQL", "name the field in the source: 'file:a | set x = field(3)'");
-  if ((name == "now" || name == "current_timestamp") && arguments.empty()) {
-    Expr now = call_expr("now", types::kTimestampUtc, {});
-    now.at = at;
-    return now;
-  }
+  if ((name == "now" || name == "today" || is_clock_keyword(name)) && arguments.empty())
+    return clock_value(name, at, builder);
+  const rows::Function* const function = rows::find_function(name);
+  if (function != nullptr) name = function->name;
+  if (function != nullptr && function->rule == &Rules::has_column_types && !builder->rules->has_column_types)
+    fail_without_types(at, "`" + name + "`", builder);
+  if (name == "strftime" && arguments.size() == 2 && arguments[0].is_literal() && arguments[0].text.starts_with('%'))
+    std::swap(arguments[0], arguments[1]);
+  if (name == "array_length" && arguments.size() == 2 && integer_of(arguments[1]) == 1) arguments.pop_back();
+  if (builder->rules->has_column_types && !builder->failed())
+    if (std::optional<Expr> call = composed_call(name, arguments, at, builder)) return *std::move(call);
+  if (function == nullptr) refuse_unknown_function(name, at, builder);
   if (name == "mod" && arguments.size() == 2) name = "%";
   if (name == "nvl") name = "coalesce";
   if (name == "to_timestamp" && arguments.size() == 2) {
@@ -238,10 +271,10 @@ Expr bind_function(std::string name, std::vector<Expr> arguments, uint32_t at, P
   };
   if (!builder->rules->has_column_types) return released::bind_call(std::move(name), std::move(arguments), check);
   // With the wrong number of arguments, the call has no type. Any other mistake depends on what the types make of it.
-  const rows::Function* const function = rows::find_function(name);
+  const rows::Function* const called = rows::find_function(name);
   const bool is_special = is_one_of(name, {"case", "coalesce", "and", "or", rows::kMonthsCall}) && !arguments.empty();
-  const bool is_callable = is_special || (function != nullptr && arguments.size() >= function->least_arguments &&
-                                          arguments.size() <= function->most_arguments);
+  const bool is_callable = is_special || (called != nullptr && arguments.size() >= called->least_arguments &&
+                                          arguments.size() <= called->most_arguments);
   Expr call = is_callable && !builder->failed() ? typed_call(name, std::move(arguments), builder)
                                                 : call_expr(name, types::kAny, std::move(arguments));
   check(&call);

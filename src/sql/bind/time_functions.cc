@@ -7,6 +7,7 @@
 #include "rows/expr/spellings.h"
 #include "rows/functions/settings.h"
 #include "rows/value/times.h"
+#include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/result_types.h"
 
@@ -32,6 +33,19 @@ Expr checked_time(const Expr& value, bool may_be_duration, const PlanBuilder& bu
   return time;
 }
 
+bool counts_days(const Expr& interval);
+
+// A kDuration has lost its days. The difference of two timestamps has one for each 24 hours, and a literal has those
+// that it names.
+Expr part_of_interval(rows::DatePart part, Expr interval) {
+  const bool is_literal = interval.is_call("cast_duration") && interval.arguments[0].is_literal();
+  const bool is_product = interval.is_call("*") || interval.is_literal();
+  const bool has_days = interval.has_type(TypeKind::kDuration) && !is_literal && (!is_product || counts_days(interval));
+  if (is_literal) interval = Expr(interval.arguments[0]);
+  return call_expr("interval_part", types::kBigint,
+                   {text_expr(std::string(rows::name_of(part))), std::move(interval), boolean_expr(has_days)});
+}
+
 // Returns a part of a time, or a text that is made from it, in the session's zone. The time is at `place`.
 Expr reading_of_clock(const std::string& name, std::vector<Expr> arguments, size_t place, DataType type,
                       const PlanBuilder& builder) {
@@ -39,6 +53,8 @@ Expr reading_of_clock(const std::string& name, std::vector<Expr> arguments, size
   const bool is_epoch = part == rows::DatePart::kEpoch || (place == 1 && !arguments[0].is_literal());
   const bool is_of_clock = part >= rows::DatePart::kHour && part <= rows::DatePart::kMicrosecond;
   Expr& time = arguments[place];
+  if (time.type.is_interval() && part && part <= rows::DatePart::kMicrosecond && name != "strftime")
+    return part_of_interval(*part, time);
   if (time.type.is_time_of_day()) time = conversion_expr("cast_to", time, {TypeKind::kTime});
   if (part != rows::DatePart::kEpoch)
     time = in_local_time(checked_time(time, is_of_clock || is_epoch, builder), true, builder);
@@ -224,6 +240,32 @@ Expr from_local_time(const Expr& source, Expr converted, const PlanBuilder& buil
   return call_expr("case", types::kTimestampUtc, {has_zone, std::move(converted), std::move(shifted)});
 }
 
+Expr local_time_argument(const Expr& value, const PlanBuilder& builder) {
+  return in_local_time(checked_time(value, false, builder), true, builder);
+}
+
+bool is_clock_keyword(std::string_view name) {
+  return name == "current_timestamp" || name == "current_date" || name == "current_time" || name == "localtimestamp" ||
+         name == "localtime";
+}
+
+Expr clock_value(const std::string& name, uint32_t at, PlanBuilder* builder) {
+  Expr now = call_expr("now", types::kTimestampUtc, {});
+  if (builder->now_micros) {
+    char text[rows::kMaxTimeText];
+    now =
+        call_expr("cast_time", types::kTimestampUtc, {text_expr({text, rows::print_time(*builder->now_micros, text)})});
+    builder->uses_start = true;
+  }
+  now.at = at;
+  if (name == "now" || name == "current_timestamp") return now;
+  if (!builder->rules->has_column_types) fail_without_types(at, "`" + name + "`", builder);
+  const TypeKind kind = name == "localtimestamp" ? TypeKind::kTimestamp
+                        : name.ends_with("time") ? TypeKind::kTime
+                                                 : TypeKind::kDate;
+  return cast_to_type(std::move(now), {kind}, at, builder);
+}
+
 std::optional<Expr> time_call(const std::string& name, std::vector<Expr> arguments, const PlanBuilder& builder) {
   if (arguments.empty()) return std::nullopt;
   if (name == "+" || name == "-") return sum_of_times(name, std::move(arguments), builder);
@@ -238,6 +280,16 @@ std::optional<Expr> time_call(const std::string& name, std::vector<Expr> argumen
     return plus_interval(
         "+", {arguments[0], time_call(std::string(rows::kMonthsCall), {arguments[1]}, builder).value_or(Expr())},
         builder);
+  }
+  if (name == "time_bucket" && arguments.size() == 3 && arguments[2].type.is_interval()) {  // That is an offset.
+    const Expr moved = plus_interval("-", {arguments[1], arguments[2]}, builder);
+    return plus_interval("+", {time_call(name, {arguments[0], moved}, builder).value_or(Expr()), arguments[2]},
+                         builder);
+  }
+  if (name == "time_bucket" && arguments[0].has_type(TypeKind::kInterval)) {
+    const bool has_dates = arguments[1].has_type(TypeKind::kDate);
+    const Expr start = moved_in_calendar("calendar_bucket", std::move(arguments), 1, false, builder);
+    return has_dates ? call_expr("cast_date", types::kDate, {start}) : start;
   }
   if (name == "date_trunc" || name == "datetrunc" || name == "time_bucket") {
     const bool is_short = name == "time_bucket" ? constant_micros(arguments[0]).value_or(0) % rows::kDayMicros != 0

@@ -14,7 +14,8 @@ namespace rs::sql {
 namespace {
 // The columns that a relation takes from its inputs, if `wanted` are those that it must give.
 ColumnSet used_columns(Relation relation, const ColumnSet& wanted) {
-  const bool computes_all = relation.kind == Relation::Kind::kProject || relation.kind == Relation::Kind::kAggregate;
+  const bool computes_all = relation.kind == Relation::Kind::kProject || relation.kind == Relation::Kind::kAggregate ||
+                            relation.kind == Relation::Kind::kRecursion;
   if (relation.kind == Relation::Kind::kProject)
     std::erase_if(relation.outputs, [&](const Output& output) { return !wanted.contains(output.id); });
   std::erase_if(relation.calls, [&](const Call& call) { return !wanted.contains(call.id); });
@@ -146,6 +147,7 @@ Pipeline Emitter::emit_once(const Relation& relation) {
   if (relation.kind == kTop) return top(relation);
   if (relation.kind == kJoin) return join(relation);
   if (relation.kind == kUnion) return unite(relation);
+  if (relation.kind == kRecursion) return recursion(relation);
   Pipeline rows = emit(relation.input());
   if (relation.kind == kFilter) {
     rows.filter(all_of(relation.conditions), relation.at);
@@ -210,6 +212,38 @@ Pipeline Emitter::unite(const Relation& relation) {
   second.select(&columns, relation.at);
   first.link(linking_stage("union"), std::move(second), relation.at, "UNION ALL");
   return first;
+}
+
+Pipeline Emitter::recursion(const Relation& relation) {
+  if (builder_.has_live_source || relation.is_live)
+    builder_.fail(relation.at, "WITH RECURSIVE is not supported in a live job, or with --emit changes",
+                  "write its result to a file in a finite job, and read that");
+  Pipeline rows = emit(relation.input());
+  std::vector<Selected> columns = rows.keep(needed(*relation.input())), results;
+  rows.select(&columns, relation.at);
+  std::vector<rows::ListItem> items;
+  const auto add = [&](const char* setting, const std::vector<Expr>& values) {
+    std::vector<rows::Syntax> arguments;
+    for (const Expr& value : values) arguments.push_back(rows.syntax(value));
+    items.push_back({rows::call_syntax(setting, std::move(arguments))});
+  };
+  ColumnSet own, of_table = needed(*relation.input());
+  for (const auto& [id, value] : relation.outputs) {
+    const Expr& start = relation.partition.at(results.size() + 1);
+    results.push_back({builder_.column(id), id, rows.syntax(start).text});
+    items.push_back({rows.syntax(value), results.back().name});
+    own.insert(of_table.extract(start.column));
+  }
+  if (relation.has_table) add("start", {relation.partition[0]});
+  const JoinConditions split = split_conditions(relation.conditions, own, of_table);
+  for (const auto& [a, b] : split.keys) add("on", {builder_.keys().match_key(a), builder_.keys().match_key(b)});
+  if (!relation.conditions.empty()) add("while", {all_of(relation.conditions)});
+  if (relation.is_distinct) add("once", {});
+  add("rounds", {integer_expr(static_cast<int64_t>(relation.limit.value_or(0)))});
+  rows.add("recurse", {.items = std::move(items)}, relation.at, "WITH RECURSIVE");
+  rows.reset(results);
+  states_[&relation] = relation.is_distinct ? "all rows" : "its input, and the rows of two rounds";
+  return rows;
 }
 
 void Emitter::unnest(const Relation& relation, Pipeline* rows) {

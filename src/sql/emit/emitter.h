@@ -43,6 +43,7 @@ class Emitter {
   std::string share(Pipeline* rows, uint32_t at);
   Pipeline scan(const Relation& relation);
   Pipeline project(const Relation& relation);
+  Pipeline recursion(const Relation& relation);
   Pipeline unite(const Relation& relation);
   void unnest(const Relation& relation, Pipeline* rows);
 

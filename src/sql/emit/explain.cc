@@ -39,6 +39,8 @@ class Describer {
         return "window functions" + calls(relation) + order + partition;
       case kUnnest:
         return "unnest " + spell(relation.outputs[0].value);
+      case kRecursion:
+        return "recursion" + list(values(relation.outputs), " to ") + list(relation.conditions, " while ");
       case kTimeWindow:
         break;
     }

@@ -34,7 +34,7 @@ RowUse use_of_inputs(Relation relation, const RowUse& use) {
   RowUse below = use;
   if (relation.kind == kProject)
     std::erase_if(relation.outputs, [&use](const Output& output) { return !use.columns.contains(output.id); });
-  if (relation.kind == kProject || relation.kind == kAggregate) below.columns.clear();
+  if (relation.kind == kProject || relation.kind == kAggregate || relation.kind == kRecursion) below.columns.clear();
   for_each_expr(&relation, [&below](const Expr* value) { add_columns(*value, &below.columns); });
   if (relation.kind == kAggregate)
     below.counts_rows = !std::ranges::all_of(relation.calls, ignores_repeats);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,7 +16,17 @@ using rows::Syntax;
 
 // A subquery within an expression is a call of this name. Its argument is an index into Script::subqueries.
 constexpr std::string_view kSubqueryCall = "subquery()";
-constexpr size_t kMaxTables = 1000;  // The tables and SELECTs that one script may name.
+// No function can have these names either.
+constexpr std::string_view kLambdaCall = "lambda()";   // The names of its variables as texts, and then its body.
+constexpr std::string_view kNamedArgumentCall = ":=";  // The name as a text, and the value.
+// COLUMNS(...) has a pattern, a list or a lambda, or else a star and the names that it excludes. With a star in front,
+// it is the argument of the second call, and stands for several arguments.
+constexpr std::string_view kColumnsCall = "columns()", kUnpackCall = "unpack()";
+// The body of a macro, and an argument within a subquery or a lambda of that body. The second argument of both is the
+// number of the call. The names in an argument are those of the caller.
+constexpr std::string_view kMacroCall = "macro()", kMacroArgumentCall = "macro argument()";
+constexpr std::string_view kRowMarker = "*";  // count(t.*) counts the column of t that has this name.
+constexpr size_t kMaxTables = 1000;           // The tables and SELECTs that one script may name.
 
 struct Name {
   std::string text = {};
@@ -34,8 +45,10 @@ struct NamedValue {
   Syntax value;
 };
 
+struct Reshaping;
+
 struct TableReference {
-  enum class Kind : uint8_t { kNamed, kSource, kSubquery, kFunction, kJoin };
+  enum class Kind : uint8_t { kNamed, kSource, kSubquery, kFunction, kJoin, kPivot, kUnpivot };
   Kind kind = Kind::kNamed;
   Name name = {};  // Of a table or a function, the string of a source, or the first keyword of a join.
   Name alias = {};
@@ -45,6 +58,9 @@ struct TableReference {
   // A function. Those of time windows take `left` as their first argument.
   std::vector<Syntax> arguments = {}, partition = {};
   std::vector<NamedValue> options = {};
+  bool has_ordinality = false;
+
+  std::shared_ptr<const Reshaping> reshaping = nullptr;  // Of the rows of `left`.
 
   TablePtr left = nullptr, right = nullptr;
   JoinKind join = JoinKind::kInner;
@@ -58,6 +74,20 @@ struct SelectItem {
   Name alias = {};
   std::vector<Name> excluded = {};
   std::vector<NamedValue> replaced = {};
+  std::vector<std::pair<Name, Name>> renamed = {};
+};
+
+struct PivotKey {
+  Syntax value;
+  std::vector<SelectItem> listed = {};  // After IN. Without any, the values come from the rows.
+};
+
+struct Reshaping {
+  std::vector<SelectItem> items = {};  // The aggregates of PIVOT, or the columns of UNPIVOT.
+  std::vector<PivotKey> keys = {};
+  std::vector<Syntax> group_by = {};  // Without any, PIVOT groups by all other columns.
+  std::string name_column = "name", value_column = "value";
+  bool keeps_nulls = false;
 };
 
 struct Select {
@@ -74,16 +104,17 @@ struct NamedQuery {
   Name name;
   std::vector<Name> columns = {};
   QueryPtr query = nullptr;
+  bool is_recursive = false;  // It may refer to itself.
 };
 
 struct Query {
-  enum class Kind : uint8_t { kSelect, kValues, kNested, kUnion, kIntersect, kExcept, kDescribe };
+  enum class Kind : uint8_t { kSelect, kValues, kNested, kUnion, kIntersect, kExcept, kDescribe, kSummarize };
   Kind kind = Kind::kSelect;
   uint32_t at = 0;
   std::vector<NamedQuery> with = {};
   Select select = {};
   std::vector<std::vector<Syntax>> values = {};
-  QueryPtr left = nullptr, right = nullptr;  // kNested, a query in parentheses, and kDescribe have only the first.
+  QueryPtr left = nullptr, right = nullptr;  // Only the set operations have the second.
   bool keeps_duplicates = false, matches_by_name = false;
   std::optional<Syntax> order = {};  // See rows::order_keys_of().
   std::optional<Syntax> limit = {}, offset = {};
@@ -95,7 +126,7 @@ struct ColumnDefinition {
 };
 
 struct Statement {
-  enum class Kind : uint8_t { kQuery, kCopy, kTable, kView, kSet };
+  enum class Kind : uint8_t { kQuery, kCopy, kTable, kView, kMacro, kSet };
   Kind kind = Kind::kQuery;
   uint32_t at = 0;
   bool explains = false, replaces = false;
@@ -110,9 +141,13 @@ struct Statement {
 struct Script {
   std::vector<Statement> statements;
   std::vector<QueryPtr> subqueries;
+  std::set<std::string> counted_tables;  // Each t of count(t.*), in lower case.
 };
 
 // Every error has an offset (rows/expr/caret.h).
 StatusOr<Script> parse_script(std::string_view text);
+inline bool is_call_of(const Syntax& tree, std::string_view name) {
+  return tree.kind == Syntax::Kind::kCall && tree.text == name;
+}
 bool is_reserved_word(std::string_view lower_case);
 }  // namespace rs::sql

@@ -32,14 +32,27 @@ Syntax ScriptParser::operand() {
                 trees(literal(rows::Type::kDecimal, absl::StrCat(subqueries_.size() - 1), begin)));
   }
   if (at("array") && peek().keyword == "[") advance();
-  if (at("[")) return list_literal();
-  if (at("{")) return struct_literal();
+  if (at("[")) return with_members(list_literal());
+  if (at("{")) return with_members(struct_literal());
+  if (at("map") && peek().keyword == "{") return map_literal();
+  if (at("columns") && peek().keyword == "(") return with_members(columns_call());
+  if (accept("~")) return call("bitwise_not", begin, trees(expression(rows::Level::kSign)));
   if (at_typed_literal()) return typed_literal();
   if (is_reserved_word(token_.keyword)) {
     fail_expected("a value", absl::StrCat("if this is the name of a column, write \"", token_.text, "\""));
     return {};
   }
-  return with_null_order(SyntaxParser::operand());
+  if (macro_argument() != nullptr && peek().keyword != "(" && peek().kind != Lexeme::Kind::kText)
+    return column_or_argument();
+  const bool is_call = token_.kind == Lexeme::Kind::kName && !token_.quoted && !at("not") && peek().keyword == "(";
+  if (is_call && token_.path.size() > 1) {  // This is x.f(...).
+    const std::string name = absl::AsciiStrToLower(token_.path.back().name);
+    token_.path.pop_back();
+    token_.text.resize(token_.text.size() - name.size() - 1);
+    return with_members(method_call(column_or_argument(), name, begin));
+  }
+  Syntax tree = with_null_order(SyntaxParser::operand());
+  return with_members(is_call ? expanded(std::move(tree)) : std::move(tree));
 }
 
 Syntax ScriptParser::with_null_order(Syntax tree) const {
@@ -48,30 +61,6 @@ Syntax ScriptParser::with_null_order(Syntax tree) const {
   if (is_key && (tree.text == "asc" ? nulls_first_ascending_ : nulls_first_descending_)) tree.text += " nulls first";
   for (Syntax& argument : tree.arguments) argument = with_null_order(std::move(argument));
   return tree;
-}
-
-Syntax ScriptParser::list_literal() {
-  const uint32_t begin = token_.begin;
-  advance();
-  std::vector<Syntax> elements = at("]") ? std::vector<Syntax>() : expressions();
-  expect("]", "add the closing ]");
-  return call("list_value", begin, std::move(elements));
-}
-
-// The arguments of the result are the name of each member, as a text, and its value.
-Syntax ScriptParser::struct_literal() {
-  constexpr std::string_view kForm = "write {'name': VALUE, ...}";
-  const uint32_t begin = token_.begin;
-  advance();
-  std::vector<Syntax> members;
-  do {
-    const Name name = token_.kind == Lexeme::Kind::kText ? quoted_text("a name", kForm) : identifier("a name");
-    members.push_back(literal(rows::Type::kText, name.text, name.at));
-    expect(":", kForm);
-    members.push_back(expression());
-  } while (accept(",") && !at("}"));
-  expect("}", kForm);
-  return call("struct_pack", begin, std::move(members));
 }
 
 Syntax ScriptParser::function(const std::string& name, uint32_t begin) {
@@ -115,7 +104,7 @@ Syntax ScriptParser::trim_function(uint32_t begin) {
 std::vector<Syntax> ScriptParser::expressions() {
   std::vector<Syntax> list;
   do list.push_back(expression());
-  while (accept(","));
+  while (accept(",") && !at(")") && !at("]"));
   return list;
 }
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/ascii.h"
 #include "sql/syntax/parser.h"
+#include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
 namespace {
@@ -50,10 +51,6 @@ TablePtr ScriptParser::joined_tables() {
 
 // Reads the words before JOIN, and returns false if no join follows.
 bool ScriptParser::join_type(TableReference* join) {
-  if (at_any({"positional", "tablesample", "pivot", "unpivot"}) || (at("using") && peek().keyword == "sample"))
-    refuse(absl::AsciiStrToUpper(at("using") ? "using sample" : token_.text),
-           at("pivot") || at("unpivot") ? "use the verb: FROM 'csv:a.csv | " + token_.keyword + " ...'" : "");
-  if (at("for")) refuse("FOR SYSTEM_TIME or FOR UPDATE", "join a finite table directly, or use ASOF JOIN");
   const uint32_t begin = token_.begin;
   join->is_natural = accept("natural");
   join->is_asof = accept("asof");
@@ -73,12 +70,22 @@ bool ScriptParser::join_type(TableReference* join) {
 
 TablePtr ScriptParser::table() {
   TableReference found = unaliased_table();
-  if (at("with") && peek().keyword == "ordinality") refuse("WITH ORDINALITY");
-  if (Name name = alias(); !name.text.empty()) {
-    found.alias = std::move(name);
-    found.column_aliases = identifiers_if_enclosed();
+  if (at("with") && peek().keyword == "ordinality") {
+    if (found.kind != TableKind::kFunction || found.name.text != "unnest")
+      refuse("WITH ORDINALITY after anything but UNNEST", "add row_number() OVER ()");
+    found.has_ordinality = true;
+    advance();
+    advance();
   }
-  return shared_table(std::move(found));
+  for (size_t reshapings = 0;; ++reshapings) {
+    if (Name name = alias(); !name.text.empty()) {
+      found.alias = std::move(name);
+      found.column_aliases = identifiers_if_enclosed();
+    }
+    if (reshapings > rows::kMaxExpressionDepth) fail_too_deep(token_.begin);
+    if (!at_any({"pivot", "unpivot"})) return shared_table(std::move(found));
+    found = reshaping_clause(shared_table(std::move(found)));
+  }
 }
 
 TableReference ScriptParser::unaliased_table() {
@@ -101,6 +108,7 @@ TableReference ScriptParser::unaliased_table() {
   } else {
     advance();
     if (at("(")) function_arguments(&found);
+    if (found.kind == TableKind::kFunction) expand_table_function(&found);
   }
   --depth_;
   return found;
@@ -113,9 +121,7 @@ TableReference ScriptParser::table_in_parentheses() {
   size_t nested = 0;
   for (; ahead.keyword == "(" && nested <= rows::kMaxExpressionDepth; ++nested)
     ahead = rows::next_lexeme(text_, ahead.end, rows::Dialect::kSql);
-  bool is_query = ahead.keyword == "select" || ahead.keyword == "with" || ahead.keyword == "values" ||
-                  ahead.keyword == "from" ||
-                  (ahead.keyword == "describe" && nested == 0 && !follows_table_name(peek()));
+  bool is_query = begins_query(ahead) || (ahead.keyword == "describe" && nested == 0 && !follows_table_name(peek()));
   while (is_query && nested > 0 && ahead.kind != rows::Lexeme::Kind::kEnd) {
     nested += (ahead.keyword == "(") - (ahead.keyword == ")");
     ahead = rows::next_lexeme(text_, ahead.end, rows::Dialect::kSql);
@@ -136,7 +142,8 @@ void ScriptParser::function_arguments(TableReference* function) {
   std::string& name = function->name.text;
   absl::AsciiStrToLower(&name);
   const uint32_t opened = open("");
-  bool has_more = true;
+  bool has_more = !at(")");
+  if (name == "cumulate") fail(function->name.at, "CUMULATE is not supported", advice_for_function(name));
   if (name == "tumble" || name == "hop" || name == "session") {
     accept("table");
     function->left = shared_table(unaliased_table());

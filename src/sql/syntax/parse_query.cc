@@ -8,13 +8,27 @@ namespace {
 QueryPtr shared_query(Query query) { return std::make_shared<const Query>(std::move(query)); }
 }  // namespace
 
+// PIVOT, UNPIVOT and SUMMARIZE are not reserved, so what follows tells them from names.
+bool ScriptParser::begins_query(const rows::Lexeme& word) const {
+  const std::string& first = word.keyword;
+  if (first == "select" || first == "with" || first == "values" || first == "from") return true;
+  if (first != "pivot" && first != "unpivot" && first != "summarize") return false;
+  const rows::Lexeme next = rows::next_lexeme(text_, word.end, rows::Dialect::kSql);
+  const bool is_operator = next.keyword == "is" || next.keyword == "not" || next.keyword == "between";
+  return next.kind == rows::Lexeme::Kind::kText || next.keyword == "(" || next.keyword == "select" ||
+         next.keyword == "with" || (first == "summarize" && next.keyword == "from") ||
+         (next.kind == rows::Lexeme::Kind::kName && !is_reserved_word(next.keyword) && !is_operator);
+}
+
 QueryPtr ScriptParser::query() {
+  ++scopes_;
   if (++depth_ > rows::kMaxExpressionDepth) fail_too_deep(token_.begin);
   std::vector<NamedQuery> with = with_clause();
   Query result = set_operations(false);
   result.with = std::move(with);
   ordering_and_limit(&result);
   --depth_;
+  --scopes_;
   return shared_query(std::move(result));
 }
 
@@ -22,9 +36,9 @@ std::vector<NamedQuery> ScriptParser::with_clause() {
   constexpr std::string_view kForm = "write WITH name AS (SELECT ...)";
   std::vector<NamedQuery> queries;
   if (!accept("with")) return queries;
-  if (at("recursive")) refuse("WITH RECURSIVE", "use a program or a Python operator for iteration");
+  const bool is_recursive = accept("recursive");
   do {
-    NamedQuery named{identifier("the name of a query")};
+    NamedQuery named{.name = identifier("the name of a query"), .is_recursive = is_recursive};
     named.columns = identifiers_if_enclosed();
     expect("as", kForm);
     accept("not");
@@ -63,7 +77,13 @@ Query ScriptParser::simple_query() {
     result.left = query();
     close(result.at);
   } else if (accept("describe")) {
-    result = description();
+    result = description(Query::Kind::kDescribe);
+  } else if (accept("summarize")) {
+    result = description(Query::Kind::kSummarize);
+  } else if (at_any({"pivot", "unpivot"})) {
+    result = reshaping_statement();
+  } else if (accept("table")) {
+    result = all_columns_of_table();
   } else if (accept("values")) {
     result.kind = Query::Kind::kValues;
     do {
@@ -77,17 +97,22 @@ Query ScriptParser::simple_query() {
   return result;
 }
 
-Query ScriptParser::description() {
-  Query result{.kind = Query::Kind::kDescribe, .at = token_.begin};
+Query ScriptParser::description(Query::Kind kind) {
+  Query result{.kind = kind, .at = token_.begin};
   if (at("table") && peek().keyword != "(") advance();
   result.left = at_query() || at("(") ? query() : std::make_shared<const Query>(all_columns_of_table());
   return result;
 }
 
 Query ScriptParser::all_columns_of_table() {
-  Query all{.at = token_.begin};
+  const uint32_t begin = token_.begin;
+  return all_columns_of(std::make_shared<const TableReference>(unaliased_table()), begin);
+}
+
+Query ScriptParser::all_columns_of(TablePtr table, uint32_t at) {
+  Query all{.at = at};
   all.select.items.push_back({node(Syntax::Kind::kStar, "*", all.at)});
-  all.select.from = std::make_shared<const TableReference>(unaliased_table());
+  all.select.from = std::move(table);
   return all;
 }
 
@@ -104,6 +129,8 @@ void ScriptParser::ordering_and_limit(Query* query) {
     if (is_fetch && !accept("first")) expect("next", "write FETCH FIRST 10 ROWS ONLY");
     if (is_fetch && at_any({"row", "rows"}))
       count = literal(rows::Type::kDecimal, "1", token_.begin);
+    else if (peek().keyword == "%")
+      refuse("LIMIT with a percentage", "write QUALIFY percent_rank() OVER (ORDER BY x) < 0.1");
     else if (!accept("all"))
       count = expression();
     if (at_any({"row", "rows"})) advance();
@@ -135,7 +162,8 @@ Select ScriptParser::select() {
   if (accept("group")) {
     expect("by", "write GROUP BY a, b");
     result.groups_by_all = accept("all");
-    for (bool more = !result.groups_by_all; more; more = accept(",")) result.group_by.push_back(grouping_element());
+    for (bool more = !result.groups_by_all; more; more = accept(",") && !at_any({"order", "having", ")", ";"}))
+      result.group_by.push_back(grouping_element());
   }
   if (accept("having")) result.having = expression();
   for (bool more = accept("window"); more; more = accept(",")) {
@@ -152,6 +180,11 @@ SelectItem ScriptParser::select_item() {
   const rows::Lexeme first = token_, second = peek();
   const bool names_table = first.path.size() == 1 && second.keyword == "." &&
                            rows::next_lexeme(text_, second.end, rows::Dialect::kSql).keyword == "*";
+  if (at_identifier() && second.keyword == ":") {
+    advance();
+    advance();
+    return {expression(), {first.text, first.begin}};
+  }
   if (!at("*") && !names_table) {
     SelectItem item{expression()};
     item.alias = alias();
@@ -165,21 +198,33 @@ SelectItem ScriptParser::select_item() {
   item.value.path = first.path;
   item.value.begin = item.value.at = first.begin;
   star_modifiers(&item);
-  return item;
+  if (!at_any({"like", "ilike"})) return item;
+  const std::string test = token_.keyword;
+  if (names_table || !item.excluded.empty() || !item.replaced.empty() || !item.renamed.empty())
+    refuse("LIKE after such a star", "write COLUMNS(c -> c LIKE 'a%' AND c <> 'ab')");
+  advance();
+  Syntax name = node(Syntax::Kind::kColumn, "name", first.begin);
+  name.path = {{"name"}};
+  Syntax matches = lambda_of({{"name", first.begin}}, call(test, first.begin, rows::trees(name, expression())));
+  return {call(kColumnsCall, first.begin, rows::trees(std::move(matches)))};
 }
 
 void ScriptParser::star_modifiers(SelectItem* item) {
   if (accept("exclude")) item->excluded = at("(") ? identifiers_if_enclosed() : std::vector{identifier("a column")};
-  if (at("rename")) refuse("RENAME after *", "list the column with AS, and EXCLUDE it");
-  if (!accept("replace")) return;
-  constexpr std::string_view kForm = "write * REPLACE (x + 1 AS x)";
-  const uint32_t opened = open(kForm);
-  do {
-    Syntax value = expression();
-    expect("as", kForm);
-    item->replaced.push_back({identifier("a column"), std::move(value)});
-  } while (accept(","));
-  close(opened);
+  for (const bool renames : {false, true}) {
+    if (!accept(renames ? "rename" : "replace")) continue;
+    const uint32_t opened = token_.begin;
+    const bool is_list = accept("(");
+    do {
+      Syntax value = expression();
+      expect("as", "write * REPLACE (x + 1 AS x), or * RENAME (old AS new)");
+      if (renames)
+        item->renamed.emplace_back(Name{value.text, value.begin}, identifier("a name"));
+      else
+        item->replaced.push_back({identifier("a column"), std::move(value)});
+    } while (is_list && accept(","));
+    if (is_list) close(opened);
+  }
 }
 
 Syntax ScriptParser::grouping_element() {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/suggest.h"
 #include "sql/syntax/parser.h"
+#include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
 StatusOr<Script> ScriptParser::script() {
@@ -26,9 +27,10 @@ StatusOr<Script> ScriptParser::script() {
                   "check for a missing comma or `;`; the order of clauses is SELECT, FROM, WHERE, GROUP BY, HAVING, "
                   "WINDOW, QUALIFY, ORDER BY, LIMIT");
   }
-  RS_RETURN_IF_ERROR(error_);
+  if (!error_.ok()) return with_named_feature(error_, text_);
   RS_CHECK(depth_ == 0, "every query has ended");
   result.subqueries = std::move(subqueries_);
+  result.counted_tables = std::move(counted_tables_);
   return result;
 }
 
@@ -36,7 +38,7 @@ Statement ScriptParser::statement() {
   Statement result{.at = token_.begin};
   result.explains = accept("explain");
   if (result.explains && at("analyze")) refuse("EXPLAIN ANALYZE", "run the query with --profile");
-  if (at_query() || at("(") || at("describe")) {
+  if (at_query() || at_any({"(", "describe", "table"})) {
     result.definition.query = query();
   } else if (accept("copy")) {
     copy(&result);
@@ -46,8 +48,12 @@ Statement ScriptParser::statement() {
     setting(&result);
   } else if (at_any({"insert", "update", "delete", "merge", "truncate", "drop", "alter"})) {
     refuse(absl::AsciiStrToUpper(token_.text), "a job only reads its tables; write results with COPY ... TO 'SINK'");
-  } else if (at_any({"show", "summarize", "pivot", "unpivot", "begin", "commit", "pragma", "prepare"})) {
-    refuse(absl::AsciiStrToUpper(token_.text));
+  } else if (at_any({"show",   "begin",  "commit",  "rollback", "pragma",  "prepare", "execute",
+                     "attach", "use",    "install", "load",     "call",    "export",  "import",
+                     "grant",  "vacuum", "analyze", "reset",    "comment", "declare", "do"})) {
+    refuse(absl::AsciiStrToUpper(token_.text),
+           "a script is one job, with no database: name each source after FROM, and write results with COPY ... TO "
+           "'SINK'");
   } else {
     constexpr std::string_view kFirstWords[] = {"select", "with", "values", "create", "copy", "explain", "describe"};
     const std::string meant = absl::AsciiStrToUpper(std::string(nearest(token_.keyword, kFirstWords)));
@@ -62,6 +68,7 @@ void ScriptParser::create(Statement* statement) {
   statement->replaces = accept("or");
   if (statement->replaces) expect("replace", kForms);
   if (at_any({"temp", "temporary", "materialized"})) advance();
+  if (accept("macro") || accept("function")) return create_macro(statement);
   if (token_.kind == rows::Lexeme::Kind::kName && !at_any({"table", "view"}))
     refuse("CREATE " + absl::AsciiStrToUpper(token_.text), kForms);
   const bool is_table = at("table");
@@ -80,6 +87,9 @@ void ScriptParser::create(Statement* statement) {
     while (accept(",") && !at(")"));
     close(opened);
   }
+  if (at("with"))
+    refuse("CREATE TABLE ... WITH ('connector' = ...)",
+           "name the source and its options: FROM 'json:kafka://prod/orders'");
   expect("from", "a table holds no rows of its own, so name their source: FROM 'orders.csv'");
   statement->text = quoted_text("a source", kForms);
 }
@@ -98,6 +108,7 @@ void ScriptParser::table_element(Statement* table) {
     Name name = identifier("the name of a column");
     Syntax value = node(Syntax::Kind::kColumn, name.text, name.at);
     value.path = {{name.text}};
+    if (at("as")) refuse("a computed column", "compute it in CREATE VIEW; a window takes proctime() directly");
     if (!at_any({",", ")", "primary", "not"})) value = cast("cast", std::move(value), token_.begin);
     table->columns.push_back({std::move(name), std::move(value)});
   }

@@ -1,11 +1,14 @@
 // The recursive-descent parser of statements.
 #pragma once
 #include <initializer_list>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "rows/expr/parser.h"
 #include "sql/syntax/ast.h"
+#include "sql/syntax/sql_functions.h"
 
 namespace rs::sql {
 class ScriptParser final : public rows::SyntaxParser {
@@ -14,6 +17,20 @@ class ScriptParser final : public rows::SyntaxParser {
   StatusOr<Script> script();
 
  private:
+  struct Macro {
+    std::string name;                    // In lower case, as are those of the parameters.
+    std::vector<NamedValue> parameters;  // One without a default has a star.
+    uint32_t body = 0;                   // The end of the token before it.
+    bool is_table = false;
+  };
+  // A call of a macro, while its body is read again.
+  struct Expansion {
+    std::vector<NamedValue> arguments = {};
+    size_t visible_macros = SIZE_MAX;  // A macro knows only those before it.
+    size_t number = 0, scopes = 0;     // The second is scopes_ at the call.
+    bool has_scoped_argument = false;
+  };
+
   // These are defined in parse_statement.cc.
   Statement statement();
   void create(Statement* statement);
@@ -22,13 +39,15 @@ class ScriptParser final : public rows::SyntaxParser {
   void setting(Statement* statement);
 
   // These are defined in parse_query.cc.
-  bool at_query() const { return at("select") || at("with") || at("values") || at("from"); }
+  bool at_query() const { return begins_query(token_); }
+  bool begins_query(const rows::Lexeme& word) const;
   QueryPtr query();
   std::vector<NamedQuery> with_clause();
   Query set_operations(bool only_intersections);
   Query simple_query();
-  Query description();
+  Query description(Query::Kind kind);
   Query all_columns_of_table();
+  Query all_columns_of(TablePtr table, uint32_t at);
   void ordering_and_limit(Query* query);
   Select select();
   SelectItem select_item();
@@ -44,6 +63,38 @@ class ScriptParser final : public rows::SyntaxParser {
   TableReference unaliased_table();
   void function_arguments(TableReference* function);
 
+  // These are defined in parse_reshaping.cc.
+  Query reshaping_statement();
+  TableReference reshaping_clause(TablePtr rows);
+  PivotKey pivot_key();
+  std::vector<SelectItem> aliased_values();
+
+  // These are defined in parse_macro.cc.
+  void create_macro(Statement* statement);
+  const Macro* macro_named(const std::string& name, bool is_table) const;
+  template <class ReadBody>
+  auto read_macro(const Macro& macro, std::vector<Syntax> arguments, uint32_t at, ReadBody read_body);
+  const Syntax* macro_argument() const;  // The one that the current token names, if any.
+  Syntax column_or_argument();
+  Syntax expanded(Syntax tree);
+  Syntax expanded_definition(const SqlFunction& function, const Syntax& tree);
+  Syntax substituted_definition(const Syntax& part, const SqlFunction& function, const Syntax& tree);
+  Syntax with_clauses_of(const Syntax& tree, Syntax function);
+  void expand_table_function(TableReference* function);
+
+  // These are defined in parse_nested.cc.
+  Syntax list_literal();
+  Syntax struct_literal();
+  Syntax map_literal();
+  Syntax subscript(Syntax left, uint32_t sign) override;
+  Syntax with_members(Syntax value) override;
+  Syntax method_call(Syntax receiver, const std::string& name, uint32_t begin);
+  Syntax argument(const std::string& function) override;
+  bool at_lambda() const;
+  Syntax lambda();
+  Syntax lambda_of(const std::vector<Name>& variables, Syntax body);
+  Syntax columns_call();
+
   // These are defined in parse_type.cc.
   Syntax cast(std::string_view verb, Syntax value, uint32_t sign) override;
   bool at_typed_literal() const;
@@ -56,8 +107,6 @@ class ScriptParser final : public rows::SyntaxParser {
   Syntax function(const std::string& name, uint32_t begin) override;
   Syntax keyword_function(const std::string& name, uint32_t begin);
   Syntax trim_function(uint32_t begin);
-  Syntax list_literal();
-  Syntax struct_literal();
   Syntax with_null_order(Syntax tree) const;  // Applies default_null_order to all order keys in the tree.
   std::vector<Syntax> expressions();
   bool at_identifier() const;
@@ -71,6 +120,10 @@ class ScriptParser final : public rows::SyntaxParser {
   void count_table();
 
   std::vector<QueryPtr> subqueries_;
+  std::set<std::string> counted_tables_;
+  std::vector<Macro> macros_;
+  Expansion expansion_;
+  size_t expansions_ = 0, scopes_ = 0;  // The second counts the enclosing queries and lambdas.
   size_t tables_ = 0, type_depth_ = 0;
   bool nulls_first_ascending_ = false, nulls_first_descending_ = false;
 };

@@ -1,0 +1,113 @@
+// How much two texts differ. As in DuckDB, all of these compare bytes.
+#include <algorithm>
+#include <array>
+#include <bitset>
+#include <numeric>
+#include <vector>
+
+#include "rows/functions/entries.h"
+#include "rows/functions/row_kernel.h"
+
+namespace rs::rows {
+namespace {
+// The work grows with the product of the two lengths.
+bool refuses_long_texts(Operands& in) {
+  constexpr size_t kLongestBytes = 10'000;
+  const size_t longer = in[0].size >= in[1].size ? 0 : 1;
+  if (in[longer].size <= kLongestBytes) return false;
+  in.refuse(longer, {"has more than 10000 bytes to compare", "shorten it first, for example with left(COLUMN, 1000)"});
+  return true;
+}
+
+class EditDistance {
+ public:
+  Value operator()(Operands& in) {
+    if (refuses_long_texts(in)) return {};
+    const std::string_view b = in.text(1);
+    row_.resize(b.size() + 1);
+    std::iota(row_.begin(), row_.end(), 0);
+    for (const char byte : in.text(0)) {
+      int64_t diagonal = row_[0]++;
+      for (size_t j = 1; j <= b.size(); ++j) {
+        const int64_t replaced = diagonal + (byte == b[j - 1] ? 0 : 1);
+        diagonal = row_[j];
+        row_[j] = std::min({replaced, row_[j] + 1, row_[j - 1] + 1});
+      }
+    }
+    return Value::of_integer(row_.back());
+  }
+
+ private:
+  std::vector<int64_t> row_;
+};
+
+Value differing_places(Operands& in) {
+  if (in[0].size != in[1].size) return in.refuse(1, {"has another length than the first text", "use levenshtein"});
+  int64_t count = 0;
+  for (size_t i = 0; i < in[0].size; ++i) count += in.text(0)[i] != in.text(1)[i] ? 1 : 0;
+  return Value::of_integer(count);
+}
+
+Value share_of_common_bytes(Operands& in) {
+  std::array<std::bitset<256>, 2> sets;
+  for (const size_t side : {0, 1})
+    for (const char byte : in.text(side)) sets[side].set(static_cast<unsigned char>(byte));
+  const size_t all = (sets[0] | sets[1]).count();
+  return all == 0 ? Value()
+                  : Value::of_float(static_cast<double>((sets[0] & sets[1]).count()) / static_cast<double>(all));
+}
+
+double jaro_similarity(std::string_view a, std::string_view b) {
+  const size_t reach = std::max<size_t>(std::max(a.size(), b.size()) / 2, 1) - 1;
+  std::vector<bool> is_taken(b.size());
+  std::string matched;  // In the order of `a`.
+  for (size_t i = 0; i < a.size(); ++i) {
+    for (size_t j = i - std::min(i, reach); j < std::min(b.size(), i + reach + 1); ++j) {
+      if (is_taken[j] || a[i] != b[j]) continue;
+      is_taken[j] = true;
+      matched += a[i];
+      break;
+    }
+  }
+  if (matched.empty()) return 0;
+  size_t misplaced = 0;
+  for (size_t j = 0, next = 0; j < b.size(); ++j)
+    if (is_taken[j]) misplaced += b[j] != matched[next++] ? 1 : 0;
+  const size_t transpositions = misplaced / 2;
+  const auto count = static_cast<double>(matched.size());
+  return (count / static_cast<double>(a.size()) + count / static_cast<double>(b.size()) +
+          (count - static_cast<double>(transpositions)) / count) /
+         3;
+}
+
+// Winkler's variant rewards a common beginning of up to four bytes, in texts that are similar anyway.
+template <bool kWinkler>
+Value jaro_of_texts(Operands& in) {
+  if (refuses_long_texts(in)) return {};
+  const double jaro = jaro_similarity(in.text(0), in.text(1));
+  const std::string_view start = in.text(0).substr(0, 4);
+  const auto prefix = static_cast<double>(std::ranges::mismatch(start, in.text(1)).in1 - start.begin());
+  return Value::of_float(kWinkler && jaro > 0.7 ? jaro + prefix * 0.1 * (1 - jaro) : jaro);
+}
+
+constexpr Function kSimilarityFunctions[] = {
+    described({Topic::kText, "levenshtein(a, b)", "text, text -> bigint",
+               "the number of bytes to insert, delete or replace", "levenshtein('kitten', 'sitting')", "editdist3"},
+              with_state<EditDistance, Need::kText>),
+    described({Topic::kText, "hamming(a, b)", "text, text -> bigint", "the number of places at which they differ",
+               "hamming('rain', 'ruin')", "mismatches"},
+              by_row<differing_places, Need::kText>),
+    described({Topic::kText, "jaccard(a, b)", "text, text -> double",
+               "the share of their distinct bytes that both have", "jaccard('rain', 'ruin')"},
+              by_row<share_of_common_bytes, Need::kText>),
+    described({Topic::kText, "jaro_similarity(a, b)", "text, text -> double", "from 0, for nothing in common, to 1",
+               "round(jaro_similarity('Martha', 'Marhta'), 3)"},
+              by_row<jaro_of_texts<false>, Need::kText>),
+    described({Topic::kText, "jaro_winkler_similarity(a, b)", "text, text -> double",
+               "the same, with more weight on the beginning", "round(jaro_winkler_similarity('Martha', 'Marhta'), 3)"},
+              by_row<jaro_of_texts<true>, Need::kText>),
+};
+}  // namespace
+
+std::span<const Function> similarity_functions() { return kSimilarityFunctions; }
+}  // namespace rs::rows
