@@ -7,7 +7,7 @@ import re
 import subprocess
 import tempfile
 from dataclasses import dataclass
-from datetime import date, datetime, time
+from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
@@ -27,6 +27,14 @@ class Crash(Exception):
     """RainStorm has failed in a way that no difference of types excuses."""
 
 
+def length_of(interval: str) -> timedelta:
+    """Reads P1M2DT3H or 1h30m. As in DuckDB's package for Python, a month has 30 days."""
+    days, _, clock = interval[1:].partition("T") if interval.startswith("P") else ("", "", interval.lstrip("-"))
+    seconds = {"M": 30 * 86400, "D": 86400, "h": 3600, "m": 60, "s": 1, "ms": 1e-3, "us": 1e-6}
+    parts = re.findall(r"(-?[\d.]+)([a-zA-Z]+)", days + clock.lower())
+    return timedelta(seconds=sum(float(amount) * seconds[unit] for amount, unit in parts)) * (-1 if interval[0] == "-" else 1)
+
+
 def same_value(ours: Any, theirs: Any) -> bool:
     """JSON has no times, and one kind of number. Apart from that, the kinds must agree."""
     if isinstance(theirs, list):
@@ -36,6 +44,8 @@ def same_value(ours: Any, theirs: Any) -> bool:
             same_value(ours.get(str(key).lower() if isinstance(key, bool) else str(key)), value) for key, value in theirs.items())
     if isinstance(theirs, str) and isinstance(ours, (list, dict)):  # DuckDB gives the text of a value of the type JSON.
         return theirs[:1] in ("[", "{") and bool(ours == json.loads(theirs, parse_float=Decimal))
+    if isinstance(ours, str) and isinstance(theirs, timedelta):
+        return length_of(ours) == theirs
     if isinstance(ours, str) and isinstance(theirs, time):
         return ours == theirs.isoformat()
     if isinstance(theirs, (int, float, Decimal)) and not isinstance(theirs, bool):
@@ -44,7 +54,7 @@ def same_value(ours: Any, theirs: Any) -> bool:
         return math.isclose(ours, theirs, rel_tol=1e-9, abs_tol=1e-9) if isinstance(theirs, float) else ours == theirs
     if isinstance(ours, str) and isinstance(theirs, datetime):
         try:
-            return ":" in ours and duckdb_oracle.utc_time(ours) == theirs
+            return ":" in ours and duckdb_oracle.utc_time(ours) == duckdb_oracle.utc_time(theirs.isoformat())
         except ValueError:
             return False
     if isinstance(ours, str) and isinstance(theirs, date):

@@ -9,6 +9,7 @@ import random
 import re
 from dataclasses import dataclass
 
+from function_table import Entry
 from typed_tables import SOURCES, TABLES, kinds_of
 
 KINDS = ("bool", "int", "big", "decimal", "double", "text", "date", "time", "list")
@@ -54,7 +55,43 @@ AGGREGATES = {
              "median({double})", "stddev({int})", "var_pop({double})"],
 }
 AGGREGATES_OF_ANY_KIND = ["min({T})", "max({T})", "quantile_disc({T}, 0.5)"]
+# The kinds that stand for the types in the table of functions. T is an integer, and other types need constants.
+KINDS_OF_TYPES = {"text": "text", "bytes": "text", "integer": "int", "bigint": "int", "T": "int", "number": "double", "double": "real",
+                  "boolean": "bool", "date": "date", "timestamp": "time", "list(T)": "list", "list(number)": "list"}
+# These are not compared. Others that fail in DuckDB for most values, such as asin, count as having no answer.
+UNCOMPARED_FUNCTIONS = {
+    "initcap", "regexp_count", "string_to_table", "to_utc", "bitwise_and", "bitwise_or", "bitwise_not", "shift_left", "shift_right",
+    "width_bucket",  # DuckDB has no functions of these names.
+    "unnest", "generate_subscripts", "range",  # They give rows, or take several types.
+    "list_distinct", "list_intersect",  # The order of their results is not defined.
+    "encode", "decode", "unhex", "from_base64", "to_base64",  # In DuckDB they take or give blobs.
+    "asin", "acos", "cot", "sinh", "cosh", "exp", "sqrt", "ln", "log10", "log2", "pow", "hamming", "chr", "repeat", "make_date",
+    "make_timestamp", "to_timestamp", "geomean", "jaccard", "lpad", "rpad",  # Random arguments are mostly out of their range.
+    "first", "last", "arg_min", "arg_max", "mode", "list",  # Ties and the order of the rows decide their results.
+    "approx_distinct", "count_distinct", "bit_count",  # They depend on the algorithm, or on the width of the type.
+}
+MORE_FORMS = {"int": ["{int} & {int}", "{int} | {int}", "~{int}", "{int} >> 1", "year(age({date}, {date}))", "day(age({time}, {time}))",
+                      "date_sub('month', {time}, {time})", "hour({time} - {time})", "({'a': {int}, 'b': {text}}).a"],
+              "text": ["{text}[2:-2]", "printf('%6s|%03d', {text}, {int})", "format('{:.2f}', {double})"],
+              "date": ["time_bucket(INTERVAL 2 MONTH, {date})", "make_date(2024, abs({int}) % 12 + 1, 28)"],
+              "time": ["{time} + {int} * INTERVAL '1 month'"],
+              "list": ["{list}[2:]", "list_transform({list}, lambda x: x + {int})", "[x FOR x IN {list} IF x > {int}]",
+                       "list_sort(list_distinct({list}))"]}
 PLACEHOLDER = re.compile(r"\{(\w+)\}")
+
+
+def add_function_forms(entries: list[Entry]) -> None:
+    """Adds a form for each function of the binary's table that takes and gives the kinds of the generator."""
+    for kind, forms in MORE_FORMS.items():
+        FORMS[kind] += forms
+    for entry in entries:
+        kinds = [KINDS_OF_TYPES.get(name, "") for name in (entry.result_type, *entry.required_types)]
+        if all(kinds) and re.fullmatch(r"\w+", entry.name) and entry.name not in UNCOMPARED_FUNCTIONS:
+            form = f"{entry.name}({', '.join(f'{{{kind}}}' for kind in kinds[1:])})"
+            if entry.topic == "Aggregates":
+                AGGREGATES.setdefault(kinds[0], []).append(form)
+            elif not entry.table:
+                FORMS[kinds[0]].append(form)
 
 
 @dataclass(frozen=True)

@@ -140,9 +140,17 @@ Syntax SyntaxParser::frame() {
   Syntax start = frame_bound();
   if (has_end) expect("and", kFrameForm);
   Syntax end = has_end ? frame_bound() : call("current row", unit.begin, {});
-  if (at("exclude")) fail(token_.begin, "`exclude` in a frame is not supported", "subtract the current row's value");
+  const bool excludes_row = is_sql() && unit.keyword == "rows" && at("exclude") && peek().keyword == "current";
+  if (at("exclude") && !excludes_row)
+    fail(token_.begin, "`exclude` in this frame is not supported",
+         "subtract the current row's value; in SQL, a frame of ROWS takes EXCLUDE CURRENT ROW");
   if (ends_before_start(start, end)) fail(unit.begin, "this frame ends before it starts", kFrameForm);
-  return call(unit.keyword, unit.begin, trees(std::move(start), std::move(end)));
+  std::vector<Syntax> parts = trees(std::move(start), std::move(end));
+  if (excludes_row) {  // The parser of SQL replaces a call whose frame has this third part.
+    for (const char* word : {"exclude", "current", "row"}) expect(word, "write EXCLUDE CURRENT ROW");
+    parts.push_back(call("current row", unit.begin, {}));
+  }
+  return call(unit.keyword, unit.begin, std::move(parts));
 }
 
 Syntax SyntaxParser::frame_bound() {

@@ -35,6 +35,7 @@ constexpr Infix kInfixes[] = {
     {"between", Level::kMatch},
     {"like", Level::kMatch},
     {"ilike", Level::kMatch},
+    {"similar", Level::kMatch},
     {"~", Level::kMatch},
     {"!~", Level::kMatch},
     {"||", Level::kConcatenation},
@@ -97,8 +98,10 @@ SyntaxParser::SyntaxParser(std::string_view text, Dialect dialect) : text_(text)
 Syntax SyntaxParser::expression(Level above) {
   if (++depth_ > kMaxExpressionDepth) fail_too_deep(token_.begin);
   Syntax left = operand();
-  for (const Infix* infix = find_infix(token_); infix && infix->level > above; infix = find_infix(token_))
+  for (const Infix* infix = find_infix(token_); infix && infix->level > above; infix = find_infix(token_)) {
+    if (infix->keyword == "similar" && (!is_sql() || peek().keyword != "to")) break;  // It is a name then.
     left = operation(std::move(left), *infix);
+  }
   --depth_;
   return left;
 }
@@ -278,8 +281,8 @@ Syntax SyntaxParser::named() {
 }
 bool SyntaxParser::starts_case() const {
   if (is_sql() || at("(") || at("-") || at("not")) return true;
-  return token_.kind != Lexeme::Kind::kEnd && token_.kind != Lexeme::Kind::kSign && find_infix(token_) == nullptr &&
-         !at("as") && !at("asc") && !at("desc");
+  return token_.kind != Lexeme::Kind::kEnd && token_.kind != Lexeme::Kind::kSign &&
+         (find_infix(token_) == nullptr || at("similar")) && !at("as") && !at("asc") && !at("desc");
 }
 
 Syntax SyntaxParser::case_expression(uint32_t begin) {
@@ -498,6 +501,14 @@ Syntax SyntaxParser::match(Syntax left) {
     while (accept(",") && !(is_sql() && at(")")));
     close(opened);
     return negated_if(negated, predicate(word, sign, std::move(operands)));
+  }
+  if (word == "similar") {
+    expect("to", "write x SIMILAR TO 'pattern'");
+    operands.push_back(expression(Level::kMatch));
+    // DuckDB takes a regular expression here, and PostgreSQL one with the wildcards of LIKE.
+    if (operands.back().text.find('%') != std::string::npos)
+      fail(sign, "SIMILAR TO is not supported with %", "write .* for any text, or call regexp_full_match");
+    return negated_if(negated, call("regexp_full_match", sign, std::move(operands)));
   }
   const bool ignores_case = is_sql() && word == "~" && accept("*");
   operands.push_back(expression(Level::kMatch));

@@ -12,6 +12,7 @@
 #include "sql/algebra/keys.h"
 #include "sql/algebra/rewrites.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
@@ -80,8 +81,9 @@ bool is_window_call(const Syntax& tree) { return tree.kind == Syntax::Kind::kCal
 bool is_aggregate_call(const Syntax& tree) {
   if (tree.kind != Syntax::Kind::kCall || is_window_call(tree)) return false;
   const Syntax& function = *rows::clauses_of(tree).function;
-  return function.kind == Syntax::Kind::kCall && (rows::is_aggregate_name(verb_function(function.text)) ||
-                                                  function.text == "mode" || function.text == "histogram");
+  return function.kind == Syntax::Kind::kCall &&
+         (rows::is_aggregate_name(verb_function(function.text)) || function.text == "mode" || function.text == "mad" ||
+          function.text == "histogram");
 }
 
 DataType aggregate_type(const Call& call, uint32_t at, PlanBuilder* builder) {
@@ -169,10 +171,31 @@ std::vector<SortKey> Binder::order_of(const std::vector<rows::OrderKey>& keys, B
   return order;
 }
 
+// The median absolute deviation is the median of each value's distance from the median of its group.
+void Binder::measure_from_median(Call* call, uint32_t at, Block* block) {
+  const auto has_sets = [](const Syntax& key) {
+    return is_call_of(key, "rollup") || is_call_of(key, "cube") || is_call_of(key, "grouping sets");
+  };
+  if (call->is_distinct || std::ranges::any_of(block->select->group_by, has_sets))
+    builder_.fail(at, "`mad` is not supported with DISTINCT or with grouping sets",
+                  "write one query for each grouping");
+  Expr value = cast_to_type(call->arguments[0], types::kDouble, at, &builder_);
+  for (const Expr& condition : call->filter) value = only_if(condition, value);
+  const Expr middle = builder_.new_column("median", types::kDouble);
+  Relation over{.kind = Relation::Kind::kOver,
+                .at = at,
+                .inputs = {block->table.relation},
+                .calls = {{.id = middle.column, .function = "median", .arguments = {value}}}};
+  for (const GroupKey& key : block->keys) over.partition.push_back(builder_.keys().group_key(key.value));
+  block->table.relation = builder_.make(std::move(over));
+  *call = {.function = "median", .arguments = {wrapped("abs", call_expr("-", types::kDouble, {value, middle}))}};
+}
+
 // Adds what the call needs to *calls, and returns its value in terms of their results.
 Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block* block) {
   Call call = call_with_arguments(rows::clauses_of(tree), block);
   if (call.is_distinct && call.arguments.empty()) builder_.fail(tree.at, "DISTINCT needs a value", "name a column");
+  if (call.function == "mad" && call.arguments.size() == 1) measure_from_median(&call, tree.at, block);
   const DataType type = ranks_values(call) ? types::kAny : aggregate_type(call, tree.at, &builder_);
   if (builder_.failed()) return {};
   const Expr arguments = all_of(call.arguments);

@@ -73,10 +73,11 @@ std::vector<NamedColumn> Binder::chosen_columns(const Syntax& call, const Table&
     for (const Syntax& name : std::span(call.arguments).subspan(1))
       if (const auto found = named(name); found != columns.end()) columns.erase(found);
   } else if (is_call_of(selector, "list_value")) {
-    std::vector<NamedColumn> listed;
-    for (const Syntax& name : selector.arguments)
-      if (const auto found = named(name); found != columns.end()) listed.push_back(*found);
-    columns = std::move(listed);
+    std::ranges::for_each(selector.arguments, named);
+    std::erase_if(columns, [&](const NamedColumn& each) {  // As in DuckDB, they keep the order of the table.
+      return std::ranges::none_of(selector.arguments,
+                                  [&](const Syntax& name) { return same_name(each.name(), name.text); });
+    });
   } else if (is_call_of(selector, kLambdaCall) && selector.arguments.size() == 2) {
     std::erase_if(columns, [&](const NamedColumn& each) {
       Block block{.clause = "COLUMNS"};

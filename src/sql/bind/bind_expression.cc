@@ -15,6 +15,7 @@
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
 #include "sql/bind/time_functions.h"
+#include "sql/syntax/sql_functions.h"
 #include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
@@ -183,7 +184,11 @@ Expr Binder::call(const Syntax& tree, Block* block) {
   if (name == kMacroCall || name == kMacroArgumentCall) return macro_part(tree, block);
   if (name == "list_transform" || name == "list_filter" || name == "list_reduce") return lambda_call(tree, block);
   if (name == "random" || name == "uuid") return random_value(tree, block);
-  if (name == "array") builder_.fail(tree.at, "ARRAY(...) is not supported", advice_for_function(name));
+  // Its arguments may be keywords, so it is refused before they are bound.
+  if (const std::string_view advice = advice_for_function(name);
+      !advice.empty() && rows::find_function(name) == nullptr && sql_functions_named(name).empty() &&
+      !is_aggregate_call(tree) && !is_clock_keyword(name))
+    builder_.fail(tree.at, "the function `" + name + "` is not supported", advice);
   if (wraps_subquery(tree, "exists")) return exists(tree.arguments[0], block);
   if (name == "in" && tree.arguments.size() == 2 && is_call_of(tree.arguments[1], kSubqueryCall))
     return quantified("=", tree.arguments[0], tree.arguments[1], false, block);
@@ -220,7 +225,11 @@ Expr Binder::call(const Syntax& tree, Block* block) {
     block->has_unnest = true;
     return element;
   }
-  if (const std::string message = misplaced_call(name); !message.empty()) builder_.fail(tree.at, message, "");
+  if (const std::string message = misplaced_call(name); !message.empty())
+    builder_.fail(tree.at, message,
+                  name == "row"                    ? "for a struct, write {'a': 1, 'b': 2}"
+                  : name == "any" || name == "all" ? "write len([x FOR x IN array IF CONDITION]) > 0"
+                                                   : "");
   if (tree.distinct) builder_.fail(tree.at, "DISTINCT is only allowed in an aggregate", "remove it");
   std::vector<Expr> arguments;
   for (const Syntax& argument : tree.arguments)

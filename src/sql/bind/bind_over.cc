@@ -33,7 +33,7 @@ DataType window_type(Call* call, uint32_t at, PlanBuilder* builder) {
   const auto* found = std::ranges::find(kWindowFunctions, std::string_view(call->function), &WindowFunction::name);
   if (found == std::end(kWindowFunctions)) {
     if (rows::is_aggregate_name(call->function)) return aggregate_type(*call, at, builder);
-    if (call->function == "mode" || call->function == "histogram")
+    if (call->function == "mode" || call->function == "mad" || call->function == "histogram")
       builder->fail(at, "`" + call->function + "` is not supported as a window function",
                     "compute it with GROUP BY in a subquery, and join that");
     if (const std::string_view advice = advice_for_function(call->function); !advice.empty())

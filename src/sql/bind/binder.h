@@ -196,6 +196,7 @@ class Binder {
   Expr quantile_call(Call call, const DataType& result_type, std::vector<Call>* calls, uint32_t at);
   Expr list_call(Call call, std::vector<Call>* calls, uint32_t at);
   Expr ordered_call(Call call, const DataType& type, std::vector<Call>* calls, uint32_t at);
+  void measure_from_median(Call* call, uint32_t at, Block* block);
   Expr ranking_call(Call call, std::vector<Call>* calls, uint32_t at);
   Call call_with_arguments(const rows::CallClauses& clauses, Block* block);
   std::vector<SortKey> order_of(const std::vector<rows::OrderKey>& keys, Block* block);

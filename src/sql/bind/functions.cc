@@ -21,7 +21,6 @@
 #include "sql/bind/time_functions.h"
 #include "sql/released/untyped_functions.h"
 #include "sql/syntax/sql_functions.h"
-#include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
 namespace {
@@ -120,6 +119,14 @@ std::optional<Expr> call_on_lists(const std::string& name, std::vector<Expr> arg
     unify(elements, builder);
     return call_expr(name, std::move(type), std::move(arguments));
   }
+  if (name == "list_extract" && arguments[0].has_type(TypeKind::kText) && arguments[1].type.is_integer()) {
+    // A text that holds an array of JSON has elements, and any other has characters.
+    const Expr is_array =
+        all_of({test_expr("starts_with", {arguments[0], text_expr("[")}), test_expr("json_valid", {arguments[0]})});
+    const Expr character = call_expr("list_slice", types::kText, {arguments[0], arguments[1], arguments[1]});
+    if (arguments[0].is_literal() && !arguments[0].text.starts_with('[')) return character;
+    return call_expr("case", types::kAny, {is_array, element_of(arguments[0], arguments[1]), character});
+  }
   if (name == "list_extract") return element_of(arguments[0], arguments[1]);
   if (arguments.size() != 2 || !arguments[0].has_type(TypeKind::kList)) return std::nullopt;
   const Expr list = arguments[0], other = arguments[1];
@@ -148,10 +155,7 @@ void refuse_unknown_function(const std::string& name, uint32_t at, PlanBuilder* 
   std::vector<std::string> names;
   for (const rows::Description* about : function_descriptions()) names.emplace_back(about->name());
   const std::string near = nearest_name(name, names);
-  const std::string_view advice = advice_for_function(name);
-  if (!advice.empty())
-    builder->fail(at, "the function `" + name + "` is not supported", advice);
-  else if (rows::cast_target(name).empty())
+  if (rows::cast_target(name).empty())
     builder->fail(at, "there is no function `" + name + "`",
                   near.empty() ? "`rainstorm help functions` lists the functions, and CREATE MACRO defines one"
                                : "did you mean " + near + "?");

@@ -82,6 +82,22 @@ Expr struct_of(std::vector<Expr> members, uint32_t at, PlanBuilder* builder) {
   return call_expr("json_object", std::move(type), std::move(members));
 }
 
+// The path has [*] at `star`. The result lists what the rest of the path finds in each element.
+Expr extracted_from_elements(const std::string& function, const Expr& json, const std::string& path, size_t star) {
+  const DataType type = function == "json_extract" ? types::kAny : types::kText;
+  const Expr array = call_expr("json_extract", types::kAny, {json, text_expr(path.substr(0, star))});
+  const Expr element = lambda_argument(0, rows::LambdaArgument::kElement, types::kAny);
+  const std::string rest = path.substr(star + 3);
+  const Expr part = !rest.empty()          ? call_expr(function, type, {element, text_expr("$" + rest)})
+                    : type == types::kText ? call_expr("cast_text", type, {element})
+                                           : element;
+  Expr found = for_each_element(array, part, list_type(type));
+  if (!rest.empty())
+    found = call_expr(std::string(rows::kSelectCall), found.type, {found, is_not_null(element), integer_expr(0)});
+  const Expr is_array = test_expr("=", {call_expr("json_type", types::kText, {array}), text_expr("ARRAY")});
+  return call_expr("case", found.type, {is_array, found, is_not_null(json), call_expr("list_value", found.type, {})});
+}
+
 // The bounds are whole numbers or times. Only generate_series() includes the end.
 Expr series_of(const std::string& name, std::vector<Expr> bounds, uint32_t at, PlanBuilder* builder) {
   if (bounds.size() == 1) bounds.insert(bounds.begin(), integer_expr(0));
@@ -148,6 +164,9 @@ std::optional<Expr> composed_call(const std::string& name, std::vector<Expr> arg
   } else if (name == "struct_insert" && count == 2 && arguments[0].has_type(TypeKind::kStruct)) {
     const DataType type = common_type(arguments);
     result = call_expr("map_concat", type, std::move(arguments));
+  } else if ((name == "json_extract" || name == "json_extract_string") && count == 2 && arguments[1].is_literal() &&
+             arguments[1].text.find("[*]") != std::string::npos) {
+    result = extracted_from_elements(name, arguments[0], arguments[1].text, arguments[1].text.find("[*]"));
   } else if (name == "json_array") {
     for (Expr& element : arguments) element = builder->keys().missing_as_null(std::move(element));
     result = call_expr("list_value", {TypeKind::kJson}, std::move(arguments));

@@ -36,7 +36,8 @@ Syntax ScriptParser::operand() {
   if (at("{")) return with_members(struct_literal());
   if (at("map") && peek().keyword == "{") return map_literal();
   if (at("columns") && peek().keyword == "(") return with_members(columns_call());
-  if (accept("~")) return call("bitwise_not", begin, trees(expression(rows::Level::kSign)));
+  if (at("~") && !text_.substr(0, begin).ends_with('~') && accept("~"))
+    return call("bitwise_not", begin, trees(expression(rows::Level::kSign)));
   if (at_typed_literal()) return typed_literal();
   if (is_reserved_word(token_.keyword)) {
     fail_expected("a value", absl::StrCat("if this is the name of a column, write \"", token_.text, "\""));
@@ -132,7 +133,8 @@ Name ScriptParser::quoted_text(const char* what, std::string_view next) {
 
 Name ScriptParser::alias() {
   if (!accept("as")) {
-    const bool ends_clause = at_any({"left", "right", "to", "for", "positional", "tablesample", "pivot", "unpivot"});
+    const bool ends_clause =
+        at_any({"left", "right", "to", "for", "positional", "tablesample", "pivot", "unpivot", "isnull", "notnull"});
     return at_identifier() && !ends_clause ? identifier("a name") : Name();
   }
   Name name{token_.text, token_.begin};

@@ -15,25 +15,6 @@ using rows::trees;
 namespace {
 bool is_named_argument(const Syntax& tree) { return is_call_of(tree, kNamedArgumentCall); }
 
-bool takes_list_of_fractions(const Syntax& function) {
-  const bool is_quantile =
-      function.text.find("quantile") != std::string::npos || function.text.starts_with("percentile_");
-  return is_quantile && !function.arguments.empty() && is_call_of(function.arguments.back(), "list_value") &&
-         !function.arguments.back().arguments.empty();
-}
-
-// The arguments of struct_pack(a := 1) become those of {'a': 1}.
-std::vector<Syntax> names_and_values(std::span<const Syntax> arguments) {
-  std::vector<Syntax> members;
-  for (const Syntax& argument : arguments) {
-    const bool is_named = is_named_argument(argument);
-    Syntax name{.text = argument.path.empty() ? "" : argument.path.back().name, .type = rows::Type::kText};
-    name.begin = name.at = argument.at;
-    members.push_back(is_named ? argument.arguments[0] : name);
-    members.push_back(is_named ? argument.arguments[1] : argument);
-  }
-  return members;
-}
 }  // namespace
 
 // The body is read here to find its end, and again at each call.
@@ -131,13 +112,12 @@ Syntax ScriptParser::column_or_argument() {
 
 // `tree` is a call with its clauses. The result has its place in the script, by which a column is named.
 Syntax ScriptParser::expanded(Syntax tree) {
-  Syntax* function = &tree;
-  while (rows::is_call_clause(*function)) function = function->arguments.data();
+  Syntax* const function = &function_in(&tree);
   if (function->kind != Syntax::Kind::kCall || !error_.ok()) return tree;
   std::vector<Syntax>& arguments = function->arguments;
-  const auto placed = [&tree](Syntax result) {
-    result.begin = tree.begin;
-    result.end = tree.end;
+  const auto placed = [begin = tree.begin, end = tree.end](Syntax result) {
+    result.begin = begin;
+    result.end = end;
     return result;
   };
   if (const Macro* macro = macro_named(function->text, false)) {
@@ -150,22 +130,11 @@ Syntax ScriptParser::expanded(Syntax tree) {
                   trees(std::move(body), literal(rows::Type::kDecimal, absl::StrCat(expansion_.number), tree.at)));
     }));
   }
-  if (takes_list_of_fractions(*function)) {
-    std::vector<Syntax> quantiles;
-    for (const Syntax& fraction : std::vector(std::move(arguments.back().arguments))) {
-      arguments.back() = fraction;
-      quantiles.push_back(repeated(tree));
-    }
-    Syntax has_values = call("not", tree.at, trees(call("is_null", tree.at, trees(quantiles[0]))));
-    return placed(node(Syntax::Kind::kCase, "case", tree.at,
-                       trees(std::move(has_values), call("list_value", tree.at, std::move(quantiles)))));
-  }
   const std::vector<const SqlFunction*> named = sql_functions_named(function->text);
-  if (named.empty()) return tree;
   for (const SqlFunction* each : named)
     if (!each->definition.empty() && each->parameters().size() == arguments.size())
       return placed(expanded_definition(*each, tree));
-  if (!named[0]->definition.empty() && rows::find_function(function->text) == nullptr) {
+  if (!named.empty() && !named[0]->definition.empty() && rows::find_function(function->text) == nullptr) {
     const std::string_view advice = advice_for_function(function->text);
     fail(tree.at,
          absl::StrCat("`", function->text, "` is not supported with ", arguments.size(),
@@ -173,22 +142,8 @@ Syntax ScriptParser::expanded(Syntax tree) {
          advice.empty() || function->text.find('_') != std::string::npos ? "write " + std::string(named[0]->about.usage)
                                                                          : std::string(advice));
   }
-  function->text = named[0]->about.name();
-  if (function->text == "struct_pack") arguments = names_and_values(arguments);
-  if (function->text == "struct_insert" && !arguments.empty())
-    arguments = trees(arguments[0], call("struct_pack", tree.at, names_and_values(std::span(arguments).subspan(1))));
-  if (function->text != "list_aggregate") return tree;
-  if (arguments.size() < 2 || arguments[1].type != rows::Type::kText) {
-    fail(tree.at, "`list_aggregate` takes an array and the name of an aggregate", "write list_aggregate(array, 'sum')");
-    return tree;
-  }
-  const std::string aggregate = absl::AsciiStrToLower(arguments[1].text);
-  function->text = aggregate == "string_agg"  ? "array_to_string"
-                   : aggregate == "aggregate" ? "list_"
-                                              : "list_" + aggregate;
-  arguments.erase(arguments.begin() + 1);
-  if (aggregate == "string_agg" && arguments.size() == 1) arguments.push_back(literal(rows::Type::kText, ",", tree.at));
-  return expanded(std::move(tree));
+  if (!named.empty()) function->text = named[0]->about.name();
+  return placed(rewritten(std::move(tree)));
 }
 
 Syntax ScriptParser::expanded_definition(const SqlFunction& function, const Syntax& tree) {
@@ -215,7 +170,7 @@ Syntax ScriptParser::substituted_definition(const Syntax& part, const SqlFunctio
   result.type = part.type;
   result.target = part.target;
   const bool is_aggregate = part.kind == Syntax::Kind::kCall && rows::is_aggregate_name(part.text);
-  return is_aggregate ? with_clauses_of(tree, std::move(result)) : result;
+  return is_aggregate && rows::is_call_clause(tree) ? rewritten(with_clauses_of(tree, std::move(result))) : result;
 }
 
 Syntax ScriptParser::with_clauses_of(const Syntax& tree, Syntax function) {

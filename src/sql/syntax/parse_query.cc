@@ -170,6 +170,8 @@ Select ScriptParser::select() {
     Name name = identifier("the name of a window");
     expect("as", "write WINDOW w AS (PARTITION BY a ORDER BY b)");
     Syntax definition = window_definition(literal(rows::Type::kNull, "null", name.at));
+    if (definition.arguments.back().arguments.size() == 3 && definition.arguments.back().text == "rows")
+      fail(name.at, "EXCLUDE is not supported in a named window", "write the frame in OVER");
     result.windows.push_back({std::move(name), with_null_order(std::move(definition))});
   }
   if (accept("qualify")) result.qualify = expression();

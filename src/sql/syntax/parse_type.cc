@@ -136,6 +136,7 @@ DataType ScriptParser::data_type(std::vector<Syntax>* digits) {
     advance();
     type = DataType::list(std::move(type));
   }
+  if (at("[") && type.is_number()) refuse("an array of a fixed size", "write INTEGER[]");
   return type;
 }
 

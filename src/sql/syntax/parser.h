@@ -11,6 +11,8 @@
 #include "sql/syntax/sql_functions.h"
 
 namespace rs::sql {
+Syntax& function_in(Syntax* tree);  // The call within its FILTER, OVER and other clauses.
+
 class ScriptParser final : public rows::SyntaxParser {
  public:
   explicit ScriptParser(std::string_view text) : SyntaxParser(text, rows::Dialect::kSql) {}
@@ -81,6 +83,12 @@ class ScriptParser final : public rows::SyntaxParser {
   Syntax substituted_definition(const Syntax& part, const SqlFunction& function, const Syntax& tree);
   Syntax with_clauses_of(const Syntax& tree, Syntax function);
   void expand_table_function(TableReference* function);
+
+  // These are defined in parse_rewrites.cc. Each replaces a call that has been read.
+  Syntax without_current_row(const Syntax& over);
+  Syntax quantile_list(Syntax tree);
+  Syntax typed_json(const Syntax& json, const rows::Value& structure, uint32_t at);
+  Syntax rewritten(Syntax tree);
 
   // These are defined in parse_nested.cc.
   Syntax list_literal();

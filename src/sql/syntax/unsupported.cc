@@ -1,12 +1,13 @@
 #include "sql/syntax/unsupported.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "re2/re2.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/lexer.h"
 
@@ -17,61 +18,76 @@ struct Unsupported {
   std::string_view next;
 };
 
-// The words follow each other.
-constexpr Unsupported kUnsupportedSyntax[] = {
-    {"match_recognize", "find the first event with a GROUP BY, and join the later ones to it"},
-    {"for system_time", "join a finite table directly, or use ASOF JOIN"},
-    {"for update", "remove it; a job only reads its tables"},
-    {"for share", "remove it; a job only reads its tables"},
-    {"using sample", "write WHERE random() < 0.1, or ORDER BY random() LIMIT 100"},
-    {"tablesample", "write WHERE random() < 0.1, or ORDER BY random() LIMIT 100"},
-    {"positional join", "number the rows of both tables with row_number() OVER (), and join on that"},
-    {"similar to", "write regexp_full_match(text, pattern)"},
-    {"not similar to", "write NOT regexp_full_match(text, pattern)"},
-    {"glob", "write LIKE with % and _, or regexp_full_match(text, pattern)"},
-    {"collate", "compare lower(text), or lower(strip_accents(text))"},
-    {"isnull", "write IS NULL"},
-    {"notnull", "write IS NOT NULL"},
-    {"is unknown", "write IS NULL"},
-    {"is not unknown", "write IS NOT NULL"},
-    {"is json", "write json_valid(text)"},
-    {"is not json", "write NOT json_valid(text)"},
-    {"between symmetric", "write BETWEEN least(a, b) AND greatest(a, b)"},
-    {"overlaps", "write a.start < b.end AND b.start < a.end"},
-    {"placing", "write left(text, n) || new || substring(text, m)"},
-    {"exclude current", "subtract the current row from the result, or end the frame at 1 PRECEDING"},
-    {"exclude group", "end the frame at 1 PRECEDING, with GROUPS"},
-    {"exclude ties", "end the frame at 1 PRECEDING, with GROUPS"},
-    {"exclude no", "remove it; it is the default"},
-    {"percent", "write QUALIFY percent_rank() OVER (ORDER BY x) < 0.1"},
-    {"select top", "write LIMIT 10 at the end"},
-    {"order by using", "write ASC or DESC"},
-    {"using key", "write a plain WITH RECURSIVE, and then group its rows by the key"},
-    {"search depth", "collect the path in a list, and order by that"},
-    {"search breadth", "count the depth in a column, and order by that"},
-    {"cycle", "collect the path in a list, and add WHERE NOT list_contains(path, id)"},
-    {"lateral view", "write FROM t, UNNEST(array) AS u(x)"},
-    {"cross apply", "write CROSS JOIN LATERAL"},
-    {"outer apply", "write LEFT JOIN LATERAL (...) ON true"},
-    {"rows from", "write several UNNESTs in a select list"},
-    {"connect by", "write WITH RECURSIVE"},
-    {"minus", "write EXCEPT"},
-    {"if not exists", "write CREATE OR REPLACE"},
-    {"partitioned by", "write COPY (...) TO 'DIRECTORY' (PARTITION_BY (a))"},
-    {"metadata", "select the column in the string of the source; see rainstorm help kafka"},
-    {"returning", "cast the result"},
-    {"emit", "write COPY (...) TO 'SINK changes=weights' for each change, or group by a window for final results"},
-    {"at local", "write AT TIME ZONE with the name of a zone"},
-    {"year to month", "write INTERVAL '1 year 2 months'"},
-    {"day to second", "write INTERVAL '1 day 02:03:04'"},
-    {"day to hour", "write INTERVAL '1 day 2 hours'"},
-    {"hour to minute", "write INTERVAL '1 hour 30 minutes'"},
-    {"multiset", "use a list"},
-    {"@>", "write list_has_all(a, b), or compare the members of JSON with ->>"},
-    {"<@", "write list_has_all(b, a)"},
-    {"&&", "write AND for conditions, or list_has_any(a, b) for arrays"},
-    {"#>", "write json_extract(json, '$.a.b')"},
-    {"$ $", "put text in single quotes, and double each quote within it"},
+struct UnsupportedSyntax {
+  std::string_view feature;
+  const char* pattern;  // It matches from the start of a token, in any case, up to the place where the parser fails.
+  std::string_view next;
+};
+
+constexpr UnsupportedSyntax kUnsupportedSyntax[] = {
+    {"MATCH_RECOGNIZE", R"re(match_recognize\s*\(?\s*\w*\s*\w*)re",
+     "find the first event with a GROUP BY, and join the later ones to it"},
+    {"FOR SYSTEM_TIME", R"re(for\s+system_time)re", "join a finite table directly, or use ASOF JOIN"},
+    {"FOR UPDATE or FOR SHARE", R"re(for\s+(update|share|no|key)\b)re", "remove it; a job only reads its tables"},
+    {"a sample", R"re(using\s+sample|tablesample)re", "write WHERE random() < 0.1, or ORDER BY random() LIMIT 100"},
+    {"POSITIONAL JOIN", R"re(positional\s+join)re",
+     "number the rows of both tables with row_number() OVER (), and join on that"},
+    {"GLOB", R"re(glob\b)re", "write LIKE with % and _, or regexp_full_match(text, pattern)"},
+    {"the operator ~~", R"re(!?~~[~*]?)re", "write LIKE, ILIKE or NOT LIKE"},
+    {"COLLATE", R"re(collate\b)re", "compare lower(text), or lower(strip_accents(text))"},
+    {"ISNULL or NOTNULL", R"re((is|not)null\b|not\s+null\s*(,|from\b|$))re", "write IS NULL or IS NOT NULL"},
+    {"IS UNKNOWN", R"re(is\s+(not\s+)?unknown)re", "write IS NULL or IS NOT NULL"},
+    {"IS JSON", R"re(is\s+(not\s+)?json)re", "write json_valid(text)"},
+    {"BETWEEN SYMMETRIC", R"re(between\s+a?symmetric)re", "write BETWEEN least(a, b) AND greatest(a, b)"},
+    {"OVERLAPS", R"re(overlaps\b)re", "write a.start < b.end AND b.start < a.end"},
+    {"OVERLAY", R"re(placing\b)re", "write left(text, n) || new || substring(text, m)"},
+    {"FLOOR or CEIL of a time", R"re(to\s+(year|quarter|month|week|day|hour|minute|second)\s*\))re",
+     "write date_trunc('hour', time)"},
+    {"an interval of several fields", R"re((year|day|hour|minute)(\s*\(\d\))?\s+to\s+\w+)re",
+     "write INTERVAL '1 year 2 months', or INTERVAL '1 day 02:03:04'"},
+    {"LIMIT with a percentage", R"re(percent\b)re", "write QUALIFY percent_rank() OVER (ORDER BY x) < 0.1"},
+    {"SELECT TOP", R"re(select\s+top\b)re", "write LIMIT 10 at the end"},
+    {"ORDER BY ... USING", R"re(using\s*[<>])re", "write ASC or DESC"},
+    {"WITH ROLLUP or WITH CUBE", R"re(with\s+(rollup|cube))re", "write GROUP BY ROLLUP (a, b)"},
+    {"USING KEY", R"re(using\s+key)re", "write a plain WITH RECURSIVE, and then group its rows by the key"},
+    {"SEARCH", R"re(search\s+(depth|breadth))re", "collect the path or the depth in a column, and order by that"},
+    {"CYCLE", R"re(cycle\s+\w+)re", "collect the path in a list, and add WHERE NOT list_contains(path, id)"},
+    {"a statement within WITH", R"re(\(\s*(insert|update|delete)\b)re",
+     "a job only reads its tables; write results with COPY ... TO 'SINK'"},
+    {"FROM FIRST or FROM LAST", R"re(from\s+(first|last)\s+(over|ignore|respect)\s*\(?)re",
+     "reverse the order in OVER"},
+    {"ROWS FROM", R"re(rows\s+from)re", "write UNNEST(a, b)"},
+    {"AT (VERSION or TIMESTAMP)", R"re(at\s*\(\s*(version|timestamp))re", "read the files of that version"},
+    {"AT LOCAL", R"re(at\s+local)re", "write AT TIME ZONE with the name of a zone"},
+    {"IF NOT EXISTS", R"re(if\s+not\s+exists)re", "write CREATE OR REPLACE"},
+    {"PARTITIONED BY", R"re(partitioned\s+by)re", "write COPY (...) TO 'DIRECTORY' (PARTITION_BY (a))"},
+    {"a METADATA column", R"re(metadata\b)re",
+     "select the column in the string of the source; see rainstorm help kafka"},
+    {"SET VARIABLE", R"re(set\s+variable)re", "write CREATE MACRO name() AS VALUE"},
+    {"a setting of Flink", R"re(set\s+')re",
+     "see the settings in rainstorm help statements, and the options in rainstorm help run"},
+    {"KEY ... VALUE in a call", R"re(key\s+'|value\b)re", "write json_object('a', 1, 'b', 2)"},
+    {"RETURNING, ON EMPTY, ON ERROR or WRAPPER",
+     R"re(returning\b|(default\s+\S+|\w+)\s+on\s+(empty|error|null)|with(out)?\s+(\w+\s+)*wrapper)re",
+     "use a cast and coalesce around the call"},
+    {"MAP[...]", R"re(map\s*\[[^,\]]*)re", "write MAP {'a': 1, 'b': 2}"},
+    {"a type with angle brackets", R"re((array|map|row|multiset)\s*<)re",
+     "write INTEGER[], MAP(TEXT, INTEGER) or STRUCT(a INTEGER)"},
+    {"this type",
+     R"re((::|as\s)\s*(enum|inet|cidr|bit|varbit|bitstring|money|union|variant|geometry|xml|tsvector|oid|regclass|bignum|uhugeint|bytes|binary|varbinary|timestamp_(ltz|s|ms))\b)re",
+     "use TEXT, BLOB, DECIMAL, JSON or TIMESTAMPTZ"},
+    {"a text with escapes", R"re(e'|u&')re",
+     "a backslash is an ordinary character; write the character itself, or 'a' || chr(10)"},
+    {"a literal of bits or hexadecimal digits", R"re([xb]'|0[xb][0-9a-f]+)re",
+     "write the number in decimal, or unhex('4F6B') for bytes"},
+    {"a text between dollar signs", R"re(\$\w*\$)re", "put text in single quotes, and double each quote within it"},
+    {"the operator @> or <@", R"re(@>|<@)re", "write list_has_all(a, b), or compare the members of JSON with ->>"},
+    {"the operator &&", R"re(&&)re", "write AND for conditions, or list_has_any(a, b) for arrays"},
+    {"the operator #> or #>>", R"re(#>)re", "write json_extract(json, '$.a.b')"},
+    {"the operator ?", R"re(\?[|&]?\s*('|array))re", "write list_contains(json_keys(x), 'a')"},
+    {"a column by its position", R"re(#\d)re", "name the columns: FROM t AS u(a, b)"},
+    {"the operator #", R"re(#)re", "write xor(a, b); a comment begins with --"},
+    {"the operator !", R"re(\d+\s*!([^=~]|$))re", "write factorial(n)"},
 };
 
 // Each word is a function. A star at either end of one stands for any letters, and the first match counts.
@@ -97,12 +113,10 @@ constexpr Unsupported kUnsupportedFunctions[] = {
     {"locate charindex position_regex regexp_instr", "write strpos(text, part)"},
     {"regexp_match regexp_substr regexp", "write regexp_extract(text, pattern), or regexp_matches for a test"},
     {"split_index", "write split_part(text, separator, n), which counts from 1"},
-    {"parse_url parse_path parse_filename parse_dirname parse_dirpath",
-     "write regexp_extract(text, pattern, 1), or split_part"},
+    {"parse_url parse_path parse_dirname parse_dirpath", "write regexp_extract(text, pattern, 1), or split_part"},
     {"nfc_normalize normalize", "write strip_accents(text) to compare letters in any form"},
     {"damerau_levenshtein soundex metaphone similarity difference",
      "use levenshtein, jaro_winkler_similarity or jaccard"},
-    {"bar", "write repeat('#', n)"},
     {"format_bytes formatreadablesize formatreadabledecimalsize pg_size_pretty",
      "write format('{:.1f} MiB', bytes / 1048576)"},
     {"quote_ident quote_literal quote_nullable", "write '''' || replace(text, '''', '''''') || ''''"},
@@ -121,7 +135,6 @@ constexpr Unsupported kUnsupportedFunctions[] = {
     {"pg_typeof", "write typeof(x), or DESCRIBE before the query"},
     {"array", "write (SELECT list(x ORDER BY y) FROM ...)"},
     {"bit_and bit_or bit_xor", "write list_reduce(list(x), (a, b) -> a & b)"},
-    {"mad", "compute median(x) OVER () in a subquery, and then median(abs(x - m))"},
     {"entropy", "count each value in a subquery, and then write -sum(p * log2(p))"},
     {"sem", "write stddev(x) / sqrt(count(x))"},
     {"kurtosis_pop", "use kurtosis(x)"},
@@ -142,29 +155,19 @@ constexpr Unsupported kUnsupportedFunctions[] = {
      "write UNNEST(json_keys(x)) AS u(k), and then json_extract(x, k)"},
     {"json_array_elements* jsonb_array_elements*", "write UNNEST(x::JSON)"},
     {"json_exists json_contains", "write json_extract(x, path) IS NOT NULL, or compare that value"},
-    {"from_json* json_transform* json_to_record* json_populate_record*", "write CAST(x AS STRUCT(a integer, b text))"},
+    {"from_json_strict json_transform_strict json_to_record* json_populate_record*",
+     "write CAST(x AS STRUCT(a integer, b text))"},
     {"json_* jsonb_* to_jsonb", "use json_extract, json_object, json_array, json_keys and to_json"},
     {"st_*", "compute distances with sin, cos and radians, or pass the rows through a program"},
     {"pg_* duckdb_* pragma_* current_* version glob query query_table",
      "there is no catalog; use SHOW TABLES and DESCRIBE"},
 };
 
-// Returns the end of the phrase if it begins at this offset, and otherwise 0.
-size_t end_of_phrase(const char* words, std::string_view script, size_t at) {
-  for (const absl::string_view word : absl::StrSplit(words, ' ')) {
-    const rows::Lexeme token = next_lexeme(script, at, rows::Dialect::kSql);
-    const std::string_view typed = script.substr(token.begin, word.size());
-    const bool is_sign = !absl::ascii_isalpha(static_cast<unsigned char>(word[0]));
-    if (word != (is_sign ? std::string(typed) : token.keyword)) return 0;
-    at = token.begin + word.size();
-  }
-  return at;
-}
 }  // namespace
 
-// A word that the parser does not know is usually taken for a name, so it may fail only at the next token.
+// A word that the parser does not know is usually taken for a name, so it may fail only some tokens later.
 Status with_named_feature(const Status& error, std::string_view script) {
-  constexpr size_t kTokensBefore = 3;
+  constexpr size_t kTokens = 6, kLongestMatch = 200;
   const std::optional<rows::PlacedError> placed = rows::placed_error(error);
   if (!placed || absl::StrContains(placed->message, "not supported")) return error;
   std::vector<size_t> begins;
@@ -172,11 +175,13 @@ Status with_named_feature(const Status& error, std::string_view script) {
        token.kind != rows::Lexeme::Kind::kEnd && token.begin <= placed->offset;
        token = next_lexeme(script, token.end, rows::Dialect::kSql))
     begins.push_back(token.begin);
-  for (size_t i = begins.size() - std::min(begins.size(), kTokensBefore + 1); i < begins.size(); ++i) {
-    for (const auto& [words, next] : kUnsupportedSyntax) {
-      const size_t end = end_of_phrase(words, script, begins[i]);
-      if (end > 0 && next_lexeme(script, end, rows::Dialect::kSql).begin >= placed->offset)
-        return rows::expression_error(begins[i], absl::AsciiStrToUpper(words) + " is not supported", next);
+  for (const auto& [feature, pattern, next] : kUnsupportedSyntax) {
+    const RE2 phrase(std::string("(?i)(?:") + pattern + ")\\s*");
+    for (const size_t begin : std::span(begins).last(std::min(begins.size(), kTokens))) {
+      const std::string_view text = script.substr(begin, kLongestMatch);
+      re2::StringPiece rest(text.data(), text.size());
+      if (RE2::Consume(&rest, phrase) && begin + text.size() - rest.size() >= placed->offset)
+        return rows::expression_error(begin, std::string(feature) + " is not supported", next);
     }
   }
   return error;

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "format/json/json_null.h"
 #include "rows/functions/entries.h"
 #include "rows/functions/library/nested_body.h"
 #include "rows/functions/row_kernel.h"
@@ -99,6 +100,7 @@ struct IsValidJson : JsonTextBody {
 // A string that json_extract() has returned has lost its quotes, so only a text with brackets is parsed.
 struct TypeOfJson : JsonTextBody {
   Value operator()(Operands& in) {
+    if (is_absent(in[0])) return in[0].is_null() && in[0].data == kJsonNullBytes ? Value::of_text("NULL") : Value();
     const bool has_brackets = in[0].type >= Type::kText && in.text(0).find_first_of("{[") == 0;
     const Value value = has_brackets ? parsed(in).value_or(in[0]) : in[0];
     if (value.type == Type::kJson) return Value::of_text(value.text().starts_with('{') ? "OBJECT" : "ARRAY");
@@ -133,8 +135,8 @@ constexpr Function kObjectFunctions[] = {
                "json_keys('{\"a\": 1, \"b\": 2}')"},
               with_state<PartsOfObject<true>, Need::kAny>),
     described({Topic::kJson, "json_type(json)", "json -> text",
-               "OBJECT, ARRAY, VARCHAR, UBIGINT, BIGINT, DOUBLE or BOOLEAN", "json_type('[1]')"},
-              with_state<TypeOfJson, Need::kAny>),
+               "OBJECT, ARRAY, VARCHAR, UBIGINT, BIGINT, DOUBLE, BOOLEAN or NULL", "json_type('[1]')"},
+              with_state<TypeOfJson, Need::kNullable>),
     described(
         {Topic::kJson, "json_valid(text)", "text -> boolean", "true if the text is JSON", "json_valid('{\"a\": }')"},
         with_state<IsValidJson, Need::kAny>),

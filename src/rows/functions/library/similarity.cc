@@ -1,4 +1,4 @@
-// How much two texts differ. As in DuckDB, all of these compare bytes.
+// How much two texts differ. As in DuckDB, levenshtein() compares characters, and the others bytes.
 #include <algorithm>
 #include <array>
 #include <bitset>
@@ -7,6 +7,7 @@
 
 #include "rows/functions/entries.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/value/characters.h"
 
 namespace rs::rows {
 namespace {
@@ -19,17 +20,23 @@ bool refuses_long_texts(Operands& in) {
   return true;
 }
 
+std::vector<std::string_view> characters_of(std::string_view text) {
+  std::vector<std::string_view> characters;
+  for (; !text.empty(); text.remove_prefix(characters.back().size())) characters.push_back(first_character(text));
+  return characters;
+}
+
 class EditDistance {
  public:
   Value operator()(Operands& in) {
     if (refuses_long_texts(in)) return {};
-    const std::string_view b = in.text(1);
+    const std::vector<std::string_view> b = characters_of(in.text(1));
     row_.resize(b.size() + 1);
     std::iota(row_.begin(), row_.end(), 0);
-    for (const char byte : in.text(0)) {
+    for (const std::string_view character : characters_of(in.text(0))) {
       int64_t diagonal = row_[0]++;
       for (size_t j = 1; j <= b.size(); ++j) {
-        const int64_t replaced = diagonal + (byte == b[j - 1] ? 0 : 1);
+        const int64_t replaced = diagonal + (character == b[j - 1] ? 0 : 1);
         diagonal = row_[j];
         row_[j] = std::min({replaced, row_[j] + 1, row_[j - 1] + 1});
       }
@@ -91,9 +98,10 @@ Value jaro_of_texts(Operands& in) {
 }
 
 constexpr Function kSimilarityFunctions[] = {
-    described({Topic::kText, "levenshtein(a, b)", "text, text -> bigint",
-               "the number of bytes to insert, delete or replace", "levenshtein('kitten', 'sitting')", "editdist3"},
-              with_state<EditDistance, Need::kText>),
+    described(
+        {Topic::kText, "levenshtein(a, b)", "text, text -> bigint",
+         "the number of characters to insert, delete or replace", "levenshtein('kitten', 'sitting')", "editdist3"},
+        with_state<EditDistance, Need::kText>),
     described({Topic::kText, "hamming(a, b)", "text, text -> bigint", "the number of places at which they differ",
                "hamming('rain', 'ruin')", "mismatches"},
               by_row<differing_places, Need::kText>),

@@ -1,4 +1,4 @@
-// format() and printf(), which fill values into a template.
+// The functions that lay out values as text: format(), printf() and bar().
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -148,7 +148,26 @@ class FillTemplate {
   std::string end_;  // The literal text after the last one.
 };
 
+// The bar ends in an eighth of a block, and is padded with spaces to its full width.
+Value draw_bar(Operands& in) {
+  constexpr std::string_view kEighths[] = {"", "\u258f", "\u258e", "\u258d", "\u258c", "\u258b", "\u258a", "\u2589"};
+  const int64_t width = in.size() > 3 ? in.integer(3) : 80;
+  if (width < 1 || width > 1000) return in.refuse(3, {"is not a width from 1 to 1000", {}});
+  const double x = to_double(in[0]), low = to_double(in[1]), high = to_double(in[2]);
+  const double length = x <= low    ? 0
+                        : x >= high ? static_cast<double>(width)
+                                    : static_cast<double>(width) * (x - low) / (high - low);
+  const auto eighths = static_cast<size_t>(std::isfinite(length) ? 8 * length : 0);
+  std::string& out = in.empty_buffer();
+  for (size_t i = 0; i < eighths / 8; ++i) out += "\u2588";
+  out.append(kEighths[eighths % 8]).append(static_cast<size_t>(width) - (eighths + 7) / 8, ' ');
+  return in.buffered();
+}
+
 constexpr Function kTemplateFunctions[] = {
+    described({Topic::kText, "bar(x, low, high[, width])", "number, number, number[, integer] -> text",
+               "a bar for a chart, of up to 80 characters by default", "trim(bar(45, 0, 100, 10))"},
+              by_row<draw_bar, Need::kNumber, Need::kNumber, Need::kNumber, Need::kInteger>),
     described({Topic::kText, "format(template, a, ...)", "format, ... -> text",
                "fills the values into {}, {:>8}, {:,.2f} and the like", "format('{}: {:,.2f}', 'Oslo', 1234.5)"},
               with_state<FillTemplate<true>, Need::kSetting, Need::kAny>),
