@@ -42,6 +42,15 @@ Status check_job(JobSpec job, const InspectSource& inspect) {
   return inspect(&job).ok() ? error_of_stages(job) : Ok();
 }
 
+std::vector<DataType> printed_columns(const Sink& sink, const PlanBuilder& builder) {
+  std::vector<DataType> columns;
+  if (!sink.is_stdout()) return columns;
+  for (const auto& [name, id] : sink.columns) columns.push_back(builder.column(id).type.named(name));
+  if (!columns.empty() || !sink.whole_table) return columns;
+  for (const NamedColumn& column : sink.whole_table->shown()) columns.push_back(column.value.type.named(column.name()));
+  return columns;
+}
+
 struct Compilation {
   CompiledQuery compiled;  // Without its job.
   std::optional<PipelineTree> pipeline = {};
@@ -86,7 +95,7 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
                               bool fixes_now = true) {
   const std::string_view text = source->text;
   JobQuery query{.sampled_types = options.sampled_types};
-  RS_ASSIGN_OR_RETURN(script, parse_script(text));
+  RS_ASSIGN_OR_RETURN(script, parse_script(text, options.parameters));
   PlanBuilder builder;
   builder.rules = &rules_of({.number = options.revision});
   builder.has_join_types = builder.rules->joins_ranges && !options.is_for_spark && !options.emits_changes;
@@ -98,7 +107,7 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   }
   const RunQuery run = [&](const Sink& result) { return run_query(result, builder, source, options); };
   Binder binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, run, &builder);
-  BoundScript bound = binder.bind();
+  BoundScript bound = binder.bind(options.prints_records);
   RS_RETURN_IF_ERROR(builder.error());
   if (builder.uses_start) query.start = options.start;
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};
@@ -115,8 +124,10 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   binder.take_optimized(roots, &bound);
   RS_RETURN_IF_ERROR(builder.error());
   compiled.warnings = bound.warnings;
+  compiled.analyzes = bound.analyzes;
+  compiled.columns = printed_columns(bound.sinks.back(), builder);
   using enum Emitter::StandardOutput;
-  const Emitter::StandardOutput output = options.shows_table                        ? kTerminal
+  const Emitter::StandardOutput output = options.shows_table || bound.analyzes      ? kTerminal
                                          : options.emits_changes || pipe != nullptr ? kUpdates
                                                                                     : kRows;
   Emitter emitter(bound, prefix, output, source, options.revision, &builder);

@@ -16,6 +16,7 @@
 #include "io/file.h"
 #include "plan/job.h"
 #include "plan/query.h"
+#include "sql/parameter.h"
 
 namespace rs::sql {
 constexpr size_t kMaxScriptBytes = size_t{256} << 10;
@@ -43,8 +44,10 @@ struct CompileOptions {
   uint32_t revision = kCurrentRevision;
   // The types that its samples gave then (JobQuery). They are used again, so that its keys keep their meaning.
   std::map<std::string, DataType> sampled_types = {};
-  uint32_t hidden_bytes = 0;  // See QueryScript.
-  bool is_for_spark = false;  // The stages are to be translated, and Spark lacks some of the aggregates.
+  uint32_t hidden_bytes = 0;    // See QueryScript.
+  bool is_for_spark = false;    // The stages are to be translated, and Spark lacks some of the aggregates.
+  bool prints_records = false;  // The caller will turn plain standard output into a json: sink.
+  Parameters parameters = {};
   // Without it, now() can only limit a time in a filter, and random() is refused.
   QueryStart start = {};
   // Runs a finite job and returns its standard output. With it, PIVOT can find its columns.
@@ -65,6 +68,9 @@ struct CompiledQuery {
   std::vector<std::string> names = {};     // Of the script's tables and views and of their columns, for completion.
   std::vector<std::string> warnings = {};  // The result may not be what the user means.
   std::vector<DisplayKey> display_order = {};
+  bool analyzes = false;  // `explains` is set too, but the job is to be run and measured.
+  // The names and types of the result on standard output. Whole records of a source may have further members.
+  std::vector<DataType> columns = {};
 
   std::string line() const { return job ? job->text : ""; }
 };

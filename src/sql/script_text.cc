@@ -54,15 +54,15 @@ std::vector<std::string_view> split_statements(std::string_view text) {
 }
 
 std::vector<std::string_view> keywords() {
-  return {"ALL",       "AND",    "ANTI",    "ANY",       "AS",      "ASC",     "ASOF",    "BETWEEN",   "BY",
-          "CASE",      "CAST",   "COPY",    "CREATE",    "CROSS",   "CUBE",    "CURRENT", "DESC",      "DESCRIBE",
-          "DISTINCT",  "ELSE",   "END",     "EXCEPT",    "EXCLUDE", "EXISTS",  "EXPLAIN", "FILTER",    "FOLLOWING",
-          "FROM",      "FULL",   "GROUP",   "GROUPING",  "HAVING",  "ILIKE",   "IN",      "INNER",     "INTERSECT",
-          "INTERVAL",  "IS",     "JOIN",    "LATERAL",   "LEFT",    "LIKE",    "LIMIT",   "NATURAL",   "NOT",
-          "NULL",      "NULLS",  "OFFSET",  "ON",        "OR",      "ORDER",   "OVER",    "PARTITION", "PRECEDING",
-          "QUALIFY",   "RANGE",  "REPLACE", "RIGHT",     "ROLLUP",  "ROWS",    "SELECT",  "SEMI",      "SET",
-          "TABLE",     "THEN",   "TO",      "UNBOUNDED", "UNION",   "UNNEST",  "USING",   "VALUES",    "VIEW",
-          "WATERMARK", "WHEN",   "WHERE",   "WINDOW",    "WITH",    "COLUMNS", "MACRO",   "PIVOT",     "RECURSIVE",
-          "SUMMARIZE", "UNPIVOT"};
+  return {"ALL",       "ANALYZE",   "AND",       "ANTI",      "ANY",     "AS",       "ASC",       "ASOF",    "BETWEEN",
+          "BY",        "CASE",      "CAST",      "COLUMNS",   "COPY",    "CREATE",   "CROSS",     "CUBE",    "CURRENT",
+          "DESC",      "DESCRIBE",  "DISTINCT",  "ELSE",      "END",     "EXCEPT",   "EXCLUDE",   "EXISTS",  "EXPLAIN",
+          "FILTER",    "FOLLOWING", "FROM",      "FULL",      "GROUP",   "GROUPING", "HAVING",    "ILIKE",   "IN",
+          "INNER",     "INTERSECT", "INTERVAL",  "IS",        "JOIN",    "LATERAL",  "LEFT",      "LIKE",    "LIMIT",
+          "MACRO",     "NATURAL",   "NOT",       "NULL",      "NULLS",   "OFFSET",   "ON",        "OR",      "ORDER",
+          "OVER",      "PARTITION", "PIVOT",     "PRECEDING", "QUALIFY", "RANGE",    "RECURSIVE", "REPLACE", "RIGHT",
+          "ROLLUP",    "ROWS",      "SELECT",    "SEMI",      "SET",     "SHOW",     "SUMMARIZE", "TABLE",   "TABLES",
+          "THEN",      "TO",        "UNBOUNDED", "UNION",     "UNNEST",  "UNPIVOT",  "USING",     "VALUES",  "VIEW",
+          "WATERMARK", "WHEN",      "WHERE",     "WINDOW",    "WITH"};
 }
 }  // namespace rs::sql

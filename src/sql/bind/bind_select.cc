@@ -176,7 +176,7 @@ Expr Binder::item_value(const Item& item, Block* block) {
 
 // In ORDER BY and GROUP BY, a number or a bare name may stand for an element of the select list.
 const Binder::Item* Binder::item_named_by(const Syntax& key, const Block& block, bool prefers_columns) {
-  if (key.kind == Syntax::Kind::kLiteral && key.type == rows::Type::kDecimal) {
+  if (key.kind == Syntax::Kind::kLiteral && key.type == rows::Type::kDecimal && !key.quoted) {
     size_t position = 0;
     if (absl::SimpleAtoi(key.text, &position) && position >= 1 && position <= block.items.size())
       return &block.items[position - 1];

@@ -10,6 +10,7 @@
 #include "plan/job.h"
 #include "plan/syntax/job_text.h"
 #include "rows/expr/lexer.h"
+#include "rows/value/convert.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/ends.h"
@@ -68,7 +69,8 @@ Binder::Binder(std::string_view text, const Script& script, SourceAccess access,
   }
 }
 
-BoundScript Binder::bind() {
+BoundScript Binder::bind(bool prints_records) {
+  prints_records_ = prints_records;
   if (pipe_ != nullptr) definitions_.push_back({"input", source({.text = "", .job = pipe_}, 0)});
   for (const Statement& each : script_.statements) {
     const bool is_last = &each == &script_.statements.back();
@@ -91,6 +93,7 @@ BoundScript Binder::bind() {
 
 void Binder::statement(const Statement& statement) {
   result_.explains = statement.explains;
+  result_.analyzes = statement.analyzes;
   switch (statement.kind) {
     case Statement::Kind::kTable:
       return define(statement, declared_table(statement));
@@ -162,10 +165,24 @@ Table Binder::declared_table(const Statement& statement) {
   return table;
 }
 
+// As in DuckDB, the tables and views are in one column, in the order of their names.
+Table Binder::table_names(uint32_t at) {
+  std::map<std::string, std::string> names;
+  for (const Definition& definition : definitions_) names[absl::AsciiStrToLower(definition.name)] = definition.name;
+  std::string list = "[";
+  for (const auto& [folded, name] : names) rows::put_json_string(name, &list.append(list.size() > 1 ? "," : ""));
+  const Expr name = builder_.new_column("name", types::kText);
+  const Expr all = call_expr("cast_json", types::kAny, {text_expr(list + "]")});
+  return {
+      builder_.make(
+          {.kind = Relation::Kind::kUnnest, .at = at, .inputs = {builder_.range(1)}, .outputs = {{name.column, all}}}),
+      {{"", {"name"}, name}}};
+}
+
 void Binder::add_sink(const Statement& statement) {
   // Different results are never joined, so each can have a view's own columns.
   const std::vector<Definition> unused = definitions_;
-  const Table table = query(*statement.definition.query, nullptr);
+  const Table table = statement.lists_tables ? table_names(statement.at) : query(*statement.definition.query, nullptr);
   definitions_ = unused;
   Sink sink{.relation = table.relation,
             .at = statement.kind == Statement::Kind::kCopy ? statement.text.at : statement.at};
@@ -176,6 +193,8 @@ void Binder::add_sink(const Statement& statement) {
     sink.keeps_types = sink.spec.json && builder_.rules->has_column_types;
     sink.has_schema = sink.keeps_types && (sink.spec.codec != nullptr || sink.spec.is_external());
   }
+  if (prints_records_ && !statement.explains && sink.text().empty())
+    sink.keeps_types = builder_.rules->has_column_types;
   if (passes_whole_rows(*table.relation, sink.keeps_types))
     sink.whole_table = table;
   else

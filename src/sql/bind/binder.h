@@ -29,7 +29,7 @@ struct Sink {
 
 struct BoundScript {
   std::vector<Sink> sinks;  // Standard output can only be the last.
-  bool explains = false;
+  bool explains = false, analyzes = false;
   std::vector<std::string> names, warnings;
 };
 
@@ -42,7 +42,7 @@ class Binder {
   // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is null otherwise.
   Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe, RunQuery run_query,
          PlanBuilder* builder);
-  BoundScript bind();
+  BoundScript bind(bool prints_records);                                           // See CompileOptions.
   void take_optimized(const std::vector<RelationPtr>& roots, BoundScript* bound);  // One root for each sink.
 
  private:
@@ -96,6 +96,7 @@ class Binder {
   void define(const Statement& statement, Table table);
   void apply_setting(const Statement& statement);
   Table declared_table(const Statement& statement);
+  Table table_names(uint32_t at);
   void add_sink(const Statement& statement);
   void warn(const std::string& warning);
   Expr ordered_value(Expr value);  // Keys::collated(), with a warning if that order may not be the one that is meant.
@@ -221,7 +222,7 @@ class Binder {
   std::map<std::string, MacroCall> macro_calls_;  // Those whose bodies are being bound, by their numbers.
   std::string recursive_name_;                    // Of the query whose start rows are being bound.
   uint64_t random_calls_ = 0, most_rounds_ = 10'000;
-  bool integer_division_ = false;
+  bool integer_division_ = false, prints_records_ = false;
   size_t depth_ = 0;  // Of expression(), which aliases can make deeper than the syntax.
   BoundScript result_;
 };

@@ -10,6 +10,7 @@
 
 #include "base/status.h"
 #include "rows/expr/syntax.h"
+#include "sql/parameter.h"
 
 namespace rs::sql {
 using rows::Syntax;
@@ -130,6 +131,8 @@ struct Statement {
   Kind kind = Kind::kQuery;
   uint32_t at = 0;
   bool explains = false, replaces = false;
+  bool analyzes = false;       // It is EXPLAIN ANALYZE.
+  bool lists_tables = false;   // It is SHOW TABLES, a kQuery without a definition.
   NamedQuery definition = {};  // A table and a setting have only the name, and kQuery and kCopy only the query.
   Name text = {};              // The source, the sink, or the value of a setting.
   std::vector<ColumnDefinition> columns = {};
@@ -145,7 +148,7 @@ struct Script {
 };
 
 // Every error has an offset (rows/expr/caret.h).
-StatusOr<Script> parse_script(std::string_view text);
+StatusOr<Script> parse_script(std::string_view text, const Parameters& parameters = {});
 inline bool is_call_of(const Syntax& tree, std::string_view name) {
   return tree.kind == Syntax::Kind::kCall && tree.text == name;
 }

@@ -39,6 +39,7 @@ Syntax ScriptParser::operand() {
   if (at("~") && !text_.substr(0, begin).ends_with('~') && accept("~"))
     return call("bitwise_not", begin, trees(expression(rows::Level::kSign)));
   if (at_typed_literal()) return typed_literal();
+  if (at("?") || at("$")) return parameter();
   if (is_reserved_word(token_.keyword)) {
     fail_expected("a value", absl::StrCat("if this is the name of a column, write \"", token_.text, "\""));
     return {};

@@ -147,7 +147,7 @@ Syntax ScriptParser::expanded(Syntax tree) {
 }
 
 Syntax ScriptParser::expanded_definition(const SqlFunction& function, const Syntax& tree) {
-  ScriptParser parser(function.definition);
+  ScriptParser parser(function.definition, parameters_);
   const Syntax body = parser.expression();
   RS_CHECK(parser.finish(nullptr).ok(), "a definition is an expression");
   const rows::CallClauses clauses = rows::clauses_of(tree);

@@ -115,7 +115,7 @@ Syntax ScriptParser::typed_json(const Syntax& json, const rows::Value& structure
                         trees(repeated(json),
                               call(kLambdaCall, at, trees(text(element.text), typed_json(element, elements[0], at))))));
   }
-  ScriptParser type(structure.text());
+  ScriptParser type(structure.text(), parameters_);
   Syntax value = type.cast("try_cast", {}, 0);
   if (!type.finish(nullptr).ok())
     fail(at, "this is not a structure of types", R"(write from_json(x, '{"id": "BIGINT", "tags": ["TEXT"]}'))");

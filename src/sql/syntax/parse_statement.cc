@@ -27,6 +27,7 @@ StatusOr<Script> ScriptParser::script() {
                   "check for a missing comma or `;`; the order of clauses is SELECT, FROM, WHERE, GROUP BY, HAVING, "
                   "WINDOW, QUALIFY, ORDER BY, LIMIT");
   }
+  if (!result.statements.empty()) refuse_unused_parameters(result.statements.back().at);
   if (!error_.ok()) return with_named_feature(error_, text_);
   RS_CHECK(depth_ == 0, "every query has ended");
   result.subqueries = std::move(subqueries_);
@@ -37,7 +38,12 @@ StatusOr<Script> ScriptParser::script() {
 Statement ScriptParser::statement() {
   Statement result{.at = token_.begin};
   result.explains = accept("explain");
-  if (result.explains && at("analyze")) refuse("EXPLAIN ANALYZE", "run the query with --profile");
+  result.analyzes = result.explains && (accept("analyze") || accept("analyse"));
+  if (!result.explains && accept("show")) {
+    result.lists_tables = accept("tables");
+    if (!result.lists_tables) refuse("this form of SHOW", "write SHOW TABLES, or DESCRIBE name for its columns");
+    return result;
+  }
   if (at_query() || at_any({"(", "describe", "table"})) {
     result.definition.query = query();
   } else if (accept("copy")) {
@@ -48,9 +54,9 @@ Statement ScriptParser::statement() {
     setting(&result);
   } else if (at_any({"insert", "update", "delete", "merge", "truncate", "drop", "alter"})) {
     refuse(absl::AsciiStrToUpper(token_.text), "a job only reads its tables; write results with COPY ... TO 'SINK'");
-  } else if (at_any({"show",   "begin",  "commit",  "rollback", "pragma",  "prepare", "execute",
-                     "attach", "use",    "install", "load",     "call",    "export",  "import",
-                     "grant",  "vacuum", "analyze", "reset",    "comment", "declare", "do"})) {
+  } else if (at_any({"begin",  "commit",  "rollback", "pragma",  "prepare", "execute", "attach",
+                     "use",    "install", "load",     "call",    "export",  "import",  "grant",
+                     "vacuum", "analyze", "reset",    "comment", "declare", "do"})) {
     refuse(absl::AsciiStrToUpper(token_.text),
            "a script is one job, with no database: name each source after FROM, and write results with COPY ... TO "
            "'SINK'");
@@ -173,5 +179,7 @@ void ScriptParser::setting(Statement* statement) {
          "write nulls_last, nulls_first, nulls_last_on_asc_first_on_desc or nulls_first_on_asc_last_on_desc");
 }
 
-StatusOr<Script> parse_script(std::string_view text) { return ScriptParser(text).script(); }
+StatusOr<Script> parse_script(std::string_view text, const Parameters& parameters) {
+  return ScriptParser(text, parameters).script();
+}
 }  // namespace rs::sql

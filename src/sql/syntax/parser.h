@@ -1,6 +1,7 @@
 // The recursive-descent parser of statements.
 #pragma once
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -15,7 +16,8 @@ Syntax& function_in(Syntax* tree);  // The call within its FILTER, OVER and othe
 
 class ScriptParser final : public rows::SyntaxParser {
  public:
-  explicit ScriptParser(std::string_view text) : SyntaxParser(text, rows::Dialect::kSql) {}
+  ScriptParser(std::string_view text, const Parameters& parameters)
+      : SyntaxParser(text, rows::Dialect::kSql), parameters_(parameters) {}
   StatusOr<Script> script();
 
  private:
@@ -103,6 +105,11 @@ class ScriptParser final : public rows::SyntaxParser {
   Syntax lambda_of(const std::vector<Name>& variables, Syntax body);
   Syntax columns_call();
 
+  // These are defined in parse_parameter.cc.
+  Syntax parameter();
+  Syntax constant_of(const Parameter& value, uint32_t begin);
+  void refuse_unused_parameters(uint32_t offset);
+
   // These are defined in parse_type.cc.
   Syntax cast(std::string_view verb, Syntax value, uint32_t sign) override;
   bool at_typed_literal() const;
@@ -127,6 +134,9 @@ class ScriptParser final : public rows::SyntaxParser {
   void refuse(const std::string& feature, std::string_view next = {});
   void count_table();
 
+  const Parameters& parameters_;
+  std::set<std::string> used_parameters_;
+  std::map<uint32_t, size_t> question_marks_;  // The number of each `?`, by its offset.
   std::vector<QueryPtr> subqueries_;
   std::set<std::string> counted_tables_;
   std::vector<Macro> macros_;
