@@ -17,11 +17,13 @@
 #include "cli/notes.h"
 #include "cli/options.h"
 #include "cli/progress.h"
+#include "cli/query/analysis.h"
 #include "cli/query/prompt.h"
 #include "cli/reference/reference.h"
 #include "cli/render.h"
 #include "cli/render_profile.h"
 #include "cli/result/display.h"
+#include "cli/result/formatted.h"
 #include "cli/run_ui/run_page.h"
 #include "cli/testing/command.h"
 #include "cli/values.h"
@@ -146,7 +148,9 @@ int Commands::fail(const Status& status) {
 }
 
 int Commands::describe_query() {
-  return invocation_.compiled.explains ? say(explanation_text(invocation_.compiled, invocation_.json)) : 0;
+  if (!invocation_.compiled.explains) return 0;
+  const Status printed = print_explanation(invocation_.compiled, invocation_.style, console_);
+  return printed.ok() ? 0 : fail(printed);
 }
 
 int Commands::prompt() {
@@ -272,6 +276,9 @@ Status Commands::write_file(const std::string& path, const std::string& name, st
 }
 
 std::unique_ptr<ResultDisplay> Commands::take_display() {
+  if (invocation_.compiled.analyzes) return nullptr;
+  if (const JobSpec& job = invocation_.run.job; invocation_.style.has_format() && writes_records(job))
+    return formatted_display(job, invocation_.compiled, invocation_.style, console_, backend_.client);
   if (invocation_.json || invocation_.run.emit_changes || !invocation_.spark_master.empty()) return nullptr;
   return ResultDisplay::for_job(&invocation_.run.job, console_, backend_.client, invocation_.is_script);
 }
@@ -320,10 +327,16 @@ int Commands::run() {
     });
     page->attach(&watching);
   }
+  QueryAnalysis analysis;
+  if (invocation_.compiled.analyzes) analysis.attach(invocation_.run.job, &watching);
   const auto report = on_spark ? run_on_spark(invocation_.run, invocation_.spark_master, watching)
                                : backend_.run(invocation_.run, watching);
   line.clear();
-  const Status shown = display ? display->finish(report.ok() && report->end == RunEnd::kFinished) : Ok();
+  Status shown = display ? display->finish(report.ok() && report->end == RunEnd::kFinished) : Ok();
+  if (invocation_.compiled.analyzes && report.ok()) shown = analysis.print(*report, invocation_.style, console_);
+  if (console_.out_fault() == std::errc::broken_pipe) return static_cast<int>(Exit::kReaderGone);
+  // The table of the prompt ends with the number of its rows, which takes the place of the job's summary.
+  invocation_.quiet |= invocation_.style.has_summary && (display || invocation_.compiled.analyzes);
   const int code = !report.ok() ? fail(report.status()) : shown.ok() ? end_of_run(*report) : fail(shown);
   if (page) page->linger(report);
   return code;
@@ -331,7 +344,8 @@ int Commands::run() {
 
 int Commands::end_of_run(const RunReport& report) {
   constexpr int kSignalBase = 128;
-  const bool data_on_stdout = invocation_.run.job.sink.is_stdout();
+  const bool data_on_stdout =
+      invocation_.run.job.sink.is_stdout() || invocation_.style.has_format() || invocation_.compiled.analyzes;
   if (invocation_.json)
     (data_on_stdout ? console_.err : console_.out)(end_json(invocation_.run, report, invocation_.profile.has_value()));
   else if (!invocation_.quiet && report.end != RunEnd::kReaderGone)

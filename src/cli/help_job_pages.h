@@ -36,6 +36,8 @@ has finished. The name works wherever an id does.
                          still running, stop it first
   --overwrite            with --fresh, replace an output that is not empty
   --detach               print the job's id and exit
+  --format FORM          print a query's rows as table, csv, tsv, json or
+                         markdown (see rainstorm help sql)
   --file PATH            also send this file or directory; can be repeated, up
                          to 1,000 files and 256 MiB in all
   --env NAME             pass this variable to the programs; can be repeated.

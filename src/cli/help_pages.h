@@ -76,6 +76,7 @@ failure, the same command resumes where the job stopped.
                     the cluster and node to use for stream: and hydfs:
   --save FILE.yaml  save the job and its options instead of running it; use -
                     for standard output
+  --format FORM     print a query's rows as table, csv, tsv, json or markdown
   -q, --quiet       report only errors, and warnings about the result
   --json            print the summary and errors as JSON
 

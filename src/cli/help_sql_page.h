@@ -18,11 +18,17 @@ statements in the dialect of DuckDB and PostgreSQL, separated by semicolons:
                                name a source, and declare its types
   CREATE VIEW name AS SELECT ...
   DESCRIBE 'SOURCE'            list the columns and types of a source or a query
+  SHOW TABLES                  list the tables and views
   SET TimeZone = 'Europe/Oslo'
   EXPLAIN SELECT ...           show the plan and its state, and run nothing
+  EXPLAIN ANALYZE SELECT ...   run it, and show the rows and time of each step
 `rainstorm help statements` has all statements and clauses, with examples.
 
   -f, --script FILE   read the script from FILE
+  --format table|csv|tsv|json|markdown
+                      print the rows in this form, with the names of their
+                      columns. Rows that change get a last column, weight
+  --bind FILE         parameters and tables, as rainstorm.sql() passes them
   --state NAME        run exactly once. The state keeps the script and its plan;
                       a changed script needs --update or --fresh
 All other options of run apply too (see rainstorm help run), such as --memory,
@@ -36,6 +42,11 @@ At the prompt, a statement ends with a semicolon and may span lines. CREATE and
 SET apply to all later statements. Tab completes keywords, functions, tables,
 columns, and files after a quote. Ctrl-C cancels a statement, and Ctrl-D or exit
 leaves. The history is kept beside the states, in rainstorm-sql-history.
+Of a long result, the first and last 20 rows are shown; --format shows all.
+
+  \d [NAME]           SHOW TABLES, or DESCRIBE NAME
+  \timing [on|off]    print the time of each statement
+  \x [on|off]         print each value on a line of its own
 
   rainstorm sql "SELECT path, count(*) FROM 'access.jsonl' GROUP BY ALL"
   rainstorm sql --state shop -f shop.sql

@@ -63,6 +63,8 @@ constexpr OptionRow kOptionTable[] = {
     {"--env", kValue, &Typed::env, "", kProgramCommands, 0, "a variable"},
     {"--requirements", kValue, &Typed::requirements, "", kProgramCommands, 0, "a file"},
     {"--script", kValue, &Typed::script_file, "sql", "", 'f', "a file"},
+    {"--format", kValue, &Typed::format, "run", "submit", 0, "table, csv, tsv, json or markdown"},
+    {"--bind", kValue, &Typed::bindings_file, "sql", "", 0, "a file"},
     {"--connect", kFlag, &Typed::connect, "check", ""},
     {"--classic", kFlag, &Typed::classic, "", "submit"},
     {"--detach", kFlag, &Typed::detach, "dev", "submit"},

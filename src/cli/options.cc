@@ -12,6 +12,7 @@
 #include "cli/client/submit_table.h"
 #include "cli/local_programs.h"
 #include "cli/option_table.h"
+#include "cli/query/bindings.h"
 #include "cli/query/local_query.h"
 #include "cli/snapshot/restore.h"
 #include "cli/values.h"
@@ -225,10 +226,16 @@ Status read_job(std::optional<Query> script, const Console& console, const Clien
     RS_ASSIGN_OR_RETURN(found, script_in_argument(raw->words[0], console, backend));
     script = std::move(found);
   }
+  if (script && !raw->bindings_file.empty()) {
+    RS_RETURN_IF_ERROR(read_bindings(raw->bindings_file, backend.directory, &*script));
+    if (run.state && !script->definitions.empty())
+      return make_error(ErrorId::kOptionClash, "--state cannot be used with tables from Python, which do not last",
+                        {{"next", "write the table to a Parquet file, and name that after FROM"}});
+  }
   if (script) return take_query(*script, *raw, console, backend, to);
   RS_RETURN_IF_ERROR(read_verbs(console, backend.directory, raw, &run));
   resolve_local_programs(&run.job, console, backend.directory);
-  if (!sql::has_query_stage(run.job)) return Ok();
+  if (!sql::has_query_stage(run.job)) return raw->format.empty() ? Ok() : format_without_query();
   RS_RETURN_IF_ERROR(read_values(*raw, console, &run));  // A job file may name the state.
   return take_query({.text = run.line, .job = run.job}, *raw, console, backend, to);
 }
@@ -278,6 +285,7 @@ Status read_engine(const CommandOptions& raw, Invocation* to) {
                             : !raw.profile.empty()   ? "--profile"
                             : !raw.ui.empty()        ? "--ui"
                             : !raw.save.empty()      ? "--save"
+                            : !raw.format.empty()    ? "--format"
                             : raw.update             ? "--update"
                             : raw.skip_missing       ? "--skip-missing"
                             : !raw.retry_for.empty() ? "--retry-for"
@@ -343,7 +351,7 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
   run.update = raw.update;
   run.skip_missing = raw.skip_missing;
   run.overwrite = raw.overwrite;
-  run.no_chain = raw.no_chain;
+  run.no_chain = raw.no_chain || to->compiled.analyzes;
   run.at_least_once = raw.at_least_once;
   run.shipped_files = raw.shipped_files;
   run.emit_changes = !raw.emit.empty();
@@ -369,6 +377,8 @@ Status read_prompt(const CommandOptions& raw, const Console& console, Invocation
   RS_RETURN_IF_ERROR(read_values(raw, console, &to->run));
   RS_RETURN_IF_ERROR(check_resumption(raw, to->run));
   RS_RETURN_IF_ERROR(read_engine(raw, to));
+  RS_RETURN_IF_ERROR(parse_result_format(raw.format).status());
+  if (!raw.bindings_file.empty()) return usage("--bind requires a script", "add it as an argument, or with -f FILE");
   to->command = Command::kPrompt;
   to->prompt_options = raw;
   return Ok();

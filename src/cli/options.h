@@ -50,6 +50,7 @@ struct Invocation {
   std::string junit;  // kTest: the file for the report, if any
 
   sql::CompiledQuery compiled;    // If the job is written in SQL.
+  ResultStyle style;              // Of its rows.
   bool is_script = false;         // All of it is, so any rows that it prints are shown as a table.
   CommandOptions prompt_options;  // kPrompt: they apply to each statement.
 

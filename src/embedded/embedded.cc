@@ -226,7 +226,9 @@ io::Wake EmbeddedJob::step() {
     if (watch_.progress) watch_.progress(progress());
     next_progress_ns_ = now + kProgressNs;
   }
-  return {io::Wake::Kind::kAt, std::min(next_progress_ns_, now + kSignalNs)};
+  // The queue of the result is short, so a finite job would spend most of its time waiting for the next look at it.
+  const int64_t pause_ns = result_ && !options_.job.unbounded() ? kSignalNs / 25 : kSignalNs;
+  return {io::Wake::Kind::kAt, std::min(next_progress_ns_, now + pause_ns)};
 }
 
 void EmbeddedJob::take(const JobEvent& event) {

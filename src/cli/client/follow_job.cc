@@ -46,8 +46,8 @@ class JobFollower {
       const bool ended = is_over();
       Status round = what_.shows_output ? read_output() : Ok();
       if (what_.display != nullptr && shown_.ok() && round.ok()) shown_ = what_.display->take("");
-      RS_RETURN_IF_ERROR(shown_);
       if (console_.out_fault()) return job_;
+      RS_RETURN_IF_ERROR(shown_);
       if (round.ok() && ended) return job_;
       if (round.ok()) round = ask();
       RS_RETURN_IF_ERROR(judge(round));

@@ -19,10 +19,12 @@
 #include "cli/exit_codes.h"
 #include "cli/format.h"
 #include "cli/notes.h"
+#include "cli/query/analysis.h"
 #include "cli/query/named_query.h"
 #include "cli/render.h"
 #include "cli/result/changing_result.h"
 #include "cli/result/display.h"
+#include "cli/result/formatted.h"
 #include "cli/snapshot/restore.h"
 #include "connectors/file/output.h"
 #include "connectors/kafka/schemas/settings.h"
@@ -71,7 +73,7 @@ class Submission {
     command_.snapshot = std::move(snapshot);
     RS_RETURN_IF_ERROR(read());
     if (compiled_.explains) {
-      console_.out(explanation_text(compiled_, command_.json));
+      RS_RETURN_IF_ERROR(print_explanation(compiled_, query_->style, console_));
       return static_cast<int>(Exit::kOk);
     }
     if (!query_) RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
@@ -122,6 +124,7 @@ class Submission {
     print_notes(definition.notes, command_, console_);
     body_ = std::move(fields);
     query_ = definition.query;
+    RS_RETURN_IF_ERROR(read_format());
     const bool may_show_table =
         !command_.json && !command_.detach && !command_.classic && !command_.plan && command_.emit.empty();
     if (query_) query_->emits_changes = !command_.emit.empty();
@@ -132,9 +135,30 @@ class Submission {
     job_ = std::move(definition.job);
     typed_ = definition.typed;
     line_ = definition.line;
-    if (may_show_table && console_.stdout_is_terminal) choose_display();
+    if (!command_.format.empty())
+      RS_RETURN_IF_ERROR(choose_formatted_display());
+    else if (may_show_table && console_.stdout_is_terminal)
+      choose_display();
     if (line_ == definition.line) encoded_ = std::move(definition.encoded);
     return has_table(job_) ? Ok() : check();
+  }
+
+  Status read_format() {
+    if (command_.format.empty()) return Ok();
+    if (!query_) return format_without_query();
+    if (command_.detach) return format_clash("--detach", "omit one of them; a detached job prints no rows");
+    RS_ASSIGN_OR_RETURN(format, parse_result_format(command_.format));
+    query_->style = {.format = format, .warns_in_json = command_.json};
+    return Ok();
+  }
+
+  // A named job that exists is not compiled again, so it keeps the form of its output.
+  Status choose_formatted_display() {
+    if (!job_.sink.is_stdout()) return Ok();
+    if (!writes_records(job_))
+      return format_clash("a job that was started without it", "omit --format, or start over with --fresh");
+    display_ = formatted_display(job_, compiled_, query_->style, console_, backend_);
+    return Ok();
   }
 
   // A job is recognized by its typed text, so that must say whether its output has weights.

@@ -52,12 +52,29 @@ sql::InspectSource sources_of_command(Invocation::Command command, const Command
   // A saved job may run on other files, in which the key of a lookup would no longer be unique.
   return sources_of_run(std::move(deps), reach, console, options.save.empty() ? with_memory(run).memory_bytes : 0);
 }
+
+// On a terminal, the prompt chooses its own kind of table unless an option asks for other output.
+StatusOr<ResultStyle> style_of_command(const Query& query, const CommandOptions& options, const Console& console) {
+  ResultStyle style = query.style;
+  RS_ASSIGN_OR_RETURN(format, parse_result_format(options.format));
+  style.is_implied = query.is_at_prompt && options.format.empty() && console.stdout_is_terminal && !options.json &&
+                     !options.plan && !options.engine.starts_with("spark");
+  style.format = style.is_implied ? ResultFormat::kTable : format;
+  style.has_summary = query.is_at_prompt && style.format == ResultFormat::kTable;
+  style.elides &= style.is_implied;
+  style.warns_in_json = options.json;
+  if (style.has_format() && !options.save.empty())
+    return format_clash("--save", "write COPY (...) TO 'csv:-' or 'json:-', which a job file can hold");
+  return style;
+}
 }  // namespace
 
 Status take_query(const Query& query, const CommandOptions& options, const Console& console,
                   const ClientBackend& backend, Invocation* to) {
   RunOptions& run = to->run;
   RS_CHECK(run.query.empty(), "a command has one job");
+  RS_ASSIGN_OR_RETURN(style, style_of_command(query, options, console));
+  to->style = style;
   if (const std::optional<StateJob> record = record_of_query(query, options, run, backend.directory)) {
     RS_ASSIGN_OR_RETURN(stored, definition_in(*record));
     stored.text = record->line;
@@ -69,6 +86,8 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to_run.allow_running(cluster_connector(options.cluster, options.node, console, backend), console, backend);
     // A saved or exported job starts at another time, and perhaps many times.
     if (!options.save.empty() || to->command == Invocation::Command::kExport) to_run.earlier.start = {};
+    to_run.style = style;
+    to_run.may_analyze = !to_run.is_for_spark;
     to_run.emits_changes = !options.emit.empty();
     to_run.shows_table = to->command == Invocation::Command::kRun && can_redraw(console) && options.save.empty() &&
                          !options.json && options.emit.empty() && !options.engine.starts_with("spark");
@@ -77,7 +96,10 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     to->compiled = std::move(compiled);
   }
   const bool checks = to->command == Invocation::Command::kCheck;
-  if (to->compiled.explains || (!to->compiled.job && (checks || query.is_at_prompt))) {
+  if (to->compiled.analyzes && (run.state || !options.save.empty()))
+    return make_error(ErrorId::kOptionClash, "EXPLAIN ANALYZE cannot be used with --state or --save",
+                      {{"next", "omit that option, or run the query itself with --profile"}});
+  if ((to->compiled.explains && !to->compiled.analyzes) || (!to->compiled.job && (checks || query.is_at_prompt))) {
     if (!checks) to->command = Invocation::Command::kDescribeQuery;
     return Ok();
   }

@@ -9,6 +9,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "cli/client/screen.h"
+#include "cli/format.h"
 #include "cli/help.h"
 #include "cli/notes.h"
 #include "cli/query/sources.h"
@@ -16,6 +18,7 @@
 #include "cli/values.h"
 #include "io/forked_call.h"
 #include "io/path.h"
+#include "rows/expr/lexer.h"
 
 namespace rs {
 namespace {
@@ -35,13 +38,20 @@ bool has_only_comments(std::string_view text) {
   }
 }
 
-enum class PromptWord { kNone, kExit, kHelp };
+enum class PromptWord { kNone, kExit, kHelp, kCommand };  // A command is any other word after a backslash.
 
 PromptWord prompt_word(std::string_view text) {
   if (text.ends_with(';')) text.remove_suffix(1);
   const std::string word = absl::AsciiStrToLower(absl::StripAsciiWhitespace(std::string(text)));
   if (word == "exit" || word == "quit" || word == "\\q") return PromptWord::kExit;
-  return word == "help" || word == "\\?" ? PromptWord::kHelp : PromptWord::kNone;
+  if (word == "help" || word == "\\?") return PromptWord::kHelp;
+  return word.starts_with('\\') ? PromptWord::kCommand : PromptWord::kNone;
+}
+
+// Such a result describes tables or columns, so none of its rows is left out.
+bool lists_definitions(const std::string& statement) {
+  const std::string first = rows::next_lexeme(statement, 0, rows::Dialect::kSql).keyword;
+  return first == "describe" || first == "show" || first == "summarize";
 }
 
 // An outcome passes between the processes as one letter, followed by the names on lines of their own.
@@ -109,15 +119,37 @@ class SqlPrompt {
       statement.remove_prefix(std::min(statement.find_first_not_of(" \t\r\n"), statement.size()));
       if (word == PromptWord::kHelp)
         console_.out(help_page("sql").value_or(""));
+      else if (word == PromptWord::kCommand)
+        execute_command(std::string(statement));
       else if (!has_only_comments(statement))
         execute(std::string(statement) + ";");
     }
     return true;
   }
 
+  void execute_command(const std::string& text) {
+    const std::string name = text.substr(0, text.find_first_of(" \t\r\n"));
+    const std::string argument(absl::StripAsciiWhitespace(text.substr(name.size())));
+    const bool is_switch = argument.empty() || argument == "on" || argument == "off";
+    if (name == "\\d" || name == "\\dt") {
+      execute(argument.empty() ? "SHOW TABLES;" : "DESCRIBE " + argument + "\n;");
+    } else if ((name == "\\timing" || name == "\\x") && is_switch) {
+      bool& setting = name == "\\x" ? is_expanded_ : shows_time_;
+      setting = argument.empty() ? !setting : argument == "on";
+      console_.err(absl::StrCat(name == "\\x" ? "Expanded display" : "Timing", setting ? " is on.\n" : " is off.\n"));
+    } else {
+      console_.err(absl::StrCat("unknown command ", printable(text),
+                                "; there are \\d [NAME], \\timing [on|off], \\x [on|off], \\? and \\q\n"));
+    }
+  }
+
   void execute(const std::string& statement) {
     RS_CHECK(statement.ends_with(';'), "a definition is followed by further statements");
-    const Query query{.text = statement, .is_at_prompt = true, .definitions = definitions_};
+    const Query query{.text = statement,
+                      .is_at_prompt = true,
+                      .definitions = definitions_,
+                      .style = {.elides = !lists_definitions(statement), .is_expanded = is_expanded_}};
+    const int64_t begin_ms = backend_.now_ms();
     const StatusOr<io::ForkedResult> result = io::call_forked([&] { return encode_outcome(run_(query)); });
     if (!result.ok())
       return console_.err(
@@ -126,6 +158,8 @@ class SqlPrompt {
       console_.err("\n");
     else if (result->signal != 0)
       console_.err(warning_line(absl::StrCat("the statement was ended by signal ", result->signal), false));
+    if (shows_time_)
+      console_.err("Time: " + duration_text(static_cast<double>(backend_.now_ms() - begin_ms) / 1000) + "\n");
     const StatementOutcome outcome = decode_outcome(result->reply);
     if (outcome.defines) absl::StrAppend(&definitions_, statement, "\n");
     names_.insert(outcome.names.begin(), outcome.names.end());
@@ -150,6 +184,7 @@ class SqlPrompt {
   const Console& console_;
   const ClientBackend& backend_;
   std::string definitions_;
+  bool is_expanded_ = false, shows_time_ = false;
   std::set<std::string> names_;           // Of tables, views and columns.
   std::set<std::string> unseen_sources_;  // Their columns are added to names_ at the next Tab.
 };

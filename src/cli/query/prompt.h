@@ -19,6 +19,6 @@ using RunStatement = std::function<StatementOutcome(const Query& statement)>;
 // Returns at the end of the input, or after `exit`. Neither an error nor Ctrl-C ends it.
 void run_sql_prompt(const RunStatement& run, const Console& console, const ClientBackend& backend);
 
-// True if the text needs no further line: it ends with a semicolon, is blank, or is a word such as `exit`.
+// True if the text needs no further line: it ends with a semicolon, is blank, or is a word such as `exit` or `\d`.
 bool is_complete_entry(const std::string& text);
 }  // namespace rs

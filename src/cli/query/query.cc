@@ -12,7 +12,9 @@
 #include "cli/client/local_file.h"
 #include "cli/json.h"
 #include "cli/local_programs.h"
+#include "cli/query/bindings.h"
 #include "cli/result/changing_result.h"
+#include "cli/result/formatted.h"
 #include "io/local_path.h"
 #include "plan/released/sampling.h"
 #include "plan/syntax/job_text.h"
@@ -37,6 +39,26 @@ std::string cut_for_lists(const Query& query) {
   constexpr size_t kMostListedBytes = 1000;
   const std::string text = query.identity();
   return text.size() <= kMostListedBytes ? text : as_utf8(text.substr(0, kMostListedBytes)) + "...";
+}
+
+// Refuses what the command cannot do with the result, and gives the job the sink that its format needs.
+StatusOr<sql::CompiledQuery> with_result_form(const Query& query, StatusOr<sql::CompiledQuery> compiled) {
+  if (!compiled.ok()) return compiled;
+  if (compiled->analyzes && !query.may_analyze)
+    return make_error(ErrorId::kQuery, "EXPLAIN ANALYZE runs only with rainstorm sql or run, on the embedded engine",
+                      {{"next", "run it with rainstorm sql; for a job on a cluster, see rainstorm tasks JOB"}});
+  if (!query.style.has_format() || compiled->explains || !compiled->job || !compiled->job->sink.is_stdout())
+    return compiled;
+  const bool adds_weight = !compiled->job->sink.is_table() && compiled->job->sink.settings.contains("changes");
+  if (adds_weight && std::ranges::count(compiled->columns, "weight", &DataType::name) > 0)
+    return make_error(ErrorId::kQuery,
+                      "these rows change, so they get a column `weight`, but the query has one already",
+                      {{"next", "give that column another name with AS"}});
+  if (!compiled->job->sink.is_table())
+    write_records(&*compiled->job);
+  else if (!query.style.is_implied)
+    return format_clash("a sink that has a format of its own", "omit --format, or end the script with a plain SELECT");
+  return compiled;
 }
 }  // namespace
 
@@ -68,7 +90,10 @@ void Query::allow_running(const ConnectCluster& connect, const Console& console,
   };
 }
 
-std::string Query::identity() const { return std::string(absl::StripAsciiWhitespace(text)); }
+std::string Query::identity() const {
+  const std::string script(absl::StripAsciiWhitespace(text));
+  return parameters.empty() ? script : script + "\n-- parameters: " + parameters_text(parameters);
+}
 
 bool names_script(const std::string& word, io::Directory* files) {
   if (!word.ends_with(".sql") || word.find_first_of("|>:\n") != std::string::npos) return false;
@@ -109,22 +134,25 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
                               .sampled_types = query.earlier.sampled_types,
                               .hidden_bytes = static_cast<uint32_t>(query.definitions.size()),
                               .is_for_spark = query.is_for_spark,
+                              .prints_records = query.style.has_format(),
+                              .parameters = query.parameters,
                               .start = query.earlier.start,
                               .run_job = query.run_job};
   if (query.job) {
     RS_CHECK(sql::has_query_stage(*query.job), "other jobs need no compiler");
     options.path = {};
-    return sql::expand_query_stages(*query.job, inspect_by_rules, options);
+    return with_result_form(query, sql::expand_query_stages(*query.job, inspect_by_rules, options));
   }
+  options.shows_table = query.style.has_format() && !query.emits_changes;  // Every format can show weights.
   const std::string script = query.definitions + query.text;
   StatusOr<sql::CompiledQuery> compiled = sql::compile_script(script, inspect_by_rules, options);
   // The second attempt tells the weights that a terminal needs from those that the script has asked for.
-  if (query.shows_table && error_id(compiled.status()) == ErrorId::kNeedsRetractions) {
+  if (query.shows_table && !query.style.has_format() && error_id(compiled.status()) == ErrorId::kNeedsRetractions) {
     options.shows_table = true;
     compiled = sql::compile_script(script, inspect_by_rules, options);
     if (compiled.ok()) leave_weights_to_display(&*compiled);
   }
-  return compiled;
+  return with_result_form(query, std::move(compiled));
 }
 
 StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& query, const Console& console,

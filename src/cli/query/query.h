@@ -5,6 +5,7 @@
 
 #include "cli/client/backend.h"
 #include "cli/console.h"
+#include "cli/result/style.h"
 #include "embedded/run.h"
 #include "plan/job.h"
 #include "sql/compile.h"
@@ -17,9 +18,12 @@ struct Query {
   bool is_piped = false;            // The script came from standard input.
   bool is_at_prompt = false;        // It may then consist of definitions alone.
   bool emits_changes = false, shows_table = false, is_for_spark = false;  // See sql::CompileOptions.
-  std::string definitions = {};          // The statements that were entered at the prompt before `text`.
+  std::string definitions = {};  // The statements before `text`: earlier ones at the prompt, or those of --bind.
   uint32_t revision = kCurrentRevision;  // Of the job that it updates or restores, if any.
   JobQuery earlier = {};                 // The same job's.
+  sql::Parameters parameters = {};
+  ResultStyle style = {};
+  bool may_analyze = false;                                             // Otherwise, EXPLAIN ANALYZE is refused.
   std::function<StatusOr<std::string>(JobSpec job)> run_job = nullptr;  // See sql::CompileOptions.
 
   // The query is compiled by the rules and with the types of a stored plan, whose definition may be null.
@@ -27,7 +31,7 @@ struct Query {
   // Lets the query use the clock, a seed and jobs of its own. Call it after continue_job(), whose clock and seed stay.
   void allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend);
   bool is_script() const { return !job; }
-  // A state or a named job keeps its plan for as long as this stays the same.
+  // A state or a named job keeps its plan for as long as this stays the same. It includes the parameters.
   std::string identity() const;
 };
 

@@ -28,9 +28,13 @@ ReferenceGroup script_statements() {
                   {"DESCRIBE 'SOURCE' | name | query",
                    "Lists the columns and their types. It can also stand in parentheses after FROM.",
                    "SELECT column_name, column_type FROM (DESCRIBE 'teams.csv')"},
+                  {"SHOW TABLES", "Lists the tables and views that the earlier statements have named.",
+                   "CREATE VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
+                   "SHOW TABLES"},
                   {"EXPLAIN query\n"
                    "EXPLAIN COPY ...",
-                   "Prints the plan, the state that it keeps, and the job in verbs. It runs nothing.",
+                   "Prints the plan, the state that it keeps, and the job in verbs. It runs nothing. "
+                   "EXPLAIN ANALYZE runs the statement, and prints the rows and the time of each step.",
                    "EXPLAIN SELECT count(*) FROM 'sales.csv'"},
                   {"SET TimeZone = 'ZONE'", "Chooses the calendar of instants for the later statements.",
                    "SET TimeZone = 'America/Lima';\n"

@@ -9,10 +9,10 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/format.h"
-#include "cli/inspect/row_table.h"
 #include "cli/result/changing_result.h"
 #include "cli/result/final_stages.h"
 #include "cli/result/layout.h"
+#include "cli/result/records.h"
 #include "format/table/cells.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/current_rows.h"
@@ -26,17 +26,6 @@ constexpr size_t kFinalRows = 1'000;                                        // O
 constexpr uint64_t kMostCurrentRows = 1'000'000, kMostCurrentMiB = 512;     // Of a result with weights.
 constexpr int64_t kRefreshMs = 200;
 constexpr int64_t kRefreshShare = 5;  // A large table is drawn less often, so that it takes a fifth of the time.
-
-// Calls visit(line) for each line that `bytes` completes, and keeps the rest in *partial.
-template <class Visit>
-void for_each_complete_line(std::string_view bytes, std::string* partial, Visit&& visit) {
-  for (size_t end = bytes.find('\n'); end != bytes.npos; end = bytes.find('\n')) {
-    *partial += bytes.substr(0, end);
-    visit(std::exchange(*partial, {}));
-    bytes.remove_prefix(end + 1);
-  }
-  *partial += bytes;
-}
 
 RowShape row_shape_of(const ResultShape& result) {
   RowShape shape{.format = RowShape::Format::kCells, .columns = result.columns};
@@ -58,11 +47,12 @@ std::string result_row(const Cells& cells) {
 class RowRewriter {
  public:
   RowRewriter() = default;
-  explicit RowRewriter(RowShape shape) : shape_(std::move(shape)) {
-    if (has_records()) shape_.columns.clear();
+  explicit RowRewriter(RowShape shape, bool marks_nulls = false) : shape_(std::move(shape)), marks_nulls_(marks_nulls) {
+    if (shape_.format == RowShape::Format::kJson) records_ = std::make_unique<RecordReader>();
   }
-  bool has_records() const { return shape_.format == RowShape::Format::kJson; }
-  const Cells& columns() const { return shape_.columns; }  // A key that no earlier record had adds one.
+  bool has_records() const { return records_ != nullptr; }
+  // A key that no earlier record had adds one.
+  const Cells& columns() const { return records_ ? records_->columns() : shape_.columns; }
 
   std::string row_of(std::string line) {
     if (!has_records() && shape_.dialect.separator == kResultDialect.separator) {
@@ -75,20 +65,16 @@ class RowRewriter {
 
  private:
   Cells cells_of_record(const std::string& line) {
-    Cells& names = shape_.columns;
     Cells cells;
-    for (const auto& [name, value] : record_cells(line).value_or(RecordCells())) {
-      const size_t column = column_numbers_.emplace(name, names.size()).first->second;
-      if (column == names.size()) names.push_back(name);
-      cells.resize(std::max(cells.size(), column + 1));
-      cells[column] = value.value_or("");
-    }
-    if (names.empty()) names.emplace_back();
+    for (const std::string_view value : records_->values_of(line))
+      cells.push_back(marks_nulls_ ? marked_value(value) : text_of_value(value));
+    if (records_->columns().empty()) records_->column_named("");
     return cells;
   }
 
   RowShape shape_;
-  std::map<std::string, size_t> column_numbers_;  // Of the keys of records.
+  bool marks_nulls_ = false;
+  std::unique_ptr<RecordReader> records_;
 };
 
 std::string styled_header(const TableLayout& layout, const Console& console) {
@@ -180,8 +166,9 @@ class GrowingDisplay : public ResultDisplay {
 // resized.
 class LiveDisplay : public ResultDisplay {
  public:
-  LiveDisplay(std::vector<StageSpec> stages, const Console& console, const ClientBackend& backend)
-      : stages_(std::move(stages)), console_(console), backend_(backend) {}
+  LiveDisplay(std::vector<StageSpec> stages, const Console& console, const ClientBackend& backend,
+              bool marks_nulls = false)
+      : stages_(std::move(stages)), console_(console), backend_(backend), marks_nulls_(marks_nulls) {}
 
   std::vector<StageSpec> final_stages() const override { return stages_; }
 
@@ -241,7 +228,7 @@ class LiveDisplay : public ResultDisplay {
       RS_ASSIGN_OR_RETURN(planned, FinalStages::plan(stages_, output_, backend_.directory));
       output_ = final_stages_.emplace(std::move(planned)).shape();
     }
-    columns_ = RowRewriter(output_).columns();
+    columns_ = marks_nulls_ ? shape.columns : RowRewriter(output_).columns();
     return Ok();
   }
 
@@ -285,7 +272,7 @@ class LiveDisplay : public ResultDisplay {
                                              : StatusOr<std::string>(current_lines(kFinalRows)));
     shown_.clear();
     row_count_ = 0;
-    RowRewriter rows(output_);
+    RowRewriter rows(output_, marks_nulls_);
     for_each_complete_line(lines, &partial, [&](std::string line) {
       if (++row_count_ <= kFinalRows) shown_.push_back(rows.row_of(std::move(line)));
     });
@@ -331,6 +318,7 @@ class LiveDisplay : public ResultDisplay {
   const std::vector<StageSpec> stages_;
   const Console& console_;
   const ClientBackend& backend_;
+  const bool marks_nulls_;
   Status failure_;  // A mistake in the final stages, which open_other() could not return.
   RowRewriter input_;
   size_t keys_ = 0;  // See ResultShape.
@@ -375,6 +363,11 @@ std::unique_ptr<ResultDisplay> display_without_weights(JobSpec* job, const Conso
   return std::make_unique<LiveDisplay>(std::move(moved), console, backend);
 }
 }  // namespace
+
+std::unique_ptr<ResultDisplay> ResultDisplay::for_current_records(std::vector<StageSpec> stages, const Console& console,
+                                                                  const ClientBackend& backend) {
+  return std::make_unique<LiveDisplay>(std::move(stages), console, backend, true);
+}
 
 std::unique_ptr<ResultDisplay> ResultDisplay::for_job(JobSpec* job, const Console& console,
                                                       const ClientBackend& backend, bool is_script,

@@ -20,6 +20,9 @@ class ResultDisplay {
   // no window, the stages after that move from *job to the display. If its rows need weights, its sink gets them.
   static std::unique_ptr<ResultDisplay> for_job(JobSpec* job, const Console& console, const ClientBackend& backend,
                                                 bool is_script = false, bool may_add_weights = true);
+  // For a job that writes JSON records with weights. It applies `stages` to the current ones, and shows null as NULL.
+  static std::unique_ptr<ResultDisplay> for_current_records(std::vector<StageSpec> stages, const Console& console,
+                                                            const ClientBackend& backend);
   virtual ~ResultDisplay() = default;
 
   virtual std::vector<StageSpec> final_stages() const { return {}; }  // Those that were moved.

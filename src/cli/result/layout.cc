@@ -78,11 +78,16 @@ TableLayout::TableLayout(const std::vector<std::string>& names) {
   }
 }
 
-void TableLayout::measure(const Cells& row) {
+void TableLayout::widen(const Cells& row) {
   RS_CHECK(row.size() == columns_.size(), "a row has a cell for each column");
+  for (size_t i = 0; i < row.size(); ++i)
+    columns_[i].width = std::max(columns_[i].width, std::min(columns_of_text(row[i]), kWidestColumn));
+}
+
+void TableLayout::measure(const Cells& row) {
+  widen(row);
   for (size_t i = 0; i < row.size(); ++i) {
     Column& column = columns_[i];
-    column.width = std::max(column.width, std::min(columns_of_text(row[i]), kWidestColumn));
     const std::optional<rows::Value> number = rows::as_number(rows::Value::of_cell(row[i]));
     column.has_text |= !number;
     column.has_numbers |= number && !number->is_null();
@@ -106,6 +111,12 @@ std::string TableLayout::header() const {
   Cells names;
   for (const Column& column : columns_) names.push_back(column.name);
   return line(names);
+}
+
+std::string TableLayout::rule() const {
+  Cells dashes;
+  for (const Column& column : columns_) dashes.emplace_back(column.width, '-');
+  return line(dashes);
 }
 
 std::string TableLayout::line(const Cells& row) const {

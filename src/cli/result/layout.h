@@ -25,11 +25,13 @@ class TableLayout {
 
   // Widens the columns for this row. Beyond 100 characters, a cell shifts the rest of its row instead.
   void measure(const Cells& row);
+  void widen(const Cells& row);  // The same for a row that has no say in the alignment.
   // From now on, lines are at most this wide. The widest columns of text are cut first.
   void fit(size_t screen_columns);
 
   // Without a line feed.
   std::string header() const;
+  std::string rule() const;  // Dashes under each column.
   std::string line(const Cells& row) const;
 
  private:
