@@ -208,7 +208,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   set_tests_properties(tidy PROPERTIES COST 1000)  # The longest tests start first.
   # Debian's own interpreter is the one that has python3-pytest.
   rs_test(python_package TIMEOUT 120 LABEL unit QUICK
-          COMMAND ${CMAKE_COMMAND} -E env PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest -q)
+          COMMAND ${CMAKE_COMMAND} -E env PYTHONDONTWRITEBYTECODE=1 RS_BINARY=$<TARGET_FILE:rainstorm>
+                  /usr/bin/python3 -m pytest -q)
   rs_test(ui_units TIMEOUT 120 LABEL unit QUICK COMMAND ${CMAKE_SOURCE_DIR}/test/ui --units)
   rs_test(tidy_test TIMEOUT 180 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/tools/tidy_test.py)
   rs_test(suites_test TIMEOUT 300 LABEL style COMMAND ${CMAKE_SOURCE_DIR}/tools/suites_test.py)
