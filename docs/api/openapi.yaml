@@ -928,7 +928,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/drafts/check:
     post:
-      summary: Find the errors in the text of a job. With a read-only token, no other system is asked for the columns of a source.
+      summary: Find the errors in the text of a job, and the columns of its sources. With a read-only token, no other system is asked for the columns of a source.
       requestBody:
         required: true
         content:
@@ -944,7 +944,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /api/v1/drafts/preview:
     post:
-      summary: Run a job on 256 KiB of each source, for at most 10 s, and write nothing. With a read-only token, no program is run and no other system is contacted.
+      summary: Run a job on 256 KiB of each source, for at most 10 s, and write nothing. Each source ends, so any query has a final result. With a read-only token, no program is run and no other system is contacted.
       requestBody:
         required: true
         content:
@@ -1203,7 +1203,16 @@ components:
         errors: { type: array, description: preview, items: { $ref: "#/components/schemas/DraftError" } }
         warnings: { type: array, description: preview, items: { type: string } }
         input_lines: { type: integer, description: "preview: the lines that were read" }
+        inputs: { type: array, description: "preview: what the result covers", items: { $ref: "#/components/schemas/PreviewInput" } }
         refused: { type: array, description: "preview: up to 20 refused and late rows", items: { $ref: "#/components/schemas/QuarantinedRow" } }
+    PreviewInput:
+      type: object
+      required: [source, part, lines]
+      properties:
+        source: { type: string }
+        part: { type: string, enum: [all, first, newest, own], description: "own: the sample of the request has replaced the source" }
+        lines: { type: integer, description: "of that part, with any headers" }
+        stored_bytes: { type: integer, description: "of the whole source; absent if the part is own" }
     QuarantinedRow:
       type: object
       required: [place, code, reason, line]
@@ -1246,6 +1255,20 @@ components:
         line: { type: integer, description: "from 1; absent, like column and length, if the error has no place" }
         column: { type: integer, description: "from 1, in code points" }
         length: { type: integer, description: "in code points" }
+    DraftSource:
+      type: object
+      required: [name, aliases, columns]
+      properties:
+        name: { type: string, description: "a source, the call of a table function, or the name of a table" }
+        aliases: { type: array, items: { type: string } }
+        columns:
+          type: array
+          items:
+            type: object
+            required: [name, type]
+            properties:
+              name: { type: string }
+              type: { type: string, description: "as DESCRIBE shows it" }
     DraftCheck:
       type: object
       required: [errors, warnings]
@@ -1253,6 +1276,8 @@ components:
         errors: { type: array, items: { $ref: "#/components/schemas/DraftError" } }
         warnings: { type: array, items: { type: string } }
         partial: { type: boolean, description: "present if the check needed a connection to another system, and the token is read-only" }
+        preview_only: { type: boolean, description: "present if the query is valid only on input that ends, so a submission would be refused; the last warning says why, and there are no stages" }
+        sources: { type: array, description: "up to 16 that the text reads and whose columns can be found, also if there are errors", items: { $ref: "#/components/schemas/DraftSource" } }
         endless: { type: boolean, description: "this and the following fields are present only without errors" }
         columns: { type: array, items: { type: string }, description: "of the result, if they are fixed" }
         stages:

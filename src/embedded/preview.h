@@ -27,8 +27,9 @@ struct Sample {
 // Makes one input of the job read the sample, which it stores in `files`.
 StatusOr<InputFile> read_sample_instead(size_t input, const Sample& sample, JobSpec* job, io::MemoryDirectory* files);
 
-// `samples` has the text of each input. The job's sources and its sink are not opened. Unless `runs_programs`, a job
-// that needs one fails with kReadOnlyToken. Fails with kInspectionLimit after kPreviewSeconds, or as the job would.
+// `samples` has one or more files for each input, of which only the path and the text count. The path may be empty. The
+// job's sources and its sink are not opened. Unless `runs_programs`, a job that needs one fails with kReadOnlyToken.
+// Fails with kInspectionLimit after kPreviewSeconds, with kSpillFailed if memory does not suffice, or as the job would.
 // REQUIRES: the process has no other thread.
-StatusOr<Preview> preview_job(JobSpec job, const std::vector<std::string>& samples, bool runs_programs);
+StatusOr<Preview> preview_job(JobSpec job, std::vector<std::vector<Sample>> samples, bool runs_programs);
 }  // namespace rs

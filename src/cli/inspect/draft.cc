@@ -1,5 +1,6 @@
 // Checks, previews and submits a job that was sent as text.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -13,18 +14,16 @@
 #include "cli/client/submit.h"
 #include "cli/client/submit_table.h"
 #include "cli/format.h"
+#include "cli/inspect/draft_columns.h"
 #include "cli/inspect/draft_error.h"
+#include "cli/inspect/finite_query.h"
+#include "cli/inspect/input_sample.h"
 #include "cli/inspect/inspector.h"
 #include "cli/inspect/row_table.h"
-#include "cli/inspect/stored_lines.h"
 #include "cli/inspect/stored_plan.h"
 #include "cli/options.h"
 #include "cli/query/sources.h"
-#include "cli/result/changing_result.h"
-#include "connectors/range/range.h"
 #include "embedded/preview.h"
-#include "format/packer.h"
-#include "format/packing.h"
 #include "io/surroundings.h"
 #include "node/client_machine.h"
 #include "plan/bind/inputs.h"
@@ -72,10 +71,23 @@ Status without_place(const Status& error) {
   return make_error(report.row->id, report.message, report.details);
 }
 
+struct InspectedInput {
+  std::optional<SourceTable> table;
+  InputSize size;
+};
+// A check compiles several scripts, but looks at each source once.
+using InspectedInputs = std::map<std::string, StatusOr<InspectedInput>>;
+
+enum class DraftSources : uint8_t { kAsWritten, kFinite };
+
 class Draft {
  public:
-  explicit Draft(const InspectorContext& context)
-      : context_(context), order_(context.start.order), call_(storage_calls(context.client)) {
+  Draft(const InspectorContext& context, InspectionOrder order, DraftSources sources, InspectedInputs* inspected)
+      : context_(context),
+        order_(std::move(order)),
+        ends_sources_(sources == DraftSources::kFinite),
+        call_(storage_calls(context.client)),
+        inspected_(*inspected) {
     command_.kind = ClientCommand::Kind::kSubmit;
     command_.json = command_.detach = true;
     command_.name = order_.name;
@@ -110,19 +122,46 @@ class Draft {
 
   Json preview() {
     if (job_) check_programs();
-    // A preview shows final rows, so it does not matter whether the sink could take others back.
-    if (job_ && job_->sink.is_stdout() && needs_weights_on_terminal(*job_))
-      job_->sink.settings.emplace("changes", "weights");
-    if (job_) plan();
-    std::vector<std::string> samples;
-    for (size_t input = 0; errors_.empty() && input < job_->inputs(); ++input) {
-      StatusOr<std::string> sample = input == 0 && order_.sample ? *order_.sample : sample_of(input);
-      add(sample.status(), first_name(job_->source_of(input)));
-      samples.push_back(std::move(sample).value_or(""));
+    std::vector<std::vector<Sample>> samples;
+    Json inputs = Json::array();
+    for (size_t input = 0; job_ && errors_.empty() && input < job_->inputs(); ++input) {
+      const SourceSpec& source = job_->source_of(input);
+      StatusOr<InputSample> sample = input == 0 && order_.sample
+                                         ? InputSample{InputSample::Part::kOwn, {{.text = *order_.sample}}}
+                                         : sample_input(*job_, input, call_);
+      add(sample.status(), first_name(source));
+      if (!sample.ok()) break;
+      // The compiler makes rows of constants from a range.
+      if (!is_compiled_ || !source.is_generated() || sample->part != InputSample::Part::kAll)
+        inputs.push_back(describe_sample(source, *sample));
+      if (source.settings.contains("from") && sample->part != InputSample::Part::kOwn)
+        warn("a preview ignores from=, so its sample may have lines that the job would skip");
+      samples.push_back(std::move(sample->files));
     }
-    const StatusOr<Preview> run = errors_.empty() ? preview_job(*job_, samples, !order_.read_only) : Preview();
+    if (!job_ || !errors_.empty()) return describe(Preview(), Json::array());
+    if (const size_t sinks = job_->sinks().size(); sinks > 1)
+      warn(absl::StrCat("the job has ", sinks, " results, and a preview shows only the last one"));
+    // Unlike cells, JSON tells null from empty text. With types=, it also keeps NaN and the infinities.
+    const bool replaces_cells = is_script_ && !job_->sink.json;
+    if (replaces_cells) job_->sink = {.options = {{"types", ""}}, .json = true};
+    const StatusOr<Preview> run = run_on(samples);
     add(run.status());
-    return describe(run.value_or(Preview()));
+    if (!run.ok()) return describe(Preview(), Json::array());
+    Json table = describe(*run, inputs);
+    if (replaces_cells && !run->shape.columns.empty()) table["format"] = "columns";
+    return table;
+  }
+
+  // True if the text has a query that was refused, and that may be valid once its sources end.
+  bool may_be_only_for_preview() const {
+    const auto has_failed = [](const auto& entry) { return !entry.second.ok(); };
+    return is_live_query_ && !errors_.empty() && std::ranges::none_of(inspected_, has_failed);
+  }
+
+  // The result refers to this draft.
+  std::vector<ScriptTable> tables() const {
+    if (is_script_) return tables_in_script(order_.text);
+    return typed_job_ ? tables_of_job(*typed_job_) : std::vector<ScriptTable>();
   }
 
   StatusOr<Json> submit() {
@@ -139,11 +178,24 @@ class Draft {
   }
 
  private:
-  void add(const Status& error, std::string_view near = {}) {
+  void add(Status error, std::string_view near = {}) {
     if (error.ok()) return;
+    if (is_script_) error = with_advice_for_cluster(error);
     first_error_.Update(error);
-    const bool is_in_script = report_of(error).message.starts_with(kDraftFile);
+    ErrorReport report = report_of(error);
+    const bool is_in_script = report.message.starts_with(kDraftFile);
+    for (auto& [name, value] : report.details) value = in_typed_script(value);
+    if (finite_script_) error = make_error(report.row->id, in_typed_script(report.message), report.details);
     errors_.push_back(draft_error(is_compiled_ && !is_in_script ? without_place(error) : error, order_.text, near));
+  }
+
+  std::string in_typed_script(const std::string& message) const {
+    return finite_script_ ? with_original_places(message, *finite_script_, order_.text) : message;
+  }
+
+  void warn(const std::string& warning) {
+    std::string text = in_typed_script(warning);
+    if (std::ranges::count(warnings_, text) == 0) warnings_.push_back(std::move(text));
   }
 
   // A text is not wrong because the token may not ask the server of a source for its columns.
@@ -172,18 +224,25 @@ class Draft {
       add(file.status());
       if (!file.ok()) return;
       for (const Status& fault : file->faults) add(fault);
-      if (errors_.empty()) job_ = std::move(file->job);
+      if (errors_.empty()) typed_job_ = job_ = std::move(file->job);
     } else {
       command_.words = {std::string(absl::StripTrailingAsciiWhitespace(order_.text))};
       if (names_job_file(command_.words[0]) || command_.words[0].ends_with(".sql")) command_.words[0] += ' ';
-      if (sql::looks_like_sql(command_.words[0]))
-        compile({.text = command_.words[0], .path = std::string(kDraftFile)});
-      else
+      is_script_ = sql::looks_like_sql(command_.words[0]);
+      if (is_script_) {
+        compile_script(command_.words[0]);
+      } else {
         take_job(parse_job(command_.words[0]));
+        typed_job_ = job_ ? job_ : complete_part_of(command_.words[0]);
+      }
     }
-    if (job_ && sql::has_query_stage(*job_)) compile({.job = job_});
+    if (job_ && !is_script_ && sql::has_query_stage(*job_)) {
+      JobSpec finite = *job_;
+      is_live_query_ = end_sources(&finite);
+      compile({.job = ends_sources_ ? finite : *job_});
+    }
     if (job_) refuse_local_files(*job_, order_.sample.has_value());
-    if (job_) refuse_local_sink(*job_);
+    if (job_ && !(is_script_ && order_.kind == InspectionOrder::Kind::kPreview)) refuse_local_sink(*job_);
     if (job_ && !may_read(*job_)) job_.reset();
     if (!errors_.empty() || is_partial_) return;
     ClientCommand command = command_;  // It receives the options of a job file.
@@ -196,6 +255,13 @@ class Draft {
   void take_job(StatusOr<JobSpec> job) {
     add(job.status());
     job_ = job.ok() ? std::optional(*std::move(job)) : std::nullopt;
+  }
+
+  void compile_script(const std::string& script) {
+    FiniteScript finite(script);
+    is_live_query_ = finite.was_endless();
+    if (ends_sources_ && is_live_query_) finite_script_ = std::move(finite);
+    compile({.text = finite_script_ ? finite_script_->text() : script, .path = std::string(kDraftFile)});
   }
 
   void compile(const Query& query) {
@@ -221,7 +287,7 @@ class Draft {
     if (!errors_.empty() || !may_read(*job)) return first_error_;
     sql::SourceSize first;
     for (size_t input = is_replaced ? 1 : 0; input < job->inputs(); ++input) {
-      RS_ASSIGN_OR_RETURN(size, inspect_through_node(input, context_.client, job));
+      RS_ASSIGN_OR_RETURN(size, inspect_once(input, job));
       if (input == 0) first = {size.bytes, size.rows};
     }
     if (!is_replaced || job->source.format == TableFormat::kNone) return first;
@@ -231,12 +297,26 @@ class Draft {
     return first;
   }
 
+  StatusOr<InputSize> inspect_once(size_t input, JobSpec* job) {
+    SourceSpec& source = job->source_of(input);
+    const auto [entry, is_new] =
+        inspected_.try_emplace(absl::StrCat(input, source.samples_types ? "+" : "-", one_line(*job)));
+    if (is_new) {
+      const StatusOr<InputSize> size = inspect_through_node(input, context_.client, job);
+      entry->second = size.ok() ? StatusOr<InspectedInput>(InspectedInput{source.table, *size}) : size.status();
+    }
+    RS_RETURN_IF_ERROR(entry->second.status());
+    source.table = entry->second->table;
+    return entry->second->size;
+  }
+
   void refuse_local_files(const JobSpec& job, bool has_sample) {
     for (size_t input = has_sample ? 1 : 0; input < job.inputs(); ++input) {
       const SourceSpec& source = job.source_of(input);
       if (source.on_cluster()) continue;
       add(needs_local_files(source.is_stdin() ? "the job has no source" : "the source is not in the cluster",
-                            "begin with stream:NAME or hydfs:NAME"),
+                            is_script_ ? "write FROM 'json:stream:NAME' or FROM 'csv:hydfs:NAME'"
+                                       : "begin with stream:NAME or hydfs:NAME"),
           first_name(source));
     }
     for (const StageSpec& stage : job.stages) {
@@ -252,7 +332,9 @@ class Draft {
 
   void refuse_local_sink(const JobSpec& job) {
     if (job.sink.is_local_file() || (job.sink.is_table() && !job.sink.on_cluster()))
-      add(needs_local_files("the sink is not in the cluster", "end with > stream:NAME or > hydfs:NAME"),
+      add(needs_local_files("the sink is not in the cluster", is_script_
+                                                                  ? "write TO 'json:stream:NAME' or TO 'csv:hydfs:NAME'"
+                                                                  : "end with > stream:NAME or > hydfs:NAME"),
           job.sink.path.empty() ? (job.sink.json ? "json:-" : "csv:-") : job.sink.path);
   }
 
@@ -275,17 +357,34 @@ class Draft {
         first_name(source));
   }
 
-  // The names in JSON or after `parse` are known only from the rows, so a check refuses what a preview would refuse. It
-  // runs no program and connects to no server.
-  void try_samples(const JobSpec& typed) {
-    std::vector<std::string> samples;
-    for (size_t input = 0; input < job_->inputs(); ++input) {
-      StatusOr<std::string> sample = job_->source_of(input).on_cluster() ? sample_of(input) : absl::NotFoundError("");
-      if (!sample.ok() || sample->empty()) return;
-      samples.push_back(*std::move(sample));
+  // A join can make more rows than fit into memory. Only the first ones are shown, so a limit may then help.
+  StatusOr<Preview> run_on(const std::vector<std::vector<Sample>>& samples) const {
+    const bool runs_programs = order_.kind == InspectionOrder::Kind::kPreview && !order_.read_only;
+    StatusOr<Preview> run = preview_job(*job_, samples, runs_programs);
+    if (error_id(run.status()) == ErrorId::kSpillFailed && is_compiled_) {
+      JobSpec limited = *job_;
+      limited.stages.push_back(parse_job(absl::StrCat("limit ", order_.rows + 1)).value().stages.at(0));
+      run = preview_job(std::move(limited), samples, runs_programs);
     }
-    const Status run = preview_job(typed, samples, false).status();
-    if (error_id(run) != ErrorId::kReadOnlyToken && error_id(run) != ErrorId::kInspectionLimit) add(run);
+    if (error_id(run.status()) != ErrorId::kSpillFailed) return run;
+    return make_error(ErrorId::kInspectionLimit, "the job's rows do not fit into the memory of a preview",
+                      {{"next", "give it a shorter sample, filter the rows earlier, or add a limit"}});
+  }
+
+  // The names in JSON or after `parse` are known only from the rows, so a check refuses what a preview would refuse. It
+  // runs no program and connects to no server. A binary format has a schema, so its rows are not decoded.
+  void try_samples(const JobSpec& typed) {
+    std::vector<std::vector<Sample>> samples;
+    for (size_t input = 0; input < job_->inputs(); ++input) {
+      const SourceSpec& source = job_->source_of(input);
+      if (!source.on_cluster() || source.codec != nullptr) return;
+      StatusOr<InputSample> sample = sample_input(*job_, input, call_);
+      if (!sample.ok() || sample->lines() == 0) return;
+      samples.push_back(std::move(sample->files));
+    }
+    const Status run = preview_job(typed, std::move(samples), false).status();
+    const std::optional<ErrorId> id = error_id(run);
+    if (id != ErrorId::kReadOnlyToken && id != ErrorId::kInspectionLimit && id != ErrorId::kSpillFailed) add(run);
   }
 
   // To the parser, a misspelled verb is a program. The other nodes are assumed to have the programs of this one.
@@ -309,46 +408,13 @@ class Draft {
     return *std::move(planned);
   }
 
-  // The newest lines of a stream, unless its header is needed. Otherwise the beginning of the first file with data.
-  StatusOr<std::string> sample_of(size_t input) const {
-    const JobSpec alone = input_job(*job_, input);
-    const SourceSpec& source = alone.source;
-    RS_CHECK(source.on_cluster(), "local sources were refused");
-    if (source.is_generated()) return range_beginning(source, kSampleBytes);
-    if (source.is_external())
-      return make_error(ErrorId::kNotYet, "a preview does not read from " + source.scheme + ":",
-                        {{"next", "give the preview a sample"}});
-    if (source.scheme == "stream" && source.format != TableFormat::kCsv) {
-      RS_ASSIGN_OR_RETURN(last, read_last_lines({.name = first_name(source)}, 0, kSampleBytes, call_));
-      return std::move(last.lines);
-    }
-    if (source.scheme == "stream") {
-      RS_ASSIGN_OR_RETURN(samples, sample_live_source(alone, call_));
-      return std::move(samples.at(0).text);
-    }
-    RS_ASSIGN_OR_RETURN(files, list_cluster_files(source, call_));
-    const auto file = std::ranges::find_if(files, [](const InputFile& each) { return each.at_start.size > 0; });
-    if (file == files.end()) return std::string();
-    RS_ASSIGN_OR_RETURN(sample, sample_cluster_file(*file, call_));
-    if (const Packing packing = packing_of(sample.text); packing == Packing::kGzip || packing == Packing::kZstd) {
-      sample.text = unpack_beginning(packing, sample.text, kSampleBytes);
-      sample.whole &= sample.text.size() < kSampleBytes;
-    }
-    if (packing_of(sample.text) != Packing::kNone)
-      return make_error(ErrorId::kInputKind, "hydfs:" + file->path + " is binary or in UTF-16",
-                        {{"next", "give the preview a sample"}});
-    if (!sample.whole) sample.text.resize(sample.text.rfind('\n') + 1);
-    return std::move(sample.text);
-  }
-
-  Json describe(const Preview& preview) {
+  Json describe(const Preview& preview, const Json& inputs) {
     constexpr size_t kMaxRefusedRows = 20, kMaxBytes = size_t{1} << 20;
-    for (const std::string& warning : preview.warnings)
-      if (std::ranges::count(warnings_, warning) == 0) warnings_.push_back(warning);
+    for (const std::string& warning : preview.warnings) warn(warning);
     size_t end = 0;
     for (uint64_t rows = 0; rows < order_.rows && end < std::min(preview.lines.size(), kMaxBytes); ++rows)
       end = preview.lines.find('\n', end) + 1;
-    Json table = row_table(preview.shape, std::string_view(preview.lines).substr(0, end), order_.rows);
+    Json table = preview_table(preview.shape, std::string_view(preview.lines).substr(0, end));
     Json refused = quarantine_rows(preview.refused, false);
     const Json late = quarantine_rows(preview.refused, true);
     if (!refused.empty() && !quarantines_)
@@ -357,31 +423,68 @@ class Draft {
     if (!late.empty()) warnings_.push_back("the sample has " + count_of(late.size(), "late row", "late rows"));
     refused.insert(refused.end(), late.begin(), late.end());
     if (refused.size() > kMaxRefusedRows) refused.erase(refused.begin() + kMaxRefusedRows, refused.end());
+    for (Json& row : refused) row["reason"] = in_typed_script(text_in(row, "reason"));
+    table["inputs"] = inputs;
     table.update({{"more", end < preview.lines.size()}, {"input_lines", preview.input_lines}, {"refused", refused}});
     table.update(response());
     return table;
   }
 
   const InspectorContext& context_;
-  const InspectionOrder& order_;
+  const InspectionOrder order_;
+  const bool ends_sources_;
   const StorageCall call_;
+  InspectedInputs& inspected_;
   ClientCommand command_;
-  std::optional<JobSpec> job_;   // Not set if the text does not parse.
-  bool is_compiled_ = false;     // Further errors are about another text than that of the editor.
-  std::string replaced_source_;  // The source of a query for which the sample stands.
-  bool is_partial_ = false;      // A part of the check was left out.
+  bool is_script_ = false, is_live_query_ = false;
+  std::optional<FiniteScript> finite_script_;  // It is set if it was compiled in place of the text.
+  std::optional<JobSpec> typed_job_;           // What can be parsed of a one-liner or a job file.
+  std::optional<JobSpec> job_;                 // Not set if the text does not parse.
+  bool is_compiled_ = false;                   // Further errors are about another text than that of the editor.
+  std::string replaced_source_;                // The source of a query for which the sample stands.
+  bool is_partial_ = false;                    // A part of the check was left out.
   bool emits_changes_ = false, quarantines_ = false;
   Status first_error_;
   Json errors_ = Json::array();
   std::vector<std::string> warnings_;
 };
+
+// The editor shows such a query as valid, because it can be previewed, and says what a job needs.
+Json with_obstacle(Json finite, const Json& error) {
+  if (!list_in(finite, "errors").empty()) return finite;
+  const std::string next = text_in(error, "next");
+  finite.update({{"preview_only", true}, {"endless", true}});
+  finite.erase("stages");
+  finite["warnings"].push_back("the query cannot be submitted as it is: " + text_in(error, "message") +
+                               (next.empty() ? "" : "; " + next));
+  return finite;
+}
 }  // namespace
 
-Json check_draft(const InspectorContext& context) { return Draft(context).check(); }
-Json preview_draft(const InspectorContext& context) { return Draft(context).preview(); }
+Json check_draft(const InspectorContext& context) {
+  constexpr uint64_t kMostListedColumns = 1000;
+  InspectedInputs inspected;
+  const InspectionOrder& order = context.start.order;
+  Draft draft(context, order, DraftSources::kAsWritten, &inspected);
+  Json checked = draft.check();
+  if (draft.may_be_only_for_preview())
+    checked = with_obstacle(Draft(context, order, DraftSources::kFinite, &inspected).check(), checked["errors"][0]);
+  checked["sources"] = describe_tables(draft.tables(), [&](const std::string& script) {
+    const InspectionOrder listing{
+        .kind = order.kind, .read_only = order.read_only, .rows = kMostListedColumns, .text = script};
+    return Draft(context, listing, DraftSources::kAsWritten, &inspected).preview();
+  });
+  return checked;
+}
+
+Json preview_draft(const InspectorContext& context) {
+  InspectedInputs inspected;
+  return Draft(context, context.start.order, DraftSources::kFinite, &inspected).preview();
+}
 
 StatusOr<Json> submit_draft(const InspectorContext& context) {
   RS_CHECK(!context.start.order.read_only, "the node has refused a read-only token");
-  return Draft(context).submit();
+  InspectedInputs inspected;
+  return Draft(context, context.start.order, DraftSources::kAsWritten, &inspected).submit();
 }
 }  // namespace rs

@@ -4,10 +4,12 @@
 #include <cstdio>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "re2/re2.h"
 
 namespace rs {
 namespace {
@@ -21,6 +23,18 @@ size_t offset_of_column(std::string_view text, size_t from, size_t column) {
   return from;
 }
 
+size_t offset_of_place(std::string_view text, size_t line, size_t column) {
+  size_t begin = 0;
+  for (; line > 1 && text.find('\n', begin) != text.npos; --line) begin = text.find('\n', begin) + 1;
+  return offset_of_column(text, begin, column);
+}
+
+// Returns the line and the column.
+std::pair<size_t, size_t> place_of_offset(std::string_view text, size_t offset) {
+  const std::string_view before = text.substr(0, offset);
+  return {1 + std::ranges::count(before, '\n'), 1 + characters_in(before.substr(before.rfind('\n') + 1))};
+}
+
 // The parser of job files begins its messages with "PATH:LINE:COLUMN: ". This removes that beginning.
 std::optional<size_t> take_file_place(std::string_view text, std::string* message) {
   size_t line = 0, column = 0;
@@ -29,9 +43,7 @@ std::optional<size_t> take_file_place(std::string_view text, std::string* messag
       std::sscanf(message->c_str() + kDraftFile.size(), ":%zu:%zu: %n", &line, &column, &length) != 2 || length == 0)
     return std::nullopt;
   message->erase(0, kDraftFile.size() + static_cast<size_t>(length));
-  size_t begin = 0;
-  for (; line > 1 && text.find('\n', begin) != text.npos; --line) begin = text.find('\n', begin) + 1;
-  return offset_of_column(text, begin, column);
+  return offset_of_place(text, line, column);
 }
 
 // In a one-liner, the detail "where" begins with a column that counts from the start of the text.
@@ -74,10 +86,41 @@ Json draft_error(const Status& error, std::string_view text, std::string_view ne
     offset = text.find(marked);
   if (!offset) return json;
   RS_CHECK(*offset <= text.size(), "a place lies in the text, or at its end");
-  const std::string_view before = text.substr(0, *offset);
-  json["line"] = 1 + std::ranges::count(before, '\n');
-  json["column"] = 1 + characters_in(before.substr(before.rfind('\n') + 1));
+  const auto [line, column] = place_of_offset(text, *offset);
+  json["line"] = line;
+  json["column"] = column;
   json["length"] = std::max<size_t>(characters_in(marked.substr(0, marked.find('\n'))), 1);
   return json;
+}
+
+Status with_advice_for_cluster(const Status& error) {
+  static const RE2 standard_output(R"(TO 'csv:- )");
+  static const RE2 unknown_table(R"(single quotes: FROM '(\w+)\.csv'$)");
+  static const RE2 local_file(R"(((?:FROM|TO|such as) '(?:csv:)?)([\w.-]+\.\w+[' ]))");
+  static const RE2 unquoted_file(R"(^write ')");
+  ErrorReport report = report_of(error);
+  bool has_changed = false;
+  for (auto& [name, advice] : report.details) {
+    if (name != "next") continue;
+    has_changed |= RE2::Replace(&advice, standard_output, "TO 'json:stream:NAME ");
+    if (report.message.find("there is no table") != std::string::npos)
+      RE2::Replace(&advice, unknown_table, R"(single quotes: FROM 'json:stream:\1' or FROM '\1.csv')");
+    has_changed |= RE2::GlobalReplace(&advice, local_file, R"(\1hydfs:\2)") > 0;
+    if (report.message.find("a file goes in single quotes") != std::string::npos)
+      has_changed |= RE2::Replace(&advice, unquoted_file, "write 'hydfs:");
+  }
+  return has_changed ? make_error(report.row->id, report.message, report.details) : error;
+}
+
+std::string with_original_places(std::string message, const FiniteScript& finite, std::string_view script) {
+  for (size_t at = message.find(kDraftFile); at != message.npos; at = message.find(kDraftFile, at)) {
+    at += kDraftFile.size();
+    size_t line = 0, column = 0;
+    int length = 0;
+    if (std::sscanf(message.c_str() + at, ":%zu:%zu%n", &line, &column, &length) != 2) continue;
+    const auto place = place_of_offset(script, finite.original_offset(offset_of_place(finite.text(), line, column)));
+    message.replace(at, static_cast<size_t>(length), absl::StrCat(":", place.first, ":", place.second));
+  }
+  return message;
 }
 }  // namespace rs

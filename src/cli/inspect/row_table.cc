@@ -17,6 +17,7 @@
 #include "format/table/cells.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
+#include "re2/re2.h"
 #include "storage/start.h"
 
 namespace rs {
@@ -61,7 +62,7 @@ std::optional<ParsedTable> parse_totals(const RowShape& shape, std::string_view 
 }
 
 // A csv: sink writes headers, and line feeds within quoted cells.
-std::optional<ParsedTable> parse_cells(const RowShape& shape, std::string_view text) {
+std::optional<ParsedTable> parse_cells(const RowShape& shape, std::string_view text, bool has_headers) {
   constexpr size_t kMaxRecordLines = 100;
   ParsedTable table{.columns = shape.columns};
   const std::vector<std::string_view> lines = lines_in(text);
@@ -74,7 +75,7 @@ std::optional<ParsedTable> parse_cells(const RowShape& shape, std::string_view t
     if (cells.empty()) continue;  // The text begins or ends within this record.
     i = last;
     if (cells.size() > shape.columns.size()) return std::nullopt;
-    if (cells == shape.columns) continue;
+    if (has_headers && cells == shape.columns) continue;
     TableRow& row = table.rows.emplace_back();
     for (const std::string& cell : cells) row.push_back(cell.empty() ? TableCell() : with_line_feeds(cell));
   }
@@ -103,12 +104,20 @@ std::vector<std::string_view> member_texts(std::string_view object) {
   return texts;
 }
 
+// A sink with types= writes NaN and the infinities, which JSON lacks.
+bool is_valid_record(std::string_view line) {
+  static const RE2 non_finite(R"(([:,\[])(?:NaN|-?Infinity))");
+  std::string finite(line);
+  RE2::GlobalReplace(&finite, non_finite, R"(\1null)");
+  return Json::accept(finite);
+}
+
 TableCell json_cell(std::string_view value) {
   if (value == "null") return std::nullopt;
   return value.starts_with('"') ? read_json(value).get<std::string>() : std::string(value);
 }
 
-std::optional<ParsedTable> parse_records(std::string_view text) {
+std::optional<ParsedTable> parse_records(std::string_view text, size_t most_columns) {
   ParsedTable table{"json"};
   for (const std::string_view line : lines_in(text)) {
     if (line.find_first_not_of(" \t\r") == line.npos) continue;
@@ -117,7 +126,7 @@ std::optional<ParsedTable> parse_records(std::string_view text) {
     TableRow& row = table.rows.emplace_back();
     for (const auto& [name, value] : *cells) {
       const auto column = static_cast<size_t>(std::ranges::find(table.columns, name) - table.columns.begin());
-      if (column == kMaxJsonColumns) continue;
+      if (column == most_columns) continue;
       if (column == table.columns.size()) table.columns.push_back(name);
       row.resize(std::max(row.size(), column + 1));
       row[column] = value;
@@ -126,11 +135,12 @@ std::optional<ParsedTable> parse_records(std::string_view text) {
   return table;
 }
 
-ParsedTable parse_table(const RowShape& shape, std::string_view text) {
+ParsedTable parse_table(const RowShape& shape, std::string_view text, bool has_headers) {
   std::optional<ParsedTable> table;
-  if (shape.format == RowShape::Format::kCells) table = parse_cells(shape, text);
+  if (shape.format == RowShape::Format::kCells) table = parse_cells(shape, text, has_headers);
   if (shape.format == RowShape::Format::kTotals) table = parse_totals(shape, text);
-  if (shape.format == RowShape::Format::kJson) table = parse_records(text);
+  if (shape.format == RowShape::Format::kJson)
+    table = parse_records(text, std::max(kMaxJsonColumns, shape.columns.size()));
   if (!table) return parse_plain_lines(text);
   for (TableRow& row : table->rows) row.resize(table->columns.size());
   return *std::move(table);
@@ -164,11 +174,9 @@ const char* type_of_column(const std::vector<TableRow>& rows, size_t column) {
   }
   return any && numbers ? "number" : any && times ? "time" : "text";
 }
-}  // namespace
 
-Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, bool latest_by_key) {
+Json table_json(const RowShape& shape, ParsedTable table, size_t most_rows, bool latest_by_key) {
   RS_CHECK(shape.keys.size() <= shape.columns.size(), "the keys are columns");
-  ParsedTable table = parse_table(shape, lines);
   const bool is_plain = table.format == std::string_view("lines");
   std::vector<bool> is_key;
   for (const std::string& name : table.columns) is_key.push_back(!is_plain && std::ranges::count(shape.keys, name) > 0);
@@ -195,6 +203,17 @@ Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, 
                     {"end", (end != table.columns.end() ? end : start) - table.columns.begin()}};
   return json;
 }
+}  // namespace
+
+Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, bool latest_by_key) {
+  return table_json(shape, parse_table(shape, lines, true), most_rows, latest_by_key);
+}
+
+Json preview_table(const RowShape& shape, std::string_view lines) {
+  ParsedTable table = parse_table(shape, lines, false);
+  if (table.columns.empty() && table.rows.empty()) table.columns = shape.columns;
+  return table_json(shape, std::move(table), SIZE_MAX, false);
+}
 
 Json current_table(const RowShape& shape, std::string_view lines, bool has_more) {
   RS_CHECK(shape.format != RowShape::Format::kLines, "rows with weights have a shape");
@@ -219,7 +238,7 @@ Json quarantine_rows(std::string_view lines, bool late) {
 
 std::optional<RecordCells> record_cells(std::string_view line) {
   const size_t first = line.find_first_not_of(" \t\r");
-  if (first == line.npos || line[first] != '{' || line.find('\0') != line.npos || !Json::accept(line))
+  if (first == line.npos || line[first] != '{' || line.find('\0') != line.npos || !is_valid_record(line))
     return std::nullopt;
   const std::vector<std::string_view> texts = member_texts(line);
   RecordCells cells;

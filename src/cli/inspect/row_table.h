@@ -17,6 +17,9 @@ constexpr size_t kMaxJsonColumns = 64;  // Further keys of JSON records are not 
 // earlier ones with its key. If the lines do not have this shape, they are shown as they are.
 Json row_table(const RowShape& shape, std::string_view lines, size_t most_rows, bool latest_by_key = false);
 
+// Shows all of `lines`, which have no header. Records have all columns of the shape, even if there is no row.
+Json preview_table(const RowShape& shape, std::string_view lines);
+
 // Shows the lines of CurrentRows.
 Json current_table(const RowShape& shape, std::string_view lines, bool has_more);
 

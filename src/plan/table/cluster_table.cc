@@ -6,42 +6,23 @@
 #include "base/error.h"
 #include "codecs/packed_file.h"
 #include "connectors/hydfs/lookup.h"
-#include "format/file_view.h"
 #include "format/packer.h"
 #include "format/table/record_view.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 #include "plan/bind/output_names.h"
 #include "plan/table/ends.h"
+#include "plan/table/stored_sample.h"
 #include "storage/partitions.h"
 
 namespace rs {
 namespace {
 using TargetKind = storage::Target::Kind;
 
-// Each read is a blocking request.
-class StoredFile final : public FileView {
- public:
-  StoredFile(storage::FileChange file, const StorageCall& call)
-      : FileView(nullptr), stored_(std::move(file)), call_(call) {}
-  StatusOr<uint64_t> size() override { return stored_.size; }
-  StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
-    if (offset >= stored_.size) return io::ReadResult{};
-    const uint64_t end = std::min<uint64_t>(stored_.size, offset + to.size());
-    RS_ASSIGN_OR_RETURN(bytes, read_stored({TargetKind::kFile, stored_.name, stored_.id}, offset, end, call_));
-    if (bytes.empty()) return io::ReadResult{};
-    return io::ReadResult{io::ReadResult::Kind::kData, bytes.copy(to.data(), to.size())};
-  }
-
- private:
-  const storage::FileChange stored_;
-  const StorageCall& call_;
-};
-
 StatusOr<TableSample> sample_packed_file(const std::string& name, bool decodes_rows, const StorageCall& call) {
   RS_ASSIGN_OR_RETURN(found, reply_as<storage::FileChanges>(call(storage::ListFiles{name})));
   if (found.files.empty()) return no_such_input(name);
-  return sample_file(std::make_unique<StoredFile>(found.files[0], call), name, found.files[0].size, decodes_rows);
+  return sample_stored_file(found.files[0], decodes_rows, call);
 }
 
 // A header that is deleted between the two requests fails the second one.
