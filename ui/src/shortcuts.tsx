@@ -13,6 +13,7 @@ const SHORTCUTS: [keys: string, meaning: string][] = [
   ["/", "Filter the list"],
   ["t", "Dark or light"],
   ["Ctrl ↵", "Preview the job in the editor"],
+  ["Ctrl Space", "Complete a column in the editor"],
   ["Esc", "Close a dialog, or leave a text field"],
   ["?", "This list"],
 ];

@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 
 import * as acting from "./acting";
 import { chart, see, visit } from "./browser";
+import { completesColumnsAndPreviewsAnAggregate } from "./editing";
 import { readsAndSearchesTheManual } from "./manual";
 import { type Scene, withScene } from "./scene";
 import * as watching from "./watching";
@@ -24,6 +25,7 @@ const STEPS = [
   acting.honoursAReadOnlyToken,
   acting.worksWithTheKeyboardInDarkAndNarrow,
   acting.writesPreviewsAndSubmitsSql,
+  completesColumnsAndPreviewsAnAggregate,
   watching.showsTheCurrentRowsOfAChangingResult,
   acting.checksColumnsAndExplainsACrash,
   watching.staysResponsiveWithAThousandTasks,

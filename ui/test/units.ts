@@ -5,6 +5,7 @@ import { test } from "node:test";
 import type { History } from "../src/api/jobs";
 import type { RowTable } from "../src/api/rows";
 import { asTyped, steps, tokenize } from "../src/components/job_text";
+import { completionAt } from "../src/editor/completion";
 import { errorRange, withSource, withStage } from "../src/editor/draft";
 import { bytes, compact, dateTime, duration, rate } from "../src/format";
 import { appendHistory } from "../src/job/history";
@@ -131,6 +132,39 @@ void test("the guide's sources and stages go where they belong", () => {
   assert.equal(withSource("hydfs:'x y' | count", "stream:a"), "stream:a | count");
   assert.equal(withSource("count", "stream:a"), "stream:a | count");
   assert.equal(withStage("stream:a > stream:b", "count"), "stream:a\n  | count > stream:b");
+});
+
+// The caret is at the caret sign. Returns the text after each of the choices.
+function completed(marked: string): string[] {
+  const columns = (types: Record<string, string>) => Object.entries(types).map(([name, type]) => ({ name, type }));
+  const user = 'STRUCT(id DECIMAL(9,2), "home, town" STRUCT(zip VARCHAR))';
+  const sources = [
+    { name: "json:stream:a", aliases: ["a"], columns: columns({ id: "BIGINT", order: "BIGINT", 'o"dd': "ANY", user }) },
+    { name: "items", aliases: [], columns: columns({ id: "BIGINT", Item: "VARCHAR" }) },
+  ];
+  const text = marked.replace("^", "");
+  const { range = [0, 0], choices = [] } = completionAt(text, marked.indexOf("^"), sources) ?? {};
+  return choices.map(({ spelled }) => text.slice(0, range[0]) + spelled + text.slice(range[1]));
+}
+
+void test("a column is completed once, in its own case, and with the quotes that it needs", () => {
+  assert.deepEqual(completed("SELECT i^x, 1"), ["SELECT id, 1", "SELECT Item, 1"]);
+  assert.deepEqual(completed("SELECT o^"), ['SELECT "order"', 'SELECT "o""dd"']);
+  assert.deepEqual(completed('SELECT "o""^" FROM'), ['SELECT "o""dd" FROM']);
+  assert.deepEqual(completed("json:stream:a | where o^"), ["json:stream:a | where `order`", 'json:stream:a | where `o"dd`']);
+});
+
+void test("a table or a struct before a dot limits the columns", () => {
+  assert.deepEqual(completed("SELECT A.i^"), ["SELECT A.id"]);
+  assert.deepEqual(completed("SELECT items.^"), ["SELECT items.id", "SELECT items.Item"]);
+  assert.deepEqual(completed("SELECT user.^"), ["SELECT user.id", 'SELECT user."home, town"']);
+  assert.deepEqual(completed('SELECT a.user."home, town".^'), ['SELECT a.user."home, town".zip']);
+});
+
+void test("no column is offered in a string, a comment or an address, or in place of a verb", () => {
+  for (const text of ["SELECT 'i^", "SELECT -- i^", "SELECT /* i^ */", "SELECT 1^", "stream:a | u^", "stream:a > stream:i^", "i^"]) {
+    assert.deepEqual(completed(text), [], text);
+  }
 });
 
 void test("an error appears once, in its order and with real line breaks", () => {

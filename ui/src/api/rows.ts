@@ -69,18 +69,41 @@ export interface DraftError {
   length?: number;
 }
 
+export interface DraftColumn {
+  name: string;
+  /** As DESCRIBE shows it. */
+  type: string;
+}
+
+export interface DraftSource {
+  name: string;
+  aliases: string[];
+  columns: DraftColumn[];
+}
+
 export interface DraftCheck {
   errors: DraftError[];
   warnings?: string[];
   /** A part of the check was left out, and a warning says why. */
   partial?: boolean;
+  /** The query cannot be submitted as it is, and a warning says why. */
+  preview_only?: boolean;
+  sources?: DraftSource[];
   endless?: boolean;
   columns?: string[];
+}
+
+export interface PreviewInput {
+  source: string;
+  part: "all" | "first" | "newest" | "own";
+  lines: number;
+  stored_bytes?: number;
 }
 
 export interface DraftPreview extends Partial<RowTable> {
   errors: DraftError[];
   warnings?: string[];
   input_lines?: number;
+  inputs?: PreviewInput[];
   refused?: RefusedRow[];
 }

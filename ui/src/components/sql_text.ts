@@ -6,26 +6,30 @@ export interface SqlToken {
 }
 
 const TOKEN = /\s+|--[^\n]*|\/\*.*?(?:\*\/|$)|'[^']*'|"[^"]*"|\|\||[\p{L}\p{N}_.]+|./gsu;
-const FIRST_WORD = /^(select|with|from|values|create|copy|set|explain)$/i;
+const FIRST_WORD = /^(select|with|from|values|create|copy|set|explain|describe|summarize|pivot|unpivot)$/i;
 const KEYWORDS = new Set(
   (
-    "all and as asc asof between by case copy create cross desc distinct else end except exists explain from full group " +
-    "having in inner intersect interval is join left like limit not null offset on or order outer over partition qualify " +
-    "right select set table then to union using values view when where window with"
+    "all and anti as asc asof between by case copy create cross desc describe distinct else end except exists explain false " +
+    "fetch from full group having ilike in inner intersect interval into is join lateral left like limit natural not null " +
+    "offset on or order outer over partition qualify right select semi set table then to true union using values view when " +
+    "where window with"
   ).split(" "),
 );
+
+export const isSqlKeyword = (word: string) => KEYWORDS.has(word.toLowerCase());
 
 function kindOf(word: string): SqlToken["kind"] {
   if (word.trim() === "") return "space";
   if (word.startsWith("--") || word.startsWith("/*")) return "comment";
   if (word.startsWith("'")) return "string";
-  return KEYWORDS.has(word.toLowerCase()) ? "verb" : "word";
+  return isSqlKeyword(word) ? "verb" : "word";
 }
 
 export const tokenizeSql = (text: string): SqlToken[] => (text.match(TOKEN) ?? []).map((word) => ({ text: word, kind: kindOf(word) }));
 
-/** `select` and `set` are also verbs, but only a pipeline has a bar outside quotes. */
+/** `select` and `set` are also verbs, but verbs are in lower case, and a pipeline has a bar outside quotes. */
 export function isSql(text: string): boolean {
   const words = tokenizeSql(text).filter(({ kind }) => kind !== "space" && kind !== "comment");
-  return FIRST_WORD.test(words[0]?.text ?? "") && !words.some((word) => word.text === "|");
+  const first = words.find(({ text }) => text !== "(")?.text ?? "";
+  return FIRST_WORD.test(first) && (first !== first.toLowerCase() || !words.some((word) => word.text === "|"));
 }

@@ -10,6 +10,8 @@ import { isSql } from "../components/sql_text";
 import { useTitle } from "../router";
 import { useSession } from "../session";
 import { CodeInput } from "./code_input";
+import { typeInto } from "./column_list";
+import { spelledName } from "./completion";
 import { errorRange, savedDraft, saveDraft, withSource, withStage } from "./draft";
 import { Guide } from "./guide";
 import { DraftErrorNotice, PreviewCard } from "./preview";
@@ -68,7 +70,7 @@ function usePreview(): [Answer<DraftPreview> | undefined, (text: string, sample:
 }
 
 function Findings({ check }: { check: Answer<DraftCheck> }) {
-  const { errors = [], warnings, columns = [], endless, partial } = check.data ?? {};
+  const { errors = [], warnings, columns = [], endless, partial, preview_only } = check.data ?? {};
   return (
     <>
       <ErrorNotice error={check.error} />
@@ -78,7 +80,8 @@ function Findings({ check }: { check: Answer<DraftCheck> }) {
       <Warnings warnings={warnings} />
       {check.data && errors.length === 0 && !partial && (
         <p class="valid" role="status">
-          <Icon name="ok" /> The job is valid, and {endless ? "runs until it is stopped" : "ends with its input"}.
+          <Icon name="ok" />{" "}
+          {preview_only ? "The query is valid for a preview." : `The job is valid, and ${endless ? "runs until it is stopped" : "ends with its input"}.`}
           {columns.length > 0 && (
             <span class="muted">
               {" "}
@@ -122,9 +125,10 @@ export function EditorView() {
 
   const errors = (check?.text === text && check.data?.errors) || [];
   const underlined = errors.map((error) => errorRange(text, error)).filter((range) => range !== undefined);
-  const canSubmit = text.trim() !== "" && errors.length === 0;
-  // Pasted lines replace the source, so an error about the source does not prevent their preview.
-  const canPreview = canSubmit || (text.trim() !== "" && sample !== "");
+  const sources = check?.data?.sources ?? [];
+  // An error may concern only the sink, or a source that pasted lines replace, so none prevents a preview.
+  const canPreview = text.trim() !== "";
+  const canSubmit = canPreview && errors.length === 0 && !(check?.text === text && check.data?.preview_only);
   const insert = (changed: string) => {
     setText(changed);
     input.current?.focus();
@@ -141,7 +145,7 @@ export function EditorView() {
       <div class="editor-layout">
         <div class="column">
           <div class="card editor" onKeyDown={previewOnKey}>
-            <CodeInput text={text} underlined={underlined} describedBy="findings" inputRef={input} onChange={setText} />
+            <CodeInput text={text} underlined={underlined} describedBy="findings" sources={sources} inputRef={input} onChange={setText} />
             <div id="findings" class={check?.text === text ? "" : "outdated"}>
               {check && <Findings check={check} />}
             </div>
@@ -160,6 +164,8 @@ export function EditorView() {
         </div>
         <Guide
           isSql={isSql(text)}
+          tables={sources}
+          onColumn={(name) => input.current && typeInto(input.current, spelledName(name, isSql(text)))}
           onSource={(source) => insert(withSource(text, source))}
           onStage={(stage) => insert(withStage(text, stage))}
         />

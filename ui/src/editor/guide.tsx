@@ -1,7 +1,9 @@
-// What helps to start a job: the cluster's sources, and the common verbs. A click adds one to the text.
+// What helps to start a job: the columns of its sources, the cluster's sources, and the common verbs. A click adds one to
+// the text.
 import { route } from "../api/client";
 import type { Stream } from "../api/cluster";
 import { useJson, usePoll } from "../api/poll";
+import type { DraftSource } from "../api/rows";
 import { listFiles } from "../cluster/storage";
 import { JobText } from "../components/job_text";
 
@@ -56,13 +58,44 @@ function SqlGuide() {
   );
 }
 
+function ColumnGuide({ tables, onColumn }: Pick<GuideProps, "tables" | "onColumn">) {
+  return (
+    <>
+      <h2>Columns</h2>
+      {tables.map(({ name, aliases, columns }) => (
+        <section key={name} class="columns" aria-label={`Columns of ${name}`}>
+          <h3>
+            <code class="token-address">{name}</code> <code class="muted">{aliases.join(", ")}</code>
+          </h3>
+          <ul>
+            {columns.map((column) => (
+              <li key={column.name}>
+                <button title={`${column.name} ${column.type}`} onClick={() => onColumn(column.name)}>
+                  <code>{column.name}</code> <span class="muted">{column.type}</span>
+                </button>
+              </li>
+            ))}
+          </ul>
+          {columns.length === 0 && <p class="muted">It has no rows yet that would show them.</p>}
+        </section>
+      ))}
+      <p class="muted">
+        <kbd>Ctrl Space</kbd> lists them at the cursor.
+      </p>
+    </>
+  );
+}
+
 interface GuideProps {
   isSql: boolean;
+  /** Those that the text names. */
+  tables: DraftSource[];
+  onColumn: (name: string) => void;
   onSource: (source: string) => void;
   onStage: (stage: string) => void;
 }
 
-export function Guide({ isSql, onSource, onStage }: GuideProps) {
+export function Guide({ isSql, tables, onColumn, onSource, onStage }: GuideProps) {
   const streams = useJson<{ streams: Stream[] }>(route`/streams`, undefined).data?.streams ?? [];
   const files = usePoll("files", undefined, (signal) => listFiles("", signal)).data?.files ?? [];
   const sources = [
@@ -70,7 +103,8 @@ export function Guide({ isSql, onSource, onStage }: GuideProps) {
     ...files.slice(0, SHOWN_SOURCES).map(({ name }) => `hydfs:${quoted(name)}`),
   ];
   return (
-    <aside class="card guide" aria-label="Sources and stages">
+    <aside class="card guide" aria-label="Columns, sources and stages">
+      {tables.length > 0 && <ColumnGuide tables={tables} onColumn={onColumn} />}
       <h2>Sources</h2>
       {sources.map((source) => (
         <button key={source} onClick={() => onSource(source)}>
