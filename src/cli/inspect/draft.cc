@@ -264,7 +264,8 @@ class Draft {
     compile({.text = finite_script_ ? finite_script_->text() : script, .path = std::string(kDraftFile)});
   }
 
-  void compile(const Query& query) {
+  void compile(Query query) {
+    query.start_clock(context_.backend);
     const StatusOr<sql::CompiledQuery> compiled = compile_query(query, [this](JobSpec* job) { return inspect(job); });
     job_.reset();
     if (!errors_.empty()) return;       // A source was refused.

@@ -67,9 +67,13 @@ void Query::continue_job(uint32_t its_revision, const JobSpec* definition) {
   if (definition != nullptr && definition->query) earlier = *definition->query;
 }
 
-void Query::allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend) {
+void Query::start_clock(const ClientBackend& backend) {
   if (earlier.start.micros == 0 && backend.wall_ns && backend.random)
     earlier.start = {backend.wall_ns() / 1000, backend.random()};
+}
+
+void Query::allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend) {
+  start_clock(backend);
   run_job = [connect, &console, files = backend.directory](JobSpec each) -> StatusOr<std::string> {
     resolve_local_programs(&each, console, files);
     std::string output;

@@ -28,7 +28,8 @@ struct Query {
 
   // The query is compiled by the rules and with the types of a stored plan, whose definition may be null.
   void continue_job(uint32_t its_revision, const JobSpec* definition);
-  // Lets the query use the clock, a seed and jobs of its own. Call it after continue_job(), whose clock and seed stay.
+  void start_clock(const ClientBackend& backend);  // For now() and random(). What continue_job() has found stays.
+  // Also lets the compiler run jobs of its own.
   void allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend);
   bool is_script() const { return !job; }
   // A state or a named job keeps its plan for as long as this stays the same. It includes the parameters.

@@ -311,7 +311,7 @@ Expr Binder::random_value(const Syntax& tree, Block* block) {
   if (!builder_.rules->has_column_types) fail_without_types(tree.at, call, &builder_);
   if (!tree.arguments.empty()) builder_.fail(tree.at, call + " takes no arguments", "the job stores its own seed");
   if (!builder_.random_seed)
-    builder_.fail(tree.at, call + " is not supported in a job that is saved, exported or previewed",
+    builder_.fail(tree.at, call + " is not supported in a job that is saved or exported",
                   "run the script itself, or write hash(id)");
   if (block->table.relation == nullptr || !variables_.empty())
     builder_.fail(tree.at, call + " is not supported in " + (variables_.empty() ? block->clause : "a lambda"),
