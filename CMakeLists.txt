@@ -21,7 +21,7 @@ target_link_libraries(format_test PRIVATE simdjson)  # The oracle for the JSON s
 rs_module(engine   USES format LIBS absl::flat_hash_map)
 rs_module(rows     UNITS /loops /functions/library/ USES format LIBS absl::time absl::flat_hash_map)
 set_source_files_properties(${CMAKE_BINARY_DIR}/units/rows/loops.cc PROPERTIES COMPILE_OPTIONS -ftree-vectorize)
-rs_module(codecs   UNITS /parquet/ USES rows LIBS snappy lz4 brotlidec protobuf::libprotobuf)
+rs_module(codecs   UNITS /parquet/ /xlsx/ USES rows LIBS snappy lz4 brotlidec expat protobuf::libprotobuf)
 target_compile_definitions(codecs PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
 rs_module(operators UNITS /stats/ "/(table|aggregate)/" "/(window|join)/" /over/ /weighted/ "/(reshape|limit|flatten|recurse)/"
           USES engine rows)
