@@ -65,6 +65,7 @@ inline constexpr HelpPage kTablesPage = {"tables", "read and write CSV, JSON and
                                          R"(csv:PATH [OPTION=VALUE ...]  CSV or TSV, as saved by spreadsheets
 json:PATH                    JSON Lines, or an array or a sequence of objects
 parquet:PATH                 Parquet files
+xlsx:PATH [sheet=NAME]       Excel workbooks; also header=ROW|none, cells=B2:D9
 avro:PATH                    Avro container files
 avro:kafka://BROKER/TOPIC    Avro messages, with registry=URL or schema=FILE
 protobuf:kafka://...         Protobuf messages, with the same options
@@ -77,23 +78,25 @@ as user.id or items[0].price.
 csv: detects the format, and --plan shows the result. These options override it:
 
   separator=comma|semicolon|tab|pipe|space   decimal=point|comma
-  header=LINE|none                     columns=a,b,c
+  header=LINE|yes|none                 columns=a,b,c
   encoding=utf-8|windows-1252          quote=double|single|none
   escape=backslash|none                comment=CHARACTER|none (also for json:)
   ragged=true                          accept rows with extra or missing cells
+  skip=N                               ignore the first N lines of each file
 
 A guess that could make the result wrong produces a warning, even with -q.
-Several files must have the same columns, in any order.
+The columns of several files are matched by name. unite=always does so even if
+they share few names. In any format, filename=COLUMN adds the name of the file.
 
   > csv:PATH       write a header and the rows
   > json:PATH      write each row as one object on a line
 
 PATH can be - for standard output, or any other sink, as in json:stream:alerts.
-The csv: sink accepts separator=. It puts ' before any text that a spreadsheet
-would evaluate as a formula, and the csv: source removes it again. formulas=keep
-turns off either. JSON records get a column for each path, such as geo.city,
-when the input has ended. The first records decide the columns instead with
-keys=sample, on live input, and between two pipes unless keys=all is given.
+The csv: sink accepts separator= and header=none. It puts ' before any text that
+a spreadsheet would evaluate as a formula, and the csv: source removes it again.
+formulas=keep turns off either. JSON records get a column for each path, such as
+geo.city, when the input has ended. The first records decide the columns instead
+with keys=sample, on live input, and between two pipes unless keys=all is given.
 
   > parquet:FILE   write one Parquet file when the job ends
   > parquet:DIR/   write several, also to DIR/{day}/ and s3://BUCKET/PREFIX/

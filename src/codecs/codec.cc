@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "codecs/xlsx/xlsx.h"
 
 namespace rs {
 std::span<const Codec* const> all_codecs() {
@@ -16,6 +17,7 @@ std::span<const Codec* const> all_codecs() {
 }
 
 const Codec* find_codec(std::string_view name) {
+  if (name == kXlsxCodec.name) return &kXlsxCodec;
   const auto found = std::ranges::find(all_codecs(), name, &Codec::name);
   return found == all_codecs().end() ? nullptr : *found;
 }

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/container.h"
+#include "codecs/xlsx/xlsx.h"
 #include "format/file_view.h"
 #include "format/line_limit.h"
 #include "format/unpacker.h"
@@ -143,7 +144,7 @@ class TextFile final : public FileView {
  private:
   Status open_layer(bool ended) {
     const Packing packing = packing_of(head_);
-    if (packing == Packing::kOther) return not_text(head_, name_, argument_);
+    if (packing == Packing::kOther) return open_workbook();
     const Codec* const codec = codec_of_file(head_);
     if (codec == nullptr || file_->size().value_or(0) == 0)  // A file with a size can be read again at any offset.
       file_ = std::make_unique<RewoundFile>(std::move(file_), std::exchange(head_, {}), ended);
@@ -154,6 +155,16 @@ class TextFile final : public FileView {
       return make_error(ErrorId::kInputKind, absl::StrCat(name_, " is compressed more than ", kMostLayers, " times"),
                         {{"next", "decompress it first"}});
     file_ = std::make_unique<PackedFile>(std::move(file_), packing, name_);
+    return Ok();
+  }
+
+  // Any other archive is refused.
+  Status open_workbook() {
+    RS_RETURN_IF_ERROR(check_not_compound_file(head_, *file_, name_));
+    if (!is_workbook(head_)) return not_text(head_, name_, argument_);
+    if (!is_sheet_reading(reading_)) return workbook_is_not_text(name_);
+    file_ = container_text(kXlsxCodec, std::move(file_), name_, schema_, reading_);
+    is_text_ = true;
     return Ok();
   }
 

@@ -21,7 +21,6 @@ struct BinaryFormat {
 constexpr BinaryFormat kBinaryFormats[] = {
     {"a tar archive", "tar -xOf FILE", "", 257, "ustar\0"sv},
     {"a tar archive", "tar -xOf FILE", "", 257, "ustar  \0"sv},
-    {"an Excel workbook or another Office file", "xlsx2csv FILE", "PK\3\4", 30, "[Content_Types].xml"},
     {"a zip archive", "unzip -p FILE", "PK\3\4"},
     {"a zip archive", "unzip -p FILE", "PK\5\6"},
     {"a 7z archive", "7z x -so FILE", "7z\xbc\xaf\x27\x1c"},

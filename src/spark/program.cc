@@ -144,6 +144,8 @@ Status check_for_spark(const RunOptions& options) {
   for (size_t input = 0; input < job.inputs(); ++input) {
     const SourceSpec& source = job.source_of(input);
     RS_RETURN_IF_ERROR(spark::check_end(source.scheme, source.settings, source.codec));
+    if (source.options.contains("filename") || source.options.contains("skip"))
+      return not_in_spark("filename= or skip=", "it has no translation", "use the embedded engine");
   }
   RS_RETURN_IF_ERROR(spark::check_end(job.sink.scheme, job.sink.settings, job.sink.codec));
   const struct {
@@ -159,6 +161,9 @@ Status check_for_spark(const RunOptions& options) {
       {job.sink.path == "/dev/stdout" || job.sink.path == "/dev/stderr" || job.sink.path.starts_with("/dev/fd/") ||
            job.sink.path.starts_with("/proc/self/"),
        "a file descriptor as the sink", "the driver has its own file descriptors", "write to stdout: or to a file"},
+      {job.sink.options.contains("header") || job.sink.options.contains("partitions") ||
+           job.sink.options.contains("overwrite"),
+       "header=none, partitions= or overwrite= of a sink", "it has no translation"},
       {!options.quarantine.empty(), "--on-error quarantine", "the first rejected line ends a Spark job"},
       {options.program_limits != ProgramLimits(), "--batch-timeout, --program-memory or --program-processes",
        "programs have only the limits of their executor"},

@@ -142,7 +142,7 @@ class ColumnarSource final : public Source {
     size_t idle = 0;
     open_.remove_if([&](const OpenFile& other) { return !other.second->is_held() && ++idle >= most; });
     RS_ASSIGN_OR_RETURN(bytes, open_bytes(file));
-    return open_.emplace_front(file, std::make_unique<FileScan>(plan_, *codec, name(file), std::move(bytes)))
+    return open_.emplace_front(file, std::make_unique<FileScan>(plan_, *codec, name(file), file, std::move(bytes)))
         .second.get();
   }
 

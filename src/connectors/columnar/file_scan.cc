@@ -35,10 +35,12 @@ std::unique_ptr<ColumnarFile> new_reader(const ScanPlan& plan, const Codec& code
 }
 }  // namespace
 
-FileScan::FileScan(const ScanPlan& plan, const Codec& codec, std::string path, std::unique_ptr<InputBytes> bytes)
+FileScan::FileScan(const ScanPlan& plan, const Codec& codec, std::string path, uint32_t number,
+                   std::unique_ptr<InputBytes> bytes)
     : plan_(plan),
       codec_(codec),
       path_(std::move(path)),
+      number_(number),
       bytes_(std::move(bytes)),
       file_(new_reader(plan, codec, bytes_.get())),
       columns_(plan.paths ? plan.paths->size() : 0) {}
@@ -67,7 +69,7 @@ StatusOr<bool> FileScan::open() {
 void FileScan::find_directory_values() {
   const DataType own = file_->schema();
   rows::JsonReader first_element(JsonPath{{.name = "", .index = 0}});
-  for (const DirectoryColumn& column : directory_columns(path_, plan_.directories)) {
+  for (const DirectoryColumn& column : directory_columns(path_, plan_.directories, number_)) {
     if (own.member(column.name) != nullptr) continue;
     const rows::Value array = rows::Value::of_json(directory_texts_.copy("[" + column.json + "]"));
     RS_CHECK(first_element.member(array, &directory_texts_, &directory_values_[column.name]), "the value is JSON");

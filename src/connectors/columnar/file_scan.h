@@ -16,7 +16,8 @@
 namespace rs::columnar {
 class FileScan final : public TypedRows {
  public:
-  FileScan(const ScanPlan& plan, const Codec& codec, std::string path, std::unique_ptr<InputBytes> bytes);
+  FileScan(const ScanPlan& plan, const Codec& codec, std::string path, uint32_t number,
+           std::unique_ptr<InputBytes> bytes);
   StatusOr<bool> open();  // Returns false while the footer is on its way. Only fetch() and release() may precede it.
 
   struct Range {
@@ -55,6 +56,7 @@ class FileScan final : public TypedRows {
   const ScanPlan& plan_;
   const Codec& codec_;
   const std::string path_;
+  const uint32_t number_;  // Among the files of the source.
   const std::unique_ptr<InputBytes> bytes_;
   const std::unique_ptr<ColumnarFile> file_;
   std::unique_ptr<ColumnarFile> whole_;  // A second reader, for the typed rows that go to a quarantine.

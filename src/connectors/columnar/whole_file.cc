@@ -11,7 +11,7 @@ Status scan_whole_file(const InputFile& file, const Codec& codec, const ScanPlan
                        rows::RowReceiver& to) {
   RS_CHECK(plan.paths && plan.programs.size() == 1, "one program takes typed rows");
   RS_ASSIGN_OR_RETURN(opened, directory->open(file.path, io::OpenMode::kRead));
-  FileScan scan(plan, codec, file.path, std::make_unique<InputBytes>(file, std::move(opened)));
+  FileScan scan(plan, codec, file.path, 0, std::make_unique<InputBytes>(file, std::move(opened)));
   RS_ASSIGN_OR_RETURN(is_open, scan.open());
   RS_CHECK(is_open, "a local file never waits");
   rows::Runner runner(*plan.programs[0]);

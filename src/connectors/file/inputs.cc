@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "codecs/packed_file.h"
+#include "codecs/xlsx/xlsx.h"
 #include "connectors/leftovers.h"
 
 namespace rs {
@@ -91,15 +92,18 @@ Status Expansion::add(const std::string& path, const io::FileStat& stat) {
     if (read->kind == io::ReadResult::Kind::kData && now->size == 0)
       return without_size(" has content but reports a size of 0");
   }
-  const StatusOr<Packing> packing = packing_of(**file);
-  if (!packing.ok()) return unread(packing.status(), path);
-  // An archive is refused now; damage is reported when the job reaches it.
-  if (*packing != Packing::kNone && *packing != Packing::kContainer) {
+  char first[kSignatureBytes];
+  const StatusOr<io::ReadResult> got = (*file)->read(0, first);
+  if (!got.ok()) return unread(got.status(), path);
+  const std::string_view head(first, got->size);
+  const Packing packing = packing_of(head);
+  // An archive is refused now; damage is reported when the job reaches it. The planner knows who may read a workbook.
+  if (packing != Packing::kNone && packing != Packing::kContainer && (follows_ || !is_workbook(head))) {
     char byte = 0;
     const Status read = as_text(*std::move(file), quote_word(path), quote_word(path))->read(0, {&byte, 1}).status();
     if (error_id(read) == ErrorId::kInputKind) return read;
   }
-  found_.push_back({path, stat, *packing != Packing::kNone});
+  found_.push_back({path, stat, packing != Packing::kNone});
   return Ok();
 }
 

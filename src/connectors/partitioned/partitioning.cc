@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/codec.h"
+#include "codecs/file_codec.h"
 #include "format/table/dialect.h"
 
 namespace rs {
@@ -24,7 +25,7 @@ std::string encode_partitioning(const Partitioning& partitioning) {
   std::string bytes;
   put_string(&bytes, partitioning.file_name);
   put_string(&bytes, partitioning.header);
-  put_varint(&bytes, partitioning.restores_line_feeds ? 1 : 0);
+  put_varint(&bytes, (partitioning.restores_line_feeds ? 1 : 0) | (partitioning.replaces_all ? 2 : 0));
   return bytes;
 }
 
@@ -33,7 +34,9 @@ StatusOr<Partitioning> decode_partitioning(std::string_view bytes) {
   Partitioning partitioning;
   partitioning.file_name = in.string();
   partitioning.header = in.string();
-  partitioning.restores_line_feeds = in.varint() != 0;
+  const uint64_t flags = in.varint();
+  partitioning.restores_line_feeds = (flags & 1) != 0;
+  partitioning.replaces_all = (flags & 2) != 0;
   if (in.ok() && is_text_part(partitioning.file_name)) return partitioning;
   return make_error(ErrorId::kStateDamaged, "the description of the partitioned output is damaged");
 }
@@ -50,7 +53,8 @@ bool is_parquet_part(std::string_view name) {
   uint64_t epoch = 0;
   if (name.starts_with("part-")) std::from_chars(name.data() + 5, name.data() + name.size(), epoch);
   const Codec* const codec = find_codec(name.substr(name.rfind('.') + 1));
-  return epoch > 0 && codec != nullptr && codec->files != nullptr && name == parquet_part_name(epoch, codec->name);
+  return epoch > 0 && codec != nullptr && codec->files != nullptr && codec->files->open_encoder != nullptr &&
+         name == parquet_part_name(epoch, codec->name);
 }
 
 bool is_partition_file(std::string_view path, size_t root) {

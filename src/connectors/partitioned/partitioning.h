@@ -20,6 +20,7 @@ struct Partitioning {
   std::string file_name;             // One of kPartitionFiles, with .gz or .zst if the files are compressed.
   std::string header = {};           // Each file starts with it.
   bool restores_line_feeds = false;  // kCellBreak stands for a line feed.
+  bool replaces_all = false;         // A job without a state also removes the partitions that it has no rows for.
 };
 std::string encode_partitioning(const Partitioning& partitioning);
 StatusOr<Partitioning> decode_partitioning(std::string_view bytes);  // Errors: kStateDamaged.

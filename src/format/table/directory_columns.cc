@@ -67,6 +67,12 @@ DataType::Kind kind_of_directory(std::string_view value) {
   return is_date ? DataType::Kind::kDate : DataType::Kind::kText;
 }
 
+// Commas separate the names in `list`.
+std::string listed_file_name(std::string_view list, size_t file) {
+  for (; file > 0; --file) list.remove_prefix(std::min(list.find(','), list.size() - 1) + 1);
+  return unescaped_directory(list.substr(0, list.find(',')));
+}
+
 std::string quoted_directory(std::string_view text) {
   std::string json = "\"";
   for (const char c : text) {
@@ -84,21 +90,42 @@ std::vector<DirectoryColumn> directory_columns(std::string_view path) {
   return directory_columns(path, directory_schema(paths));
 }
 
-std::vector<DirectoryColumn> directory_columns(std::string_view path, const DataType& columns) {
+std::vector<DirectoryColumn> directory_columns(std::string_view path, const DataType& columns, size_t file) {
   RS_CHECK(columns.kind == DataType::Kind::kStruct, "the columns are the members of a struct");
   const std::vector<NamedDirectory> directories = named_directories(path);
   std::vector<DirectoryColumn> values;
   for (const DataType& column : columns.children) {
     DirectoryColumn& value = values.emplace_back(DirectoryColumn{column.name, "null"});
     const auto found = std::ranges::find(directories, column.name, &NamedDirectory::name);
-    if (found == directories.end() || !found->value) continue;
-    value.cell = *found->value;
+    if (!is_file_name_column(column)) {
+      if (found == directories.end() || !found->value) continue;
+      value.cell = *found->value;
+    } else if (column.children[0].name.empty()) {
+      put_as_utf8(path, Encoding::kAuto, &value.cell);
+    } else {
+      value.cell = listed_file_name(column.children[0].name, file);
+    }
     const std::optional<int64_t> number = number_in_directory<int64_t>(value.cell);
     value.json =
         number && column.kind == DataType::Kind::kInt64 ? std::to_string(*number) : quoted_directory(value.cell);
     std::ranges::replace(value.cell, '\n', kCellBreak);
   }
   return values;
+}
+
+DataType file_name_column(std::string name, std::span<const std::string> files) {
+  std::string list;
+  for (const std::string& file : files) {
+    if (&file != files.data()) list += ',';
+    for (const char c : file) {
+      const auto byte = static_cast<uint8_t>(c);
+      if (byte <= ' ' || byte > '~' || c == ',' || c == '%')
+        absl::StrAppend(&list, "%", absl::Hex(byte, absl::kZeroPad2));
+      else
+        list += c;
+    }
+  }
+  return {.kind = DataType::Kind::kStruct, .name = std::move(name), .children = {{DataType::Kind::kText, list}}};
 }
 
 DataType directory_schema(std::span<const std::string> paths) {

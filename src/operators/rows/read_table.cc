@@ -38,8 +38,9 @@ class TableReading : public Operator {
     out_ = &out;
     if (!spec_.syntax.directories.empty() && in.file_name != file_name_) {
       file_name_ = in.file_name;
-      directories_ = spec_.syntax.directories == kAnyDirectories ? directory_columns(in.file_name)
-                                                                 : directory_columns(in.file_name, directory_types_);
+      directories_ = spec_.syntax.directories == kAnyDirectories
+                         ? directory_columns(in.file_name)
+                         : directory_columns(in.file_name, directory_types_, in.file);
       begin_file();
     }
     for (const Run& run : in.runs) {

@@ -124,6 +124,9 @@ class SinkBinder {
   // The layout has no header, because that is the first line of the writer's output.
   Status finish_all_keys() {
     RS_ASSIGN_OR_RETURN(options, parse_table_options(job_.sink.options, true));
+    if (options.header)
+      return make_error(ErrorId::kBadSink, "header=none needs fixed columns, which JSON records lack",
+                        {{"next", "select the columns: ... | select A,B > csv:FILE header=none"}});
     layout_.separator = options.separator.value_or(',');
     FlattenSpec spec{.separator = layout_.separator, .guards_formulas = options.guards_formulas};
     if (has_sampled_paths(job_, builder())) spec.first_paths = builder().known_names();
@@ -162,7 +165,7 @@ class SinkBinder {
     const CsvDialect dialect = is_record ? builder().dialect() : CsvDialect{.separator = separator};
     layout_.columns = builder().known_names();
     const WriteRows writer{dialect, separator, options.guards_formulas};
-    layout_.header = csv_header_of(job_, writer, layout_.columns);
+    if (!job_.sink.options.contains("header")) layout_.header = csv_header_of(job_, writer, layout_.columns);
     std::vector<RowColumn> columns = is_copy ? builder().columns() : with_one_decimal_mark(job_, &builder());
     if (partition_) {
       columns.insert(columns.begin(), *partition_);

@@ -92,6 +92,9 @@ StatusOr<JobSpec> recognize_lookup(const LookupWords& words, uint32_t revision, 
   if (job.source.connector().gives_rows) job.source = parse_job("json:" + std::string(kCopiedRows)).value().source;
   if (!stored_table_name(words).empty()) job.source.scheme = "file";  // The directory has a copy.
   if (job.source.scheme != "file" || !job.source.settings.empty()) return lookup_not_local(words);
+  if (job.source.options.contains("filename"))
+    return make_error(ErrorId::kLookupTable,
+                      "the table of lookup cannot have filename=", {{"next", "use join instead"}});
   RS_ASSIGN_OR_RETURN(inputs, expand_inputs(job.source, *directory));
   uint64_t bytes = 0;
   for (const InputPath& input : inputs) bytes += input.stat.size;

@@ -97,7 +97,7 @@ std::string advice_on_name(const SinkSpec& sink, const BinaryExtension& found) {
     return absl::StrCat("name the file ", quote_word(stem + ".gz"), " or ", quote_word(stem + ".zst"));
   const char* const text = sink.json ? ".jsonl" : sink.csv || found.kind == BinaryExtension::kTable ? ".csv" : ".txt";
   std::string advice = "name the file " + quote_word(stem.ends_with(text) ? stem : stem + text);
-  if (sink.is_local_file() && find_codec(found.extension + 1) != nullptr)
+  if (sink.is_local_file() && std::ranges::count(all_codecs(), found.extension + 1, &Codec::name) > 0)
     absl::StrAppend(&advice, ", or write ", found.format, " with the sink ", found.extension + 1, ":",
                     quote_word(stem + found.extension));
   return advice;

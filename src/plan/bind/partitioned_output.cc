@@ -147,6 +147,26 @@ Status add_formatted(const JobSpec& job, const PathPiece& piece, RowBuilder* row
   }
   return Ok();
 }
+
+// Hive and DuckDB have other names for null and for the empty text. A value's own = and / are escaped.
+rows::Expression with_hive_names(rows::Expression path) {
+  path = rows::call_expression("replace", {path, path_text("=null/"), path_text("=__HIVE_DEFAULT_PARTITION__/")});
+  return rows::call_expression("replace", {path, path_text("=%empty/"), path_text("=/")});
+}
+
+Status omit_partition_columns(const std::vector<PathPiece>& pieces, RowBuilder* rows) {
+  std::vector<RowColumn> columns = rows->columns();
+  for (const PathPiece& piece : pieces)
+    std::erase_if(columns, [&piece](const RowColumn& column) {
+      return piece.format.empty() && column.name == piece.column && piece.text.ends_with(piece.column + "=");
+    });
+  if (rows->is_open() || columns.empty())
+    return make_error(
+        ErrorId::kBadSink, "the files need fixed columns besides those of their directories",
+        {{"next", "select further columns, or keep all with partitions=hive-columns or WRITE_PARTITION_COLUMNS"}});
+  rows->select(std::move(columns));
+  return Ok();
+}
 }  // namespace
 
 std::string zone_of_window(const StageSpec& window) {
@@ -213,11 +233,15 @@ StatusOr<RowColumn> plan_partition(const JobSpec& job, RowBuilder* rows) {
     else
       RS_RETURN_IF_ERROR(add_formatted(job, piece, rows, &parts));
   }
-  rows::Slot path = rows->compute(rows::call_expression("concat", parts));
+  const auto layout = job.sink.options.find("partitions");
+  const rows::Expression joined = rows::call_expression("concat", parts);
+  rows::Slot path = rows->compute(layout != job.sink.options.end() ? with_hive_names(joined) : joined);
   if (job.rules().escapes_partition_names && pieces.size() > 1) {
     const rows::Expression limit = rows::constant_expression(rows::Value::of_integer(most_partition_bytes(job.sink)));
     path = rows->compute(rows::call_expression("partition_path", {rows::column_expression(path, "partition"), limit}));
   }
+  if (layout != job.sink.options.end() && layout->second == "hive")
+    RS_RETURN_IF_ERROR(omit_partition_columns(pieces, rows));
   return RowColumn{"partition", path, rows::Type::kText};
 }
 
@@ -232,6 +256,6 @@ std::string partitioning_of(const JobSpec& job, std::string header) {
   const Packing packing = output_packing(job.sink, job.rules());
   if (packing != Packing::kNone && !job.sink.is_external()) name += extension_of(packing);  // S3 names its objects.
   const bool has_breaks = job.sink.csv || (!job.sink.json && job.source.settings.contains("multiline"));
-  return encode_partitioning({std::move(name), std::move(header), has_breaks});
+  return encode_partitioning({std::move(name), std::move(header), has_breaks, job.sink.options.contains("overwrite")});
 }
 }  // namespace rs

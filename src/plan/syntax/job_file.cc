@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/suggest.h"
+#include "codecs/xlsx/xlsx.h"
 #include "connectors/changes.h"
 #include "io/yaml_document.h"
 #include "plan/bind/inputs.h"
@@ -45,7 +46,10 @@ Schemes schemes_of(std::span<const Connector* const> connectors, bool of_sink) {
     schemes.back().second.insert(schemes.back().second.end(), settings.begin(), settings.end());
   }
   if (of_sink) settings.insert(settings.end(), parquet_option_names().begin(), parquet_option_names().end());
+  if (!of_sink) settings.emplace_back("filename");
   for (const Codec* codec : all_codecs()) schemes.emplace_back(codec->name, settings);
+  settings.insert(settings.end(), sheet_option_names().begin(), sheet_option_names().end());
+  if (!of_sink) schemes.emplace_back(kXlsxCodec.name, settings);
   return schemes;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/suggest.h"
+#include "codecs/xlsx/xlsx.h"
 #include "connectors/changes.h"
 #include "connectors/external/connection.h"
 #include "connectors/kafka/schemas/settings.h"
@@ -35,7 +36,7 @@ std::string_view scheme_of(std::string_view word) {
 
 // The schemes of all connectors and of the table formats.
 std::vector<std::string_view> known_schemes() {
-  std::vector<std::string_view> schemes = {"csv", "json"};
+  std::vector<std::string_view> schemes = {"csv", "json", kXlsxCodec.name};
   for (const Codec* codec : all_codecs()) schemes.push_back(codec->name);
   for (const SourceConnector* source : source_connectors()) schemes.push_back(source->scheme);
   for (const SinkConnector* sink : sink_connectors()) schemes.push_back(sink->scheme);
@@ -112,6 +113,43 @@ std::vector<Setting> all_settings(const SinkConnector& connector) {
   return settings;
 }
 
+Status check_workbook_option(const TableWords& option) {
+  const std::string& name = option.begin()->first;
+  if (std::ranges::count(sheet_option_names(), name) > 0) return sheet_reading(option).status();
+  if (name == "filename" || name == "directories") return parse_table_options(option).status();
+  return make_error(ErrorId::kBadValue, "xlsx: has no option `" + name + "`",
+                    {{"next", "its options are sheet, header, cells, empty, filename and directories"}});
+}
+
+Status check_partition_options(const SinkSpec& sink) {
+  const auto refusal = [](const char* message, const char* next) {
+    return make_error(ErrorId::kBadSink, message, {{"next", next}});
+  };
+  const auto value = [&sink](const char* name, const char* otherwise) {
+    return sink.options.contains(name) ? sink.options.at(name) : otherwise;
+  };
+  if (value("partitions", "hive") != "hive" && value("partitions", "") != "hive-columns")
+    return refusal("this is not a valid value for partitions=", "use hive or hive-columns");
+  if (value("overwrite", "all") != "all") return refusal("this is not a valid value for overwrite=", "use all");
+  if (sink.options.contains("partitions") && !is_partitioned_path(sink.partitions))
+    return refusal("partitions= applies only to a path with columns", "write the path like out/city={city}/");
+  if (sink.options.contains("overwrite") && (sink.partitions.empty() || !sink.is_local_file()))
+    return refusal("overwrite=all and OVERWRITE apply only to a local directory",
+                   "omit it, and remove the old files first");
+  return Ok();
+}
+
+// Readers of a stream or a topic find the columns by the header.
+Status check_header_option(const SinkSpec& sink) {
+  const auto header = sink.options.find("header");
+  if (header == sink.options.end()) return Ok();
+  if (header->second != "none")
+    return make_error(ErrorId::kBadValue, "a sink takes only header=none", {{"next", "omit it to get a header"}});
+  if (sink.scheme != "stream" && !sink.connector().has_messages) return Ok();
+  return make_error(ErrorId::kBadSink, "CSV in " + sink.scheme + ": cannot omit its header",
+                    {{"next", "write to a file, or keep the header"}});
+}
+
 bool names_setting(const Token& word, std::span<const Setting> settings) {
   return std::ranges::count(settings, std::string_view(word.text).substr(0, word.text.find('=')), &Setting::name) > 0;
 }
@@ -149,8 +187,8 @@ Status JobParser::unknown_scheme(const Token& word, std::string_view scheme, boo
     return fail(ErrorId::kBadScheme, word, name + (source ? " is not a source" : " is not a sink"),
                 source ? "use csv:, which also reads tab-separated files, or json:, which also reads JSON Lines"
                        : "use > csv:PATH separator=tab for a table with tabs, or > json:PATH for JSON Lines");
-  std::string next =
-      source ? list_schemes("sources are", source_connectors()) : list_schemes("sinks are", sink_connectors());
+  std::string next = source ? list_schemes("sources are", source_connectors()) + " xlsx:"
+                            : list_schemes("sinks are", sink_connectors());
   if (source && scheme.starts_with("http"))
     return fail(ErrorId::kBadScheme, word, name + " is only a sink", "use curl URL | rainstorm run ...; " + next);
   if (holds(kLaterSchemes, scheme))
@@ -170,7 +208,9 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
   const TableFormat format = !of_sink ? own_source().format : own_sink().csv ? TableFormat::kCsv : TableFormat::kJson;
   const bool is_parquet = of_sink && own_sink().is_container();
   RS_RETURN_IF_ERROR(at_word(word, is_parquet ? parse_parquet_options(option, false).status()
-                                              : parse_table_options(option, of_sink, format).status()));
+                                   : !of_sink && own_source().codec == &kXlsxCodec
+                                       ? check_workbook_option(option)
+                                       : parse_table_options(option, of_sink, format).status()));
   if ((of_sink ? own_sink().options : own_source().options).insert(*option.begin()).second) return Ok();
   return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
 }
@@ -220,6 +260,8 @@ Status JobParser::table_sink(TokenSpan words, size_t into) {
     return fail(ErrorId::kBadSink, word, "csv: writes a single file", "specify a file, or use json: for a directory");
   for (const Token& option : words.subspan(1))
     if (is_table_option(option)) RS_RETURN_IF_ERROR(table_option(option, true));
+  RS_RETURN_IF_ERROR(at_word(word, check_partition_options(own_sink())));
+  RS_RETURN_IF_ERROR(at_word(word, check_header_option(own_sink())));
   if (own_sink().codec != nullptr && !own_sink().is_container()) {  // Its types= is stored with the end.
     own_sink().settings.merge(own_sink().options);
     return at_word(word, check_schema_settings(own_sink().settings, own_sink().codec, true, true));

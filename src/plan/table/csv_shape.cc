@@ -430,4 +430,36 @@ StatusOr<CsvShape> find_csv_shape(const TableSample& sample, const TableOptions&
   const auto faults = [](const CsvShape& shape) { return shape.misfit_bytes + shape.layout.offset; };
   return escaped.ok() && (!plain.ok() || faults(*escaped) < faults(*plain)) ? escaped : plain;
 }
+
+StatusOr<CsvShape> find_declared_csv_shape(TableSample sample, const TableWords& words, TableOptions options,
+                                           const std::vector<std::string>& wanted) {
+  uint64_t lines = 0, bytes = 0;
+  if (words.contains("skip")) RS_CHECK(absl::SimpleAtoi(words.at("skip"), &lines), "the options were checked");
+  const char line_break = sample.text.find('\n') == std::string::npos ? '\r' : '\n';
+  for (uint64_t line = 0; line < lines; ++line) {
+    bytes = sample.text.find(line_break, bytes) + 1;
+    if (bytes == 0 || bytes == sample.text.size())
+      return make_error(
+          ErrorId::kTableUnclear,
+          absl::StrCat(sample.name, " has nothing after line ", lines, " in its first ", kSampleBytes >> 10, " KiB"),
+          {{"next", "skip fewer lines"}});
+  }
+  sample.text.erase(0, bytes);
+  StatusOr<CsvShape> shape = find_csv_shape(sample, options, wanted);
+  if (words.contains("header") && words.at("header") == "yes") {
+    // The header is the first line, unless that is a title of another width than the rows.
+    options.header = 1;
+    StatusOr<CsvShape> first = find_csv_shape(sample, options, wanted);
+    const bool fits =
+        first.ok() && (options.ragged || first->row_width == 0 || first->row_width == first->names.size());
+    if (!shape.ok() || shape->header_line == 0 || (fits && first->names.size() >= shape->names.size()))
+      shape = std::move(first);
+    if (shape.ok()) shape->header_is_sure = true;
+  }
+  if (!shape.ok()) return shape;
+  shape->layout.offset += bytes;
+  for (uint64_t* line : {&shape->header_line, &shape->comment_line, &shape->doubtful_line})
+    if (*line > 0) *line += lines;
+  return shape;
+}
 }  // namespace rs

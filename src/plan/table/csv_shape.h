@@ -34,4 +34,7 @@ struct CsvShape {
 // With comment=none and escape=none, it finds exactly what the releases before rows found.
 StatusOr<CsvShape> find_csv_shape(const TableSample& sample, const TableOptions& options,
                                   const std::vector<std::string>& wanted);
+// The same with skip= and header=yes, which only the `words` of the options have.
+StatusOr<CsvShape> find_declared_csv_shape(TableSample sample, const TableWords& words, TableOptions options,
+                                           const std::vector<std::string>& wanted);
 }  // namespace rs

@@ -9,6 +9,7 @@
 #include "connectors/file/inputs.h"
 #include "connectors/partitioned/partitioning.h"
 #include "plan/table/select_files.h"
+#include "plan/table/workbooks.h"
 
 namespace rs {
 namespace {
@@ -31,20 +32,9 @@ bool is_leftover(const std::string& path, const SourceSpec& source) {
     return name.find('=') == std::string::npos && !is_parquet_part(names.back());
   });
 }
-}  // namespace
-
-StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Directory& files) {
-  RS_ASSIGN_OR_RETURN(inputs, expand_inputs(source, files));
-  if (!source.is_container() || inputs.empty()) return std::move(inputs);
-  std::erase_if(inputs, [&](const InputPath& input) { return is_leftover(input.path, source); });
-  if (!inputs.empty()) return std::move(inputs);
-  const std::string& path = source.paths[0].text;
-  return make_error(ErrorId::kNoInput, path + " has only files whose paths have a name that starts with an underscore",
-                    {{"next", "spell such a name in the pattern, or read subdirectories with DIRECTORY/**/*.parquet"}});
-}
 
 // list_inputs() reports whatever is wrong with the paths.
-StatusOr<std::vector<InputPath>> list_needed_inputs(const JobSpec& job, size_t input, io::Directory& files) {
+StatusOr<std::vector<InputPath>> list_selected_inputs(const JobSpec& job, size_t input, io::Directory& files) {
   const SourceSpec& source = job.source_of(input);
   if (source.format == TableFormat::kNone || source.scheme != "file" || leading_filters(job, input).empty())
     return list_inputs(source, files);
@@ -59,5 +49,22 @@ StatusOr<std::vector<InputPath>> list_needed_inputs(const JobSpec& job, size_t i
   SourceAddress needed{source.scheme};
   for (const size_t file : kept) needed.paths.push_back({paths[file]});
   return list_files(needed, files);
+}
+}  // namespace
+
+StatusOr<std::vector<InputPath>> list_inputs(const SourceSpec& source, io::Directory& files) {
+  RS_ASSIGN_OR_RETURN(inputs, expand_inputs(source, files));
+  if (!source.is_container() || inputs.empty()) return std::move(inputs);
+  std::erase_if(inputs, [&](const InputPath& input) { return is_leftover(input.path, source); });
+  if (!inputs.empty()) return std::move(inputs);
+  const std::string& path = source.paths[0].text;
+  return make_error(ErrorId::kNoInput, path + " has only files whose paths have a name that starts with an underscore",
+                    {{"next", "spell such a name in the pattern, or read subdirectories with DIRECTORY/**/*.parquet"}});
+}
+
+StatusOr<std::vector<InputPath>> list_needed_inputs(const JobSpec& job, size_t input, io::Directory& files) {
+  RS_ASSIGN_OR_RETURN(inputs, list_selected_inputs(job, input, files));
+  RS_RETURN_IF_ERROR(check_no_workbooks(job.source_of(input), inputs, files));
+  return std::move(inputs);
 }
 }  // namespace rs

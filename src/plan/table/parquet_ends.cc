@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "base/rules.h"
+#include "codecs/xlsx/xlsx.h"
 #include "format/data_type.h"
 #include "plan/bind/flat_records.h"
 #include "plan/released/sampling.h"
@@ -46,13 +47,14 @@ Status read_parquet_option(const std::string& name, const std::string& value, Pa
     return unless(value == "zstd" || value == "snappy" || value == "gzip" || value == "none",
                   "zstd, snappy, gzip or none");
   }
+  if (name == "partitions" || name == "overwrite") return Ok();  // The parser checks them with the path.
   if (name == "size") return unless(read_roll_size(value, &to->roll_bytes), "a size with its unit, such as 128MiB");
   if (name == "age") {
     to->roll_ns = static_cast<uint64_t>(storage::parse_duration_ns(value).value_or(0));
     return unless(to->roll_ns > 0, "a duration with its unit, such as 60s or 10m");
   }
   return make_error(ErrorId::kBadValue, "this sink has no option `" + name + "`",
-                    {{"next", "its options are types, compression, size and age"}});
+                    {{"next", "its options are types, compression, size, age, partitions and overwrite"}});
 }
 
 DataType source_columns(const JobSpec& job) {
@@ -126,7 +128,7 @@ Status check_same_parquet_types(const JobSpec& job, const std::string& line, boo
 }
 
 std::span<const std::string_view> parquet_option_names() {
-  static constexpr std::string_view kNames[] = {"types", "compression", "size", "age"};
+  static constexpr std::string_view kNames[] = {"types", "compression", "size", "age", "partitions", "overwrite"};
   return kNames;
 }
 
@@ -139,6 +141,9 @@ StatusOr<ParquetOptions> parse_parquet_options(const TableWords& words, bool unb
 
 Status check_parquet_source(const SourceSpec& source) {
   RS_CHECK(source.is_container(), "the source names a binary format, and has no messages");
+  if (source.codec == &kXlsxCodec && source.scheme != "file" && source.scheme != "dir")
+    return make_error(ErrorId::kBadSource, "xlsx: cannot read from " + source.scheme + ":",
+                      {{"next", "copy the workbook to a local file; rainstorm submit uploads its rows"}});
   const bool has_files = source.is_stdin() || source.scheme == "file" || source.scheme == "dir" ||
                          source.scheme.ends_with("s3") || source.scheme == "hdfs" || source.scheme == "hydfs";
   if (has_files && source.codec->files != nullptr) return Ok();
@@ -149,6 +154,9 @@ Status check_parquet_source(const SourceSpec& source) {
 
 Status check_parquet_sink(const SinkSpec& sink) {
   RS_CHECK(sink.is_container() && sink.json, "the rows of a container are JSON");
+  if (sink.codec == &kXlsxCodec)
+    return make_error(ErrorId::kBadSink, "Excel workbooks can only be read",
+                      {{"next", "write a .csv file, which Excel opens"}});
   const std::string prefix = std::string(sink.codec->name) + ":";
   if (sink.codec->files == nullptr || (!sink.is_local_file() && sink.scheme != "s3" && sink.scheme != "hdfs")) {
     const std::string files =

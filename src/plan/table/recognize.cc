@@ -16,6 +16,7 @@
 #include "codecs/container.h"
 #include "codecs/container_reading.h"
 #include "codecs/packed_file.h"
+#include "codecs/xlsx/xlsx.h"
 #include "format/binary_input.h"
 #include "format/table/cells.h"
 #include "format/table/directory_columns.h"
@@ -33,8 +34,10 @@
 #include "plan/table/csv_shape.h"
 #include "plan/table/ends.h"
 #include "plan/table/json_shape.h"
+#include "plan/table/spelled_values.h"
 #include "plan/table/type_sample.h"
 #include "plan/table/united_schema.h"
+#include "plan/table/workbooks.h"
 
 namespace rs {
 namespace {
@@ -50,7 +53,10 @@ std::string encoding_text(const TableSample& sample, Encoding given) {
 }
 
 StatusOr<TableOptions> typed_options(const JobSpec& job) {
-  RS_ASSIGN_OR_RETURN(options, parse_table_options(job.source.options, false, job.source.format));
+  TableWords words = job.source.options;
+  if (job.source.codec == &kXlsxCodec)
+    for (const std::string_view name : sheet_option_names()) words.erase(std::string(name));
+  RS_ASSIGN_OR_RETURN(options, parse_table_options(words, false, job.source.format));
   if (!options.offsets.empty())
     return make_error(ErrorId::kBadValue, "offset= is only for jobs submitted directly to a node's API",
                       {{"next", "use header=N to specify the line on which the table starts"}});
@@ -148,11 +154,12 @@ Status other_format(const TableSample& sample, const std::string& wanted) {
   const std::string found = sample.codec != nullptr ? "; it is " + std::string(sample.codec->title)
                             : kind.empty()          ? ""
                                                     : "; it seems to be " + kind;
-  return make_error(ErrorId::kInputKind,
-                    sample.name + (wanted[0] == 'A' ? " is not an " : " is not a ") + wanted + " file" + found,
-                    {{"next", sample.codec != nullptr ? "read it with " + std::string(sample.codec->name) + ":"
-                              : kind.empty()          ? "narrow the pattern, or read it with csv:, json: or file:"
-                                                      : "narrow the pattern, or convert the file first"}});
+  return make_error(
+      ErrorId::kInputKind,
+      sample.name + (wanted[0] == 'A' || wanted[0] == 'E' ? " is not an " : " is not a ") + wanted + " file" + found,
+      {{"next", sample.codec != nullptr ? "read it with " + std::string(sample.codec->name) + ":"
+                : kind.empty()          ? "narrow the pattern, or read it with csv:, json: or file:"
+                                        : "narrow the pattern, or convert the file first"}});
 }
 
 // A member that only a sample shows, such as the key of a map, follows its parent.
@@ -181,7 +188,7 @@ StatusOr<SourceTable> recognize_binary(const JobSpec& job, size_t files, const S
   bool is_compressed = false;
   for (size_t file = 0; file < files && (unites || seen == 0); ++file) {
     RS_ASSIGN_OR_RETURN(sample, samples(file));
-    if (sample.text.empty() && sample.schema.value_or("").empty()) continue;
+    if (sample.text.empty() && sample.schema.value_or("").empty() && job.source.codec != &kXlsxCodec) continue;
     if (sample.codec != nullptr ? sample.codec != job.source.codec : sample.schema == "")
       return other_format(sample, title);
     RS_ASSIGN_OR_RETURN(own, parse_schema(sample.schema.value_or("")));
@@ -304,6 +311,7 @@ class CsvRecognizer {
         options_(options),
         live_(is_live(job.source)),
         wanted_(names_in_job(job)),
+        spelled_(job.source.options),
         table_{.encoding = options.encoding,
                .ragged = options.ragged,
                .syntax = options.syntax,
@@ -315,7 +323,7 @@ class CsvRecognizer {
     const bool blank = sample.text.find_first_not_of(" \t\r\n", mark_bytes(sample.text)) == std::string::npos;
     if (blank) blank_file_ = sample.name;
     if (live_ ? !has_first_row(sample) : sample.whole && blank) return Ok();
-    RS_ASSIGN_OR_RETURN(shape, find_csv_shape(sample, options_, wanted_));
+    RS_ASSIGN_OR_RETURN(shape, find_declared_csv_shape(sample, job_.source.options, options_, wanted_));
     if (reads_objects(job_) && table_.has_header && shape.header_line == 0) return Ok();  // It continues another.
     table_.files.back() = shape.layout;
     if (options_.multiline == false && !shape.layout.cr_ends_rows)
@@ -365,7 +373,7 @@ class CsvRecognizer {
     table_.sampled_types.kind = DataType::Kind::kStruct;
     const std::vector<std::string> names = types_.empty() ? table_.names : distinct_names(table_.names);
     for (size_t i = 0; i < types_.size(); ++i)
-      table_.sampled_types.children.push_back(types_[i].type(doubts_commas).named(names[i]));
+      table_.sampled_types.children.push_back(spelled_.type_of(i, types_[i].type(doubts_commas)).named(names[i]));
     std::vector<std::string> with_comma;
     for (size_t i = 0; i < seen_.size(); ++i)
       if (table_.decimals[i] == DecimalMark::kComma) with_comma.push_back(table_.names[i]);
@@ -403,8 +411,9 @@ class CsvRecognizer {
         known.size() != table_.names.size())
       return false;
     const auto shared = std::ranges::count_if(own, [&](const std::string& name) { return known.contains(name); });
-    return own == known || (job_.rules().unites_files && table_.has_header && shape.header_line > 0 &&
-                            shared * 2 >= std::min(std::ssize(own), std::ssize(known)));
+    return own == known ||
+           (job_.rules().unites_files && table_.has_header && shape.header_line > 0 &&
+            (job_.source.options.contains("unite") || shared * 2 >= std::min(std::ssize(own), std::ssize(known))));
   }
 
   Status add_columns(const TableSample& sample, const CsvShape& shape) {
@@ -437,7 +446,7 @@ class CsvRecognizer {
     types_.resize(order.size());
     for (const std::vector<std::string>& row : shape.rows)
       for (size_t i = 0; i < order.size(); ++i)
-        if (order[i] < row.size()) types_[i].add_cell(row[order[i]], marks[i]);
+        if (order[i] < row.size() && spelled_.add_cell(i, row[order[i]])) types_[i].add_cell(row[order[i]], marks[i]);
   }
 
   std::vector<DecimalMark> marks_of_columns() const {
@@ -459,7 +468,7 @@ class CsvRecognizer {
       if (std::ranges::is_sorted(order) && order.back() != kAbsentColumn) order.clear();
     }
     while (!orders.empty() && (live_ || orders.back().empty())) orders.pop_back();
-    if (!lacked.empty()) {
+    if (!lacked.empty() && !job_.source.options.contains("unite")) {
       const std::string names = names_text({lacked.begin(), lacked.end()});
       table_.notes.push_back("the headers of the files differ; these columns are null where a file lacks them: " +
                              names);
@@ -523,6 +532,7 @@ class CsvRecognizer {
   const TableOptions& options_;
   const bool live_;
   const std::vector<std::string> wanted_;
+  SpelledValues spelled_;
   SourceTable table_;
   std::vector<MarksSeen> seen_;
   std::vector<TypeSample> types_;
@@ -541,6 +551,53 @@ StatusOr<SourceTable> recognize_csv(const JobSpec& job, size_t files, const Samp
     RS_RETURN_IF_ERROR(recognizer.add(sample));
   }
   return std::move(recognizer).finish();
+}
+
+// Returns nothing for remote files, which a job reads by the names that the user knows.
+std::vector<std::string> typed_file_names(const SourceSpec& source, std::span<const std::string> paths) {
+  const bool are_spelled = source.scheme == "file" && source.paths.size() == paths.size() &&
+                           std::ranges::none_of(source.paths, &PathPattern::glob);
+  std::vector<std::string> names;
+  for (size_t i = 0; i < paths.size() && !source.on_cluster(); ++i)
+    names.push_back(are_spelled ? source.paths[i].text : paths[i].substr(paths[i].starts_with("./") ? 2 : 0));
+  return names;
+}
+
+StatusOr<SourceTable> recognize_format(const JobSpec& job, size_t files, const Samples& whole_sample) {
+  if (job.source.codec == &kXlsxCodec)
+    return recognize_workbooks(job, whole_sample,
+                               [&](const Samples& typed) { return recognize_binary(job, files, typed); });
+  const auto with_rows = [&job](const Samples& samples) -> Samples {
+    return [&job, &samples](size_t file) -> StatusOr<TableSample> {
+      RS_ASSIGN_OR_RETURN(taken, samples(file));
+      if (taken.codec == &kXlsxCodec) return workbook_is_not_text(taken.name);
+      return with_rows_of_changes(job.source, std::move(taken));
+    };
+  };
+  if (!avro_reading(job.source, job.rules()).empty())
+    return recognize_avro_files(job, files, whole_sample,
+                                [&](const Samples& typed) { return recognize_binary(job, files, with_rows(typed)); });
+  const Samples sample = with_rows(whole_sample);
+  if (job.source.codec != nullptr) return recognize_binary(job, files, sample);
+  std::string warning;
+  const auto noted = [&](size_t file) {
+    StatusOr<TableSample> taken = sample(file);
+    if (taken.ok() && warning.empty()) warning = binary_warning(taken->text, taken->name);
+    return taken;
+  };
+  StatusOr<SourceTable> table =
+      (job.source.format == TableFormat::kJson ? recognize_json : recognize_csv)(job, files, noted);
+  if (table.ok()) table->syntax.directories.clear();
+  if (warning.empty() || !job.rules().reports_other_format || job.source.connector().has_messages) return table;
+  // The job itself warns when it reads the input, but it starts only if the columns that it uses were found.
+  const bool starts =
+      table.ok() &&
+      (job.source.format == TableFormat::kJson || std::ranges::all_of(names_in_job(job), [&](const std::string& name) {
+         return std::ranges::any_of(table->names,
+                                    [&](const std::string& known) { return absl::EqualsIgnoreCase(known, name); });
+       }));
+  if (starts) return table;
+  return make_error(ErrorId::kInputKind, warning, {{"next", "narrow the pattern, or convert the file first"}});
 }
 }  // namespace
 
@@ -564,7 +621,11 @@ StatusOr<TableSample> take_sample(io::File& text, std::string name, uint64_t siz
 
 StatusOr<TableSample> sample_file(const std::string& path, uint64_t size, io::Directory& directory, bool decodes_rows) {
   StatusOr<std::unique_ptr<io::File>> file = directory.open(path, io::OpenMode::kRead);
-  StatusOr<TableSample> sample = file.ok() ? sample_file(*std::move(file), path, size, decodes_rows) : file.status();
+  char head[kSignatureBytes];
+  StatusOr<TableSample> sample = !file.ok() ? file.status()
+                                 : is_workbook({head, (*file)->read(0, head).value_or(io::ReadResult{}).size})
+                                     ? sample_workbook(**file, path)
+                                     : sample_file(*std::move(file), path, size, decodes_rows);
   if (sample.ok() || error_id(sample.status())) return sample;
   return make_error(ErrorId::kInputUnread, absl::StrCat("could not read ", path, ": ", sample.status().message()));
 }
@@ -618,47 +679,31 @@ bool awaits_header(const JobSpec& job, const std::vector<TableSample>& samples) 
          std::ranges::none_of(samples, has_first_row);
 }
 
-StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Samples& whole_sample) {
-  RS_CHECK(job.source.format != TableFormat::kNone, "the source is a table");
-  const auto with_rows = [&job](const Samples& samples) -> Samples {
-    return [&job, &samples](size_t file) -> StatusOr<TableSample> {
-      RS_ASSIGN_OR_RETURN(taken, samples(file));
-      return with_rows_of_changes(job.source, std::move(taken));
-    };
-  };
-  if (!avro_reading(job.source, job.rules()).empty())
-    return recognize_avro_files(job, files, whole_sample,
-                                [&](const Samples& typed) { return recognize_binary(job, files, with_rows(typed)); });
-  const Samples sample = with_rows(whole_sample);
-  if (job.source.codec != nullptr) return recognize_binary(job, files, sample);
-  std::string warning;
-  const auto noted = [&](size_t file) {
-    StatusOr<TableSample> taken = sample(file);
-    if (taken.ok() && warning.empty()) warning = binary_warning(taken->text, taken->name);
-    return taken;
-  };
-  StatusOr<SourceTable> table =
-      (job.source.format == TableFormat::kJson ? recognize_json : recognize_csv)(job, files, noted);
-  if (table.ok()) table->syntax.directories.clear();
-  if (warning.empty() || !job.rules().reports_other_format || job.source.connector().has_messages) return table;
-  // The job itself warns when it reads the input, but it starts only if the columns that it uses were found.
-  const bool starts =
-      table.ok() &&
-      (job.source.format == TableFormat::kJson || std::ranges::all_of(names_in_job(job), [&](const std::string& name) {
-         return std::ranges::any_of(table->names,
-                                    [&](const std::string& known) { return absl::EqualsIgnoreCase(known, name); });
-       }));
-  if (starts) return table;
-  return make_error(ErrorId::kInputKind, warning, {{"next", "narrow the pattern, or convert the file first"}});
+StatusOr<SourceTable> recognize_table(const JobSpec& job, size_t files, const Samples& sample) {
+  const SourceSpec& source = job.source;
+  RS_CHECK(source.format != TableFormat::kNone, "the source is a table");
+  if (!source.options.contains("filename")) return recognize_format(job, files, sample);
+  // A log changes its name when it is rotated, so a replay could give another.
+  const bool has_names =
+      source.scheme == "file" || source.scheme == "dir" || source.scheme == "hydfs" || source.scheme.ends_with("s3");
+  if (!has_names || !job.rules().has_directory_columns)
+    return make_error(ErrorId::kBadValue, "filename is not supported for " + source.scheme + ":",
+                      {{"next", "add a constant column to each source, and combine them with UNION ALL"}});
+  RS_ASSIGN_OR_RETURN(table, recognize_format(job, files, sample));
+  const std::string& column = source.options.at("filename");
+  if (std::ranges::none_of(table.names, [&](const std::string& name) { return absl::EqualsIgnoreCase(name, column); }))
+    return std::move(table);
+  return make_error(ErrorId::kBadValue, "the files have a column `" + column + "` of their own",
+                    {{"next", "choose another name: filename = 'source_file'"}});
 }
 
 void add_directory_columns(const JobSpec& job, std::span<const std::string> paths, SourceTable* table) {
   RS_CHECK(table->syntax.directories.empty(), "the columns are added once");
   const TableOptions options = typed_options(job).value_or(TableOptions());
-  if (!job.rules().has_directory_columns || options.ignores_directories) return;
+  if (!job.rules().has_directory_columns) return;
   const bool is_csv = table->format == TableFormat::kCsv;
   DataType columns = parse_schema(options.syntax.directories).value_or(DataType());
-  if (columns.children.empty()) columns = directory_schema(paths);
+  if (columns.children.empty()) columns = directory_schema(paths.first(options.ignores_directories ? 0 : paths.size()));
   std::erase_if(columns.children, [&](const DataType& column) {
     if (std::ranges::count(table->partial_names, column.name) > 0)
       table->notes.push_back("only some files have the column " + column.name +
@@ -667,10 +712,19 @@ void add_directory_columns(const JobSpec& job, std::span<const std::string> path
       return is_csv ? absl::EqualsIgnoreCase(name, column.name) : name == column.name;
     });
   });
+  if (const auto named = job.source.options.find("filename"); named != job.source.options.end()) {
+    std::erase_if(columns.children, [&](const DataType& column) { return column.name == named->second; });
+    columns.children.insert(columns.children.begin(),
+                            file_name_column(named->second, typed_file_names(job.source, paths)));
+    if (!table->sampled_types.children.empty())
+      table->sampled_types.children.push_back(
+          {.kind = DataType::Kind::kText, .name = named->second, .is_inferred = true});
+  }
   table->syntax.directories = schema_text(columns);
-  if (columns.children.empty() && paths.empty() && !is_csv && job.source.unbounded())
+  if (columns.children.empty() && paths.empty() && !is_csv && job.source.unbounded() && !options.ignores_directories)
     table->syntax.directories = kAnyDirectories;
   if (columns.children.empty()) return;
+  if (is_file_name_column(columns.children[0])) columns.children[0] = {DataType::Kind::kText, columns.children[0].name};
   table->description += "; from directories: " + names_text(member_paths(columns));
   if (table->names.empty()) return;  // Nothing was sampled, so every name is accepted.
   DataType schema = parse_schema(table->schema).value_or(DataType());

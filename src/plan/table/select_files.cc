@@ -111,7 +111,8 @@ std::vector<StageSpec> leading_filters(const JobSpec& job, size_t input) {
 }
 
 std::string file_filter_of(const JobSpec& job, size_t input, const SourceTable& table) {
-  const DataType directories = parse_schema(table.syntax.directories).value_or(DataType());
+  DataType directories = parse_schema(table.syntax.directories).value_or(DataType());
+  std::erase_if(directories.children, is_file_name_column);  // Its values go by the numbers of the files that remain.
   if (directories.children.empty() || !job.rules().has_directory_columns) return "";
   const bool is_csv = table.format == TableFormat::kCsv;
   RowBuilder builder;

@@ -11,6 +11,8 @@
 #include "base/suggest.h"
 #include "format/data_type.h"
 #include "format/table/cells.h"
+#include "format/table/directory_columns.h"
+#include "plan/table/spelled_values.h"
 
 namespace rs {
 namespace {
@@ -52,8 +54,9 @@ std::string name_in(const Named<Value> (&choices)[N], Value value) {
   return found->first;
 }
 
-// The options that only words_of() writes. Messages do not offer them.
-constexpr std::string_view kWrittenCsvOptions[] = {"order", "preamble", "fields", "notes", "sampled"},
+// The options that only words_of() and SQL write. Messages do not offer them.
+constexpr std::string_view kWrittenCsvOptions[] = {"order",   "preamble",    "fields",      "notes",
+                                                   "sampled", kSampledNulls, kSampledDates, kSampledTimes},
                            kWrittenJsonOptions[] = {"columns", "glued",   "schema", "complete",
                                                     "notes",   "sampled", "unique", "reading"};
 
@@ -83,12 +86,20 @@ bool read_directories(const std::string& value, TableOptions* to) {
   const DataType columns = parse_schema(value).value_or(DataType());
   return !columns.children.empty() && std::ranges::all_of(columns.children, [](const DataType& column) {
     using Kind = DataType::Kind;
-    return column.kind == Kind::kInt64 || column.kind == Kind::kDate || column.kind == Kind::kText;
+    return column.kind == Kind::kInt64 || column.kind == Kind::kDate || column.kind == Kind::kText ||
+           is_file_name_column(column);
   });
 }
 
 std::string cells_text(const std::vector<std::string>& cells) {
   return absl::StrJoin(cells, ",", [](std::string* out, const std::string& cell) { put_cell(cell, {}, out); });
+}
+
+// TableOptions lacks these, so whoever needs one reads its word. The result is that of read_option().
+const char* check_word_option(const std::string& name, const std::string& value) {
+  if (uint32_t lines = 0; name == "skip" && !absl::SimpleAtoi(value, &lines)) return "a number of lines";
+  if (name == "unite" && value != "always") return "always";
+  return name == "filename" && value.empty() ? "the name of a new column" : "";
 }
 
 // Returns what the option takes if `value` is none of that, else nothing.
@@ -132,15 +143,16 @@ std::string read_option(const std::string& name, const std::string& value, Table
     return "";
   }
   if (name == "header") {
+    if (value == "yes") return "";
     to->header = 0;
     return unless(value == "none" || (absl::SimpleAtoi(value, &*to->header) && to->header > 0u),
-                  "a line number, starting at 1, or none");
+                  "a line number, starting at 1, yes or none");
   }
   if (name == "columns") {
     to->columns = split_cells(value, {});
     return unless(!value.empty() && !to->columns.empty(), "comma-separated names");
   }
-  RS_CHECK(name == "decimal" || name == "offset", "the options that remain are lists");
+  if (name != "decimal" && name != "offset") return check_word_option(name, value);
   const std::vector<std::string> list = absl::StrSplit(value == "," ? "comma" : value, ',');
   for (const std::string& item : list) {
     if (name == "decimal" && !choose(kMarkNames, item, &to->decimals.emplace_back())) return "point or comma";
@@ -151,19 +163,19 @@ std::string read_option(const std::string& name, const std::string& value, Table
 }  // namespace
 
 std::span<const std::string_view> table_option_names(bool of_sink, TableFormat format) {
-  static constexpr std::string_view kOfSource[] = {"separator", "decimal", "header",     "columns", "encoding",
-                                                   "quote",     "ragged",  "offset",     "comment", "escape",
-                                                   "formulas",  "records", "directories"};
-  static constexpr std::string_view kOfSink[] = {"separator", "formulas", "keys"},
-                                    kOfJson[] = {"comment", "records", "directories"};
-  if (format == TableFormat::kJson) return std::span(kOfJson).first(of_sink ? 0 : std::size(kOfJson));
-  if (of_sink) return kOfSink;
+  static constexpr std::string_view kOfSource[] = {
+      "separator", "decimal", "header",   "columns", "encoding",    "quote",    "ragged", "offset",
+      "comment",   "escape",  "formulas", "records", "directories", "filename", "skip",   "unite"};
+  static constexpr std::string_view kOfSink[] = {"partitions", "overwrite", "separator", "formulas", "keys", "header"},
+                                    kOfJson[] = {"comment", "records", "directories", "filename"};
+  if (of_sink) return std::span(kOfSink).first(format == TableFormat::kJson ? 2 : std::size(kOfSink));
+  if (format == TableFormat::kJson) return kOfJson;
   return kOfSource;
 }
 
 bool is_released_option(std::string_view name) {
   return name != "comment" && name != "escape" && name != "formulas" && name != "records" && name != "directories" &&
-         std::ranges::count(kWrittenCsvOptions, name) == 0;
+         name != "filename" && name != "skip" && name != "unite" && std::ranges::count(kWrittenCsvOptions, name) == 0;
 }
 
 StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink, TableFormat format) {
@@ -177,8 +189,7 @@ StatusOr<TableOptions> parse_table_options(const TableWords& words, bool of_sink
                                                : std::ranges::count(kWrittenCsvOptions, name)) > 0;
     if (std::ranges::count(known, name) == 0 && !is_written) {
       const std::string near(nearest(name, known));
-      const std::string all =
-          known.empty() ? "remove it" : "its options are " + absl::StrJoin(known, ", ", absl::StreamFormatter());
+      const std::string all = "its options are " + absl::StrJoin(known, ", ", absl::StreamFormatter());
       return make_error(ErrorId::kBadValue,
                         (is_json ? "json: has no option `" : "csv: has no option `") + name + "` here",
                         {{"next", near.empty() ? all : "did you mean " + near + "?"}});

@@ -18,6 +18,7 @@
 #include "plan/bind/inputs.h"
 #include "plan/table/input_files.h"
 #include "plan/table/recognize.h"
+#include "plan/table/workbooks.h"
 #include "spark/ends/storage.h"
 
 namespace rs::spark {
@@ -117,6 +118,7 @@ Status FileSource::look_at_local_files() {
   if (found.ok()) paths_ = *found;
   if (source_.format != TableFormat::kNone || error_id(found.status()) != ErrorId::kNoInput)
     RS_RETURN_IF_ERROR(found.status());
+  RS_RETURN_IF_ERROR(check_no_workbooks(source_, paths_, context_.files));
   const SinkSpec& sink = context_.job.sink;
   if (sink.is_local_file())
     RS_RETURN_IF_ERROR(check_output(sink.path, source_, paths_, context_.options.working_directory, context_.files));
