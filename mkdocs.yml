@@ -62,6 +62,7 @@ nav:
       - connectors/tables.md
       - connectors/logs.md
       - connectors/parquet.md
+      - connectors/excel.md
       - connectors/avro-protobuf.md
       - connectors/connections.md
       - connectors/kafka.md

@@ -38,7 +38,8 @@ class Player:
         bin_folder = os.path.join(folder, ".bin")
         os.mkdir(bin_folder)
         os.symlink(binary, os.path.join(bin_folder, "rainstorm"))
-        self.environment = dict(os.environ, PATH=f"{bin_folder}:{os.environ['PATH']}", HOME=folder, LC_ALL="C")
+        self.environment = dict(os.environ, PATH=f"{bin_folder}:{os.environ['PATH']}", HOME=folder, LC_ALL="C",
+                                WORKBOOKS=os.path.join(os.path.dirname(os.path.abspath(__file__)), "workbooks"))
         for name in ("XDG_STATE_HOME", "NO_COLOR"):
             self.environment.pop(name, None)
 

@@ -8,7 +8,7 @@ from rerun_job import JOB_FILE, NEEDS_WHOLE_INPUT, LeftOut, check_success
 
 ONLY_OF_RUN = ["--no-chain", "--temp-dir", "--grace", "--on-error"]
 # Every command of a test has these variables. Any others were set for the job, and are sent with it.
-OF_THE_RUNNER = {"PATH", "HOME", "LC_ALL", "PWD", "OLDPWD", "SHLVL", "_", "JOB_RECORDS", "JOB_FOLDER"}
+OF_THE_RUNNER = {"PATH", "HOME", "LC_ALL", "PWD", "OLDPWD", "SHLVL", "_", "JOB_RECORDS", "JOB_FOLDER", "WORKBOOKS"}
 
 
 def rerun_on_cluster(cluster, job):

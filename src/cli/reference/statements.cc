@@ -12,7 +12,8 @@ ReferenceGroup script_statements() {
                   {"COPY (query) TO 'SINK' [(FORMAT csv, DELIMITER ';')]\n"
                    "COPY name TO 'SINK'",
                    "Writes rows to any sink. Each COPY is one sink of the job. The format follows from the extension "
-                   "unless FORMAT overrides it.",
+                   "unless FORMAT overrides it. Further options are HEADER, NULL, DATEFORMAT, TIMESTAMPFORMAT, "
+                   "COMPRESSION, PARTITION_BY (column, ...), WRITE_PARTITION_COLUMNS and OVERWRITE.",
                    "COPY (FROM 'teams.csv') TO 'json:-'"},
                   {"CREATE TABLE name [(column [type], ...)] FROM 'SOURCE'",
                    "Names a source. With a list, the table has only those columns. They are matched by name, and a "
@@ -59,14 +60,18 @@ ReferenceGroup table_clauses() {
       .title = "Tables",
       .entries = {
           {"FROM 'SOURCE'",
-           "Reads any source. A path gets its format from its extension: .csv, .tsv, .json, .jsonl, .ndjson, .parquet "
-           "or .avro. Any other file has the one column line. Options, verbs and programs may follow the source.",
+           "Reads any source. A path gets its format from its extension: .csv, .tsv, .json, .jsonl, .ndjson, .parquet, "
+           ".avro or .xlsx. Any other file has the one column line. Options, verbs and programs may follow the source.",
            "SELECT count(*) FROM 'file:nginx.log | parse combined'\n"
            "WHERE status = 500"},
-          {"read_csv('PATH'), read_json('PATH'), read_parquet('PATH')",
-           "Read a source in this format. No verb or program can follow the path, so use them for a name that comes "
-           "from elsewhere.",
-           "SELECT count(*) FROM read_csv('sales.csv')"},
+          {"read_csv('PATH' [, OPTION = VALUE, ...])\n"
+           "read_json(...), read_parquet(...), read_xlsx(...)",
+           "Read a path or a list of paths in this format, with DuckDB's options, such as header, delim, columns, "
+           "types, "
+           "nullstr, dateformat, filename, union_by_name and sheet. No verb or program can follow the path, so use "
+           "them "
+           "for a name that comes from elsewhere.",
+           "SELECT count(*) FROM read_csv('sales.csv', header = true)"},
           {"VALUES (a, b), ...", "Makes a table of up to 1,000 constant rows.",
            "SELECT sum(n) FROM (VALUES (1), (2)) AS v(n)"},
           {"range(n), generate_series(a, b)", "Make a table of the whole numbers below n, or from a to b.",

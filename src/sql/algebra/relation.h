@@ -35,11 +35,14 @@ struct PinnedLookup {
 
 // A string after FROM, with what is known about its rows.
 struct Source {
-  std::string job;                 // The one-liner of `pipeline`, which identifies the source.
-  PipelineTree pipeline = {};      // Its sources have no tables.
-  std::vector<std::string> names;  // Of its columns, or of the members that its sampled records have.
-  DataType columns = {};           // A kStruct with the types that are known, by the same names.
-  bool has_cells = false;          // It is CSV, whose values are all spelled as text.
+  std::string job;                    // The one-liner of `pipeline`, which identifies the source.
+  PipelineTree pipeline = {};         // Its sources have no tables.
+  std::vector<std::string> names;     // Of its columns, or of the members that its sampled records have.
+  DataType columns = {};              // A kStruct with the types that are known, by the same names.
+  bool has_cells = false;             // It is CSV, whose values are all spelled as text.
+  bool has_numbered_columns = false;  // It is CSV that has neither a header nor names from the job.
+  bool exceeds_sample = false;        // Its files have more bytes than the sample of one.
+  size_t path_columns = 0;            // So many of the last names are columns that the paths of its files give.
   // For each name that the header repeats or that was made for a repetition: the number of its column, from 1.
   std::map<std::string, size_t> repeated_names = {};
   size_t once_sorted_names = 0;                 // Release 0.4.0 had so many of the first names in alphabetical order.

@@ -182,19 +182,18 @@ Table Binder::table_names(uint32_t at) {
 void Binder::add_sink(const Statement& statement) {
   // Different results are never joined, so each can have a view's own columns.
   const std::vector<Definition> unused = definitions_;
-  const Table table = statement.lists_tables ? table_names(statement.at) : query(*statement.definition.query, nullptr);
+  Table table = statement.lists_tables ? table_names(statement.at) : query(*statement.definition.query, nullptr);
   definitions_ = unused;
-  Sink sink{.relation = table.relation,
-            .at = statement.kind == Statement::Kind::kCopy ? statement.text.at : statement.at};
+  Sink sink{.at = statement.kind == Statement::Kind::kCopy ? statement.text.at : statement.at};
   if (statement.kind == Statement::Kind::kCopy) {
-    StatusOr<SinkSpec> spec = describe_sink(statement.text.text, statement.options);
-    if (!spec.ok()) return builder_.fail(statement.text.at, spec.status());
-    sink.spec = *std::move(spec);
+    sink.spec = copy_sink(statement, &table);
+    if (builder_.failed()) return;
     sink.keeps_types = sink.spec.json && builder_.rules->has_column_types;
     sink.has_schema = sink.keeps_types && (sink.spec.codec != nullptr || sink.spec.is_external());
   }
   if (prints_records_ && !statement.explains && sink.text().empty())
     sink.keeps_types = builder_.rules->has_column_types;
+  sink.relation = table.relation;
   if (passes_whole_rows(*table.relation, sink.keeps_types))
     sink.whole_table = table;
   else

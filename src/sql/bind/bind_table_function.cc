@@ -40,20 +40,18 @@ Table Binder::table_function(const TableReference& function, Block* outer) {
       block.table.columns.push_back({function.left->name.text, {builder_.facts(bound.column).name}, bound});
     return std::move(block.table);
   }
-  if (!function.options.empty())
-    builder_.fail(function.options[0].name.at, "`" + name + "` takes no named arguments",
-                  name.starts_with("read_") ? "write the source with its options: FROM 'csv:a.txt separator=tab'" : "");
-  if (function.arguments.size() == 1 && function.arguments[0].kind == Syntax::Kind::kLiteral)
-    if (const std::string format = format_of_reader(name); !format.empty())
-      return source({.text = function.arguments[0].text, .format = format}, function.arguments[0].at);
+  if (const std::string format = format_of_reader(name); !format.empty()) return reader(function, format);
+  if (!function.options.empty() && !name.starts_with("read_"))
+    builder_.fail(function.options[0].name.at, "`" + name + "` takes no named arguments", "");
   if (name == "range" || name == "generate_series") return range(function, outer);
   Block block{.outer = outer, .table = {builder_.range(1)}, .clause = "FROM"};
   if (name != "unnest") {
     if (const std::string_view advice = advice_for_function(name); !advice.empty())
       builder_.fail(function.name.at, "the table function `" + name + "` is not supported", advice);
     builder_.fail(function.name.at, "the table function `" + name + "` is not supported",
-                  name.starts_with("read_") ? "write the source itself: FROM 'csv:a.txt separator=tab'"
-                                            : "there are unnest, range, generate_series, tumble, hop and session");
+                  name.starts_with("read_")
+                      ? "there are read_csv, read_json, read_parquet and read_xlsx; FROM 'file:PATH' gives lines"
+                      : "there are unnest, range, generate_series, tumble, hop and session");
     return std::move(block.table);
   }
   std::vector<NamedColumn> elements = unnest_columns(function, &block);

@@ -138,6 +138,10 @@ class Binder {
   std::vector<Expr> time_window(const TableReference& function, Block* block);
   std::string window_length(const Syntax& length, int64_t* micros);
 
+  // These are defined in bind_reader.cc and bind_copy.cc.
+  Table reader(const TableReference& function, const std::string& format);
+  SinkSpec copy_sink(const Statement& copy, Table* table);  // It may add a projection to the table.
+
   // These are defined in bind_expression.cc.
   Expr expression(const Syntax& tree, Block* block);  // Before grouping has been applied.
   Expr value(const Syntax& tree, Block* block);

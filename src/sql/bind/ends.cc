@@ -21,7 +21,7 @@
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/syntax/spelling.h"
-#include "rows/expr/caret.h"
+#include "plan/table/recognize.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/convert.h"
 #include "sql/released/untyped_functions.h"
@@ -36,8 +36,8 @@ constexpr uint64_t kMostScannedLookupRows = 2'000'000;   // One thread reads the
 // Returns "csv:" and the like, or nothing for any other extension.
 std::string format_of_path(std::string path) {
   constexpr std::pair<std::string_view, const char*> kFormats[] = {
-      {".csv", "csv:"},     {".tsv", "csv:"},         {".json", "json:"}, {".jsonl", "json:"},
-      {".ndjson", "json:"}, {".parquet", "parquet:"}, {".avro", "avro:"}};
+      {".csv", "csv:"},         {".tsv", "csv:"},   {".json", "json:"}, {".jsonl", "json:"}, {".ndjson", "json:"},
+      {".parquet", "parquet:"}, {".avro", "avro:"}, {".xlsx", "xlsx:"}, {".xlsm", "xlsx:"}};
   absl::AsciiStrToLower(&path);
   for (const std::string_view compression : {".gz", ".zst"})
     if (path.ends_with(compression)) path.resize(path.size() - compression.size());
@@ -110,6 +110,27 @@ StatusOr<JobSpec> job_of_string(const SourceString& string, io::Directory* files
   return job;
 }
 
+// Returns the one source that reads all paths of a reader with its options.
+StatusOr<JobSpec> job_of_paths(const SourceString& string, io::Directory* files) {
+  RS_ASSIGN_OR_RETURN(job, job_of_string(string, files));
+  SourceSpec& source = job.source;
+  for (const std::string& text : string.further_texts) {
+    RS_ASSIGN_OR_RETURN(next, job_of_string({.text = text, .format = string.format}, files));
+    const SourceSpec& other = next.source;
+    if (source.connector().names != SourceConnector::Names::kSeveral || other.scheme != source.scheme ||
+        other.format != source.format || other.codec != source.codec || other.options != source.options ||
+        other.settings != source.settings || !next.sink.is_stdout() || next.sink.is_table())
+      return make_error(ErrorId::kQuery, "a list can only have plain paths of one kind: local files, tail: or hydfs:",
+                        {{"next", "use a pattern, or read each source by itself and write UNION ALL BY NAME"}});
+    source.paths.insert(source.paths.end(), other.paths.begin(), other.paths.end());
+  }
+  if (string.options.empty()) return std::move(job);
+  for (const auto& [name, value] : string.options)
+    if (!source.options.emplace(name, value).second)
+      return make_error(ErrorId::kQuery, "the path sets " + name + "= too", {{"next", "remove one of them"}});
+  return parse_job(one_line(job));  // The parser checks the options.
+}
+
 // Whoever wrote stages into the argument of a reader learns where they belong.
 Status with_advice_on_stages(const Status& error, const SourceString& string) {
   if (error_id(error) != ErrorId::kNoInput || string.format.empty() || string.text.find('|') == std::string::npos)
@@ -180,6 +201,9 @@ void describe_columns(const JobSpec& job, const LogicalPlan& plan, bool was_sort
   }
   if (has_sample && job.stages.empty()) source->sampled_paths = table->names;
   if (!table || !job.stages.empty()) return;
+  source->path_columns = parse_schema(table->syntax.directories).value_or(DataType()).children.size();
+  source->has_numbered_columns = table->format == TableFormat::kCsv && !table->has_header &&
+                                 !table->syntax.has_fields && !job.source.options.contains("columns");
   for (size_t i = 0; i < std::min(table->decimals.size(), table->names.size()); ++i)
     if (table->decimals[i] == DecimalMark::kPoint || table->decimals[i] == DecimalMark::kComma)
       source->names_with_marks.insert(distinct.size() == table->names.size() ? distinct[i] : table->names[i]);
@@ -259,7 +283,7 @@ void offer_lookup(const JobSpec& job, const SourceSize& size, const InspectSourc
   // The size of a pipe is given as 1 or 0.
   if (job.source.scheme != "file" || !job.stages.empty() || job.reads_stdin() || source->has_changes ||
       job.source.paths.size() != 1 || job.source.paths[0].glob || size.bytes <= 1 ||
-      lower.size() < source->names.size())
+      lower.size() < source->names.size() || job.source.options.contains("filename"))
     return;
   const bool is_csv = source->job.starts_with("csv:") && size.bytes <= kLargestLookupFileBytes;
   const bool is_parquet = job.source.codec == &kParquetCodec && rules.uses_statistics && size.most_lookup_bytes > 0 &&
@@ -278,6 +302,7 @@ void offer_lookup(const JobSpec& job, const SourceSize& size, const InspectSourc
 }  // namespace
 
 std::string format_of_reader(const std::string& function) {
+  if (function == "parquet_scan") return "parquet:";
   const std::string format = function.substr(0, function.rfind("_auto"));
   return format.starts_with("read_") ? format_of_path("." + format.substr(format.find('_') + 1)) : "";
 }
@@ -285,7 +310,7 @@ std::string format_of_reader(const std::string& function) {
 StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access, const Rules& rules) {
   const InspectSource& inspect = access.inspect;
   const std::vector<std::string>& primary_key = string.primary_key;
-  RS_ASSIGN_OR_RETURN(job, job_of_string(string, access.files));
+  RS_ASSIGN_OR_RETURN(job, job_of_paths(string, access.files));
   if (!job.sink.is_stdout() || job.sink.is_table())
     return make_error(ErrorId::kQuery, "a source cannot have a sink", {{"next", "write COPY (SELECT ...) TO 'SINK'"}});
   if (!primary_key.empty() && job.source.settings.contains("changes") && !job.source.connector().gives_rows)
@@ -304,6 +329,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
                       {{"next", "write GROUP BY"}});
   describe_columns(job, plan, size.was_sorted, &source);
   describe_types(job, access, rules, &source);
+  source.exceeds_sample = size.bytes > kSampleBytes || source.is_live;
   source.has_windows = plan.sink().output.windowed;
   source.has_changes =
       !plan.sink().output.only_appends() || has_changes(job.source) || std::ranges::any_of(job.joined, has_changes);
@@ -319,21 +345,10 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
   return source;
 }
 
-StatusOr<SinkSpec> describe_sink(const std::string& text, const std::vector<std::pair<Name, std::string>>& options) {
-  std::string format, settings;
-  for (const auto& [name, value] : options) {
-    const std::string lower = absl::AsciiStrToLower(value);
-    if (name.text == "format" && !format_of_path("." + lower).empty())
-      format = format_of_path("." + lower);
-    else if (name.text == "delimiter")
-      settings += " separator=" + (value == "\t" || value == "\\t" ? "tab" : quote_word(value));
-    else if (name.text != "header" || lower != "true")
-      return rows::expression_error(name.at, "this option of COPY is not supported",
-                                    "write FORMAT csv, json, parquet or avro, or give the sink its own options");
-  }
+StatusOr<SinkSpec> describe_sink(const std::string& text, const std::string& format) {
   const std::string trimmed(text == "/dev/stdout" ? "-" : absl::StripAsciiWhitespace(text));
   const bool is_tsv = trimmed.ends_with(".tsv") || trimmed.ends_with(".tsv.gz") || trimmed.ends_with(".tsv.zst");
-  if (settings.empty() && is_tsv && !has_known_scheme(trimmed)) settings = " separator=tab";
+  const std::string settings = is_tsv && !has_known_scheme(trimmed) ? " separator=tab" : "";
   const std::string typed = with_format(trimmed, format) + settings;
   constexpr std::string_view kBefore = "stdin: > ";
   StatusOr<JobSpec> job = parse_job(std::string(kBefore) + typed);

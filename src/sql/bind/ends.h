@@ -24,7 +24,9 @@ struct SourceString {
   std::string text;
   const JobSpec* job = nullptr;  // It stands for the text if the user has not typed that into the script.
   std::string format = {};       // Of the read_csv() or the like whose argument it is. It then never has stages.
-  std::vector<std::string> primary_key = {};  // It becomes the key= of a source with changes=.
+  std::vector<std::string> primary_key = {};    // It becomes the key= of a source with changes=.
+  std::vector<std::string> further_texts = {};  // Of a reader that has a list of files.
+  TableWords options = {};                      // Those that the options of a reader stand for.
   auto operator<=>(const SourceString&) const = default;
 };
 
@@ -32,6 +34,6 @@ struct SourceString {
 StatusOr<Source> describe_source(const SourceString& string, const SourceAccess& access, const Rules& rules);
 // Returns the format of DuckDB's read_csv(path) and its kin, or nothing for any other function.
 std::string format_of_reader(const std::string& function);
-// `text` is the string after TO, and `options` are those of COPY.
-StatusOr<SinkSpec> describe_sink(const std::string& text, const std::vector<std::pair<Name, std::string>>& options);
+// `text` is the string after TO. Unless `format` is empty, it is used instead of the extension's.
+StatusOr<SinkSpec> describe_sink(const std::string& text, const std::string& format);
 }  // namespace rs::sql

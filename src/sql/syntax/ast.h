@@ -138,7 +138,7 @@ struct Statement {
   std::vector<ColumnDefinition> columns = {};
   std::vector<std::string> primary_key = {};
   std::optional<NamedValue> watermark = {};
-  std::vector<std::pair<Name, std::string>> options = {};  // Of COPY.
+  std::vector<NamedValue> options = {};  // Of COPY. A value is a text, or a list of texts.
 };
 
 struct Script {
@@ -149,6 +149,7 @@ struct Script {
 
 // Every error has an offset (rows/expr/caret.h).
 StatusOr<Script> parse_script(std::string_view text, const Parameters& parameters = {});
+StatusOr<DataType> parse_type_name(std::string_view text);  // Such as DECIMAL(10, 2).
 inline bool is_call_of(const Syntax& tree, std::string_view name) {
   return tree.kind == Syntax::Kind::kCall && tree.text == name;
 }

@@ -154,7 +154,8 @@ void ScriptParser::function_arguments(TableReference* function) {
     has_more = accept(",");
   }
   for (; has_more; has_more = accept(",")) {
-    if (token_.kind != rows::Lexeme::Kind::kName || peek().keyword != "=>") {
+    const std::string sign = token_.kind == rows::Lexeme::Kind::kName ? peek().keyword : "";
+    if (sign != "=>" && sign != ":=" && (sign != "=" || function->arguments.empty() || function->left != nullptr)) {
       function->arguments.push_back(expression());
       continue;
     }

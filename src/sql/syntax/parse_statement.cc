@@ -142,21 +142,37 @@ void ScriptParser::copy(Statement* statement) {
   expect("to", kForm);
   statement->text = quoted_text("a sink", kForm);
   accept("with");
-  if (at("csv")) {  // This is the older form of PostgreSQL.
-    statement->options.emplace_back(Name{"format", token_.begin}, "csv");
-    advance();
-    accept("header");
-  }
+  while (at_any({"csv", "header", "delimiter", "null", "quote", "escape"}))  // This is the older form of PostgreSQL.
+    statement->options.push_back(copy_option(false));
   const uint32_t opened = token_.begin;
   if (!accept("(")) return;
-  do {
-    Name option = identifier("an option");
-    absl::AsciiStrToLower(&option.text);
-    const bool has_value = !at_any({",", ")"});
-    statement->options.emplace_back(std::move(option), has_value ? token_.text : "true");
-    if (has_value) advance();
-  } while (accept(","));
+  do statement->options.push_back(copy_option(true));
+  while (accept(","));
   close(opened);
+}
+
+NamedValue ScriptParser::copy_option(bool is_enclosed) {
+  Name option = identifier("an option");
+  absl::AsciiStrToLower(&option.text);
+  if (!is_enclosed && option.text == "csv")
+    return {{"format", option.at}, literal(rows::Type::kText, "csv", option.at)};
+  if (is_enclosed ? at_any({",", ")"}) : option.text == "header")
+    return {option, literal(rows::Type::kText, "true", option.at)};
+  if (!accept("as")) accept("=");
+  const auto word = [this] {
+    const rows::Lexeme taken = token_;
+    if (taken.kind == rows::Lexeme::Kind::kSign && !at("*")) fail_expected("a value", "put text in single quotes");
+    advance();
+    return literal(rows::Type::kText, taken.text, taken.begin);
+  };
+  const uint32_t opened = token_.begin;
+  if (at("[") || at("{")) return {std::move(option), expression()};
+  if (!accept("(")) return {std::move(option), word()};
+  std::vector<Syntax> words;
+  do words.push_back(word());
+  while (accept(","));
+  close(opened);
+  return {std::move(option), call("list_value", opened, std::move(words))};
 }
 
 void ScriptParser::setting(Statement* statement) {

@@ -90,6 +90,16 @@ Syntax ScriptParser::cast(std::string_view verb, Syntax value, uint32_t sign) {
   return result;
 }
 
+StatusOr<DataType> ScriptParser::type_name() {
+  std::vector<Syntax> digits;
+  DataType type = data_type(&digits);
+  if (token_.kind != rows::Lexeme::Kind::kEnd) fail_expected("the end of the type", "");
+  RS_RETURN_IF_ERROR(error_);
+  return type;
+}
+
+StatusOr<DataType> parse_type_name(std::string_view text) { return ScriptParser(text).type_name(); }
+
 // An interval has a syntax of its own.
 bool ScriptParser::at_typed_literal() const {
   if (type_named(token_.keyword) == nullptr || at("interval")) return false;

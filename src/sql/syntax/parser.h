@@ -19,6 +19,7 @@ class ScriptParser final : public rows::SyntaxParser {
   ScriptParser(std::string_view text, const Parameters& parameters)
       : SyntaxParser(text, rows::Dialect::kSql), parameters_(parameters) {}
   StatusOr<Script> script();
+  StatusOr<DataType> type_name();
 
  private:
   struct Macro {
@@ -40,6 +41,7 @@ class ScriptParser final : public rows::SyntaxParser {
   void create(Statement* statement);
   void table_element(Statement* table);
   void copy(Statement* statement);
+  NamedValue copy_option(bool is_enclosed);
   void setting(Statement* statement);
 
   // These are defined in parse_query.cc.
