@@ -19,9 +19,14 @@ class JobFailed(Exception):
     pass
 
 
+def hashable(value: object) -> object:
+    """Returns a list or an object as its text in JSON."""
+    return json.dumps(value, separators=(",", ":"), ensure_ascii=False) if isinstance(value, list | dict) else value
+
+
 def weighted_rows(path: Path) -> list[tuple[Row, int]]:
     text = path.read_text(encoding="utf-8") if path.exists() else ""
-    rows = (tuple(json.loads(line).values()) for line in text.split("\n")[:-1])
+    rows = (tuple(map(hashable, json.loads(line).values())) for line in text.split("\n")[:-1])
     return [(row[:-1], row[-1]) for row in rows]
 
 

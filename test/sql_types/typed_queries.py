@@ -68,6 +68,8 @@ UNCOMPARED_FUNCTIONS = {
     "asin", "acos", "cot", "sinh", "cosh", "exp", "sqrt", "ln", "log10", "log2", "pow", "hamming", "chr", "repeat", "make_date",
     "make_timestamp", "to_timestamp", "geomean", "jaccard", "lpad", "rpad",  # Random arguments are mostly out of their range.
     "first", "last", "arg_min", "arg_max", "mode", "list",  # Ties and the order of the rows decide their results.
+    "max",  # The entry is that of max(x, n), whose n is a constant.
+    "count_if",  # If no condition is known, DuckDB gives null and not 0.
     "approx_distinct", "count_distinct", "bit_count",  # They depend on the algorithm, or on the width of the type.
 }
 MORE_FORMS = {"int": ["{int} & {int}", "{int} | {int}", "~{int}", "{int} >> 1", "year(age({date}, {date}))", "day(age({time}, {time}))",
@@ -84,6 +86,7 @@ def add_function_forms(entries: list[Entry]) -> None:
     """Adds a form for each function of the binary's table that takes and gives the kinds of the generator."""
     for kind, forms in MORE_FORMS.items():
         FORMS[kind] += forms
+    AGGREGATES.setdefault("list", []).extend(["max({int}, 2)", "min({int}, 3)"])
     for entry in entries:
         kinds = [KINDS_OF_TYPES.get(name, "") for name in (entry.result_type, *entry.required_types)]
         if all(kinds) and re.fullmatch(r"\w+", entry.name) and entry.name not in UNCOMPARED_FUNCTIONS:

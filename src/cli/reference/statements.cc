@@ -26,6 +26,14 @@ ReferenceGroup script_statements() {
                    "Names a query for the later statements. Nothing is stored under that name.",
                    "CREATE VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
                    "SELECT count(*) FROM big"},
+                  {"CREATE MACRO name(a, b := default) AS expression\n"
+                   "CREATE MACRO name(a) AS TABLE query",
+                   "Names an expression or a query with parameters, for the later statements.",
+                   "CREATE MACRO gross(x, tax := 0.25) AS x * (1 + tax);\n"
+                   "SELECT gross(100)"},
+                  {"SUMMARIZE 'SOURCE' | name | query",
+                   "Lists the range, the mean, the quartiles and the share of nulls of each column.",
+                   "SELECT column_name, min, max FROM (SUMMARIZE 'sales.csv')"},
                   {"DESCRIBE 'SOURCE' | name | query",
                    "Lists the columns and their types. It can also stand in parentheses after FROM.",
                    "SELECT column_name, column_type FROM (DESCRIBE 'teams.csv')"},
@@ -47,6 +55,8 @@ ReferenceGroup script_statements() {
                    "nulls_last_on_asc_first_on_desc (as in PostgreSQL) and nulls_first_on_asc_last_on_desc.",
                    "SET default_null_order = 'nulls_first';\n"
                    "SELECT path FROM 'events.jsonl' ORDER BY msg, ts LIMIT 1"},
+                  {"SET max_recursion_rounds = N", "Lets WITH RECURSIVE take N rounds instead of 10,000.",
+                   "SET max_recursion_rounds = 50000; SELECT 1"},
                   {"SET enable_optimizer = false",
                    "Runs the script as it is written: filters and joins stay in their places, and unused columns are "
                    "computed. Use it to check whether a wrong answer comes from the optimizer.",
@@ -67,18 +77,26 @@ ReferenceGroup table_clauses() {
           {"read_csv('PATH' [, OPTION = VALUE, ...])\n"
            "read_json(...), read_parquet(...), read_xlsx(...)",
            "Read a path or a list of paths in this format, with DuckDB's options, such as header, delim, columns, "
-           "types, "
-           "nullstr, dateformat, filename, union_by_name and sheet. No verb or program can follow the path, so use "
-           "them "
-           "for a name that comes from elsewhere.",
+           "types, nullstr, dateformat, filename, union_by_name and sheet. No verb or program can follow the path, so "
+           "use them for a name that comes from elsewhere.",
            "SELECT count(*) FROM read_csv('sales.csv', header = true)"},
           {"VALUES (a, b), ...", "Makes a table of up to 1,000 constant rows.",
            "SELECT sum(n) FROM (VALUES (1), (2)) AS v(n)"},
-          {"range(n), generate_series(a, b)", "Make a table of the whole numbers below n, or from a to b.",
+          {"range(n), generate_series(a, b[, step])",
+           "Make a table of the whole numbers below n, or from a to b. With an interval as the step, a and b are "
+           "times.",
            "SELECT sum(n) FROM generate_series(1, 4) AS s(n)"},
-          {"UNNEST(array) AS u(x)", "Makes a row for each element. It can also stand in the select list.",
+          {"UNNEST(array) AS u(x)",
+           "Makes a row for each element. It can also stand in the select list, where it makes a column of each member "
+           "of a struct.",
            "SELECT count(*) FROM 'events.jsonl', UNNEST(tags) AS u(tag)\n"
            "WHERE tag = 'slow'"},
+          {"PIVOT table ON column [IN (values)] USING aggregate [GROUP BY keys]",
+           "Makes a column for each value. Live input needs IN.",
+           "PIVOT 'sales.csv' ON product IN ('boots') USING count(*)\n"
+           "GROUP BY city ORDER BY city"},
+          {"UNPIVOT table ON columns [INTO NAME a VALUE b]", "Makes a row for each of these columns that is not null.",
+           "UNPIVOT (SELECT 3 AS jan, 4 AS feb) ON jan, feb"},
           {"a [INNER | LEFT | RIGHT | FULL | SEMI | ANTI] JOIN b ON condition\n"
            "a JOIN b USING (column), a NATURAL JOIN b, a CROSS JOIN b",
            "Pairs the rows of two tables. With LATERAL, a subquery can use the columns of the tables before it.",
@@ -101,6 +119,8 @@ ReferenceGroup query_clauses() {
            "ORDER BY city, amount DESC"},
           {"SELECT * EXCLUDE (column) REPLACE (expression AS column)", "Selects all columns with these exceptions.",
            "SELECT * EXCLUDE (path) REPLACE (upper(team) AS team) FROM 'teams.csv'"},
+          {"COLUMNS(* | 'pattern' | [names] | lambda)", "Repeats the expression around it for each of these columns.",
+           "SELECT max(COLUMNS('city|amount')) FROM 'sales.csv'"},
           {"WHERE condition", "Keeps the rows for which the condition is true. It can use an alias of the select list.",
            "SELECT ms // 100 AS tenths FROM 'events.jsonl' WHERE tenths > 9"},
           {"GROUP BY keys | ALL [HAVING condition]",
@@ -124,6 +144,10 @@ ReferenceGroup query_clauses() {
           {"WITH name AS (query) ...", "Names a query within a statement.",
            "WITH slow AS (FROM 'events.jsonl' WHERE ms > 500)\n"
            "SELECT count(*) FROM slow"},
+          {"WITH RECURSIVE name AS (start UNION [ALL] step) ...",
+           "Repeats the step on the rows of its last round until it finds none. The input must be finite.",
+           "WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT n * 2 FROM t WHERE n < 8)\n"
+           "SELECT sum(n) FROM t"},
           {"query UNION [ALL] [BY NAME] query\n"
            "query INTERSECT [ALL] query\n"
            "query EXCEPT [ALL] query",

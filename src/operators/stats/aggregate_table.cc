@@ -84,7 +84,8 @@ constexpr AggregateMethod kRanks = {Result::kQuantile, false, stats::make_quanti
                                     weighted::make_group_quantile};
 constexpr AggregateMethod kSorted = {Result::kOneValue, false, stats::make_exact_quantile};
 constexpr AggregateMethod kPlaced = {Result::kOneValue, true, stats::make_ordered_values, over::make_frame_values};
-constexpr AggregateMethod kListed = {Result::kAllValues, true, stats::make_ordered_values, over::make_frame_values};
+constexpr AggregateMethod kListed = {Result::kAllValues, true, stats::make_ordered_values, over::make_frame_values,
+                                     weighted::make_group_list};
 
 constexpr AggregateFunction kTable[] = {
     {{}, kCountRows, 10, kValue, fixed_type<TypeKind::kInt64>, kCounter},  // A frame gives it only the rows that count.

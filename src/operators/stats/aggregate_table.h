@@ -39,13 +39,13 @@ struct AggregateArguments {
 struct AggregateMethod {
   enum class Result : uint8_t { kCount, kArithmetic, kQuantile, kOneValue, kAllValues };
   Result result = Result::kCount;
-  bool follows_order = false;  // The result depends on the order of the rows, so rows that change are refused.
+  bool follows_order = false;  // The result depends on the order of the rows, which rows that change lack.
   // Adds rows and merges states, for groups and windows.
   std::unique_ptr<stats::Aggregate> (*for_groups)(const Aggregation& aggregation) = nullptr;
   // Adds rows and removes the oldest. The call must outlive the result.
   std::unique_ptr<over::FrameAggregate> (*for_frames)(const over::WindowCall& call, Scratch* scratch) = nullptr;
-  // Adds rows and removes any. It is null if follows_order, or if there are no frames either. `number` is unique within
-  // the stage.
+  // Adds rows and removes any. It is null for first and last, and if there are no frames either. `number` is unique
+  // within the stage.
   std::unique_ptr<weighted::GroupAggregate> (*for_weights)(const Aggregation& aggregation, size_t number,
                                                            weighted::GroupRows* rows) = nullptr;
 };

@@ -206,8 +206,9 @@ void check_all_ways(std::string_view name, const AggregateFunction& function, co
   check("windows", in_windows(column, call, &other));
   const bool sees_nulls = function.method.follows_order && function.gives(AggregateMethod::Result::kOneValue);
   check("frames", in_frames(column, sees_nulls ? call + " ignore nulls" : call, &other));
-  ASSERT_EQ(function.method.for_weights == nullptr, function.method.follows_order);
-  if (function.method.for_weights != nullptr) check("weights", on_weights(column, call, &other));
+  ASSERT_EQ(function.method.for_weights == nullptr, sees_nulls);
+  // A list of changing rows is sorted, which test/jobs/changes.test checks.
+  if (!function.method.follows_order) check("weights", on_weights(column, call, &other));
 
   // The quantiles of decimals are computed in doubles, so SQL has to convert them to their type.
   const DataType argument = parse_data_type(column.type).value(), type = aggregate_result_type(name, {&argument, 1});

@@ -21,12 +21,24 @@ class AggregateWithRows : public GroupAggregate {
 
  protected:
   std::string& new_row() { return row_.assign(prefix_); }
+  // Completes row_, which has the rank of the value so far, with the typed value and the size of that, and adds it.
+  bool add_ranked(const Value& value, int64_t weight) {
+    const size_t rank_bytes = row_.size();
+    rows::put_typed(value, &row_);
+    put_fixed(&row_, static_cast<uint32_t>(row_.size() - rank_bytes));
+    return rows_.add(row_, weight) >= 0;
+  }
+  static std::string_view typed_value_of(std::string_view row) {
+    const auto bytes = ByteReader(row.substr(row.size() - sizeof(uint32_t))).fixed<uint32_t>();
+    row.remove_suffix(sizeof bytes);
+    RS_CHECK(bytes < row.size(), "the row ends with its value");
+    return row.substr(row.size() - bytes);
+  }
 
   GroupRows& rows_;
   std::string prefix_, row_;
 };
 
-// A row is the rank of a value, the typed value, and the size of that.
 class GroupExtreme final : public AggregateWithRows {
  public:
   GroupExtreme(AggregateKind kind, size_t number, GroupRows* rows)
@@ -42,22 +54,46 @@ class GroupExtreme final : public AggregateWithRows {
     if (value.is_null()) return true;
     rows::put_order_key(has_order_ ? order : value, is_greatest_, &new_row());
     stats::end_extreme_rank(value, has_order_, &row_);
-    const size_t rank_bytes = row_.size();
-    rows::put_typed(value, &row_);
-    put_fixed(&row_, static_cast<uint32_t>(row_.size() - rank_bytes));
-    return rows_.add(row_, weight) >= 0;
+    return add_ranked(value, weight);
   }
   std::optional<Value> result(rows::Arena* arena) override {
-    std::string_view row = rows_.seek(prefix_).row();
+    const std::string_view row = rows_.seek(prefix_).row();
     if (!row.starts_with(prefix_)) return Value();
-    const auto bytes = ByteReader(row.substr(row.size() - sizeof(uint32_t))).fixed<uint32_t>();
-    row.remove_suffix(sizeof bytes);
-    RS_CHECK(bytes < row.size(), "the row ends with its value");
-    return rows::read_typed(arena->copy(row.substr(row.size() - bytes)), arena).value_or(Value());
+    return rows::read_typed(arena->copy(typed_value_of(row)), arena).value_or(Value());
   }
 
  private:
   const bool is_greatest_, has_order_;
+};
+
+// Rows that change have no order, so the list has the least values in ascending order.
+class GroupList final : public AggregateWithRows {
+ public:
+  GroupList(const Aggregation& spec, size_t number, GroupRows* rows) : AggregateWithRows(number, rows), spec_(spec) {}
+
+  void read(ByteReader&) override {}
+  void write(std::string*) const override {}
+  bool add(const Value& value, const Value&, int64_t weight, rows::Arena*) override {
+    if (rows::is_missing(value)) return true;
+    rows::put_order_key(value, false, &new_row());
+    return add_ranked(value, weight);
+  }
+  std::optional<Value> result(rows::Arena* arena) override {
+    std::vector<std::string_view> values;
+    size_t bytes = 0;
+    const auto has_room = [&] { return values.size() < spec_.limit && bytes < stats::kListBytes; };
+    for (OrderedStore::Cursor& at = rows_.seek(prefix_); has_room() && at.row().starts_with(prefix_); at.next()) {
+      const std::string_view typed = arena->copy(typed_value_of(at.row()));
+      for (int64_t copies = at.count(); copies > 0 && has_room(); --copies, bytes += typed.size())
+        values.push_back(typed);
+    }
+    if (values.empty()) return Value();
+    return stats::list_result(
+        spec_.kind, spec_.separator, values.size(), [&](size_t i) { return values[i]; }, arena);
+  }
+
+ private:
+  const Aggregation& spec_;
 };
 
 class GroupDistinct final : public AggregateWithRows {
@@ -133,6 +169,9 @@ class GroupQuantile final : public AggregateWithRows {
 
 std::unique_ptr<GroupAggregate> make_group_extreme(const Aggregation& aggregation, size_t number, GroupRows* rows) {
   return std::make_unique<GroupExtreme>(aggregation.kind, number, rows);
+}
+std::unique_ptr<GroupAggregate> make_group_list(const Aggregation& aggregation, size_t number, GroupRows* rows) {
+  return std::make_unique<GroupList>(aggregation, number, rows);
 }
 std::unique_ptr<GroupAggregate> make_group_distinct(const Aggregation&, size_t number, GroupRows* rows) {
   return std::make_unique<GroupDistinct>(number, rows);

@@ -53,6 +53,7 @@ class RemovingGroup final : public GroupAggregate {
 
 // See AggregateMethod::for_weights.
 std::unique_ptr<GroupAggregate> make_group_extreme(const Aggregation& aggregation, size_t number, GroupRows* rows);
+std::unique_ptr<GroupAggregate> make_group_list(const Aggregation& aggregation, size_t number, GroupRows* rows);
 std::unique_ptr<GroupAggregate> make_group_distinct(const Aggregation& aggregation, size_t number, GroupRows* rows);
 std::unique_ptr<GroupAggregate> make_group_quantile(const Aggregation& aggregation, size_t number, GroupRows* rows);
 }  // namespace rs::weighted

@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/fields.h"
 #include "base/variants.h"
+#include "operators/stats/aggregate_table.h"
 #include "operators/stats/results.h"
 
 namespace rs::weighted {
@@ -75,9 +76,11 @@ VerbPtr finish_keyed_rows(Spec spec, RowBuilder* rows) {
 
 StatusOr<VerbPtr> plan_stats(StatsSpec stats, std::vector<RowColumn> columns, RowBuilder* rows) {
   RS_CHECK(rows->weight().has_value(), "appended rows keep the aggregates that combine before the shuffle");
-  if (stats.follows_order())
-    return refuse_changes("first, last, list or string_agg", "such rows have no order",
-                          "use arg_min(x, time) or arg_max(x, time), or list(x) over (order by time)");
+  const auto needs_order = [](const Aggregation& each) {
+    return each.follows_order() && aggregate_of(each.kind).method.for_weights == nullptr;
+  };
+  if (std::ranges::any_of(stats.aggregations, needs_order))
+    return refuse_changes("first or last", "such rows have no order", "use arg_min(x, time) or arg_max(x, time)");
   RS_ASSIGN_OR_RETURN(bounds, window_columns(rows));
   if (!bounds.empty() && std::ranges::any_of(columns, names_bound))
     return make_error(ErrorId::kVerbUse, "the new window has its own window_start and window_end",

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "engine/graph.h"
+#include "operators/stats/aggregate_table.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/state.h"
 
@@ -25,7 +26,9 @@ std::vector<rows::Slot> slots_of_input(const KeyedRows& input) {
 }
 
 bool is_valid_spec(const WeightedStats& spec) {
-  const auto can_delete = [](const Aggregation& each) { return each.is_valid() && !each.follows_order(); };
+  const auto can_delete = [](const Aggregation& each) {
+    return each.is_valid() && aggregate_of(each.kind).method.for_weights != nullptr;
+  };
   return std::ranges::all_of(spec.stats.aggregations, can_delete);
 }
 bool is_valid_spec(const WeightedOver& spec) { return over::is_valid(spec.over); }

@@ -42,18 +42,31 @@ struct RefusedValues {
 RefusedValues refused_by(const Term& call, size_t argument) {
   RS_CHECK(argument < call.arguments.size(), "the call has this argument");
   const bool divides = calls_one_of(call, {"/", "//", "%"}), is_logarithm = calls_one_of(call, {"ln", "log", "log10"});
-  const bool computes = calls_one_of(call, {"+",           "-",
-                                            "*",           "negate",
-                                            "abs",         "round",
-                                            "floor",       "ceil",
-                                            "sqrt",        "<",
-                                            "<=",          ">",
-                                            ">=",          "sum",
-                                            "avg",         "stddev",
-                                            "stddev_samp", "stddev_pop",
-                                            "variance",    "var_samp",
-                                            "var_pop",     "approx_quantile",
-                                            "strptime",    kWindowTimeCall});
+  const bool computes = calls_one_of(call, {"+",
+                                            "-",
+                                            "*",
+                                            "negate",
+                                            "abs",
+                                            "round",
+                                            "round_double",
+                                            "floor",
+                                            "ceil",
+                                            "sqrt",
+                                            "<",
+                                            "<=",
+                                            ">",
+                                            ">=",
+                                            "sum",
+                                            "avg",
+                                            "stddev",
+                                            "stddev_samp",
+                                            "stddev_pop",
+                                            "variance",
+                                            "var_samp",
+                                            "var_pop",
+                                            "approx_quantile",
+                                            "strptime",
+                                            kWindowTimeCall});
   const bool converts =
       (without_try(call.text).starts_with("cast_") && !call.text.ends_with("_text")) || call.text == "constrain";
   return {.zero = is_logarithm || (divides && argument == 1),

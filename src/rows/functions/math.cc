@@ -9,11 +9,17 @@
 
 namespace rs::rows {
 namespace {
+// The product of a float and a power of ten can be a half although the exact product is not. With kIsExact, the float
+// that stands for 17.45, and lies just below it, is rounded to 17.4, as DuckDB and Python do.
+template <bool kIsExact>
 Value round_number(Operands& in) {
   const int64_t places = in.size() > 1 ? std::clamp<int64_t>(in.integer(1), -400, 400) : 0;
   if (in[0].type != Type::kFloat) return round_exact(in[0], places);
   const double real = in[0].real, unit = std::pow(10.0, static_cast<double>(std::abs(places)));
-  const double rounded = places < 0 ? std::round(real / unit) * unit : std::round(real * unit) / unit;
+  const double scaled = places < 0 ? real / unit : real * unit, whole = std::trunc(scaled);
+  const bool is_false_half = kIsExact && places > 0 && std::abs(scaled - whole) == 0.5 &&
+                             std::fma(std::abs(real), unit, -std::abs(scaled)) < 0;
+  const double rounded = places < 0 ? std::round(scaled) * unit : (is_false_half ? whole : std::round(scaled)) / unit;
   if (std::isfinite(rounded)) return Value::of_float(rounded);
   return Value::of_float(places < 0 && std::isfinite(real) ? 0 : real);
 }
@@ -63,7 +69,8 @@ constexpr Function kMathFunctions[] = {
      {Topic::kNumbers, "round(x[, places])", "number[, integer] -> number", "x rounded half away from zero",
       "round(2.567, 1)"},
      {},
-     by_row<round_number, Need::kNumber, Need::kInteger>},
+     by_row<round_number<false>, Need::kNumber, Need::kInteger>},
+    {"round_double", 2, 2, {}, {}, by_row<round_number<true>, Need::kNumber, Need::kInteger>, &Rules::has_column_types},
     {"floor",
      1,
      1,

@@ -266,6 +266,20 @@ def float_rounded(x: Column, places: int) -> Column:
         F.signum(x) * (F.round(F.abs(x) * unit) / unit if places >= 0 else F.round(F.abs(x) / unit) * unit)), x)
 
 
+def exactly_rounded(x: Column, places: int) -> Column:
+    """Rounds like float_rounded, but toward zero if only the error of the product has made it a half."""
+    unit, splitter = 10.0 ** places, 2.0 ** 27 + 1
+    unit_high = unit * splitter - (unit * splitter - unit)
+
+    def rounded_size(size: Column) -> Column:
+        # Each factor is split into halves whose products are exact (Dekker's method), which gives the error.
+        high, product = size * splitter - (size * splitter - size), size * unit
+        low, unit_low = size - high, unit - unit_high
+        error = high * unit_high - product + high * unit_low + low * unit_high + low * unit_low
+        return F.when((product % 1 == 0.5) & (error < 0), (product - 0.5) / unit).otherwise(float_rounded(size, places))
+    return once(lambda x: F.signum(x) * once(rounded_size, F.abs(x)), x)
+
+
 def rounded(value: Operand, places: int = 0) -> Column:
     """Rounds half away from zero, and adds no places."""
     def exact(n: Column) -> Column:

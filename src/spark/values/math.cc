@@ -12,6 +12,7 @@ Status check_number(const Value& value) {
   return is_numeric(value) || is_untyped(value) ? Ok() : wrong_type(value, "is not a number");
 }
 
+template <bool kIsExact>
 StatusOr<Value> round_number(Arguments arguments) {
   const Value& value = arguments[0];
   RS_RETURN_IF_ERROR(check_number(value));
@@ -20,7 +21,8 @@ StatusOr<Value> round_number(Arguments arguments) {
   if (!places || *places > kMostPlaces || *places < -kMostPlaces)
     return not_in_spark("round", "the number of places must be a constant from -37 to 37", "use the embedded engine");
   const std::string count = absl::StrCat(*places);
-  if (value.type == Type::kFloat) return call(Type::kFloat, "float_rounded", {value.code, count});
+  if (value.type == Type::kFloat)
+    return call(Type::kFloat, kIsExact && *places > 0 ? "exactly_rounded" : "float_rounded", {value.code, count});
   if (value.type == Type::kInteger && *places >= 0) return value;
   return call(Type::kNumber, "rounded", {numeral_operand(value), count});
 }
@@ -62,7 +64,8 @@ StatusOr<Value> number_in_amount(Arguments arguments) {
 }
 
 constexpr Function kMathFunctions[] = {
-    {"round", round_number},
+    {"round", round_number<false>},
+    {"round_double", round_number<true>},
     {"floor", whole_number<-1>},
     {"ceil", whole_number<1>},
     {"ceiling", whole_number<1>},

@@ -174,7 +174,8 @@ Expr typed_call(const std::string& name, std::vector<Expr> arguments, PlanBuilde
       function != nullptr && function->rule == &Rules::has_column_types && !function->about.types.empty())
     return described_call(*function, std::move(arguments), builder);
   DataType type = function_type(name, arguments);
-  return call_expr(name, std::move(type), std::move(arguments));
+  const bool rounds_double = name == "round" && arguments.size() == 2 && arguments[0].type.is_floating();
+  return call_expr(rounds_double ? "round_double" : name, std::move(type), std::move(arguments));
 }
 
 DataType type_of_literal(const std::string& digits, const rows::Value& number, const PlanBuilder& builder) {

@@ -98,7 +98,7 @@ StatusOr<DataType> ScriptParser::type_name() {
   return type;
 }
 
-StatusOr<DataType> parse_type_name(std::string_view text) { return ScriptParser(text).type_name(); }
+StatusOr<DataType> parse_type_name(std::string_view text) { return ScriptParser(text, {}).type_name(); }
 
 // An interval has a syntax of its own.
 bool ScriptParser::at_typed_literal() const {

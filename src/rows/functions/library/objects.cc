@@ -4,9 +4,11 @@
 #include <vector>
 
 #include "format/json/json_null.h"
+#include "format/json/scanner.h"
 #include "rows/functions/entries.h"
 #include "rows/functions/library/nested_body.h"
 #include "rows/functions/row_kernel.h"
+#include "rows/functions/settings.h"
 
 namespace rs::rows {
 namespace {
@@ -98,8 +100,20 @@ struct IsValidJson : JsonTextBody {
 };
 
 // A string that json_extract() has returned has lost its quotes, so only a text with brackets is parsed.
-struct TypeOfJson : JsonTextBody {
+class TypeOfJson : JsonTextBody {
+ public:
+  bool compile(Operands& in) {
+    if (in.size() == 1) return true;
+    const std::optional<JsonPath> path = member_path(in.text(1));
+    if (path)
+      scanner_.emplace(std::vector<JsonPath>{*path});
+    else
+      in.refuse(1, {"is not a path", "write a key, or a path such as '$.user.id' or '$.items[0]'"});
+    return path.has_value();
+  }
+
   Value operator()(Operands& in) {
+    if (scanner_) return in[0].type >= Type::kText && scanner_->scan(in.text(0)) ? type_at_path(in.text(0)) : Value();
     if (is_absent(in[0])) return in[0].is_null() && in[0].data == kJsonNullBytes ? Value::of_text("NULL") : Value();
     const bool has_brackets = in[0].type >= Type::kText && in.text(0).find_first_of("{[") == 0;
     const Value value = has_brackets ? parsed(in).value_or(in[0]) : in[0];
@@ -107,6 +121,20 @@ struct TypeOfJson : JsonTextBody {
     if (value.type == Type::kInteger) return Value::of_text(value.integer < 0 ? "BIGINT" : "UBIGINT");
     return Value::of_text(value.is_number() ? "DOUBLE" : value.type == Type::kBoolean ? "BOOLEAN" : "VARCHAR");
   }
+
+ private:
+  Value type_at_path(std::string_view json) const {
+    // The names are in the order of JsonSpan::Kind.
+    constexpr std::string_view kNames[] = {"",       "NULL",    "BOOLEAN", "BOOLEAN", "UBIGINT", "DOUBLE",
+                                           "DOUBLE", "VARCHAR", "VARCHAR", "OBJECT",  "ARRAY"};
+    static_assert(std::size(kNames) == static_cast<size_t>(JsonSpan::Kind::kArray) + 1);
+    const JsonSpan& span = scanner_->found(0);
+    if (span.kind == JsonSpan::Kind::kAbsent) return {};
+    const bool is_negative = span.kind == JsonSpan::Kind::kInteger && span.in(json).starts_with('-');
+    return Value::of_text(is_negative ? "BIGINT" : kNames[static_cast<size_t>(span.kind)]);
+  }
+
+  std::optional<JsonScanner> scanner_;
 };
 
 Value as_json_text(Operands& in) {
@@ -134,9 +162,9 @@ constexpr Function kObjectFunctions[] = {
     described({Topic::kJson, "json_keys(json)", "json -> list(text)", "an array of the keys of an object",
                "json_keys('{\"a\": 1, \"b\": 2}')"},
               with_state<PartsOfObject<true>, Need::kAny>),
-    described({Topic::kJson, "json_type(json)", "json -> text",
+    described({Topic::kJson, "json_type(json[, path])", "json[, path] -> text",
                "OBJECT, ARRAY, VARCHAR, UBIGINT, BIGINT, DOUBLE, BOOLEAN or NULL", "json_type('[1]')"},
-              with_state<TypeOfJson, Need::kNullable>),
+              with_state<TypeOfJson, Need::kNullable, Need::kSetting>),
     described(
         {Topic::kJson, "json_valid(text)", "text -> boolean", "true if the text is JSON", "json_valid('{\"a\": }')"},
         with_state<IsValidJson, Need::kAny>),
