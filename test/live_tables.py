@@ -21,7 +21,7 @@ class JobFailed(Exception):
 
 def hashable(value: object) -> object:
     """Returns a list or an object as its text in JSON."""
-    return json.dumps(value, separators=(",", ":"), ensure_ascii=False) if isinstance(value, list | dict) else value
+    return json.dumps(value, separators=(",", ":")) if isinstance(value, list | dict) else value
 
 
 def weighted_rows(path: Path) -> list[tuple[Row, int]]:

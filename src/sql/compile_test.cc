@@ -156,7 +156,13 @@ void for_damaged_queries(size_t rounds, const std::function<void(const std::stri
       "( [ 1 , 2 ] ) u WHERE EXISTS ( SELECT 1 FROM range ( 3 ) LIMIT 1 ) ) TO 'out.csv'",
       "SELECT k , window_end , min ( w ) FROM tumble ( big , t , 1m ) WHERE s > - 1 AND w LIKE 'a%' GROUP BY ALL",
       "COPY ( SELECT w FROM tiny ) TO 'a.csv' ; SELECT a.k , CASE WHEN b.s IN ( 1 , 2 ) THEN 1 END FROM big a LEFT "
-      "JOIN big b ON a.k = b.k AND b.t BETWEEN a.t AND a.t + 1m"};
+      "JOIN big b ON a.k = b.k AND b.t BETWEEN a.t AND a.t + 1m",
+      "CREATE MACRO f ( x , y := 1 ) AS x + y ; SELECT f ( s ) , [ k , s ] [ 1 : 2 ] , { 'a' : w } , list_transform ( "
+      "[ "
+      "s ] , lambda e : e & 3 ) , COLUMNS ( 'k' ) FROM big",
+      "WITH RECURSIVE r ( n ) AS ( SELECT 1 UNION SELECT n + 1 FROM r WHERE n < 3 ) FROM ( PIVOT r ON n IN ( 1 , 2 ) "
+      "USING count ( * ) )",
+      "FROM ( UNPIVOT ( SELECT k , s FROM big ) ON k , s INTO NAME a VALUE b )"};
   std::vector<std::string> words = absl::StrSplit(absl::StrJoin(queries, " "), ' ');
   std::mt19937 random(49);
   for (size_t round = 0; round < rounds && !testing::Test::HasFailure(); ++round) {

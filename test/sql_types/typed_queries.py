@@ -76,7 +76,7 @@ MORE_FORMS = {"int": ["{int} & {int}", "{int} | {int}", "~{int}", "{int} >> 1", 
                       "date_sub('month', {time}, {time})", "hour({time} - {time})", "({'a': {int}, 'b': {text}}).a"],
               "text": ["{text}[2:-2]", "printf('%6s|%03d', {text}, {int})", "format('{:.2f}', {double})"],
               "date": ["time_bucket(INTERVAL 2 MONTH, {date})", "make_date(2024, abs({int}) % 12 + 1, 28)"],
-              "time": ["{time} + {int} * INTERVAL '1 month'"],
+              "time": ["{time} + {int} % 99 * INTERVAL '1 month'"],
               "list": ["{list}[2:]", "list_transform({list}, lambda x: x + {int})", "[x FOR x IN {list} IF x > {int}]",
                        "list_sort(list_distinct({list}))"]}
 PLACEHOLDER = re.compile(r"\{(\w+)\}")

@@ -83,7 +83,8 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
     Query to_run = query;
     to_run.is_for_spark = is_for_spark(to->command, options);
     continue_stored_job(options, run, backend.directory, &to_run);
-    to_run.allow_running(cluster_connector(options.cluster, options.node, console, backend), console, backend);
+    to_run.allow_running(cluster_connector(options.cluster, options.node, console, backend), console, backend,
+                         run.memory_bytes);
     // A saved or exported job starts at another time, and perhaps many times.
     if (!options.save.empty() || to->command == Invocation::Command::kExport) to_run.earlier.start = {};
     to_run.style = style;

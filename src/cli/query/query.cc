@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "cli/client/local_file.h"
 #include "cli/json.h"
 #include "cli/local_programs.h"
@@ -41,6 +43,16 @@ std::string cut_for_lists(const Query& query) {
   return text.size() <= kMostListedBytes ? text : as_utf8(text.substr(0, kMostListedBytes)) + "...";
 }
 
+// The search for the columns has no quarantine, so the usual advice would not work.
+Status with_advice_for_pivot(const Status& error) {
+  ErrorReport report = report_of(error);
+  const auto names_quarantine = [](const auto& detail) { return absl::StrContains(detail.second, "--on-error"); };
+  if (std::erase_if(report.details, names_quarantine) == 0) return error;
+  report.details.emplace_back(
+      "next", "to set such lines aside with --on-error quarantine, list the columns of PIVOT: ON a IN ('x', 'y')");
+  return make_error(*error_id(error), report.message, report.details);
+}
+
 // Refuses what the command cannot do with the result, and gives the job the sink that its format needs.
 StatusOr<sql::CompiledQuery> with_result_form(const Query& query, StatusOr<sql::CompiledQuery> compiled) {
   if (!compiled.ok()) return compiled;
@@ -64,7 +76,15 @@ StatusOr<sql::CompiledQuery> with_result_form(const Query& query, StatusOr<sql::
 
 void Query::continue_job(uint32_t its_revision, const JobSpec* definition) {
   revision = its_revision;
-  if (definition != nullptr && definition->query) earlier = *definition->query;
+  if (definition == nullptr || !definition->query) return;
+  earlier = *definition->query;
+  // A changed query may number rows from 1 again, which would repeat the random values of the old seed.
+  const auto has_same_script = [this](const StageSpec& stage) {
+    return job || !stage.origin ||
+           absl::StrContains(definitions + text, absl::StripAsciiWhitespace(stage.origin->script->text));
+  };
+  if (earlier.listed_text != cut_for_lists(*this) || !std::ranges::all_of(definition->stages, has_same_script))
+    earlier.start.seed = hash64(identity(), earlier.start.seed);
 }
 
 void Query::start_clock(const ClientBackend& backend) {
@@ -72,9 +92,10 @@ void Query::start_clock(const ClientBackend& backend) {
     earlier.start = {backend.wall_ns() / 1000, backend.random()};
 }
 
-void Query::allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend) {
+void Query::allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend,
+                          uint64_t memory_bytes) {
   start_clock(backend);
-  run_job = [connect, &console, files = backend.directory](JobSpec each) -> StatusOr<std::string> {
+  run_job = [connect, memory_bytes, &console, files = backend.directory](JobSpec each) -> StatusOr<std::string> {
     resolve_local_programs(&each, console, files);
     std::string output;
     const RunWatch watch{.open_result = [](const ResultShape&) { return Ok(); },
@@ -84,10 +105,14 @@ void Query::allow_running(const ConnectCluster& connect, const Console& console,
                                return Ok();
                              },
                          .open_other_result = [](const JobSpec&) { return true; }};
-    const RunOptions options{
-        .job = each, .line = each.text, .working_directory = console.working_directory, .connect = connect};
-    RS_ASSIGN_OR_RETURN(report, rs::run_job(options, watch));
-    if (report.end != RunEnd::kFinished)
+    const RunOptions options{.job = each,
+                             .line = each.text,
+                             .working_directory = console.working_directory,
+                             .memory_bytes = memory_bytes,
+                             .connect = connect};
+    const auto report = rs::run_job(options, watch);
+    if (!report.ok()) return with_advice_for_pivot(report.status());
+    if (report->end != RunEnd::kFinished)
       return make_error(ErrorId::kQuery, "the search for the columns of PIVOT was interrupted",
                         {{"next", "run the query again"}});
     return output;
@@ -147,7 +172,7 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
     options.path = {};
     return with_result_form(query, sql::expand_query_stages(*query.job, inspect_by_rules, options));
   }
-  options.shows_table = query.style.has_format() && !query.emits_changes;  // Every format can show weights.
+  options.shows_table = query.style.has_format();  // Every format can show weights.
   const std::string script = query.definitions + query.text;
   StatusOr<sql::CompiledQuery> compiled = sql::compile_script(script, inspect_by_rules, options);
   // The second attempt tells the weights that a terminal needs from those that the script has asked for.

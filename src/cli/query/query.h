@@ -30,7 +30,8 @@ struct Query {
   void continue_job(uint32_t its_revision, const JobSpec* definition);
   void start_clock(const ClientBackend& backend);  // For now() and random(). What continue_job() has found stays.
   // Also lets the compiler run jobs of its own.
-  void allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend);
+  void allow_running(const ConnectCluster& connect, const Console& console, const ClientBackend& backend,
+                     uint64_t memory_bytes = 0);
   bool is_script() const { return !job; }
   // A state or a named job keeps its plan for as long as this stays the same. It includes the parameters.
   std::string identity() const;

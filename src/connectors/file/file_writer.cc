@@ -187,7 +187,7 @@ Status FileWriter::refuse_foreign_output(const FinalRecord& record) {
 
 Status FileWriter::publish(const FinalRecord& record) {
   if (!spec_.partitioning.empty() && decode_partitioning(spec_.partitioning).value_or(Partitioning()).replaces_all)
-    RS_RETURN_IF_ERROR(remove_partitions(spec_.path, directory_));
+    RS_RETURN_IF_ERROR(remove_partitions(spec_.path, directory_, true));
   if (parquet_) return parquet_->publish_all(true);
   if (stages_one_file()) RS_RETURN_IF_ERROR(remove_if_present(record.temporary + kStagedEnding, directory_));
   if (partitions_) {

@@ -43,6 +43,12 @@ void add_directories(const std::string& root, const std::string& name, std::set<
     directories->insert(root + name.substr(0, slash));
 }
 
+bool has_only_named_directories(std::string_view file) {
+  for (size_t slash = file.find('/'); slash != file.npos; file.remove_prefix(slash + 1), slash = file.find('/'))
+    if (file.find('=') > slash) return false;
+  return true;
+}
+
 // Returns the innermost directory that remains.
 std::string remove_empty_parents(const std::string& file, const std::string& root, io::Directory* directory) {
   std::string path = io::folder_of(file);
@@ -187,10 +193,11 @@ bool has_partitions(const std::string& root, io::Directory* directory) {
   return !partitions_below(root, directory).empty();
 }
 
-Status remove_partitions(const std::string& root, io::Directory* directory) {
+Status remove_partitions(const std::string& root, io::Directory* directory, bool only_named) {
   const std::string real_root = directory->real_path(root).value_or(root);
   std::set<std::string> changed;
   for (const std::string& path : partitions_below(real_root, directory)) {
+    if (only_named && !has_only_named_directories(std::string_view(path).substr(real_root.size() + 1))) continue;
     RS_RETURN_IF_ERROR(directory->remove(path));
     changed.insert(remove_empty_parents(path, real_root, directory));
   }

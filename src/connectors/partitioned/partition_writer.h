@@ -51,6 +51,7 @@ class PartitionWriter final : public PlacedWriter {
 
 // Whether any file of a partitioned output is below `root`.
 bool has_partitions(const std::string& root, io::Directory* directory);
-// Durably removes those files, and the directories that this leaves empty. All other files stay.
-Status remove_partitions(const std::string& root, io::Directory* directory);
+// Durably removes those files, and the directories that this leaves empty. All other files stay. With
+// `only_named`, so do those below a directory without = in its name, which is another output's.
+Status remove_partitions(const std::string& root, io::Directory* directory, bool only_named = false);
 }  // namespace rs

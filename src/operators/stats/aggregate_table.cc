@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "operators/over/frame_aggregate.h"
 #include "operators/stats/aggregates.h"
+#include "operators/stats/moments.h"
 #include "operators/stats/removable.h"
 #include "operators/weighted/group_aggregate.h"
 
@@ -76,6 +77,7 @@ constexpr AggregateMethod distinct(decltype(AggregateMethod::for_groups) for_gro
 constexpr AggregateMethod kCounter = removable<stats::RemovableCount>(Result::kCount, stats::make_count);
 constexpr AggregateMethod kSums = removable<stats::RemovableSum>(Result::kArithmetic, stats::make_sum);
 constexpr AggregateMethod kSquares = removable<stats::RemovableSum>(Result::kArithmetic, stats::make_variance);
+constexpr AggregateMethod kPowers = removable<stats::PowerSums>(Result::kArithmetic, stats::make_moment);
 constexpr AggregateMethod kSet = distinct(stats::make_exact_distinct);
 constexpr AggregateMethod kSketch = distinct(stats::make_approximate_distinct);
 constexpr AggregateMethod kExtreme = {Result::kOneValue, false, stats::make_extreme, over::make_frame_extreme,
@@ -100,6 +102,9 @@ constexpr AggregateFunction kTable[] = {
     {{"stddev_pop"}, kPopulationStddev, 15, kSummand, deviation_type, kSquares},
     {{"variance", "var_samp"}, kVariance, 16, kNumber, fixed_type<TypeKind::kDouble>, kSquares},
     {{"var_pop"}, kPopulationVariance, 17, kNumber, fixed_type<TypeKind::kDouble>, kSquares},
+    {{"covariance"}, kCovariance, 22, {"list_value(x, y)"}, fixed_type<TypeKind::kDouble>, kPowers},
+    {{"third_moment"}, kThirdMoment, 23, kNumber, fixed_type<TypeKind::kDouble>, kPowers},
+    {{"fourth_moment"}, kFourthMoment, 24, kNumber, fixed_type<TypeKind::kDouble>, kPowers},
     {{"min"}, kMin, 18, kSortable, own_type, kExtreme},
     {{"max"}, kMax, 19, kSortable, own_type, kExtreme},
     {{"arg_min", "argmin", "min_by"}, kArgMin, 18, kWithOrder, own_type, kExtreme},

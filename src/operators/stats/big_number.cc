@@ -12,7 +12,7 @@ namespace {
 using Magnitude = unsigned __int128;
 constexpr int kDigitBits = 32;
 constexpr int64_t kDigitMask = 0xffffffff;
-constexpr int kMostStoredDigits = 256;  // A sum of squared floats spans about 140.
+constexpr int kMostStoredDigits = 288;  // A sum of the fourth powers of floats spans about 270.
 constexpr int kDecimalStep = 18;        // The highest power of ten that fits into 63 bits.
 }  // namespace
 

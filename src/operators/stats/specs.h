@@ -40,8 +40,12 @@ struct Aggregation {
     kValueBelow,
     kValueAbove,
     kValueReaching,
+    // The central moments of a population. The covariance takes an array of two numbers.
+    kCovariance,
+    kThirdMoment,
+    kFourthMoment,
   };
-  static constexpr Kind kNewestKind = Kind::kValueReaching;
+  static constexpr Kind kNewestKind = Kind::kFourthMoment;
   static constexpr uint32_t kWhole = 1'000'000'000;
   static constexpr uint32_t kDefaultValues = 1000, kMostValues = 10'000;
 
@@ -75,8 +79,9 @@ struct StatsSpec {
   bool is_bounded = false;
 
   bool has_exact_quantile() const {
-    return std::ranges::any_of(aggregations,
-                               [](const Aggregation& each) { return each.kind >= Aggregation::Kind::kValueBelow; });
+    return std::ranges::any_of(aggregations, [](const Aggregation& each) {
+      return each.kind >= Aggregation::Kind::kValueBelow && each.kind <= Aggregation::Kind::kValueReaching;
+    });
   }
   bool follows_order() const { return std::ranges::any_of(aggregations, &Aggregation::follows_order); }
 };

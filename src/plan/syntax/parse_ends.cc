@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/suggest.h"
 #include "codecs/xlsx/xlsx.h"
@@ -136,6 +137,11 @@ Status check_partition_options(const SinkSpec& sink) {
   if (sink.options.contains("overwrite") && (sink.partitions.empty() || !sink.is_local_file()))
     return refusal("overwrite=all and OVERWRITE apply only to a local directory",
                    "omit it, and remove the old files first");
+  if (sink.options.contains("overwrite") && is_partitioned_path(sink.partitions))
+    for (const absl::string_view name : absl::StrSplit(sink.partitions, '/', absl::SkipEmpty()))
+      if (name.find('=') == name.npos)
+        return refusal("overwrite=all needs directories that name their columns",
+                       "write the path like out/city={city}/");
   return Ok();
 }
 

@@ -53,6 +53,7 @@ Aggregates, in stats:
   sum(x)  avg(x)  min(x)  max(x)  arg_min(a, x)  arg_max(a, x)
   stddev(x)  variance(x)  median(x)  quantile(x, 0.95)  quantile_cont(x, 0.95)
   value_below(x, 0.5)  value_above(x, 0.5)  value_reaching(x, 0.5)
+  covariance(list_value(x, y))  third_moment(x)  fourth_moment(x)
   first(x)  last(x)  list(x[, limit])  string_agg(x, ','[, limit])
   The last four follow the time of a window, and then the order of the input.
   A list or text has the first 1000 values, or `limit` of them (up to 10000).

@@ -1,11 +1,21 @@
 // Evaluates the body of a lambda: first for the first element of every row's list, then for the second, and so on. The
 // body therefore reads the columns of its row like any other expression.
 #include <algorithm>
+#include <utility>
 
 #include "rows/expr/evaluator.h"
 #include "rows/value/convert.h"
 
 namespace rs::rows {
+namespace {
+bool has_bytes(const Value& value) { return !value.is_null() && value.data != nullptr; }
+
+// Returns the value with its bytes in *storage, where they may lie already.
+Value held_in(const Value& value, std::string* storage) {
+  return has_bytes(value) ? value.spelled(storage->assign(value.text())) : value;
+}
+}  // namespace
+
 void Evaluator::connect_lambdas(uint32_t index, std::vector<uint32_t>* enclosing) {
   const Node& node = nodes_[index];
   const bool is_call = node.kind == Node::Kind::kCall;
@@ -65,6 +75,9 @@ Vector Evaluator::apply_lambda(uint32_t index, Selected rows, Value* space) {
       accumulators[row] = lambda.extents[row].second > 0 ? lambda.elements[lambda.extents[row].first] : Value();
   }
   const auto is_too_long = [&](uint32_t row) { return lambda.lists[row].size() > space[row].size + kMaxAddedBytes; };
+  // What one step computes is dropped before the next, so the memory does not grow with the length of the lists.
+  Arena of_step;
+  Arena* const of_batch = std::exchange(input_.arena, &of_step);
   for (size_t place = reduces && node.arguments.size() == 3 ? 1 : 0;; ++place) {
     std::erase_if(lambda.rows, [&](uint32_t row) { return place >= lambda.extents[row].second || is_too_long(row); });
     if (lambda.rows.empty()) break;
@@ -72,22 +85,27 @@ Vector Evaluator::apply_lambda(uint32_t index, Selected rows, Value* space) {
       elements[row] = lambda.elements[lambda.extents[row].first + place];
       positions[row] = Value::of_integer(static_cast<int64_t>(place + 1));
     }
+    of_step.clear();
     const Argument results = values_of(body, evaluate(body, lambda.rows), lambda.rows);
     for (const uint32_t row : lambda.rows) {
       if (reduces)
-        accumulators[row] = results[row];
+        accumulators[row] = held_in(results[row], &lambda.lists[row]);
       else if (!selects || truth(body, row, results[row]) == Truth::kTrue)
         put_json(selects ? elements[row] : results[row], &lambda.lists[row].append(","));
     }
   }
+  input_.arena = of_batch;
   for (const uint32_t row : rows) {
     if (space[row].is_null()) continue;
     std::string& list = lambda.lists[row];
     if (is_too_long(row)) {
       refuse(node.arguments[0], row, {{}, space[row], "would grow by more than 1 MiB", "unnest it instead"});
       space[row] = Value();
+    } else if (!reduces) {
+      space[row] = Value::of_json(input_.arena->copy(list.replace(0, 1, "[") + "]"));
     } else {
-      space[row] = reduces ? accumulators[row] : Value::of_json(input_.arena->copy(list.replace(0, 1, "[") + "]"));
+      const Value& last = accumulators[row];
+      space[row] = has_bytes(last) ? last.spelled(input_.arena->copy(last.text())) : last;
     }
   }
   return {.values = space};

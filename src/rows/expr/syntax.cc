@@ -145,7 +145,8 @@ void SyntaxParser::expect(std::string_view keyword, std::string_view next) {
 }
 void SyntaxParser::close(uint32_t opened) {
   if (token_.kind == Lexeme::Kind::kEnd) fail(opened, "this parenthesis is never closed", "add the closing )");
-  expect(")", "check for a missing comma, operator or quote");
+  expect(")", is_sql() ? "check the operators and quotes; rainstorm help functions lists the forms that are supported"
+                       : "check for a missing comma, operator or quote");
 }
 
 void SyntaxParser::fail(size_t offset, const std::string& message, std::string_view next) {

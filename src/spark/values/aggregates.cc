@@ -159,6 +159,11 @@ StatusOr<Value> translate_aggregate(const Aggregation& aggregation, const Value&
     case AggregateKind::kValueReaching:
       return cannot_translate("Spark has no value_below, value_above or value_reaching",
                               "use quantile(x, 0.5), or SQL");
+    case AggregateKind::kCovariance:
+    case AggregateKind::kThirdMoment:
+    case AggregateKind::kFourthMoment:
+      return cannot_translate("corr, covar_*, regr_*, skewness and kurtosis do not run on Spark",
+                              "use the embedded engine");
     default:
       return of_numbers(aggregation, value, use, add_column);
   }

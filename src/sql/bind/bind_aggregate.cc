@@ -129,7 +129,8 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
   if (function.text == "mode" && call.arguments.empty() && call.order.size() == 1)
     call.arguments = {value(*clauses.argument_order[0].value, block)};
   if (function.text.starts_with("percentile_") && call.order.size() == 1) {
-    if (call.order[0].descending) builder_.fail(function.at, "a descending percentile is not supported", "use 1 - q");
+    if (call.order[0].descending)
+      builder_.fail(function.at, "a descending percentile is not supported", "order by -x, and negate the result");
     call.arguments.insert(call.arguments.begin(), value(*clauses.argument_order[0].value, block));
   }
   if (call.function != "list" && call.function != "string_agg" && call.function != "first" && call.function != "last")

@@ -38,6 +38,7 @@ Syntax with_column(Syntax tree, size_t place, const Choose& choose) {
     const std::vector<NamedColumn>& columns = choose(tree);
     return place < columns.size() ? reference_to(columns[place], tree) : tree;
   }
+  if (is_random_call(tree)) tree.arguments.at(0).text += "." + std::to_string(place);
   for (Syntax& argument : std::exchange(tree.arguments, {})) {
     if (!is_call_of(argument, kUnpackCall)) {
       tree.arguments.push_back(with_column(std::move(argument), place, choose));

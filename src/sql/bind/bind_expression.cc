@@ -43,7 +43,7 @@ std::string misplaced_call(const std::string& name) {
     return "a row of several values is only supported in comparisons, GROUP BY and count(DISTINCT ...)";
   if (name == "unnest") return "UNNEST cannot stand here; write FROM t, UNNEST(array) AS u(x)";
   if (name == kColumnsCall || name == kUnpackCall)
-    return "COLUMNS is only supported in a select list, in WHERE and in UNPIVOT";
+    return "COLUMNS is only supported in a select list, in WHERE and in UNPIVOT; write ORDER BY ALL, or GROUP BY ALL";
   if (name == kNamedArgumentCall) return "a named argument is not supported here";
   if (name == kLambdaCall) return "a lambda can only be the second argument";
   if (name == "any" || name == "some" || name == "all" || name == "exists")
@@ -154,12 +154,14 @@ Expr Binder::unknown_column(const Syntax& name, Block* block) {
       if (column.is_shown() && listed.insert(column.name()).second) names.push_back(column.name());
     }
   }
-  const bool is_qualified = name.path.size() > 1 && std::ranges::any_of(tables, [&](auto& table) {
-                              return same_name(table, name.path[0].name);
-                            });
+  const bool begins_with_table =
+      std::ranges::any_of(tables, [&](auto& table) { return same_name(table, name.path[0].name); });
+  const bool is_qualified = name.path.size() > 1 && begins_with_table;
   const std::string& wanted = name.path[is_qualified].name;
   if (const std::string lower = absl::AsciiStrToLower(wanted); !name.quoted && !is_qualified && is_clock_keyword(lower))
     return bind_function(lower, {}, name.at, &builder_);
+  if (begins_with_table && !is_qualified && !find_column(block->table, name, true, &builder_))
+    builder_.fail(name.at, "a whole row as a value is not supported", "list its columns: {'id': id, 'name': name}");
   const std::string near = nearest_name(wanted, names);
   for (Block* each = block; each != nullptr && (near.empty() || name.quoted || is_qualified); each = each->outer) {
     const auto has_table = [&](const NamedColumn& column) { return same_name(column.table, name.path[0].name); };
@@ -183,12 +185,14 @@ Expr Binder::call(const Syntax& tree, Block* block) {
   if (name == kSubqueryCall) return scalar_subquery(tree, block);
   if (name == kMacroCall || name == kMacroArgumentCall) return macro_part(tree, block);
   if (name == "list_transform" || name == "list_filter" || name == "list_reduce") return lambda_call(tree, block);
-  if (name == "random" || name == "uuid") return random_value(tree, block);
+  if (is_random_call(tree)) return random_value(tree, block);
   // Its arguments may be keywords, so it is refused before they are bound.
   if (const std::string_view advice = advice_for_function(name);
       !advice.empty() && rows::find_function(name) == nullptr && sql_functions_named(name).empty() &&
-      !is_aggregate_call(tree) && !is_clock_keyword(name))
-    builder_.fail(tree.at, "the function `" + name + "` is not supported", advice);
+      !is_aggregate_call(tree) && !(is_clock_keyword(name) && tree.arguments.empty()))
+    builder_.fail(tree.at,
+                  "the function `" + name + (is_clock_keyword(name) ? "(precision)" : "") + "` is not supported",
+                  advice);
   if (wraps_subquery(tree, "exists")) return exists(tree.arguments[0], block);
   if (name == "in" && tree.arguments.size() == 2 && is_call_of(tree.arguments[1], kSubqueryCall))
     return quantified("=", tree.arguments[0], tree.arguments[1], false, block);
@@ -309,7 +313,8 @@ Expr Binder::macro_part(const Syntax& tree, Block* block) {
 Expr Binder::random_value(const Syntax& tree, Block* block) {
   const std::string call = "`" + tree.text + "()`";
   if (!builder_.rules->has_column_types) fail_without_types(tree.at, call, &builder_);
-  if (!tree.arguments.empty()) builder_.fail(tree.at, call + " takes no arguments", "the job stores its own seed");
+  const std::string& name = tree.arguments.at(0).text;
+  if (const auto known = block->random_values.find(name); known != block->random_values.end()) return known->second;
   if (!builder_.random_seed)
     builder_.fail(tree.at, call + " is not supported in a job that is saved or exported",
                   "run the script itself, or write hash(id)");
@@ -327,6 +332,8 @@ Expr Binder::random_value(const Syntax& tree, Block* block) {
   const Expr seed =
       integer_expr(static_cast<int64_t>(hash64(absl::StrCat(++random_calls_), builder_.random_seed.value_or(0)) >> 1));
   const DataType type = tree.text == "uuid" ? DataType{TypeKind::kUuid} : types::kDouble;
-  return block->computed[&tree] = call_expr("seeded_" + tree.text, type, {seed, number});
+  Expr value = call_expr("seeded_" + tree.text, type, {seed, number});
+  value.at = tree.at;
+  return block->random_values[name] = std::move(value);
 }
 }  // namespace rs::sql

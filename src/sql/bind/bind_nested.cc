@@ -134,6 +134,14 @@ void Binder::unnest_select_list(Block* block) {
   std::vector<const Syntax*> calls;
   for (const Item& item : block->items)
     if (item.syntax != nullptr) collect_unnests(*item.syntax, &calls);
+  // Each element gets a random value of its own, so the rows must exist before they are numbered.
+  const auto is_random = [](const Item& item) {
+    return item.syntax != nullptr && contains_call(*item.syntax, is_random_call);
+  };
+  if (calls.size() == 1 && std::ranges::any_of(block->items, is_random)) {
+    Expr element = expression(*calls[0], block);
+    block->computed[calls[0]] = std::move(element);
+  }
   if (calls.size() < 2 || block->has_unnest) return;
   block->has_unnest = true;
   std::vector<Expr> lists;

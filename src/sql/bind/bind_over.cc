@@ -32,9 +32,11 @@ constexpr WindowFunction kWindowFunctions[] = {{"row_number", 0, 0, TypeKind::kI
 DataType window_type(Call* call, uint32_t at, PlanBuilder* builder) {
   const auto* found = std::ranges::find(kWindowFunctions, std::string_view(call->function), &WindowFunction::name);
   if (found == std::end(kWindowFunctions)) {
-    if (rows::is_aggregate_name(call->function)) return aggregate_type(*call, at, builder);
-    if (call->function == "mode" || call->function == "mad" || call->function == "histogram")
-      builder->fail(at, "`" + call->function + "` is not supported as a window function",
+    const bool has_number = (call->function == "min" || call->function == "max") && call->arguments.size() == 2 &&
+                            integer_of(call->arguments[1]);
+    if (rows::is_aggregate_name(call->function) && !has_number) return aggregate_type(*call, at, builder);
+    if (call->function == "mode" || call->function == "mad" || call->function == "histogram" || has_number)
+      builder->fail(at, "`" + call->function + (has_number ? "(x, n)" : "") + "` is not supported as a window function",
                     "compute it with GROUP BY in a subquery, and join that");
     if (const std::string_view advice = advice_for_function(call->function); !advice.empty())
       builder->fail(at, "the function `" + call->function + "` is not supported", advice);

@@ -31,8 +31,8 @@ class RecursiveStep {
     if (!is_join && relation->kind != kFilter && relation->kind != kProject)
       return builder_.fail(
           relation->at, "the step of WITH RECURSIVE is not supported in this form",
-          "read the last round once, with WHERE and inner joins; apply outer joins, subqueries, UNNEST and "
-          "aggregates to the other tables before, or to the result afterwards");
+          "read the last round once, with WHERE and inner joins; apply outer joins, subqueries, UNNEST, "
+          "aggregates, window functions and random() to the other tables before, or to the result afterwards");
     for (const RelationPtr& input : relation->inputs) flatten(input);
     for (const Expr& condition : conjuncts_of(all_of(relation->conditions)))
       conditions.push_back(substituted(condition, definitions));

@@ -67,6 +67,14 @@ Table Binder::select(const Query& written, Block* outer) {
   std::vector<SortKey> order = sort_keys(query, &block);
   if (select.is_distinct) keep_distinct(&order, &block);
   Table result{sort_and_limit(block.table.relation, std::move(order), query)};
+  const auto uses_outer_row = [&](const Item& item) {
+    return !uses_only(item.value, columns_of(*block.table.relation));
+  };
+  if (!block.random_values.empty() &&
+      (!result.relation->outer.empty() || std::ranges::any_of(block.items, uses_outer_row)))
+    builder_.fail(block.random_values.begin()->second.at,
+                  "random() and uuid() are not supported in a subquery that uses the enclosing query",
+                  "call them in the enclosing query");
   if (passes_rows && !block.ungrouped && std::ranges::all_of(block.items, &Expr::is_column, &Item::value)) {
     result.columns = std::move(block.table.columns);
     std::erase_if(result.columns, [](auto& each) { return each.visibility == NamedColumn::Visibility::kQualified; });

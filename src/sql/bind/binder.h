@@ -70,8 +70,9 @@ class Binder {
     Table table = {};
     const Select* select = nullptr;
     std::vector<Item> items = {};
-    std::set<const Syntax*> open_items = {};      // An alias is not visible within its own expression.
-    std::map<const Syntax*, Expr> computed = {};  // The results of aggregates and window functions.
+    std::set<const Syntax*> open_items = {};         // An alias is not visible within its own expression.
+    std::map<const Syntax*, Expr> computed = {};     // The results of aggregates and window functions.
+    std::map<std::string, Expr> random_values = {};  // By the number of the call.
     std::vector<GroupKey> keys = {};
     std::map<Expr, size_t> key_places = {};   // The first key with each value.
     std::optional<ColumnSet> ungrouped = {};  // The columns before the aggregate, once there is one.

@@ -140,6 +140,11 @@ Expr plus_interval(const std::string& sign, std::vector<Expr> operands, const Pl
     operands[0] = conversion_expr("cast_to", operands[0], first);
     return conversion_expr("cast_to", call_expr(sign, types::kDuration, std::move(operands)), {first.kind});
   }
+  for (Expr& part : operands) {  // Beside months, days must not become hours.
+    if (!has_calendar || !first.is_interval() || !part.has_type(TypeKind::kDuration) || !counts_days(part)) continue;
+    part =
+        scaled_interval(text_expr("P1D"), call_expr("/", types::kDouble, {part, literal_expr(types::kDuration, "1d")}));
+  }
   if (has_calendar && sign == "-") operands[1] = scaled_interval(operands[1], integer_expr(-1));
   const std::string name = has_calendar ? "add_interval" : sign;
   if (first.is_interval())

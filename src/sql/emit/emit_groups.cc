@@ -238,9 +238,8 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   const bool is_endless = relation.is_live && std::ranges::none_of(relation.partition, is_bound);
   const bool takes_any_order = flow.changes || (is_endless && !follows_event_order(relation, builder_));
   if (takes_any_order && builder_.facts(calls[0].call->id).seeds_random_values)
-    builder_.fail(relation.at,
-                  needs_retractions("these rows change, so a random value could not be deleted with its row",
-                                    "derive the value from the row's key, as in hash(id) % 100 < 5, or md5(id)"));
+    builder_.fail(relation.at, "random() and uuid() are not supported on rows that change",
+                  "derive the value from the row's key, as in hash(id) % 100 < 5, or md5(id)");
   states_[&relation] = !relation.is_live            ? "all rows"
                        : takes_any_order            ? "all rows, WITHOUT BOUND"
                        : !is_endless                ? kOpenWindows

@@ -154,4 +154,9 @@ inline bool is_call_of(const Syntax& tree, std::string_view name) {
   return tree.kind == Syntax::Kind::kCall && tree.text == name;
 }
 bool is_reserved_word(std::string_view lower_case);
+
+// The parser gives such a call a number as its argument. The copies that BETWEEN and CASE make of it share one value.
+inline bool is_random_call(const Syntax& tree) {
+  return tree.kind == Syntax::Kind::kCall && (tree.text == "random" || tree.text == "uuid");
+}
 }  // namespace rs::sql

@@ -86,6 +86,9 @@ Syntax ScriptParser::keyword_function(const std::string& name, uint32_t begin) {
   const uint32_t opened = open("");
   std::vector<Syntax> arguments = trees(expression(rows::Level::kMatch));
   if (name == "substring" && at("for")) arguments.push_back(literal(rows::Type::kDecimal, "1", begin));
+  if (name == "substring" && at("from") && peek().kind == rows::Lexeme::Kind::kText &&
+      peek().text.find_first_not_of("-0123456789") != std::string::npos)
+    fail(token_.begin, "substring with a pattern is not supported", "write regexp_extract(text, pattern)");
   while (accept(",") || accept("from") || accept("for") || accept("in")) arguments.push_back(expression());
   close(opened);
   if (name == "substring") return call(name, begin, std::move(arguments));

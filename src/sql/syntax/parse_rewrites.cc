@@ -134,6 +134,10 @@ Syntax ScriptParser::rewritten(Syntax tree) {
   const auto text = [&](std::string_view content) { return literal(rows::Type::kText, content, at); };
   if (excludes_current_row(tree)) return without_current_row(tree);
   if (takes_list_of_fractions(function)) return quantile_list(std::move(tree));
+  if (is_random_call(function)) {
+    if (!arguments.empty()) fail(at, "`" + name + "()` takes no arguments", "the job stores its own seed");
+    arguments = trees(text(std::to_string(++random_calls_)));
+  }
   if (name == "struct_pack") arguments = names_and_values(arguments);
   if (name == "struct_insert" && !arguments.empty())
     arguments = trees(arguments[0], call("struct_pack", at, names_and_values(std::span(arguments).subspan(1))));

@@ -23,9 +23,15 @@ StatusOr<Script> ScriptParser::script() {
       if (!meant.empty() && meant != typed)
         fail(offset, "unexpected `" + typed + "`", "did you mean " + absl::AsciiStrToUpper(meant) + "?");
     }
-    fail_expected("the end of the statement",
-                  "check for a missing comma or `;`; the order of clauses is SELECT, FROM, WHERE, GROUP BY, HAVING, "
-                  "WINDOW, QUALIFY, ORDER BY, LIMIT");
+    // Within a line, an unexpected word more often belongs to another dialect.
+    const size_t gap = text_.find_last_not_of(" \t", std::max<size_t>(word, 1) - 1);
+    const bool is_at_break =
+        text_.substr(std::min(gap, word), token_.begin - std::min(gap, word)).find('\n') != text_.npos;
+    fail_expected(
+        "the end of the statement",
+        std::string(is_at_break ? "check for a missing comma or `;`"
+                                : "rainstorm help statements lists the syntax that is supported") +
+            "; the order of clauses is SELECT, FROM, WHERE, GROUP BY, HAVING, WINDOW, QUALIFY, ORDER BY, LIMIT");
   }
   if (!result.statements.empty()) refuse_unused_parameters(result.statements.back().at);
   if (!error_.ok()) return with_named_feature(error_, text_);

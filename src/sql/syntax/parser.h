@@ -143,6 +143,7 @@ class ScriptParser final : public rows::SyntaxParser {
   std::set<std::string> counted_tables_;
   std::vector<Macro> macros_;
   Expansion expansion_;
+  size_t random_calls_ = 0;
   size_t expansions_ = 0, scopes_ = 0;  // The second counts the enclosing queries and lambdas.
   size_t tables_ = 0, type_depth_ = 0;
   bool nulls_first_ascending_ = false, nulls_first_descending_ = false;

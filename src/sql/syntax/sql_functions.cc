@@ -233,19 +233,19 @@ constexpr SqlFunction kSqlFunctions[] = {
      "list_reduce(list(CAST(x AS DOUBLE)), (a, b) -> a * b)"},
     {{Topic::kAggregates, "skewness(x)", "number -> double", "how much the values lean to one side",
       "round(skewness(amount), 4)"},
-     "CASE WHEN count(x) > 2 THEN sqrt(count(x) * (count(x) - 1)) / (count(x) - 2) * (avg(x * x * x) - 3 * avg(x) * "
-     "var_pop(x) - pow(avg(x), 3)) / nullif(pow(var_pop(x), 1.5), 0) END"},
+     "CASE WHEN count(x) > 2 THEN sqrt(count(x) * (count(x) - 1)) / (count(x) - 2) * third_moment(x) / "
+     "nullif(pow(covariance(x), 1.5), 0) END"},
     {{Topic::kAggregates, "kurtosis(x)", "number -> double", "the excess kurtosis of a sample",
       "round(kurtosis(amount), 4)"},
-     "CASE WHEN count(x) > 3 THEN (count(x) - 1) * ((count(x) + 1) * (avg(x * x * x * x) - 4 * avg(x) * avg(x * x * x) "
-     "+ 6 * pow(avg(x), 2) * avg(x * x) - 3 * pow(avg(x), 4)) / nullif(pow(var_pop(x), 2), 0) - 3 * (count(x) - 1)) / "
-     "((count(x) - 2) * (count(x) - 3)) END"},
+     "CASE WHEN count(x) > 3 THEN (count(x) - 1) * ((count(x) + 1) * fourth_moment(x) / "
+     "nullif(pow(covariance(x), 2), "
+     "0) - 3 * (count(x) - 1)) / ((count(x) - 2) * (count(x) - 3)) END"},
     {{Topic::kAggregates, "corr(y, x)", "number, number -> double",
       "the correlation of the pairs without nulls; null if either is constant", "round(corr(amount, day(date)), 4)"},
      "regr_sxy(y, x) / nullif(sqrt(regr_sxx(y, x) * regr_syy(y, x)), 0)"},
     {{Topic::kAggregates, "covar_pop(y, x)", "number, number -> double", "their covariance as a population",
       "round(covar_pop(amount, day(date)), 4)"},
-     "regr_sxy(y, x) / nullif(regr_count(y, x), 0)"},
+     "covariance(CASE WHEN x IS NOT NULL AND y IS NOT NULL THEN [CAST(x AS DOUBLE), CAST(y AS DOUBLE)] END)"},
     {{Topic::kAggregates, "covar_samp(y, x)", "number, number -> double", "their covariance as a sample",
       "round(covar_samp(amount, day(date)), 4)"},
      "regr_sxy(y, x) / nullif(regr_count(y, x) - 1, 0)"},
@@ -269,17 +269,16 @@ constexpr SqlFunction kSqlFunctions[] = {
      "avg(CASE WHEN x IS NOT NULL THEN y END)"},
     {{Topic::kAggregates, "regr_sxx(y, x)", "number, number -> double", "their sum of the squared deviations of x",
       "round(regr_sxx(amount, day(date)), 4)"},
-     "var_pop(CASE WHEN y IS NOT NULL THEN x END) * regr_count(y, x)"},
+     "covariance(CASE WHEN y IS NOT NULL THEN CAST(x AS DOUBLE) END) * regr_count(y, x)"},
     {{Topic::kAggregates, "regr_syy(y, x)", "number, number -> double", "the same for y",
       "round(regr_syy(amount, day(date)), 4)"},
-     "var_pop(CASE WHEN x IS NOT NULL THEN y END) * regr_count(y, x)"},
+     "regr_sxx(x, y)"},
     {{Topic::kAggregates, "regr_sxy(y, x)", "number, number -> double", "their sum of the products of both deviations",
       "round(regr_sxy(amount, day(date)), 4)"},
-     "CAST(regr_count(y, x) * sum(x * y) - sum(CASE WHEN y IS NOT NULL THEN x END) * sum(CASE WHEN x IS NOT NULL THEN "
-     "y END) AS DOUBLE) / nullif(regr_count(y, x), 0)"},
+     "covar_pop(y, x) * regr_count(y, x)"},
     {{Topic::kAggregates, "json_group_array(x)", "any -> json", "the values as an array of JSON",
       "json_group_array(day(date))", "json_agg"},
-     "to_json(list(x))"},
+     "to_json(list_transform(list([x]), lambda each: list_extract(each, 1)))"},
     {{Topic::kAggregates, "json_group_object(k, x)", "text, any -> json", "the keys and the values as an object",
       "json_group_object(amount::text, city)", "json_object_agg"},
      "to_json(map_from_entries(list({'key': k, 'value': x})))"},

@@ -100,13 +100,9 @@ struct PositionInList : NestedBody {
 struct JoinLists : NestedBody {
   Value operator()(Operands& in) {
     Elements elements;
-    bool has_list = false;
-    for (size_t i = 0; i < in.size(); ++i) {
-      if (is_missing(in[i])) continue;
-      if (!read_list(in, i, &elements)) return {};
-      has_list = true;
-    }
-    return has_list ? list_of(in, elements) : Value();
+    for (size_t i = 0; i < in.size(); ++i)
+      if (!is_missing(in[i]) && !read_list(in, i, &elements)) return {};
+    return list_of(in, elements);
   }
 };
 
