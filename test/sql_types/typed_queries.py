@@ -56,12 +56,13 @@ AGGREGATES = {
 }
 AGGREGATES_OF_ANY_KIND = ["min({T})", "max({T})", "quantile_disc({T}, 0.5)"]
 # The kinds that stand for the types in the table of functions. T is an integer, and other types need constants.
-KINDS_OF_TYPES = {"text": "text", "bytes": "text", "integer": "int", "bigint": "int", "T": "int", "number": "double", "double": "real",
-                  "boolean": "bool", "date": "date", "timestamp": "time", "list(T)": "list", "list(number)": "list"}
+KINDS_OF_TYPES = {"text": "text", "bytes": "text", "integer": "int", "bigint": "int", "T": "int", "number": "double",
+                  "double": "real", "boolean": "bool", "date": "date", "timestamp": "time", "list(T)": "list",
+                  "list(number)": "list"}
 # These are not compared. Others that fail in DuckDB for most values, such as asin, count as having no answer.
 UNCOMPARED_FUNCTIONS = {
-    "initcap", "regexp_count", "string_to_table", "to_utc", "bitwise_and", "bitwise_or", "bitwise_not", "shift_left", "shift_right",
-    "width_bucket",  # DuckDB has no functions of these names.
+    "initcap", "regexp_count", "string_to_table", "to_utc", "bitwise_and", "bitwise_or", "bitwise_not", "shift_left",
+    "shift_right", "width_bucket",  # DuckDB has no functions of these names.
     "unnest", "generate_subscripts", "range",  # They give rows, or take several types.
     "list_distinct", "list_intersect",  # The order of their results is not defined.
     "encode", "decode", "unhex", "from_base64", "to_base64",  # In DuckDB they take or give blobs.
@@ -72,8 +73,9 @@ UNCOMPARED_FUNCTIONS = {
     "count_if",  # If no condition is known, DuckDB gives null and not 0.
     "approx_distinct", "count_distinct", "bit_count",  # They depend on the algorithm, or on the width of the type.
 }
-MORE_FORMS = {"int": ["{int} & {int}", "{int} | {int}", "~{int}", "{int} >> 1", "year(age({date}, {date}))", "day(age({time}, {time}))",
-                      "date_sub('month', {time}, {time})", "hour({time} - {time})", "({'a': {int}, 'b': {text}}).a"],
+MORE_FORMS = {"int": ["{int} & {int}", "{int} | {int}", "~{int}", "{int} >> 1", "year(age({date}, {date}))",
+                      "day(age({time}, {time}))", "date_sub('month', {time}, {time})", "hour({time} - {time})",
+                      "({'a': {int}, 'b': {text}}).a"],
               "text": ["{text}[2:-2]", "printf('%6s|%03d', {text}, {int})", "format('{:.2f}', {double})"],
               "date": ["time_bucket(INTERVAL 2 MONTH, {date})", "make_date(2024, abs({int}) % 12 + 1, 28)"],
               "time": ["{time} + {int} % 99 * INTERVAL '1 month'"],

@@ -146,7 +146,8 @@ ReferenceGroup query_clauses() {
            "SELECT count(*) FROM slow"},
           {"WITH RECURSIVE name AS (start UNION [ALL] step) ...",
            "Repeats the step on the rows of its last round until it finds none. The input must be finite.",
-           "WITH RECURSIVE t(n) AS (SELECT 1 UNION ALL SELECT n * 2 FROM t WHERE n < 8)\n"
+           "WITH RECURSIVE t(n) AS (\n"
+           "  SELECT 1 UNION ALL SELECT n * 2 FROM t WHERE n < 8)\n"
            "SELECT sum(n) FROM t"},
           {"query UNION [ALL] [BY NAME] query\n"
            "query INTERSECT [ALL] query\n"

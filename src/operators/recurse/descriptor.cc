@@ -104,7 +104,7 @@ OperatorDescriptor describe_recurse() {
   // To the planner it is like `pivot`: it takes no weights, and makes other rows of all its input.
   return {.verbs = {{.name = "recurse",
                      .type = VerbType::kPivot,
-                     .example = {"recurse", "line = line || 'a', while(length(line) < 3)"},
+                     .example = {"recurse", "line = line || line, while(length(line) < 3)"},
                      .traits = RecurseSpec::kTraits,
                      .columns = ColumnRule::kComputes,
                      .column_names =

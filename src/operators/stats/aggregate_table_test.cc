@@ -230,7 +230,8 @@ TEST(AggregateTable, GroupsWindowsFramesAndWeightsAgree) {
                                  column_of("duration", R"("1h")", R"("90s")", R"("250ms")"),
                                  column_of("text", R"("pear")", R"("apple")", R"("fig")")};
   for (const AggregateFunction& function : aggregate_table()) {
-    const std::string_view conversion = function.arguments.conversion ? function.arguments.conversion : "";
+    const char* const unconverted = function.kind == Aggregation::Kind::kCovariance ? "number" : "";
+    const std::string_view conversion = function.arguments.conversion ? function.arguments.conversion : unconverted;
     for (const TypedColumn& column : columns) {
       const bool is_refused = (column.type == "text" && (conversion == "summand" || conversion == "number")) ||
                               (column.type == "duration" && conversion == "number");

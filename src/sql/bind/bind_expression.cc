@@ -37,6 +37,17 @@ std::optional<size_t> window_bound_named(const std::string& name) {
   return std::nullopt;
 }
 
+// The arguments of such a function may be keywords, so it is refused before they are bound.
+void refuse_unsupported_function(const Syntax& call, PlanBuilder* builder) {
+  const std::string& name = call.text;
+  const std::string_view advice = advice_for_function(name);
+  const bool is_clock = is_clock_keyword(name);
+  if (advice.empty() || rows::find_function(name) != nullptr || !sql_functions_named(name).empty() ||
+      is_aggregate_call(call) || (is_clock && call.arguments.empty()))
+    return;
+  builder->fail(call.at, "the function `" + name + (is_clock ? "(precision)" : "") + "` is not supported", advice);
+}
+
 // Returns the message for a call that SQL has but that cannot stand here, or nothing.
 std::string misplaced_call(const std::string& name) {
   if (name == "row")
@@ -186,13 +197,7 @@ Expr Binder::call(const Syntax& tree, Block* block) {
   if (name == kMacroCall || name == kMacroArgumentCall) return macro_part(tree, block);
   if (name == "list_transform" || name == "list_filter" || name == "list_reduce") return lambda_call(tree, block);
   if (is_random_call(tree)) return random_value(tree, block);
-  // Its arguments may be keywords, so it is refused before they are bound.
-  if (const std::string_view advice = advice_for_function(name);
-      !advice.empty() && rows::find_function(name) == nullptr && sql_functions_named(name).empty() &&
-      !is_aggregate_call(tree) && !(is_clock_keyword(name) && tree.arguments.empty()))
-    builder_.fail(tree.at,
-                  "the function `" + name + (is_clock_keyword(name) ? "(precision)" : "") + "` is not supported",
-                  advice);
+  refuse_unsupported_function(tree, &builder_);
   if (wraps_subquery(tree, "exists")) return exists(tree.arguments[0], block);
   if (name == "in" && tree.arguments.size() == 2 && is_call_of(tree.arguments[1], kSubqueryCall))
     return quantified("=", tree.arguments[0], tree.arguments[1], false, block);

@@ -86,6 +86,13 @@ RelationPtr with_table(const RelationPtr& start, const RelationPtr& table, const
   for (const ColumnId id : columns_of(*table)) first.push_back({id});
   return builder->unite(builder->extend(start, std::move(first)), builder->extend(table, std::move(second)), at);
 }
+
+DataType type_of_all_rounds(DataType start, const DataType& step) {
+  start.is_inferred |= step.is_inferred;
+  start.spelling = std::max(start.spelling, step.spelling);
+  if (start.is_integer() && step.is_integer() && start.kind != step.kind) start.kind = TypeKind::kInt64;
+  return start;
+}
 }  // namespace
 
 std::optional<Table> Binder::recursion(const NamedQuery& named, Block* outer) {
@@ -152,11 +159,7 @@ std::optional<Table> Binder::recursion(const NamedQuery& named, Block* outer) {
     Expr& column = last.columns[i].value;
     const Expr value = in_type_of_start(substituted(values[i].value, step.definitions), column.type, at, &builder_);
     rounds.partition.push_back(column);
-    DataType type = column.type;
-    type.is_inferred |= value.type.is_inferred;
-    type.spelling = std::max(type.spelling, value.type.spelling);
-    if (type.is_integer() && value.type.is_integer() && type.kind != value.type.kind) type.kind = TypeKind::kInt64;
-    column = builder_.new_column(last.columns[i].name(), std::move(type));
+    column = builder_.new_column(last.columns[i].name(), type_of_all_rounds(column.type, value.type));
     rounds.outputs.push_back({column.column, in_rounds(value)});
   }
   last.relation = builder_.make(std::move(rounds));
