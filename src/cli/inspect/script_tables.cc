@@ -46,6 +46,7 @@ class TableFinder {
     size_t with_begin = 0, with_end = 0;  // Of the complete part of its WITH clause.
     size_t first_table = 0;               // The number of tables before it.
     bool is_window = false;               // It holds the arguments of tumble() or the like.
+    bool has_from_argument = false;       // It holds those of extract() or the like.
   };
 
   const rows::Lexeme& word(size_t ahead = 0) const { return words_[std::min(at_ + ahead, words_.size() - 1)]; }
@@ -127,13 +128,14 @@ class TableFinder {
       statement_begin_ = word().end;
       levels_ = {Level()};
     } else if (is_one_of(word(), {"(", "["})) {
-      levels_.push_back({.first_table = tables_.size()});
+      levels_.push_back({.first_table = tables_.size(),
+                         .has_from_argument = is_one_of(earlier(1), {"extract", "substring", "trim", "overlay"})});
     } else if (is_one_of(word(), {")", "]"})) {
       if (levels_.size() > 1) close_level();
     } else if (word().keyword == "from") {
       // It is also a part of IS DISTINCT FROM, and of calls such as extract(year FROM '2026-01-01').
       if (earlier(1).keyword == "distinct" && is_one_of(earlier(2), {"is", "not"})) return;
-      level.is_in_from = levels_.size() == 1 || level.has_select || level.is_in_with || earlier(1).keyword == "(";
+      level.is_in_from = !level.has_from_argument;  // Any other parenthesis may be one that the user has yet to close.
       level.is_in_with = false;
       expects_table_ = level.is_in_from;
     } else if (word().keyword == "with" && begins_query()) {
