@@ -47,6 +47,7 @@ nav:
       - guides/branches.md
       - guides/partitions.md
       - guides/scripts.md
+      - guides/views.md
       - guides/python.md
       - guides/programs.md
       - guides/operators.md

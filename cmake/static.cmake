@@ -22,7 +22,7 @@ foreach(target ${imported} protobuf::libprotobuf)
 endforeach()
 
 # A module that names one of these (LIBS) gets this target instead of -lNAME.
-foreach(name ssl crypto re2 xxhash yaml-cpp zstd z snappy lz4 brotlidec brotlicommon expat edit tinfo bsd)
+foreach(name ssl crypto re2 xxhash yaml-cpp zstd z snappy lz4 brotlidec brotlicommon expat lmdb edit tinfo bsd)
   find_library(RS_ARCHIVE_${name} lib${name}.a)
   if(RS_ARCHIVE_${name})
     add_library(${name} STATIC IMPORTED)

@@ -12,6 +12,7 @@ PURE_VIRTUALS, CONSTRUCTOR_ARGUMENTS = 7, 6
 LARGEST_FILE = 1_000_000
 
 REAL = "src/io/real/"  # the only place that touches the system
+COMPOSING_MODULES = ("embedded", "spark", "node", "worker", "pgwire", "serve", "main", "sim")
 LIBRARY = r"^src/connectors/\w+/library/"  # The real half of a connector, which calls a client library.
 REAL_FILES = re.compile(rf"^{REAL}|{LIBRARY}|^src/base/log\.cc$")  # the log stands below io and writes its own file
 SYSTEM_HEADERS = re.compile(
@@ -98,7 +99,7 @@ def halves(tree):
         if not source.module or source.is_unit_test or source.is_fixture:
             continue
         for line, name in source.includes:
-            if name.startswith('"io/real/') and source.module not in ("embedded", "spark", "node", "worker", "main", "sim") \
+            if name.startswith('"io/real/') and source.module not in COMPOSING_MODULES \
                     and not source.path.startswith(REAL) and not re.match(LIBRARY, source.path):
                 yield source.path, line, "only who puts a process together knows the real half of io"
 

@@ -191,6 +191,7 @@ paths:
                   name: { type: string }
                   read_only: { type: boolean }
                   append_to: { type: string, description: The only stream that the token can append to. }
+                  views_of: { type: string, description: The job whose views are all that the token can query. }
                   single_job: { type: boolean, description: "The server is `rainstorm run --ui`, not a node." }
                   node: { type: string }
         default: { $ref: "#/components/responses/Problem" }
@@ -253,6 +254,7 @@ paths:
                         expires: { type: string, format: date-time }
                         expired: { type: boolean }
                         append_to: { type: string, description: The only stream that the token can append to. }
+                        views_of: { type: string, description: The job whose views are all that the token can query. }
         default: { $ref: "#/components/responses/Problem" }
     post:
       summary: Create a token. The secret appears only in this response.
@@ -267,6 +269,7 @@ paths:
                 name: { type: string }
                 read_only: { type: boolean }
                 append_to: { type: string, description: Limits the token to appending to this stream. }
+                views_of: { type: string, description: Limits the token to querying the views of the job with this name or id. }
                 lifetime_s: { type: integer, minimum: 1, description: The token expires after so many seconds. }
       responses:
         "200": { description: done, content: { application/json: { schema: { $ref: "#/components/schemas/Spread" } } } }
@@ -877,6 +880,33 @@ paths:
         - { name: rows, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 200 } }
       responses:
         "200": { description: "the rows, oldest first", content: { application/json: { schema: { $ref: "#/components/schemas/Table" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "429": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+  /api/v1/jobs/{job}/query:
+    post:
+      summary: Run a SELECT on the views that a job serves. A read-only token is enough.
+      description: |
+        With `rows`, the response is a table of the first rows. Otherwise it has one object per line: `columns`, a list of
+        names and types; then `row` for each row; and at last `rows`, their number. Without that line, it was cut off.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [text]
+              properties:
+                text: { type: string, maxLength: 65536 }
+                rows: { type: integer, minimum: 1, maximum: 1000 }
+      responses:
+        "200":
+          description: the rows, all of one epoch
+          content:
+            application/json: { schema: { $ref: "#/components/schemas/Table" } }
+            application/x-ndjson: { schema: { type: object } }
         "404": { $ref: "#/components/responses/Problem" }
         "429": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
@@ -1553,6 +1583,7 @@ components:
         pid: { type: integer }
         started: { type: string, format: date-time }
         folder: { type: string }
+        sql: { type: string, description: The address for clients of PostgreSQL. It is absent if the node has none. }
         meta: { $ref: "#/components/schemas/MetaStore" }
         nodes: { type: object, description: "number of nodes in each state: alive, suspect, failed, left" }
         protocol: { $ref: "#/components/schemas/Protocol" }

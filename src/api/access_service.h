@@ -27,6 +27,7 @@ struct TokenInfo {
   std::string append_to = {};   // If it is not empty, the token can only append to the stream of this name.
   int64_t expires_wall_ns = 0;  // From then on, each node refuses it by its own clock. Zero: never.
   bool expired = false;         // Only tokens() sets it.
+  std::string views_of = {};  // If it is not empty, the token can only query the views of the job with this name or id.
   bool operator==(const TokenInfo&) const = default;
 };
 

@@ -35,6 +35,8 @@ Status check_rights(const Route& route, const ApiRequest& request) {
   if (route.access == Access::kAnybody) return Ok();
   RS_CHECK(request.caller != nullptr, "the caller was authenticated");
   const Caller& caller = *request.caller;
+  if (!caller.views_of.empty())
+    return check_views_route(caller, route.path, request.words.empty() ? "" : request.words[0]);
   if (!caller.append_to.empty())
     return check_stream_route(caller, route.method, route.path, request.words.empty() ? "" : request.words[0]);
   if (!caller.read_only || admits_read_only_token(route)) return Ok();
@@ -197,7 +199,8 @@ std::optional<Caller> Api::caller_of(const io::HttpRequest& request) const {
   const std::optional<TokenInfo> info = node_.access ? node_.access->authenticate(token) : std::nullopt;
   if (!info) return std::nullopt;
   RS_CHECK(!info->revoked, "a revoked token lets nobody in");
-  return Caller{"token " + info->name, token, true, info->read_only, info->append_to, info->expires_wall_ns};
+  return Caller{"token " + info->name, token, true,          info->read_only, info->append_to,
+                info->expires_wall_ns, false, info->views_of};
 }
 
 bool Api::pump(io::ExchangeId id, Stream* stream, bool* end) {

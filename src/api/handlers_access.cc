@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_join.h"
 #include "api/access_service.h"
+#include "api/job_name.h"
 #include "api/json.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -63,6 +64,7 @@ StatusOr<ApiReply> get_tokens(const ApiRequest&, const NodeService& node) {
                       {"created", time_text(token.created_wall_ns)},
                       {"revoked", token.revoked}});
     if (!token.append_to.empty()) tokens.back()["append_to"] = token.append_to;
+    if (!token.views_of.empty()) tokens.back()["views_of"] = token.views_of;
     if (token.expires_wall_ns != 0)
       tokens.back().update({{"expires", time_text(token.expires_wall_ns)}, {"expired", token.expired}});
   }
@@ -70,7 +72,7 @@ StatusOr<ApiReply> get_tokens(const ApiRequest&, const NodeService& node) {
 }
 
 StatusOr<ApiReply> post_token(const ApiRequest& request, const NodeService& node) {
-  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"name", "read_only", "append_to", "lifetime_s"}));
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"name", "read_only", "append_to", "views_of", "lifetime_s"}));
   body.emplace("read_only", false);
   if (!body["name"].is_string()) return bad_field("name", "a string");
   if (!body["read_only"].is_boolean()) return bad_field("read_only", "true or false");
@@ -80,6 +82,13 @@ StatusOr<ApiReply> post_token(const ApiRequest& request, const NodeService& node
     if (wanted.read_only) return make_error(ErrorId::kApiRequest, "a token cannot both be read-only and append");
     wanted.append_to = body["append_to"].get<std::string>();
     RS_RETURN_IF_ERROR(storage::check_stream_name(wanted.append_to));
+  }
+  if (body.contains("views_of")) {
+    wanted.views_of = body["views_of"].is_string() ? body["views_of"].get<std::string>() : "";
+    if (!looks_like_job_id(wanted.views_of) && !check_job_name(wanted.views_of).ok())
+      return bad_field("views_of", "the name or the id of a job");
+    if (wanted.read_only || !wanted.append_to.empty())
+      return make_error(ErrorId::kApiRequest, "a token for views can have no other kind of access");
   }
   if (request.caller != nullptr) wanted.expires_wall_ns = request.caller->expires_wall_ns;
   constexpr int64_t kLongestLifetimeS = int64_t{100} * 365 * 86'400;

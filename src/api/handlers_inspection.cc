@@ -71,7 +71,9 @@ StatusOr<ApiReply> inspect(InspectionOrder order, const ApiRequest& request, con
   if (!request.words.empty()) order.job = request.words[0];
   RS_ASSIGN_OR_RETURN(inspection, node.inspections->begin(order));
   ApiReply reply;
-  reply.late = std::make_unique<InspectionReply>(std::move(inspection), order.kind == InspectionKind::kFollowTap);
+  reply.late = std::make_unique<InspectionReply>(
+      std::move(inspection),
+      order.kind == InspectionKind::kFollowTap || (order.kind == InspectionKind::kQuery && order.rows == 0));
   return reply;
 }
 
@@ -122,6 +124,17 @@ StatusOr<InspectionOrder> read_draft(InspectionKind kind, const Json& body) {
   return InspectionOrder{.kind = kind, .rows = kUsualInspectedRows, .text = std::move(text)};
 }
 
+StatusOr<ApiReply> post_job_query(const ApiRequest& request, const NodeService& node) {
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"text", "rows"}));
+  RS_ASSIGN_OR_RETURN(order, read_draft(InspectionKind::kQuery, body));
+  if (order.text.find('\0') != std::string::npos) return bad_field("text", "a query without the character NUL");
+  const Json rows = body.value("rows", Json());
+  if (!rows.is_null() && (!rows.is_number_integer() || rows < 1 || rows > kMaxInspectedRows))
+    return bad_field("rows", absl::StrCat("a number from 1 to ", kMaxInspectedRows));
+  order.rows = rows.is_null() ? 0 : rows.get<uint64_t>();
+  return inspect(std::move(order), request, node);
+}
+
 StatusOr<ApiReply> post_draft_check(const ApiRequest& request, const NodeService& node) {
   RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"text"}));
   RS_ASSIGN_OR_RETURN(order, read_draft(InspectionKind::kCheck, body));
@@ -162,6 +175,7 @@ std::vector<Route> with_inspection_routes(std::vector<Route> routes) {
        {"GET", "/api/v1/jobs/{job}/logs", Access::kUser, 0, {"lines"}, get_job_logs},
        {"GET", "/api/v1/jobs/{job}/quarantine", Access::kUser, 0, {"kind", "rows"}, get_job_quarantine},
        {"GET", "/api/v1/jobs/{job}/tap", Access::kUser, 0, {"stage", "rows", "wait_ms", "follow"}, get_job_tap},
+       {"POST", "/api/v1/jobs/{job}/query", Access::kReader, kJobRequestBytes, {}, post_job_query},
        {"POST", "/api/v1/drafts/check", Access::kReader, kJobRequestBytes, {}, post_draft_check},
        {"POST", "/api/v1/drafts/preview", Access::kReader, kJobRequestBytes, {}, post_draft_preview},
        {"POST", "/api/v1/drafts/submit", Access::kUser, kJobRequestBytes, {}, post_draft_submit}});

@@ -44,6 +44,7 @@ StatusOr<ApiReply> get_whoami(const ApiRequest& request, const NodeService& node
   Json json = {{"name", caller.name.substr(caller.name.starts_with(kNamedToken) ? kNamedToken.size() : 0)},
                {"read_only", caller.read_only}};
   if (!caller.append_to.empty()) json["append_to"] = caller.append_to;
+  if (!caller.views_of.empty()) json["views_of"] = caller.views_of;
   if (request.single_job) json["single_job"] = true;
   json["node"] = request.single_job ? "local" : node.members.self().name;
   return json_reply(json);

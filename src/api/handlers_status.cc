@@ -115,6 +115,7 @@ StatusOr<ApiReply> get_status(const ApiRequest&, const NodeService& node) {
                {"protocol", {{"mode", mode_name(protocol.mode)}, {"suspicion", protocol.suspicion}}},
                {"drop", node.protocol.drop()},
                {"warnings", warnings}};
+  if (!status.sql.empty()) json["sql"] = status.sql;
   if (node.jobs != nullptr) json["failed_jobs"] = failed_jobs_json(node.jobs->failed_jobs());
   if (node.files == nullptr) return json_reply(json);
   ApiReply reply;

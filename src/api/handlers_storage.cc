@@ -10,7 +10,8 @@ namespace {
 bool changes_nothing(const storage::Request& request) {
   return std::holds_alternative<storage::Stat>(request) || std::holds_alternative<storage::Read>(request) ||
          std::holds_alternative<storage::WatchStream>(request) || std::holds_alternative<storage::ReadIndex>(request) ||
-         std::holds_alternative<storage::WatchFiles>(request) || std::holds_alternative<storage::ListFiles>(request);
+         std::holds_alternative<storage::WatchFiles>(request) || std::holds_alternative<storage::ListFiles>(request) ||
+         std::holds_alternative<storage::ReadView>(request);
 }
 
 ApiReply encoded_reply(StatusOr<storage::Reply> reply) {

@@ -10,16 +10,27 @@
 
 namespace rs {
 struct InspectionOrder {
-  enum class Kind : uint8_t { kResults, kRefusedRows, kLateRows, kLogs, kTap, kFollowTap, kCheck, kPreview, kSubmit };
+  enum class Kind : uint8_t {
+    kResults,
+    kRefusedRows,
+    kLateRows,
+    kLogs,
+    kTap,
+    kFollowTap,
+    kCheck,
+    kPreview,
+    kSubmit,
+    kQuery
+  };
   Kind kind = Kind::kResults;
   bool read_only = false;  // Of the caller's token.
-  uint64_t rows = 0;       // At most; with kFollowTap, per second.
+  uint64_t rows = 0;       // At most; with kFollowTap, per second. With kQuery, zero asks for a stream of all.
 
-  std::string job = {};    // An id or a name. It is empty from kCheck on.
+  std::string job = {};    // An id or a name. It is empty for a draft.
   std::string stage = {};  // Of a tap. Empty: the last one.
   uint64_t wait_ms = 0;    // Of kTap.
 
-  std::string text = {};                   // A one-liner, or the content of a job file.
+  std::string text = {};                   // A one-liner, the content of a job file, or a query on views.
   std::optional<std::string> sample = {};  // Of kPreview: it replaces the first source.
   std::string name = {};                   // These three are options of kSubmit.
   bool quarantine = false;

@@ -5,6 +5,8 @@
 #include "base/status.h"
 
 namespace rs {
+bool looks_like_job_id(std::string_view text);
+
 // A name has 1 to 64 letters, digits, dots, dashes and underscores, and starts with a letter or a digit. Ids ("j12")
 // and the actions that commands accept in place of a job ("ls", "rm", "kill") are reserved. Fails with kBadValue.
 Status check_job_name(std::string_view name);

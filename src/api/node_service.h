@@ -147,6 +147,7 @@ struct NodeStatus {
   std::string folder;  // its data
   MetaWhere meta;
   std::vector<std::string> warnings;  // what a person should look at
+  std::string sql = {};               // The address for clients of PostgreSQL, or empty.
 };
 
 class MetricSheet;

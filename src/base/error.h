@@ -33,6 +33,8 @@ std::vector<const ErrorRow*> all_errors();
 using ErrorDetails = std::vector<std::pair<std::string, std::string>>;
 [[gnu::cold]] Status make_error(ErrorId id, std::string_view message, const ErrorDetails& details);
 
+constexpr char kStateDetail[] = "sqlstate";  // This detail holds PostgreSQL's code for the error.
+
 // Details that are written in braces take this form, for which the caller constructs no strings.
 struct ErrorDetailView {
   std::string_view name, value;

@@ -35,6 +35,7 @@
 #include "plan/bind/lookup_tables.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/words.h"
+#include "serve/local_server.h"
 #include "spark/program.h"
 #include "spark/submit.h"
 
@@ -51,6 +52,7 @@ class Commands {
  private:
   int perform();
   int describe_query();
+  int query_job();
   int prompt();
   int help();
   int explain();
@@ -100,6 +102,8 @@ int Commands::perform() {
       return invocation_.plan ? plan() : run();
     case Command::kDescribeQuery:
       return describe_query();
+    case Command::kQueryJob:
+      return query_job();
     case Command::kPrompt:
       return prompt();
     case Command::kSave:
@@ -153,6 +157,11 @@ int Commands::describe_query() {
   return printed.ok() ? 0 : fail(printed);
 }
 
+int Commands::query_job() {
+  const Status printed = print_job_query(invocation_.job_query, console_, backend_.client);
+  return printed.ok() ? 0 : fail(printed);
+}
+
 int Commands::prompt() {
   const auto run_statement = [this](const Query& statement) {
     Commands commands(console_, backend_);
@@ -160,7 +169,8 @@ int Commands::prompt() {
         parse_statement(statement, invocation_.prompt_options, console_, backend_.client, &commands.invocation_);
     commands.end(read.ok() ? commands.perform() : commands.fail(read));
     const sql::CompiledQuery& compiled = commands.invocation_.compiled;
-    return StatementOutcome{read.ok() && !compiled.job && !compiled.explains, compiled.names};
+    return StatementOutcome{read.ok() && !compiled.job && !compiled.explains && invocation_.prompt_options.job.empty(),
+                            compiled.names};
   };
   if (!invocation_.quiet && !invocation_.json)
     console_.err("End each statement with a semicolon. Tab completes, help explains, and Ctrl-D leaves.\n");
@@ -318,6 +328,7 @@ int Commands::run() {
   invocation_.run.connect = cluster_connector(invocation_.run_cluster, invocation_.run_node, console_, backend_.client);
   const bool on_spark = !invocation_.spark_master.empty();
   RunWatch watching = watch(&line, on_spark ? nullptr : display.get());
+  std::optional<serve::LocalServer> server;
   std::optional<RunPage> page;
   if (invocation_.ui_port) {
     page.emplace(invocation_.run, *invocation_.ui_port, console_, backend_.client, [&](const std::string& text) {
@@ -326,6 +337,16 @@ int Commands::run() {
       console_.err(note_line(text, invocation_.json));
     });
     page->attach(&watching);
+  }
+  if (invocation_.listen) {
+    server.emplace(*invocation_.listen, &invocation_.run);
+    if (const Status opened = server->open(); !opened.ok()) return fail(opened);
+    if (page) page->answer_queries([&server](const InspectionOrder& order) { return server->query(order); });
+    watching.serve = [&]() -> Status {
+      RS_ASSIGN_OR_RETURN(url, server->start());
+      if (!url.empty()) console_.err(note_line("serving views at " + url, invocation_.json));
+      return Ok();
+    };
   }
   QueryAnalysis analysis;
   if (invocation_.compiled.analyzes) analysis.attach(invocation_.run.job, &watching);

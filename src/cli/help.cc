@@ -34,6 +34,7 @@
 #include "codecs/codec.h"
 #include "operators/registry.h"
 #include "rows/expr/help.h"
+#include "cli/help_views_page.h"
 
 namespace rs {
 namespace {
@@ -47,7 +48,7 @@ constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help m
 constexpr std::array kPages = {
     kRunPage,         kSqlPage,        kStatementsPage,  kSubmitPage,    kJobsPage,   kTapPage,      kResumePage,
     kUpdatePage,      kSnapshotPage,   kTestPage,        kWaitPage,      kDlqPage,    kPipelinePage, kConnectorsPage,
-    kVerbsPage,       kRowsPage,       kExpressionsPage, kFunctionsPage, kTimePage,   kBranchesPage, kChangesPage,
+    kVerbsPage,       kRowsPage,       kExpressionsPage, kFunctionsPage, kTimePage,   kBranchesPage, kChangesPage, kViewsPage,
     kConnectionsPage, kTablesPage,     kOperatorsPage,   kJobFilePage,   kStatePage,  kSparkPage,    kNodePage,
     kNodeRunPage,     kNodeConfigPage, kMachinesPage,    kHttpsPage,     kUiPage,     kStatusPage,   kConfigPage,
     kLogsPage,        kGrepPage,       kFsPage,          kStreamPage,    kShellPage,  kDevPage,      kExplainPage,

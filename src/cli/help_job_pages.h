@@ -48,6 +48,7 @@ has finished. The name works wherever an id does.
                          the job shows WAITING (default: four attempts, or
                          forever if the source is endless). Tasks that are lost
                          with their node are always replaced
+  --serve                serve a script's views (see rainstorm help views)
   --keep-state TIME      how long the job can be resumed after it has failed or
                          was stopped (default: 7d; see rainstorm help resume)
   --rate N/s             read at most N tuples per second: 10/s, 100k/s, 1M/s

@@ -16,6 +16,7 @@ rainstorm node stop            stop this machine's node
                         address, port 7001)
   --name NAME           the node's name (default: the host name)
   --api HOST:PORT,...   addresses for clients (default: port 7080), or none
+  --sql HOST:PORT       address for clients of PostgreSQL (default: none)
   --tls-cert, --tls-key, --tls-names
                         see rainstorm help https
   --task-ports A-B      ports for tasks (default: 7100-7499)
@@ -28,9 +29,11 @@ rainstorm node stop            stop this machine's node
 Connections between machines use TLS 1.3 with the key. `rainstorm status`
 reports blocked ports, mismatched keys, different versions and clock skew.
 
-rainstorm token create NAME [--read-only | --append-to STREAM] [--expires 90d]
+rainstorm token create NAME [--read-only | --append-to STREAM | --views JOB]
+                            [--expires 90d]
                                create a token; it is shown only once. With
-                               --append-to, it can only append to that stream
+                               --append-to, it can only append to that stream,
+                               and with --views only query that job's views
 rainstorm token ls             list the tokens
 rainstorm token revoke NAME    revoke a token on all nodes
 rainstorm key replace [--force]

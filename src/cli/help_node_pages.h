@@ -48,6 +48,8 @@ Every address may have a host name instead of an IP address.
                    none. Seed nodes; without any, the node waits to be joined
   api              --api, RAINSTORM_API
                    none. TCP addresses of the API; '*:PORT' means all
+  sql              --sql, RAINSTORM_SQL
+                   none. TCP address for psql (rainstorm help views)
   key-file         --key-file, RAINSTORM_KEY_FILE
                    none. Read-only file with the key, such as a mounted secret
   address-changes  --address-changes, RAINSTORM_ADDRESS_CHANGES

@@ -69,6 +69,7 @@ failure, the same command resumes where the job stopped.
   --profile[=F.svg] report how long each task was busy, blocked and idle, and
                     optionally draw a diagram
   --ui[=PORT]       show the job in a browser, served on 127.0.0.1
+  --listen PORT     serve the job's views to psql (see rainstorm help views)
   --engine spark[=MASTER]
                     run the job on Apache Spark (see rainstorm help spark)
   --file PATH       with Spark, also send this file or directory to executors

@@ -31,6 +31,8 @@ statements in the dialect of DuckDB and PostgreSQL, separated by semicolons:
   --bind FILE         parameters and tables, as rainstorm.sql() passes them
   --state NAME        run exactly once. The state keeps the script and its plan;
                       a changed script needs --update or --fresh
+  --listen PORT       serve the materialized views (rainstorm help views)
+  --job NAME          query the views of this job on the cluster
 All other options of run apply too (see rainstorm help run), such as --memory,
 --on-error, --engine spark, --plan, --json and -q.
 

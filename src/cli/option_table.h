@@ -21,7 +21,8 @@ struct CommandOptions : FailureOptions {
 
   // Jobs.
   std::string state, engine, rate, emit, stdin_mode, grace, temp_folder, save, profile, ui, script_file;
-  std::string format, bindings_file;
+  std::string format, bindings_file, listen, job;
+  bool serve = false;
   std::string autoscale, name, keep_state, requirements, timeout, plot, through;
   std::vector<std::string> shipped_files, env;
   bool plan = false, fresh = false, update = false, skip_missing = false, overwrite = false, no_chain = false;

@@ -18,6 +18,7 @@
 #include "cli/values.h"
 #include "embedded/check.h"
 #include "engine/place.h"
+#include "io/address.h"
 #include "io/local_path.h"
 #include "node/config.h"
 #include "plan/bind/output_names.h"
@@ -232,6 +233,7 @@ Status read_job(std::optional<Query> script, const Console& console, const Clien
       return make_error(ErrorId::kOptionClash, "--state cannot be used with tables from Python, which do not last",
                         {{"next", "write the table to a Parquet file, and name that after FROM"}});
   }
+  if (script) script->serves_views = !raw->listen.empty();
   if (script) return take_query(*script, *raw, console, backend, to);
   RS_RETURN_IF_ERROR(read_verbs(console, backend.directory, raw, &run));
   resolve_local_programs(&run.job, console, backend.directory);
@@ -308,6 +310,27 @@ Status read_ui(const CommandOptions& raw, Invocation* to) {
   return Ok();
 }
 
+Status read_listen(const CommandOptions& raw, Invocation* to) {
+  const bool has_views = to->run.job.any_sink(&SinkSpec::is_view);
+  if (!has_views) return raw.listen.empty() ? Ok() : nothing_to_serve();
+  if (!to->spark_master.empty() || to->command == Command::kExport)
+    return make_error(ErrorId::kOptionClash, "Spark cannot serve views",
+                      {{"next", "use the embedded engine, or a cluster"}});
+  if (raw.listen.empty())
+    return raw.plan || !raw.save.empty() ? Ok()
+                                         : usage("a job that writes to view: needs --listen", "add --listen 5433");
+  if (!raw.save.empty())
+    return usage("--listen cannot be used with --save", "keep the script, and run it with --listen");
+  const bool is_port = raw.listen.find(':') == std::string::npos;
+  const StatusOr<io::Endpoint> at = io::parse_endpoint(is_port ? "127.0.0.1:" + raw.listen : raw.listen);
+  if (!at.ok() || at->kind == io::Endpoint::Kind::kUnix || io::is_remote(*at))
+    return make_error(ErrorId::kBadValue,
+                      "--listen " + raw.listen + ": expected a port, or a loopback address with one",
+                      {{"next", "write --listen 5433; to serve other machines, use a cluster and submit --serve"}});
+  to->listen = *at;
+  return Ok();
+}
+
 Status check_resumption(const CommandOptions& raw, const RunOptions& run) {
   if (!raw.update && !raw.skip_missing) return Ok();
   const std::string option = raw.update ? "--update" : "--skip-missing";
@@ -343,7 +366,7 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
     return usage("unexpected argument `" + raw.words[1] + "` after the job",
                  "put the whole job in single quotes: rainstorm run 'SOURCE | STAGE > SINK'");
   RS_RETURN_IF_ERROR(read_job(std::move(script), console, backend, &raw, to));
-  if (to->command == Command::kDescribeQuery) return Ok();
+  if (to->command == Command::kDescribeQuery || to->command == Command::kQueryJob) return Ok();
   RS_RETURN_IF_ERROR(read_values(raw, console, &run));
   run.working_directory = console.working_directory;
   RS_RETURN_IF_ERROR(check_resumption(raw, run));
@@ -360,6 +383,7 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
   RS_RETURN_IF_ERROR(read_engine(raw, to));
   RS_RETURN_IF_ERROR(check_paths(raw, console, backend.directory, *to));
   RS_RETURN_IF_ERROR(read_ui(raw, to));
+  RS_RETURN_IF_ERROR(read_listen(raw, to));
   if (!raw.profile.empty()) to->profile = run.picture = raw.profile == "-" ? "" : raw.profile;
   to->run_cluster = raw.cluster;
   to->run_node = raw.node;
@@ -370,6 +394,7 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
 }
 
 Status read_prompt(const CommandOptions& raw, const Console& console, Invocation* to) {
+  if (!raw.listen.empty()) return usage("--listen requires a script", "add it as an argument, or with -f FILE");
   if (!raw.state.empty() || !raw.save.empty())
     return usage(
         std::string(raw.state.empty() ? "--save" : "--state") + " belongs to one script, and not to the prompt",

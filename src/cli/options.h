@@ -9,8 +9,10 @@
 #include "cli/client/backend.h"
 #include "cli/console.h"
 #include "cli/option_table.h"
+#include "cli/query/job_query.h"
 #include "cli/query/query.h"
 #include "embedded/run.h"
+#include "io/endpoint.h"
 #include "io/file.h"
 #include "plan/syntax/job_file.h"
 
@@ -20,6 +22,7 @@ struct Invocation {
     kHelp,
     kRun,
     kDescribeQuery,  // Its script ends with EXPLAIN, or is a definition at the prompt.
+    kQueryJob,
     kPrompt,
     kSave,
     kExport,
@@ -40,10 +43,12 @@ struct Invocation {
   bool quiet = false;
   bool plan = false;                   // kRun: draw it, do nothing
   std::optional<uint16_t> ui_port;     // kRun: where to serve the page. Zero means any free port.
+  std::optional<io::Endpoint> listen;  // kRun: where to serve the views.
   std::optional<std::string> profile;  // kRun: say where the time went; a name: also as a picture, into that file
   RunOptions run;                      // kRun, kSave, kExport
   std::string spark_master;            // kRun; empty: the embedded engine runs the job
   std::string run_cluster, run_node;   // kRun: --cluster and --node, for a source or a sink in a cluster
+  JobQueryOrder job_query;             // kQueryJob
   std::string save, saved;             // kSave: the file, and what it is to hold
   std::vector<Status> faults;          // kCheck: all that is wrong with the job; empty: nothing
 

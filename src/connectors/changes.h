@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "connectors/connector.h"
+#include "format/change_lines.h"
 
 namespace rs {
 enum class ChangeFormat : uint8_t {
@@ -21,10 +22,4 @@ std::span<const Setting> change_settings(bool of_sink);
 
 // True if the lines of the source are messages: {"key":TEXT,"value":ROW}, with null for a deleted row.
 bool has_change_messages(const SourceAddress& source);
-
-// A source of messages can add these lines to an epoch. Each applies to the whole epoch, in this order.
-constexpr std::string_view kDiscardLine = "{\"control\":\"discard\"}\n";  // Forgets the changes that are held.
-constexpr std::string_view kClearLine = "{\"control\":\"clear\"}\n";      // Holds the deletion of all rows.
-constexpr std::string_view kHoldLine = "{\"control\":\"hold\"}\n";        // Holds the changes of this epoch.
-constexpr std::string_view kReleaseLine = "{\"control\":\"release\"}\n";  // Applies all changes that are held.
 }  // namespace rs

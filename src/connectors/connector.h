@@ -39,6 +39,7 @@ struct SourceAddress {
   bool unbounded() const;
   bool is_stdin() const { return scheme == "stdin"; }
   bool on_cluster() const;  // A job on a cluster can read it in place: it is in the cluster, external or generated.
+  bool is_view() const { return scheme == kViewScheme; }
   bool is_external() const;
   bool is_generated() const;
 };
@@ -52,7 +53,9 @@ struct SinkAddress {
   const SinkConnector& connector() const;
   bool is_stdout() const { return scheme == "stdout"; }
   bool is_local_file() const;
-  bool on_cluster() const;  // See SourceAddress.
+  bool is_view() const { return scheme == kViewScheme; }
+  bool takes_changes() const { return is_view() || settings.contains("changes"); }  // It needs rows with weights.
+  bool on_cluster() const;                                                          // See SourceAddress.
   bool is_external() const;
 };
 
@@ -62,6 +65,7 @@ enum class Location {
   kCluster,   // Names that the storage protocol reaches, from `run` and from `submit`.
   kExternal,  // URLs of other systems (external/external.h). The name or path is what follows the colon: "//HOST/PATH".
   kGenerated,  // Nowhere: each task computes the lines that it reads. Only a source has it (range/range.h).
+  kJob,        // In a task of the job itself. Only the sink view: has it.
 };
 
 struct Setting {

@@ -81,6 +81,7 @@ std::unique_ptr<Sink> JobConnectors::open(TaskId task, Incarnation writer, const
   const SinkSpecPhysical& spec = graph_.tasks[task.value].sink.value();
   const SinkConnector* connector = find_sink(spec.connector);
   RS_CHECK(connector != nullptr && connector->open != nullptr, "a sink with tokens names a connector that keeps them");
+  if (connector->location == Location::kJob) return connector->open({.spec = spec});
   RS_CHECK(cluster_.storage != nullptr, "the job can reach its sink");
   return connector->open({.spec = spec,
                           .storage = cluster_.storage,

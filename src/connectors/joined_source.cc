@@ -247,6 +247,17 @@ bool JoinedSource::is_caught_up() const {
   return waits;
 }
 
+bool JoinedSource::is_filled() {
+  bool has_live_input = false, are_all_filled = true;
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (is_input_done(i)) continue;
+    inputs_[i]->is_filled = inputs_[i]->is_filled || inputs_[i]->source->is_filled();
+    has_live_input = true;
+    are_all_filled &= inputs_[i]->is_filled;
+  }
+  return has_live_input && are_all_filled;
+}
+
 bool JoinedSource::has_moved() const {
   return std::ranges::any_of(inputs_, [](const auto& input) { return input->source->has_moved(); });
 }

@@ -20,6 +20,7 @@ class JoinedSource final : public Source {
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override;
+  bool is_filled() override;
   bool has_moved() const override;
   bool is_within_batch() const override;
   bool is_acknowledging() const override;
@@ -55,7 +56,7 @@ class JoinedSource final : public Source {
     std::unique_ptr<Source> source;
     bool has_clocks = false;
     uint64_t size = UINT64_MAX;  // Orders the finite inputs of known size without clocks, which are read first.
-    bool ended = false;
+    bool ended = false, is_filled = false;
     uint64_t offered_bytes = 0;
     std::vector<int64_t> levels;  // For each reader: the watermark of the last partition that it was offered.
   };

@@ -52,7 +52,9 @@ const SinkConnector& SinkAddress::connector() const {
   return *found;
 }
 bool SinkAddress::is_local_file() const { return connector().location == Location::kLocal; }
-bool SinkAddress::on_cluster() const { return connector().location == Location::kCluster || is_external(); }
+bool SinkAddress::on_cluster() const {
+  return connector().location == Location::kCluster || is_external() || is_view();
+}
 bool SinkAddress::is_external() const { return connector().location == Location::kExternal; }
 
 Status check_no_feedback(const SourceAddress& source, const SinkAddress& sink) {

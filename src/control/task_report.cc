@@ -30,6 +30,7 @@ std::string operation_of(const TaskSpec& task) {
                        ? task.sink->path
                        : task.sink->connector + ":" + task.sink->path);
   if (is_clock_task(task)) return "clock";
+  if (task.name.starts_with("views.")) return "views";
   if (task.name.starts_with("changes."))
     return task.stages.empty() ? "changes" : "changes | " + absl::StrJoin(task.stages, " | ");
   return task.in.empty() && task.stages.empty() ? "read" : absl::StrJoin(task.stages, " | ");

@@ -95,7 +95,7 @@ Status ClusterEnds::resolve_sources(StateJob* record) {
 StatusOr<std::string> ClusterEnds::resolve_sink(const JobSpec& job, uint32_t branch, StateJob* record) {
   const SinkSpec& sink = job.sink_of(branch);
   if (sink.is_external()) return external().resolve_sink(job, branch, false);
-  if (!sink.on_cluster()) return "";
+  if (!sink.on_cluster() || sink.is_view()) return "";
   RS_ASSIGN_OR_RETURN(header, sink_header(job, branch));
   for (size_t number = 0; number < options_.job.inputs(); ++number)
     for (const InputFile& input : record->input(number).files)
@@ -142,7 +142,7 @@ ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threa
 
 void ClusterEnds::close_writer(const SinkSpecPhysical& sink, uint64_t job_id) {
   if (find_sink(sink.connector)->external != nullptr) return end_external_sink(sink.config, watch_.warn);
-  if (!sink.partitioning.empty()) return;
+  if (!sink.partitioning.empty() || sink.connector == kViewScheme) return;
   const storage::Request close =
       find_sink(sink.connector)->close(sink, {writer_of_run(job_id, sink.branch_id), UINT64_MAX});
   const auto resolve = [&close](Resolver* resolver) { return resolver->ask<storage::WriterState>(close); };

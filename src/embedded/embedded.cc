@@ -13,6 +13,7 @@
 #include "engine/program_error.h"
 #include "engine/spill/budget.h"
 #include "engine/time/time_paths.h"
+#include "io/real/lmdb.h"
 #include "operators/over/over.h"
 #include "plan/bind/table_watch.h"
 
@@ -51,6 +52,7 @@ ScratchOptions scratch_options(const JobPlan& plan, const RunOptions& options, i
   scratch.is_default = options.is_memory_default;
   scratch.directory = directory;
   scratch.path = options.temp_folder.empty() ? "/tmp" : options.temp_folder;
+  scratch.create_view_file = [path = scratch.path] { return io::create_private_lmdb(path); };
   return scratch;
 }
 
@@ -168,7 +170,8 @@ Status EmbeddedJob::start() {
     if (!program.ok()) return program.status();
     programs_.push_back(*std::move(program));
   }
-  const ScratchOptions scratch = scratch_options(plan_, options_, world_.directory);
+  ScratchOptions scratch = scratch_options(plan_, options_, world_.directory);
+  if (is_serving()) scratch.create_view_file = [this] { return io::create_lmdb(options_.view_directory, self_.value); };
   for (size_t i = 0; i < plan_.segments.size(); ++i) {
     Graph& graph = plan_.segments[i];
     if (!options_.is_memory_default) fit_epochs_to_memory(scratch.process_bytes, graph.sources.size(), &graph);
@@ -223,7 +226,7 @@ io::Wake EmbeddedJob::step() {
   if (now >= next_progress_ns_) {
     if (world_.report_outage) world_.report_outage();
     if (watch_.warn) check_time();
-    if (watch_.progress) watch_.progress(progress());
+    if (watch_.progress && !published_) watch_.progress(progress());
     next_progress_ns_ = now + kProgressNs;
   }
   // The queue of the result is short, so a finite job would spend most of its time waiting for the next look at it.
@@ -350,7 +353,8 @@ void EmbeddedJob::finish() {
     }
   }
   published_ = true;
-  stop_all();
+  if (!is_serving() || signals_seen_ > 0) return stop_all();
+  if (watch_.note) watch_.note("all input has been read; the views are served until you press Ctrl-C");
 }
 
 bool EmbeddedJob::all_finished() const {
@@ -416,7 +420,7 @@ void EmbeddedJob::check_signals() {
   bool second = signals_seen_ > 0 || signals > 1;
   signals_seen_ = signals;
   end_ = RunEnd::kStopped;
-  if (second || (!options_.state && !world_.signal_ends_input)) return stop_all();
+  if (second || published_ || (!options_.state && !world_.signal_ends_input)) return stop_all();
   const int64_t now_ns = world_.clock->now_ns();
   grace_until_ns_ = now_ns + options_.grace_ms * 1'000'000;
   tell_stopping_ns_ = options_.state ? now_ns : now_ns + kQuietStopNs;

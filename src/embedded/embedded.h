@@ -87,6 +87,7 @@ class EmbeddedJob : public io::Loop, Incarnations {
   std::string working_stage() const;
   std::vector<TaskProfile> profile(double seconds) const;
   bool all_finished() const;
+  bool is_serving() const { return !options_.view_directory.empty() && !world_.drains; }
 
   JobPlan plan_;
   EmbeddedWorld world_;

@@ -664,14 +664,19 @@ class EmbeddedRun {
       if (task.sink && !task.sink->refused && task.sink->mode == SinkMode::kToken) token_sinks_.push_back(*task.sink);
   }
 
+  StatusOr<std::unique_ptr<io::Children>> guard_programs() {
+    const bool sorts = std::ranges::any_of(all_programs(plan_), &ProgramSpec::spills);
+    if (sorts) RS_RETURN_IF_ERROR(directory_->make(sort_folder_));
+    return io::start_guardian(sorts ? sort_folder_ : "");
+  }
+
   StatusOr<RunReport> execute() {
     std::unique_ptr<io::Children> children;
     if (!all_programs(plan_).empty()) {
-      const bool sorts = std::ranges::any_of(all_programs(plan_), &ProgramSpec::spills);
-      if (sorts) RS_RETURN_IF_ERROR(directory_->make(sort_folder_));
-      RS_ASSIGN_OR_RETURN(guardian, io::start_guardian(sorts ? sort_folder_ : ""));
+      RS_ASSIGN_OR_RETURN(guardian, guard_programs());
       children = std::move(guardian);
     }
+    if (watch_.serve && !draining_) RS_RETURN_IF_ERROR(watch_.serve());
     tune_allocator(options_);
     std::unique_ptr<io::Runner> runner = io::thread_runner(*clock_);
     NullLogStore nothing;
@@ -740,7 +745,7 @@ class EmbeddedRun {
     if (!report.ok()) return report.status();
     report->signal = report->end == RunEnd::kStopped ? io::last_signal() : 0;
     if (job.published()) RS_RETURN_IF_ERROR(begin_ledgers(true));
-    if (state_ && report->end == RunEnd::kFinished) {
+    if (state_ && report->end == RunEnd::kFinished && options_.view_directory.empty()) {
       RS_RETURN_IF_ERROR(
           state_->save_finished({report->tuples_in, report->tuples_out, report->bytes_in, report->quarantined}));
     }

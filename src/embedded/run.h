@@ -57,7 +57,8 @@ struct RunOptions {
   std::vector<std::string> shipped_files = {};  // The values of --file, which are sent to Spark's executors.
   std::string query = {};                       // The SQL from which the job was compiled, if any.
   std::shared_ptr<const RunSnapshot> snapshot = nullptr;  // A new state begins from it. Commands copy the options.
-  bool force = false;                                     // Continue a state although it was stopped for a snapshot.
+  std::string view_directory = {};  // The job's views are shown there, and it runs until a signal stops it.
+  bool force = false;               // Continue a state although it was stopped for a snapshot.
 };
 
 struct Progress {
@@ -82,6 +83,8 @@ struct RunWatch {
   std::function<bool(const JobSpec& job)> open_other_result = nullptr;
   // Called about every 50 ms once the programs have been started, and when the job ends (embedded/run_view.h).
   std::function<void(const RunView& view)> inspect = nullptr;
+  // Called before a job with views starts its tasks, once it has its state and nothing else can refuse it.
+  std::function<Status()> serve = nullptr;
 };
 
 enum class RunEnd {

@@ -43,6 +43,7 @@ StatusOr<SourceTable> recognize_live(const TableSearch& search, const std::funct
 
 StatusOr<SourceTable> recognize_on_cluster(const TableSearch& search, const StorageCall& call) {
   const JobSpec& job = search.job;
+  if (job.source.is_view()) return recognize_view(job, call);
   if (is_live(job.source)) return recognize_live(search, [&] { return sample_live_source(job, call); });
   RS_ASSIGN_OR_RETURN(files, search.files.empty() ? list_cluster_files(job.source, call) : search.files);
   std::vector<std::string> names;

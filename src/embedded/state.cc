@@ -6,6 +6,7 @@
 #include "embedded/own_output.h"
 #include "embedded/sink_log.h"
 #include "embedded/state_folder.h"
+#include "io/real/lmdb.h"
 #include "io/real/real.h"
 
 namespace rs {
@@ -72,6 +73,7 @@ Status remove_state(const std::string& folder) {
   // The job that continues a snapshot of this state needs what the other systems keep for it.
   const bool is_handed_over = read_mark(folder, StateMark::kHandedOver, directory.get()).has_value();
   const bool has_writer = record.ok() && *record && !is_handed_over && !(*state)->finished().value_or(std::nullopt);
+  io::remove_lmdb_directory(folder + kViewsDirectory);
   RS_RETURN_IF_ERROR((*state)->clear());
   for (const StateSink& sink : has_writer ? (*record)->sinks() : std::vector<StateSink>())
     end_external_sink(sink.config, nullptr);

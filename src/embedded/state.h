@@ -7,6 +7,9 @@
 #include "base/status.h"
 
 namespace rs {
+constexpr char kViewsDirectory[] =
+    "/views";  // Below a state whose job serves views. It holds nothing that recovery needs.
+
 struct StateInfo {
   std::string name;  // the folder's name, or the path that was asked for
   std::string folder;

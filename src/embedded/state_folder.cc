@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "embedded/dlq_ledger.h"
+#include "embedded/state.h"
 #include "io/durable_file.h"
 #include "io/lock_file.h"
 #include "io/real/signals.h"
@@ -133,7 +134,7 @@ bool is_unused_state(const std::string& folder, io::Directory* directory) {
   const bool was_discarded = directory->stat(folder + kDiscarded).ok();
   return std::all_of(names->begin(), names->end(), [&](const std::string& name) {
     const std::string file = "/" + name;
-    return file == kLock || file == kDiscarded || file == absl::StrCat(kJob, ".new") ||
+    return file == kLock || file == kDiscarded || file == kViewsDirectory || file == absl::StrCat(kJob, ".new") ||
            ((was_discarded || file.starts_with("/table")) && is_left_over(file));
   });
 }

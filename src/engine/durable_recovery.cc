@@ -132,7 +132,7 @@ Status DurableTask::restore_state(size_t bytes) {
   if (!replay_.done()) return Ok();
   if (spec().emit_changes) work_->state()->track_changes(true);
   count_state();
-  return Ok();
+  return work_->note_durable();
 }
 
 // Final values are a function of the state alone, so the log does not hold them
@@ -149,6 +149,7 @@ void DurableTask::restore_outputs(const EpochRecord& record, Chunks outputs) {
   }
   for (auto& [out, chunk] : outputs)
     if (!broken(Variant::kLogWithoutOutputs)) outbox_.put(out, std::move(chunk));
+  if (!record.is_filling) outbox_.note_filled(record.epoch);
   const TimeRecord time = record.time.value_or(TimeRecord());
   outbox_.close(record.epoch, record.final, record.time_ns, time.watermarks,
                 broken(Variant::kStatusNotLogged) ? std::vector<InputStatus>() : time.statuses);

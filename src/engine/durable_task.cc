@@ -306,7 +306,9 @@ void DurableTask::commit() {
       .finals = inbox_.state().finals,
       .digests = closed.digests,
       .outputs_from_state = outputs_follow_from_state(),
-      .time = time_.end_epoch(closed, watermarks_after(closed.progress, closed.final), work_->oldest_open_time())};
+      .time = time_.end_epoch(closed, watermarks_after(closed.progress, closed.final), work_->oldest_open_time()),
+      .is_filling = closed.is_filling};
+  if (!closed.is_filling) outbox_.note_filled(closed.epoch);
   RS_CHECK(record.digests.size() == record.finals.size(), "a digest for each channel (E7)");
   failpoint("durable.before-commit");
   writer.commit(record);
@@ -350,6 +352,7 @@ bool DurableTask::settle() {
     Epoch epoch = commit_->epoch;
     RS_CHECK((closing_ ? epoch.next() : epoch) == inbox_.state().last, "at most one epoch closes during a commit");
     commit_.reset();
+    if (const Status shown = work_->note_durable(); !shown.ok()) fail(shown);
     outbox_.release(epoch);
     if (world_.key_filters != nullptr) world_.key_filters->note_durable(spec(), epoch);
     failpoint("durable.before-ack");

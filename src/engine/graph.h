@@ -1,10 +1,12 @@
 // The physical job: tasks, and the channels between them. The planner makes it of a one-liner; the simulator makes
 // any directed acyclic graph. The engine runs whatever it is given.
 #pragma once
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -201,6 +203,7 @@ struct SourceBinding {
   // The name of the codec if the files are read by rows and columns (connectors/columnar/). `packed` is then true,
   // because offsets are not those of bytes, but several tasks may read.
   std::string columnar = {};
+  bool keeps_appends_whole = false;  // An append to this stream is an epoch of changes, so it must not be divided (R7).
 };
 
 // A further input of a job with joins or unions. The members mean what those of Graph mean for the first input.
@@ -246,6 +249,15 @@ struct Graph {
   const SourceBinding& source_of(size_t input) const { return input == 0 ? source : joined[input - 1].source; }
   const std::vector<InputFile>& files_of(size_t input) const { return input == 0 ? files : joined[input - 1].files; }
 };
+
+// The sinks of this connector get no lines. The task before them keeps the rows, and clients query those.
+constexpr std::string_view kViewScheme = "view";
+inline bool is_view_sink(const TaskSpec& task) { return task.sink && task.sink->connector == kViewScheme; }
+inline bool serves_views(const Graph& graph) { return std::ranges::any_of(graph.tasks, is_view_sink); }
+inline std::optional<TaskId> views_task(const Graph& graph) {
+  const auto sink = std::ranges::find_if(graph.tasks, is_view_sink);
+  return sink == graph.tasks.end() ? std::nullopt : std::optional(graph.channels[sink->in.at(0).value].from);
+}
 
 inline bool has_endless_input(const Graph& graph) {
   for (size_t input = 0; input < graph.inputs(); ++input)

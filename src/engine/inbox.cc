@@ -248,6 +248,7 @@ void Inbox::end(size_t in, const End& end) {
   channel.time_ns = end.time_ns;
   channel.watermark = end.watermark;
   channel.status = end.status;
+  channel.is_filling = end.is_filling;
   if (broken(Variant::kAckBeforeProcessing)) {
     owner_->inbox_send(in, channel.peer, channel.connection, Ack{end.epoch});
   }
@@ -312,6 +313,7 @@ ClosedEpoch Inbox::close() {
     closed.final = closed.final && finals[in];
     closed.time_ns = std::max(closed.time_ns, channel.time_ns);
     closed.digests.push_back(compared_digest(channel.digest, channel.watermark));
+    closed.is_filling |= std::exchange(channel.is_filling, false) && !finals[in];
     channel.got = 0;
     channel.digest = 0;
     channel.final_now = false;

@@ -43,6 +43,7 @@ struct ClosedEpoch {
   // folds this part, and emits only results that the remaining parts cannot change.
   bool partial = false;
   InputStatus status = {};  // Of the channels whose input has not ended.
+  bool is_filling = false;  // The END of some channel has said so.
 };
 
 class Inbox {
@@ -104,6 +105,7 @@ class Inbox {
     int64_t time_ns = 0;
     int64_t watermark = kNoWatermark;       // From the END of the open epoch.
     InputStatus status;                     // The same.
+    bool is_filling = false;                // The same.
     Deadline announced = kUnknownDeadline;  // On this connection.
     std::deque<Message> early;              // of later epochs
   };

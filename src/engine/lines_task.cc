@@ -55,6 +55,7 @@ StatusOr<io::Wake> LinesTask::work() {
     ClosedEpoch closed = inbox_.close();
     commit_timer_.begin(closed.epoch, closed.time_ns);
     commit_timer_.end(closed.epoch);  // It has no log to wait for.
+    if (!closed.is_filling) outbox_.note_filled(closed.epoch);
     std::vector<InputStatus> statuses;
     for (const OutputSpec& output : spec().outputs)
       statuses.push_back(output.carries_partitions ? closed.status : InputStatus{closed.status.pause_time});

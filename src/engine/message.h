@@ -55,6 +55,7 @@ struct End {
   int64_t time_ns = 0;               // the epoch's time (E1, E16)
   int64_t watermark = kNoWatermark;  // The sender's lowest after this epoch (T4). Only jobs with watermarks set it.
   InputStatus status = {};
+  bool is_filling = false;  // Only in a job with views: its first copy of the input may not be complete yet (V3).
 };
 
 // Either way.

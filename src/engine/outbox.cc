@@ -337,7 +337,8 @@ void Outbox::send_end(size_t o, Kept& kept, bool replayed) {
   const int64_t watermark = output < kept.watermarks.size() ? kept.watermarks[output] : kNoWatermark;
   owner_->outbox_send(o, out.receiver, out.connection,
                       End{out.cursor, kept.counts[o], replayed, kept.final, kept.digests[o], kept.time_ns, watermark,
-                          output < kept.statuses.size() ? kept.statuses[output] : InputStatus()});
+                          output < kept.statuses.size() ? kept.statuses[output] : InputStatus(),
+                          options_.reports_fill && out.cursor < filled_from_});
   out.cursor = out.cursor.next();
   out.sent_chunks = 0;
   bool passed = std::all_of(outs_.begin(), outs_.end(), [&](const Out& other) { return other.cursor >= out.cursor; });

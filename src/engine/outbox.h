@@ -4,6 +4,7 @@
 // when their commit is durable; those of a source or TRANSPARENT task leave at once, and END closes the epoch. A
 // source keeps no chunk longer than it must: it makes them again from its splits when a receiver asks.
 #pragma once
+#include <algorithm>
 #include <deque>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct OutboxOptions {
   uint32_t window_epochs = 8;
   std::vector<size_t> output_of = {};  // For each channel, the index of its OutputSpec. Empty: all have index 0.
   Spool* spool = nullptr;              // It bounds the memory of the chunks that are kept. It may be null.
+  bool reports_fill = false;           // END has is_filling until note_filled() is called.
 };
 
 class Outbox {
@@ -48,6 +50,8 @@ class Outbox {
   // Ends an epoch without releasing it. `watermarks` has one for each OutputSpec, or none in a job without watermarks.
   void close(Epoch epoch, bool final, int64_t time_ns, std::vector<int64_t> watermarks = {},
              std::vector<InputStatus> statuses = {});
+  // The first copy of the input ends in this epoch or before it (V3). Call it before the epoch is released.
+  void note_filled(Epoch epoch) { filled_from_ = std::min(filled_from_, epoch); }
   void release(Epoch epoch);        // its record is durable (E4); TRANSPARENT: with close
   void ended(Epoch final);          // E18: closed in an earlier life, and all receivers have it
   void discard_above(Epoch epoch);  // E8: drops all later epochs and reconnects every channel
@@ -117,6 +121,7 @@ class Outbox {
   OutboxOwner* owner_;
   std::deque<Kept> kept_;  // base+1, base+2, ...
   Epoch base_, recorded_, trimmed_, final_;
+  Epoch filled_from_{UINT64_MAX};
   bool ready_ = false;
 };
 }  // namespace rs

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/time.h"
+#include "base/variants.h"
 
 namespace rs {
 namespace {
@@ -72,6 +73,13 @@ Split Pacer::add(size_t source, const Offer& offer, int64_t now_ns) {
   return split;
 }
 
+void Pacer::end_input() { (is_within_batch_ ? ends_after_batch_ : input_done_) = true; }
+
+void Pacer::set_within_batch(bool is_within) {
+  is_within_batch_ = is_within && !input_done_ && plans_.contains(open_) && !broken(Variant::kBatchDivided);
+  input_done_ |= ends_after_batch_ && !is_within_batch_;
+}
+
 void Pacer::acknowledged(Epoch epoch) {
   unacknowledged_.erase(unacknowledged_.begin(), unacknowledged_.upper_bound(epoch));
 }
@@ -96,7 +104,7 @@ int64_t Pacer::stretched_until() const {
 }
 
 bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
-  if (ended_) return false;
+  if (ended_ || is_within_batch_) return false;
   if (input_done_) return true;
   if (!plans_.contains(open_)) return false;  // nothing in it: an idle job mints none
   if (full_) return true;
@@ -115,7 +123,7 @@ bool Pacer::due(int64_t now_ns, bool live, bool settled) const {
 }
 
 int64_t Pacer::due_at(bool live) const {
-  if (!plans_.contains(open_)) return 0;
+  if (!plans_.contains(open_) || is_within_batch_) return 0;
   return std::max({stretched_until(), paused_until_ns_, opened_ns_ + (live ? policy_.live_min_ns : policy_.epoch_ns)});
 }
 

@@ -42,7 +42,10 @@ class Pacer {
   uint64_t made_bytes() const { return made_; }
   void close_soon() { full_ = true; }                // The open epoch has used up the memory that it may take.
   void open_now(int64_t now_ns) { opened(now_ns); }  // The open epoch has to close even if it gets no split.
-  void end_input() { input_done_ = true; }           // nothing will come any more
+  void end_input();                                  // Nothing will come any more, except for the rest of a batch.
+  // See SplitEnumerator::is_within_batch(). Meanwhile, the open epoch is never due.
+  void set_within_batch(bool is_within);
+  bool is_within_batch() const { return is_within_batch_; }
   void acknowledged(Epoch epoch);
   // When the last epoch was opened. Nothing if this start has closed none, which needs an empty one if it has ticks.
   std::optional<int64_t> last_opened_ns() const { return first_ ? std::nullopt : std::optional(opened_ns_); }
@@ -75,6 +78,7 @@ class Pacer {
   bool input_done_ = false;
   bool ended_ = false;  // the final epoch is closed
   bool full_ = false;
+  bool is_within_batch_ = false, ends_after_batch_ = false;
   uint64_t bytes_ = 0;  // dealt in the open epoch
   uint64_t splits_ = 0;
   uint64_t made_ = 0;  // of it, by one source

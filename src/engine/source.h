@@ -96,8 +96,8 @@ class SplitEnumerator {
   virtual bool is_caught_up() const { return false; }
   // True if position() has advanced without a split, and an epoch should record that even if the job is idle.
   virtual bool has_moved() const { return false; }
-  // True if the splits that it has handed out need further ones in the same epoch (R7). A sequential source that is not
-  // partitioned may say so. Its poll() must then offer a split, whatever the demand is.
+  // True if the splits that it has handed out need further ones in the same epoch (R7). That epoch then stays open,
+  // even while the job drains. A partitioned source cannot say so.
   virtual bool is_within_batch() const { return false; }
   // True while it is still telling its server what was acknowledged. The task does not finish until then.
   virtual bool is_acknowledging() const { return false; }
@@ -109,6 +109,10 @@ class SplitEnumerator {
   virtual void partitions(const std::function<void(const PartitionInfo&)>& /*each*/) {}
   // True if all splits of this input have been handed out, although other inputs may have more.
   virtual bool is_input_done(size_t /*input*/) const { return false; }
+
+  // True once the splits so far hold all the input that this task found when it started, and a consistent state of it.
+  // Views are shown from then on (V3). A finite input is filled only at its end.
+  virtual bool is_filled() { return is_caught_up(); }
 
   // The position after all splits so far, for the record of the epoch that closes. The engine does not look into it.
   // It is empty, or has at least kMinPositionBytes.

@@ -33,20 +33,29 @@ void SourceTask::wake_by(io::Wake* wake, int64_t at_ns) {
 
 Status SourceTask::pace(io::Wake* wake) {
   const int64_t now = world_.clock->now_ns();
-  const bool takes_input = !drain_ && !pacer_->input_done();
+  const bool takes_input = (!drain_ || pacer_->is_within_batch()) && !pacer_->input_done();
   if (takes_input || source_->is_acknowledging()) {
     RS_ASSIGN_OR_RETURN(next_ns, source_->discover());
     wake_by(wake, next_ns);
   }
   if (takes_input) {
     RS_RETURN_IF_ERROR(live_ ? take_lines(now, wake) : deal(now));
-    if (source_->has_moved() && !pacer_->input_done()) pacer_->open_now(now);
+    pacer_->set_within_batch(source_->is_within_batch());
+    note_fill(pacer_->open());
+    if ((source_->has_moved() || pacer_->open() == filled_in_) && !pacer_->input_done()) pacer_->open_now(now);
     tick(now, wake);
   }
   close_if_due(now, live_ ? live_->waits() : source_->is_caught_up(), wake);
   const IntakeLimit limit = live_ ? live_->limit() : source_->is_caught_up() ? IntakeLimit::kInput : IntakeLimit::kNone;
   report_symptoms(limit, now);
   return Ok();
+}
+
+// Each incarnation finds out anew, and then needs an epoch to say so (V3).
+void SourceTask::note_fill(Epoch open) {
+  if (filled_in_ || !source_->is_filled()) return;
+  filled_in_ = open;
+  outbox_.note_filled(open);
 }
 
 void SourceTask::report_symptoms(IntakeLimit limit, int64_t now_ns) {
@@ -58,7 +67,8 @@ void SourceTask::report_symptoms(IntakeLimit limit, int64_t now_ns) {
 }
 
 void SourceTask::close_if_due(int64_t now_ns, bool live, io::Wake* wake) {
-  const bool due = pacer_->due(now_ns, live, true) || (drain_ && pacer_->plan(pacer_->open()));
+  const bool due =
+      pacer_->due(now_ns, live, true) || (drain_ && pacer_->plan(pacer_->open()) && !pacer_->is_within_batch());
   if (due && !recording_ && !closing_ && outbox_.may_open(pacer_->open())) {
     close_epoch();
     record_closed_epoch();
@@ -83,6 +93,7 @@ Status SourceTask::deal(int64_t now_ns) {
       const Peer& peer = peers_[s];
       if (peer.outstanding >= kDealtAhead || (s > 0 && peer.connection == 0)) continue;
       if (keeps_step && is_ahead_of_pacer(*pacer_, s)) continue;
+      if (drain_ && !pacer_->is_within_batch()) return Ok();
       demand.bytes = pacer_->room(s, now_ns, source_->is_caught_up());
       demand.reader = s;
       if (demand.bytes == 0 || !skew_.may_read(s)) continue;
@@ -93,6 +104,7 @@ Status SourceTask::deal(int64_t now_ns) {
       if (offer.kind != Offer::Kind::kSplit) continue;
       const size_t reader = keeps_step ? s : choose_reader(s, offer.file);
       hand_out(reader, {pacer_->open(), pacer_->add(reader, offer, now_ns)});
+      pacer_->set_within_batch(source_->is_within_batch());
       dealt = true;
       // A join publishes its keys in the epoch in which its input ends, and the next input profits only from then on.
       if (world_.key_filters != nullptr && source_->is_input_done(input_of_file(offer.file))) pacer_->close_soon();
@@ -129,13 +141,7 @@ Status SourceTask::take_lines(int64_t now_ns, io::Wake* wake) {
   if (piece.offer.kind == Offer::Kind::kEnd) pacer_->end_input();
   if (piece.offer.kind != Offer::Kind::kSplit) return Ok();
   wake->kind = io::Wake::Kind::kAgain;
-  RS_RETURN_IF_ERROR(take_split(piece.offer, now_ns));
-  while (source_->is_within_batch() && !broken(Variant::kBatchDivided)) {
-    RS_ASSIGN_OR_RETURN(offer, source_->poll(new_demand()));
-    RS_CHECK(offer.kind == Offer::Kind::kSplit, "a source has the whole batch at hand");
-    RS_RETURN_IF_ERROR(take_split(offer, now_ns));
-  }
-  return Ok();
+  return take_split(piece.offer, now_ns);
 }
 
 Status SourceTask::take_split(const Offer& offer, int64_t now_ns) {

@@ -70,6 +70,7 @@ class SourceTask : public Task, ChunkSink {
 
   // Pacer's side.
   Status pace(io::Wake* wake);
+  void note_fill(Epoch open);
   void report_symptoms(IntakeLimit limit, int64_t now_ns);
   Status take_lines(int64_t now_ns, io::Wake* wake);
   Status take_split(const Offer& offer, int64_t now_ns);
@@ -157,6 +158,8 @@ class SourceTask : public Task, ChunkSink {
   std::optional<LiveInput> live_;
   std::vector<Peer> peers_;  // of the pacer; index 0 is itself
   bool drain_ = false, drained_ = false;
+  // The epoch in which the first copy of the input ends (V3). It is zero if this task has no say in that.
+  std::optional<Epoch> filled_in_;
   size_t next_reader_ = 0;  // While the job keeps up with its input, the source tasks get splits in turn.
 
   // With a partitioned source.

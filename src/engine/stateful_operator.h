@@ -50,6 +50,9 @@ class StatefulOperator {
   virtual const std::vector<Chunk>& changes() const = 0;
   // For an operator without state(): recovery passes it the changes() of the logged epochs instead, oldest first.
   virtual void recall(std::string_view /*change*/) {}
+  // The state has been recovered, or the commit of the last epoch has become durable. A built-in operator may now show
+  // its state outside the job (V1), because it has not begun another epoch.
+  virtual Status note_durable() { return Ok(); }
   virtual AggregateState* state() { return nullptr; }  // Null if nothing is kept between epochs, as with a program.
   // True if run() on the final state, without input, emits an aggregate's results again, so that they need no logging.
   virtual bool finals_follow_from_state() const { return true; }

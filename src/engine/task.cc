@@ -58,7 +58,8 @@ OutboxOptions outbox_options(const Graph& graph, TaskId id, Incarnation self, co
           .credit_bytes = graph.credit_bytes,
           .window_epochs = window,
           .output_of = outputs_by_channel(graph.tasks[id.value]),
-          .spool = spool};
+          .spool = spool,
+          .reports_fill = serves_views(graph)};
 }
 }  // namespace
 

@@ -12,7 +12,9 @@
 #include "io/real/nameless_file.h"
 #include "io/real/real.h"
 #include "io/surroundings.h"
+#include "pgwire/backend_start.h"
 #include "rows/program/forced_batches.h"
+#include "serve/backend.h"
 #include "worker/task_process.h"
 
 namespace {
@@ -40,5 +42,6 @@ int main(int argc, char** argv) {
   rs::open_spool_file = rs::io::open_nameless_file;
   rs::io::start_background = rs::io::start_background_thread;
   if (argc == 2 && std::string_view(argv[1]) == "task") return rs::run_task();  // a node starts it
+  if (argc == 2 && argv[1] == rs::pgwire::kBackendCommand) return rs::serve::run_backend();
   return rs::cli_main(argc, argv);
 }

@@ -101,9 +101,19 @@ Status set_api(const std::string& text, NodeConfig* to) {
   return to->api.size() <= kMostEndpoints ? Ok() : bad(absl::StrCat("more than ", kMostEndpoints, " addresses"));
 }
 
+Status set_sql(const std::string& text, NodeConfig* to) {
+  if (text == "none") return Ok();
+  const StatusOr<io::Endpoint> endpoint = parse_api_address(text);
+  if (!endpoint.ok()) return not_an_endpoint(endpoint.status());
+  to->sql = *endpoint;
+  return endpoint->kind == io::Endpoint::Kind::kUnix ? bad("expected HOST:PORT, or none") : Ok();
+}
+
 Status set_tls_cert(const std::string& text, NodeConfig* to) {
   to->tls.cert = text;
-  return text.empty() || !to->api.empty() ? Ok() : bad("has no effect without a TCP address in the setting api");
+  return text.empty() || !to->api.empty() || to->sql
+             ? Ok()
+             : bad("has no effect without a TCP address in the setting api or sql");
 }
 
 Status set_tls_key(const std::string& text, NodeConfig* to) {
@@ -342,6 +352,7 @@ constexpr Setter kSetters[] = {{"dir", set_nothing},
                                {"listen", set_listen},
                                {"join", set_join},
                                {"api", set_api},
+                               {"sql", set_sql},
                                {"tls.cert", set_tls_cert},
                                {"tls.key", set_tls_key},
                                {"tls.names", set_tls_names},
@@ -505,6 +516,7 @@ const std::vector<SettingRow>& setting_rows() {
       {"name", "RAINSTORM_NODE", "", false, "name of the node and of its directory; default: the listen address"},
       {"join", "RAINSTORM_JOIN", "", false, "addresses of seed nodes"},
       {"api", "RAINSTORM_API", "none", false, "TCP addresses of the API, in addition to the Unix socket"},
+      {"sql", "RAINSTORM_SQL", "none", false, "TCP address at which clients of PostgreSQL query views"},
       {"key-file", "RAINSTORM_KEY_FILE", "", false, "read-only file with the cluster's key, such as a mounted secret"},
       {"address-changes", "RAINSTORM_ADDRESS_CHANGES", "false", false,
        "the node gets a new address at each start, as a pod does"},

@@ -40,10 +40,11 @@ inline bool is_wildcard(const io::Endpoint& at) { return at.host == "0.0.0.0" ||
 struct NodeConfig {
   ClusterFolder cluster;
   std::string name;
-  io::Endpoint listen;             // For other nodes. Like the addresses below, it may be a host name.
-  std::string listen_name;         // The host name in the setting `listen`, if it has one.
-  std::vector<io::Endpoint> join;  // seeds
-  std::vector<io::Endpoint> api;   // In addition to the Unix socket. They may be wildcards.
+  io::Endpoint listen;              // For other nodes. Like the addresses below, it may be a host name.
+  std::string listen_name;          // The host name in the setting `listen`, if it has one.
+  std::vector<io::Endpoint> join;   // seeds
+  std::vector<io::Endpoint> api;    // In addition to the Unix socket. They may be wildcards.
+  std::optional<io::Endpoint> sql;  // For clients of PostgreSQL. It may be a wildcard.
   TlsSettings tls;
   std::optional<io::Endpoint> meta_host;  // of the embedded meta store; nullopt: the nodes agree on one
   EtcdSettings etcd;

@@ -32,6 +32,7 @@
 #include "node/node_metrics.h"
 #include "node/seeds.h"
 #include "node/storage/stream_api.h"
+#include "node/views/view_host.h"
 
 namespace rs {
 namespace {
@@ -87,9 +88,10 @@ class Daemon final : public io::Loop, public StatusService {
     heap_.step(clock_->now_ns());
     if (seeds_->step(*core_->members().view())) use_new_seeds();
     for (io::NetEvent& event : relaying_->take())
-      if (!access_->handle(event) && !meta_->handle(event)) core_->handle(&event);
+      if (!access_->handle(event) && !meta_->handle(event) && !views_->handle(event)) core_->handle(&event);
     const io::Wake core = core_->step([this] { return api_->step(); });
     server_->step();
+    const int64_t views_ns = views_->step();
     const int64_t meta_ns = meta_->step(*core_->members().view());
     if (stopping_ && (stop_now_ || core_->members().view()->presence == membership::Presence::kOut))
       return close_disks();
@@ -98,8 +100,8 @@ class Daemon final : public io::Loop, public StatusService {
       failed_ = report_replaced(paths_);
       return close_disks();
     }
-    return sooner(core,
-                  std::min({meta_ns, access_->step(), inspectors_->next_poll_ns(), clock_->now_ns() + kSignalPollNs}));
+    return sooner(core, std::min({meta_ns, views_ns, access_->step(), inspectors_->next_poll_ns(),
+                                  clock_->now_ns() + kSignalPollNs}));
   }
 
   NodeStatus status() override {
@@ -108,7 +110,8 @@ class Daemon final : public io::Loop, public StatusService {
                    .started_wall_ns = started_wall_ns_,
                    .folder = paths_.folder,
                    .meta = meta_->where(),
-                   .warnings = restart_needed_};
+                   .warnings = restart_needed_,
+                   .sql = views_->address()};
     for (std::string& warning : access_->warnings()) now.warnings.push_back(std::move(warning));
     for (std::string& warning : seeds_->warnings()) now.warnings.push_back(std::move(warning));
     for (std::string& warning : server_->warnings()) now.warnings.push_back(std::move(warning));
@@ -326,6 +329,10 @@ class Daemon final : public io::Loop, public StatusService {
     RS_ASSIGN_OR_RETURN(program, io::own_program());
     inspectors_.emplace(Inspectors::Options{program, config_.cluster.path, config_.name, config_.cluster.key()},
                         &core_->jobs().jobs(), children_, clock_.get());
+    views_.emplace(ViewHost::Options{identity_->uuid(), listens_, paths_.folder + "/tasks", program, secrets_.token},
+                   ViewHost::Deps{config_, *core_, *access_, *relaying_, *directory_, *children_,
+                                  server_->certificate(), keys_.of_nodes.source(), [this] { runner_->wake(this); }});
+    RS_RETURN_IF_ERROR(views_->listen());
     api_.emplace(server_->http(),
                  NodeService{*member_api_, *member_api_, *log_api_, *this, &*file_api_, &*job_api_, access_.get(),
                              &core_->storage(), &*stream_api_, &*inspectors_},
@@ -453,6 +460,7 @@ class Daemon final : public io::Loop, public StatusService {
   std::optional<LogApi> log_api_;
   std::optional<JobApi> job_api_;
   std::optional<Inspectors> inspectors_;
+  std::optional<ViewHost> views_;
   std::optional<Api> api_;
 };
 }  // namespace

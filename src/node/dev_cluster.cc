@@ -121,9 +121,10 @@ Status DevCluster::launch(const std::string& name) {
   std::string join;
   for (const io::Endpoint& seed : seeds_) absl::StrAppend(&join, join.empty() ? "" : ",", seed.text());
   RS_CHECK(running.node.name == name && running.node.address.port != 0, "a node has its address before it starts");
-  io::ChildSpec spec{.argv = {program_, "node", "run", "--json", "--dir", cluster_.path, "--name", name, "--listen",
-                              running.node.address.text(), "--join", join, "--files-copies", copies_},
-                     .stderr_path = cluster_.node(name).errors};
+  io::ChildSpec spec{
+      .argv = {program_, "node", "run", "--json", "--dir", cluster_.path, "--name", name, "--listen",
+               running.node.address.text(), "--join", join, "--files-copies", copies_, "--sql", "127.0.0.1:0"},
+      .stderr_path = cluster_.node(name).errors};
   if (etcd_) spec.argv.insert(spec.argv.end(), {"--meta-etcd", DevEtcd::endpoint(cluster_)});
   StatusOr<std::unique_ptr<io::Child>> child = children_->start(spec);
   if (!child.ok()) return child.status();

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "meta/message.h"
 #include "node/frame_types.h"
+#include "node/views/view_frames.h"
 
 namespace rs {
 StatusOr<std::unique_ptr<NodeCore>> NodeCore::open(const NodeCoreOptions& options, const NodeCoreDeps& deps) {
@@ -70,7 +71,8 @@ void NodeCore::close() { files_->close(); }
 
 std::map<uint16_t, uint32_t> node_frame_bounds() {
   std::map<uint16_t, uint32_t> all = frame_bounds();
-  for (const auto& part : {query_frame_bytes(), hydfs::frame_bounds(), io::meta_frame_bytes(), job_frame_bounds()})
+  for (const auto& part :
+       {query_frame_bytes(), hydfs::frame_bounds(), io::meta_frame_bytes(), job_frame_bounds(), view_frame_bounds()})
     for (const auto& [type, bytes] : part)
       RS_CHECK(all.emplace(type, bytes).second, "no two parts of a node share a type of frames");
   return all;

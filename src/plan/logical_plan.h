@@ -16,6 +16,7 @@
 #include "plan/bind/stage_output.h"
 #include "plan/edge.h"
 #include "plan/job.h"
+#include "views/definition.h"
 
 namespace rs {
 // Describes a stateful stage that follows time or joins.
@@ -32,6 +33,7 @@ struct SinkLayout {
   std::vector<std::string> columns;  // The names in that header.
   char separator = ',';
   ResultShape result;
+  views::Definition view;  // Of a view: sink.
 };
 
 struct LogicalNode {

@@ -243,12 +243,11 @@ void EngineHost::start_task(TaskId task, int64_t delay_ns) {
   if (key_filters_) world.key_filters = &*key_filters_;
   world.stream_in = stream_in_.get();
   world.stream_out = stream_out_.get();
-  if (job_.state_bytes > 0) {
-    world.scratch = &life->scratch.emplace(ScratchOptions{.directory = world.directory,
-                                                          .path = "scratch",
-                                                          .state_bytes = job_.state_bytes,
-                                                          .buffer_bytes = job_.state_bytes});
-  }
+  ScratchOptions scratch{.directory = world.directory, .path = "scratch"};
+  if (job_.state_bytes > 0) scratch.state_bytes = scratch.buffer_bytes = job_.state_bytes;
+  if (views_task(job_.graph) == task)
+    scratch.create_view_file = [this, end] { return job_.changes->views()->files().create(end.second.value); };
+  if (job_.state_bytes > 0 || scratch.create_view_file) world.scratch = &life->scratch.emplace(std::move(scratch));
   Life* raw = life.get();
   life->task = make_task(job_.graph, task, end.second, world, [this, raw] {
     if (raw->started) process_->runner->wake(raw->task.get());

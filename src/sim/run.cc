@@ -85,6 +85,7 @@ class JobRun {
       host_->settle();
       parquet_->look();
       outputs_->look();
+      if (job_.changes && job_.changes->views() != nullptr) job_.changes->views()->look();
       if (mended_ && job_.endless() && !job_.changes && is_whole()) host_->leave();
     }
   }

@@ -59,12 +59,6 @@ struct Compilation {
   Status planner_error = {};
 };
 
-void optimize(std::vector<RelationPtr>* roots, PlanBuilder* builder) {
-  push_filters(roots, builder);
-  test_uncounted_pairs(roots, builder);
-  lower(roots, builder);
-}
-
 // The one column of `result` has an x and hexadecimal digits, which no format of the output changes.
 StatusOr<std::vector<std::string>> run_query(Sink result, PlanBuilder builder,
                                              const std::shared_ptr<const QueryScript>& source,
@@ -107,7 +101,7 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   }
   const RunQuery run = [&](const Sink& result) { return run_query(result, builder, source, options); };
   Binder binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, run, &builder);
-  BoundScript bound = binder.bind(options.prints_records);
+  BoundScript bound = binder.bind(options.prints_records, options.serves_views);
   RS_RETURN_IF_ERROR(builder.error());
   if (builder.uses_start) query.start = options.start;
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};

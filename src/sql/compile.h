@@ -47,6 +47,7 @@ struct CompileOptions {
   uint32_t hidden_bytes = 0;    // See QueryScript.
   bool is_for_spark = false;    // The stages are to be translated, and Spark lacks some of the aggregates.
   bool prints_records = false;  // The caller will turn plain standard output into a json: sink.
+  bool serves_views = false;    // Each materialized view and each table with changes gets a sink view:NAME.
   Parameters parameters = {};
   // Without it, now() can only limit a time in a filter, and random() is refused.
   QueryStart start = {};

@@ -10,6 +10,8 @@
 
 namespace rs::storage {
 namespace {
+constexpr char kLastingMark[] = "rainstorm/lasting";
+
 constexpr char kVersion = 1;
 
 struct Failure {
@@ -62,6 +64,8 @@ bool is_within_limits(const Request& request) {
     return create->retention.age_ns >= 0 && create->target.id != Uuid() && create->partitions >= 1 &&
            create->partitions <= kMaxPartitions;
   if (const auto* set = std::get_if<SetRetention>(&request)) return set->retention.age_ns >= 0;
+  if (const auto* view = std::get_if<ReadView>(&request))
+    return std::max({view->job.size(), view->view.size(), view->cursor.value_or("").size()}) <= kMaxLabelBytes;
   return true;
 }
 
@@ -96,6 +100,8 @@ RS_STORAGE_FIELDS(WriterState, m.sequence, m.token)
 RS_STORAGE_FIELDS(PartitionRange, m.first, m.end, m.first_line, m.end_line, m.offset_at_time)
 RS_STORAGE_FIELDS(IndexRun, m.bytes, m.time_ns, m.label, m.log)
 RS_STORAGE_FIELDS(ShipperInfo, m.label, choice(m.state, ShipperInfo::State::kEnded), m.age_ns)
+RS_STORAGE_FIELDS(ReadView, m.job, m.view, m.cursor)
+RS_STORAGE_FIELDS(ViewPage, m.schema, m.key, m.lines, m.cursor, m.is_current, m.job, m.node, m.port)
 #undef RS_STORAGE_FIELDS
 
 template <class Fields>
@@ -142,7 +148,12 @@ bool is_transient(const Status& status) {
   constexpr ErrorId kTransient[] = {ErrorId::kUnreachable, ErrorId::kTimedOut,    ErrorId::kNoQuorum,
                                     ErrorId::kFsTimedOut,  ErrorId::kFsNoSpace,   ErrorId::kMetaAway,
                                     ErrorId::kStreamBusy,  ErrorId::kNodeDiskFull};
-  return std::ranges::count(kTransient, error_id(status)) > 0;
+  return std::ranges::count(kTransient, error_id(status)) > 0 && !status.GetPayload(kLastingMark);
+}
+
+Status as_lasting(Status error) {
+  error.SetPayload(kLastingMark, absl::Cord());
+  return error;
 }
 
 uint64_t news_digest(Reply reply) {

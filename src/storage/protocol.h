@@ -173,9 +173,17 @@ struct ReportShipper {
   std::optional<ResultsProgress> results = {};
 };
 
+// Reads the next rows or changes of a view that a job serves (views/follow.h). Answered with ViewPage at once.
+// Errors: kNoJob, kNoView, kViewsAway, kViewFilling.
+struct ReadView {
+  std::string job;                         // An id or a name.
+  std::string view = {};                   // If it is empty, the reply only says where the job's views are.
+  std::optional<std::string> cursor = {};  // That of the last reply, or empty at first. Without one, no lines are read.
+};
+
 // The order is part of the format.
 using Request = std::variant<Create, Stat, SetRetention, Remove, Read, WatchStream, WatchFiles, OpenWriter, CloseWriter,
-                             Append, ListFiles, ReadIndex, ReportShipper>;
+                             Append, ListFiles, ReadIndex, ReportShipper, ReadView>;
 
 struct Range {
   uint64_t first = 0, end = 0;  // Of the bytes that can be read. In a stream both are line boundaries.
@@ -261,11 +269,24 @@ struct IndexPage {
   std::vector<std::pair<std::string, ResultsProgress>> results = {};  // The recent reports, by label.
 };
 
-// The order is part of the format.
-using Reply = std::variant<Info, Bytes, Range, FileChanges, WriterState, Appended, IndexPage>;
+struct ViewPage {
+  std::string schema = {};
+  std::vector<std::string> key = {};
+  std::string lines = {};  // Messages and control lines (connectors/changes.h), which must have an epoch to themselves.
+  std::string cursor = {};
+  bool is_current = false;  // The lines so far add up to the view as it is now.
+  // On a cluster: the id of the job, the node that has its views, and the port at which that serves other nodes.
+  std::string job = {};
+  Uuid node = {};
+  std::string port = {};
+};
 
-const Target* target_of(const Request& request);  // Null for WatchFiles and ListFiles.
+// The order is part of the format.
+using Reply = std::variant<Info, Bytes, Range, FileChanges, WriterState, Appended, IndexPage, ViewPage>;
+
+const Target* target_of(const Request& request);  // Null for WatchFiles, ListFiles and ReadView.
 bool is_within_limits(const Request& request);
+Status as_lasting(Status error);  // is_transient() is false of the result, within this process.
 
 // Returns a hash of the reply to a watch that does not change merely because time passes.
 uint64_t news_digest(Reply reply);

@@ -16,6 +16,7 @@
 #include "io/real/guardian.h"
 #include "io/real/heap_trimmer.h"
 #include "io/real/key_sources.h"
+#include "io/real/lmdb.h"
 #include "io/real/network.h"
 #include "io/real/real.h"
 #include "io/real/shared_gauges.h"
@@ -74,6 +75,10 @@ class TaskCommand final : public io::Loop {
                          io::own_pid(), directory_.get(), io::memory_size() / 2};
     deps.external = linked_access(threads_.get(), io::real_credential_sources(), {start->connections, true});
     deps.wake = [this] { runner_->wake(this); };
+    deps.create_view_file = [directory = io::folder_of(start->programs) + kViewsFolder + "/" + job->id,
+                             incarnation = start->incarnation] {
+      return io::create_lmdb(directory, incarnation.value);
+    };
     states_.emplace(io::folder_of(start->programs) + "/memory");
     deps.share_memory = [this, pool = deps.default_memory_bytes / 2](uint64_t held_bytes) {
       states_->set(held_bytes - held_bytes % kSharedUnitBytes);

@@ -65,6 +65,7 @@ ScratchOptions scratch_options(const SubmittedJob& job, const TaskStart& start, 
   options.is_default = limit == 0;
   options.directory = deps.directory;
   options.path = io::folder_of(start.programs);
+  options.create_view_file = deps.create_view_file;
   return options;
 }
 
@@ -141,6 +142,7 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   bool woken_ = false;                       // a task has something to do
   bool draining_ = false, pausing_ = false;  // for good, or for the next layout
   bool is_changing_ = false;                 // the job is about to get another layout, or has just got it
+  bool has_view_sink_ = false;               // The job then goes on until it is stopped, even if its input has ended.
   bool scales_ = false;                      // the leader chooses how many tasks its stages have
   std::optional<Epoch> stopped_behind_;
   std::string waits_for_;  // Why its program task is waiting. Empty: it is not.
@@ -209,6 +211,7 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
       world.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, start_, deps))).get();
     if (deps.share_memory && world.scratch != nullptr && world.scratch->has_default_limit())
       ceded_.emplace_back(world.scratch);
+    has_view_sink_ |= is_view_sink(job_.graph.tasks[task.value]);
     world.former = former_stage(job_, task, record.begins_behind);
     members_.push_back({make_task(job_.graph, task, start_.incarnation, world, woken)});
   }
@@ -406,7 +409,8 @@ void TaskProcess::Parts::report(int64_t now_ns) {
     return std::all_of(members_.begin(), members_.end(), [said](const Member& member) { return member.*said; });
   };
   using State = ProcessReport::State;
-  const State state = all(&Member::finished) ? State::kFinished : !stores_.open() ? State::kStarting : State::kRunning;
+  const bool has_finished = all(&Member::finished) && (!has_view_sink_ || draining_);
+  const State state = has_finished ? State::kFinished : !stores_.open() ? State::kStarting : State::kRunning;
   const bool due = now_ns >= next_report_ns();
   const bool advanced = is_changing_ && committed() > told_epoch_;
   if (state == told_ && !due && !advanced) return;

@@ -16,8 +16,12 @@
 #include "io/file.h"
 #include "io/network.h"
 #include "io/runner.h"
+#include "io/sorted_file.h"
 
 namespace rs {
+constexpr char kViewsFolder[] =
+    "/views";  // Beside TaskStart::programs. It has a directory for each job with views here.
+
 struct TaskStart {     // what the node writes to the stdin of the process, which it reads to its end
   std::string job;     // encode_job()
   std::string record;  // encode_record(): the one that assigned it, never an older one (E11)
@@ -55,6 +59,8 @@ struct TaskProcessDeps {  // borrowed
   std::function<void()> wake = nullptr;
   // Takes the memory of this process's states, and returns the fraction of the default budget that they may use.
   std::function<double(uint64_t held_bytes)> share_memory = nullptr;
+  // See ScratchOptions. It needs a directory.
+  std::function<StatusOr<std::unique_ptr<io::SortedFile>>()> create_view_file = nullptr;
 };
 
 class TaskProcess final : public io::Loop {

@@ -8,6 +8,7 @@
 #include "cli/client/api_client.h"
 #include "cli/client/failover.h"
 #include "cli/client/jobs.h"
+#include "cli/client/state_views.h"
 
 namespace rs {
 namespace {
@@ -17,7 +18,10 @@ constexpr int64_t kStorageAnswerMs = 20'000;  // A node itself gives up after 15
 class ClusterConnection {
  public:
   ClusterConnection(ClientCommand command, const Console& console, const ClientBackend& backend)
-      : command_(std::move(command)), console_(console), client_(command_, console, backend) {}
+      : command_(std::move(command)),
+        console_(console),
+        client_(command_, console, backend),
+        states_(console, backend.directory) {}
 
   // A cluster that has nodes is waited for, but a folder without any is a mistake.
   Status check_folder() {
@@ -28,6 +32,14 @@ class ClusterConnection {
   }
 
   StatusOr<storage::Reply> call(const storage::Request& request, const std::function<bool()>& cancelled) {
+    if (command_.cluster.empty() && command_.node.empty())
+      if (std::optional<StatusOr<storage::Reply>> local = states_.answer(request)) return *std::move(local);
+    if (!folder_) folder_ = check_folder();
+    if (const auto* const view = std::get_if<storage::ReadView>(&request); view != nullptr && !folder_->ok())
+      return make_error(ErrorId::kNoView, "no state " + view->job + " has served views, and there is no cluster",
+                        {{"next", "start that job with --state " + view->job +
+                                      " --listen PORT, or name its cluster with --cluster"}});
+    if (!folder_->ok()) return storage::as_lasting(*folder_);
     client_.set_cancelled(cancelled);
     const StatusOr<std::string> body = post(request);
     if (body.ok()) {
@@ -55,6 +67,8 @@ class ClusterConnection {
   const ClientCommand command_;
   const Console& console_;
   ApiClient client_;
+  StateViews states_;
+  std::optional<Status> folder_;
   std::optional<Failover> failover_;
   bool answered_ = false;
 };
@@ -84,7 +98,6 @@ ConnectCluster cluster_connector(const std::string& cluster, const std::string& 
   return [command, &console, &backend]() -> StatusOr<ClusterCall> {
     // Shared only because a std::function has to be copyable.
     const auto connection = std::make_shared<ClusterConnection>(command, console, backend);
-    RS_RETURN_IF_ERROR(connection->check_folder());
     return ClusterCall([connection](const storage::Request& request, const std::function<bool()>& cancelled) {
       return connection->call(request, cancelled);
     });

@@ -10,6 +10,7 @@
 #include "cli/client/submit_table.h"
 #include "cli/notes.h"
 #include "connectors/file/inputs.h"
+#include "connectors/view/view_source.h"
 #include "embedded/external_ends.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/lookup_tables.h"
@@ -21,6 +22,7 @@ namespace rs {
 namespace {
 Status check_input_exists(const SourceSpec& source, ApiClient* client) {
   if (source.is_external() || source.is_generated()) return Ok();
+  if (source.is_view()) return storage_calls(client)(view_request(source.paths.at(0).text)).status();
   if (source.scheme == "stream")
     return storage_calls(client)(storage::Stat{{.name = source.paths.at(0).text}}).status();
   if (source.on_cluster()) return list_cluster_files(source, storage_calls(client)).status();

@@ -167,6 +167,7 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
   io::Directory* const files = backend.directory;
   RS_ASSIGN_OR_RETURN(script, script_in_argument(argument, console, backend));
   JobDefinition definition{.query = std::move(script)};
+  if (definition.query) definition.query->serves_views = command->serve;
   if (definition.query) return definition;
   if (names_job_file(argument)) {
     RS_RETURN_IF_ERROR(read_file(argument, console, files, command, &definition));

@@ -169,6 +169,7 @@ class MachineCommand {
   StatusOr<int> create_token() {
     Json wanted = {{"name", command_.words[0]}, {"read_only", given("--read-only")}};
     if (given("--append-to")) wanted["append_to"] = command_.given.at("--append-to");
+    if (given("--views")) wanted["views_of"] = command_.given.at("--views");
     if (given("--expires")) {
       const int64_t seconds = storage::parse_duration_ns(command_.given.at("--expires")).value_or(0) / kSecond;
       if (seconds < 1)
@@ -203,6 +204,7 @@ class MachineCommand {
                       : is("expired")           ? "expired"
                       : is("read_only")         ? "read-only"
                       : has(token, "append_to") ? "append:" + text_in(token, "append_to")
+                      : has(token, "views_of")  ? "views:" + text_in(token, "views_of")
                                                 : "full",
                       text_in(token, "created"), has(token, "expires") ? text_in(token, "expires") : "never"});
       if (command_.json) console_.out(dumped(token) + "\n");

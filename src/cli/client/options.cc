@@ -75,7 +75,7 @@ constexpr Form kClientForms[] = {
      Kind::kCreateToken,
      1,
      1,
-     "token create NAME [--read-only | --append-to STREAM] [--expires TIME]"},
+     "token create NAME [--read-only | --append-to STREAM | --views JOB] [--expires TIME]"},
     {{"ui", ""}, Kind::kUi, 0, 0, "ui [--print]"},
     {{"token", "ls"}, Kind::kListTokens, 0, 0, "token ls"},
     {{"token", "revoke"}, Kind::kRevokeToken, 1, 1, "token revoke NAME"},

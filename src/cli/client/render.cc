@@ -198,6 +198,7 @@ StatusOr<std::string> status_text(std::string_view json) {
                 {"version", text(*answer, "version")},
                 {"directory", text(*answer, "folder")},
                 {"meta store", meta_text(part(*answer, "meta"))}};
+  if (answer->contains("sql")) rows.push_back({"sql", text(*answer, "sql")});
   add_files(part(*answer, "files"), &rows);
   std::string shown =
       aligned(rows) + file_warnings(part(*answer, "files")) + failed_job_warnings(part(*answer, "failed_jobs"));

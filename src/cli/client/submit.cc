@@ -208,6 +208,7 @@ class Submission {
 
   // Plans the job as a node will, to report its mistakes and warnings before anything is uploaded.
   Status check() {
+    if (command_.serve && !job_.any_sink(&SinkSpec::is_view)) return nothing_to_serve();
     RS_ASSIGN_OR_RETURN(plan, check_cluster_job(job_, command_.classic, !command_.emit.empty()));
     if (display_ && plan.result.columns.empty()) {
       if (!display_->open_other(job_)) display_.reset();
@@ -426,6 +427,9 @@ class Submission {
       console_.err("started " + text_in(job, "job") + " (" + name + delivery + "); output: " + output_text(job) +
                    after + "\n");
     }
+    if (job_.any_sink(&SinkSpec::is_view))
+      console_.err("query its views with rainstorm sql --job " + text_in(job, has(job, "name") ? "name" : "job") +
+                   ", or with psql at the address `sql` of rainstorm status\n");
     if (job_.unbounded() && output_text(job).starts_with("hydfs:"))
       console_.err(
           "note: a file only grows, and each append permanently uses some memory on its nodes; a job that runs for "
@@ -448,7 +452,9 @@ class Submission {
     if (end.ok() && !shown.ok()) end = shown;
     if (!end.ok() || !has_ended(*end)) {
       const bool is_readable = !job_.sink.is_external() && output_packing(job_.sink) == Packing::kNone;
-      const std::string view = !is_readable ? "tap " + id : viewer(job) + output;
+      const std::string view = job_.sink.is_view() ? "sql --job " + id
+                               : !is_readable      ? "tap " + id
+                                                   : viewer(job) + output;
       if (notes)
         console_.err(id + " keeps running: rainstorm jobs " + id + " shows its progress, rainstorm " + view +
                      " its output; rainstorm stop " + id + " stops it\n");

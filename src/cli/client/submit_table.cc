@@ -85,6 +85,7 @@ StatusOr<SourceTable> recognize_live(const JobSpec& job, std::vector<StageSpec> 
     const bool exists = earlier.format == TableFormat::kJson && earlier.paths == job.source.paths;
     return exists ? recognize_table(job, 0, nullptr) : found.status();
   }
+  if (job.source.is_view()) return recognize_view(job, storage_calls(client));
   RS_ASSIGN_OR_RETURN(samples, sample_live_source(job, storage_calls(client)));
   return recognize_followed(job, samples);
 }
@@ -126,9 +127,11 @@ void write_options(size_t input, JobSpec* job) {
     table.multiline.reset();
     table.reading.clear();
   }
-  const auto uses_types = [](const SinkSpec& sink) { return sink.csv || sink.codec != nullptr || sink.is_external(); };
+  const auto uses_types = [](const SinkSpec& sink) {
+    return sink.csv || sink.codec != nullptr || sink.is_external() || sink.is_view();
+  };
   const bool has_reader = source.codec == &kAvroCodec && job->rules().resolves_avro_schemas;  // An update compares it.
-  if (!source.is_external() && !job->any_sink(uses_types) && !has_reader) table.schema.clear();
+  if (!source.is_external() && !source.is_view() && !job->any_sink(uses_types) && !has_reader) table.schema.clear();
   table.schema = schema_for_rules(table.schema, job->rules());
   if (table.format == TableFormat::kJson && table.schema.empty() && table.syntax.directories.empty() &&
       !flattens_records(*job)) {

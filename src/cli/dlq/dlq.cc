@@ -433,6 +433,7 @@ class DlqCommand {
     const auto folds = [](const TaskSpec& task) { return task.fold != nullptr; };
     if (!plan->programs.empty() || std::ranges::any_of(plan->segments[0].tasks, folds))
       return cannot_append("a later stage needs all lines at once");
+    if (job_.sink.is_view()) return cannot_append("the output is a view");
     if (job_.sink.settings.contains("changes")) return cannot_append("the output is a log of changes");
     if (!job_.sink.partitions.empty()) return cannot_append("the output is partitioned");
     if (job_.sink.is_container())

@@ -75,7 +75,7 @@ StatusOr<InputSample> sample_input(const JobSpec& job, size_t input, const Stora
   const SourceSpec& source = job.source_of(input);
   RS_CHECK(source.on_cluster(), "local sources were refused");
   if (source.is_generated()) return sample_of_range(source);
-  if (source.is_external())
+  if (source.is_external() || source.is_view())
     return make_error(ErrorId::kNotYet, "a preview does not read from " + source.scheme + ":",
                       {{"next", job.inputs() == 1 ? "give the preview a sample"
                                                   : "copy some of its rows to a stream, and preview with that"}});

@@ -9,7 +9,9 @@
 #include "base/error.h"
 #include "cli/client/failover.h"
 #include "cli/client/send_submission.h"
+#include "cli/client/submit_table.h"
 #include "embedded/external_ends.h"
+#include "serve/node_query.h"
 
 namespace rs {
 namespace {
@@ -45,8 +47,21 @@ StatusOr<Json> carry_out(const InspectorContext& context) {
       return preview_draft(context);
     case Kind::kSubmit:
       return submit_draft(context);
+    case Kind::kQuery:
+      break;
   }
-  RS_CHECK(false, "all kinds are served");
+  RS_CHECK(false, "all kinds but queries are served here");
+}
+
+// The backend writes the output in its final form.
+Status relay_query(const InspectorStart& start, ApiClient* client, const Console& console) {
+  RS_RETURN_IF_ERROR(client->choose(ApiClient::Whose::kAny));
+  const storage::ReadView request{start.order.job.substr(0, storage::kMaxLabelBytes)};
+  RS_ASSIGN_OR_RETURN(place, reply_as<storage::ViewPage>(storage_calls(client)(request)));
+  return serve::query_node(start.order, place, start.key_file, [&console](std::string_view bytes) {
+    console.out(bytes);
+    return !console.out_fault();
+  });
 }
 
 // The node takes an inspector for its own user. For a read-only token, the inspector therefore gives up both ways to
@@ -109,6 +124,10 @@ int run_inspector(const Console& console, const ClientBackend& backend) {
   command.cluster = start->cluster;
   command.node = start->node;
   ApiClient client(command, silent, confined);
+  if (start->order.kind == InspectionOrder::Kind::kQuery) {
+    if (const Status relayed = relay_query(*start, &client, console); !relayed.ok()) output.fail(relayed);
+    return 0;
+  }
   const StatusOr<Json> response =
       carry_out({*start, silent, confined, &files, &client, [&](const Json& object) { return output.send(object); }});
   if (response.ok())

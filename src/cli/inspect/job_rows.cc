@@ -84,6 +84,9 @@ StatusOr<Json> inspect_results(const InspectorContext& context) {
   const StorageCall call = storage_calls(context.client);
   const std::string sink = text_in(listed, "sink");
   std::string output = text_in(listed, "output");
+  if (job.sink.is_view())
+    return make_error(ErrorId::kNotYet, "the results of this job are its views",
+                      {{"next", "query them with rainstorm sql --job " + context.start.order.job}});
   if (job.sink.is_external())
     return make_error(ErrorId::kNotYet, "the results are in " + sink + ":" + output + ", and are not read back",
                       {{"next", "use that server's own tools, or tap the job's last stage"}});

@@ -1,5 +1,7 @@
 #include "cli/query/local_query.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/check.h"
@@ -67,6 +69,18 @@ StatusOr<ResultStyle> style_of_command(const Query& query, const CommandOptions&
     return format_clash("--save", "write COPY (...) TO 'csv:-' or 'json:-', which a job file can hold");
   return style;
 }
+
+Status take_job_query(const Query& query, const CommandOptions& options, Invocation* to) {
+  for (const auto& [name, value] : options.given)
+    if (std::ranges::count(std::array{"--job", "--cluster", "--node", "--format", "--json", "--quiet", "--script"},
+                           name) == 0)
+      return make_error(ErrorId::kOptionClash, name + " cannot be used with --job",
+                        {{"next", "omit it: the node of the views runs the query"}});
+  to->command = Invocation::Command::kQueryJob;
+  to->job_query = {options.cluster, options.node, options.job, query.text, to->style};
+  if (options.json && options.format.empty()) to->job_query.style.format = ResultFormat::kJson;
+  return Ok();
+}
 }  // namespace
 
 Status take_query(const Query& query, const CommandOptions& options, const Console& console,
@@ -75,6 +89,7 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
   RS_CHECK(run.query.empty(), "a command has one job");
   RS_ASSIGN_OR_RETURN(style, style_of_command(query, options, console));
   to->style = style;
+  if (!options.job.empty()) return take_job_query(query, options, to);
   if (const std::optional<StateJob> record = record_of_query(query, options, run, backend.directory)) {
     RS_ASSIGN_OR_RETURN(stored, definition_in(*record));
     stored.text = record->line;

@@ -120,7 +120,7 @@ void Query::allow_running(const ConnectCluster& connect, const Console& console,
 }
 
 std::string Query::identity() const {
-  const std::string script(absl::StripAsciiWhitespace(text));
+  const std::string script = absl::StrCat(absl::StripAsciiWhitespace(text), serves_views ? "\n-- served" : "");
   return parameters.empty() ? script : script + "\n-- parameters: " + parameters_text(parameters);
 }
 
@@ -164,6 +164,7 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
                               .hidden_bytes = static_cast<uint32_t>(query.definitions.size()),
                               .is_for_spark = query.is_for_spark,
                               .prints_records = query.style.has_format(),
+                              .serves_views = query.serves_views && query.is_script(),
                               .parameters = query.parameters,
                               .start = query.earlier.start,
                               .run_job = query.run_job};
@@ -186,9 +187,12 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
 
 StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
                                io::Directory* files) {
+  if (!compiled.job && query.serves_views) return nothing_to_serve();
   if (!compiled.job)
     return make_error(ErrorId::kQuery, "the script has no query, so there is nothing to run",
-                      {{"next", "end it with a SELECT, or with COPY ... TO 'SINK'"}});
+                      {{"next",
+                        "end it with a SELECT, or with COPY ... TO 'SINK'; to serve its materialized views, add "
+                        "--listen PORT to sql, or --serve to submit"}});
   JobSpec job = *compiled.job;
   if (job.query)
     job.query =
@@ -200,6 +204,11 @@ StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& 
   job.notes.insert(job.notes.end(), compiled.warnings.begin(), compiled.warnings.end());
   resolve_local_programs(&job, console, files);
   return job;
+}
+
+Status nothing_to_serve() {
+  return make_error(ErrorId::kQuery, "the job has no view to serve",
+                    {{"next", "write CREATE MATERIALIZED VIEW name AS SELECT ..., or end the job with > view:NAME"}});
 }
 
 std::string explanation_text(const sql::CompiledQuery& compiled, bool json) {

@@ -23,6 +23,7 @@ struct Query {
   JobQuery earlier = {};                 // The same job's.
   sql::Parameters parameters = {};
   ResultStyle style = {};
+  bool serves_views = false;                                            // See sql::CompileOptions.
   bool may_analyze = false;                                             // Otherwise, EXPLAIN ANALYZE is refused.
   std::function<StatusOr<std::string>(JobSpec job)> run_job = nullptr;  // See sql::CompileOptions.
 
@@ -52,5 +53,6 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
 StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& query, const Console& console,
                                io::Directory* files);
 
+Status nothing_to_serve();                                                    // kQuery
 std::string explanation_text(const sql::CompiledQuery& compiled, bool json);  // What EXPLAIN prints.
 }  // namespace rs

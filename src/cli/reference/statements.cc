@@ -23,8 +23,14 @@ ReferenceGroup script_statements() {
                    "SELECT max(amount) FROM t"},
                   {"CREATE [MATERIALIZED] VIEW name AS query\n"
                    "CREATE TABLE name AS query",
-                   "Names a query for the later statements. Nothing is stored under that name.",
+                   "Names a query for the later statements. With --listen or submit --serve, the job keeps the rows of a "
+"materialized view for clients to query. Otherwise nothing is stored under that name.",
                    "CREATE VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
+                   "SELECT count(*) FROM big"},
+                  {"CREATE INDEX [name] ON view (column, ...)",
+                   "Lets clients find the rows of a served view or table by these columns. It has no other effect.",
+                   "CREATE MATERIALIZED VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
+                   "CREATE INDEX ON big (city);\n"
                    "SELECT count(*) FROM big"},
                   {"CREATE MACRO name(a, b := default) AS expression\n"
                    "CREATE MACRO name(a) AS TABLE query",

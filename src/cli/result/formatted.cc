@@ -364,10 +364,16 @@ std::unique_ptr<ResultDisplay> formatted_display(const JobSpec& job, const sql::
                             style, console);
 }
 
+std::unique_ptr<ResultDisplay> open_record_display(std::vector<DataType> columns, const ResultStyle& style,
+                                                   const Console& console) {
+  std::unique_ptr<RecordDisplay> display = display_of_records({std::move(columns)}, style, console);
+  display->begin({});
+  return display;
+}
+
 Status print_records(std::vector<DataType> columns, std::string_view records, const ResultStyle& style,
                      const Console& console) {
-  const std::unique_ptr<RecordDisplay> display = display_of_records({std::move(columns)}, style, console);
-  display->begin({});
+  const std::unique_ptr<ResultDisplay> display = open_record_display(std::move(columns), style, console);
   RS_RETURN_IF_ERROR(display->take(records));
   return display->finish(true);
 }

@@ -21,4 +21,7 @@ std::unique_ptr<ResultDisplay> formatted_display(const JobSpec& job, const sql::
 // Prints a whole result that the command has made itself. `records` are lines of JSON, and the style has a format.
 Status print_records(std::vector<DataType> columns, std::string_view records, const ResultStyle& style,
                      const Console& console);
+// The same, for records that arrive in pieces. The display is open.
+std::unique_ptr<ResultDisplay> open_record_display(std::vector<DataType> columns, const ResultStyle& style,
+                                                   const Console& console);
 }  // namespace rs

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/error.h"
 #include "cli/client/fields.h"
 #include "cli/inspect/row_table.h"
 
@@ -27,12 +28,19 @@ const JobSpec& viewed_job(const RunView& view) {
 }
 }  // namespace
 
-LocalResults::LocalResults(const LocalJob& job, const RunView& view)
-    : job_(job), output_(view.output), sink_(viewed_job(view).sink.scheme + ":" + view.job->sink.path) {}
+LocalResults::LocalResults(const LocalJob& job, const RunView& view, QueryViews query_views)
+    : job_(job),
+      query_views_(std::move(query_views)),
+      output_(view.output),
+      sink_(viewed_job(view).sink.scheme + ":" + view.job->sink.path) {}
 
 StatusOr<std::unique_ptr<Inspection>> LocalResults::begin(const InspectionOrder& order) {
-  RS_CHECK(order.kind == InspectionOrder::Kind::kResults, "a run serves no other inspection");
   RS_RETURN_IF_ERROR(job_.check_name(order.job));
+  if (order.kind == InspectionOrder::Kind::kQuery)
+    return query_views_
+               ? query_views_(order)
+               : make_error(ErrorId::kNoView, "this job serves no views", {{"next", "start it with --listen PORT"}});
+  RS_CHECK(order.kind == InspectionOrder::Kind::kResults, "a run serves no other inspection");
   Json table;
   if (output_->has_weights()) {
     const OutputBuffer::Current current = output_->current_rows(order.rows);

@@ -27,12 +27,12 @@ std::unique_ptr<io::HttpServer> make_page_server() {
 }  // namespace
 
 struct RunPage::Server {
-  Server(const RunOptions& options, const RunView& view)
+  Server(const RunOptions& options, const RunView& view, const LocalResults::QueryViews& query_views)
       : job(options, view, clock.get()),
-        results(job, view),
+        results(job, view, query_views),
         api(*http, services(), io::new_secret(io::real_random().get()), *clock) {
     api.serve_single_job({"/api/v1/jobs", "/api/v1/jobs/{job}", "/api/v1/jobs/{job}/metrics",
-                          "/api/v1/jobs/{job}/results", "/api/v1/tasks"});
+                          "/api/v1/jobs/{job}/results", "/api/v1/jobs/{job}/query", "/api/v1/tasks"});
   }
   NodeService services() {
     NodeService all = no_cluster.services();
@@ -75,7 +75,7 @@ void RunPage::attach(RunWatch* watch) {
 }
 
 StatusOr<std::string> RunPage::open(const RunView& view) {
-  auto server = std::make_unique<Server>(options_, view);
+  auto server = std::make_unique<Server>(options_, view, query_views_);
   RS_ASSIGN_OR_RETURN(endpoint, server->http->listen({io::Endpoint::Kind::kIp4, "127.0.0.1", port_}));
   server_ = std::move(server);
   return absl::StrCat("http://", endpoint.text(), "/#login=", server_->api.login_code());

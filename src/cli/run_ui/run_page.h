@@ -5,9 +5,11 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "cli/client/backend.h"
 #include "cli/console.h"
+#include "cli/run_ui/local_results.h"
 #include "embedded/run.h"
 
 namespace rs {
@@ -22,6 +24,7 @@ class RunPage {
   // Makes the watch serve the page. The port is opened when the job starts, because the guardian must be forked before
   // the server's thread exists. If that fails, the watch gets a warning and the job runs without a page.
   void attach(RunWatch* watch);
+  void answer_queries(LocalResults::QueryViews query_views) { query_views_ = std::move(query_views); }
   // Call it after the outcome has been printed. In an interactive session the page stays until Ctrl-C. Otherwise it
   // stays for a moment, and only if a browser is watching.
   void linger(const StatusOr<RunReport>& result);
@@ -35,6 +38,7 @@ class RunPage {
   const Console& console_;
   const ClientBackend& backend_;
   const std::function<void(const std::string&)> announce_;
+  LocalResults::QueryViews query_views_;
   bool tried_ = false;
   std::unique_ptr<Server> server_;  // Null until the port is open.
 };

@@ -41,6 +41,7 @@ StatusOr<std::optional<uint64_t>> measure_output(const SinkSpec& sink, const Job
     RS_ASSIGN_OR_RETURN(url, parse_url(sink.scheme, sink.path));
     return connector.measure({.url = url, .settings = sink.settings}, access);
   }
+  if (sink.is_view()) return 0;
   if (!sink.on_cluster())
     return sink.is_local_file() && ends.reads_local_outputs ? local_bytes(sink.path, ends.directory) : 0;
   if (sink.scheme == "stream") {

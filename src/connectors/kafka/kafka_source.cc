@@ -127,6 +127,14 @@ std::string KafkaSource::position() {
 // An epoch whose record is full takes no more, so it should close soon.
 bool KafkaSource::is_caught_up() const { return caught_up_ || splits_.logged_bytes() >= kLoggedEpochBytes; }
 
+bool KafkaSource::is_filled() {
+  return !is_finite() && std::ranges::all_of(partitions_, [this](const auto& entry) {
+    const Partition& each = entry.second;
+    return reading_.catalog.is_gone(entry.first) ||
+           (each.first_end && (each.offset() >= *each.first_end || (each.exhausted && each.runs.empty())));
+  });
+}
+
 void KafkaSource::acknowledge(const Split& split) { splits_.acknowledge(split); }
 
 int64_t KafkaSource::acknowledged_offset(uint32_t number) const {
@@ -163,6 +171,7 @@ void KafkaSource::take_ends(const KafkaLagMonitor::Ends& ends) {
     if (end != ends.offsets.end() && !is_finite()) {
       each.end = end->second;
       each.end_ns = ends.asked_ns;
+      each.first_end = each.first_end.value_or(each.end);
     }
     lag += static_cast<uint64_t>(std::max<int64_t>(0, each.end - acknowledged_offset(number)));
     moved_ |= each.offset() > each.recorded;

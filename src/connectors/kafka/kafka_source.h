@@ -28,6 +28,7 @@ class KafkaSource final : public Source {
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override;
+  bool is_filled() override;
   bool has_moved() const override { return moved_; }
   bool is_acknowledging() const override { return is_input_done(0) && !lag_committed_; }
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
@@ -47,12 +48,13 @@ class KafkaSource final : public Source {
  private:
   struct Partition {
     std::string name;
-    std::deque<KafkaRun> runs = {};      // Fetched, and not handed out yet.
-    int64_t fetched = 0, recorded = 0;   // The offset after those runs, and the offset in the last position.
-    uint64_t bytes = 0;                  // Handed out in all incarnations.
-    int64_t end = 0;                     // As far as it is known.
-    std::optional<int64_t> end_ns = {};  // When that was the end.
-    bool exhausted = false;              // The last fetch found no further readable message.
+    std::deque<KafkaRun> runs = {};         // Fetched, and not handed out yet.
+    int64_t fetched = 0, recorded = 0;      // The offset after those runs, and the offset in the last position.
+    uint64_t bytes = 0;                     // Handed out in all incarnations.
+    int64_t end = 0;                        // As far as it is known.
+    std::optional<int64_t> end_ns = {};     // When that was the end.
+    std::optional<int64_t> first_end = {};  // The first end that this incarnation has heard of.
+    bool exhausted = false;                 // The last fetch found no further readable message.
     int64_t offset() const { return runs.empty() ? fetched : runs.front().first; }
   };
   enum Waiter : size_t { kFetching, kReplaying, kMonitoring, kWaiters };

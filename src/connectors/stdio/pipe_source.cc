@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "base/time.h"
 #include "base/variants.h"
 #include "format/packing.h"
 #include "format/text/scan.h"
@@ -28,7 +30,17 @@ PipeSource::PipeSource(const SourceContext& context)
       joined_(multiline_ ? joined_pipe(context.stream, multiline_.get(), graph_.source.resent ? nullptr : context.clock)
                          : nullptr),
       pipe_(joined_ ? joined_.get() : context.stream),
-      resent_(context.resent) {}
+      resent_(context.resent),
+      clock_(*context.clock) {}
+
+// A pipe does not tell where its backlog ends. That is taken to be where its lines begin to trickle.
+bool PipeSource::is_filled() {
+  constexpr uint64_t kTrickleBytes = 64u << 10;
+  if (offset_ == 0 || (measured_offset_ > 0 && clock_.now_ns() < measured_ns_ + kSecond)) return false;
+  measured_ns_ = clock_.now_ns();
+  const uint64_t before = std::exchange(measured_offset_, offset_);
+  return before > 0 && offset_ - before < kTrickleBytes && last_offer_ == Offer::Kind::kRetry;
+}
 
 Status PipeSource::restore(std::span<const LoggedSource> records) {
   for (const LoggedSource& logged : records) {

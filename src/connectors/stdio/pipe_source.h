@@ -18,6 +18,7 @@ class PipeSource final : public Source {
   Status restore(std::span<const LoggedSource> records) override;
   StatusOr<Offer> poll(const Demand& demand) override;
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
+  bool is_filled() override;
   std::string position() override;
   void acknowledge(const Split& split) override;
   StatusOr<Offer::Kind> skip_recorded() override;
@@ -35,6 +36,9 @@ class PipeSource final : public Source {
   const std::unique_ptr<io::File> joined_;  // Null without multiline_.
   io::File* const pipe_;
   const std::function<void(std::string_view)> resent_;
+  io::Clock& clock_;
+  int64_t measured_ns_ = 0;  // When offset_ had the following value.
+  uint64_t measured_offset_ = 0;
   std::string buffer_;
   size_t held_ = 0;        // The bytes of the buffer that are in use.
   size_t whole_ = 0;       // Those up to the last newline.

@@ -58,6 +58,10 @@ PartitionedStreamSource::PartitionedStreamSource(const SourceContext& context, S
   RS_CHECK(all_.size() > 1, "the stream has several partitions");
   traits_ = all_[0].source->traits();
   traits_.partitioned = reads_own;
+  if (context.graph.source.keeps_appends_whole && context.graph.source.endless && reader == 0 && context.note)
+    context.note("stream:" + context.graph.source.names[0] +
+                 " has several partitions, so results may reflect a part of its writer's epoch for a moment; "
+                 "read view:JOB/NAME or a stream with one partition to get whole epochs");
 }
 
 Split PartitionedStreamSource::within_partition(Split split) {
@@ -159,6 +163,11 @@ StatusOr<Offer> PartitionedStreamSource::poll(const Demand& demand) {
 bool PartitionedStreamSource::is_caught_up() const {
   return context_.graph.source.endless &&
          std::ranges::all_of(own_, [](const Part* part) { return part->source->is_caught_up(); });
+}
+
+bool PartitionedStreamSource::is_filled() {
+  return context_.graph.source.endless &&
+         std::ranges::all_of(own_, [](Part* part) { return part->source->is_filled(); });
 }
 
 bool PartitionedStreamSource::has_moved() const {

@@ -22,6 +22,7 @@ class PartitionedStreamSource final : public Source {
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override;
+  bool is_filled() override;
   bool has_moved() const override;
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   bool is_input_done(size_t) const override;

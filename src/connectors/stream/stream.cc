@@ -1,6 +1,7 @@
 // The descriptors of `stream:` as a source and as a sink.
 #include "base/bytes.h"
 #include "base/error.h"
+#include "connectors/changes.h"
 #include "connectors/registry.h"
 #include "connectors/storage_sink.h"
 #include "connectors/stream/keyed_sink.h"
@@ -29,14 +30,26 @@ constexpr Setting kStreamSinkSettings[] = {
 
 bool follows_stream(const SourceAddress& source) { return !source.settings.contains("until"); }
 
+Status lost_changes(const std::string& name) {
+  return make_error(
+      ErrorId::kStreamExpired,
+      "retention has deleted the first changes in stream:" + name + ", so they do not add up to the table",
+      {{"next",
+        "let the writer serve the table with submit --serve, and read view:JOB/NAME; "
+        "to read only the remaining changes, add from=oldest"}});
+}
+
 StatusOr<ResolvedSource> resolve_extent(const SourceAddress& source, Resolver* resolver) {
   const auto from = source.settings.find("from");
   RS_ASSIGN_OR_RETURN(start, storage::parse_start(from == source.settings.end() ? "oldest" : from->second));
   const storage::Target target{.name = source.paths.at(0).text};
   RS_ASSIGN_OR_RETURN(info, resolver->ask<storage::Info>(storage::Stat{target, start.owner_time_ns()}));
+  const bool has_changes = change_format_of(source.settings) == ChangeFormat::kWeights;
   std::vector<StreamExtent> extents;
   uint64_t bytes = 0;
   for (const storage::Partition& partition : storage::partitions_of(target, info)) {
+    if (has_changes && from == source.settings.end() && partition.info.range.first > 0)
+      return lost_changes(target.name);
     StreamExtent& extent = extents.emplace_back(StreamExtent{.id = info.id, .begin = start.offset_in(partition.info)});
     if (!follows_stream(source)) extent.end = partition.info.range.end;
     bytes += extent.end.value_or(extent.begin) - extent.begin;

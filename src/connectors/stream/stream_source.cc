@@ -85,7 +85,9 @@ StreamSource::StreamSource(const SourceContext& context, StorageClient* client)
     : StreamSource(context, client,
                    {.name = context.graph.source.names.at(0),
                     .id = decode_extent(context.graph.source.config).value_or(StreamExtent()).id},
-                   decode_extent(context.graph.source.config).value_or(StreamExtent())) {}
+                   decode_extent(context.graph.source.config).value_or(StreamExtent())) {
+  if (context.graph.source.keeps_appends_whole) appends_.emplace(client, target_, context.woken);
+}
 
 StreamSource::StreamSource(const SourceContext& context, StorageClient* client, const storage::Target& target,
                            StreamExtent extent)
@@ -248,6 +250,7 @@ Status StreamSource::take_range(const storage::Range& range) {
   if (next_.offset < missed_end)
     return overtaken(target_.name, absl::StrCat("it missed the ", missed_end - next_.offset, " bytes from offset ",
                                                 next_.offset, " to ", missed_end));
+  first_end_ = first_end_.value_or(range_.end);
   report_lag();
   return Ok();
 }
@@ -336,16 +339,19 @@ StatusOr<Offer> StreamSource::poll(const Demand& demand) {
   if (retained_from_ > 0) skip_deleted(retained_from_);
   if (partitions_) partitions_->seek(next_.offset);
   if (next_.offset >= known_end_) return Offer{.kind = extent_.end ? Offer::Kind::kEnd : Offer::Kind::kWait};
-  if (traits().sequential) return read_in_order(demand.lines);
+  const std::optional<uint64_t> limit =
+      appends_ ? appends_->limit(next_.offset, std::min<uint64_t>(demand.bytes, kReadBytes), known_end_) : known_end_;
+  if (!limit) return Offer{.kind = Offer::Kind::kWait};
+  if (traits().sequential) return read_in_order(demand.lines, *limit);
   const StreamPosition begin = next_;
-  next_.offset = std::min(known_end_, begin.offset + demand.bytes);
-  next_.at_line = next_.offset == known_end_;
+  next_.offset = std::min(*limit, begin.offset + demand.bytes);
+  next_.at_line = next_.offset == *limit;
   return Offer{Offer::Kind::kSplit,        begin.at_line ? kAtLine : kInsideLine, begin.offset, next_.offset, {},
                next_.offset == extent_.end};
 }
 
 // If an earlier start without a rate stopped inside a line, the rest of that line belongs to its last split.
-StatusOr<Offer> StreamSource::read_in_order(uint64_t lines) {
+StatusOr<Offer> StreamSource::read_in_order(uint64_t lines, uint64_t limit) {
   const uint64_t from = next_.offset - (next_.at_line ? 0 : 1);
   StreamPartitions::Run run{known_end_, kAtLine};
   if (partitions_ && partitions_->next() == nullptr) return Offer{.kind = Offer::Kind::kWait};
@@ -369,7 +375,7 @@ StatusOr<Offer> StreamSource::read_in_order(uint64_t lines) {
   const std::string_view rest = std::string_view(records_ ? joined_ : ordered_).substr(from - ordered_offset_);
   const bool skips = !next_.at_line;
   // The split is no longer than the first block that read() would make of it.
-  const size_t last_byte = std::min<uint64_t>(kReadBytes, run.end - from) - 1;
+  const size_t last_byte = std::min<uint64_t>(kReadBytes, std::min(run.end, limit) - from) - 1;
   const size_t block_end = std::min(rest.find('\n', last_byte), rest.size() - 1) + 1;
   std::string_view text = first_lines(rest.substr(0, block_end), skips ? 1 : lines);
   if (records_) {  // As in a replay, only the split's own bytes decide how its lines are joined.

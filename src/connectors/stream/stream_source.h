@@ -7,6 +7,7 @@
 #include <string>
 
 #include "connectors/range_cache.h"
+#include "connectors/stream/append_ends.h"
 #include "connectors/stream/stream_partitions.h"
 #include "connectors/watch_timer.h"
 #include "engine/source.h"
@@ -46,6 +47,8 @@ class StreamSource final : public Source {
   StatusOr<int64_t> discover() override;
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override { return !extent_.end && next_.offset >= known_end_; }
+  bool is_filled() override { return !extent_.end && first_end_ && next_.offset >= *first_end_; }
+  bool is_within_batch() const override { return appends_ && appends_->is_within_append(next_.offset); }
   bool has_moved() const override { return has_news_of_results_; }
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   bool is_input_done(size_t) const override { return extent_.end && next_.offset >= *extent_.end; }
@@ -82,7 +85,7 @@ class StreamSource final : public Source {
   uint64_t ceilings_digest() const;
   Status take_range(const storage::Range& range);
   void report_lag();
-  StatusOr<Offer> read_in_order(uint64_t lines);
+  StatusOr<Offer> read_in_order(uint64_t lines, uint64_t limit);
   Offer await_rest_of_record();
   std::optional<uint64_t> fetch_last_line(const Split& split);
   Status cache_status() const;
@@ -116,6 +119,9 @@ class StreamSource final : public Source {
   std::string joined_, offered_;  // ordered_ and the last split, with one line for each record.
   uint64_t unfinished_end_ = 0;   // The stream ended here within a record,
   int64_t quiet_ns_ = 0;          // whose lines are passed on as they are from this time on.
+
+  std::optional<AppendEnds> appends_;  // Only with SourceBinding::keeps_appends_whole.
+  std::optional<uint64_t> first_end_;  // As the first watch reported it.
 
   StreamPosition next_;
   uint64_t known_end_ = 0, acknowledged_ = 0;

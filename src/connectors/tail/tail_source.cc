@@ -66,6 +66,8 @@ class TailSource final : public Source {
     return silent_ && std::ranges::none_of(tail_->logs(), [](const auto& log) { return log.second.is_behind(); });
   }
 
+  bool is_filled() override { return ending_ == nullptr && is_caught_up(); }
+
   // A log keeps its name through rotation.
   void partitions(const std::function<void(const PartitionInfo&)>& each) override {
     for (const auto& [name, log] : tail().logs())

@@ -50,6 +50,9 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 }  // namespace
 
 uint32_t required_level(const SubmittedJob& job) {
+  for (size_t input = 0; input < job.graph.inputs(); ++input)
+    if (job.graph.source_of(input).connector == kViewScheme) return kViewsLevel;
+  if (serves_views(job.graph)) return kViewsLevel;
   if (job.graph.revision > kRevision040) return kLevel050;
   if (job.graph.revision > kRevision030 || job.is_numbered || !fits_released_format(job) ||
       (!job.former_ends && has_exact_ends(job.graph)))

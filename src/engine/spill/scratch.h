@@ -4,6 +4,7 @@
 // only durable copy of the state. Disk errors are kSpillFailed. All objects belong to the task's thread.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -12,6 +13,7 @@
 
 #include "base/status.h"
 #include "io/file.h"
+#include "io/sorted_file.h"
 
 namespace rs {
 struct ScratchOptions {
@@ -21,6 +23,8 @@ struct ScratchOptions {
   uint64_t buffer_bytes = UINT64_MAX;  // What the engine may keep of the task's chunks before it spools them.
   uint64_t process_bytes = 0;          // The limit of the whole process, or 0 if there is none.
   bool is_default = false;             // The user has set no limit.
+  // Creates the file for the task that keeps the job's views. If it is null, they are kept in memory and not shown.
+  std::function<StatusOr<std::unique_ptr<io::SortedFile>>()> create_view_file = nullptr;
 };
 
 class Scratch {
@@ -56,6 +60,7 @@ class Scratch {
   uint64_t buffer_bytes() const { return options_.buffer_bytes; }
   uint64_t process_bytes() const { return options_.process_bytes; }
   bool has_spilled_state() const { return has_spilled_state_; }  // Some holder has had to give memory back.
+  const ScratchOptions& options() const { return options_; }
   bool has_default_limit() const { return options_.is_default; }
   uint64_t held_bytes() const { return held_; }
   uint64_t spilled_bytes() const { return spilled_; }  // The present size of all ScratchFiles.

@@ -20,7 +20,7 @@ namespace rs::io {
 namespace {
 namespace asio = boost::asio;
 using ErrorCode = boost::system::error_code;
-using Socket = asio::generic::stream_protocol::socket;
+using AsioSocket = asio::generic::stream_protocol::socket;
 constexpr int64_t kPartingMs = 2'000;
 constexpr int kTimeout = 408, kBadRequest = 400;
 constexpr size_t kLongBody = size_t{32} << 10;   // it is read to where it stays, without the parser
@@ -81,7 +81,7 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
   void close();
 
   const HttpHouse house_;
-  Socket socket_;
+  AsioSocket socket_;
   asio::steady_timer deadline_;
   uint64_t deadline_number_ = 0;  // a timer that fires may be one that was replaced
   const bool same_user_, remote_;
@@ -111,7 +111,7 @@ class RealSession final : public HttpSession, public std::enable_shared_from_thi
 
 void RealSession::start(Descriptor socket) {
   ErrorCode error;
-  socket_.assign(Socket::protocol_type(AF_UNSPEC, 0), socket.get(), error);
+  socket_.assign(AsioSocket::protocol_type(AF_UNSPEC, 0), socket.get(), error);
   if (error) return;  // the system can watch no more
   socket.release();
   begun_ = true;  // who connects has something to ask
@@ -378,7 +378,7 @@ void RealSession::part() {
   state_ = State::kParting;
   input_.clear();
   ErrorCode ignored;
-  socket_.shutdown(Socket::shutdown_send, ignored);
+  socket_.shutdown(AsioSocket::shutdown_send, ignored);
   set_deadline(kPartingMs);
   read();
 }

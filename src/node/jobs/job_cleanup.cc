@@ -183,6 +183,7 @@ class JobCleanup::Removal {
   void close_writer(const SubmittedJob& job, const SinkSpecPhysical& sink, TaskId task) {
     if (find_sink(sink.connector)->external != nullptr) return add_fence(job, sink, task);
     if (!sink.partitioning.empty()) return;  // Its files keep the few bytes of their tokens.
+    if (sink.connector == kViewScheme) return;
     ++left_;
     const Uuid writer = sink_writer(job, record_.layout, task);
     const storage::Request close = find_sink(sink.connector)->close(sink, {writer, UINT64_MAX});

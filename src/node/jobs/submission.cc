@@ -35,7 +35,7 @@ constexpr int64_t kNewNodeNs = 3 * kSecond;  // A node that has just joined may 
 
 // The submitter has just created a CSV output, with its header.
 bool is_replaced_by_fresh(const SinkSpec& sink) {
-  return sink.on_cluster() && !sink.is_external() && (!sink.csv || !sink.partitions.empty());
+  return sink.on_cluster() && !sink.is_external() && !sink.is_view() && (!sink.csv || !sink.partitions.empty());
 }
 
 Status no_member() { return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster"); }

@@ -12,14 +12,17 @@
 namespace rs {
 namespace {
 // A task process runs beside the programs of users. It may use only the streams and files whose ids it was given, and
-// learn only of those below the names that its sources or lookups follow. It may create only the files of a partitioned
-// output.
+// learn only of those below the names that its sources or lookups follow. It may read only the views that its sources
+// name, and create only the files of a partitioned output.
 bool may_ask(const SubmittedJob& job, const storage::Request& request) {
   const auto* watch = std::get_if<storage::WatchFiles>(&request);
   const auto* list = std::get_if<storage::ListFiles>(&request);
   for (size_t input = 0; input < job.graph.inputs(); ++input) {
     if (job.graph.source_of(input).connector == kRangeSource.scheme) continue;  // Its name is a number.
     const std::vector<std::string>& names = job.graph.source_of(input).names;
+    if (const auto* view = std::get_if<storage::ReadView>(&request);
+        view && job.graph.source_of(input).connector == kViewScheme)
+      if (names.at(0) == view->job + "/" + view->view) return true;
     if ((watch && watch->names == names) || (list && std::ranges::count(names, list->name) > 0)) return true;
   }
   if (list != nullptr && watches_stored_table(job.graph, list->name)) return true;

@@ -270,12 +270,16 @@ StatusOr<std::string> AccessHost::create_token(const TokenInfo& wanted, int64_t 
   const std::string token = io::new_secret(&deps_.random);
   Credentials newer = credentials_;
   const int64_t now_ns = deps_.clock.wall_ns();
-  TokenInfo info{name, wanted.read_only, now_ns, false, wanted.append_to, wanted.expires_wall_ns};
+  TokenInfo info{name,  wanted.read_only, now_ns, false, wanted.append_to, wanted.expires_wall_ns,
+                 false, wanted.views_of};
   if (lifetime_ns > 0 && !has_expired(info, now_ns + lifetime_ns)) info.expires_wall_ns = now_ns + lifetime_ns;
   newer.merge({.tokens = {{token_verifier(token), info}}});
   RS_RETURN_IF_ERROR(save(newer));
   RS_CHECK(tokens_in_doubt_ || valid_.contains(token_verifier(token)), "a new token works at once on this node");
-  const std::string access = wanted.read_only ? "read-only" : wanted.append_to.empty() ? "full" : "append:";
+  const std::string access = wanted.read_only           ? "read-only"
+                             : !wanted.views_of.empty() ? "views:" + wanted.views_of
+                             : wanted.append_to.empty() ? "full"
+                                                        : "append:";
   log_event(LogLevel::kInfo, "token created", {{"name", name}, {"access", access + wanted.append_to}});
   return token;
 }

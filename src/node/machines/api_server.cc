@@ -1,6 +1,7 @@
 #include "node/machines/api_server.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -23,10 +24,11 @@ Status api_cannot_listen(const io::Endpoint& at, const Status& why) {
 }
 
 // Returns every name and address under which clients may reach the node without further configuration.
-std::vector<std::string> certificate_hosts(const NodeConfig& config, const std::vector<io::Endpoint>& ports) {
+std::vector<std::string> certificate_hosts(const NodeConfig& config, std::vector<io::Endpoint> ports) {
+  if (config.sql) ports.push_back(*config.sql);
   std::vector<std::string> hosts = {"localhost",        "127.0.0.1",        "::1",       io::host_name(),
                                     config.listen.host, config.listen_name, config.name, io::full_host_name()};
-  for (const std::vector<io::Endpoint>* list : {&config.api, &ports})
+  for (const std::vector<io::Endpoint>* list : {&config.api, &std::as_const(ports)})
     for (const io::Endpoint& at : *list)
       if (!is_wildcard(at)) hosts.push_back(at.host);
   if (std::ranges::any_of(ports, is_wildcard))
@@ -65,7 +67,7 @@ StatusOr<std::unique_ptr<ApiServer>> ApiServer::open(const NodeConfig& config, c
   RS_RETURN_IF_ERROR(server->listen_at_all(config));
   if (!config.api.empty()) server->choose_advertised(config.listen);
   server->reopen_page_port();
-  if (config.api.empty()) return server;
+  if (config.api.empty() && !config.sql) return server;
   server->certificate_.emplace(
       config.cluster.authority(), certificate_hosts(config, server->ports_),
       ApiCertificate::Deps{deps.clock, deps.directory, deps.keys.of_nodes.source(), server->in_use_});

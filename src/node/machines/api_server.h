@@ -24,6 +24,7 @@ class ApiServer {
   static StatusOr<std::unique_ptr<ApiServer>> open(const NodeConfig& config, const std::string& token, Deps deps);
 
   io::HttpServer& http() { return *http_; }
+  io::CertificateSource certificate() { return in_use_.source(); }
   const std::vector<std::string>& endpoints() const { return endpoints_; }  // The Unix socket is first.
   std::string advertised() const;  // The address for clients on other machines. Empty: there is no TCP address.
 

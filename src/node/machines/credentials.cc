@@ -18,7 +18,9 @@ bool strictly_sorted(const std::vector<StoredToken>& tokens) {
 
 // Releases that do not know tokens for one stream must pass them on unchanged, but never accept them. Such a token is
 // therefore stored with its stream in its name, and with an inverted verifier that matches no token.
-constexpr std::string_view kAppendMark = " append:";
+// So is a token for the views of one job.
+constexpr std::pair<std::string_view, std::string TokenInfo::*> kLimitMarks[] = {{" append:", &TokenInfo::append_to},
+                                                                                 {" views:", &TokenInfo::views_of}};
 
 void invert_digits(std::string* verifier) {
   constexpr std::string_view kDigits = "0123456789abcdef";
@@ -30,8 +32,9 @@ void invert_digits(std::string* verifier) {
 constexpr std::string_view kExpiryMark = " until:";
 
 void to_stored_form(StoredToken* token) {
-  if (!token->info.append_to.empty()) {
-    token->info.name += std::string(kAppendMark) + token->info.append_to;
+  for (const auto& [mark, limit] : kLimitMarks) {
+    if ((token->info.*limit).empty()) continue;
+    token->info.name += std::string(mark) + token->info.*limit;
     token->info.read_only = true;
     invert_digits(&token->verifier);
   }
@@ -47,12 +50,14 @@ void from_stored_form(StoredToken* token) {
     name.resize(expiry);
     std::ranges::reverse(token->verifier);
   }
-  const size_t mark = token->info.name.find(kAppendMark);
-  if (mark == std::string::npos) return;
-  token->info.append_to = token->info.name.substr(mark + kAppendMark.size());
-  token->info.name.resize(mark);
-  token->info.read_only = false;
-  invert_digits(&token->verifier);
+  for (const auto& [mark, limit] : kLimitMarks) {
+    const size_t at = name.find(mark);
+    if (at == std::string::npos) continue;
+    token->info.*limit = name.substr(at + mark.size());
+    name.resize(at);
+    token->info.read_only = false;
+    invert_digits(&token->verifier);
+  }
 }
 }  // namespace
 

@@ -89,7 +89,9 @@ StatusOr<std::vector<io::Endpoint>> api_addresses(const io::Endpoint& given) {
 
 Status require_key(const NodeConfig& config, io::Directory* directory) {
   bool remote = io::is_remote(config.listen);
-  for (const io::Endpoint& given : config.api) {
+  std::vector<io::Endpoint> served = config.api;
+  if (config.sql) served.push_back(*config.sql);
+  for (const io::Endpoint& given : served) {
     RS_ASSIGN_OR_RETURN(addresses, api_addresses(given));
     remote |= std::ranges::any_of(addresses, io::is_remote);
   }

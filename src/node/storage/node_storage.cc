@@ -40,6 +40,10 @@ std::unique_ptr<storage::Call> NodeStorage::call(storage::Request request, Done 
   };
   if (auto* watch = std::get_if<storage::WatchFiles>(&request))
     return watches_.call(std::move(*watch), std::move(report));
+  if (std::holds_alternative<storage::ReadView>(request)) {
+    if (views_ != nullptr) return views_->call(std::move(request), std::move(report));
+    return refuse(make_error(ErrorId::kViewsAway, "this node does not serve views"), std::move(report));
+  }
   if (!is_for_stream(request)) {
     if (Status fault = check_file_request(request); !fault.ok()) return refuse(std::move(fault), std::move(report));
     return files_.call(std::move(request), std::move(report));

@@ -24,6 +24,7 @@ class NodeStorage final : public storage::Service {
   std::unique_ptr<storage::Call> call(storage::Request request, Done done) override;
   // A stream with several partitions is created only if this function agrees.
   void check_partitions_with(std::function<Status()> check) { may_partition_ = std::move(check); }
+  void read_views_with(storage::Service* views) { views_ = views; }  // While it is null, ReadView is refused.
   int64_t step();  // Returns when to call it next. It is also due after each step of the file system.
 
  private:
@@ -35,6 +36,7 @@ class NodeStorage final : public storage::Service {
   streams::Owner streams_;
   streams::Router router_{&deps_.fs, &deps_.random};
   std::function<Status()> may_partition_;
+  storage::Service* views_ = nullptr;
   FileRequests files_{deps_};
   FileWatches watches_{deps_};
   std::vector<std::weak_ptr<std::function<void()>>> refusals_;  // Weak, because their calls may be cancelled.

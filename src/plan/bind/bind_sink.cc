@@ -14,6 +14,7 @@
 #include "plan/bind/partitioned_output.h"
 #include "plan/bind/sink_table.h"
 #include "plan/bind/stream_key.h"
+#include "plan/bind/view_sink.h"
 #include "plan/table/columns.h"
 #include "plan/table/ends.h"
 #include "plan/table/file_types.h"
@@ -48,6 +49,7 @@ class SinkBinder {
       RS_ASSIGN_OR_RETURN(key, plan_stream_key(last_.output, sink, builder()));
       layout_.stream_key = std::move(key);
     }
+    if (job_.sink.is_view()) return bind_view_sink(job_, last_.output, rows_, &layout_);
     if (job_.sink.json) return finish_json();
     if (job_.sink.csv && !rows_.unknown) return finish_csv();
     if (const auto options = parse_table_options(job_.sink.options, true); job_.sink.csv && options.ok())

@@ -117,8 +117,7 @@ bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan
   return plan.on_any_path(node, [&](const LogicalNode& later, size_t, bool* can_vanish) -> std::optional<bool> {
     using enum VerbType;
     if (later.is_sink())
-      return later.sink.settings.contains("changes") ||
-             (*can_vanish && !follows_expiry && upserts_by_default(later.sink));
+      return later.sink.takes_changes() || (*can_vanish && !follows_expiry && upserts_by_default(later.sink));
     if (takes_replacing_rows(later.stage)) return false;
     const VerbType type = later.stage.type().value();
     if (type == kAggregate) return !has_ordered_aggregate(call_of(later.stage));
@@ -182,6 +181,7 @@ Status drop_weights(const Edge& edge, const std::string& subject, const std::str
 }
 
 StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuilder* rows) {
+  if (sink.is_view()) return false;
   const ChangeFormat format = change_format_of(sink.settings);
   const bool takes_deletions = sink.connector().takes_deletions;
   if (format != ChangeFormat::kNone && !rows->rules->has_weights)

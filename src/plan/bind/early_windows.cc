@@ -37,7 +37,7 @@ void emit_early_windows(LogicalPlan* plan, LogicalNode* node) {
   const TimedSpec* const spec = node->verb ? options_of<TimedSpec>(*node->verb) : nullptr;
   if (spec == nullptr || !spec->timing.adds_bounds() || spec->emits_early) return;
   const auto writes_changes = [](const LogicalNode& later, size_t, bool*) {
-    return later.is_sink() ? std::optional(later.sink.settings.contains("changes")) : std::nullopt;
+    return later.is_sink() ? std::optional(later.sink.takes_changes()) : std::nullopt;
   };
   if (plan->on_any_path(*node, writes_changes)) return note("a sink with changes= needs their final results");
   if (const char* const why = why_not_early(*spec)) return note(why);

@@ -106,7 +106,7 @@ bool uses_changes(const JobSpec& job) {
   };
   return is_new(job.source) || std::ranges::any_of(job.joined, is_new) ||
          std::ranges::any_of(job.stages, has_new_option) || std::ranges::any_of(job.stages, is_reloading_lookup) ||
-         job.any_sink([](const SinkSpec& sink) { return sink.settings.contains("changes"); });
+         job.any_sink(&SinkSpec::takes_changes);
 }
 
 bool JobSpec::reads_stdin() const { return source.is_stdin() || std::ranges::any_of(joined, &SourceSpec::is_stdin); }

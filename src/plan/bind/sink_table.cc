@@ -104,6 +104,7 @@ std::string describe_table_sink(const JobSpec& job, uint32_t branch) {
 
 std::string describe_sink(const JobSpec& job, uint32_t branch) {
   const SinkSpec& sink = job.sink_of(branch);
+  if (sink.is_view()) return "view:" + sink.path;
   if (sink.connector().takes_rows) return describe_table_sink(job, branch);
   return sink.is_table() ? table_place(sink) : sink.scheme + ":" + typed_path(sink);
 }

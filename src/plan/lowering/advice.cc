@@ -86,7 +86,7 @@ Status refuse_updates(const JobSpec& job, const std::string& updating, const Sta
 Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan) {
   for (const LogicalNode& node : plan.nodes) {
     // A sink that deletes rows has no converter yet if the job's sources have not been looked at.
-    const bool is_plain_sink = node.is_sink() && !node.sink.settings.contains("changes") &&
+    const bool is_plain_sink = node.is_sink() && !node.sink.takes_changes() &&
                                !(plan.input_of(node).has_weights && node.sink.connector().takes_deletions &&
                                  !node.sink.settings.contains("mode"));
     if (is_plain_sink && !plan.input_of(node).deleted_at.empty())
@@ -94,16 +94,15 @@ Status check_weights_are_kept(const JobSpec& job, const LogicalPlan& plan) {
                         absl::StrCat("after `", plan.input_of(node).deleted_at,
                                      "` rows can be deleted, but the sink cannot take a row back"),
                         {{"next", "add changes=weights after the sink, or write to postgres: or kafka:"}});
-    if (node.is_sink() ? !node.sink.settings.contains("changes") : !node.output.has_weights || node.converter) continue;
+    if (node.is_sink() ? !node.sink.takes_changes() : !node.output.has_weights || node.converter) continue;
     for (const size_t input : node.inputs) {
       const Edge& rows = plan.nodes[input].output;
       if (rows.has_weights || rows.only_appends()) continue;
       if (!node.is_sink()) return refuse_updates(job, rows.updated_at, node.stage);
-      return make_error(
-          ErrorId::kNeedsRetractions,
-          absl::StrCat("the results of `", rows.updated_at, "` lose their weights in a later stage"),
-          {{"next",
-            "use verbs in place of programs and `top N` in place of `sort`, or remove changes= from the sink"}});
+      return make_error(ErrorId::kNeedsRetractions,
+                        absl::StrCat("the results of `", rows.updated_at, "` lose their weights in a later stage"),
+                        {{"next", absl::StrCat("use verbs in place of programs and `top N` in place of `sort`",
+                                               node.sink.is_view() ? "" : ", or remove changes= from the sink")}});
     }
   }
   return Ok();

@@ -13,6 +13,7 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
 #include "plan/lowering/shared_transactions.h"
+#include "plan/lowering/views_task.h"
 
 namespace rs {
 namespace {
@@ -59,6 +60,7 @@ class SegmentFinisher {
     const auto has_weights = [](const LogicalNode& node) { return node.output.has_weights; };
     if (std::ranges::any_of(segment.logical.nodes, has_weights) && !broken(Variant::kTablesCommitApart))
       share_transactions(&sinks_, &graph_);
+    add_views_task(&sinks_, &graph_);
   }
 
   void finish_in_process() {
@@ -92,7 +94,8 @@ class SegmentFinisher {
       // With several sinks each has a process of its own, so that the job's metrics tell them apart.
       const bool grows = !job_.stages.empty() && job_.stages.back().parallel_most > 0;
       const bool is_single = sinks_.size() == 1 && sink.ends[0].tasks.size() == 1 && !grows;
-      const bool paired = sink.ends.size() == 1 && (cluster_->classic || to_folder || is_single);
+      const bool paired =
+          sink.ends.size() == 1 && (cluster_->classic || to_folder || is_single || sink.node->sink.is_view());
       add_sinks(sink.ends, paired, sink_of, &graph_, &processes);
     }
     graph_.memory_bytes = cluster_->memory_bytes;

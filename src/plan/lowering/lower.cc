@@ -289,6 +289,7 @@ class Planner {
                                  .endless = source.unbounded(),
                                  .dates = source.dates},
                       .files = std::move(found.files)};
+    bound.source.keeps_appends_whole = source.scheme == "stream" && source.settings.contains("changes");
     if (source.is_external() || source.is_generated() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     if (source.scheme == "tail" && source.settings.contains("until")) bound.source.config = source.settings.at("until");

@@ -138,6 +138,7 @@ void copy_fields(Copier& copier, JoinedInput& input, stored::Input& message) {
   RS_COPY_VALUE(input.source.skip_missing, skip_missing);
   RS_COPY_VALUE(input.source.multiline, multiline);
   RS_COPY_VALUE(input.source.resent, resent);
+  RS_COPY_VALUE(input.source.keeps_appends_whole, keeps_appends_whole);
   RS_COPY_MESSAGES(input.files, files);
   RS_COPY_VALUES(input.source.dates.files, file_dates);
   RS_COPY_VALUE(input.source.dates.first_start, first_start);

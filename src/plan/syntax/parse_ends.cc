@@ -293,6 +293,7 @@ Status JobParser::source(TokenSpan element, std::string_view scheme) {
       return fail(ErrorId::kBadSource, word, own_source().scheme + ": must be the only source",
                   "only file:, tail: and hydfs: may be given several times");
   }
+  if (own_source().is_view()) own_source().settings.try_emplace("changes", "on");
   if (!connector->has_messages) return Ok();
   const SourceSpec& own = own_source();
   return at_word(element.front(),

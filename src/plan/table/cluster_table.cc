@@ -6,11 +6,13 @@
 #include "base/error.h"
 #include "codecs/packed_file.h"
 #include "connectors/hydfs/lookup.h"
+#include "connectors/view/view_source.h"
 #include "format/packer.h"
 #include "format/table/record_view.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 #include "plan/bind/output_names.h"
+#include "plan/table/columns.h"
 #include "plan/table/ends.h"
 #include "plan/table/stored_sample.h"
 #include "storage/partitions.h"
@@ -156,6 +158,19 @@ StatusOr<SourceTable> recognize_followed(const JobSpec& job, const std::vector<T
   if (samples.empty() && (table.format == TableFormat::kCsv || std::ranges::none_of(job.source.paths, is_open)))
     for (const PathPattern& path : job.source.paths) paths.push_back(path.text);
   if (job.source.scheme != "stream") add_directory_columns(job, paths, &table);
+  return std::move(table);
+}
+
+StatusOr<SourceTable> recognize_view(const JobSpec& job, const StorageCall& call) {
+  RS_ASSIGN_OR_RETURN(view, reply_as<storage::ViewPage>(call(view_request(job.source.paths.at(0).text))));
+  RS_ASSIGN_OR_RETURN(table, recognize_table(job, 1, [&](size_t) { return TableSample{.schema = view.schema}; }));
+  const DataType columns = parse_schema(view.schema).value_or(DataType());
+  table.names.clear();
+  for (const DataType& column : columns.children) table.names.push_back(column.name);
+  table.schema = view.schema;
+  table.unique = view.key;
+  table.has_all_names = true;
+  table.description = "a view; columns: " + names_text(table.names);
   return std::move(table);
 }
 

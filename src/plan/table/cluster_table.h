@@ -27,6 +27,8 @@ StatusOr<SourceTable> recognize_in_place(const JobSpec& job, std::span<const std
                                          const StorageCall& call);
 StatusOr<SourceTable> recognize_followed(const JobSpec& job, const std::vector<TableSample>& samples);
 
+StatusOr<SourceTable> recognize_view(const JobSpec& job, const StorageCall& call);  // Of a view: source.
+
 // The samples of a stream: or tail:hydfs: source. Errors: also kTableUnclear if retention has deleted a needed header.
 StatusOr<std::vector<TableSample>> sample_live_source(const JobSpec& job, const StorageCall& call);
 

@@ -11,7 +11,7 @@
 
 namespace rs {
 bool is_live(const SourceSpec& source) {
-  return source.unbounded() || source.scheme == "stream" || source.is_external();
+  return source.unbounded() || source.scheme == "stream" || source.is_view() || source.is_external();
 }
 
 std::vector<std::string> names_in_files(const SourceTable& table) {

@@ -21,6 +21,7 @@
 #include "operators/rows/rows.h"
 #include "operators/sort/sort_verb.h"
 #include "operators/stats/specs.h"
+#include "operators/views/views.h"
 #include "operators/weighted/specs.h"
 #include "operators/window/timed_spec.h"
 #include "plan/bind/inputs.h"
@@ -430,6 +431,18 @@ std::optional<uint32_t> flattening_group(const Graph& graph, const ComparedSink&
   return std::nullopt;
 }
 
+// The stored rows are those of the old definitions, and the input from which they came is gone.
+Status match_views(const Graph& before, const Graph& after, JobChange* change) {
+  if (views_of(before) != views_of(after))
+    return update_refused("an update cannot add, remove or change a view or an index");
+  const auto group_of_views = [](const Graph& graph) {
+    const std::vector<TaskId> starts = group_starts(graph);
+    return static_cast<uint32_t>(std::ranges::find(starts, views_task(graph)) - starts.begin());
+  };
+  if (serves_views(after)) change->groups.at(group_of_views(after)) = group_of_views(before);
+  return Ok();
+}
+
 // Fills in the groups of the sinks, and lists those that are added or removed.
 Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChange* change) {
   const std::vector<ComparedSink> old_sinks = sinks_of(before), sinks = sinks_of(after);
@@ -594,6 +607,7 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   change.groups.resize(group_starts(after.graph).size());
   RS_CHECK(change.groups.size() >= 2, "a job has sources and sinks");
   change.groups.front() = 0;
+  RS_RETURN_IF_ERROR(match_views(before.graph, after.graph, &change));
   RS_RETURN_IF_ERROR(match_sinks(before, after, &change));
   list_stages(old_stages, new_stages, change.stages, &change.lines);
   const auto links = [](const JobIdentity& job) {

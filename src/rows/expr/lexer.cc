@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "re2/re2.h"
+#include "rows/expr/postgres_lexer.h"
 
 namespace rs::rows {
 namespace {
@@ -235,6 +236,7 @@ class Lexer {
 
 Lexeme next_lexeme(std::string_view text, size_t at, Dialect dialect) {
   RS_CHECK(at <= text.size(), "a token starts within the text");
+  if (dialect == Dialect::kPostgres) return next_postgres_lexeme(text, at);
   return Lexer(text, at, dialect).read();
 }
 

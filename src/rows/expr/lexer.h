@@ -9,7 +9,9 @@
 
 namespace rs::rows {
 // In SQL, double quotes enclose a name, comments are skipped, a path has no indexes, and `;`, `.` and `=>` are signs.
-enum class Dialect : uint8_t { kVerbs, kSql };
+// kPostgres is for its clients. It adds E'', dollar quotes and OPERATOR(), and skips the default schemas and
+// collations.
+enum class Dialect : uint8_t { kVerbs, kSql, kPostgres };
 
 struct Lexeme {
   enum class Kind : uint8_t {

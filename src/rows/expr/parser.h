@@ -87,7 +87,7 @@ class SyntaxParser {
   Status error_;
 
  private:
-  bool is_sql() const { return dialect_ == Dialect::kSql; }
+  bool is_sql() const { return dialect_ != Dialect::kVerbs; }
   Syntax take_literal(Type type);
   Syntax negated_if(bool negated, Syntax tree);
   ListItem item();

@@ -1,6 +1,7 @@
 #include "sim/changes/changing_ends.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <set>
 
@@ -126,9 +127,29 @@ ChangingEnds::ChangingEnds(ChangingQuery query, ChangeLog log, bool is_sequentia
   sinks_.on_append = [this](const std::string& output, const std::string& token, std::string_view lines) {
     commit(static_cast<size_t>(output.back() - '0'), decode_token(token).value().inbox.last, lines);
   };
+  if (query_.sinks[0].is_view)
+    views_.emplace(world->seed, std::bind_front(&ChangingEnds::compare_views, this), verdict);
+}
+
+void ChangingEnds::compare_views(uint64_t epoch, const std::map<size_t, ViewRows>& views) {
+  const size_t pieces = epochs_.at(Epoch(epoch)).pieces;
+  if (pieces < log_.pieces.size() && log_.pieces[pieces].arrival_ns <= started_ns_.value())
+    return verdict_.breach(Invariant::kViewsFilled,
+                           absl::StrCat("epoch ", epoch, " is shown after ", pieces, " pieces"));
+  for (const auto& [sink, rows] : views) {
+    Table& table = tables_.at(sink) = {.compared = Epoch(epoch)};
+    for (const auto& [line, count] : rows) {
+      const std::optional<WeightedLine> read = parse_weighted_line(line, false);
+      if (!read) return breach(sink, "the view has the row " + shown(line));
+      table.rows[read->row] += count;
+    }
+    compare(sink, pieces, !query_.closes_windows());
+    ++compared_epochs_;
+  }
 }
 
 std::unique_ptr<Source> ChangingEnds::open_source(const SourceContext& context) {
+  if (!started_ns_) started_ns_ = context.clock->now_ns();
   const auto open = [this, cursor = std::make_shared<LogSource::Cursor>()](const SourceContext& input) {
     return std::unique_ptr<Source>(std::make_unique<LogSource>(this, input, cursor));
   };
@@ -217,8 +238,9 @@ void ChangingEnds::finished() {
   RS_CHECK(!epochs_.empty(), "a job ends with an epoch");
   const auto last = std::ranges::max_element(
       epochs_, {}, [](const auto& entry) { return std::pair(entry.second.pacer, entry.first); });
+  if (views_) views_->finish();
   for (size_t sink = 0; sink < tables_.size(); ++sink) {
-    compare_through(sink, last->first);
+    if (!views_) compare_through(sink, last->first);
     compare(sink, log_.pieces.size(), true);
   }
 }

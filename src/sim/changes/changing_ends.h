@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "engine/transport.h"
 #include "io/sim/world.h"
 #include "sim/changes/changing_query.h"
+#include "sim/changes/view_readers.h"
 #include "sim/invariants.h"
 #include "sim/sim_sinks.h"
 
@@ -27,6 +29,7 @@ class ChangingEnds final : public Connectors, public SinkStore {
                              std::function<void()> woken) override;
 
   bool must_fail() const { return log_.sound_pieces != SIZE_MAX; }  // With kNegativeCount.
+  ViewReaders* views() { return views_ ? &*views_ : nullptr; }      // It is null unless the sinks are views.
   void finished();                                                  // Checks the epochs that brought no output.
   uint64_t compared_epochs() const { return compared_epochs_; }
 
@@ -43,6 +46,7 @@ class ChangingEnds final : public Connectors, public SinkStore {
   };
   void end_epoch(Epoch epoch, EpochEnd end);
   void commit(size_t sink, Epoch epoch, std::string_view lines);
+  void compare_views(uint64_t epoch, const std::map<size_t, ViewRows>& views);
   void apply_weights(size_t sink, std::string_view lines);
   void apply_signs(size_t sink, std::string_view lines);
   void compare_through(size_t sink, Epoch last);
@@ -57,5 +61,7 @@ class ChangingEnds final : public Connectors, public SinkStore {
   std::map<Epoch, EpochEnd> epochs_;
   std::vector<Table> tables_;
   uint64_t compared_epochs_ = 0;
+  std::optional<ViewReaders> views_;
+  std::optional<int64_t> started_ns_;
 };
 }  // namespace rs::sim

@@ -99,7 +99,7 @@ class ChangingPlanner {
     graph->source = {.endless = true};
     for (JoinedInput& input : graph->joined) input.source = graph->source;
     for (TaskSpec& task : graph->tasks) {
-      if (!task.sink) continue;
+      if (!task.sink || is_view_sink(task)) continue;
       RS_CHECK(task.sink->mode == SinkMode::kToken, "each sink commits whole epochs");
       task.sink->connector = "hydfs";
       task.sink->path = absl::StrCat("out/", task.sink->path.substr(task.sink->path.size() - 1));
@@ -140,7 +140,8 @@ Job make_changing_job(const Workload& workload, io::SimWorld* world, Verdict* ve
   world->disk.put(std::string(kLookupPath), std::string(kLookupText));
   io::SimRandom random(world->seed, "changing job");
   ChangeLogOptions input = draw_changing_input(workload, &random);
-  const ChangingQuery query = draw_changing_query(input, &random);
+  ChangingQuery query = draw_changing_query(input, &random);
+  for (ChangingQuery::Sink& sink : query.sinks) sink.is_view = workload.knob("views").low > 0;
   if (!query.reads_other()) input.spellings.pop_back();
 
   const auto planner = std::make_shared<ChangingPlanner>(query, input, workload, world);

@@ -9,6 +9,7 @@
 namespace rs::sim {
 namespace {
 std::string changing_sink_text(const ChangingQuery::Sink& sink, size_t index) {
+  if (sink.is_view) return absl::StrCat("view:out", index, sink.has_signs ? " index=v" : "");
   return sink.has_signs ? absl::StrCat("postgres://db", index, "/out", index, " key=k")
                         : absl::StrCat("json:hydfs:out", index, " changes=weights");
 }

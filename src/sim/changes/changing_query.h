@@ -13,6 +13,7 @@ struct ChangingQuery {
   struct Sink {
     size_t steps = 0;        // So many steps precede it.
     bool has_signs = false;  // It keeps one row for each k (R8). Otherwise it gets the column `weight`.
+    bool is_view = false;    // With `has_signs`, it has an index.
   };
   std::vector<const QueryStep*> steps;
   std::vector<Sink> sinks;  // The job's last sink comes last. The path of each ends in its index.

@@ -11,6 +11,7 @@
 #include "rows/expr/spellings.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
+#include "sql/bind/database_use.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
@@ -157,6 +158,9 @@ Expr Binder::column(const Syntax& name, Block* block) {
 }
 
 Expr Binder::unknown_column(const Syntax& name, Block* block) {
+  if (access_.database != nullptr && !name.quoted)
+    for (const auto& [word, value] : access_.database->options.constants)
+      if (same_name(word, name.text)) return text_expr(value);
   std::vector<std::string> names, tables;
   std::set<std::string_view> listed;
   for (const Block* each = block; each != nullptr; each = each->outer) {
@@ -187,13 +191,14 @@ Expr Binder::unknown_column(const Syntax& name, Block* block) {
   next += absl::StrJoin(names.begin(), names.begin() + std::min(names.size(), kNamesShown), ", ");
   if (name.quoted && !names.empty()) next = "put text in single quotes; " + next;
   if (!near.empty() && !same_name(near, wanted)) next = "did you mean " + near + "?";
-  builder_.fail(name.at, "there is no column `" + name.text + "`", next);
+  fail_with_state(name.at, "42703", "there is no column `" + name.text + "`", next);
   return {};
 }
 
 Expr Binder::call(const Syntax& tree, Block* block) {
   const std::string& name = tree.text;
   if (name == kSubqueryCall) return scalar_subquery(tree, block);
+  if (name == kParameterCall) return parameter(tree);
   if (name == kMacroCall || name == kMacroArgumentCall) return macro_part(tree, block);
   if (name == "list_transform" || name == "list_filter" || name == "list_reduce") return lambda_call(tree, block);
   if (is_random_call(tree)) return random_value(tree, block);
@@ -205,9 +210,7 @@ Expr Binder::call(const Syntax& tree, Block* block) {
     if (is_comparison_sign(name) && wraps_subquery(tree.arguments[1], word))
       return quantified(name, tree.arguments[0], tree.arguments[1].arguments[0], word[1] == 'l', block);
   if (name == "=" && is_call_of(tree.arguments[1], "any") && tree.arguments[1].arguments.size() == 1)
-    return bind_function("list_contains",
-                         {expression(tree.arguments[1].arguments[0], block), expression(tree.arguments[0], block)},
-                         tree.at, &builder_);
+    return array_membership(tree, block);
   if (is_aggregate_call(tree) || is_window_call(tree) || rows::is_call_clause(tree) || name == "grouping") {
     builder_.fail(
         tree.at,
@@ -245,6 +248,7 @@ Expr Binder::call(const Syntax& tree, Block* block) {
     arguments.push_back(name == "not"      ? condition(argument, block)
                         : takes_list(name) ? list_argument(argument, block)
                                            : expression(argument, block));
+  infer_parameter_types(tree, &arguments);
   if (tree.target != nullptr) return bind_cast(tree, std::move(arguments), false, &builder_);
   if (name == "cast_duration" && arguments.size() == 1) {  // This is INTERVAL '...'.
     Syntax cast{.text = name, .at = tree.at, .target = std::make_shared<const DataType>(types::kInterval)};
@@ -256,6 +260,15 @@ Expr Binder::call(const Syntax& tree, Block* block) {
   };
   const bool truncates = name == "/" && integer_division_ && std::ranges::all_of(arguments, may_be_integer);
   return bind_function(truncates ? "//" : name, std::move(arguments), tree.at, &builder_);
+}
+
+// This is value = ANY(array).
+Expr Binder::array_membership(const Syntax& tree, Block* block) {
+  const Syntax call{.text = "list_contains", .arguments = {tree.arguments[1].arguments[0], tree.arguments[0]}};
+  std::vector<Expr> arguments = {expression(tree.arguments[1].arguments[0], block),
+                                 expression(tree.arguments[0], block)};
+  infer_parameter_types(call, &arguments);
+  return bind_function(call.text, std::move(arguments), tree.at, &builder_);
 }
 
 Expr Binder::comparison(const std::string& sign, const std::vector<Expr>& left, const std::vector<Expr>& right,

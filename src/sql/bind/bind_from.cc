@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/error.h"
 #include "base/rules.h"
 #include "operators/table/named_columns.h"
 #include "sql/algebra/decorrelate.h"
@@ -73,7 +74,8 @@ bool is_lateral(const Relation& left, const Relation& right) {
 Table Binder::from(const TableReference& reference, Block* outer) {
   using enum TableReference::Kind;
   if (!builder_.spend(1, reference.name.at)) return {builder_.range(1)};
-  Table table = reference.kind == kNamed      ? named_table(reference.name)
+  Table table = reference.kind == kNamed      ? (reference.schema.empty() ? named_table(reference.name)
+                                                                          : stored_table(reference.schema, reference.name))
                 : reference.kind == kSource   ? source({reference.name.text}, reference.name.at)
                 : reference.kind == kSubquery ? query(*reference.query, outer)
                 : reference.kind == kFunction ? table_function(reference, outer)
@@ -97,6 +99,12 @@ Table Binder::from(const TableReference& reference, Block* outer) {
 }
 
 Table Binder::source(const SourceString& string, uint32_t at) {
+  if (access_.database != nullptr && !string.is_stored) {
+    builder_.fail(at,
+                  make_error(ErrorId::kQueryDenied, "a query on views cannot read a file, a program or another system",
+                             {{"next", "name a view without quotes; to add a source, change the job's script"}}));
+    return {builder_.range(1)};
+  }
   std::shared_ptr<const Source>& described = sources_[string];
   if (described == nullptr) {
     StatusOr<Source> found = describe_source(string, access_, *builder_.rules);
@@ -164,6 +172,7 @@ Table Binder::named_table(const Name& name) {
     if (std::exchange(definition->is_used, true)) table.relation = builder_.rename(table.relation, values);
     return table;
   }
+  if (access_.database != nullptr && !same_name(name.text, recursive_name_)) return stored_table("", name);
   if (same_name(name.text, recursive_name_))
     builder_.fail(name.at, "a recursive query can only refer to itself after its last UNION",
                   "write START_ROWS UNION ALL SELECT ... FROM " + name.text);

@@ -10,6 +10,7 @@
 #include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
+#include "sql/bind/database_use.h"
 #include "sql/bind/functions.h"
 
 namespace rs::sql {
@@ -190,7 +191,15 @@ RelationPtr Binder::sort_and_limit(RelationPtr rows, std::vector<SortKey> order,
 
 std::optional<uint64_t> Binder::row_count(const std::optional<Syntax>& count) {
   constexpr uint64_t kMostRows = uint64_t{1} << 60;
-  const Expr bound = count ? constant(*count) : Expr();
+  if (count && access_.database != nullptr && count->target != nullptr && count->target->is_integer())
+    return row_count(count->arguments.at(0));  // Clients cast their parameters.
+  std::vector<Expr> given = {count ? constant(*count) : Expr()};
+  if (count && is_call_of(*count, kParameterCall)) {
+    infer_parameter_types({.text = "limit", .arguments = {*count}}, &given);
+    access_.database->needs_values = true;
+    return std::nullopt;
+  }
+  const Expr& bound = given[0];
   if (bound == Expr()) return std::nullopt;
   uint64_t rows = 0;
   if (!bound.is_literal() || !absl::SimpleAtoi(bound.text, &rows))

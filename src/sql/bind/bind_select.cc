@@ -116,8 +116,12 @@ void Binder::list_items(Block* block) {
     if (item.value.kind == Syntax::Kind::kStar)
       expand_star(item, block);
     else if (!list_members(item, block))
-      block->items.push_back(
-          {has_alias ? item.alias.text : default_name(item.value, text_), &item.value, {}, has_alias});
+      block->items.push_back({has_alias                     ? item.alias.text
+                              : access_.database != nullptr ? postgres_name(item.value)
+                                                            : default_name(item.value, text_),
+                              &item.value,
+                              {},
+                              has_alias});
   }
   if (block->items.empty()) {
     builder_.fail(block->select->items.front().value.begin, "the query has no columns", "");

@@ -13,6 +13,7 @@
 #include "rows/value/convert.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
+#include "sql/bind/database_use.h"
 #include "sql/bind/ends.h"
 #include "sql/bind/time_functions.h"
 
@@ -69,7 +70,7 @@ Binder::Binder(std::string_view text, const Script& script, SourceAccess access,
   }
 }
 
-BoundScript Binder::bind(bool prints_records) {
+BoundScript Binder::bind(bool prints_records, bool serves_views) {
   prints_records_ = prints_records;
   if (pipe_ != nullptr) definitions_.push_back({"input", source({.text = "", .job = pipe_}, 0)});
   for (const Statement& each : script_.statements) {
@@ -81,6 +82,7 @@ BoundScript Binder::bind(bool prints_records) {
       builder_.fail(each.at, "the verb `sql` takes neither COPY nor EXPLAIN", "use `> SINK` or --plan");
     if (!builder_.failed()) statement(each);
   }
+  if (serves_views && !builder_.failed()) add_view_sinks();
   std::ranges::stable_partition(result_.sinks, [](const Sink& sink) { return !sink.is_stdout(); });
   for (const Definition& definition : definitions_) {
     result_.names.push_back(definition.name);
@@ -99,6 +101,8 @@ void Binder::statement(const Statement& statement) {
       return define(statement, declared_table(statement));
     case Statement::Kind::kView:
       return define(statement, renamed(query(*statement.definition.query, nullptr), statement.definition.columns));
+    case Statement::Kind::kIndex:
+      return add_index(statement);
     case Statement::Kind::kMacro:
       return;  // The parser has expanded its calls.
     case Statement::Kind::kSet:
@@ -131,7 +135,10 @@ void Binder::define(const Statement& statement, Table table) {
   const auto has_name = [&](const Definition& other) { return same_name(other.name, name.text); };
   if (!statement.replaces && std::ranges::any_of(definitions_, has_name))
     builder_.fail(name.at, "`" + name.text + "` already exists", "choose another name, or write CREATE OR REPLACE");
-  definitions_.push_back({name.text, std::move(table)});
+  for (Definition& replaced : definitions_) replaced.is_served &= !has_name(replaced);
+  const bool is_served =
+      statement.kind == Statement::Kind::kTable ? table.relation->has_changes : statement.is_materialized;
+  definitions_.push_back({.name = name.text, .table = std::move(table), .at = name.at, .is_served = is_served});
 }
 
 Table Binder::declared_table(const Statement& statement) {
@@ -169,6 +176,9 @@ Table Binder::declared_table(const Statement& statement) {
 Table Binder::table_names(uint32_t at) {
   std::map<std::string, std::string> names;
   for (const Definition& definition : definitions_) names[absl::AsciiStrToLower(definition.name)] = definition.name;
+  if (access_.database != nullptr)
+    for (const StoredTable& table : *access_.database->options.tables)
+      if (table.schema == "public") names[absl::AsciiStrToLower(table.name)] = table.name;
   std::string list = "[";
   for (const auto& [folded, name] : names) rows::put_json_string(name, &list.append(list.size() > 1 ? "," : ""));
   const Expr name = builder_.new_column("name", types::kText);
@@ -189,18 +199,25 @@ void Binder::add_sink(const Statement& statement) {
     sink.spec = copy_sink(statement, &table);
     if (builder_.failed()) return;
     sink.keeps_types = sink.spec.json && builder_.rules->has_column_types;
-    sink.has_schema = sink.keeps_types && (sink.spec.codec != nullptr || sink.spec.is_external());
+    sink.has_schema =
+        sink.keeps_types && (sink.spec.codec != nullptr || sink.spec.is_external() || sink.spec.is_view());
   }
   if (prints_records_ && !statement.explains && sink.text().empty())
     sink.keeps_types = builder_.rules->has_column_types;
   sink.relation = table.relation;
-  if (passes_whole_rows(*table.relation, sink.keeps_types))
+  if (access_.database != nullptr)
+    for (const NamedColumn& column : table.shown()) access_.database->column_names.push_back(column.name());
+  if (access_.database == nullptr && !sink.spec.is_view() && passes_whole_rows(*table.relation, sink.keeps_types))
     sink.whole_table = table;
   else
-    sink.columns = distinct_columns(fixed_columns(table, statement.at), builder_);
+    sink.columns = result_columns(table, statement.at);
   if (sink.is_stdout() && std::ranges::any_of(result_.sinks, &Sink::is_stdout))
     builder_.fail(statement.at, "only one result can go to standard output", "COPY the others to files");
   result_.sinks.push_back(std::move(sink));
+}
+
+std::vector<std::pair<std::string, ColumnId>> Binder::result_columns(const Table& table, uint32_t at) {
+  return distinct_columns(fixed_columns(table, at), builder_);
 }
 
 // A limit of live rows may have become a window function, which keeps only the columns that it is asked for.
@@ -211,7 +228,7 @@ void Binder::take_optimized(const std::vector<RelationPtr>& roots, BoundScript* 
     Sink& sink = bound->sinks[i];
     sink.relation = roots[i];
     if (sink.whole_table && std::ranges::any_of(in_dependency_order({sink.relation}), numbers_rows))
-      sink.columns = distinct_columns(fixed_columns(*sink.whole_table, sink.at), builder_);
+      sink.columns = result_columns(*sink.whole_table, sink.at);
   }
   bound->warnings = std::move(result_.warnings);
 }

@@ -42,7 +42,7 @@ class Binder {
   // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is null otherwise.
   Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe, RunQuery run_query,
          PlanBuilder* builder);
-  BoundScript bind(bool prints_records);                                           // See CompileOptions.
+  BoundScript bind(bool prints_records, bool serves_views = false);                // See CompileOptions.
   void take_optimized(const std::vector<RelationPtr>& roots, BoundScript* bound);  // One root for each sink.
 
  private:
@@ -51,6 +51,9 @@ class Binder {
     std::string name;
     Table table;
     bool is_used = false;  // Further uses need columns of their own.
+    uint32_t at = 0;
+    bool is_served = false;                 // It is a materialized view, or a table with changes.
+    std::vector<std::string> indexes = {};  // As in the setting index= of the sink view:.
   };
   // An element of a select list, after stars have been expanded.
   struct Item {
@@ -99,8 +102,19 @@ class Binder {
   Table declared_table(const Statement& statement);
   Table table_names(uint32_t at);
   void add_sink(const Statement& statement);
+  std::vector<std::pair<std::string, ColumnId>> result_columns(const Table& table, uint32_t at);
   void warn(const std::string& warning);
   Expr ordered_value(Expr value);  // Keys::collated(), with a warning if that order may not be the one that is meant.
+
+  // These are defined in bind_views.cc.
+  void add_index(const Statement& statement);
+  void add_view_sinks();
+
+  // These are defined in bind_database.cc.
+  Table stored_table(const std::string& schema, const Name& name);
+  Expr parameter(const Syntax& tree);
+  void infer_parameter_types(const Syntax& call, std::vector<Expr>* arguments);
+  void fail_with_state(uint32_t at, const char* state, const std::string& message, const std::string& next);
 
   // These are defined in bind_query.cc.
   Table query(const Query& query, Block* outer);
@@ -151,6 +165,7 @@ class Binder {
   Expr column(const Syntax& name, Block* block);
   Expr unknown_column(const Syntax& name, Block* block);
   Expr call(const Syntax& tree, Block* block);
+  Expr array_membership(const Syntax& tree, Block* block);
   Expr comparison(const std::string& sign, const std::vector<Expr>& left, const std::vector<Expr>& right, uint32_t at);
   std::vector<Expr> row_of(const Syntax& tree, Block* block);
   Expr regrouped(Expr value, const Block& block);
@@ -234,6 +249,7 @@ class Binder {
 
 bool is_aggregate_call(const Syntax& tree);                              // With any clauses but OVER.
 std::string default_name(const Syntax& value, std::string_view script);  // Of an expression without an alias.
+std::string postgres_name(const Syntax& value);                          // What PostgreSQL calls it.
 bool is_window_call(const Syntax& tree);
 bool is_ranking_or_offset(std::string_view function);  // It exists only as a window function.
 bool contains_call(const Syntax& tree, bool (*wanted)(const Syntax&));

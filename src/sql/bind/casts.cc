@@ -33,8 +33,12 @@ std::string cast_of_verbs(const Expr& value, const DataType& target) {
 // A literal interval without months is an exact length, as the bounds of windows and joins need.
 DataType target_for(const Expr& value, DataType target) {
   if (target.kind != TypeKind::kInterval || !value.is_literal()) return target;
-  return rows::parse_calendar_interval(value.text).value_or(rows::CalendarInterval()).months == 0 ? types::kDuration
-                                                                                                  : target;
+  const std::optional<rows::CalendarInterval> parts = rows::parse_calendar_interval(value.text);
+  if (!parts) return types::kDuration;
+  // The parts of an interval have their own signs, whereas a duration has one for all.
+  const std::optional<rows::Ticks> length = rows::parse_duration(value.text);
+  const bool has_mixed_signs = length && length->micros < 0 && parts->days < 0 && parts->micros > 0;
+  return parts->months == 0 && length && !has_mixed_signs ? types::kDuration : target;
 }
 
 Expr cast_expr(Expr value, const DataType& written, CastKind kind) {

@@ -13,11 +13,14 @@ namespace rs::sql {
 // A kStruct for the one-liner of each source whose types come from a sample.
 using SampledTypes = std::map<std::string, DataType>;
 
+struct DatabaseUse;
+
 struct SourceAccess {
   const InspectSource& inspect;
   io::Directory* files = nullptr;  // See CompileOptions.
   // The columns that it has keep their types, whatever the sample says now. The other sampled columns are added.
   SampledTypes* sampled_types = nullptr;
+  DatabaseUse* database = nullptr;  // If it is set, its tables are the only sources.
 };
 
 struct SourceString {
@@ -27,6 +30,7 @@ struct SourceString {
   std::vector<std::string> primary_key = {};    // It becomes the key= of a source with changes=.
   std::vector<std::string> further_texts = {};  // Of a reader that has a list of files.
   TableWords options = {};                      // Those that the options of a reader stand for.
+  bool is_stored = false;                       // It stands for a table of the database, and the user has not typed it.
   auto operator<=>(const SourceString&) const = default;
 };
 

@@ -88,7 +88,7 @@ Pipeline Emitter::result(const Sink& sink) {
   std::vector<Selected> columns;
   for (const auto& [name, id] : sink.columns) columns.push_back({result_value(builder_.column(id), sink), id, name});
   if (!columns.empty()) rows.select(&columns, sink.relation->at);
-  rows.set_sink(changes ? sink_of_changes(sink) : sink.spec);
+  rows.set_sink(changes || sink.spec.is_view() ? sink_of_changes(sink) : sink.spec);
   return rows;
 }
 

@@ -108,8 +108,8 @@ SinkSpec Emitter::sink_of_changes(const Sink& sink) {
   SinkSpec spec = sink.spec;
   const bool has_key = spec.settings.contains("key");
   if (spec.settings.contains("changes") && (has_key || spec.settings.at("changes") == "weights")) return spec;
-  if (spec.connector().takes_deletions && !spec.settings.contains("mode")) {
-    spec.settings.try_emplace("changes", "upserts");
+  if (spec.is_view() || (spec.connector().takes_deletions && !spec.settings.contains("mode"))) {
+    if (!spec.is_view()) spec.settings.try_emplace("changes", "upserts");
     if (const std::string key = key_columns(sink); !key.empty()) spec.settings.try_emplace("key", key);
     return spec;
   }

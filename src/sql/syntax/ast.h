@@ -26,6 +26,8 @@ constexpr std::string_view kColumnsCall = "columns()", kUnpackCall = "unpack()";
 // The body of a macro, and an argument within a subquery or a lambda of that body. The second argument of both is the
 // number of the call. The names in an argument are those of the caller.
 constexpr std::string_view kMacroCall = "macro()", kMacroArgumentCall = "macro argument()";
+// In a statement on a database, a parameter without a value. Its argument is its number.
+constexpr std::string_view kParameterCall = "parameter()";
 constexpr std::string_view kRowMarker = "*";  // count(t.*) counts the column of t that has this name.
 constexpr size_t kMaxTables = 1000;           // The tables and SELECTs that one script may name.
 
@@ -51,7 +53,8 @@ struct Reshaping;
 struct TableReference {
   enum class Kind : uint8_t { kNamed, kSource, kSubquery, kFunction, kJoin, kPivot, kUnpivot };
   Kind kind = Kind::kNamed;
-  Name name = {};  // Of a table or a function, the string of a source, or the first keyword of a join.
+  Name name = {};           // Of a table or a function, the string of a source, or the first keyword of a join.
+  std::string schema = {};  // Only a statement on a database can name one.
   Name alias = {};
   std::vector<Name> column_aliases = {};
   QueryPtr query = nullptr;
@@ -127,14 +130,16 @@ struct ColumnDefinition {
 };
 
 struct Statement {
-  enum class Kind : uint8_t { kQuery, kCopy, kTable, kView, kMacro, kSet };
+  enum class Kind : uint8_t { kQuery, kCopy, kTable, kView, kMacro, kSet, kIndex };
   Kind kind = Kind::kQuery;
   uint32_t at = 0;
   bool explains = false, replaces = false;
+  bool is_materialized = false;
   bool analyzes = false;       // It is EXPLAIN ANALYZE.
   bool lists_tables = false;   // It is SHOW TABLES, a kQuery without a definition.
   NamedQuery definition = {};  // A table and a setting have only the name, and kQuery and kCopy only the query.
-  Name text = {};              // The source, the sink, or the value of a setting.
+  // The source, the sink, or the value of a setting. An index has its name here, and its table as its definition.
+  Name text = {};
   std::vector<ColumnDefinition> columns = {};
   std::vector<std::string> primary_key = {};
   std::optional<NamedValue> watermark = {};
@@ -145,10 +150,11 @@ struct Script {
   std::vector<Statement> statements;
   std::vector<QueryPtr> subqueries;
   std::set<std::string> counted_tables;  // Each t of count(t.*), in lower case.
+  size_t parameters = 0;                 // The highest number in a kParameterCall.
 };
 
-// Every error has an offset (rows/expr/caret.h).
-StatusOr<Script> parse_script(std::string_view text, const Parameters& parameters = {});
+// Every error has an offset (rows/expr/caret.h). A statement on a database may use more of PostgreSQL's syntax.
+StatusOr<Script> parse_script(std::string_view text, const Parameters& parameters = {}, bool is_on_database = false);
 StatusOr<DataType> parse_type_name(std::string_view text);  // Such as DECIMAL(10, 2).
 inline bool is_call_of(const Syntax& tree, std::string_view name) {
   return tree.kind == Syntax::Kind::kCall && tree.text == name;

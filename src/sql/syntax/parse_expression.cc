@@ -31,6 +31,7 @@ Syntax ScriptParser::operand() {
     return call(kSubqueryCall, begin,
                 trees(literal(rows::Type::kDecimal, absl::StrCat(subqueries_.size() - 1), begin)));
   }
+  if (is_on_database_ && at("array") && peek().keyword == "(") return array_of_query();
   if (at("array") && peek().keyword == "[") advance();
   if (at("[")) return with_members(list_literal());
   if (at("{")) return with_members(struct_literal());
@@ -136,6 +137,13 @@ Name ScriptParser::quoted_text(const char* what, std::string_view next) {
 }
 
 Name ScriptParser::alias() {
+  if (is_on_database_ && at("as") && peek().kind == Lexeme::Kind::kName && !peek().quoted) {
+    advance();
+    Name folded{token_.keyword, token_.begin};
+    if (folded.text.empty()) fail_expected("a name", "put an unusual name in double quotes");
+    advance();
+    return folded;
+  }
   if (!accept("as")) {
     const bool ends_clause =
         at_any({"left", "right", "to", "for", "positional", "tablesample", "pivot", "unpivot", "isnull", "notnull"});

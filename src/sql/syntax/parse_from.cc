@@ -82,6 +82,7 @@ TablePtr ScriptParser::table() {
       found.alias = std::move(name);
       found.column_aliases = identifiers_if_enclosed();
     }
+    if (is_on_database_ && found.kind == TableKind::kFunction) as_postgres_function(&found);
     if (reshapings > rows::kMaxExpressionDepth) fail_too_deep(token_.begin);
     if (!at_any({"pivot", "unpivot"})) return shared_table(std::move(found));
     found = reshaping_clause(shared_table(std::move(found)));
@@ -101,6 +102,12 @@ TableReference ScriptParser::unaliased_table() {
   } else if (token_.kind == rows::Lexeme::Kind::kText) {
     found.kind = TableKind::kSource;
     advance();
+  } else if (token_.path.size() == 2 && is_on_database_) {
+    found.schema = absl::AsciiStrToLower(token_.path[0].name);
+    found.name.text = token_.path[1].name;
+    advance();
+    if (at("(")) function_arguments(&found);
+    if (found.kind == TableKind::kFunction) expand_table_function(&found);
   } else if (token_.path.size() > 1) {
     fail(token_.begin, "a file goes in single quotes, and a table has no schema", "write '" + token_.text + "'");
   } else if (!at_identifier()) {

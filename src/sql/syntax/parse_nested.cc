@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "sql/syntax/parser.h"
 
 namespace rs::sql {
@@ -81,6 +82,10 @@ Syntax ScriptParser::subscript(Syntax left, uint32_t sign) {
   if (is_slice) arguments.push_back(bound("-1"));
   if (is_slice && accept(":")) arguments.push_back(expression());
   expect("]", "add the closing ]");
+  // Clients read pg_index.indoption as text, but JDBC takes its elements. No index of a view has an option.
+  if (is_on_database_ && arguments[0].kind == Syntax::Kind::kColumn &&
+      absl::EndsWithIgnoreCase(arguments[0].text, "indoption"))
+    return literal(rows::Type::kDecimal, "0", sign);
   return with_members(call(is_slice ? "list_slice" : "list_extract", sign, std::move(arguments)));
 }
 

@@ -1,5 +1,6 @@
 // Parameters become constants in the syntax tree, so their values are never read as SQL.
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -23,6 +24,12 @@ Syntax ScriptParser::parameter() {
   if (given != parameters_.end()) {
     used_parameters_.insert(name);
     return constant_of(given->second, begin);
+  }
+  if (uint16_t number = 0;
+      is_on_database_ &&
+      std::from_chars(name.data(), name.data() + name.size(), number).ptr == name.data() + name.size() && number > 0) {
+    open_parameters_ = std::max<size_t>(open_parameters_, number);
+    return call(kParameterCall, begin, rows::trees(literal(rows::Type::kDecimal, name, begin)));
   }
   fail(begin, "the parameter $" + name + " has no value",
        "pass it from Python with rainstorm.sql(query, params=...), or write the value here");

@@ -33,9 +33,10 @@ StatusOr<Script> ScriptParser::script() {
                                 : "rainstorm help statements lists the syntax that is supported") +
             "; the order of clauses is SELECT, FROM, WHERE, GROUP BY, HAVING, WINDOW, QUALIFY, ORDER BY, LIMIT");
   }
-  if (!result.statements.empty()) refuse_unused_parameters(result.statements.back().at);
+  if (!result.statements.empty() && !is_on_database_) refuse_unused_parameters(result.statements.back().at);
   if (!error_.ok()) return with_named_feature(error_, text_);
   RS_CHECK(depth_ == 0, "every query has ended");
+  result.parameters = open_parameters_;
   result.subqueries = std::move(subqueries_);
   result.counted_tables = std::move(counted_tables_);
   return result;
@@ -79,7 +80,9 @@ void ScriptParser::create(Statement* statement) {
   constexpr std::string_view kForms = "write CREATE TABLE name (a bigint) FROM 'SOURCE', or CREATE VIEW name AS SELECT";
   statement->replaces = accept("or");
   if (statement->replaces) expect("replace", kForms);
+  statement->is_materialized = at("materialized");
   if (at_any({"temp", "temporary", "materialized"})) advance();
+  if (accept("index")) return create_index(statement);
   if (accept("macro") || accept("function")) return create_macro(statement);
   if (token_.kind == rows::Lexeme::Kind::kName && !at_any({"table", "view"}))
     refuse("CREATE " + absl::AsciiStrToUpper(token_.text), kForms);
@@ -104,6 +107,22 @@ void ScriptParser::create(Statement* statement) {
            "name the source and its options: FROM 'json:kafka://prod/orders'");
   expect("from", "a table holds no rows of its own, so name their source: FROM 'orders.csv'");
   statement->text = quoted_text("a source", kForms);
+}
+
+void ScriptParser::create_index(Statement* statement) {
+  constexpr std::string_view kForm =
+      "write CREATE INDEX ON name (a, b); to index an expression, make it a column of the view";
+  statement->kind = Statement::Kind::kIndex;
+  if (!at("on")) statement->text = identifier("the name of the index");
+  expect("on", kForm);
+  statement->definition.name = identifier("the name of a materialized view");
+  if (accept("using")) expect("btree", kForm);
+  expect("(", kForm);
+  do {
+    statement->definition.columns.push_back(identifier("the name of a column"));
+    if (at_any({"asc", "desc"})) advance();
+  } while (accept(","));
+  expect(")", kForm);
 }
 
 // The primary key identifies the rows of a source with changes=. Otherwise, constraints are not enforced.
@@ -201,7 +220,7 @@ void ScriptParser::setting(Statement* statement) {
          "write nulls_last, nulls_first, nulls_last_on_asc_first_on_desc or nulls_first_on_asc_last_on_desc");
 }
 
-StatusOr<Script> parse_script(std::string_view text, const Parameters& parameters) {
-  return ScriptParser(text, parameters).script();
+StatusOr<Script> parse_script(std::string_view text, const Parameters& parameters, bool is_on_database) {
+  return ScriptParser(text, parameters, is_on_database).script();
 }
 }  // namespace rs::sql

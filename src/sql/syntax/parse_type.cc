@@ -82,6 +82,7 @@ std::string_view family_of_type(const DataType& type) {
 }  // namespace
 
 Syntax ScriptParser::cast(std::string_view verb, Syntax value, uint32_t sign) {
+  if (std::optional<Syntax> found = catalog_cast(value, sign)) return *std::move(found);
   std::vector<Syntax> arguments = rows::trees(std::move(value));
   const auto target = std::make_shared<const DataType>(data_type(&arguments));
   if (target->kind != DataType::Kind::kDecimal) arguments.resize(1);
@@ -122,7 +123,10 @@ Syntax ScriptParser::typed_literal() {
 
 // The precision and the scale of a decimal are also appended to *digits, so that an error can point at them.
 DataType ScriptParser::data_type(std::vector<Syntax>* digits) {
-  const std::string name = token_.keyword;
+  std::string name = token_.keyword;
+  if (is_on_database_ &&
+      (name == "oid" || name == "name" || name == "bpchar" || (token_.quoted && token_.text == "char")))
+    name = name == "oid" ? "bigint" : "text";
   const NamedKind* const named = type_named(name);
   if (named == nullptr) {
     const std::string meant(rows::nearest_type_name(name));

@@ -16,8 +16,10 @@ Syntax& function_in(Syntax* tree);  // The call within its FILTER, OVER and othe
 
 class ScriptParser final : public rows::SyntaxParser {
  public:
-  ScriptParser(std::string_view text, const Parameters& parameters)
-      : SyntaxParser(text, rows::Dialect::kSql), parameters_(parameters) {}
+  ScriptParser(std::string_view text, const Parameters& parameters, bool is_on_database = false)
+      : SyntaxParser(text, is_on_database ? rows::Dialect::kPostgres : rows::Dialect::kSql),
+        parameters_(parameters),
+        is_on_database_(is_on_database) {}
   StatusOr<Script> script();
   StatusOr<DataType> type_name();
 
@@ -39,6 +41,7 @@ class ScriptParser final : public rows::SyntaxParser {
   // These are defined in parse_statement.cc.
   Statement statement();
   void create(Statement* statement);
+  void create_index(Statement* statement);
   void table_element(Statement* table);
   void copy(Statement* statement);
   NamedValue copy_option(bool is_enclosed);
@@ -112,6 +115,11 @@ class ScriptParser final : public rows::SyntaxParser {
   Syntax constant_of(const Parameter& value, uint32_t begin);
   void refuse_unused_parameters(uint32_t offset);
 
+  // These are defined in parse_postgres.cc, and serve only statements on a database.
+  Syntax array_of_query();
+  std::optional<Syntax> catalog_cast(const Syntax& value, uint32_t sign);
+  void as_postgres_function(TableReference* function);
+
   // These are defined in parse_type.cc.
   Syntax cast(std::string_view verb, Syntax value, uint32_t sign) override;
   bool at_typed_literal() const;
@@ -137,6 +145,8 @@ class ScriptParser final : public rows::SyntaxParser {
   void count_table();
 
   const Parameters& parameters_;
+  const bool is_on_database_;
+  size_t open_parameters_ = 0;  // See Script::parameters.
   std::set<std::string> used_parameters_;
   std::map<uint32_t, size_t> question_marks_;  // The number of each `?`, by its offset.
   std::vector<QueryPtr> subqueries_;

@@ -19,6 +19,8 @@ export interface Job {
   why?: Diagnosis;
   text: string;
   delivery: string;
+  /** The scheme of the job's last sink. */
+  sink?: string;
   submitted_by?: string;
   /** The beginning of the query from which `text` was compiled. */
   sql?: string;

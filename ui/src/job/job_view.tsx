@@ -23,6 +23,7 @@ import { RefusedTab, ResultsTab } from "./results";
 import { ScalingTab } from "./scaling";
 import { AVERAGED_SAMPLES, averageFlow, type Flow } from "./smoothing";
 import { TasksTab } from "./tasks";
+import { ViewsTab } from "./views";
 
 interface Snapshot extends JobMetrics {
   /** False if the stages are from an earlier response, because the last request failed or returned none. */
@@ -52,7 +53,8 @@ function tabsOf(metrics: Snapshot): Tab[] {
   const { job, quarantined_rows: quarantined, late_rows: late } = metrics;
   return [
     { path: "overview", title: "Overview", view: <OverviewTab metrics={metrics} isCurrent={metrics.isCurrent} /> },
-    { path: "results", title: "Results", view: <ResultsTab job={job} /> },
+    ...(job.sink === "view" ? [] : [{ path: "results", title: "Results", view: <ResultsTab job={job} /> }]),
+    ...(job.sink === "view" || /> view:/.test(job.text) ? [{ path: "views", title: "Views", view: <ViewsTab job={job} /> }] : []),
     { path: "tasks", title: "Tasks", count: hasEnded(job) ? 0 : job.tasks, view: <TasksTab job={job} /> },
     { path: "scaling", title: "Scaling", needsCluster: true, view: <ScalingTab metrics={metrics} /> },
     { path: "logs", title: "Logs", needsCluster: true, view: <LogsTab job={job} /> },

@@ -22,6 +22,10 @@ class Feed {
   bool is_within_batch() const { return is_within_batch_; }
   std::string take_lines(size_t table);  // REQUIRES: has_lines(table).
   bool is_done() const { return !follows() && taken_.copied_tables > 0; }
+  // True if the lines so far are a consistent state of all tables.
+  bool is_filled() const {
+    return follows() && taken_.copied_tables == subscription_.tables.size() && taken_.lsn >= taken_.held_until;
+  }
   bool has_moved() const;
   // Returns the position for the record of the open epoch. REQUIRES: the record before it is durable.
   ReadPosition close_epoch();

@@ -1,12 +1,12 @@
 #include "connectors/postgres/source/table_source.h"
 
-#include <map>
 #include <utility>
 
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
 #include "connectors/external/source_ends.h"
+#include "connectors/logged_lines.h"
 #include "connectors/postgres/source/feed.h"
 #include "connectors/postgres/source/subscription.h"
 
@@ -16,12 +16,11 @@ constexpr std::string_view kInputPositionTag = "PGS1";
 
 struct InputPosition {
   ReadPosition feed = {};  // Only the first input of a feed stores it.
-  uint64_t end = 0;
-  std::string lines = {};  // Those of the epoch, which precede `end`.
+  LoggedLines::Epoch lines = {};
 };
 template <class Fields>
 void fields_of(InputPosition& position, Fields& f) {
-  f(position.feed, position.end, position.lines);
+  f(position.feed, position.lines);
 }
 
 class TableSource final : public Source {
@@ -41,44 +40,33 @@ class TableSource final : public Source {
     for (const LoggedSource& logged : records) {
       const std::string_view bytes = logged.record.position;
       if (!bytes.starts_with(kInputPositionTag) || !read_fields(bytes.substr(kInputPositionTag.size()), &position) ||
-          position.lines.size() > position.end)
+          !lines_.restore(std::move(position.lines)))
         return damaged;
-      if (!position.lines.empty()) kept_.emplace(position.end, std::move(position.lines));
     }
-    end_ = recorded_end_ = position.end;
     return table_ > 0 || feed_->start(position.feed) ? Ok() : damaged;
   }
 
   StatusOr<int64_t> discover() override { return table_ == 0 ? feed_->advance() : kNever; }
   bool has_moved() const override { return feed_->has_moved(); }
   bool is_within_batch() const override { return feed_->is_within_batch() && feed_->has_lines(table_); }
+  bool is_filled() override { return feed_->is_filled(); }
   bool is_input_done(size_t) const override { return feed_->is_done(); }
 
   StatusOr<Offer> poll(const Demand&) override {
     if (feed_->is_done()) return Offer{.kind = Offer::Kind::kEnd};
     if (!feed_->has_lines(table_)) return Offer{.kind = Offer::Kind::kWait};
-    std::string lines = feed_->take_lines(table_);
-    const uint64_t begin = std::exchange(end_, end_ + lines.size());
-    return Offer{Offer::Kind::kSplit, 0, begin, end_, kept_[end_] = std::move(lines), feed_->is_done()};
+    Offer offer = lines_.offer(feed_->take_lines(table_));
+    offer.last = feed_->is_done();
+    return offer;
   }
 
   std::string position() override {
-    InputPosition position{.feed = table_ == 0 ? feed_->close_epoch() : ReadPosition(), .end = end_};
-    for (auto piece = kept_.upper_bound(recorded_end_); piece != kept_.end(); ++piece) position.lines += piece->second;
-    RS_CHECK(recorded_end_ + position.lines.size() == end_, "lines are not acknowledged before they are recorded");
-    recorded_end_ = end_;
-    return std::string(kInputPositionTag) + write_fields(std::move(position));
+    const ReadPosition feed = table_ == 0 ? feed_->close_epoch() : ReadPosition();
+    return std::string(kInputPositionTag) + write_fields(InputPosition{feed, lines_.close_epoch()});
   }
 
-  void acknowledge(const Split& split) override { kept_.erase(kept_.begin(), kept_.upper_bound(split.end)); }
-
-  Status read(const Split& split, Purpose, const Lines& lines) override {
-    const auto piece = kept_.lower_bound(split.end);
-    if (piece == kept_.end() || piece->first - piece->second.size() > split.begin)
-      return make_error(ErrorId::kStateDamaged, "the job's log lacks rows that it has read from " + name_);
-    const size_t from = piece->second.size() - (piece->first - split.begin);
-    return lines(split.begin, std::string_view(piece->second).substr(from, split.end - split.begin));
-  }
+  void acknowledge(const Split& split) override { lines_.acknowledge(split); }
+  Status read(const Split& split, Purpose, const Lines& lines) override { return lines_.read(split, name_, lines); }
 
  private:
   // The inputs whose slots have the same name share a feed, which the first of them creates and drives.
@@ -106,8 +94,7 @@ class TableSource final : public Source {
   std::shared_ptr<Feed> feed_;
   size_t table_ = 0;  // Its place among the tables of the feed.
   const Status status_;
-  std::map<uint64_t, std::string> kept_;  // The lines that are not acknowledged, by the offset of their end.
-  uint64_t end_ = 0, recorded_end_ = 0;
+  LoggedLines lines_;
 };
 }  // namespace
 

@@ -1,0 +1,232 @@
+#!/usr/bin/env python3
+"""Compares served views with PostgreSQL, which is started on loopback."""
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+import random
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from statistics import median
+from typing import Any
+
+sys.dont_write_bytecode = True
+sys.path += [str(Path(__file__).resolve().parents[1] / part) for part in ("test", "test/connectors")]
+from clients import require  # noqa: E402
+from parts import MIN_RUNS, Result, command_line, measure_parts  # noqa: E402
+from postgres_server import PostgresServer, programs  # noqa: E402
+from report import flattened, percentile, spread, table  # noqa: E402
+
+OURS, PEER = "RainStorm", "PostgreSQL 15"
+LOOKUP = "SELECT balance FROM accounts WHERE id = "
+CLIENTS, CHANGES_PER_S, PATIENCE_S = 4, 10_000, 120
+
+
+class Job:
+    """A script that runs with a state in a directory of its own, and by default with --listen."""
+
+    def __init__(self, binary: str, server: Any, folder: str, script: str, serves: bool) -> None:
+        self.command = [binary, "sql", script, "--state", "./state", *(["--listen", "0"] if serves else ["-q"])]
+        self.folder, self.environment, self.serves = Path(folder), os.environ | server.environment(), serves
+        self.url = server.conninfo()
+
+    def start(self) -> None:
+        self.process = subprocess.Popen(self.command, cwd=self.folder, env=self.environment, stderr=subprocess.PIPE, text=True)
+        assert self.process.stderr
+        if self.serves:
+            self.url = next(line for line in self.process.stderr if "serving views at" in line).split()[-1] + "?sslmode=disable"
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.communicate()
+
+    def await_balance(self, account: int, balance: int) -> None:
+        deadline = time.monotonic() + PATIENCE_S
+        while time.monotonic() < deadline and self.process.poll() is None:
+            with contextlib.suppress(require("psycopg").Error), require("psycopg").connect(self.url, autocommit=True) as reader:
+                while time.monotonic() < deadline:
+                    if reader.execute(LOOKUP + str(account)).fetchone() == (balance,):
+                        return
+                    time.sleep(0.01)
+            time.sleep(0.02)
+        raise OSError(f"account {account} has not got the balance {balance}")
+
+
+@contextlib.contextmanager
+def running(options: argparse.Namespace, server: Any, script: str, serves: bool = True, log: str = "") -> Iterator[Job]:
+    os.makedirs(options.folder, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=options.folder) as folder:
+        Path(folder, "log").write_text(log)
+        job = Job(options.binary, server, folder, script, serves)
+        job.start()
+        try:
+            yield job
+        finally:
+            job.kill()
+            subprocess.run([options.binary, "state", "rm", "./state"], cwd=folder, env=job.environment, capture_output=True)
+
+
+@contextlib.contextmanager
+def followed_table(options: argparse.Namespace, rows: int) -> Iterator[tuple[Any, Job]]:
+    with PostgresServer({"wal_level": "logical", "shared_buffers": "512MB"}) as server:
+        with server.connect() as writer:
+            writer.execute(f"CREATE TABLE accounts AS SELECT n AS id, 0::bigint AS balance FROM generate_series(1, {rows}) n")
+            for statement in ("ALTER TABLE accounts ADD PRIMARY KEY (id)", "VACUUM ANALYZE accounts", "CHECKPOINT"):
+                writer.execute(statement)
+        with running(options, server, f"CREATE TABLE accounts FROM '{server.url('accounts')} changes=on'") as job:
+            job.await_balance(rows, 0)
+            yield server, job
+
+
+@contextlib.contextmanager
+def updating(server: Any, rows: int, rates: list[float]) -> Iterator[None]:
+    """Updates random rows, a hundred in each transaction, and appends the number that it has reached in a second."""
+    ended = threading.Event()
+
+    def update() -> None:
+        with server.connect() as writer:
+            start, changed = time.monotonic(), 0
+            while not ended.wait(max(0.0, start + changed / CHANGES_PER_S - time.monotonic())):
+                accounts = random.sample(range(1, rows), 100)
+                writer.execute("UPDATE accounts SET balance = balance + 1 WHERE id = ANY(%s)", [accounts])
+                changed += 100
+            rates.append(changed / (time.monotonic() - start))
+    thread = threading.Thread(target=update)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
+
+
+def pgbench(folder: Path, url: str, rows: int, seconds: int) -> tuple[float, float]:
+    """Returns the lookups a second, and their 99th percentile in milliseconds."""
+    (folder / "lookup.sql").write_text(f"\\set id random(1, {rows})\n{LOOKUP}:id\n")
+    said = subprocess.run([programs() / "pgbench", "-n", "-M", "prepared", "-c", str(CLIENTS), "-j", "2", "-T", str(seconds),
+                           "-f", "lookup.sql", "--log", "--sampling-rate", "0.2", url],
+                          cwd=folder, check=True, capture_output=True, text=True)
+    times = []
+    for log in folder.glob("pgbench_log*"):
+        times += [int(line.split()[2]) / 1000 for line in log.read_text().splitlines()]
+        log.unlink()
+    return float(re.findall(r"tps = ([\d.]+)", said.stdout)[0]), percentile(times, 0.99)
+
+
+def result_of(method: str, races: dict[str, dict[str, list[float]]], conclusion: str = "") -> Result:
+    columns = list(races[OURS])
+    lines = [[name, str(MIN_RUNS), *(spread(found[column]) for column in columns)] for name, found in races.items()]
+    return Result(f"{method}\n\n{table(['', 'runs', *columns], lines)}" + (conclusion and "\n\n" + conclusion),
+                  flattened("value", races))
+
+
+def ratio(races: dict[str, dict[str, list[float]]], column: str) -> str:
+    ours, peer = (median(found[column]) for found in races.values())
+    return f"{ours / peer:.2f}"
+
+
+def lookups(options: argparse.Namespace) -> Result:
+    """Prepared lookups by pgbench, without changes and under changes"""
+    rows, seconds = (10_000, 1) if options.short else (1_000_000, 4)
+    columns = ["lookups/s", "p99, ms", "lookups/s under changes", "p99 under changes, ms"]
+    races: dict[str, dict[str, list[float]]] = {name: {column: [] for column in columns} for name in (OURS, PEER)}
+    rates: list[float] = []
+    with followed_table(options, rows) as (server, job):
+        for _ in range(MIN_RUNS):
+            for name, url in ((OURS, job.url), (PEER, server.conninfo())):
+                idle = pgbench(job.folder, url, rows, seconds)
+                with updating(server, rows, rates):
+                    busy = pgbench(job.folder, url, rows, seconds)
+                for column, value in zip(columns, (*idle, *busy)):
+                    races[name][column].append(value)
+                with server.connect() as writer:  # The next measurement waits until the job has caught up.
+                    job.await_balance(rows, writer.execute(f"UPDATE accounts SET balance = balance + 1 WHERE id = {rows} "
+                                                           "RETURNING balance").fetchone()[0])
+    return result_of(f"A job serves a copy of a table of {rows:,} rows that it follows. pgbench looks up random keys in the copy "
+                     f"and in the table, with {CLIENTS} clients for {seconds} s, over TCP without TLS. The changes are updates of "
+                     f"the table, at least {min(rates):,.0f} rows a second. Both servers and the clients share the cores.", races,
+                     f"RainStorm has {ratio(races, columns[0])} times PostgreSQL's rate, and {ratio(races, columns[2])} times "
+                     "under changes.")
+
+
+def freshness(options: argparse.Namespace) -> Result:
+    """From a commit in PostgreSQL to the changed answer"""
+    rows, commits = (10_000, 20) if options.short else (1_000_000, 300)
+    runs = []
+    with followed_table(options, rows) as (server, job), server.connect() as writer:
+        with require("psycopg").connect(job.url, autocommit=True) as reader:
+            for run in range(MIN_RUNS):
+                times = []
+                for account in random.sample(range(1, rows), commits):
+                    time.sleep(0.02)
+                    start = time.monotonic()
+                    writer.execute("UPDATE accounts SET balance = %s WHERE id = %s", [run + 1, account])
+                    while reader.execute(LOOKUP + "%s", [account]).fetchone() != (run + 1,) and job.process.poll() is None:
+                        time.sleep(0.0002)
+                    times.append((time.monotonic() - start) * 1000)
+                runs.append(times)
+    return result_of(f"The same job gets {commits} single updates, with a pause of 20 ms after each. The time runs from "
+                     "sending the statement, so it includes the server's commit, until a lookup in the view has the new value.",
+                     {OURS: {"p50, ms": [median(times) for times in runs],
+                             "p99, ms": [percentile(times, 0.99) for times in runs]}})
+
+
+def changes(options: argparse.Namespace) -> Result:
+    """Changes applied to a view, and to a table of PostgreSQL"""
+    rows = 5_000 if options.short else 200_000
+    source = "CREATE TABLE a (id bigint, balance bigint) FROM 'json:tail:log changes=upserts key=id'; "
+    order = random.Random(1).sample(range(rows), rows)
+
+    def log_of(balance: int) -> str:
+        return "".join(f'{{"id":{account},"balance":{balance}}}\n' for account in order)
+
+    def rate(server: Any, statement: str, serves: bool) -> float:
+        with server.connect() as owner:
+            owner.execute("DROP TABLE IF EXISTS accounts")
+        updates = log_of(1)
+        with running(options, server, source + statement, serves, log_of(0)) as job:
+            job.await_balance(order[-1], 0)
+            start = time.monotonic()
+            with open(job.folder / "log", "a", encoding="ascii") as log:
+                log.write(updates)
+            job.await_balance(order[-1], 1)
+            return rows / (time.monotonic() - start)
+
+    peer = "RainStorm into PostgreSQL 15"
+    races: dict[str, dict[str, list[float]]] = {OURS: {"changes/s": []}, peer: {"changes/s": []}}
+    with PostgresServer({"shared_buffers": "512MB"}) as server:
+        for _ in range(MIN_RUNS):
+            races[OURS]["changes/s"].append(rate(server, "COPY a TO 'view:accounts'", True))
+            races[peer]["changes/s"].append(rate(server, f"COPY a TO '{server.url('accounts')} key=id'", False))
+    return result_of(f"A job with a state follows a file of upserts, and keeps {rows:,} rows in a view or in a table. Each "
+                     "row is then updated once, in random order. The time runs until a lookup finds the last update.", races,
+                     f"The view takes {ratio(races, 'changes/s')} times as many changes.")
+
+
+def recovery(options: argparse.Namespace) -> Result:
+    """Recovery of a view after kill -9"""
+    rows = 10_000 if options.short else 1_000_000
+
+    def seconds_of(work: Callable[[], None]) -> float:
+        start = time.monotonic()
+        work()
+        return time.monotonic() - start
+
+    times = []
+    with followed_table(options, rows) as (_, job):
+        for _ in range(MIN_RUNS):
+            job.kill()
+            times.append(seconds_of(job.start) + seconds_of(lambda: job.await_balance(rows, 0)))
+    return result_of(f"The job of the lookups, with {rows:,} rows, is killed and started again. It rebuilds the file of its "
+                     "view from the log. The time runs until a lookup succeeds.", {OURS: {"s": times}})
+
+
+if __name__ == "__main__":
+    sys.exit(measure_parts("views", command_line("views", __doc__, [lookups, freshness, changes, recovery]).parse_args()))

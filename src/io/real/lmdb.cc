@@ -1,0 +1,274 @@
+#include "io/real/lmdb.h"
+
+#include <fcntl.h>
+#include <lmdb.h>
+#include <unistd.h>
+
+#include <array>
+#include <filesystem>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/time.h"
+#include "io/real/descriptor.h"
+#include "io/real/os_error.h"
+#include "io/real/real.h"
+
+namespace rs::io {
+namespace {
+constexpr size_t kLargestMapBytes = size_t{1} << 40, kSmallestMapBytes = size_t{16} << 20;  // Of address space.
+constexpr unsigned kMostLmdbReaders = 1024;
+constexpr unsigned kLmdbFlags = MDB_NOSUBDIR | MDB_NOSYNC | MDB_NOTLS | MDB_NOMEMINIT;
+constexpr const char* kCurrentLink = "/current";
+
+struct EnvironmentCloser {
+  void operator()(MDB_env* environment) const { mdb_env_close(environment); }
+};
+using LmdbEnvironment = std::unique_ptr<MDB_env, EnvironmentCloser>;
+
+MDB_val lmdb_value(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
+std::string_view bytes_of(const MDB_val& value) { return {static_cast<const char*>(value.mv_data), value.mv_size}; }
+
+// LMDB reports a short write, which a full disk causes, as EIO.
+Status lmdb_error(int code, const std::string& path) {
+  if (code == EIO) return absl::ResourceExhaustedError(path + ": the disk is full or has failed");
+  return code > 0 ? os_error(code, "use", path) : absl::InternalError(absl::StrCat(path, ": ", mdb_strerror(code)));
+}
+
+// The names of files begin with this text. After a restart of the machine, a file may lack some of its pages.
+const std::string& boot_prefix() {
+  static const std::string* const prefix = [] {
+    std::array<char, 36> id = {};
+    const Descriptor file(::open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC));
+    const ssize_t size = file.valid() ? ::read(file.get(), id.data(), id.size()) : 0;
+    return new std::string(std::string(id.data(), static_cast<size_t>(std::max<ssize_t>(size, 0))) + ".");
+  }();
+  return *prefix;
+}
+
+// Returns nothing for a name from before the machine has restarted.
+std::optional<uint64_t> incarnation_in(const std::string& name) {
+  uint64_t incarnation = 0;
+  if (!name.starts_with(boot_prefix())) return std::nullopt;
+  const std::string rest = name.substr(boot_prefix().size());
+  return absl::SimpleAtoi(rest.substr(0, rest.find('.')), &incarnation) ? std::optional(incarnation) : std::nullopt;
+}
+
+std::string link_target(const std::string& link) {
+  std::array<char, 128> target;
+  const ssize_t size = ::readlink(link.c_str(), target.data(), target.size());
+  return {target.data(), static_cast<size_t>(std::max<ssize_t>(size, 0))};
+}
+
+// A writer maps as much as the limit on its address space allows, and a reader takes the size from the file.
+StatusOr<LmdbEnvironment> open_environment(const std::string& path, unsigned flags) {
+  for (size_t bytes = kLargestMapBytes;; bytes /= 4) {
+    MDB_env* created = nullptr;
+    int code = mdb_env_create(&created);
+    LmdbEnvironment environment(created);
+    if (code == 0 && (flags & MDB_RDONLY) == 0) code = mdb_env_set_mapsize(created, bytes);
+    if (code == 0) code = mdb_env_set_maxreaders(created, kMostLmdbReaders);
+    if (code == 0) code = mdb_env_open(created, path.c_str(), flags | kLmdbFlags, 0600);
+    if (code == 0) return environment;
+    if (code != ENOMEM || bytes <= kSmallestMapBytes) return lmdb_error(code, path);
+  }
+}
+
+// A transaction that begins with its first use.
+class LmdbTransaction {
+ public:
+  LmdbTransaction(MDB_env* environment, unsigned flags, const std::string* path)
+      : environment_(environment), flags_(flags), path_(*path) {}
+  ~LmdbTransaction() { abort(); }
+  LmdbTransaction(const LmdbTransaction&) = delete;
+  LmdbTransaction& operator=(const LmdbTransaction&) = delete;
+
+  bool begin() {
+    if (!status_.ok() || transaction_ != nullptr) return status_.ok();
+    return check(mdb_txn_begin(environment_, nullptr, flags_, &transaction_)) &&
+           check(mdb_dbi_open(transaction_, nullptr, 0, &table_));
+  }
+  std::optional<std::string_view> get(std::string_view key) {
+    MDB_val wanted = lmdb_value(key), found = {};
+    if (!begin() || !check(mdb_get(transaction_, table_, &wanted, &found))) return std::nullopt;
+    return bytes_of(found);
+  }
+  void scan(std::string_view from, const SortedEntries::Visit& visit) {
+    MDB_cursor* cursor = nullptr;
+    if (!begin() || !check(mdb_cursor_open(transaction_, table_, &cursor))) return;
+    MDB_val key = lmdb_value(from), value = {};
+    MDB_cursor_op step = MDB_SET_RANGE;
+    while (check(mdb_cursor_get(cursor, &key, &value, step)) && visit(bytes_of(key), bytes_of(value))) step = MDB_NEXT;
+    mdb_cursor_close(cursor);
+  }
+  void put(std::string_view key, std::string_view value) {
+    MDB_val stored_key = lmdb_value(key), stored_value = lmdb_value(value);
+    if (begin()) check(mdb_put(transaction_, table_, &stored_key, &stored_value, 0));
+  }
+  void erase(std::string_view key) {
+    MDB_val stored_key = lmdb_value(key);
+    if (begin()) check(mdb_del(transaction_, table_, &stored_key, nullptr));
+  }
+  void commit() {
+    if (status_.ok() && transaction_ != nullptr) check(mdb_txn_commit(std::exchange(transaction_, nullptr)));
+  }
+  void abort() {
+    if (transaction_ != nullptr) mdb_txn_abort(std::exchange(transaction_, nullptr));
+  }
+  const Status& status() const { return status_; }
+
+ private:
+  bool check(int code) {
+    if (code != 0 && code != MDB_NOTFOUND) status_.Update(lmdb_error(code, path_));
+    return code == 0;
+  }
+
+  MDB_env* const environment_;
+  const unsigned flags_;
+  const std::string& path_;
+  MDB_txn* transaction_ = nullptr;
+  MDB_dbi table_ = 0;
+  Status status_;
+};
+
+class LmdbFile final : public SortedFile {
+ public:
+  LmdbFile(LmdbEnvironment environment, std::string directory, std::string name)
+      : environment_(std::move(environment)), directory_(std::move(directory)), name_(std::move(name)) {}
+
+  std::optional<std::string_view> get(std::string_view key) override { return transaction_.get(key); }
+  void scan(std::string_view from, const Visit& visit) override { transaction_.scan(from, visit); }
+  Status status() const override { return transaction_.status(); }
+  void put(std::string_view key, std::string_view value) override { transaction_.put(key, value); }
+  void erase(std::string_view key) override { transaction_.erase(key); }
+
+  // The snapshot of a reader that was killed would keep the file from reusing its pages.
+  Status commit() override {
+    transaction_.commit();
+    if (const int64_t now_ns = clock_->now_ns(); now_ns >= next_check_ns_) {
+      next_check_ns_ = now_ns + kSecond;
+      mdb_reader_check(environment_.get(), nullptr);
+    }
+    return transaction_.status();
+  }
+
+  Status publish() override {
+    const std::optional<uint64_t> own = incarnation_in(name_);
+    const std::string link = directory_ + kCurrentLink, next = path_ + "-link";
+    if (!own || incarnation_in(link_target(link)) > own) return Ok();
+    if (::symlink(name_.c_str(), next.c_str()) != 0 || ::rename(next.c_str(), link.c_str()) != 0)
+      return os_error(errno, "create", link);
+    std::error_code ignored;
+    for (const auto& entry : std::filesystem::directory_iterator(directory_, ignored))
+      if (entry.is_regular_file(ignored) && entry.path() != link && incarnation_in(entry.path().filename()) < own)
+        ::unlink(entry.path().c_str());
+    return Ok();
+  }
+
+ private:
+  const LmdbEnvironment environment_;
+  const std::string directory_, name_, path_ = directory_ + "/" + name_;
+  LmdbTransaction transaction_{environment_.get(), 0, &path_};
+  const std::unique_ptr<Clock> clock_ = real_clock();
+  int64_t next_check_ns_ = 0;
+};
+
+// A process must open a file only once, because closing any of its descriptors releases the locks of all.
+StatusOr<std::shared_ptr<MDB_env>> shared_environment(const std::string& path) {
+  struct Shared {
+    LmdbEnvironment environment;
+    size_t users = 0;
+  };
+  static auto* const mutex = new std::mutex;
+  static auto* const opened = new std::map<std::string, Shared>;
+  const std::lock_guard lock(*mutex);
+  if (!opened->contains(path)) {
+    RS_ASSIGN_OR_RETURN(environment, open_environment(path, MDB_RDONLY));
+    (*opened)[path].environment = std::move(environment);
+  }
+  Shared& shared = opened->at(path);
+  ++shared.users;
+  return std::shared_ptr<MDB_env>(shared.environment.get(), [path](MDB_env*) {
+    const std::lock_guard closing(*mutex);
+    if (--opened->at(path).users == 0) opened->erase(path);
+  });
+}
+
+class LmdbSnapshot final : public SortedEntries {
+ public:
+  LmdbSnapshot(MDB_env* environment, const std::string* path) : transaction_(environment, MDB_RDONLY, path) {
+    transaction_.begin();
+  }
+  std::optional<std::string_view> get(std::string_view key) override { return transaction_.get(key); }
+  void scan(std::string_view from, const Visit& visit) override { transaction_.scan(from, visit); }
+  Status status() const override { return transaction_.status(); }
+
+ private:
+  LmdbTransaction transaction_;
+};
+
+class LmdbReader final : public SortedFileReader {
+ public:
+  explicit LmdbReader(std::string directory) : directory_(std::move(directory)), link_(directory_ + kCurrentLink) {}
+
+  StatusOr<std::unique_ptr<SortedEntries>> snapshot() override {
+    for (std::string name = link_target(link_); name != name_ || environment_ == nullptr;) {
+      environment_.reset();
+      if (!incarnation_in(name)) return absl::UnavailableError(directory_ + " has no published file");
+      name_ = std::move(name);
+      path_ = directory_ + "/" + name_;
+      StatusOr<std::shared_ptr<MDB_env>> opened = shared_environment(path_);
+      name = link_target(link_);  // A later writer may have removed the file meanwhile.
+      if (!opened.ok() && name == name_) return absl::UnavailableError(opened.status().message());
+      if (opened.ok()) environment_ = *std::move(opened);
+    }
+    auto snapshot = std::make_unique<LmdbSnapshot>(environment_.get(), &path_);
+    RS_RETURN_IF_ERROR(snapshot->status());
+    return snapshot;
+  }
+
+ private:
+  const std::string directory_, link_;
+  std::string name_, path_;
+  std::shared_ptr<MDB_env> environment_;
+};
+}  // namespace
+
+// Incarnations repeat after a fresh start, so a random number keeps a reader from taking the file for an earlier one.
+StatusOr<std::unique_ptr<SortedFile>> create_lmdb(const std::string& directory, uint64_t incarnation) {
+  RS_RETURN_IF_ERROR(real_directory()->make(directory));
+  const std::string name = absl::StrCat(boot_prefix(), incarnation, ".", absl::Hex(real_random()->next()));
+  const std::string published = link_target(directory + kCurrentLink);
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(directory, ignored)) {
+    const std::string other = entry.path().filename();
+    const bool is_shown = entry.is_symlink(ignored) || (!published.empty() && other.starts_with(published));
+    if (!is_shown && incarnation_in(other) < incarnation) ::unlink(entry.path().c_str());  // Its writer has crashed.
+  }
+  RS_ASSIGN_OR_RETURN(environment, open_environment(directory + "/" + name, 0));
+  return std::make_unique<LmdbFile>(std::move(environment), directory, name);
+}
+
+StatusOr<std::unique_ptr<SortedFile>> create_private_lmdb(const std::string& directory) {
+  const std::string name = absl::StrCat("rainstorm-views-", absl::Hex(real_random()->next()));
+  StatusOr<LmdbEnvironment> environment = open_environment(directory + "/" + name, MDB_NOLOCK);
+  ::unlink((directory + "/" + name).c_str());
+  RS_RETURN_IF_ERROR(environment.status());
+  return std::make_unique<LmdbFile>(*std::move(environment), directory, name);
+}
+
+std::unique_ptr<SortedFileReader> read_lmdb(std::string directory) {
+  return std::make_unique<LmdbReader>(std::move(directory));
+}
+
+void remove_lmdb_directory(const std::string& directory) {
+  RS_CHECK(!directory.empty(), "the directory has a name");
+  ::unlink((directory + kCurrentLink).c_str());
+  std::error_code ignored;
+  std::filesystem::remove_all(directory, ignored);
+}
+}  // namespace rs::io

@@ -1,0 +1,93 @@
+#include "serve/api_query.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "api/json.h"
+#include "api/problem.h"
+#include "base/error.h"
+#include "pgwire/replies.h"
+#include "rows/expr/caret.h"
+
+namespace rs::serve {
+namespace {
+constexpr size_t kApiSentBytes = 64u << 10;
+
+std::string json_line(const Json& object) { return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"; }
+
+Status send_table(const std::vector<DataType>& columns, SpooledRows* rows, uint64_t most_rows, Client* client) {
+  const rows::Zone utc;
+  ValueWriter writer(&utc);
+  Json table = {{"format", "columns"}, {"columns", Json::array()}, {"rows", Json::array()}, {"more", false}};
+  for (const DataType& column : columns)
+    table["columns"].push_back({{"name", column.name}, {"type", column.is_number() ? "number" : "text"}});
+  for (std::vector<rows::Value> row; table["more"] == false;) {
+    RS_ASSIGN_OR_RETURN(next, rows->next(&row));
+    if (next != ResultRows::Next::kRow) break;
+    table["more"] = table["rows"].size() == most_rows;
+    Json cells = Json::array();
+    for (size_t i = 0; i < row.size() && i < columns.size(); ++i) {
+      std::string text;
+      if (!row[i].is_null() && !writer.write(wire_type_of(columns[i]), row[i], false, &text)) text = row[i].text();
+      cells.push_back(row[i].is_null() ? Json() : Json(text));
+    }
+    if (table["more"] == false) table["rows"].push_back(std::move(cells));
+  }
+  return client->send("200\n" + json_line(table));
+}
+
+// The last line tells the reader that it has got all rows.
+Status send_all_rows(const std::vector<DataType>& columns, SpooledRows* rows, Client* client) {
+  Json described = Json::array();
+  for (const DataType& column : columns) described.push_back({{"name", column.name}, {"type", data_type_text(column)}});
+  std::string out = "200\n" + json_line({{"columns", described}});
+  for (uint64_t count = 0;; ++count) {
+    RS_ASSIGN_OR_RETURN(line, rows->next_line());
+    if (line.empty()) return client->send(out + json_line({{"rows", count}}));
+    out.append(R"({"row":)").append(line).append("}\n");
+    if (out.size() >= kApiSentBytes) RS_RETURN_IF_ERROR(client->send(std::exchange(out, {})));
+  }
+}
+
+Status with_column(const Status& error, std::string_view text, size_t begin) {
+  const std::optional<rows::PlacedError> placed = rows::placed_error(error);
+  if (!placed) return error;
+  return make_error(
+      placed->id, placed->message,
+      {{"where", absl::StrCat("character ", position_in(text, begin + placed->offset))}, {"next", placed->next}});
+}
+}  // namespace
+
+Status answer_api_query(const pgwire::BackendStart& start, std::string_view text, Database* database, Client* client) {
+  const StatusOr<Command> command = only_command(text);
+  if (!command.ok()) return with_column(command.status(), text, 0);
+  const bool explains = command->kind == Command::Kind::kExplain;
+  if ((command->kind != Command::Kind::kQuery && !explains) || command->copy || command->cursor)
+    return make_error(
+        ErrorId::kReadOnlyViews, "expected a SELECT",
+        {{"next", "connect with psql for other statements; to follow a view, read the source view:JOB/NAME"}});
+  const Settings settings;
+  database->begin_statement(kMaxStatementNs);
+  StatusOr<sql::DatabaseQuery> query = compile_query(*database, settings, command->text);
+  if (!query.ok()) return with_column(query.status(), text, command->offset.value_or(0));
+  if (!query->parameter_types.empty())
+    return make_error(ErrorId::kQuery, "the query has a parameter", {{"next", "write its value"}});
+  RS_ASSIGN_OR_RETURN(plan, QueryPlan::of(*std::move(query)));
+  std::vector<std::vector<std::string>> lines;
+  for (std::string& line : explains ? plan->explanation(database->catalog()) : std::vector<std::string>())
+    lines.push_back({std::move(line)});
+  RS_ASSIGN_OR_RETURN(rows, explains ? rows_of_texts(*database, lines) : plan->run(database, settings));
+  const std::vector<DataType> columns =
+      explains ? std::vector<DataType>{{DataType::Kind::kText, "plan"}} : plan->query().columns;
+  if (start.kind == pgwire::BackendStart::Kind::kTable) return send_table(columns, rows.get(), start.most_rows, client);
+  return send_all_rows(columns, rows.get(), client);
+}
+
+std::string api_failure(const Status& error) {
+  ErrorReport report = report_of(error);
+  std::erase_if(report.details,
+                [](const auto& detail) { return detail.first == kStateDetail || detail.second.empty(); });
+  const io::HttpAnswer problem = problem_answer(make_error(report.row->id, report.message, report.details));
+  return std::to_string(problem.status) + "\n" + problem.body;
+}
+}  // namespace rs::serve

@@ -1,0 +1,40 @@
+// The tables of a database: the job's views, and the part of PostgreSQL's catalog that its clients ask for. Pure.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "serve/settings.h"
+#include "sql/database.h"
+#include "views/definition.h"
+#include "views/layout.h"
+
+namespace rs::serve {
+constexpr uint32_t kPublicOid = 2200, kCatalogOid = 11, kInformationSchemaOid = 13000;
+
+// A view, or one of its indexes. A key counts as an index.
+struct Relation {
+  uint32_t oid = 0;
+  std::string name;
+  size_t view = 0;
+  std::vector<uint32_t> index_columns = {};  // It is empty for a view.
+  bool is_key = false;
+  bool is_index() const { return !index_columns.empty(); }
+};
+
+struct Catalog {
+  static StatusOr<Catalog> of(std::string database, std::vector<views::Definition> views, const views::Header& header);
+
+  // Returns the rows of a table that is no view, as lines of JSON.
+  std::string rows_of(size_t table, const views::Header& header, const Settings& settings, int64_t wall_ns) const;
+  // Returns statements that define the functions of the catalog which this query names (catalog_functions.cc).
+  std::string functions_for(std::string_view query, const Settings& settings) const;
+
+  std::string database;
+  std::vector<views::Definition> views;
+  std::vector<sql::StoredTable> tables = {};  // The views come first, in their order.
+  std::vector<Relation> relations = {};       // The same.
+};
+}  // namespace rs::serve

@@ -1,0 +1,287 @@
+#include "serve/command.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "pgwire/replies.h"
+#include "rows/expr/caret.h"
+#include "rows/expr/lexer.h"
+
+namespace rs::serve {
+namespace {
+using rows::Lexeme;
+using CommandKind = Command::Kind;
+
+// asyncpg looks up the types of arrays with a recursive query whose recursion is correlated, which the planner cannot
+// run. No type here has a base type, members or a range, so this gives the same rows.
+constexpr std::string_view kTypeTreeName = "typeinfo_tree";
+constexpr char kTypeTreeQuery[] =
+    "SELECT oid, 'pg_catalog' AS ns, typname AS name, 'Yg=='::bytea AS kind, NULL AS basetype, typelem AS elemtype, "
+    "'LA=='::bytea AS elemdelim, NULL AS range_subtype, NULL AS attrtypoids, NULL AS attrnames, 0 AS depth, "
+    "NULL AS basetype_name, typelem::regtype AS elemtype_name, NULL AS range_subtype_name FROM pg_type WHERE oid = "
+    "ANY($1)";
+constexpr uint32_t kOidArray = 1028;
+
+class CommandReader {
+ public:
+  CommandReader(std::string_view text, size_t at) : text_(text), token_(lexeme_at(at)) {}
+
+  StatusOr<Command> read(size_t* end) {
+    while (accept(";")) {
+    }
+    if (token_.kind != Lexeme::Kind::kEnd) statement();
+    if (!at_end()) fail("expected the end of the statement");
+    RS_RETURN_IF_ERROR(error_);
+    *end = token_.end;
+    return std::move(command_);
+  }
+
+ private:
+  Lexeme lexeme_at(size_t at) const { return rows::next_lexeme(text_, at, rows::Dialect::kPostgres); }
+  void advance() { token_ = error_.ok() ? lexeme_at(token_.end) : Lexeme(); }
+  bool at_end() const { return token_.kind == Lexeme::Kind::kEnd || token_.keyword == ";"; }
+  bool at(std::initializer_list<std::string_view> words) const {
+    return std::ranges::count(words, std::string_view(token_.keyword)) > 0;
+  }
+  bool accept(std::string_view word) { return accept({word}); }
+  bool accept(std::initializer_list<std::string_view> words) {
+    const bool is_there = at(words);
+    if (is_there) advance();
+    return is_there;
+  }
+  void expect(const char* word) {
+    if (!accept(word)) fail("expected " + absl::AsciiStrToUpper(word));
+  }
+  void fail(const std::string& message) { fail(make_error(ErrorId::kQuery, message)); }
+  void fail(const Status& error) {
+    error_.Update(rows::with_offset(error, token_.begin));
+    token_ = Lexeme();
+  }
+  void refuse(const std::string& what, std::string_view next) {
+    fail(pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000", what + " is not supported on views", next));
+  }
+  std::string name() {
+    std::string text = token_.quoted ? token_.path.back().name : absl::AsciiStrToLower(token_.text);
+    if (token_.kind != Lexeme::Kind::kName || text.empty()) fail("expected a name");
+    advance();
+    return text;
+  }
+  void is(CommandKind kind, std::string tag = "") {
+    command_.kind = kind;
+    command_.tag = std::move(tag);
+  }
+  void names_one(CommandKind kind, const char* tag) {
+    is(kind, tag);
+    if (!accept("all")) command_.name = name();
+  }
+
+  void statement() {
+    if (transaction() || setting()) return;
+    if (accept("copy")) return copy();
+    if (accept("declare")) return declare();
+    if (at({"fetch", "move"})) return fetch();
+    if (accept("close")) return names_one(CommandKind::kClose, "CLOSE CURSOR");
+    if (accept("deallocate")) {
+      accept("prepare");
+      return names_one(CommandKind::kDeallocate, "DEALLOCATE");
+    }
+    if (accept("discard")) {
+      is(at({"all"}) ? CommandKind::kDiscard : CommandKind::kNoEffect, "DISCARD ALL");
+      return advance();
+    }
+    if (accept("unlisten")) {
+      is(CommandKind::kNoEffect, "UNLISTEN");
+      return advance();
+    }
+    const bool explains = accept("explain");
+    if (explains && at({"analyze", "analyse", "verbose"})) refuse("EXPLAIN with an option", "write EXPLAIN SELECT ...");
+    rows_of_query();
+    if (explains && command_.kind == CommandKind::kQuery) is(CommandKind::kExplain);
+  }
+
+  // It ends before a parenthesis that it has not opened.
+  void rows_of_query() {
+    if (accept("subscribe")) {
+      is(CommandKind::kSubscribe);
+      accept("to");
+      command_.name = token_.path.empty() ? "" : token_.path.back().name;
+      name();
+      return;
+    }
+    if (at({"insert", "update", "delete", "merge", "truncate"}))
+      return refuse(absl::AsciiStrToUpper(token_.text), "change the rows in the source of the job");
+    if (at({"create", "drop", "alter", "refresh", "grant", "revoke", "comment"}))
+      return refuse(absl::AsciiStrToUpper(token_.text), "the job's script defines its views");
+    if (at({"vacuum", "analyze", "lock", "call", "do", "listen", "notify", "prepare", "execute", "reindex",
+            "checkpoint"}))
+      return refuse(absl::AsciiStrToUpper(token_.text), "write SELECT, or SUBSCRIBE and the name of a view");
+    is(CommandKind::kQuery);
+    const size_t begin = token_.begin;
+    size_t end = begin;
+    bool asks_for_type_tree = false;
+    for (int depth = 0, tokens = 0; !at_end() && (depth > 0 || !at({")"}) || !command_.copy); advance(), ++tokens) {
+      depth += at({"("}) ? 1 : at({")"}) ? -1 : 0;
+      asks_for_type_tree |=
+          tokens == 2 && token_.keyword == kTypeTreeName && text_.substr(begin).starts_with("WITH RECURSIVE");
+      end = token_.end;
+    }
+    command_.text = asks_for_type_tree ? kTypeTreeQuery : text_.substr(begin, end - begin);
+    if (asks_for_type_tree)
+      command_.parameter_types = {kOidArray};
+    else
+      command_.offset = begin;
+  }
+
+  bool transaction() {
+    const bool commits = at({"commit", "end"});
+    if (accept("savepoint")) {
+      names_one(CommandKind::kSavepoint, "SAVEPOINT");
+    } else if (accept("release")) {
+      accept("savepoint");
+      names_one(CommandKind::kRelease, "RELEASE");
+    } else if (accept({"begin", "start"})) {
+      is(CommandKind::kBegin, "BEGIN");
+      accept({"work", "transaction"});
+      transaction_modes();
+    } else if (accept({"commit", "end", "rollback", "abort"})) {
+      is(commits ? CommandKind::kCommit : CommandKind::kRollback, commits ? "COMMIT" : "ROLLBACK");
+      accept({"work", "transaction"});
+      if (commits || !accept("to")) return true;
+      accept("savepoint");
+      names_one(CommandKind::kRollbackTo, "ROLLBACK");
+    }
+    return command_.kind != CommandKind::kEmpty;
+  }
+
+  void transaction_modes() {
+    while (
+        accept({",", "isolation", "level", "read", "committed", "uncommitted", "only", "write", "not", "deferrable"})) {
+    }
+    if (at({"serializable", "repeatable"}))
+      refuse("an isolation above READ COMMITTED", "ask in one statement, which sees all views at one epoch");
+  }
+
+  std::string setting_name() {
+    if (accept("time")) {
+      expect("zone");
+      return "timezone";
+    }
+    if (!accept("transaction")) return accept("names") ? "client_encoding" : name();
+    for (const char* word : {"isolation", "level"}) expect(word);
+    return "transaction_isolation";
+  }
+
+  bool setting() {
+    const bool shows = at({"show"});
+    if (shows && lexeme_at(token_.end).keyword == "tables") return false;
+    if (accept({"show", "reset"})) {
+      is(shows ? CommandKind::kShow : CommandKind::kReset, shows ? "SHOW" : "RESET");
+      if (!accept("all")) command_.name = setting_name();
+      return true;
+    }
+    if (!accept("set")) return false;
+    command_.is_local = at({"local"});
+    accept({"local", "session"});
+    if (accept("characteristics")) expect("as");
+    is(accept("transaction") ? CommandKind::kNoEffect : CommandKind::kSet, "SET");
+    if (command_.kind == CommandKind::kNoEffect) {
+      transaction_modes();
+      return true;
+    }
+    command_.name = setting_name();
+    accept({"to", "="});
+    if (accept({"default", "local"})) command_.kind = CommandKind::kReset;
+    for (; !at_end(); advance()) command_.text += at({","}) ? ", " : token_.text;
+    return true;
+  }
+
+  void declare() {
+    command_.cursor = name();
+    if (accept("no")) expect("scroll");
+    if (at({"binary", "scroll"})) refuse("a " + absl::AsciiStrToUpper(token_.text) + " cursor", "omit that word");
+    accept({"insensitive", "asensitive"});
+    expect("cursor");
+    command_.is_held = at({"with"});
+    if (accept({"with", "without"})) expect("hold");
+    expect("for");
+    rows_of_query();
+  }
+
+  void fetch() {
+    is(at({"fetch"}) ? CommandKind::kFetch : CommandKind::kMove);
+    advance();
+    if (at({"backward", "prior", "first", "last", "absolute", "relative", "-"}))
+      refuse("this direction", "fetch forward");
+    accept({"forward", "next"});
+    if (accept("all")) command_.count = UINT64_MAX;
+    if (token_.kind == Lexeme::Kind::kNumber && absl::SimpleAtoi(token_.text, &command_.count)) advance();
+    accept({"from", "in"});
+    command_.name = name();
+  }
+
+  void copy() {
+    command_.copy.emplace();
+    if (accept("(")) {
+      rows_of_query();
+      expect(")");
+    } else {
+      const std::string table(text_.substr(token_.begin, token_.end - token_.begin));
+      name();
+      const size_t begin = token_.end;
+      std::string columns = accept("(") ? "" : "*";
+      for (; columns != "*" && !at_end() && !accept(")"); advance()) columns = text_.substr(begin, token_.end - begin);
+      is(CommandKind::kQuery);
+      command_.text = "SELECT " + columns + " FROM " + table;
+    }
+    if (at({"from"})) return refuse("COPY FROM", "add the rows to the source of the job");
+    expect("to");
+    if (!accept("stdout"))
+      return fail(make_error(ErrorId::kQueryDenied, "a query on views cannot write a file or run a program",
+                             {{"next", "write TO STDOUT, or use \\copy in psql"}}));
+    while (!at_end()) copy_option(&*command_.copy);
+  }
+
+  void copy_option(CopyOptions* options) {
+    using enum CopyOptions::Format;
+    if (accept({"with", "(", ")", ",", "format"})) return;
+    const std::string word = absl::AsciiStrToLower(token_.text);
+    const bool is_format = word == "csv" || word == "binary" || word == "text";
+    if (!is_format && !at({"header", "delimiter", "null"}))
+      return refuse("this option of COPY", "use FORMAT, HEADER, DELIMITER and NULL");
+    advance();
+    if (is_format) {
+      options->format = word == "csv" ? kCsv : word == "binary" ? kBinary : kText;
+    } else if (word == "header") {
+      options->has_header = !accept({"false", "off"});
+      accept({"true", "on"});
+    } else {
+      accept("as");
+      if (token_.kind != Lexeme::Kind::kText || (word == "delimiter" && token_.text.size() != 1))
+        return fail(word == "null" ? "expected a text" : "expected one character in quotes");
+      word == "null" ? void(options->null = token_.text) : void(options->delimiter = token_.text[0]);
+      advance();
+    }
+  }
+
+  const std::string_view text_;
+  Status error_;
+  Lexeme token_;
+  Command command_;
+};
+}  // namespace
+
+StatusOr<Command> next_command(std::string_view text, size_t* at) { return CommandReader(text, *at).read(at); }
+
+StatusOr<Command> only_command(std::string_view text) {
+  size_t at = 0;
+  RS_ASSIGN_OR_RETURN(command, next_command(text, &at));
+  const size_t end = at;
+  RS_ASSIGN_OR_RETURN(next, next_command(text, &at));
+  if (next.kind == Command::Kind::kEmpty) return std::move(command);
+  return rows::with_offset(
+      make_error(ErrorId::kQuery, "expected only one statement", {{"next", "send each by itself"}}), end);
+}
+}  // namespace rs::serve

@@ -1,0 +1,62 @@
+// Tells the statements of a client apart. A query keeps its text, which sql/database.h compiles. Pure.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+
+namespace rs::serve {
+struct CopyOptions {
+  enum class Format : uint8_t { kText, kCsv, kBinary };
+  Format format = Format::kText;
+  bool has_header = false;
+  std::optional<char> delimiter = {};
+  std::optional<std::string> null = {};
+};
+
+struct Command {
+  enum class Kind : uint8_t {
+    kEmpty,
+    kQuery,
+    kExplain,
+    kSubscribe,
+    kShow,
+    kFetch,  // The kinds up to this one have rows.
+    kMove,
+    kClose,
+    kBegin,
+    kCommit,
+    kRollback,
+    kSavepoint,
+    kRelease,
+    kRollbackTo,
+    kSet,
+    kReset,
+    kDeallocate,
+    kDiscard,
+    kNoEffect,
+  };
+  Kind kind = Kind::kEmpty;
+  std::string tag = {};   // Of the reply, unless the command has rows.
+  std::string name = {};  // Of a view, a setting, a cursor, a savepoint or a statement. It is empty for ALL.
+  std::string text = {};  // A query, or the value of a setting.
+  std::optional<size_t> offset = {};  // Of the query in the client's text, if it stands there.
+  std::optional<CopyOptions> copy = {};
+  std::optional<std::string> cursor = {};  // DECLARE gives the rows this name.
+  bool is_held = false;                    // That cursor outlives its transaction.
+  bool is_local = false;                   // The setting ends with the transaction.
+  uint64_t count = 1;                      // Of kFetch and kMove.
+  std::vector<uint32_t> parameter_types = {};
+
+  bool has_rows() const { return kind != Kind::kEmpty && kind <= Kind::kFetch; }
+};
+
+// Reads the statement at *at, and advances that past its semicolon. Empty statements are skipped, so kEmpty is the end.
+// An error has its offset in the text (rows/expr/caret.h). Errors: kQuery, kReadOnlyViews, kQueryDenied.
+StatusOr<Command> next_command(std::string_view text, size_t* at);
+StatusOr<Command> only_command(std::string_view text);  // It also fails if there are several.
+}  // namespace rs::serve

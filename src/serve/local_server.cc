@@ -1,0 +1,110 @@
+#include "serve/local_server.h"
+
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "api/target.h"
+#include "base/error.h"
+#include "embedded/state.h"
+#include "io/key_ring.h"
+#include "io/real/guardian.h"
+#include "io/real/lmdb.h"
+#include "io/real/processes.h"
+#include "io/real/real.h"
+#include "io/real/secret_file.h"
+#include "io/seal.h"
+#include "pgwire/replies.h"
+#include "serve/node_query.h"
+#include "serve/settings.h"
+
+namespace rs::serve {
+namespace {
+constexpr char kRowsDirectory[] = "/rows", kPasswordFile[] = "/password";
+
+class LocalQuery final : public Inspection {
+ public:
+  LocalQuery(io::Socket socket, std::unique_ptr<io::Child> backend)
+      : socket_(std::move(socket)), backend_(std::move(backend)) {}
+  StatusOr<bool> read(size_t at_most, std::string* to) override {
+    Status status;
+    while (status.ok() && unread_.size() < at_most) status = socket_.receive(&unread_, 0);
+    to->append(unread_, 0, at_most);
+    unread_.erase(0, at_most);
+    return absl::IsUnavailable(status) && unread_.empty();
+  }
+
+ private:
+  io::Socket socket_;
+  const std::unique_ptr<io::Child> backend_;
+  std::string unread_;
+};
+}  // namespace
+
+std::unique_ptr<io::SortedFileReader> read_views_of_state(const std::string& state, io::Directory* directory) {
+  if (!directory->stat(state + kViewsDirectory).ok()) return nullptr;
+  return io::read_lmdb(state + kViewsDirectory + kRowsDirectory);
+}
+
+// Without a state, the guardian removes the views when this process ends.
+Status LocalServer::open() {
+  const std::string temp_directory = run_.temp_folder.empty() ? "/tmp" : run_.temp_folder;
+  const std::string state = run_.state_name.substr(0, run_.state_name.find_last_not_of('/') + 1);
+  database_ = run_.state ? state.substr(state.rfind('/') + 1) : run_.name.empty() ? kUserName : run_.name;
+  directory_ = run_.state ? *run_.state + kViewsDirectory
+                          : absl::StrCat(temp_directory, "/rainstorm-views-", absl::Hex(io::real_random()->next()));
+  if (!directory_.starts_with('/')) directory_ = run_.working_directory + "/" + directory_;
+  run_.view_directory = directory_ + kRowsDirectory;
+  RS_ASSIGN_OR_RETURN(program, io::own_program());
+  RS_ASSIGN_OR_RETURN(guardian, io::start_guardian(run_.state ? "" : directory_));
+  children_ = std::move(guardian);
+  const auto route = [this](const std::string& database) -> StatusOr<pgwire::Route> {
+    if (database == database_) return pgwire::Route{run_.view_directory};
+    return make_error(ErrorId::kNoJob, "there is no database " + database,
+                      {{"next", "this job's database is " + database_}});
+  };
+  gateway_.emplace(
+      pgwire::GatewayOptions{.program = program,
+                             .children = children_.get(),
+                             .temp_directory = temp_directory,
+                             .admits = [this](const std::string& password,
+                                              const std::string&) { return io::same_secret(password, password_); },
+                             .route = route});
+  const StatusOr<io::Endpoint> bound = gateway_->listen(at_);
+  if (!bound.ok())
+    return make_error(ErrorId::kNodeListen,
+                      absl::StrCat("could not listen on ", at_.text(), ": ", bound.status().message()),
+                      {{"next", "stop the process that uses this port, or give --listen another"}});
+  at_ = *bound;
+  return Ok();
+}
+
+// The file of an earlier start is removed, because the job may have been started over since.
+StatusOr<std::string> LocalServer::start() {
+  if (!password_.empty()) return "";
+  io::remove_lmdb_directory(run_.view_directory);
+  StatusOr<std::string> password =
+      io::real_directory()->make(directory_).ok()
+          ? io::read_or_make_secret(directory_ + kPasswordFile, io::new_secret(io::real_random().get()) + "\n")
+          : absl::PermissionDeniedError("could not create " + directory_);
+  if (password.ok()) absl::StripAsciiWhitespace(&*password);
+  if (password.ok() && password->empty())
+    password = absl::InvalidArgumentError(directory_ + kPasswordFile + " is empty");
+  if (!password.ok())
+    return make_error(
+        ErrorId::kViewFile, absl::StrCat("could not keep the password of the views: ", password.status().message()),
+        {{"next", "check the free space, or remove " + directory_ + kPasswordFile + " to get a new password"}});
+  password_ = *std::move(password);
+  gateway_->start();
+  return absl::StrCat("postgresql://", kUserName, ":", encode_component(password_), "@", at_.text(), "/",
+                      encode_component(database_));
+}
+
+StatusOr<std::unique_ptr<Inspection>> LocalServer::query(const InspectionOrder& order) {
+  RS_ASSIGN_OR_RETURN(ends, io::Socket::pair());
+  RS_ASSIGN_OR_RETURN(backend,
+                      gateway_->start_backend(start_of_query(order, database_), {run_.view_directory}, ends.second));
+  RS_RETURN_IF_ERROR(ends.first.send(query_message(order.text), 0));
+  return std::make_unique<LocalQuery>(std::move(ends.first), std::move(backend));
+}
+}  // namespace rs::serve

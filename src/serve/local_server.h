@@ -1,0 +1,34 @@
+// Serves the views of a job that runs in this process, for `--listen`. It belongs to one thread.
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "api/inspection_service.h"
+#include "embedded/run.h"
+#include "io/sorted_file.h"
+#include "pgwire/gateway.h"
+
+namespace rs::serve {
+// Returns null unless the job of this state has served views.
+std::unique_ptr<io::SortedFileReader> read_views_of_state(const std::string& state, io::Directory* directory);
+
+class LocalServer {
+ public:
+  LocalServer(io::Endpoint at, RunOptions* run) : at_(std::move(at)), run_(*run) {}
+
+  // Takes the port, and sets RunOptions::view_directory. REQUIRES: the process has no other thread. Errors:
+  // kNodeListen.
+  Status open();
+  // Accepts clients, once the job has its state. Returns their URL, or the empty text if it has done so before.
+  StatusOr<std::string> start();
+  StatusOr<std::unique_ptr<Inspection>> query(const InspectionOrder& order);  // REQUIRES: start() has succeeded.
+
+ private:
+  io::Endpoint at_;
+  RunOptions& run_;
+  std::string directory_, database_, password_;
+  std::unique_ptr<io::Children> children_;
+  std::optional<pgwire::Gateway> gateway_;
+};
+}  // namespace rs::serve

@@ -1,0 +1,47 @@
+// A compiled query, and how it runs. A plan without state runs its chain on the rows as it finds them. Any other plan
+// is a finite job over copies of those rows (docs/internals/design/0097-served-views.md).
+#pragma once
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "engine/chunk_router.h"
+#include "serve/database.h"
+#include "serve/result_rows.h"
+#include "sql/database.h"
+
+namespace rs::serve {
+// Of `options`, the caller sets the members about parameters.
+StatusOr<sql::DatabaseQuery> compile_query(const Database& database, const Settings& settings, std::string_view text,
+                                           sql::DatabaseOptions options = {});
+
+class QueryPlan final : Emitter {
+ public:
+  static StatusOr<std::unique_ptr<QueryPlan>> of(sql::DatabaseQuery query);
+
+  const sql::DatabaseQuery& query() const { return query_; }
+  bool is_chain() const { return chain_.has_value(); }
+  std::vector<std::string> explanation(const Catalog& catalog) const;
+
+  // Reads all views at one epoch. For a query that reads its parameters, they are given as JSON. It must be a chain.
+  StatusOr<std::unique_ptr<SpooledRows>> run(Database* database, const Settings& settings,
+                                             std::span<const std::string> parameters = {});
+
+ private:
+  class Reads;
+  explicit QueryPlan(sql::DatabaseQuery query) : query_(std::move(query)) {}
+  Status emit(const Batch& batch) override;
+  Status feed(const Database& database, std::string_view lines);
+  bool has_enough() const { return query_.limit && rows_ >= query_.offset + *query_.limit; }
+  StatusOr<Spool> run_chain(Database* database, Reads* reads);
+  Status feed_range(const Database& database);
+  StatusOr<Spool> run_job(Database* database, Reads* reads) const;
+
+  const sql::DatabaseQuery query_;
+  std::vector<OperatorSpecPtr> operators_;
+  std::optional<Chain> chain_;
+  std::optional<Spool> output_;  // While the chain runs.
+  uint64_t rows_ = 0;            // Of that output.
+};
+}  // namespace rs::serve

@@ -1,0 +1,42 @@
+// The rows of a statement, which a client takes in as many parts as it likes. They hold no snapshot meanwhile.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "rows/formats/format.h"
+#include "serve/database.h"
+
+namespace rs::serve {
+class ResultRows {
+ public:
+  enum class Next : uint8_t { kRow, kLater, kEnd };  // Only a subscription has to be asked again later.
+  virtual ~ResultRows() = default;
+  virtual StatusOr<Next> next(std::vector<rows::Value>* values) = 0;  // The values last until the next call.
+};
+
+// Each line of the spool is a JSON object with one member for each column.
+class SpooledRows final : public ResultRows {
+ public:
+  explicit SpooledRows(Spool spool, uint64_t skipped = 0, uint64_t most = UINT64_MAX)
+      : reader_(std::move(spool)), skipped_(skipped), left_(most) {}
+  StatusOr<std::string_view> next_line();  // It has no line feed, and is empty at the end.
+  StatusOr<Next> next(std::vector<rows::Value>* values) override;
+
+ private:
+  SpoolReader reader_;
+  uint64_t skipped_, left_;
+  std::string_view lines_;
+  rows::Arena arena_;
+  std::vector<std::pair<rows::Value, rows::Value>> members_;
+};
+std::unique_ptr<SpooledRows> rows_of_texts(const Database& database,
+                                           const std::vector<std::vector<std::string>>& texts);
+
+// The columns are `epoch`, `weight`, and those of the view. The rows are first the current ones, and then the changes
+// of each epoch. After those of an epoch comes a row with the weight 0. Errors: kNoView, kViewFilling, and later
+// kQueryLimit if the changes have been dropped before the client took them.
+StatusOr<std::vector<DataType>> subscription_columns(const Catalog& catalog, const std::string& view);
+StatusOr<std::unique_ptr<ResultRows>> subscribe(Database* database, const std::string& view);
+}  // namespace rs::serve

@@ -1,0 +1,259 @@
+#include "serve/session.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "pgwire/replies.h"
+#include "rows/expr/caret.h"
+
+namespace rs::serve {
+using pgwire::put_empty_reply;
+using pgwire::Reply;
+using pgwire::sql_error;
+
+namespace {
+constexpr size_t kSentBytes = 64u << 10;
+constexpr size_t kMostNamedObjects = 10'000, kMostPortals = 100;
+
+bool sends_plain_rows(const Command& command) { return command.has_rows() && !command.copy && !command.cursor; }
+}  // namespace
+
+Status Session::start() { return ready(); }
+
+Status Session::take(const pgwire::Message& message) {
+  const bool is_sync = std::holds_alternative<pgwire::Sync>(message),
+             is_query = std::holds_alternative<pgwire::Query>(message);
+  if (skips_until_sync_ && !is_sync && !std::holds_alternative<pgwire::Terminate>(message)) return Ok();
+  position_ = 0;
+  const Status status = std::visit([this](const auto& each) { return handle(each); }, message);
+  if (status.ok()) return out_.size() >= kSentBytes ? flush() : status;
+  RS_RETURN_IF_ERROR(report(status));
+  skips_until_sync_ = !is_query;
+  return is_query ? ready() : flush();
+}
+
+// An error of the connection itself has no code.
+Status Session::report(const Status& error) {
+  if (absl::IsUnavailable(error) && !error_id(error)) return error;
+  const bool is_fatal = pgwire::is_fatal(error);
+  pgwire::put_error(error, is_fatal, position_, &out_);
+  if (transaction_) transaction_->has_failed = true;
+  if (!is_fatal) return Ok();
+  flush().IgnoreError();
+  return error;
+}
+
+Status Session::ready() {
+  skips_until_sync_ = false;
+  if (!transaction_) std::erase_if(portals_, [](const auto& named) { return !named.second.is_held; });
+  if (std::exchange(reported_version_, settings_.version()) != settings_.version()) {
+    for (const auto& [key, entry] : settings_.all()) {
+      if (!entry.is_reported || (reported_.contains(key) && reported_[key] == entry.value)) continue;
+      reported_[key] = entry.value;
+      Reply('S', &out_).text(entry.name).text(entry.value);
+    }
+  }
+  Reply('Z', &out_).bytes(!transaction_ ? "I" : transaction_->has_failed ? "E" : "T");
+  return flush();
+}
+
+Status Session::flush() {
+  const Status sent = out_.empty() ? Ok() : client_.send(out_);
+  out_.clear();
+  return sent;
+}
+
+StatusOr<Command> Session::located(StatusOr<Command> command, std::string_view text) {
+  if (const auto placed = rows::placed_error(command.status())) position_ = position_in(text, placed->offset);
+  return command;
+}
+
+Status Session::handle(const pgwire::Query& query) {
+  const auto text = std::make_shared<const std::string>(query.text);
+  statements_.erase("");
+  for (size_t at = 0, count = 0;; ++count) {
+    RS_ASSIGN_OR_RETURN(command, located(next_command(*text, &at), *text));
+    if (command.kind == Command::Kind::kEmpty && count > 0) return ready();
+    RS_ASSIGN_OR_RETURN(portal,
+                        open(std::make_shared<Statement>(&database_, &settings_, text, std::move(command)), {}));
+    if (sends_plain_rows(portal.statement->command())) put_row_description(portal.bound.columns, {}, &out_);
+    RS_RETURN_IF_ERROR(execute(&portal, UINT64_MAX));
+  }
+}
+
+Status Session::handle(const pgwire::Parse& parse) {
+  const std::string name(parse.statement);
+  if (!name.empty() && statements_.contains(name))
+    return sql_error(ErrorId::kClientMessage, "42P05", "the statement " + name + " already exists");
+  if (statements_.size() >= kMostNamedObjects)
+    return sql_error(ErrorId::kQueryLimit, "54000", "there are too many prepared statements", "DEALLOCATE some");
+  statements_.erase(name);
+  RS_ASSIGN_OR_RETURN(command, located(only_command(parse.text), parse.text));
+  RS_RETURN_IF_ERROR(check_transaction(command));
+  statements_[name] = std::make_shared<Statement>(
+      &database_, &settings_, std::make_shared<const std::string>(parse.text), std::move(command), parse.types);
+  put_empty_reply('1', &out_);
+  return Ok();
+}
+
+StatusOr<std::shared_ptr<Statement>> Session::statement_named(std::string_view name) const {
+  const auto found = statements_.find(name);
+  if (found != statements_.end()) return found->second;
+  return sql_error(ErrorId::kClientMessage, "26000", "there is no prepared statement `" + std::string(name) + "`");
+}
+
+StatusOr<Session::Portal*> Session::portal_named(const std::string& name) {
+  const auto found = portals_.find(name);
+  if (found != portals_.end()) return &found->second;
+  return sql_error(ErrorId::kClientMessage, "34000", "there is no cursor `" + name + "`",
+                   "a cursor ends with its transaction");
+}
+
+StatusOr<Session::Portal> Session::open(std::shared_ptr<Statement> statement, const pgwire::Bind& values) {
+  const Command& command = statement->command();
+  RS_RETURN_IF_ERROR(check_transaction(command));
+  const bool is_kept = command.cursor || !values.portal.empty();
+  if (is_kept && portals_.size() >= kMostPortals)
+    return sql_error(ErrorId::kQueryLimit, "54000", "there are too many cursors", "CLOSE some");
+  StatusOr<BoundStatement> bound = statement->bind(values);
+  position_ = statement->position_of(bound.status());
+  RS_RETURN_IF_ERROR(bound.status());
+  if (command.kind == Command::Kind::kFetch) {
+    RS_ASSIGN_OR_RETURN(cursor, portal_named(command.name));
+    bound->columns = cursor->bound.columns;
+  }
+  if (!sends_plain_rows(command)) return Portal{std::move(statement), *std::move(bound)};
+  if (!values.result_formats.fits(bound->columns.size()))
+    return pgwire::malformed_message("the formats do not match the columns");
+  return Portal{std::move(statement), *std::move(bound), values.result_formats};
+}
+
+Status Session::handle(const pgwire::Bind& bind) {
+  const std::string name(bind.portal);
+  if (!name.empty() && portals_.contains(name))
+    return sql_error(ErrorId::kClientMessage, "42P03", "the cursor " + name + " already exists");
+  RS_ASSIGN_OR_RETURN(statement, statement_named(bind.statement));
+  RS_ASSIGN_OR_RETURN(portal, open(std::move(statement), bind));
+  portals_.insert_or_assign(name, std::move(portal));
+  put_empty_reply('2', &out_);
+  return Ok();
+}
+
+void Session::put_columns(const Command& command, const std::vector<DataType>& columns,
+                          const pgwire::Formats& formats) {
+  sends_plain_rows(command) && !columns.empty() ? put_row_description(columns, formats, &out_)
+                                                : put_empty_reply('n', &out_);
+}
+
+Status Session::handle(const pgwire::Describe& describe) {
+  if (describe.is_portal) {
+    RS_ASSIGN_OR_RETURN(portal, portal_named(std::string(describe.name)));
+    const Command& command = portal->statement->command();
+    put_columns(command.cursor == describe.name ? Command{Command::Kind::kQuery} : command, portal->bound.columns,
+                portal->formats);
+    return Ok();
+  }
+  RS_ASSIGN_OR_RETURN(statement, statement_named(describe.name));
+  StatusOr<std::vector<DataType>> columns = statement->describe();
+  position_ = statement->position_of(columns.status());
+  RS_RETURN_IF_ERROR(columns.status());
+  const Command& command = statement->command();
+  if (command.kind == Command::Kind::kFetch && portals_.contains(command.name))
+    columns = portals_.at(command.name).bound.columns;
+  {
+    Reply parameters('t', &out_);
+    parameters.int16(statement->parameter_types().size());
+    for (const WireType& type : statement->parameter_types()) parameters.int32(type.oid());
+  }
+  put_columns(command, *columns, {});
+  return Ok();
+}
+
+Status Session::handle(const pgwire::Close& close) {
+  close.is_portal ? portals_.erase(std::string(close.name)) : statements_.erase(std::string(close.name));
+  put_empty_reply('3', &out_);
+  return Ok();
+}
+
+// The command may close any portal, so this one is taken out of the map meanwhile.
+Status Session::handle(const pgwire::Execute& request) {
+  RS_RETURN_IF_ERROR(portal_named(std::string(request.portal)).status());
+  auto taken = portals_.extract(std::string(request.portal));
+  RS_RETURN_IF_ERROR(check_transaction(taken.mapped().statement->command()));
+  RS_RETURN_IF_ERROR(execute(&taken.mapped(), request.most_rows == 0 ? UINT64_MAX : request.most_rows));
+  if (taken.mapped().rows != nullptr) portals_.insert(std::move(taken));
+  return Ok();
+}
+
+// Waiting for the changes of a view takes as long as the client allows.
+void Session::begin_statement(const Command& command) {
+  const int64_t allowed_ns = settings_.timeout_ns() > 0 ? settings_.timeout_ns() : kNever;
+  database_.begin_statement(command.kind == Command::Kind::kQuery ? std::min(allowed_ns, kMaxStatementNs) : allowed_ns);
+}
+
+Status Session::execute(Portal* portal, uint64_t most_rows) {
+  const std::shared_ptr<Statement> statement = portal->statement;
+  const Command& command = statement->command();
+  begin_statement(portal->rows == nullptr ? command : Command());
+  if (command.kind == Command::Kind::kEmpty) {
+    put_empty_reply('I', &out_);
+    return Ok();
+  }
+  if (portal->bound.run && portal->rows == nullptr) {
+    RS_ASSIGN_OR_RETURN(rows, portal->bound.run());
+    portal->rows = std::move(rows);
+    if (command.cursor) return declare(portal);
+    if (command.kind == Command::Kind::kQuery) begin_statement(Command());
+  }
+  const bool moves = command.kind == Command::Kind::kMove, uses_cursor = moves || command.kind == Command::Kind::kFetch;
+  if (portal->rows == nullptr && !uses_cursor) {
+    RS_ASSIGN_OR_RETURN(tag, run_command(command));
+    Reply('C', &out_).text(tag);
+    return Ok();
+  }
+  RS_ASSIGN_OR_RETURN(source, uses_cursor ? portal_named(command.name) : portal);
+  if (source->rows == nullptr)
+    return sql_error(ErrorId::kClientMessage, "55000", "the portal " + command.name + " has not been executed");
+  RowWriter writer(portal->bound.columns, portal->formats, command.copy, &values_);
+  writer.begin(&out_);
+  const uint64_t most = uses_cursor ? command.count : command.copy ? UINT64_MAX : most_rows;
+  RS_ASSIGN_OR_RETURN(
+      sent, send_rows(source->rows.get(), moves ? nullptr : &writer, most, !uses_cursor && most == UINT64_MAX));
+  writer.end(&out_);
+  if (!sent.has_ended && !uses_cursor)
+    put_empty_reply('s', &out_);
+  else
+    Reply('C', &out_)
+        .text(command.tag.empty() ? absl::StrCat(moves          ? "MOVE "
+                                                 : uses_cursor  ? "FETCH "
+                                                 : command.copy ? "COPY "
+                                                                : "SELECT ",
+                                                 sent.rows)
+                                  : command.tag);
+  return Ok();
+}
+
+// Unless it waits for all rows, it waits only for the first.
+StatusOr<Session::Sent> Session::send_rows(ResultRows* rows, RowWriter* writer, uint64_t most, bool waits_for_all) {
+  constexpr int64_t kLongestPauseMs = 25, kPausesOfEachLength = 100;
+  Sent sent;
+  for (int64_t pauses = 0; sent.rows < most;) {
+    RS_ASSIGN_OR_RETURN(next, rows->next(&row_));
+    sent.has_ended = next == ResultRows::Next::kEnd;
+    if (sent.has_ended || (next == ResultRows::Next::kLater && sent.rows > 0 && !waits_for_all)) break;
+    if (next == ResultRows::Next::kRow) {
+      if (writer != nullptr) RS_RETURN_IF_ERROR(writer->add(row_, &out_));
+      ++sent.rows;
+      pauses = 0;
+      if (out_.size() < kSentBytes) continue;
+    }
+    RS_RETURN_IF_ERROR(flush());
+    if (next == ResultRows::Next::kLater)
+      RS_RETURN_IF_ERROR(client_.pause(std::min(1 + pauses++ / kPausesOfEachLength, kLongestPauseMs)));
+    RS_RETURN_IF_ERROR(database_.check_time());
+  }
+  return sent;
+}
+}  // namespace rs::serve

@@ -1,0 +1,99 @@
+// One connection after its login: the simple and the extended protocol, transactions and cursors. It does no I/O
+// itself, and belongs to one thread.
+#pragma once
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "pgwire/messages.h"
+#include "serve/row_writer.h"
+#include "serve/statement.h"
+
+namespace rs::serve {
+// An error of either function ends the session.
+class Client {
+ public:
+  virtual ~Client() = default;
+  virtual Status send(std::string_view bytes) = 0;
+  virtual Status pause(int64_t ms) = 0;  // It fails if the client leaves meanwhile.
+};
+
+class Session {
+ public:
+  Session(Database* database, Client* client, const Settings& settings)
+      : database_(*database), client_(*client), defaults_(settings), settings_(settings) {}
+
+  // After an error of these, the session has ended, and the client has been told why if it can be.
+  Status start();
+  Status take(const pgwire::Message& message);
+
+ private:
+  struct Portal {
+    std::shared_ptr<Statement> statement;  // It may be closed before its portals.
+    BoundStatement bound = {};
+    pgwire::Formats formats = {};
+    std::unique_ptr<ResultRows> rows = nullptr;  // From the first Execute on.
+    bool is_held = false;
+  };
+  struct Sent {
+    uint64_t rows = 0;
+    bool has_ended = false;
+  };
+  struct Savepoint {
+    std::string name;
+    Settings settings, after;
+  };
+  struct Transaction {
+    Settings before, after;  // What ROLLBACK and COMMIT leave.
+    std::vector<Savepoint> savepoints = {};
+    bool has_failed = false;
+  };
+
+  Status handle(const pgwire::Query& query);
+  Status handle(const pgwire::Parse& parse);
+  Status handle(const pgwire::Bind& bind);
+  Status handle(const pgwire::Describe& describe);
+  Status handle(const pgwire::Execute& execute);
+  Status handle(const pgwire::Close& close);
+  Status handle(const pgwire::Sync&) { return ready(); }
+  Status handle(const pgwire::Flush&) { return flush(); }
+  static Status handle(const pgwire::Terminate&) { return absl::UnavailableError("the client has left"); }
+  static Status handle(const pgwire::Password&) { return pgwire::malformed_message("the login is already complete"); }
+  static Status handle(const pgwire::CopyInput&) { return Ok(); }
+  StatusOr<Command> located(StatusOr<Command> command, std::string_view text);
+  Status report(const Status& error);
+  Status ready();
+  Status flush();
+  void begin_statement(const Command& command);
+  StatusOr<Portal> open(std::shared_ptr<Statement> statement, const pgwire::Bind& values);
+  StatusOr<Portal*> portal_named(const std::string& name);
+  StatusOr<std::shared_ptr<Statement>> statement_named(std::string_view name) const;
+  void put_columns(const Command& command, const std::vector<DataType>& columns, const pgwire::Formats& formats);
+  Status execute(Portal* portal, uint64_t most_rows);
+  StatusOr<Sent> send_rows(ResultRows* rows, RowWriter* writer, uint64_t most, bool waits_for_all);
+
+  // These are defined in session_commands.cc.
+  Status check_transaction(const Command& command) const;
+  StatusOr<std::string> run_command(const Command& command);  // Returns the tag of its reply.
+  Status change_setting(const Command& command);
+  Status change_savepoints(const Command& command);
+  Status declare(Portal* portal);
+
+  Database& database_;
+  Client& client_;
+  const Settings defaults_;
+  Settings settings_;
+  std::optional<uint64_t> reported_version_;  // Of the settings that the client knows.
+  std::map<std::string, std::string> reported_;
+  ValueWriter values_{&settings_.zone()};
+  std::map<std::string, std::shared_ptr<Statement>, std::less<>> statements_;
+  std::map<std::string, Portal> portals_;
+  std::optional<Transaction> transaction_;
+  bool skips_until_sync_ = false;
+  size_t position_ = 0;  // Of the error that is being returned.
+  std::vector<rows::Value> row_;
+  std::string out_;
+};
+}  // namespace rs::serve

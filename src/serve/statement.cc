@@ -1,0 +1,163 @@
+#include "serve/statement.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/error.h"
+#include "pgwire/replies.h"
+#include "rows/expr/caret.h"
+#include "serve/parameters.h"
+
+namespace rs::serve {
+namespace {
+DataType text_column(std::string name) { return {DataType::Kind::kText, std::move(name)}; }
+bool has_query(const Command& command) {
+  return command.kind == Command::Kind::kQuery || command.kind == Command::Kind::kExplain;
+}
+
+std::vector<DataType> plan_types(const std::vector<WireType>& types) {
+  std::vector<DataType> all;
+  all.reserve(types.size());
+  for (const WireType& type : types) all.push_back(type.data_type());
+  return all;
+}
+
+BoundStatement bound_texts(const Database* database, std::vector<DataType> columns,
+                           std::vector<std::vector<std::string>> texts) {
+  return {std::move(columns), [database, texts = std::move(texts)]() -> std::unique_ptr<ResultRows> {
+            return rows_of_texts(*database, texts);
+          }};
+}
+}  // namespace
+
+size_t position_in(std::string_view text, size_t offset) {
+  return 1 + static_cast<size_t>(
+                 std::ranges::count_if(text.substr(0, offset), [](char byte) { return (byte & 0xC0) != 0x80; }));
+}
+
+Statement::Statement(Database* database, const Settings* settings, std::shared_ptr<const std::string> text,
+                     Command command, const std::vector<uint32_t>& types)
+    : database_(*database), settings_(*settings), text_(std::move(text)), command_(std::move(command)) {
+  for (const uint32_t oid : command_.parameter_types.empty() ? types : command_.parameter_types)
+    types_.push_back(wire_type_of(oid));
+}
+
+size_t Statement::position_of(const Status& error) const {
+  const std::optional<rows::PlacedError> placed = rows::placed_error(error);
+  return placed && command_.offset ? position_in(*text_, *command_.offset + placed->offset) : 0;
+}
+
+// Returns the columns of the query.
+StatusOr<std::vector<DataType>> Statement::infer_types() {
+  has_inferred_ = true;
+  RS_ASSIGN_OR_RETURN(query,
+                      compile_query(database_, settings_, command_.text, {.parameter_types = plan_types(types_)}));
+  types_.resize(query.parameter_types.size());
+  for (size_t i = 0; i < types_.size(); ++i)
+    if (types_[i].element == nullptr) types_[i] = wire_type_of(query.parameter_types[i]);
+  return std::move(query.columns);
+}
+
+StatusOr<std::vector<DataType>> Statement::describe() {
+  if (!described_) {
+    StatusOr<std::vector<DataType>> columns = std::vector<DataType>();
+    if (has_query(command_)) columns = infer_types();
+    if (command_.kind == Command::Kind::kExplain && columns.ok()) columns = std::vector{text_column("QUERY PLAN")};
+    if (command_.kind == Command::Kind::kSubscribe) columns = subscription_columns(database_.catalog(), command_.name);
+    if (command_.kind == Command::Kind::kShow)
+      columns = bind_show().value_or(BoundStatement{{text_column(command_.name)}}).columns;
+    RS_RETURN_IF_ERROR(columns.status());
+    described_ = *std::move(columns);
+  }
+  for (WireType& type : types_)
+    if (type.element == nullptr) type = wire_type_of(text_column(""));
+  return *described_;
+}
+
+// A query that needs a value where a parameter stands, such as a pattern, has no plan for all values.
+std::shared_ptr<QueryPlan> Statement::reusable_plan() {
+  if (std::exchange(planned_in_, settings_.version()) == settings_.version()) return plan_;
+  plan_ = nullptr;
+  if (std::ranges::any_of(types_, [](const WireType& type) { return type.element == nullptr || type.is_array; }))
+    return nullptr;
+  StatusOr<sql::DatabaseQuery> query = compile_query(database_, settings_, command_.text,
+                                                     {.parameter_types = plan_types(types_), .reads_parameters = true});
+  if (!query.ok() || !query->is_reusable || query->parameter_types.size() != types_.size() ||
+      query->job.source.is_generated())
+    return nullptr;
+  std::shared_ptr<QueryPlan> plan = QueryPlan::of(*std::move(query)).value_or(nullptr);
+  if (plan && plan->is_chain()) plan_ = std::move(plan);
+  return plan_;
+}
+
+StatusOr<BoundStatement> Statement::bind_query(const std::vector<sql::Parameter>& values) {
+  std::vector<std::string> members;
+  for (const sql::Parameter& value : values)
+    if (std::optional<std::string> json = json_of_parameter(value)) members.push_back(*std::move(json));
+  const bool reads_values =
+      command_.kind == Command::Kind::kQuery && !values.empty() && members.size() == values.size();
+  std::shared_ptr<QueryPlan> plan = reads_values                                           ? reusable_plan()
+                                    : values.empty() && planned_in_ == settings_.version() ? plan_
+                                                                                           : nullptr;
+  if (!plan) {
+    members.clear();
+    sql::DatabaseOptions options;
+    for (const sql::Parameter& value : values)
+      options.parameters[std::to_string(options.parameters.size() + 1)] = value;
+    RS_ASSIGN_OR_RETURN(query, compile_query(database_, settings_, command_.text, std::move(options)));
+    if (!query.parameter_types.empty())
+      return pgwire::sql_error(ErrorId::kQuery, "42P02",
+                               absl::StrCat("the parameter $", query.parameter_types.size(), " has no value"));
+    RS_ASSIGN_OR_RETURN(made, QueryPlan::of(std::move(query)));
+    plan = std::move(made);
+    if (values.empty() && plan->query().is_reusable) {
+      plan_ = plan;
+      planned_in_ = settings_.version();
+    }
+  }
+  if (command_.kind == Command::Kind::kExplain) {
+    std::vector<std::vector<std::string>> lines;
+    for (std::string& line : plan->explanation(database_.catalog())) lines.push_back({std::move(line)});
+    return bound_texts(&database_, {text_column("QUERY PLAN")}, std::move(lines));
+  }
+  return BoundStatement{described_.value_or(plan->query().columns),
+                        [database = &database_, settings = &settings_, plan,
+                         members = std::move(members)]() -> StatusOr<std::unique_ptr<ResultRows>> {
+                          return plan->run(database, *settings, members);
+                        }};
+}
+
+StatusOr<BoundStatement> Statement::bind_show() const {
+  if (!command_.name.empty()) {
+    RS_ASSIGN_OR_RETURN(entry, settings_.find(command_.name));
+    return bound_texts(&database_, {text_column(entry.name)}, {{entry.value}});
+  }
+  std::vector<std::vector<std::string>> all;
+  for (const auto& [key, entry] : settings_.all()) all.push_back({entry.name, entry.value});
+  return bound_texts(&database_, {text_column("name"), text_column("setting")}, std::move(all));
+}
+
+StatusOr<BoundStatement> Statement::bind(const pgwire::Bind& values) {
+  if (command_.kind == Command::Kind::kShow) return bind_show();
+  if (command_.kind == Command::Kind::kSubscribe) {
+    RS_ASSIGN_OR_RETURN(columns, describe());
+    return BoundStatement{std::move(columns),
+                          [database = &database_, view = command_.name] { return subscribe(database, view); }};
+  }
+  if (!has_query(command_)) return BoundStatement();
+  types_.resize(std::max(types_.size(), values.values.size()));
+  // If that fails, the remaining parameters are texts, and the query is compiled with their values.
+  if (!has_inferred_ && std::ranges::count(types_, nullptr, &WireType::element) > 0) infer_types().IgnoreError();
+  if (types_.size() != values.values.size())
+    return pgwire::sql_error(
+        ErrorId::kQuery, "42P02",
+        absl::StrCat("the statement has ", types_.size(), " parameters, but got ", values.values.size()));
+  std::vector<sql::Parameter> parameters;
+  for (size_t i = 0; i < types_.size(); ++i) {
+    RS_ASSIGN_OR_RETURN(parameter, read_parameter(types_[i], values.values[i], values.formats.is_binary(i)));
+    parameters.push_back(std::move(parameter));
+  }
+  return bind_query(parameters);
+}
+}  // namespace rs::serve

@@ -1,0 +1,55 @@
+// A statement of a client, which may run many times with different parameters. It belongs to one thread.
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "pgwire/messages.h"
+#include "serve/command.h"
+#include "serve/query_plan.h"
+#include "serve/types.h"
+
+namespace rs::serve {
+struct BoundStatement {
+  std::vector<DataType> columns = {};
+  std::function<StatusOr<std::unique_ptr<ResultRows>>()> run =
+      nullptr;  // It is null unless the command has its own rows.
+};
+
+// The database and the settings must outlive it, and all that it binds.
+class Statement {
+ public:
+  // `text` is the client's, in which the command stands. `types` are those of the first parameters, or zero.
+  Statement(Database* database, const Settings* settings, std::shared_ptr<const std::string> text, Command command,
+            const std::vector<uint32_t>& types = {});
+
+  const Command& command() const { return command_; }
+  // Returns the position of an error of this statement for pgwire::put_error().
+  size_t position_of(const Status& error) const;
+
+  // Finds the types of the parameters and of the columns. All later results have those columns.
+  StatusOr<std::vector<DataType>> describe();
+  const std::vector<WireType>& parameter_types() const { return types_; }
+  StatusOr<BoundStatement> bind(const pgwire::Bind& values);
+
+ private:
+  StatusOr<std::vector<DataType>> infer_types();
+  std::shared_ptr<QueryPlan> reusable_plan();
+  StatusOr<BoundStatement> bind_query(const std::vector<sql::Parameter>& values);
+  StatusOr<BoundStatement> bind_show() const;
+
+  Database& database_;
+  const Settings& settings_;
+  const std::shared_ptr<const std::string> text_;  // The statements of one message share it.
+  const Command command_;
+  std::vector<WireType> types_;
+  std::optional<std::vector<DataType>> described_;
+  bool has_inferred_ = false;
+  std::shared_ptr<QueryPlan> plan_;     // Portals share it. It may be null.
+  std::optional<uint64_t> planned_in_;  // The version of the settings for which that was decided.
+};
+
+size_t position_in(std::string_view text, size_t offset);  // It counts characters, from 1.
+}  // namespace rs::serve

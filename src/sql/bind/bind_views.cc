@@ -1,0 +1,55 @@
+// The views that a script serves, and their indexes.
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "base/rules.h"
+#include "sql/bind/binder.h"
+#include "views/definition.h"
+
+namespace rs::sql {
+void Binder::add_index(const Statement& statement) {
+  const Name& name = statement.definition.name;
+  const auto view = std::ranges::find_if(
+      definitions_, [&](const Definition& each) { return each.is_served && same_name(each.name, name.text); });
+  if (view == definitions_.end())
+    return builder_.fail(name.at, "`" + name.text + "` is neither a materialized view nor a table with changes=",
+                         "only those keep rows; write CREATE MATERIALIZED VIEW, and put the index after it");
+  std::vector<std::string> names;
+  for (const NamedColumn& column : view->table.shown()) names.push_back(column.name());
+  const auto check_spelling = [this](const Name& word) {
+    if (word.text.find_first_of(",+:") != std::string::npos)
+      builder_.fail(word.at, "a name in an index cannot have a comma, a plus or a colon", "choose another name");
+  };
+  check_spelling(statement.text);
+  std::vector<std::string> columns;
+  for (const Name& column : statement.definition.columns) {
+    const auto found =
+        std::ranges::find_if(names, [&](const std::string& each) { return same_name(each, column.text); });
+    if (found == names.end())
+      return builder_.fail(column.at, "`" + name.text + "` has no column `" + column.text + "`",
+                           "the columns are " + absl::StrJoin(names, ", "));
+    check_spelling(column);
+    columns.push_back(*found);
+  }
+  view->indexes.push_back((statement.text.text.empty() ? "" : statement.text.text + ":") + absl::StrJoin(columns, "+"));
+}
+
+void Binder::add_view_sinks() {
+  for (const Definition& view : definitions_) {
+    if (!view.is_served) continue;
+    if (const Status valid = views::check_view_name(view.name); !valid.ok()) return builder_.fail(view.at, valid);
+    Sink sink{.relation = view.table.relation,
+              .columns = result_columns(view.table, view.at),
+              .keeps_types = builder_.rules->has_column_types,
+              .has_schema = builder_.rules->has_column_types,
+              .at = view.at};
+    sink.spec.scheme = kViewScheme;
+    sink.spec.path = view.name;
+    sink.spec.json = true;
+    if (!view.indexes.empty()) sink.spec.settings["index"] = absl::StrJoin(view.indexes, ",");
+    result_.sinks.push_back(std::move(sink));
+  }
+}
+}  // namespace rs::sql

@@ -1,0 +1,23 @@
+// What the binder has taken from a database, and what it has learned about the parameters.
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sql/algebra/relation.h"
+#include "sql/database.h"
+
+namespace rs::sql {
+struct DatabaseUse {
+  const DatabaseOptions& options;
+  std::vector<DataType> parameter_types;  // Those that are not known yet are kNull.
+  std::vector<TableRead> reads = {};
+  std::map<const Source*, size_t> read_of_source = {};
+  std::map<size_t, Expr> parameter_columns = {};  // By number. See DatabaseOptions::reads_parameters.
+  std::vector<std::string> column_names = {};     // Of the result, as the query has them.
+  bool needs_values = false;                      // A parameter stands where only a constant can.
+
+  // The columns of the file of a read.
+  DataType columns_of_file(size_t read) const;
+};
+}  // namespace rs::sql

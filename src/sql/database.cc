@@ -1,0 +1,131 @@
+#include "sql/database.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "plan/syntax/pipeline_tree.h"
+#include "rows/expr/caret.h"
+#include "sql/bind/binder.h"
+#include "sql/bind/database_use.h"
+#include "sql/bind/time_functions.h"
+#include "sql/emit/emitter.h"
+#include "sql/optimize/column_tests.h"
+#include "sql/optimize/optimize.h"
+
+namespace rs::sql {
+namespace {
+Status not_a_query() {
+  return make_error(ErrorId::kQueryDenied, "a query on views can only read the views of its job",
+                    {{"next", "write a SELECT; to add a source or a sink, change the job's script"}});
+}
+
+// The binder makes no other sources or stages. They are checked all the same, because the query is a stranger's.
+StatusOr<SourceSize> describe_files(const DatabaseUse& use, JobSpec* job) {
+  if (!job->any_sink(&SinkSpec::is_stdout) || job->sinks().size() > 1) return not_a_query();
+  for (const StageSpec& stage : job->stages)
+    if (!stage.type() || stage.type() == VerbType::kLookup) return not_a_query();
+  SourceSize size;
+  for (size_t input = 0; input < job->inputs(); ++input) {
+    SourceSpec& source = job->source_of(input);
+    if (source.is_generated()) continue;
+    size_t read = 0;
+    if (source.scheme != "file" || !absl::SimpleAtoi(source.paths.at(0).text, &read) || read >= use.reads.size())
+      return not_a_query();
+    const DataType columns = use.columns_of_file(read);
+    SourceTable table{
+        .format = TableFormat::kJson, .files = std::vector<RecordLayout>(1), .schema = schema_text(columns)};
+    for (const DataType& column : columns.children) table.names.push_back(column.name);
+    source.table = std::move(table);
+    size.rows = std::max<uint64_t>(use.options.tables->at(use.reads[read].table).rows, 1);
+  }
+  return size;
+}
+
+bool keeps_no_state(const Relation& relation) {
+  using enum Relation::Kind;
+  return relation.kind == kScan ||
+         ((relation.kind == kFilter || relation.kind == kProject) && keeps_no_state(*relation.input()));
+}
+
+// A limit on the rows of one table is left to the caller, who can then stop reading early.
+RelationPtr without_last_limit(const RelationPtr& relation, PlanBuilder* builder, DatabaseQuery* query) {
+  if (relation->kind == Relation::Kind::kProject)
+    return builder->with_inputs(*relation, {without_last_limit(relation->input(), builder, query)});
+  if (relation->kind != Relation::Kind::kLimit || !keeps_no_state(*relation->input())) return relation;
+  query->offset = relation->offset;
+  query->limit = relation->limit;
+  return relation->input();
+}
+
+StatusOr<DatabaseQuery> compile_on_database(const std::shared_ptr<const QueryScript>& source,
+                                            const DatabaseOptions& options) {
+  RS_ASSIGN_OR_RETURN(script, parse_script(source->text, options.parameters, true));
+  const auto is_query = [](const Statement& each) { return each.kind == Statement::Kind::kQuery && !each.explains; };
+  const auto is_given = [&](const Statement& each) { return each.at >= source->hidden_bytes; };
+  if (std::ranges::count_if(script.statements, is_given) != 1 || !is_query(script.statements.back()))
+    return not_a_query();
+  PlanBuilder builder;
+  builder.has_join_types = builder.accumulates_values = true;
+  builder.random_seed = options.start.seed;
+  builder.now_micros = options.start.micros;
+  if (!options.time_zone.empty()) set_time_zone({options.time_zone}, &builder);
+  DatabaseUse use{options, options.parameter_types};
+  use.parameter_types.resize(std::max(use.parameter_types.size(), script.parameters), types::kNull);
+  const InspectSource inspect = [&use](JobSpec* job) { return describe_files(use, job); };
+  const RunQuery no_pivot = [](const Sink&) {
+    return make_error(ErrorId::kQuery, "on views, PIVOT cannot find its columns",
+                      {{"next", "list them: ON a IN ('x', 'y')"}});
+  };
+  Binder binder(source->text, script, {.inspect = inspect, .database = &use}, nullptr, no_pivot, &builder);
+  BoundScript bound = binder.bind(true);
+  RS_RETURN_IF_ERROR(builder.error());
+  if (options.reads_parameters && (use.needs_values || !bound.sinks.at(0).relation->outer.empty()))
+    return make_error(ErrorId::kQuery, "a parameter stands where the rows of the table do not reach");
+  DatabaseQuery query;
+  std::vector<RelationPtr> roots = {without_last_limit(bound.sinks.at(0).relation, &builder, &query)};
+  optimize(&roots, &builder);
+  RS_RETURN_IF_ERROR(builder.error());
+  binder.take_optimized(roots, &bound);
+  find_column_tests(roots[0], &use);
+  bound.sinks[0].spec.json = true;
+  bound.sinks[0].spec.options["types"] = "";  // The sink then keeps NaN and the infinities.
+  Emitter emitter(bound, "sql_", Emitter::StandardOutput::kRows, source, kCurrentRevision, &builder);
+  const Pipeline stages = emitter.job();
+  RS_RETURN_IF_ERROR(builder.error());
+  RS_RETURN_IF_ERROR(emitter.planner_error());
+  RS_ASSIGN_OR_RETURN(job, job_of(stages.tree()));
+  RS_RETURN_IF_ERROR(describe_files(use, &job).status());
+  query.job = std::move(job);
+  for (const auto& [name, id] : bound.sinks[0].columns)
+    query.columns.push_back(stored_type(builder.column(id).type).named(use.column_names.at(query.columns.size())));
+  query.reads = std::move(use.reads);
+  query.parameter_types = std::move(use.parameter_types);
+  query.is_reusable = !builder.uses_start && (script.parameters == 0 || !use.needs_values);
+  query.explanation = emitter.explanation();
+  return query;
+}
+}  // namespace
+
+StatusOr<DatabaseQuery> compile_database_query(std::string_view text, const DatabaseOptions& options) {
+  RS_CHECK(options.tables != nullptr, "a database has tables");
+  if (text.size() > kMaxScriptBytes)
+    return make_error(ErrorId::kQuery, absl::StrCat("the statement is longer than ", kMaxScriptBytes, " bytes"),
+                      {{"next", "pass long lists of values as an array in a parameter"}, {kStateDetail, "54000"}});
+  const auto hidden = static_cast<uint32_t>(options.definitions.size());
+  const auto source =
+      std::make_shared<const QueryScript>(QueryScript{std::string(options.definitions).append(text), "", hidden});
+  StatusOr<DatabaseQuery> query = compile_on_database(source, options);
+  const std::optional<rows::PlacedError> placed = rows::placed_error(query.status());
+  if (!placed) return query;
+  ErrorDetails details = {{"next", placed->next}};
+  for (const auto& detail : report_of(query.status()).details)
+    if (detail.first == kStateDetail) details.push_back(detail);
+  const ErrorId id = placed->id == ErrorId::kExpression ? ErrorId::kQuery : placed->id;
+  return rows::with_offset(make_error(id, placed->message, details), std::max<size_t>(placed->offset, hidden) - hidden);
+}
+}  // namespace rs::sql

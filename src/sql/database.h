@@ -1,0 +1,75 @@
+// Compiles one query on a database, which is the views of a running job. Such a query can read nothing else. Pure.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "base/status.h"
+#include "plan/job.h"
+#include "plan/query.h"
+#include "sql/parameter.h"
+
+namespace rs::sql {
+// Its rows are JSON objects.
+struct StoredTable {
+  std::string schema, name;
+  std::vector<DataType> columns;
+  uint64_t rows = 0;  // An estimate.
+};
+
+struct DatabaseOptions {
+  const std::vector<StoredTable>* tables = nullptr;  // A name without a schema is searched in public and pg_catalog.
+  std::string_view definitions = {};                 // Statements that create macros and views. The query may use them.
+  // A name that is no column, such as current_user, has its value from here.
+  std::vector<std::pair<std::string, std::string>> constants = {};
+  std::string time_zone = {};
+  QueryStart start = {};
+  Parameters parameters = {};
+  // The types of $1, $2 and so on, for parameters without a value. A missing one, or kNull, follows from the query.
+  std::vector<DataType> parameter_types = {};
+  // Each row of the query's table has the value of $n as its member parameter_member(n), so that one job serves all
+  // values. Otherwise a parameter without a value counts as null, and the result only describes the query.
+  bool reads_parameters = false;
+};
+std::string parameter_member(size_t number);
+
+// A condition that all rows meet which the query uses of one table.
+struct ColumnTest {
+  enum class Kind : uint8_t { kOneOf, kAtLeast, kAtMost };
+  struct Operand {
+    std::string constant = {};  // As put_typed() writes it.
+    size_t parameter = 0;       // If it is not zero, the value is that of this parameter.
+  };
+  size_t column = 0;
+  Kind kind = Kind::kOneOf;
+  std::vector<Operand> operands = {};  // Only kOneOf has several.
+};
+
+struct TableRead {
+  size_t table = 0;  // Its place in DatabaseOptions::tables.
+  std::vector<ColumnTest> tests = {};
+};
+
+struct DatabaseQuery {
+  // It writes JSON objects to standard output, with one member for each column. Each source is range: or a file whose
+  // name is a place in `reads`.
+  JobSpec job;
+  std::vector<TableRead> reads = {};
+  std::vector<DataType> columns = {};  // Their names may repeat.
+  std::vector<DataType> parameter_types = {};
+  // The caller skips `offset` rows of the job's result, and keeps `limit`.
+  uint64_t offset = 0;
+  std::optional<uint64_t> limit = {};
+  bool is_reusable = true;  // It depends neither on DatabaseOptions::start nor on a parameter that it cannot read.
+  std::string explanation = {};
+};
+
+// An error in the text has its offset there (rows/expr/caret.h).
+StatusOr<DatabaseQuery> compile_database_query(std::string_view text, const DatabaseOptions& options);
+}  // namespace rs::sql

@@ -1,0 +1,8 @@
+// Finds the conditions of a query on a database by which a key or an index can select its rows.
+#pragma once
+#include "sql/bind/database_use.h"
+
+namespace rs::sql {
+// Fills in the tests of use->reads. The plan keeps its conditions, so a test may let more rows through than those.
+void find_column_tests(const RelationPtr& root, DatabaseUse* use);
+}  // namespace rs::sql

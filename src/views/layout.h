@@ -1,0 +1,72 @@
+// The keys and values in the file of a job's views (docs/internals/formats/views.md). Pure.
+#pragma once
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "format/data_type.h"
+#include "rows/value/value.h"
+
+namespace rs::views {
+constexpr std::string_view kHeaderKey = "H", kDefinitionsKey = "D";
+constexpr char kRowMark = 'R', kChangeMark = 'C';
+constexpr size_t kKeyColumns = 3;  // Further columns of a key or an index do not affect the order of its entries.
+constexpr size_t kRowHashBytes = 16;
+constexpr uint64_t kKeptChangeBytes = uint64_t{64} << 20;
+
+struct Header {
+  uint64_t identity = 0;  // It differs between jobs, and between the fresh starts of one.
+  uint64_t epoch = 0;     // The last one that has changed anything.
+  int64_t time_ns = 0;    // Of that epoch.
+  bool is_filled = false;
+  uint64_t changes_after = 0;      // The file has the changes of all epochs after this one.
+  std::vector<int64_t> rows = {};  // For each view.
+};
+template <class Fields>
+void fields_of(Header& header, Fields& f) {
+  f(header.identity, header.epoch, header.time_ns, header.is_filled, header.changes_after, header.rows);
+}
+
+// The keys of the rows of a view begin with this. For `index` > 0, those of its index with that number from 1 do.
+std::string table_prefix(size_t view, size_t index);
+
+// Appends the part of a key that stands for one value. It has at most 130 bytes, and is no prefix of another part.
+// Equal values have equal parts, but so may different ones. If orders_keys(), a lower value never has a higher part.
+void put_key_part(const DataType& column, const rows::Value& value, std::string* key);
+// True if all values of the column that equal this one in SQL have its key part.
+bool finds_equal_values(const DataType& column, const rows::Value& value);
+bool orders_keys(const DataType& column);
+void put_row_hash(std::string_view row, std::string* key);
+
+// A row is a JSON object, which may occur several times.
+struct CountedRow {
+  int64_t count = 0;
+  std::string_view row;
+};
+void put_counted_row(const CountedRow& counted, std::string* out);
+CountedRow read_counted_row(std::string_view value);
+
+// The changes of an epoch to one view are stored in pieces, which are numbered within the epoch.
+struct ChangePlace {
+  uint64_t epoch = 0;
+  uint32_t piece = 0;
+  auto operator<=>(const ChangePlace&) const = default;
+};
+std::string change_key(const ChangePlace& place, size_t view);
+struct ChangeKey {
+  ChangePlace place;
+  size_t view = 0;
+};
+std::optional<ChangeKey> read_change_key(std::string_view key);  // It is empty for a key of another kind.
+
+// The number of copies of a row has changed. Within an epoch, a row may change several times, and be below zero.
+struct Change {
+  int64_t before = 0, after = 0;
+  std::string_view row;
+};
+void put_change(const Change& change, std::string* piece);
+bool take_change(std::string_view* piece, Change* change);  // Returns false at the end of the piece.
+}  // namespace rs::views

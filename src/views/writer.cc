@@ -1,0 +1,205 @@
+#include "views/writer.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/error.h"
+#include "base/fields.h"
+#include "base/variants.h"
+
+namespace rs::views {
+namespace {
+constexpr size_t kChangePieceBytes = 64u << 10, kSnapshotStepBytes = 1u << 20;
+// LMDB holds the pages of an open transaction in memory. While nobody can read the rows, it need not be an epoch.
+constexpr uint64_t kUnsavedBytes = 16u << 20;
+
+Status file_failure(const Status& cause) {
+  if (cause.ok()) return cause;
+  return make_error(ErrorId::kViewFile, absl::StrCat("could not write the file of the views: ", cause.message()),
+                    {{"next", "free some space there, and start the job again"}});
+}
+
+Status malformed_update() { return make_error(ErrorId::kStateDamaged, "a change of the views is malformed"); }
+
+template <class Int>
+bool take_number(std::string_view* line, Int* number) {
+  const auto [end, error] = std::from_chars(line->data(), line->data() + line->size(), *number);
+  line->remove_prefix(static_cast<size_t>(end - line->data()));
+  if (error != std::errc() || !line->starts_with(' ')) return false;
+  line->remove_prefix(1);
+  return true;
+}
+}  // namespace
+
+void put_update(const Update& update, std::string* out) {
+  put_varint(out, update.identity);
+  put_varint(out, update.epoch);
+  put_fixed(out, update.time_ns);
+  out->push_back(static_cast<char>((update.is_filled ? 1 : 0) | (update.is_snapshot ? 2 : 0)));
+  out->append(update.lines);
+}
+
+StatusOr<Update> read_update(std::string_view bytes) {
+  ByteReader in(bytes);
+  Update update{.identity = in.varint(), .epoch = in.varint(), .time_ns = in.fixed<int64_t>()};
+  const auto flags = in.fixed<uint8_t>();
+  update.is_filled = (flags & 1) != 0;
+  update.is_snapshot = (flags & 2) != 0;
+  update.lines = in.raw(in.remaining());
+  if (!in.ok() || flags > 3) return malformed_update();
+  return update;
+}
+
+Writer::Writer(const std::vector<Definition>& views, std::unique_ptr<io::SortedFile> file)
+    : file_(std::move(file)), definitions_(write_fields(views)) {
+  for (const Definition& definition : views) {
+    View& view = views_.emplace_back(definition, columns_of(definition).value());
+    view.orders = {definition.order()};
+    for (const Index& index : definition.indexes) view.orders.push_back(index.columns);
+    for (std::vector<uint32_t>& order : view.orders) order.resize(std::min(order.size(), kKeyColumns));
+    for (const DataType& column : view.columns) view.readers.emplace_back(JsonPath{{column.name}});
+  }
+  header_.rows.resize(views.size());
+}
+
+void Writer::put_key(size_t view, size_t index, std::string_view row, std::string* key) {
+  View& of = views_[view];
+  *key = table_prefix(view, index);
+  for (const uint32_t column : of.orders[index]) {
+    rows::Value value;
+    of.readers[column].member(rows::Value::of_json(row), &arena_, &value);
+    put_key_part(of.columns[column], value, key);
+  }
+  put_row_hash(row, key);
+}
+
+Status Writer::read_lines(std::string_view lines) {
+  pending_.clear();
+  arena_.clear();
+  while (!lines.empty()) {
+    const size_t end = lines.find('\n');
+    Pending change{.row = lines.substr(0, end)};
+    if (end == lines.npos || !take_number(&change.row, &change.view) || change.view >= views_.size() ||
+        !take_number(&change.row, &change.weight))
+      return malformed_update();
+    lines.remove_prefix(end + 1);
+    put_key(change.view, 0, change.row, &key_);
+    change.key = arena_.copy(key_);
+    pending_.push_back(change);
+  }
+  return Ok();
+}
+
+// In the order of their keys, the changes of a row are adjacent, and so are those that fall into one page of the file.
+Status Writer::apply(const Update& update) {
+  if (update.epoch != header_.epoch || update.is_snapshot) {
+    keeps_changes_ = header_.is_filled && !update.is_snapshot;
+    pieces_ = 0;
+  }
+  header_.identity = update.identity;
+  header_.epoch = update.epoch;
+  header_.time_ns = update.time_ns;
+  header_.is_filled |= update.is_filled;
+  if (!keeps_changes_) header_.changes_after = update.epoch;
+  has_changed_ = true;
+  RS_RETURN_IF_ERROR(read_lines(update.lines));
+  if (!update.is_snapshot) std::ranges::sort(pending_, {}, &Pending::key);
+  for (auto next = pending_.begin(); next != pending_.end();) {
+    Pending sum = *next;
+    while (++next != pending_.end() && next->key == sum.key) sum.weight += next->weight;
+    if (sum.weight != 0) change_row(sum);
+  }
+  store_piece();
+  unsaved_bytes_ += update.lines.size();
+  if (!is_published_ && broken(Variant::kViewsShownInRecovery)) return show();
+  if (unsaved_bytes_ >= kUnsavedBytes && (!is_published_ || !header_.is_filled)) return commit();
+  return file_failure(file_->status());
+}
+
+void Writer::change_row(const Pending& change) {
+  const std::optional<std::string_view> stored = file_->get(change.key);
+  const int64_t before = stored ? read_counted_row(*stored).count : 0, after = before + change.weight;
+  value_.clear();
+  put_counted_row({after, change.row}, &value_);
+  after == 0 ? file_->erase(change.key) : file_->put(change.key, value_);
+  for (size_t index = 1; index < views_[change.view].orders.size() && (before == 0 || after == 0); ++index) {
+    put_key(change.view, index, change.row, &key_);
+    after == 0 ? file_->erase(key_) : file_->put(key_, change.key);
+  }
+  header_.rows[change.view] += change.weight;
+  negative_rows_ += (after < 0 ? 1 : 0) - (before < 0 ? 1 : 0);
+  if (after < 0) negative_example_ = views_[change.view].definition.name;
+  if (!keeps_changes_) return;
+  if (change.view != piece_view_ || piece_.size() >= kChangePieceBytes) store_piece();
+  piece_view_ = change.view;
+  put_change({before, after, change.row}, &piece_);
+}
+
+void Writer::store_piece() {
+  if (!piece_.empty() && keeps_changes_) {
+    file_->put(change_key({header_.epoch, pieces_++}, piece_view_), piece_);
+    change_bytes_ += piece_.size();
+    drop_old_changes();
+  }
+  piece_.clear();
+}
+
+// An epoch that has lost one piece is of no use, so the others of its pieces follow when they are the oldest.
+void Writer::drop_old_changes() {
+  while (change_bytes_ > kKeptChangeBytes && file_->status().ok()) {
+    std::string oldest;
+    file_->scan({&kChangeMark, 1}, [&](std::string_view key, std::string_view piece) {
+      oldest = key;
+      change_bytes_ -= piece.size();
+      return false;
+    });
+    if (oldest.empty()) return;
+    header_.changes_after = std::max(header_.changes_after, read_change_key(oldest).value().place.epoch);
+    keeps_changes_ &= header_.changes_after < header_.epoch;
+    file_->erase(oldest);
+  }
+}
+
+Status Writer::check_counts() const {
+  if (negative_rows_ == 0) return Ok();
+  return make_error(ErrorId::kNegativeCount,
+                    "a row was deleted from the view " + negative_example_ + ", which does not have it",
+                    {{"next", "the source must insert each row before it deletes it, with the same values"}});
+}
+
+Status Writer::commit() {
+  unsaved_bytes_ = 0;
+  if (!definitions_.empty()) file_->put(kDefinitionsKey, std::exchange(definitions_, {}));
+  file_->put(kHeaderKey, write_fields(header_));
+  return file_failure(file_->commit());
+}
+
+Status Writer::show() {
+  if (std::exchange(has_changed_, false)) RS_RETURN_IF_ERROR(commit());
+  return std::exchange(is_published_, true) ? Ok() : file_failure(file_->publish());
+}
+
+// The entries of a view's indexes follow its rows, and are skipped.
+StatusOr<bool> Writer::snapshot_step(const std::function<void(const Update&)>& take) {
+  std::string lines, next;
+  for (size_t view = 0; view < views_.size() && next.empty(); ++view) {
+    const std::string prefix = table_prefix(view, 0), number = absl::StrCat(view, " ");
+    file_->scan(std::max(prefix, snapshot_from_), [&](std::string_view key, std::string_view value) {
+      if (!key.starts_with(prefix)) return false;
+      if (lines.size() >= kSnapshotStepBytes) next = key;
+      const CountedRow counted = read_counted_row(value);
+      if (next.empty())
+        lines.append(number).append(std::to_string(counted.count)).append(" ").append(counted.row).push_back('\n');
+      return next.empty();
+    });
+  }
+  RS_RETURN_IF_ERROR(file_failure(file_->status()));
+  take({header_.identity, header_.epoch, header_.time_ns, header_.is_filled, true, lines});
+  snapshot_from_ = std::move(next);
+  return snapshot_from_.empty();
+}
+}  // namespace rs::views
