@@ -218,6 +218,8 @@ int Commands::plan() {
   const std::unique_ptr<ResultDisplay> display = take_display();
   auto plan = backend_.plan(invocation_.run);
   if (!plan.ok()) return fail(plan.status());
+  if (!invocation_.run.state && invocation_.run.job.sink.is_view())
+    plan->delivery = "exactly once, while this process runs";
   for (const StageSpec& stage : display ? display->final_stages() : std::vector<StageSpec>())
     plan->stages.push_back(
         {.text = stage.text, .kind = "verb, applied by the table on this terminal", .chained = true});
@@ -347,6 +349,8 @@ int Commands::run() {
       if (!url.empty()) console_.err(note_line("serving views at " + url, invocation_.json));
       return Ok();
     };
+  } else if (invocation_.run.state && invocation_.run.fresh) {
+    watching.serve = [this] { return serve::remove_views_of_state(*invocation_.run.state), Ok(); };
   }
   QueryAnalysis analysis;
   if (invocation_.compiled.analyzes) analysis.attach(invocation_.run.job, &watching);

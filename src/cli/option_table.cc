@@ -66,7 +66,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--format", kValue, &Typed::format, "run", "submit", 0, "table, csv, tsv, json or markdown"},
     {"--bind", kValue, &Typed::bindings_file, "sql", "", 0, "a file"},
     {"--job", kValue, &Typed::job, "sql", "", 0, "the name of a job"},
-    {"--serve", kFlag, &Typed::serve, "", "submit,update"},
+    {"--serve", kFlag, &Typed::serve, "", "submit"},
     {"--connect", kFlag, &Typed::connect, "check", ""},
     {"--classic", kFlag, &Typed::classic, "", "submit"},
     {"--detach", kFlag, &Typed::detach, "dev", "submit"},

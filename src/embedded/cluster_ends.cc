@@ -8,6 +8,7 @@
 #include "base/time.h"
 #include "connectors/stream/shipper.h"
 #include "embedded/cluster_queue.h"
+#include "embedded/run_snapshot.h"
 #include "engine/time/time_paths.h"
 #include "io/real/host.h"
 #include "io/real/real.h"
@@ -84,7 +85,8 @@ Status ClusterEnds::resolve_sources(StateJob* record) {
       record->input(input).config = std::move(found.input.config);
     }
     if (source.connector().location != Location::kCluster) continue;
-    const auto resolve = [&source](Resolver* resolver) { return source.connector().resolve(source, resolver); };
+    const SourceSpec asked = source_to_resolve(options_.snapshot ? &options_.snapshot->job : nullptr, source);
+    const auto resolve = [&asked](Resolver* resolver) { return asked.connector().resolve(asked, resolver); };
     RS_ASSIGN_OR_RETURN(resolved, wait_for(resolve, kNever));
     record->input(input).files = std::move(resolved.files);
     record->input(input).config = std::move(resolved.config);

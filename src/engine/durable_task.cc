@@ -33,7 +33,7 @@ bool ends_before_its_job(const Graph& graph, const TaskSpec& task) {
 }  // namespace
 
 std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch,
-                                                 const KeyFilters* filters) {
+                                                 const KeyFilters* filters, uint64_t job_id) {
   RS_CHECK(spec.fold != nullptr, "the task has a built-in operator");
   const bool tracks_oldest_time = std::ranges::any_of(
       spec.outputs, [](const OutputSpec& output) { return output.awaits_open_windows || output.carries_partitions; });
@@ -41,6 +41,7 @@ std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* ch
                           tracks_oldest_time};
   if (filters != nullptr) context.key_filters = {filters->of(spec.in.front()), filters->of(spec.in.back())};
   context.number = spec.number;
+  context.job_id = job_id;
   return spec.fold->make_stateful(context);
 }
 
@@ -56,7 +57,7 @@ DurableTask::DurableTask(const Graph& graph, TaskId id, Incarnation self, const 
 }
 
 std::unique_ptr<StatefulOperator> DurableTask::make_work() {
-  if (spec().fold) return make_fold_work(spec(), &chain_, world_.scratch, world_.key_filters);
+  if (spec().fold) return make_fold_work(spec(), &chain_, world_.scratch, world_.key_filters, graph_.job_id);
   if (is_clock_task(spec())) return std::make_unique<ClockWork>(&chain_);
   if (has_whole_input(spec())) return make_whole_input_work(spec(), &chain_, world_, graph_.program_limits);
   ProgramPolicy policy = program_policy(graph_, id_, world_, &router_, &inbox_);

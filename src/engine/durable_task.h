@@ -16,7 +16,7 @@
 namespace rs {
 // The operator of a task that has a `fold`.
 std::unique_ptr<StatefulOperator> make_fold_work(const TaskSpec& spec, Chain* chain, Scratch* scratch,
-                                                 const KeyFilters* filters = nullptr);
+                                                 const KeyFilters* filters = nullptr, uint64_t job_id = 0);
 
 class DurableTask : public Task, ChunkSink {
  public:

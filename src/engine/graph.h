@@ -214,7 +214,7 @@ struct JoinedInput {
 };
 
 struct Graph {
-  uint64_t job_id = 0;  // names temporary files; a state keeps it
+  uint64_t job_id = 0;  // It names temporary files, and identifies the history of views. A state keeps it.
   std::vector<TaskSpec> tasks;
   std::vector<ChannelSpec> channels;
   std::vector<TaskId> sources;  // the first one is the pacer (E1)

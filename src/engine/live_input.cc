@@ -36,6 +36,7 @@ LiveInput::Piece LiveInput::pace(const Offer& offer, int64_t now_ns, int64_t wak
 
 StatusOr<LiveInput::Piece> LiveInput::next(int64_t now_ns, Demand demand) {
   demand.lines = allowed(now_ns);
+  if (source_.is_within_batch()) demand.lines = UINT64_MAX;  // The rate makes up for it after the batch (R7).
   if (demand.lines == 0) {
     limit_ = IntakeLimit::kRate;
     const double due_ns = static_cast<double>(taken_ + 1) / rate_ * 1e9;

@@ -67,6 +67,7 @@ struct StatefulContext {
   std::array<KeyFilter*, 2> key_filters =
       {};               // Of the left and the right input of a join, if the job has such filters.
   uint32_t number = 0;  // The task's place in its group.
+  uint64_t job_id = 0;  // See Graph.
 };
 
 // How an operator or its combiner uses its lines. From this, a columnar source learns what it need not read.

@@ -57,7 +57,7 @@ class Backend final : Client {
   Status serve(bool is_session) {
     RS_ASSIGN_OR_RETURN(database,
                         Database::open(start_.database, {file_.get(), clock_.get(), random_.get(), directory_.get(),
-                                                         start_.temp_directory, io::interrupts_so_far}));
+                                                         start_.temp_directory, io::caught_interrupts}));
     Settings settings;
     RS_RETURN_IF_ERROR(settings.take_startup(start_.settings));
     Session session(database.get(), this, settings);

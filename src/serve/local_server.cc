@@ -46,6 +46,8 @@ std::unique_ptr<io::SortedFileReader> read_views_of_state(const std::string& sta
   return io::read_lmdb(state + kViewsDirectory + kRowsDirectory);
 }
 
+void remove_views_of_state(const std::string& state) { io::remove_lmdb_directory(state + kViewsDirectory); }
+
 // Without a state, the guardian removes the views when this process ends.
 Status LocalServer::open() {
   const std::string temp_directory = run_.temp_folder.empty() ? "/tmp" : run_.temp_folder;

@@ -12,6 +12,8 @@
 namespace rs::serve {
 // Returns null unless the job of this state has served views.
 std::unique_ptr<io::SortedFileReader> read_views_of_state(const std::string& state, io::Directory* directory);
+// For a job that takes over a state, and serves nothing. REQUIRES: it has the state's lock.
+void remove_views_of_state(const std::string& state);
 
 class LocalServer {
  public:

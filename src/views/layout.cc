@@ -95,7 +95,9 @@ bool finds_equal_values(const DataType& column, const rows::Value& value) {
   if (has_numeric_keys(column)) return !as_type_of(column, value).value_or(rows::Value()).is_null();
   if (column.kind == kText || column.kind == kUuid) return value.type == rows::Type::kText;
   const rows::Value meant = rows::recognize(value);
-  return column.kind == kAny &&
+  // A column without a type may hold booleans, which equal such values as 'true' and 1.
+  return column.kind == kAny && !rows::as_boolean(value) &&
+         !(meant.type == rows::Type::kInteger && (meant.integer == 0 || meant.integer == 1)) &&
          (meant.type == rows::Type::kText || (meant.type == rows::Type::kInteger && !rows::likely_unix_time(meant)));
 }
 

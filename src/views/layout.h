@@ -19,6 +19,7 @@ constexpr uint64_t kKeptChangeBytes = uint64_t{64} << 20;
 
 struct Header {
   uint64_t identity = 0;  // It differs between jobs, and between the fresh starts of one.
+  uint64_t job_id = 0;    // Graph::job_id. It changes when a snapshot is restored, and the identity then changes too.
   uint64_t epoch = 0;     // The last one that has changed anything.
   int64_t time_ns = 0;    // Of that epoch.
   bool is_filled = false;
@@ -27,7 +28,7 @@ struct Header {
 };
 template <class Fields>
 void fields_of(Header& header, Fields& f) {
-  f(header.identity, header.epoch, header.time_ns, header.is_filled, header.changes_after, header.rows);
+  f(header.identity, header.job_id, header.epoch, header.time_ns, header.is_filled, header.changes_after, header.rows);
 }
 
 // The keys of the rows of a view begin with this. For `index` > 0, those of its index with that number from 1 do.

@@ -37,6 +37,7 @@ bool take_number(std::string_view* line, Int* number) {
 
 void put_update(const Update& update, std::string* out) {
   put_varint(out, update.identity);
+  put_varint(out, update.job_id);
   put_varint(out, update.epoch);
   put_fixed(out, update.time_ns);
   out->push_back(static_cast<char>((update.is_filled ? 1 : 0) | (update.is_snapshot ? 2 : 0)));
@@ -45,7 +46,7 @@ void put_update(const Update& update, std::string* out) {
 
 StatusOr<Update> read_update(std::string_view bytes) {
   ByteReader in(bytes);
-  Update update{.identity = in.varint(), .epoch = in.varint(), .time_ns = in.fixed<int64_t>()};
+  Update update{.identity = in.varint(), .job_id = in.varint(), .epoch = in.varint(), .time_ns = in.fixed<int64_t>()};
   const auto flags = in.fixed<uint8_t>();
   update.is_filled = (flags & 1) != 0;
   update.is_snapshot = (flags & 2) != 0;
@@ -89,6 +90,8 @@ Status Writer::read_lines(std::string_view lines) {
     lines.remove_prefix(end + 1);
     put_key(change.view, 0, change.row, &key_);
     change.key = arena_.copy(key_);
+    for (const char byte : change.key.substr(0, sizeof change.head))
+      change.head = change.head << 8 | static_cast<uint8_t>(byte);
     pending_.push_back(change);
   }
   return Ok();
@@ -101,13 +104,17 @@ Status Writer::apply(const Update& update) {
     pieces_ = 0;
   }
   header_.identity = update.identity;
+  header_.job_id = update.job_id;
   header_.epoch = update.epoch;
   header_.time_ns = update.time_ns;
   header_.is_filled |= update.is_filled;
   if (!keeps_changes_) header_.changes_after = update.epoch;
   has_changed_ = true;
   RS_RETURN_IF_ERROR(read_lines(update.lines));
-  if (!update.is_snapshot) std::ranges::sort(pending_, {}, &Pending::key);
+  const auto precedes = [](const Pending& a, const Pending& b) {
+    return a.head != b.head ? a.head < b.head : a.key < b.key;
+  };
+  if (!update.is_snapshot) std::ranges::sort(pending_, precedes);
   for (auto next = pending_.begin(); next != pending_.end();) {
     Pending sum = *next;
     while (++next != pending_.end() && next->key == sum.key) sum.weight += next->weight;
@@ -198,7 +205,7 @@ StatusOr<bool> Writer::snapshot_step(const std::function<void(const Update&)>& t
     });
   }
   RS_RETURN_IF_ERROR(file_failure(file_->status()));
-  take({header_.identity, header_.epoch, header_.time_ns, header_.is_filled, true, lines});
+  take({header_.identity, header_.job_id, header_.epoch, header_.time_ns, header_.is_filled, true, lines});
   snapshot_from_ = std::move(next);
   return snapshot_from_.empty();
 }

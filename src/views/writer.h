@@ -16,7 +16,7 @@
 namespace rs::views {
 // Rows of one epoch, or of a snapshot. It is what the task logs.
 struct Update {
-  uint64_t identity = 0, epoch = 0;  // See Header.
+  uint64_t identity = 0, job_id = 0, epoch = 0;  // See Header.
   int64_t time_ns = 0;
   bool is_filled = false;
   bool is_snapshot = false;     // The rows are all those up to the epoch, and not its changes.
@@ -52,6 +52,7 @@ class Writer {
     std::string_view key, row;
     uint32_t view = 0;
     int64_t weight = 0;
+    unsigned __int128 head = 0;  // The first bytes of the key, which decide most comparisons.
   };
   Status read_lines(std::string_view lines);
   void put_key(size_t view, size_t index, std::string_view row, std::string* key);

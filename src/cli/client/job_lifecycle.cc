@@ -168,6 +168,7 @@ class LifecycleCommand {
     RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_, client_, &command_));
     RS_ASSIGN_OR_RETURN(body, option_fields(command_));
     RS_ASSIGN_OR_RETURN(before, find_changeable_job());
+    if (definition.query) definition.query->serves_views = serves_script(before);
     RS_ASSIGN_OR_RETURN(compiled, definition.query
                                       ? compile_for_cluster(*definition.query, before, true, console_, client_)
                                       : sql::CompiledQuery());
@@ -265,7 +266,7 @@ class LifecycleCommand {
     for (const std::string& word : command_.words) {
       RS_ASSIGN_OR_RETURN(job, change("DELETE", word, "", ""));
       if (has(job, "name")) forget_named_queries(text_in(job, "name"), client_);
-      const bool keeps_output = !text_in(job, "output").starts_with(".jobs/");
+      const bool keeps_output = !text_in(job, "output").starts_with(".jobs/") && text_in(job, "sink") != "view";
       report(job,
              "removed " + job_label(job) + (keeps_output ? "; its output remains in " + output_text(job) : "") + "\n");
     }

@@ -301,6 +301,8 @@ std::string tasks_table(const Json& answer) {
 std::string job_end_line(const Json& job, bool classic) {
   std::string state = text_in(job, "state");
   for (char& c : state) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+  if (state == "canceled" && text_in(job, "sink") == "view")
+    return job_label(job) + " canceled after " + time_of(job) + "; its views return with rainstorm resume\n";
   if (state == "canceled")  // its tasks may have written more than they had reported
     return job_label(job) + " canceled after " + time_of(job) + "; its output so far is in " + output_text(job) + "\n";
   const double seconds = std::max(0.0, real_in(job, "seconds"));

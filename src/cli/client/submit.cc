@@ -187,6 +187,7 @@ class Submission {
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     const StatusOr<Json> named = command_.name.empty() || command_.fresh ? Json() : ask_job(command_.name, client_);
     if (error_id(named.status()) != ErrorId::kNoJob) RS_RETURN_IF_ERROR(named.status());
+    query.serves_views |= named.ok() && serves_script(*named);
     RS_ASSIGN_OR_RETURN(compiled, compile_for_cluster(query, named.value_or(Json()), command_.plan, console_, client_));
     compiled_ = std::move(compiled);
     return Ok();
@@ -340,7 +341,8 @@ class Submission {
     };
     for (const Json& job : list_in(listed, "jobs")) {
       const StatusOr<JobSpec> other = parse_job(text_in(job, "text"));
-      if (!has_ended(job) && other.ok() && !job_.sink.is_stdout() && ends_of(*other) == ends_of(job_))
+      if (!has_ended(job) && other.ok() && !job_.sink.is_stdout() && !job_.sink.is_view() &&
+          ends_of(*other) == ends_of(job_))
         return snapshot_refused(text_in(job, "job") + " runs with the same source and the same output",
                                 "stop it first, or give this job a new output");
     }

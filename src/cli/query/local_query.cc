@@ -90,6 +90,10 @@ Status take_query(const Query& query, const CommandOptions& options, const Conso
   RS_ASSIGN_OR_RETURN(style, style_of_command(query, options, console));
   to->style = style;
   if (!options.job.empty()) return take_job_query(query, options, to);
+  Query served = query;
+  served.serves_views = true;
+  if (!query.serves_views && query.is_script() && record_of_query(served, options, run, backend.directory))
+    return make_error(ErrorId::kUsage, "the job of this state serves views", {{"next", "add --listen PORT"}});
   if (const std::optional<StateJob> record = record_of_query(query, options, run, backend.directory)) {
     RS_ASSIGN_OR_RETURN(stored, definition_in(*record));
     stored.text = record->line;

@@ -65,6 +65,10 @@ Status has_another_query(const Json& job, const Query& query) {
 }
 }  // namespace
 
+bool serves_script(const Json& job) {
+  return parse_job(text_in(job, "text")).value_or(JobSpec()).any_sink(&SinkSpec::is_view);
+}
+
 StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json& job, bool may_change,
                                                  const Console& console, ApiClient* client) {
   RS_ASSIGN_OR_RETURN(known, queries_behind(job, client));

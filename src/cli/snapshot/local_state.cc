@@ -148,7 +148,7 @@ Status copy_local_state(const SnapshotOrder& order, const std::string& folder, S
   RS_ASSIGN_OR_RETURN(now, state->job());
   if (!now || encode(*now) != encode(*record) || !read_mark(folder, StateMark::kSettled, directory))
     return snapshot_refused("the job of this state did not stop between two epochs",
-                            "run it again, and then take the snapshot with --stop");
+                            "run it again, and then take the snapshot with --stop, before it has read all its input");
   const std::vector<StateSink> sinks = record->sinks();
   for (size_t i = 0; i < sinks.size(); ++i) {  // The typed paths may be relative to another directory.
     const uint32_t branch = job.sinks().at(i);

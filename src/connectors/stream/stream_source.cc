@@ -339,8 +339,9 @@ StatusOr<Offer> StreamSource::poll(const Demand& demand) {
   if (retained_from_ > 0) skip_deleted(retained_from_);
   if (partitions_) partitions_->seek(next_.offset);
   if (next_.offset >= known_end_) return Offer{.kind = extent_.end ? Offer::Kind::kEnd : Offer::Kind::kWait};
-  const std::optional<uint64_t> limit =
-      appends_ ? appends_->limit(next_.offset, std::min<uint64_t>(demand.bytes, kReadBytes), known_end_) : known_end_;
+  const bool has_rate = demand.lines != UINT64_MAX;  // A batch is read at once, so it then has only one append.
+  const uint64_t batch_bytes = has_rate ? 1 : std::min<uint64_t>(demand.bytes, kReadBytes);
+  const std::optional<uint64_t> limit = appends_ ? appends_->limit(next_.offset, batch_bytes, known_end_) : known_end_;
   if (!limit) return Offer{.kind = Offer::Kind::kWait};
   if (traits().sequential) return read_in_order(demand.lines, *limit);
   const StreamPosition begin = next_;

@@ -90,11 +90,12 @@ class LmdbTransaction {
   bool begin() {
     if (!status_.ok() || transaction_ != nullptr) return status_.ok();
     return check(mdb_txn_begin(environment_, nullptr, flags_, &transaction_)) &&
-           check(mdb_dbi_open(transaction_, nullptr, 0, &table_));
+           check(mdb_dbi_open(transaction_, nullptr, 0, &table_)) &&
+           check(mdb_cursor_open(transaction_, table_, &cursor_));
   }
   std::optional<std::string_view> get(std::string_view key) {
     MDB_val wanted = lmdb_value(key), found = {};
-    if (!begin() || !check(mdb_get(transaction_, table_, &wanted, &found))) return std::nullopt;
+    if (!begin() || !check(mdb_cursor_get(cursor_, &wanted, &found, MDB_SET))) return std::nullopt;
     return bytes_of(found);
   }
   void scan(std::string_view from, const SortedEntries::Visit& visit) {
@@ -107,21 +108,24 @@ class LmdbTransaction {
   }
   void put(std::string_view key, std::string_view value) {
     MDB_val stored_key = lmdb_value(key), stored_value = lmdb_value(value);
-    if (begin()) check(mdb_put(transaction_, table_, &stored_key, &stored_value, 0));
+    if (begin()) check(mdb_cursor_put(cursor_, &stored_key, &stored_value, 0));
   }
   void erase(std::string_view key) {
-    MDB_val stored_key = lmdb_value(key);
-    if (begin()) check(mdb_del(transaction_, table_, &stored_key, nullptr));
+    if (get(key)) check(mdb_cursor_del(cursor_, 0));
   }
   void commit() {
-    if (status_.ok() && transaction_ != nullptr) check(mdb_txn_commit(std::exchange(transaction_, nullptr)));
+    if (status_.ok() && transaction_ != nullptr) check(mdb_txn_commit(release()));
   }
   void abort() {
-    if (transaction_ != nullptr) mdb_txn_abort(std::exchange(transaction_, nullptr));
+    if (transaction_ != nullptr) mdb_txn_abort(release());
   }
   const Status& status() const { return status_; }
 
  private:
+  MDB_txn* release() {
+    mdb_cursor_close(std::exchange(cursor_, nullptr));
+    return std::exchange(transaction_, nullptr);
+  }
   bool check(int code) {
     if (code != 0 && code != MDB_NOTFOUND) status_.Update(lmdb_error(code, path_));
     return code == 0;
@@ -132,6 +136,7 @@ class LmdbTransaction {
   const std::string& path_;
   MDB_txn* transaction_ = nullptr;
   MDB_dbi table_ = 0;
+  MDB_cursor* cursor_ = nullptr;  // It finds a key on the page of the previous one without a search from the root.
   Status status_;
 };
 

@@ -98,6 +98,8 @@ int interrupts_so_far() {
   return interrupts.load();
 }
 
+int caught_interrupts() { return interrupts.load(); }
+
 void nap_ns(int64_t ns) {
   struct timespec left = {ns / 1'000'000'000, ns % 1'000'000'000};
   while (::nanosleep(&left, &left) != 0 && errno == EINTR) continue;

@@ -16,6 +16,7 @@ int last_signal();     // the number of the newest; 0: none
 // How many INTs came since the first call, from which on they end nobody, however many: for a prompt, where one ends
 // what runs. TERM and HUP end the process as ever.
 int interrupts_so_far();
+int caught_interrupts();  // The same number, without a system call.
 void nap_ns(int64_t ns);
 int64_t own_pid();
 bool process_lives(int64_t pid);

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/quote.h"
+#include "engine/graph.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/start_over.h"
 #include "plan/syntax/job_text.h"
@@ -55,7 +56,8 @@ Status name_taken(const JobRecord& record, const JobRequest& request) {
 std::vector<std::string> twin_warnings(const KnownJobs& jobs, const JobInfo& started) {
   for (const JobRecord* record : by_age(jobs)) {
     if (has_ended(record->state) || record->id == started.id || !is_same_text(record->text, started.text)) continue;
-    const char* const effect = record->output == started.output ? ", and both write to the same output" : "";
+    const char* const effect =
+        record->output == started.output && record->sink != kViewScheme ? ", and both write to the same output" : "";
     return {absl::StrCat("the same job is already running as ", record->id, effect,
                          "; with --name, a repeated submission joins the job instead")};
   }

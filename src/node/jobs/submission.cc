@@ -27,6 +27,7 @@
 #include "plan/bind/output_names.h"
 #include "plan/query.h"
 #include "plan/table/external_table.h"
+#include "plan/update/restored_job.h"
 
 namespace rs {
 namespace {
@@ -160,7 +161,8 @@ void Submission::resolve_source() {
     object_dates_ = std::move((*found)->dates);
     return take_source(ResolvedSource{std::move((*found)->files), std::move((*found)->config), (*found)->bytes});
   }
-  const SourceSpec& source = parsed_.source_of(sources_.size());
+  const SourceSpec source =
+      source_to_resolve(snapshot_ ? &snapshot_->old() : nullptr, parsed_.source_of(sources_.size()));
   auto resolved = source_resolver_->run([&](Resolver* asked) { return source.connector().resolve(source, asked); });
   if (!resolved) return;
   source_resolver_.reset();
@@ -295,6 +297,7 @@ void Submission::plan() {
   if (const Status scaled = scale(plan->stages); !scaled.ok()) return finish(scaled);
   if (const Status same = snapshot_ ? snapshot_->continue_job(parsed_, &job_, &record_) : Ok(); !same.ok())
     return finish(same);
+  if (serves_views(job_.graph)) job_.graph.job_id = random.next();
   job_.snapshots = request_.snapshots;
   if (job_.snapshots.every_ms > 0 && has_replication_slot(job_.graph))
     return finish(

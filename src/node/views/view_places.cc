@@ -35,8 +35,9 @@ std::optional<StatusOr<ViewPlace>> ViewPlaces::find(const std::string& id_or_nam
                       {{"next", "rainstorm jobs lists their ids and names"}});
   const JobRecord& record = known->record;
   if (has_ended(record.state))
-    return make_error(ErrorId::kViewsAway, absl::StrCat("job ", id_or_name, " has ended"),
-                      {{"next", "rainstorm why " + record.id + " tells why"}});
+    return make_error(
+        ErrorId::kViewsAway, absl::StrCat("job ", id_or_name, " has ended"),
+        {{"next", "see rainstorm why " + record.id + "; a stopped job serves again after rainstorm resume"}});
   Plan& plan = plans_[record.id];
   if (plan.spec != record.spec) {
     plan = {record.spec};

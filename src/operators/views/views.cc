@@ -1,5 +1,6 @@
 #include "operators/views/views.h"
 
+#include <algorithm>
 #include <numeric>
 #include <utility>
 
@@ -83,7 +84,8 @@ class ViewsState final : public AggregateState {
 
 class ViewsOperator final : public StatefulOperator {
  public:
-  ViewsOperator(const KeptViews& kept, const Scratch* scratch) : state_(kept, scratch) {}
+  ViewsOperator(const KeptViews& kept, const StatefulContext& context)
+      : job_id_(context.job_id), state_(kept, context.scratch) {}
 
   void chunk(size_t, Chunk chunk) override { open_.push_back(without_keys(std::move(chunk))); }
   void discard() override { open_.clear(); }
@@ -95,9 +97,13 @@ class ViewsOperator final : public StatefulOperator {
   StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
     RS_ASSIGN_OR_RETURN(writer, state_.writer());
     const views::Header& header = writer->header();
-    views::Update update{.identity = header.identity != 0 ? header.identity : static_cast<uint64_t>(closed.time_ns),
-                         .epoch = closed.epoch.value,
-                         .time_ns = closed.time_ns};
+    // A job that continues a snapshot gives the numbers of epochs to other changes, so its readers must start over.
+    const bool is_new_job = header.identity == 0 || header.job_id != job_id_;
+    views::Update update{
+        .identity = is_new_job ? std::max(header.identity + 1, static_cast<uint64_t>(closed.time_ns)) : header.identity,
+        .job_id = job_id_,
+        .epoch = closed.epoch.value,
+        .time_ns = closed.time_ns};
     if (next_ < closing_.size()) {
       std::string lines;
       while (next_ < closing_.size() && lines.size() < kStepBytes) lines += *closing_[next_++].payload;
@@ -112,8 +118,8 @@ class ViewsOperator final : public StatefulOperator {
     if (closed.partial) return true;
     RS_RETURN_IF_ERROR(writer->check_counts());
     update.lines = {};
-    update.is_filled = true;
-    if (!closed.is_filling && !header.is_filled) RS_RETURN_IF_ERROR(apply(update, writer));
+    update.is_filled = !closed.is_filling;
+    if (is_new_job || (update.is_filled && !header.is_filled)) RS_RETURN_IF_ERROR(apply(update, writer));
     if (broken(Variant::kViewsShownEarly)) RS_RETURN_IF_ERROR(writer->show());
     return true;
   }
@@ -127,7 +133,7 @@ class ViewsOperator final : public StatefulOperator {
   bool finals_follow_from_state() const override { return false; }
 
  private:
-  static constexpr size_t kStepBytes = 1u << 20;
+  static constexpr size_t kStepBytes = 4u << 20;
 
   Status apply(const views::Update& update, views::Writer* writer) {
     changes_.push_back(
@@ -135,6 +141,7 @@ class ViewsOperator final : public StatefulOperator {
     return writer->apply(update);
   }
 
+  const uint64_t job_id_;
   ViewsState state_;
   std::vector<Chunk> open_, closing_, changes_;
   size_t next_ = 0;  // The chunks of closing_ before this one have been applied.
@@ -151,7 +158,7 @@ class ViewsVerb final : public VerbOf<KeptViews> {
     return std::make_unique<ViewsState>(options(), nullptr);
   }
   std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
-    return std::make_unique<ViewsOperator>(options(), context.scratch);
+    return std::make_unique<ViewsOperator>(options(), context);
   }
 };
 }  // namespace

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
@@ -34,6 +35,13 @@
 
 namespace rs {
 namespace {
+Status changed_sink(const std::string& before, const std::string& after) {
+  const Status refused = update_refused(absl::StrCat("the sink cannot change from `", before, "` to `", after, "`"));
+  if (!absl::StrContains(before + after, " view:")) return refused;
+  return make_error(report_of(refused).row->id, "an update cannot add or change views and their indexes",
+                    {{"next", "start the job over with --fresh, which reads its input again"}});
+}
+
 struct Stage {
   const StageIdentity* identity = nullptr;
   std::string pipeline;   // Identifies its pipeline in every version of the job.
@@ -452,7 +460,7 @@ Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChang
       return sink.spec->path == old.spec->path && sink.spec->connector == old.spec->connector;
     };
     if (const auto other = std::ranges::find_if(sinks, same_output); other != sinks.end())
-      return update_refused(absl::StrCat("the sink cannot change from `", old.id, "` to `", other->id, "`"));
+      return changed_sink(old.id, other->id);
     const bool is_written =
         old.spec->mode != SinkMode::kFinal &&
         (old.spec->parquet.empty() || !old.spec->partitioning.empty() || old.spec->mode == SinkMode::kToken);
@@ -579,9 +587,7 @@ Status check_same_ends(const JobIdentity& before, const JobIdentity& after) {
   if (before.sources != after.sources)
     return update_refused(absl::StrCat("the source cannot change from `", text_of(before.sources), "` to `",
                                        text_of(after.sources), "`"));
-  if (before.sink != after.sink)
-    return update_refused(absl::StrCat("the sink cannot change from `", before.sink, "` to `", after.sink, "`"));
-  return Ok();
+  return before.sink == after.sink ? Ok() : changed_sink(before.sink, after.sink);
 }
 
 StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& after) {

@@ -189,6 +189,12 @@ bool has_replication_slot(const Graph& graph) {
   return false;
 }
 
+SourceSpec source_to_resolve(const RestoredJob* old, SourceSpec source) {
+  if (old != nullptr && !old->restarts_input && source.scheme == "stream")
+    source.settings.try_emplace("from", "oldest");
+  return source;
+}
+
 Status continue_input(const RestoredJob& old, size_t input, const SourceSpec& source, ResolvedInput* found) {
   RS_CHECK(input < old.graph.inputs(), "both jobs have this input");
   const SourceBinding& before = old.graph.source_of(input);

@@ -34,6 +34,8 @@ Status snapshot_refused(const std::string& why, const std::string& next);
 
 // Has `job` planned by the rules that the old job began with. Fails unless it has as many inputs.
 Status keep_rules(const RestoredJob& old, JobSpec* job);
+// A stream may have lost its beginning if the job has a position in it. `old` is null unless the job is restored.
+SourceSpec source_to_resolve(const RestoredJob* old, SourceSpec source);
 // *found is what `source` resolves to now. It becomes what the recorded positions refer to.
 Status continue_input(const RestoredJob& old, size_t input, const SourceSpec& source, ResolvedInput* found);
 // *graph was planned from `identity` with as many source tasks as the old job had. Returns, for each of its groups, the

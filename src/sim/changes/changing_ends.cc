@@ -132,8 +132,8 @@ ChangingEnds::ChangingEnds(ChangingQuery query, ChangeLog log, bool is_sequentia
 }
 
 void ChangingEnds::compare_views(uint64_t epoch, const std::map<size_t, ViewRows>& views) {
-  const size_t pieces = epochs_.at(Epoch(epoch)).pieces;
-  if (pieces < log_.pieces.size() && log_.pieces[pieces].arrival_ns <= started_ns_.value())
+  const size_t pieces = epoch == 0 ? 0 : epochs_.at(Epoch(epoch)).pieces;
+  if (pieces < log_.pieces.size() && log_.pieces[pieces].arrival_ns <= started_ns_.value_or(kNever))
     return verdict_.breach(Invariant::kViewsFilled,
                            absl::StrCat("epoch ", epoch, " is shown after ", pieces, " pieces"));
   for (const auto& [sink, rows] : views) {
