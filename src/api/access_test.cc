@@ -51,7 +51,8 @@ TEST_F(AccessTest, AReadOnlyTokenMayPostOnlyToRoutesThatChangeNothing) {
   for (const Route& route : api_routes())
     if (route.method != "GET" && route.access != Access::kUser) paths.emplace(route.path);
   EXPECT_EQ(paths, (std::set<std::string>{"/api/v1/drafts/check", "/api/v1/drafts/preview", "/api/v1/grep",
-                                          "/api/v1/login", "/api/v1/login-codes", "/api/v1/storage"}));
+                                          "/api/v1/jobs/{job}/query", "/api/v1/login", "/api/v1/login-codes",
+                                          "/api/v1/storage"}));
 }
 
 TEST_F(AccessTest, AuditLinesNameWhatWasAskedFor) {

@@ -28,6 +28,7 @@ TEST(ConnectorHelp, EveryConnectorIsInHelpSchemaAndJobFiles) {
     EXPECT_EQ(end == "source" ? file.job.source.scheme : file.job.sink.scheme, scheme);
   };
   const auto name_for = [](std::string_view scheme, Location location) -> std::string {
+    if (scheme == kViewScheme && location == Location::kCluster) return "job/a";
     if (location != Location::kExternal) return location == Location::kGenerated ? "1" : "a";
     return scheme.ends_with("s3") ? "s3://bucket/a/" : std::string(scheme) + "://server/a";
   };

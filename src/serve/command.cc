@@ -64,7 +64,8 @@ class CommandReader {
     fail(pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000", what + " is not supported on views", next));
   }
   std::string name() {
-    std::string text = token_.quoted ? token_.path.back().name : absl::AsciiStrToLower(token_.text);
+    std::string text =
+        token_.quoted && !token_.path.empty() ? token_.path.back().name : absl::AsciiStrToLower(token_.text);
     if (token_.kind != Lexeme::Kind::kName || text.empty()) fail("expected a name");
     advance();
     return text;

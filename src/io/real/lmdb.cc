@@ -95,7 +95,9 @@ class LmdbTransaction {
   }
   std::optional<std::string_view> get(std::string_view key) {
     MDB_val wanted = lmdb_value(key), found = {};
-    if (!begin() || !check(mdb_cursor_get(cursor_, &wanted, &found, MDB_SET))) return std::nullopt;
+    current_key_ = {};
+    if (!begin() || !check(mdb_cursor_get(cursor_, &wanted, &found, MDB_SET_KEY))) return std::nullopt;
+    current_key_ = bytes_of(wanted);
     return bytes_of(found);
   }
   void scan(std::string_view from, const SortedEntries::Visit& visit) {
@@ -108,10 +110,12 @@ class LmdbTransaction {
   }
   void put(std::string_view key, std::string_view value) {
     MDB_val stored_key = lmdb_value(key), stored_value = lmdb_value(value);
+    current_key_ = {};
     if (begin()) check(mdb_cursor_put(cursor_, &stored_key, &stored_value, 0));
   }
   void erase(std::string_view key) {
-    if (get(key)) check(mdb_cursor_del(cursor_, 0));
+    if (status_.ok() && (key == current_key_ || get(key))) check(mdb_cursor_del(cursor_, 0));
+    current_key_ = {};
   }
   void commit() {
     if (status_.ok() && transaction_ != nullptr) check(mdb_txn_commit(release()));
@@ -123,6 +127,7 @@ class LmdbTransaction {
 
  private:
   MDB_txn* release() {
+    current_key_ = {};
     mdb_cursor_close(std::exchange(cursor_, nullptr));
     return std::exchange(transaction_, nullptr);
   }
@@ -137,6 +142,7 @@ class LmdbTransaction {
   MDB_txn* transaction_ = nullptr;
   MDB_dbi table_ = 0;
   MDB_cursor* cursor_ = nullptr;  // It finds a key on the page of the previous one without a search from the root.
+  std::string_view current_key_;  // That of the cursor, if nothing has changed since it was found.
   Status status_;
 };
 

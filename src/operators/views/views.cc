@@ -29,9 +29,12 @@ void fields_of(KeptViews& kept, Fields& f) {
 
 // An entry of the log has the empty key, and an update as its body.
 std::string entry_of_update(const views::Update& update) {
+  views::Update head = update;
+  head.lines = {};
   std::string body, entry(1, '\0');
-  views::put_update(update, &body);
-  put_string(&entry, body);
+  views::put_update(head, &body);
+  put_varint(&entry, body.size() + update.lines.size());
+  entry.append(body).append(update.lines);
   return entry;
 }
 
@@ -105,9 +108,9 @@ class ViewsOperator final : public StatefulOperator {
         .epoch = closed.epoch.value,
         .time_ns = closed.time_ns};
     if (next_ < closing_.size()) {
-      std::string lines;
-      while (next_ < closing_.size() && lines.size() < kStepBytes) lines += *closing_[next_++].payload;
-      update.lines = lines;
+      lines_.clear();
+      while (next_ < closing_.size() && lines_.size() < kStepBytes) lines_ += *closing_[next_++].payload;
+      update.lines = lines_;
       RS_RETURN_IF_ERROR(apply(update, writer));
     }
     if (next_ < closing_.size()) {
@@ -144,7 +147,8 @@ class ViewsOperator final : public StatefulOperator {
   const uint64_t job_id_;
   ViewsState state_;
   std::vector<Chunk> open_, closing_, changes_;
-  size_t next_ = 0;  // The chunks of closing_ before this one have been applied.
+  std::string lines_;  // Those of one step.
+  size_t next_ = 0;    // The chunks of closing_ before this one have been applied.
 };
 
 class ViewsVerb final : public VerbOf<KeptViews> {
