@@ -43,6 +43,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   rs_test(bench_spill_short TIMEOUT 300 LABEL bench LONG ALONE
           COMMAND ${CMAKE_SOURCE_DIR}/bench/spill.py --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
   if(RS_CONNECTORS)
+    rs_test(bench_views_short TIMEOUT 300 LABEL bench LONG ALONE
+            COMMAND ${CMAKE_SOURCE_DIR}/bench/views.py --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
     rs_test(bench_connectors_short TIMEOUT 900 LABEL bench LONG ALONE
             COMMAND ${CMAKE_SOURCE_DIR}/bench/connectors.py --short --binary $<TARGET_FILE:rainstorm>
             --folder ${CMAKE_BINARY_DIR}/bench)

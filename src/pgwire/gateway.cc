@@ -230,7 +230,9 @@ Status Gateway::run_backend(io::Socket* peer, const BackendStart& start, const R
     RS_ASSIGN_OR_RETURN(pair, io::Socket::pair());
     ends = std::move(pair);
   }
-  RS_ASSIGN_OR_RETURN(started, start_backend(start, route, ends ? io::Socket(std::move(ends->second)) : peer->copy()));
+  std::optional<io::Socket> of_backend = ends ? std::move(ends->second) : peer->copy();
+  RS_ASSIGN_OR_RETURN(started, start_backend(start, route, *of_backend));
+  of_backend.reset();  // The relay sees the backend's end only when this copy is closed.
   io::Child& backend = *started;
   PeriodicCheck periodic(check);
   bool has_ended = false;

@@ -27,6 +27,7 @@ const STEPS = [
   acting.writesPreviewsAndSubmitsSql,
   completesColumnsAndPreviewsAnAggregate,
   watching.showsTheCurrentRowsOfAChangingResult,
+  watching.queriesTheViewsOfAJob,
   acting.checksColumnsAndExplainsACrash,
   watching.staysResponsiveWithAThousandTasks,
   watching.showsAKilledNode,

@@ -40,6 +40,22 @@ export async function showsTheGraphAndTheHistory({ page, traffic, shoot }: Conte
   await shoot("overview");
 }
 
+export async function queriesTheViewsOfAJob({ page, cluster, faults, shoot }: Context) {
+  const script = `CREATE MATERIALIZED VIEW squares AS SELECT range AS n, range * range AS square, '${MARKUP}' AS note FROM range(5)`;
+  await cluster.run("submit", "--detach", "--serve", "--name", "served", script);
+  await eventually(() => cluster.run("sql", "--job", "served", "FROM squares"));
+  await visit(page, "jobs/served/views");
+  await see(rows(page, "Rows of the query"), MARKUP);
+  await assertNoMarkup(page);
+  await shoot("views");
+  await page.getByLabel("Query on the views").fill("SELECT sum(square) + 4000 AS total FROM squares");
+  await button(page, "Run").click();
+  await see(rows(page, "Rows of the query"), /4,?030/);
+  assert.deepEqual(faults, []);
+  await visit(page, "jobs");
+  await cluster.run("stop", "served");
+}
+
 export async function showsRowsAsText({ page, traffic, shoot }: Context) {
   traffic.extraLines += logLine("/very-late", new Date(Date.now() - 3_600_000)).repeat(3);
   await page.getByRole("link", { name: "Results" }).click();

@@ -43,8 +43,9 @@ class ViewsState final : public AggregateState {
   ViewsState(const KeptViews& kept, const Scratch* scratch) {
     StatusOr<std::unique_ptr<io::SortedFile>> file = io::MemorySortedFiles::create_private();
     if (scratch != nullptr && scratch->options().create_view_file) file = scratch->options().create_view_file();
-    if (file.ok()) writer_.emplace(kept.views, *std::move(file));
-    if (!file.ok())
+    if (file.ok())
+      writer_.emplace(kept.views, *std::move(file));
+    else
       failure_ = make_error(ErrorId::kViewFile,
                             absl::StrCat("could not create the file of the views: ", file.status().message()),
                             {{"next", "check the free space and the permissions there, and start the job again"}});
