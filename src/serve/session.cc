@@ -27,7 +27,7 @@ Status Session::take(const pgwire::Message& message) {
              is_query = std::holds_alternative<pgwire::Query>(message);
   if (skips_until_sync_ && !is_sync && !std::holds_alternative<pgwire::Terminate>(message)) return Ok();
   position_ = 0;
-  const Status status = std::visit([this](const auto& each) { return handle(each); }, message);
+  const Status status = std::visit([this](const auto& each) { return this->handle(each); }, message);
   if (status.ok()) return out_.size() >= kSentBytes ? flush() : status;
   RS_RETURN_IF_ERROR(report(status));
   skips_until_sync_ = !is_query;
