@@ -27,6 +27,7 @@
 #include "cli/help_sql_page.h"
 #include "cli/help_tap_page.h"
 #include "cli/help_time_page.h"
+#include "cli/help_views_page.h"
 #include "cli/help_web_pages.h"
 #include "cli/reference/reference.h"
 #include "cli/render.h"
@@ -34,7 +35,6 @@
 #include "codecs/codec.h"
 #include "operators/registry.h"
 #include "rows/expr/help.h"
-#include "cli/help_views_page.h"
 
 namespace rs {
 namespace {
@@ -46,13 +46,13 @@ constexpr HelpPage kErrorsPage = {"errors", "all error codes", ""};
 constexpr HelpPage kSchemaPage = {"schema", "the JSON Schema of job files", ""};
 constexpr HelpPage kManPage = {"man", "all pages as a man page: rainstorm help man | man -l -", ""};
 constexpr std::array kPages = {
-    kRunPage,         kSqlPage,        kStatementsPage,  kSubmitPage,    kJobsPage,   kTapPage,      kResumePage,
-    kUpdatePage,      kSnapshotPage,   kTestPage,        kWaitPage,      kDlqPage,    kPipelinePage, kConnectorsPage,
-    kVerbsPage,       kRowsPage,       kExpressionsPage, kFunctionsPage, kTimePage,   kBranchesPage, kChangesPage, kViewsPage,
-    kConnectionsPage, kTablesPage,     kOperatorsPage,   kJobFilePage,   kStatePage,  kSparkPage,    kNodePage,
-    kNodeRunPage,     kNodeConfigPage, kMachinesPage,    kHttpsPage,     kUiPage,     kStatusPage,   kConfigPage,
-    kLogsPage,        kGrepPage,       kFsPage,          kStreamPage,    kShellPage,  kDevPage,      kExplainPage,
-    kCompletionPage,  kVersionPage,    kExitPage,        kErrorsPage,    kSchemaPage, kManPage};
+    kRunPage,     kSqlPage,         kStatementsPage,  kSubmitPage,    kJobsPage,    kTapPage,      kResumePage,
+    kUpdatePage,  kSnapshotPage,    kTestPage,        kWaitPage,      kDlqPage,     kPipelinePage, kConnectorsPage,
+    kVerbsPage,   kRowsPage,        kExpressionsPage, kFunctionsPage, kTimePage,    kBranchesPage, kChangesPage,
+    kViewsPage,   kConnectionsPage, kTablesPage,      kOperatorsPage, kJobFilePage, kStatePage,    kSparkPage,
+    kNodePage,    kNodeRunPage,     kNodeConfigPage,  kMachinesPage,  kHttpsPage,   kUiPage,       kStatusPage,
+    kConfigPage,  kLogsPage,        kGrepPage,        kFsPage,        kStreamPage,  kShellPage,    kDevPage,
+    kExplainPage, kCompletionPage,  kVersionPage,     kExitPage,      kErrorsPage,  kSchemaPage,   kManPage};
 
 std::string column(std::string_view text, size_t width) {
   RS_CHECK(text.size() < width, "a gap stays between columns");

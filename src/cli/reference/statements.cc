@@ -4,71 +4,72 @@
 namespace rs {
 namespace {
 ReferenceGroup script_statements() {
-  return {.title = "Statements",
-          .entries =
-              {
-                  {"SELECT ...", "Prints the rows of a query. Only the last statement of a script can be a query.",
-                   "SELECT city, amount FROM 'sales.csv' WHERE amount > 130"},
-                  {"COPY (query) TO 'SINK' [(FORMAT csv, DELIMITER ';')]\n"
-                   "COPY name TO 'SINK'",
-                   "Writes rows to any sink. Each COPY is one sink of the job. The format follows from the extension "
-                   "unless FORMAT overrides it. Further options are HEADER, NULL, DATEFORMAT, TIMESTAMPFORMAT, "
-                   "COMPRESSION, PARTITION_BY (column, ...), WRITE_PARTITION_COLUMNS and OVERWRITE.",
-                   "COPY (FROM 'teams.csv') TO 'json:-'"},
-                  {"CREATE TABLE name [(column [type], ...)] FROM 'SOURCE'",
-                   "Names a source. With a list, the table has only those columns. They are matched by name, and a "
-                   "value that does not fit its type is a bad line. PRIMARY KEY gives the key of a source with "
-                   "changes=. Neither it nor NOT NULL is enforced.",
-                   "CREATE TABLE t (amount decimal(10, 1)) FROM 'sales.csv';\n"
-                   "SELECT max(amount) FROM t"},
-                  {"CREATE [MATERIALIZED] VIEW name AS query\n"
-                   "CREATE TABLE name AS query",
-                   "Names a query for the later statements. With --listen or submit --serve, the job keeps the rows of a "
-"materialized view for clients to query. Otherwise nothing is stored under that name.",
-                   "CREATE VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
-                   "SELECT count(*) FROM big"},
-                  {"CREATE INDEX [name] ON view (column, ...)",
-                   "Lets clients find the rows of a served view or table by these columns. It has no other effect.",
-                   "CREATE MATERIALIZED VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
-                   "CREATE INDEX ON big (city);\n"
-                   "SELECT count(*) FROM big"},
-                  {"CREATE MACRO name(a, b := default) AS expression\n"
-                   "CREATE MACRO name(a) AS TABLE query",
-                   "Names an expression or a query with parameters, for the later statements.",
-                   "CREATE MACRO gross(x, tax := 0.25) AS x * (1 + tax);\n"
-                   "SELECT gross(100)"},
-                  {"SUMMARIZE 'SOURCE' | name | query",
-                   "Lists the range, the mean, the quartiles and the share of nulls of each column.",
-                   "SELECT column_name, min, max FROM (SUMMARIZE 'sales.csv')"},
-                  {"DESCRIBE 'SOURCE' | name | query",
-                   "Lists the columns and their types. It can also stand in parentheses after FROM.",
-                   "SELECT column_name, column_type FROM (DESCRIBE 'teams.csv')"},
-                  {"SHOW TABLES", "Lists the tables and views that the earlier statements have named.",
-                   "CREATE VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
-                   "SHOW TABLES"},
-                  {"EXPLAIN query\n"
-                   "EXPLAIN COPY ...",
-                   "Prints the plan, the state that it keeps, and the job in verbs. It runs nothing. "
-                   "EXPLAIN ANALYZE runs the statement, and prints the rows and the time of each step.",
-                   "EXPLAIN SELECT count(*) FROM 'sales.csv'"},
-                  {"SET TimeZone = 'ZONE'", "Chooses the calendar of instants for the later statements.",
-                   "SET TimeZone = 'America/Lima';\n"
-                   "SELECT hour(min(ts)) FROM 'events.jsonl'"},
-                  {"SET integer_division = true", "Makes / truncate the quotient of two integers.",
-                   "SET integer_division = true; SELECT 7 / 2"},
-                  {"SET default_null_order = 'ORDER'",
-                   "Places nulls in ORDER BY. The orders are nulls_last (the default), nulls_first, "
-                   "nulls_last_on_asc_first_on_desc (as in PostgreSQL) and nulls_first_on_asc_last_on_desc.",
-                   "SET default_null_order = 'nulls_first';\n"
-                   "SELECT path FROM 'events.jsonl' ORDER BY msg, ts LIMIT 1"},
-                  {"SET max_recursion_rounds = N", "Lets WITH RECURSIVE take N rounds instead of 10,000.",
-                   "SET max_recursion_rounds = 50000; SELECT 1"},
-                  {"SET enable_optimizer = false",
-                   "Runs the script as it is written: filters and joins stay in their places, and unused columns are "
-                   "computed. Use it to check whether a wrong answer comes from the optimizer.",
-                   "SET enable_optimizer = false; SELECT count(*) FROM 'sales.csv'"},
-              },
-          .text = "A script is one job. Its statements are separated by semicolons."};
+  return {
+      .title = "Statements",
+      .entries =
+          {
+              {"SELECT ...", "Prints the rows of a query. Only the last statement of a script can be a query.",
+               "SELECT city, amount FROM 'sales.csv' WHERE amount > 130"},
+              {"COPY (query) TO 'SINK' [(FORMAT csv, DELIMITER ';')]\n"
+               "COPY name TO 'SINK'",
+               "Writes rows to any sink. Each COPY is one sink of the job. The format follows from the extension "
+               "unless FORMAT overrides it. Further options are HEADER, NULL, DATEFORMAT, TIMESTAMPFORMAT, "
+               "COMPRESSION, PARTITION_BY (column, ...), WRITE_PARTITION_COLUMNS and OVERWRITE.",
+               "COPY (FROM 'teams.csv') TO 'json:-'"},
+              {"CREATE TABLE name [(column [type], ...)] FROM 'SOURCE'",
+               "Names a source. With a list, the table has only those columns. They are matched by name, and a "
+               "value that does not fit its type is a bad line. PRIMARY KEY gives the key of a source with "
+               "changes=. Neither it nor NOT NULL is enforced.",
+               "CREATE TABLE t (amount decimal(10, 1)) FROM 'sales.csv';\n"
+               "SELECT max(amount) FROM t"},
+              {"CREATE [MATERIALIZED] VIEW name AS query\n"
+               "CREATE TABLE name AS query",
+               "Names a query for the later statements. With --listen or submit --serve, the job keeps the rows of a "
+               "materialized view for clients to query. Otherwise nothing is stored under that name.",
+               "CREATE VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
+               "SELECT count(*) FROM big"},
+              {"CREATE INDEX [name] ON view (column, ...)",
+               "Lets clients find the rows of a served view or table by these columns. It has no other effect.",
+               "CREATE MATERIALIZED VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
+               "CREATE INDEX ON big (city);\n"
+               "SELECT count(*) FROM big"},
+              {"CREATE MACRO name(a, b := default) AS expression\n"
+               "CREATE MACRO name(a) AS TABLE query",
+               "Names an expression or a query with parameters, for the later statements.",
+               "CREATE MACRO gross(x, tax := 0.25) AS x * (1 + tax);\n"
+               "SELECT gross(100)"},
+              {"SUMMARIZE 'SOURCE' | name | query",
+               "Lists the range, the mean, the quartiles and the share of nulls of each column.",
+               "SELECT column_name, min, max FROM (SUMMARIZE 'sales.csv')"},
+              {"DESCRIBE 'SOURCE' | name | query",
+               "Lists the columns and their types. It can also stand in parentheses after FROM.",
+               "SELECT column_name, column_type FROM (DESCRIBE 'teams.csv')"},
+              {"SHOW TABLES", "Lists the tables and views that the earlier statements have named.",
+               "CREATE VIEW big AS FROM 'sales.csv' WHERE amount > 100;\n"
+               "SHOW TABLES"},
+              {"EXPLAIN query\n"
+               "EXPLAIN COPY ...",
+               "Prints the plan, the state that it keeps, and the job in verbs. It runs nothing. "
+               "EXPLAIN ANALYZE runs the statement, and prints the rows and the time of each step.",
+               "EXPLAIN SELECT count(*) FROM 'sales.csv'"},
+              {"SET TimeZone = 'ZONE'", "Chooses the calendar of instants for the later statements.",
+               "SET TimeZone = 'America/Lima';\n"
+               "SELECT hour(min(ts)) FROM 'events.jsonl'"},
+              {"SET integer_division = true", "Makes / truncate the quotient of two integers.",
+               "SET integer_division = true; SELECT 7 / 2"},
+              {"SET default_null_order = 'ORDER'",
+               "Places nulls in ORDER BY. The orders are nulls_last (the default), nulls_first, "
+               "nulls_last_on_asc_first_on_desc (as in PostgreSQL) and nulls_first_on_asc_last_on_desc.",
+               "SET default_null_order = 'nulls_first';\n"
+               "SELECT path FROM 'events.jsonl' ORDER BY msg, ts LIMIT 1"},
+              {"SET max_recursion_rounds = N", "Lets WITH RECURSIVE take N rounds instead of 10,000.",
+               "SET max_recursion_rounds = 50000; SELECT 1"},
+              {"SET enable_optimizer = false",
+               "Runs the script as it is written: filters and joins stay in their places, and unused columns are "
+               "computed. Use it to check whether a wrong answer comes from the optimizer.",
+               "SET enable_optimizer = false; SELECT count(*) FROM 'sales.csv'"},
+          },
+      .text = "A script is one job. Its statements are separated by semicolons."};
 }
 
 ReferenceGroup table_clauses() {
