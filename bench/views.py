@@ -151,9 +151,9 @@ def lookups(options: argparse.Namespace) -> Result:
                                                            "RETURNING balance").fetchone()[0])
     return result_of(f"A job serves a copy of a table of {rows:,} rows that it follows. pgbench looks up random keys in the copy "
                      f"and in the table, with {CLIENTS} clients for {seconds} s, over TCP without TLS. The changes are updates "
-                     f"of the table, at least {min(rates):,.0f} rows a second. Both servers and the clients share the cores.", races,
-                     f"RainStorm has {ratio(races, columns[0])} times PostgreSQL's rate, and {ratio(races, columns[2])} times "
-                     "under changes.")
+                     f"of the table, at least {min(rates):,.0f} rows a second. Both servers and the clients share the cores.",
+                     races, f"RainStorm has {ratio(races, columns[0])} times PostgreSQL's rate, and {ratio(races, columns[2])} "
+                     "times under changes.")
 
 
 def freshness(options: argparse.Namespace) -> Result:
