@@ -83,7 +83,7 @@ struct RunWatch {
   std::function<bool(const JobSpec& job)> open_other_result = nullptr;
   // Called about every 50 ms once the programs have been started, and when the job ends (embedded/run_view.h).
   std::function<void(const RunView& view)> inspect = nullptr;
-  // Called before a job with views starts its tasks, once it has its state and nothing else can refuse it.
+  // Called before the job starts its tasks, once it has its state. It serves the views, or removes discarded ones.
   std::function<Status()> serve = nullptr;
 };
 

@@ -16,7 +16,6 @@ class MemorySortedFiles final : public SortedFileReader {
   std::unique_ptr<SortedFile> create(uint64_t incarnation);
   static std::unique_ptr<SortedFile> create_private();  // It has no readers.
   StatusOr<std::unique_ptr<SortedEntries>> snapshot() override;
-  void withdraw() { published_.reset(); }  // This is what a restart of the machine does.
 
  private:
   class File;
