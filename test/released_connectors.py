@@ -254,7 +254,7 @@ class LiveJobs(Case):
             self.await_results(lambda job: 5 if job.has_window else 50)
 
     def resume(self, c: Cluster) -> None:
-        with nodes(c, 1) as faults:
+        with nodes(c, 1, shares_clock=True) as faults:
             for job in self.jobs:
                 job.feed(self.bucket, [*TIMED[50:], *CLOSING])
             self.await_results(lambda job: len(job.answer(live=True)))

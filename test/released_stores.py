@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import glob
 import io
 import json
 import lzma
@@ -11,6 +12,7 @@ import re
 import shutil
 import subprocess
 import tarfile
+import time
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -117,13 +119,30 @@ def unpack(commit: str, case: str) -> None:
             os.utime(path, (member.mtime, member.mtime))
 
 
+def clock_of_store(folder: Path) -> dict[str, str]:
+    """Returns the environment that sets the clock back to an hour after the folder was written.
+
+    Nodes remove the records and the states of jobs a week after their end, so an archive would otherwise expire."""
+    written = max((path.stat().st_mtime for path in folder.rglob("*") if path.is_file()), default=time.time())
+    back_s = int(time.time() - written) - 3600
+    if back_s <= 0:
+        return {}
+    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    check(bool(libraries), "faketime is missing: ./dev setup")
+    return {"LD_PRELOAD": libraries[0], "FAKETIME": f"-{back_s}", "DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1",
+            "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
+
+
 @contextlib.contextmanager
-def nodes(c: Cluster, count: int) -> Iterator[JobFaults]:
-    """Runs the cluster of the folder `cluster`, with the embedded meta store, and kills its nodes and tasks at the end."""
+def nodes(c: Cluster, count: int, shares_clock: bool = False) -> Iterator[JobFaults]:
+    """Runs the cluster of the folder `cluster`, with the embedded meta store, and kills its nodes and tasks at the end.
+
+    With `shares_clock`, the nodes keep the real time, which their clients of Kafka need."""
     own = Cluster(c.binary)
     os.rmdir(own.folder)
     own.folder = str(FOLDER / "cluster")
     own.environment = c.environment | {"RAINSTORM_CLUSTER": own.folder}
+    own.environment |= {} if shares_clock else clock_of_store(Path(own.folder))
     own.names = [f"n{number}" for number in range(1, count + 1)]
     try:
         own.run("dev", "cluster", str(count), "--meta", "embedded", "--detach")
