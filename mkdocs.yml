@@ -48,6 +48,7 @@ nav:
       - guides/partitions.md
       - guides/scripts.md
       - guides/views.md
+      - guides/change-views.md
       - guides/python.md
       - guides/programs.md
       - guides/operators.md

@@ -20,6 +20,8 @@ from typing import Any
 sys.dont_write_bytecode = True
 sys.path += [str(Path(__file__).resolve().parents[1] / part) for part in ("test", "test/connectors")]
 from clients import require  # noqa: E402
+from job_faults import task_pids  # noqa: E402
+from job_times import RunningCluster  # noqa: E402
 from parts import MIN_RUNS, Result, command_line, measure_parts  # noqa: E402
 from postgres_server import PostgresServer, programs  # noqa: E402
 from report import flattened, percentile, spread, table  # noqa: E402
@@ -228,5 +230,66 @@ def recovery(options: argparse.Namespace) -> Result:
                      "view from the log. The time runs until a lookup succeeds.", {OURS: {"s": times}})
 
 
+def fill(options: argparse.Namespace) -> Result:
+    """Adding a view over kept rows"""
+    rows = 10_000 if options.short else 1_000_000
+    times = []
+    with followed_table(options, rows) as (_, job), require("psycopg").connect(job.url, autocommit=True) as client:
+        for _ in range(MIN_RUNS):
+            start = time.monotonic()
+            client.execute("CREATE MATERIALIZED VIEW total AS SELECT sum(balance + id) FROM accounts")
+            if client.execute("FROM total").fetchone() != (rows * (rows + 1) // 2,):
+                raise OSError("the sum is wrong")
+            times.append(time.monotonic() - start)
+            client.execute("DROP MATERIALIZED VIEW total")
+    return result_of(f"A client adds a view with a sum to the job of the lookups, which keeps {rows:,} rows. The time runs from "
+                     "sending the statement until the client has read the right sum.", {OURS: {"s": times}})
+
+
+def usage_of(pids: list[int]) -> tuple[float, float]:
+    """Returns the proportional set size of the processes in MB, and their seconds of CPU."""
+    sizes = [re.findall(r"^Pss: +(\d+)", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)[0] for pid in pids]
+    ticks = [Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13] for pid in pids]
+    return sum(map(int, sizes)) * 1024 / 1e6, sum(int(user) + int(system) for user, system in ticks) / os.sysconf("SC_CLK_TCK")
+
+
+def many(options: argparse.Namespace) -> Result:
+    """Thirty views on three nodes"""
+    views, rows, idle_s = 30, 1000, 1 if options.short else 10
+    tables = {"orders": "customer bigint, total bigint", "customers": "region bigint"}
+    script = "".join(f"CREATE TABLE {name} (id bigint, {columns}) FROM 'json:stream:{name} changes=upserts key=id';"
+                     for name, columns in tables.items())
+    script += "".join(f"CREATE MATERIALIZED VIEW v{n} AS SELECT region, count(*) AS n, sum(total) FROM orders o "
+                      f"JOIN customers c ON o.customer = c.id WHERE total >= {n} GROUP BY 1;" for n in range(views))
+    found: dict[str, list[float]] = {"start, s": [], "MB": [], "idle, % of a core": [], "task processes": []}
+    for _ in range(MIN_RUNS):
+        with RunningCluster(options.binary, 3) as cluster:
+            for name in tables:
+                text = "".join(f'{{"id":{n},"customer":{n % 100},"total":{n},"region":{n % 7}}}\n' for n in range(rows))
+                cluster.run("stream", "create", name)
+                subprocess.run(cluster.argv("stream", "append", "-q", name), input=text, text=True, check=True)
+            start = time.monotonic()
+            cluster.submit("--serve", "--name", "shop", script)
+            query = cluster.argv("sql", "--job", "shop", f"SELECT sum(n) FROM v{views - 1}")
+            while str(rows - views + 1) not in subprocess.run(query, capture_output=True, text=True).stdout:
+                if time.monotonic() > start + PATIENCE_S:
+                    raise OSError("the views have not been filled")
+                time.sleep(0.05)
+            seconds = time.monotonic() - start
+            time.sleep(idle_s / 2)
+            nodes = [cluster.pid(name) for name in cluster.names]
+            tasks = [pid for node in nodes for pid in task_pids(node)]
+            _, before = usage_of(nodes + tasks)
+            time.sleep(idle_s)
+            megabytes, after = usage_of(nodes + tasks)
+            for values, value in zip(found.values(), (seconds, megabytes, (after - before) / idle_s * 100, len(tasks))):
+                values.append(value)
+    return result_of(f"Each of {views} views filters {rows:,} orders in its own way, joins them with {rows:,} customers, and "
+                     "groups them. The start runs from `submit` until the last view has its rows. Memory is the proportional "
+                     f"set size of the three nodes and their tasks. Their CPU time is taken over {idle_s} s without input.",
+                     {OURS: found})
+
+
 if __name__ == "__main__":
-    sys.exit(measure_parts("views", command_line("views", __doc__, [lookups, freshness, changes, recovery]).parse_args()))
+    PARTS = [lookups, freshness, changes, recovery, fill, many]
+    sys.exit(measure_parts("views", command_line("views", __doc__, PARTS).parse_args()))

@@ -171,10 +171,11 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     foreach(suite formats parquet_scan parquet_joins postgres_source roles webhooks)
       rs_test(connector_${suite} TIMEOUT 900 LABEL job SERVERS COMMAND ${tests}/connectors/${suite} --binary $<TARGET_FILE:rainstorm>)
     endforeach()
-    foreach(suite clients serving cluster transfers)
+    foreach(suite changes clients cluster random_changes serving transfers)
       rs_test(views_${suite} TIMEOUT 600 LABEL job SERVERS COMMAND ${tests}/views/${suite} --binary $<TARGET_FILE:rainstorm>)
     endforeach()
     rs_test(views_transfers_long TIMEOUT 1800 LABEL job LONG SERVERS COMMAND ${tests}/views/transfers --long --binary $<TARGET_FILE:rainstorm>)
+    rs_test(views_random_changes_long TIMEOUT 1800 LABEL job LONG SERVERS COMMAND ${tests}/views/random_changes --long --binary $<TARGET_FILE:rainstorm>)
     foreach(kind values random)  # See docs/internals/design/0088-vectors.md.
       set(forced ${CMAKE_COMMAND} -E env RS_BATCHES=${kind})
       rs_test(batches_${kind}_sql_cases TIMEOUT 900 LABEL job

@@ -55,7 +55,9 @@ def maintain(binary: str, columns: Mapping[str, Mapping[str, str]], definitions:
         try:
             feed(job, directory, columns, history)
             marks.write_text('{"is_mark": true}\n', encoding="utf-8")
-            wait_until(job, lambda: any(row[-1] for row, _ in weighted_rows(result)))
+            wait_until(job, lambda: any(row[-1] for row, _ in weighted_rows(result)) or b"held back" in errors.read_bytes())
+            if b"held back" in errors.read_bytes():
+                raise JobFailed(errors.read_text(encoding="utf-8")[:1500])
             if job.poll() is not None:
                 raise JobFailed(f"exit {job.returncode}: {errors.read_text(encoding='utf-8')[:1500]}")
         finally:

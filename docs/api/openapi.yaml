@@ -789,8 +789,8 @@ paths:
     post:
       summary: Replace the stages of a job between two epochs, keeping its positions and state.
       description: >-
-        Each record is handled once, by either the old job or the new one. The source, the sink, and the stages with
-        state and their keys must stay the same. A field that is left out keeps the job's current value. The update
+        Each record is handled once, by either the old job or the new one. In a job that only appends, the source, the
+        sink, and the stages with state and their keys must stay the same. Another job rebuilds what changes. A field that is left out keeps the job's current value. The update
         has taken effect when the job no longer has the field changing.
       parameters:
         - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
@@ -803,8 +803,22 @@ paths:
                 - $ref: "#/components/schemas/JobPlan"
                 - $ref: "#/components/schemas/JobSettings"
                 - $ref: "#/components/schemas/JobRecovery"
+                - type: object
+                  properties:
+                    plan: { type: boolean, default: false, description: "only list the changes" }
+                    history: { type: string, enum: [from_now, replay], description: "how to fill a result from rows that the job has not kept" }
+                    replaces: { type: string, description: "a digest of the served script that was edited; the update is refused if that has changed" }
       responses:
         "200": { description: "the job, with the list of changes", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
+        "404": { $ref: "#/components/responses/Problem" }
+        "409": { $ref: "#/components/responses/Problem" }
+        default: { $ref: "#/components/responses/Problem" }
+    delete:
+      summary: Cancel an update that has not taken effect. The old job continues.
+      parameters:
+        - { name: job, in: path, required: true, description: "an id or a name", schema: { type: string } }
+      responses:
+        "200": { description: "the job", content: { application/json: { schema: { $ref: "#/components/schemas/Job" } } } }
         "404": { $ref: "#/components/responses/Problem" }
         "409": { $ref: "#/components/responses/Problem" }
         default: { $ref: "#/components/responses/Problem" }
@@ -901,6 +915,7 @@ paths:
               properties:
                 text: { type: string, maxLength: 65536 }
                 rows: { type: integer, minimum: 1, maximum: 1000 }
+                may_change: { type: boolean, default: false, description: "allow CREATE and DROP, if the token has no restrictions" }
       responses:
         "200":
           description: the rows, all of one epoch
@@ -1328,6 +1343,9 @@ components:
         outcome: { type: string, enum: [started, attached, resumed, finished], description: "only in the response to a submission or a resume: what it did" }
         warnings: { type: array, items: { type: string }, description: "only in the response to a request that changes the job: for example, that an identical job is running" }
         changes: { type: array, items: { type: string }, description: "only in the response to an update: what it changes" }
+        changes_views: { type: boolean, description: "only in the response to an update: present if it changes the served views" }
+        failed_update: { type: string, description: "why the last update was given up, if it was" }
+        plan_file: { type: string, description: "the name in HyDFS of the plan that runs, if an update has replaced the first" }
         changing: { type: boolean, description: "present while an update or a rescale has not taken effect yet" }
         partial: { type: boolean, description: "whether a finite job was drained before the end of its input" }
         submitted_by: { type: string, description: "the token that submitted the job, if one did" }
@@ -1371,7 +1389,7 @@ components:
       description: "what holds the job back (docs/operating/why.md); absent if the leader runs an older release"
       required: [cause, severity, text, bottleneck]
       properties:
-        cause: { type: string, enum: [keeping_up, no_input, rate_limit, starting, finished, stopped, slow_stage, hot_key, watermark, slow_storage, retries, full_disk, missing_node, meta_store, failed, server] }
+        cause: { type: string, enum: [keeping_up, no_input, rate_limit, starting, finished, stopped, slow_stage, hot_key, watermark, slow_storage, retries, full_disk, missing_node, meta_store, failed, server, row_error] }
         severity: { type: string, enum: [ok, warning, error] }
         text: { type: string, description: "one sentence" }
         next: { type: string, description: "what the user can do about it" }

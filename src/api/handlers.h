@@ -15,7 +15,7 @@ Handler get_content;                                                            
 Handler post_connection_check;                                                              // handlers_jobs.cc
 Handler get_jobs, post_job, get_job, get_task_logs, post_stop, post_rescale, get_tasks, post_kill,
     post_drain;                                                                       // handlers_jobs.cc
-Handler post_resume, post_update, delete_job, get_job_metrics;                        // handlers_jobs.cc
+Handler post_resume, post_update, delete_update, delete_job, get_job_metrics;         // handlers_jobs.cc
 Handler post_upload, get_upload, delete_upload, put_piece, post_commit, post_settle;  // handlers_uploads.cc
 Handler post_storage;                                                                 // handlers_storage.cc
 Handler get_streams, get_stream, put_stream, patch_stream, delete_stream;             // handlers_streams.cc

@@ -125,8 +125,11 @@ StatusOr<InspectionOrder> read_draft(InspectionKind kind, const Json& body) {
 }
 
 StatusOr<ApiReply> post_job_query(const ApiRequest& request, const NodeService& node) {
-  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"text", "rows"}));
+  RS_ASSIGN_OR_RETURN(body, read_object(request.http, {"text", "rows", "may_change"}));
   RS_ASSIGN_OR_RETURN(order, read_draft(InspectionKind::kQuery, body));
+  RS_ASSIGN_OR_RETURN(may_change, read_boolean(body, "may_change", false));
+  order.may_change =
+      may_change && !request.read_only && (request.caller == nullptr || request.caller->views_of.empty());
   if (order.text.find('\0') != std::string::npos) return bad_field("text", "a query without the character NUL");
   const Json rows = body.value("rows", Json());
   if (!rows.is_null() && (!rows.is_number_integer() || rows < 1 || rows > kMaxInspectedRows))

@@ -46,6 +46,8 @@ Json json_of(const JobInfo& job) {
   json["partial"] = job.partial;
   if (job.resumable_until_wall_ns != 0) json["resumable_until"] = time_text(job.resumable_until_wall_ns);
   if (job.changing) json["changing"] = true;
+  if (!job.failed_update.empty()) json["failed_update"] = job.failed_update;
+  if (!job.plan_file.empty()) json["plan_file"] = job.plan_file;
   if (job.event_time) add_event_time(*job.event_time, &json);
   if (!job.submitted_by.empty()) json["submitted_by"] = job.submitted_by;
   if (!job.sql.empty()) json["sql"] = job.sql;
@@ -176,8 +178,13 @@ StatusOr<ApiReply> post_update(const ApiRequest& request, const NodeService& nod
                [](const JobAnswer& answer) -> StatusOr<ApiReply> {
                  Json json = outcome_json(answer);
                  json["changes"] = answer.changes;
+                 if (answer.changes_views) json["changes_views"] = true;
                  return json_reply(json);
                });
+}
+
+StatusOr<ApiReply> delete_update(const ApiRequest& request, const NodeService& node) {
+  return begin(node, {.kind = JobOrder::Kind::kCancelUpdate, .job = request.words.at(0)}, one_job);
 }
 
 StatusOr<ApiReply> delete_job(const ApiRequest& request, const NodeService& node) {

@@ -36,6 +36,7 @@ struct InspectionOrder {
   bool quarantine = false;
   double rate = 0;
   std::string submitted_by = {};  // The name of the caller's token, if it has one.
+  bool may_change = false;        // Of kQuery: it may be CREATE or DROP.
 };
 
 // Its output is an HTTP status on a line of its own, followed by the JSON of the response. Destroying it ends the work.

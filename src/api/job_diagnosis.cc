@@ -27,7 +27,8 @@ constexpr CauseRow kCauseRows[] = {{JobCause::kKeepingUp, "keeping_up", "ok"},
                                    {JobCause::kMissingNode, "missing_node", "error"},
                                    {JobCause::kMetaStore, "meta_store", "error"},
                                    {JobCause::kFailed, "failed", "error"},
-                                   {JobCause::kServer, "server", "error"}};
+                                   {JobCause::kServer, "server", "error"},
+                                   {JobCause::kRowError, "row_error", "error"}};
 }  // namespace
 
 Json diagnosis_json(const JobDiagnosis& why) {

@@ -25,6 +25,7 @@ enum class JobCause : uint8_t {
   kMetaStore,
   kFailed,
   kServer,
+  kRowError,
 };
 
 struct JobDiagnosis {
@@ -39,6 +40,6 @@ struct JobDiagnosis {
 
 template <class Fields>
 void fields_of(JobDiagnosis& why, Fields& f) {
-  f(choice(why.cause, JobCause::kServer), why.text, why.next, why.stage, why.bottleneck, why.subject);
+  f(choice(why.cause, JobCause::kRowError), why.text, why.next, why.stage, why.bottleneck, why.subject);
 }
 }  // namespace rs

@@ -38,6 +38,7 @@ std::vector<std::string_view> fields_of(Kind kind) {
                                  "from_snapshot", "snapshot_every_ms", "snapshot_to", "snapshot_keep", "submitted_by"});
   else
     fields.emplace_back("skip_missing");
+  if (kind == Kind::kUpdate) fields.insert(fields.end(), {"history", "plan", "replaces"});
   if (kind == Kind::kResume) fields.emplace_back("force");
   return fields;
 }
@@ -101,16 +102,18 @@ Status read_scalars(const Json& body, JobRequest* job) {
   for (const auto& [name, value] :
        {std::pair("typed", &job->typed), std::pair("requirements", &job->requirements), std::pair("name", &job->name),
         std::pair("request_id", &job->request_id), std::pair("from_snapshot", &job->from_snapshot),
-        std::pair("snapshot_to", &job->snapshots.to), std::pair("submitted_by", &job->submitted_by)}) {
+        std::pair("snapshot_to", &job->snapshots.to), std::pair("submitted_by", &job->submitted_by),
+        std::pair("replaces", &job->replaces)}) {
     if (!body.contains(name)) continue;
     RS_ASSIGN_OR_RETURN(given, read_text(body, name));
     *value = given;
   }
-  for (const auto& [name, value] : {std::pair("classic", &job->classic), std::pair("exactly_once", &job->exactly_once),
-                                    std::pair("emit_changes", &job->emit_changes), std::pair("dry_run", &job->dry_run),
-                                    std::pair("quarantine", &job->quarantine), std::pair("fresh", &job->fresh),
-                                    std::pair("overwrite", &job->overwrite),
-                                    std::pair("skip_missing", &job->skip_missing), std::pair("force", &job->force)}) {
+  for (const auto& [name, value] :
+       {std::pair("classic", &job->classic), std::pair("exactly_once", &job->exactly_once),
+        std::pair("emit_changes", &job->emit_changes), std::pair("dry_run", &job->dry_run),
+        std::pair("quarantine", &job->quarantine), std::pair("fresh", &job->fresh),
+        std::pair("overwrite", &job->overwrite), std::pair("skip_missing", &job->skip_missing),
+        std::pair("force", &job->force), std::pair("plan", &job->only_plans)}) {
     RS_ASSIGN_OR_RETURN(given, read_boolean(body, name, *value));
     *value = given;
   }
@@ -163,6 +166,12 @@ Status read_query(const Json& body, JobRequest* job) {
   return bad_field("query", "a string in base64");
 }
 
+Status read_missing_history(const Json& body, JobRequest* job) {
+  const Json given = body.value("history", Json());
+  job->history = given == "from_now" ? History::kFromNow : given == "replay" ? History::kReplay : History::kAsk;
+  return given.is_null() || job->history != History::kAsk ? Ok() : bad_field("history", R"("from_now" or "replay")");
+}
+
 Status check_submission(const JobRequest& job) {
   if (job.keep_state_ms > kMaxPeriodMs) return bad_field("keep_state_ms", "up to ten years in milliseconds");
   const auto is_id_character = [](char c) { return absl::ascii_isalnum(c) || c == '-'; };
@@ -190,7 +199,8 @@ StatusOr<JobRequest> read_job_request(const io::HttpRequest& http, Kind kind) {
     RS_ASSIGN_OR_RETURN(text, read_text(body, "text"));
     job.text = text;
   }
-  for (const auto read : {read_scalars, read_rates, read_retries, read_files, read_variables, read_query})
+  for (const auto read :
+       {read_scalars, read_rates, read_retries, read_files, read_variables, read_query, read_missing_history})
     RS_RETURN_IF_ERROR(read(body, &job));
   RS_RETURN_IF_ERROR(check_submission(job));
   if (job.rate < 0 && kind != Kind::kUpdate) return bad_field("rate", "tuples per second (0 for no limit)");

@@ -14,6 +14,7 @@
 #include "api/job_metrics.h"
 #include "base/snapshot_schedule.h"
 #include "base/status.h"
+#include "base/update_history.h"
 
 namespace rs {
 struct JobProgram {   // an executable that the submitter has stored in HyDFS
@@ -67,6 +68,10 @@ struct JobRequest {
   bool force = false;        // Resume a job although it was stopped for a snapshot.
   std::string submitted_by;  // The name of the caller's token, or empty.
   std::string query;         // If `text` was compiled from SQL: the result of encode_query().
+  // The remaining members are those of an update.
+  History history = History::kAsk;
+  bool only_plans = false;
+  std::string replaces;  // Unless it is empty, the served script of the job must have this script_digest().
 };
 
 // The state of a job that works in event time.
@@ -102,7 +107,9 @@ struct JobInfo {
   std::optional<JobTime> event_time = {};  // Of a job that has ended, only if it has counted such rows.
   std::optional<JobDiagnosis> why = {};
   std::string submitted_by = {};
-  std::string sql = {};  // The beginning of its query, if it has one.
+  std::string sql = {};            // The beginning of its query, if it has one.
+  std::string failed_update = {};  // Why its last update was given up, if it was.
+  std::string plan_file = {};      // The name in HyDFS of the plan that runs, if an update has replaced the first.
 };
 
 struct JobTask {  // a process, as people see it
@@ -135,7 +142,8 @@ struct JobOrder {
               // it still has. kNoNode, kCannotDrain
     kResume,  // Continues the failed or stopped `job` with the files and options of `request`. kNoJob, kNotResumable
     kUpdate,  // Replaces the plan of `job` with `request` between two epochs. kNoJob, kJobEnded, kUpdateRefused
-    kRemove,  // Deletes the ended `job` and its state, but not its output. kNoJob, kJobRunning
+    kCancelUpdate,     // Gives up the update of `job` that has not taken effect. kNoJob, kUpdateRefused
+    kRemove,           // Deletes the ended `job` and its state, but not its output. kNoJob, kJobRunning
     kMetrics,          // As kList for `job`, with its metrics and the history after `after_second`. kNoJob
     kTaskLogs,         // Where the logs of the tasks of `job` are, for a snapshot. kNoJob, kSnapshotRefused
     kStopForSnapshot,  // Asks `job` to stop once all its tasks have committed the same epoch. kNoJob, kJobEnded
@@ -177,6 +185,8 @@ struct JobAnswer {
   std::optional<JobMetrics> metrics = {};  // Of kMetrics, if the leader has any.
   std::optional<JobTaskLogs> logs = {};    // Of kTaskLogs.
   std::optional<uint64_t> committed = {};  // Of kTaskLogs: the last epoch that all tasks and outputs have.
+  std::vector<uint64_t> state_keys = {};   // For each task, if the leader was asked for them.
+  bool changes_views = false;              // Of kUpdate.
 };
 
 class JobOperation {

@@ -121,6 +121,7 @@ std::span<const Route> api_routes() {
       {"DELETE", "/api/v1/jobs/{job}", Access::kUser, 0, {}, delete_job},
       {"POST", "/api/v1/jobs/{job}/resume", Access::kUser, kJobRequestBytes, {}, post_resume},
       {"POST", "/api/v1/jobs/{job}/update", Access::kUser, kJobRequestBytes, {}, post_update},
+      {"DELETE", "/api/v1/jobs/{job}/update", Access::kUser, 0, {}, delete_update},
       {"POST", "/api/v1/jobs/{job}/stop", Access::kUser, kBody, {}, post_stop},
       {"POST", "/api/v1/jobs/{job}/rescale", Access::kUser, kBody, {}, post_rescale},
       {"GET", "/api/v1/tasks", Access::kUser, 0, {"job"}, get_tasks},

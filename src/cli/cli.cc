@@ -19,6 +19,7 @@
 #include "cli/progress.h"
 #include "cli/query/analysis.h"
 #include "cli/query/prompt.h"
+#include "cli/query/served_run.h"
 #include "cli/reference/reference.h"
 #include "cli/render.h"
 #include "cli/render_profile.h"
@@ -355,6 +356,7 @@ int Commands::run() {
   QueryAnalysis analysis;
   if (invocation_.compiled.analyzes) analysis.attach(invocation_.run.job, &watching);
   const auto report = on_spark ? run_on_spark(invocation_.run, invocation_.spark_master, watching)
+                      : server ? run_served_job(&invocation_, watching, console_, backend_)
                                : backend_.run(invocation_.run, watching);
   line.clear();
   Status shown = display ? display->finish(report.ok() && report->end == RunEnd::kFinished) : Ok();

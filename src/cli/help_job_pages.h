@@ -126,6 +126,7 @@ inline constexpr HelpPage kJobsPage = {"jobs", "list, monitor, rescale, stop and
                                        R"(rainstorm jobs                     list running, resumable and recent jobs
 rainstorm jobs ls                  the same
 rainstorm jobs JOB                 show a job's state, progress and output
+rainstorm jobs JOB --script        print the script that it serves
 rainstorm jobs rm JOB ...          remove an ended job and its state, and free
                                    its name; the sink that it wrote is kept
 rainstorm stop JOB                 stop it now; it can be resumed

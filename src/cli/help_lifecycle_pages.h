@@ -50,9 +50,17 @@ and the keys of stages with state cannot change; the error names the difference.
 Repeat the sources and the sinks as you submitted them. Local programs are sent
 again, but local input is not.
 
+A job with views, or whose rows can be deleted, can change more. What changes is
+filled from the rows that the job keeps, and sinks get only the difference.
+
 It accepts the options of `resume` (rainstorm help resume), and:
 
   --rate N/s|none   change or remove the limit on the input rate
+  -n, --plan        print what would change, and how many rows that reads
+  --from-now        start new results without the rows that are not kept
+  --replay          read the sources of those rows again instead
+  --edit            the argument is CREATE and DROP statements for its script
+  --cancel          give up an update that has not taken effect
 
 An option that is left out keeps its value. For a job in this process, use
 `rainstorm run --state NAME --update`.

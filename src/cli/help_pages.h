@@ -38,8 +38,8 @@ failure, the same command resumes where the job stopped.
                     contains a slash (see rainstorm help state)
   --fresh           discard the state and its local output, and start over;
                     output already written to a cluster stays there
-  --update          change the filters, programs or limits of the state's job,
-                    keeping its positions and state (see rainstorm help update)
+  --update          change the state's job, keeping its positions and state; see
+                    rainstorm help update, also for --from-now and --replay
   --skip-missing    continue after removed input, or commits that Kafka has lost
   --overwrite       let a new state, or --save, replace an existing file
   -n, --plan        print the plan without running the job

@@ -51,9 +51,13 @@ constexpr OptionRow kOptionTable[] = {
     {"--save", kValue, &Typed::save, "run", ""},
     {"--profile", kOptionalValue, &Typed::profile, "run", ""},
     {"--ui", kOptionalValue, &Typed::ui, "run", ""},
-    {"--plan", kFlag, &Typed::plan, "run", "submit", 'n'},
+    {"--plan", kFlag, &Typed::plan, "run", "submit,update", 'n'},
     {"--fresh", kFlag, &Typed::fresh, "run", "submit"},
     {"--update", kFlag, &Typed::update, "run", ""},
+    {"--from-now", kFlag, &Typed::from_now, "run", "update"},
+    {"--replay", kFlag, &Typed::replay, "run", "update"},
+    {"--edit", kFlag, &Typed::edit, "", "update"},
+    {"--cancel", kFlag, &Typed::cancel, "", "update"},
     {"--skip-missing", kFlag, &Typed::skip_missing, "run", "resume,update"},
     {"--overwrite", kFlag, &Typed::overwrite, "run", "submit,fs get"},
     {"--no-chain", kFlag, &Typed::no_chain, "run", ""},
@@ -63,6 +67,7 @@ constexpr OptionRow kOptionTable[] = {
     {"--env", kValue, &Typed::env, "", kProgramCommands, 0, "a variable"},
     {"--requirements", kValue, &Typed::requirements, "", kProgramCommands, 0, "a file"},
     {"--script", kValue, &Typed::script_file, "sql", "", 'f', "a file"},
+    {"--script", kFlag, {}, "", "jobs"},
     {"--format", kValue, &Typed::format, "run", "submit", 0, "table, csv, tsv, json or markdown"},
     {"--bind", kValue, &Typed::bindings_file, "sql", "", 0, "a file"},
     {"--job", kValue, &Typed::job, "sql", "", 0, "the name of a job"},
@@ -193,8 +198,12 @@ StatusOr<std::vector<std::string>> parse_command_options(CommandGroup group, std
   for (const auto& [name, values] : parsed->values) {
     RS_CHECK(!values.empty(), "an option that was given has a value");
     to->given[name] = values.back();
-    const OptionRow& row = option_row(name);
-    if (!accepts(row, group, command)) continue;  // It is a setting of `node run`.
+    const auto is_it = [&, &name = name](const OptionRow& row) {
+      return row.name == name && accepts(row, group, command);
+    };
+    const OptionRow* const found = std::ranges::find_if(kOptionTable, is_it);
+    if (found == std::end(kOptionTable)) continue;  // It is a setting of `node run`.
+    const OptionRow& row = *found;
     for (const std::string& value : values) {
       if (value.empty() && !row.expected.empty()) return misused(name + ": expected " + std::string(row.expected));
       store_option(row.field, value, to);
@@ -215,6 +224,13 @@ std::string typed_name(const std::string& unknown, const std::vector<std::string
 bool takes_next_word(std::string_view option) { return option_row(option).form == kValue; }
 
 bool begins_with_sql_comment(std::string_view word) { return word.starts_with("--") && word.find('\n') != word.npos; }
+
+StatusOr<History> history_option(const CommandOptions& options) {
+  if (options.from_now && options.replay)
+    return make_error(ErrorId::kOptionClash, "--from-now cannot be used with --replay",
+                      {{"next", "choose one of them"}});
+  return options.from_now ? History::kFromNow : options.replay ? History::kReplay : History::kAsk;
+}
 
 OptionField option_field(std::string_view option) { return option_row(option).field; }
 

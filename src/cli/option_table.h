@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "base/update_history.h"
 #include "cli/client/failure_options.h"
 #include "io/options/option_parser.h"
 
@@ -22,7 +23,7 @@ struct CommandOptions : FailureOptions {
   // Jobs.
   std::string state, engine, rate, emit, stdin_mode, grace, temp_folder, save, profile, ui, script_file;
   std::string format, bindings_file, listen, job;
-  bool serve = false;
+  bool serve = false, from_now = false, replay = false, edit = false, cancel = false;
   std::string autoscale, name, keep_state, requirements, timeout, plot, through;
   std::vector<std::string> shipped_files, env;
   bool plan = false, fresh = false, update = false, skip_missing = false, overwrite = false, no_chain = false;
@@ -38,6 +39,8 @@ struct CommandOptions : FailureOptions {
   bool all = false, follow = false, undo = false, origin = false, ring = false, store = false, no_clobber = false;
   bool print = false, raw = false;
 };
+
+StatusOr<History> history_option(const CommandOptions& options);  // Errors: kOptionClash.
 
 // An option without a field is found only in `given`. A vector collects the values of a repeated option.
 using OptionField = std::variant<std::monostate, bool CommandOptions::*, std::string CommandOptions::*,

@@ -4,6 +4,7 @@
 #include <array>
 #include <span>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "base/check.h"
 #include "base/error.h"
@@ -14,6 +15,7 @@
 #include "cli/option_table.h"
 #include "cli/query/bindings.h"
 #include "cli/query/local_query.h"
+#include "cli/query/served_run.h"
 #include "cli/snapshot/restore.h"
 #include "cli/values.h"
 #include "embedded/check.h"
@@ -328,10 +330,14 @@ Status read_listen(const CommandOptions& raw, Invocation* to) {
                       "--listen " + raw.listen + ": expected a port, or a loopback address with one",
                       {{"next", "write --listen 5433; to serve other machines, use a cluster and submit --serve"}});
   to->listen = *at;
+  to->prompt_options = raw;
   return Ok();
 }
 
 Status check_resumption(const CommandOptions& raw, const RunOptions& run) {
+  if (!raw.update && (raw.from_now || raw.replay))
+    return make_error(ErrorId::kOptionClash, std::string(raw.replay ? "--replay" : "--from-now") + " requires --update",
+                      {{"next", "add --update, or omit it"}});
   if (!raw.update && !raw.skip_missing) return Ok();
   const std::string option = raw.update ? "--update" : "--skip-missing";
   if (!run.state)
@@ -357,6 +363,8 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
   RS_ASSIGN_OR_RETURN(snapshot, prepare_restore(false, console, backend.directory, &raw));
   run.snapshot = snapshot;
   if (script && snapshot) raw.words.clear();
+  if (script && snapshot && script->text.empty())
+    script->text = served_script(listed_query(snapshot->job.definition.get())).value_or("");
   const bool lacks_job = raw.words.empty() && !script;
   if (lacks_job && raw.state.find_first_of("|>:") != std::string::npos)
     return usage("--state requires a name before the job", "rainstorm run --state NAME 'JOB'");
@@ -372,6 +380,8 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
   RS_RETURN_IF_ERROR(check_resumption(raw, run));
   run.fresh = raw.fresh;
   run.update = raw.update;
+  RS_ASSIGN_OR_RETURN(history, history_option(raw));
+  run.history = history;
   run.skip_missing = raw.skip_missing;
   run.overwrite = raw.overwrite;
   run.no_chain = raw.no_chain || to->compiled.analyzes;
@@ -394,7 +404,7 @@ Status read_run(CommandOptions raw, const Console& console, const ClientBackend&
 }
 
 Status read_prompt(const CommandOptions& raw, const Console& console, Invocation* to) {
-  if (!raw.listen.empty()) return usage("--listen requires a script", "add it as an argument, or with -f FILE");
+  if (!raw.listen.empty()) return usage("--listen requires a script or a state", "add --state NAME, or -f FILE");
   if (!raw.state.empty() || !raw.save.empty())
     return usage(
         std::string(raw.state.empty() ? "--save" : "--state") + " belongs to one script, and not to the prompt",
@@ -419,8 +429,15 @@ Status read_sql(CommandOptions raw, const Console& console, const ClientBackend&
   const std::string path = raw.words.empty() ? raw.script_file : raw.words[0];
   if (path.empty() && raw.state.find(' ') != std::string::npos && sql::looks_like_sql(raw.state))
     return usage("--state requires a name before the script", "rainstorm sql --state NAME \"SCRIPT\"");
-  if (path.empty() && backend.input_is_terminal) return read_prompt(raw, console, to);
-  RS_ASSIGN_OR_RETURN(script, read_script(path.empty() ? "-" : path, console, backend));
+  const bool may_resume = path.empty() && !raw.listen.empty() && !raw.state.empty();
+  const bool is_at_terminal = path.empty() && backend.input_is_terminal;
+  if (is_at_terminal && !may_resume) return read_prompt(raw, console, to);
+  RS_ASSIGN_OR_RETURN(script, is_at_terminal ? Query() : read_script(path.empty() ? "-" : path, console, backend));
+  if (may_resume && absl::StripAsciiWhitespace(script.text).empty()) {
+    RS_ASSIGN_OR_RETURN(folder, state_folder(console, raw.state));
+    RS_ASSIGN_OR_RETURN(stored, script_of_state(folder, backend.directory));
+    script = {.text = std::move(stored)};
+  }
   return read_run(std::move(raw), console, backend, to, std::move(script));
 }
 
@@ -655,6 +672,16 @@ Status parse_command_line(const std::vector<std::string>& arguments, const Conso
   invocation->json = given("--json");
   invocation->quiet = given("-q") || given("--quiet");
   return parse(arguments, console, backend, invocation);
+}
+
+Status parse_changed_script(const Query& script, CommandOptions options, const Console& console,
+                            const ClientBackend& backend, Invocation* invocation) {
+  options.words.clear();
+  options.from_snapshot.clear();
+  options.fresh = options.from_now = options.replay = options.repeat_rows = options.restart_input = false;
+  options.update = true;
+  *invocation = {.command = Command::kRun, .json = options.json, .quiet = options.quiet};
+  return read_run(std::move(options), console, backend, invocation, script);
 }
 
 Status parse_statement(const Query& statement, const CommandOptions& options, const Console& console,

@@ -57,7 +57,7 @@ struct Invocation {
   sql::CompiledQuery compiled;    // If the job is written in SQL.
   ResultStyle style;              // Of its rows.
   bool is_script = false;         // All of it is, so any rows that it prints are shown as a table.
-  CommandOptions prompt_options;  // kPrompt: they apply to each statement.
+  CommandOptions prompt_options;  // kPrompt, and with `listen`: they apply to each statement.
 
   std::map<std::string, std::string> settings;  // kNodeRun: by their names in the configuration
   std::string config_file;                      // kNodeRun
@@ -71,6 +71,9 @@ struct Invocation {
 // samples its sources.
 Status parse_command_line(const std::vector<std::string>& arguments, const Console& console,
                           const ClientBackend& backend, Invocation* invocation);
+// The same for the script with which a job that was started with these options is updated.
+Status parse_changed_script(const Query& script, CommandOptions options, const Console& console,
+                            const ClientBackend& backend, Invocation* invocation);
 // The same for one statement at the prompt.
 Status parse_statement(const Query& statement, const CommandOptions& options, const Console& console,
                        const ClientBackend& backend, Invocation* invocation);

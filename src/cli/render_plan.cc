@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "cli/format.h"
 #include "cli/render.h"
+#include "rows/value/convert.h"
 
 namespace rs {
 namespace {
@@ -156,6 +157,10 @@ std::string plan_text(const Plan& plan) {
   if (!plan.late_rows.empty()) text += row(plan.late_rows, "late rows");
   text += "└─ " + plan.delivery + "\n";
   for (const PlannedStage& stage : plan.stages) text += also_text(plan, stage);
+  if (!plan.update) return text;
+  text += plan.update->changes.empty() ? "the update would change nothing\n" : "the update would:\n";
+  for (const std::string& line : plan.update->changes) text += "  " + line + "\n";
+  for (const std::string& line : plan.update->warnings) text += "warning: " + line + "\n";
   return text;
 }
 
@@ -191,6 +196,9 @@ std::string plan_json(const Plan& plan) {
   if (!plan.late_rows.empty()) object.text("late_rows", plan.late_rows);
   const auto put_edge = [](std::string* out, const Edge& edge) { out->append(edge_json(edge).str()); };
   if (!plan.source_outputs.empty()) object.array("source_outputs", absl::StrJoin(plan.source_outputs, ",", put_edge));
+  const auto put_text = [](std::string* out, const std::string& line) { rows::put_json_string(line, out); };
+  if (plan.update) object.array("changes", absl::StrJoin(plan.update->changes, ",", put_text));
+  if (plan.update) object.array("warnings", absl::StrJoin(plan.update->warnings, ",", put_text));
   return object.str() + "\n";
 }
 }  // namespace rs

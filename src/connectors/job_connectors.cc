@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "connectors/empty_source.h"
 #include "connectors/external/resolve.h"
 #include "connectors/external/source_ends.h"
 #include "connectors/file/sink_task.h"
@@ -51,9 +52,12 @@ std::unique_ptr<Source> JobConnectors::open_source(const SourceContext& context)
 }
 
 std::unique_ptr<Source> JobConnectors::open_input(const SourceContext& context) const {
-  if (cluster_.open_endless && context.graph.source.endless) return cluster_.open_endless(context);
-  const SourceConnector* connector = find_source(context.graph.source.connector);
+  const SourceBinding& source = context.graph.source;
+  const SourceConnector* connector = find_source(source.connector);
   RS_CHECK(connector != nullptr, "a graph names registered connectors");
+  // A table that was followed may still hold the position of the others that share its replication slot.
+  if (source.is_dropped && !(connector->gives_rows && source.endless)) return std::make_unique<EmptySource>(false);
+  if (cluster_.open_endless && source.endless) return cluster_.open_endless(context);
   if (connector->external != nullptr) {
     RS_CHECK(cluster_.external.threads != nullptr, "the job can reach other systems");
     ExternalEnd end = decode_end(context.graph.source.config).value();
@@ -126,6 +130,15 @@ bool has_external_ends(const Graph& graph) {
     if (connector != nullptr && connector->external != nullptr) return true;
   }
   return std::ranges::any_of(graph.tasks, external_sink_of);
+}
+
+bool has_ends_in_cluster(const Graph& graph) {
+  const auto is_there = [](const auto* connector) { return connector && connector->location == Location::kCluster; };
+  for (size_t input = 0; input < graph.inputs(); ++input)
+    if (!graph.source_of(input).is_dropped && is_there(find_source(graph.source_of(input).connector))) return true;
+  return std::ranges::any_of(graph.tasks, [&](const auto& task) {
+    return task.sink && task.sink->mode == SinkMode::kToken && is_there(find_sink(task.sink->connector));
+  });
 }
 
 bool delivers_later(const TaskSpec& task) {

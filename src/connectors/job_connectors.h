@@ -51,6 +51,7 @@ class JobConnectors final : public Connectors, public SinkStore {
 // True if this version has the connectors that a stored graph names, and all of them can run on a cluster.
 bool has_cluster_connectors(const Graph& graph);
 bool has_external_ends(const Graph& graph);
+bool has_ends_in_cluster(const Graph& graph);
 // True for a sink with ExternalSink::make_task, and for a local directory of Parquet files in a job with a state.
 bool delivers_later(const TaskSpec& task);
 // Checks that this build can open the external ends of a stored graph. Errors: kNoConnector, kStateDamaged.

@@ -84,6 +84,7 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
                          context.stream, &input.counters, context.woken, context.note, context.resent,
                          traits_.sequential, context.waits, &graph, number, &shared_, context.schedule});
   };
+  bool has_no_traits = true;
   for (size_t i = 0; i < graph.inputs(); ++i) {
     Input& input = *inputs_.emplace_back(std::make_unique<Input>());
     input.graph = graph_of_input(graph, i);
@@ -93,12 +94,14 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
     input.levels.assign(graph.sources.size(), kNoWatermark);
     open_input(i);
     const SourceTraits own = input.source->traits();
-    RS_CHECK(i == 0 || own.partitioned == traits_.partitioned || graph.sources.size() == 1,
+    if (graph.source_of(i).is_dropped) continue;
+    const bool is_first = std::exchange(has_no_traits, false);
+    RS_CHECK(is_first || own.partitioned == traits_.partitioned || graph.sources.size() == 1,
              "one task reads inputs of which only some are partitioned");
     traits_ = {.sequential = traits_.sequential || own.sequential,
                .remote = traits_.remote || own.remote,
                .resends = traits_.resends || own.resends,
-               .partitioned = (i == 0 || traits_.partitioned) && own.partitioned};
+               .partitioned = (is_first || traits_.partitioned) && own.partitioned};
   }
   std::vector<uint64_t> sizes;
   for (const auto& input : inputs_) sizes.push_back(input->size);
@@ -115,6 +118,7 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
   for (size_t i = 0; i < ranks.size(); ++i)
     if (sizes[i] != UINT64_MAX) inputs_[i]->size = ranks[i];
   for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (graph.source_of(i).is_dropped) continue;
     if (inputs_[i]->source->traits().sequential != traits_.sequential) open_input(i);
     RS_CHECK(inputs_[i]->source->traits().sequential == traits_.sequential, "every source can be read in order");
   }
@@ -137,17 +141,21 @@ Status JoinedSource::restore(std::span<const LoggedSource> records) {
   };
   for (const auto& [record, place] : records) {
     JoinedPosition position;
-    if (!record.position.starts_with(kJoinedMark) ||
-        !read_fields(std::string_view(record.position).substr(kJoinedMark.size()), &position) ||
-        position.inputs.size() != inputs_.size())
+    if (!record.position.starts_with(kJoinedMark))
+      position.inputs = {record.position};
+    else if (!read_fields(std::string_view(record.position).substr(kJoinedMark.size()), &position))
       return damaged();
-    for (size_t i = 0; i < inputs_.size(); ++i) {
+    // The inputs that an update has added are missing from the earlier records.
+    if (context_.graph.input_slots.empty() ? position.inputs.size() != inputs_.size()
+                                           : position.inputs.size() > inputs_.size())
+      return damaged();
+    for (size_t i = 0; i < position.inputs.size(); ++i) {
       const std::vector<SourceShare> shares(record.shares.size());
       parts[i].push_back({{record.epoch, record.time_ns, shares, std::move(position.inputs[i])}, place});
     }
     for (size_t reader = 0; reader < record.shares.size(); ++reader) {
       for (const Split& split : record.shares[reader].splits) {
-        if (input_of_file(split.file) >= inputs_.size()) return damaged();
+        if (input_of_file(split.file) >= position.inputs.size()) return damaged();
         parts[input_of_file(split.file)].back().record.shares[reader].splits.push_back(within_input(split));
         next_number_ = std::max(next_number_, split.number + 1);
         unacknowledged_.push_back(split);
@@ -303,6 +311,7 @@ std::string JoinedSource::position() {
 }
 
 bool JoinedSource::is_complete(std::string_view position) const {
+  if (!position.starts_with(kJoinedMark)) return inputs_[0]->source->is_complete(position);
   return position.size() > kJoinedMark.size() && position[kJoinedMark.size()] != 0;
 }
 

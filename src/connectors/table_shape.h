@@ -9,6 +9,9 @@
 #include "format/data_type.h"
 
 namespace rs {
+// With stale=delete, this line comes first in one epoch, and deletes all rows of the table. It has no sign.
+constexpr std::string_view kClearTableLine = "!";
+
 struct TableShape {
   struct Column {
     std::string name;

@@ -50,9 +50,16 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
   next.totals = {.tuples_out = so_far.tuples_out, .duplicates_rejected = so_far.duplicates_rejected};
   ++next.layout;
   next.former_processes += next.processes.size();
+  next.fills_behind.reset();
+  next.fill_logs = 0;
   ProcessCounts others = facts.running;
-  for (const Assignment& process : std::exchange(next.processes, {})) --others[process.node];
-  assign_processes(&next, next.next->processes, facts.usable, std::move(others));
+  std::vector<Uuid> staying;
+  for (const Assignment& process : std::exchange(next.processes, {})) {
+    --others[process.node];
+    if (staying.size() < next.next->update.value_or(PlanChange()).staying_processes)
+      staying.push_back(std::ranges::count(facts.usable, process.node) > 0 ? process.node : facts.usable.front());
+  }
+  assign_processes(&next, next.next->processes, facts.usable, std::move(others), staying);
   if (broken(Variant::kSourcesGoOn)) next.processes[0] = facts.record.processes[0];
   if (const std::optional<PlanChange>& update = next.next->update) {
     if (!update->text.empty()) {
@@ -210,6 +217,33 @@ void assign_anew(const JobFacts& facts, JobDecision* decision) {
     ++of_all[process.node];
   }
 }
+JobDecision begin_fill(const JobFacts& facts, Epoch last) {
+  JobDecision decision{facts.record, {{ProcessId(0), "it fills the states of the update"}}};
+  decision.next.fills_behind = last;
+  decision.next.fill_logs = std::max(facts.record.fill_logs, facts.record.next.value().update.value().fill_logs);
+  decision.next.processes[0].incarnation = Incarnation(++decision.next.minted);
+  return decision;
+}
+
+// V5: the other processes have committed all that they ever will in this layout, so they are not replaced, which would
+// fence the fill.
+std::optional<JobDecision> decide_fill(const JobFacts& facts) {
+  const ProcessReport* const report = facts.reports[0];
+  if (facts.usable.empty()) return std::nullopt;
+  if (report != nullptr && report->state == State::kFinished)
+    return JobDecision{next_layout(facts, facts.record.fills_behind.value()), {}};
+  JobDecision decision{facts.record, {}};
+  const bool has_exited = report != nullptr && report->state == State::kExited;
+  if (has_exited && report->own_failure) {
+    abandon_update(&decision.next, report->failure);
+    return decision;
+  }
+  if (!has_exited && reason_to_move(facts, facts.record.processes[0].node, report).empty()) return std::nullopt;
+  decision.replaced.push_back({ProcessId(0), "its fill was interrupted"});
+  assign_anew(facts, &decision);
+  return decision;
+}
+
 }  // namespace
 
 std::string process_name(const ProcessReport* report, ProcessId process) {
@@ -243,9 +277,12 @@ bool has_loaded(const JobRecord& record, const std::vector<const ProcessReport*>
 std::optional<JobDecision> decide(const JobFacts& facts) {
   const JobRecord& record = facts.record;
   RS_CHECK(!has_ended(record.state) && facts.reports.size() == record.processes.size(), "a job that runs");
+  if (record.fills_behind) return decide_fill(facts);
   if (all_finished(facts)) return JobDecision{finished(facts), {}};
-  if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.usable.empty())
+  if (const std::optional<Epoch> last = drained_epoch(facts); last && !facts.usable.empty()) {
+    if (record.next->update && record.next->update->fill_logs > 0) return begin_fill(facts, *last);
     return JobDecision{stops_for_snapshot(record) ? stopped(facts) : next_layout(facts, *last), {}};
+  }
   JobDecision decision{record, {}};
   note_recoveries(facts, &decision.next);
   for (size_t i = 0; i < record.processes.size(); ++i) {

@@ -10,10 +10,13 @@ namespace rs {
 namespace {
 // Each format has more fields than the one before.
 constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4, kLateRowsFormat = 5,
-               kSubmitterFormat = 6, kSqlFormat = 7;
+               kSubmitterFormat = 6, kSqlFormat = 7, kFillFormat = 8;
 
 // A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char record_format(const JobRecord& record) {
+  const PlanChange update = record.next ? record.next->update.value_or(PlanChange()) : PlanChange();
+  if (record.fill_logs > 0 || !record.failed_update.empty() || update.fill_logs > 0 || update.staying_processes > 0)
+    return kFillFormat;
   if (!record.sql.empty() || (record.next && record.next->update && !record.next->update->sql.empty()))
     return kSqlFormat;
   if (!record.submitted_by.empty()) return kSubmitterFormat;
@@ -98,6 +101,9 @@ void record_fields(char format, JobRecord& record, Fields& f) {
   if (format < kSqlFormat) return;
   f(record.sql);
   if (record.next && record.next->update) f(record.next->update->sql);
+  if (format < kFillFormat) return;
+  f(record.fills_behind, record.fill_logs, record.failed_update);
+  if (record.next && record.next->update) f(record.next->update->fill_logs, record.next->update->staying_processes);
 }
 
 bool needs_current_release(const JobRecord& record) {
@@ -113,11 +119,13 @@ void end_job(JobRecord* record, JobState state, std::string_view reason, int64_t
   record->state = state;
   record->reason = reason.substr(0, kMostRecordText);
   record->ended_wall_ns = wall_ns;
+  record->fills_behind.reset();  // A resumed job drains again.
 }
 
 bool stop_job(JobRecord* record, bool drain, int64_t wall_ns) {
   if (has_ended(record->state) || (drain && record->state == JobState::kDraining)) return false;
   if (drain) {
+    if (record->fills_behind) abandon_update(record, "the job was told to drain");
     record->state = JobState::kDraining;
   } else {
     end_job(record, JobState::kCanceled, "", wall_ns);
@@ -128,7 +136,18 @@ bool stop_job(JobRecord* record, bool drain, int64_t wall_ns) {
 bool change_layout(JobRecord* record, const NextLayout& next) {
   RS_CHECK(next.processes > 0 && next.spec != Uuid(), "a layout was planned, and stored, before it is asked for");
   if (record->state != JobState::kRunning) return false;
+  if (record->fills_behind) abandon_update(record, "");  // That fill is for another plan.
   record->next = next;
+  if (next.update) record->failed_update.clear();
+  return true;
+}
+
+bool abandon_update(JobRecord* record, std::string_view why) {
+  if (!record->next || !record->next->update || record->state != JobState::kRunning) return false;
+  record->next.reset();
+  record->fills_behind.reset();
+  record->failed_update = why.substr(0, kMostRecordText);
+  for (Assignment& process : record->processes) process.incarnation = Incarnation(++record->minted);
   return true;
 }
 

@@ -40,6 +40,8 @@ struct PlanChange {  // What an update changes in the record when it takes effec
   std::string text;
   std::optional<Scaling> scaling;
   std::string sql = {};
+  uint32_t fill_logs = 0;          // Unless it is zero, a fill writes so many logs after the drain (V5).
+  uint32_t staying_processes = 0;  // So many of the first processes stay on their nodes, so that the views do.
   bool operator==(const PlanChange&) const = default;
 };
 
@@ -92,6 +94,10 @@ struct JobRecord {
   Uuid secret = {};               // The key of the job's variables (shipment.h), or zero. It is never shown or logged.
   std::string submitted_by = {};  // The name of the token that submitted it, if one did. It needs release level 10.
   std::string sql = {};           // The beginning of the query from which `text` was compiled, if its plan stores that.
+  // While it is set, the job has drained up to this epoch, and its first process does the fill instead of its tasks.
+  std::optional<Epoch> fills_behind = {};
+  uint32_t fill_logs = 0;          // The most that a fill has begun to write in this layout.
+  std::string failed_update = {};  // Why the last update was given up. The next one removes it.
   bool operator==(const JobRecord&) const = default;
 };
 constexpr size_t kMostRecordText = 4096;
@@ -104,8 +110,12 @@ void end_job(JobRecord* record, JobState state, std::string_view reason, int64_t
 bool stop_job(JobRecord* record, bool drain, int64_t wall_ns);
 // Asks for another layout, instead of one that was asked for and not reached. False: the job has ended, or is about to.
 bool change_layout(JobRecord* record, const NextLayout& next);
-// Does the job take nothing more in until it has its next layout? A change waits for the one before it, and is never
-// taken back: then a report that the input has stopped would have to say for which change.
+// Gives up an update that has not taken effect. All processes get new incarnations, because they may have paused for
+// it. Returns false if there is no such update.
+bool abandon_update(JobRecord* record, std::string_view why);
+
+// Does the job take nothing more in until it has its next layout? A change waits for the one before it. Only
+// abandon_update() takes one back, because a report that the input has stopped does not say for which change.
 bool pauses(const JobRecord& record);
 // Is a change asked for or not over yet? Then its next step waits for reports of what each process has committed.
 bool is_changing(const JobRecord& record);

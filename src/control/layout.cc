@@ -12,6 +12,7 @@
 #include "engine/added_quarantine.h"
 #include "engine/graph_check.h"
 #include "engine/repair.h"
+#include "plan/lowering/shared_processes.h"
 
 namespace rs {
 namespace {
@@ -83,6 +84,9 @@ Status can_change(const SubmittedJob& job, const Shape& shape, std::optional<uin
   if (tasks == 0 || tasks > kMostTasks)
     return refused_rescale(absl::StrCat("a stage must have 1 to ", kMostTasks, " tasks"),
                            "specify a number in that range");
+  if (std::ranges::any_of(job.processes, [&](const auto& process) { return is_shared_process(job.graph, process); }))
+    return refused_rescale("the stages of a job with views share processes, and cannot be rescaled",
+                           "in a job of verbs, write the number of tasks before a stage in an update, as in 4x stats");
   if (!group) return refused_rescale("the job has no such stage", kUnchainHint);
   return check_rescalable(job.graph, job.graph.tasks[shape.groups[*group].first]);
 }
@@ -188,6 +192,8 @@ StatusOr<SubmittedJob> with_tasks(const SubmittedJob& job, uint32_t stage, uint3
   next.former = group_sizes(job.graph);
   next.origins.clear();
   next.removed_sinks.clear();
+  next.filled.clear();
+  next.first_fill = 0;
   next.graph.tasks.clear();
   next.graph.channels.clear();
   next.processes.clear();
@@ -276,6 +282,8 @@ FormerStage former_stage(const SubmittedJob& job, TaskId task, Epoch begins_behi
   const uint32_t group = shape.group_of[task.value], origin = origin_of(job, group);
   FormerStage former{
       .last = begins_behind, .number = task.value - shape.groups[group].first, .tasks = shape.groups[group].size};
+  if (const auto filled = std::ranges::find(job.filled, group); filled != job.filled.end())
+    former.fill = TaskId(first_former_id(job, job.first_fill + static_cast<uint32_t>(filled - job.filled.begin())));
   if (origin == kNewGroup) return former;
   const uint32_t first = first_former_id(job, origin);
   for (uint32_t i = 0; i < job.former[origin]; ++i) former.logs.emplace_back(first + i);

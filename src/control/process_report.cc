@@ -1,5 +1,6 @@
 #include "control/process_report.h"
 
+#include <algorithm>
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
@@ -8,7 +9,7 @@ namespace rs {
 namespace {
 // Each format has more fields than the one before.
 constexpr char kReportFormat = 1, kLongFormat = 2, kLagFormat = 3, kFailureFormat = 4, kTimeReportFormat = 5;
-constexpr char kMetricsReportFormat = 6;
+constexpr char kMetricsReportFormat = 6, kRowErrorFormat = 7;
 
 // The first three formats have no field for the kind. They encode kEveryLine as these words in the failure's text.
 FailureKind implied_kind(const ProcessReport& report) {
@@ -18,6 +19,8 @@ FailureKind implied_kind(const ProcessReport& report) {
 
 // A report is written in the oldest format that holds it, so that leaders of earlier versions can read it.
 char report_format(const ProcessReport& report) {
+  if (std::ranges::any_of(report.tasks, [](const TaskFacts& task) { return !task.symptoms.row_error.empty(); }))
+    return kRowErrorFormat;
   if (report.metrics) return kMetricsReportFormat;
   if (report.time.has_clocks) return kTimeReportFormat;
   if (report.failure_kind != implied_kind(report)) return kFailureFormat;
@@ -44,6 +47,8 @@ void report_fields(char format, ProcessReport& report, Fields& f) {
   }
   f(time.has_clocks, report.metrics);
   for (TaskFacts& task : report.tasks) f(task.symptoms);
+  if (format < kRowErrorFormat) return;
+  for (TaskFacts& task : report.tasks) f(task.symptoms.row_error);
 }
 }  // namespace
 

@@ -88,6 +88,8 @@ void copy_fields(Copier& copier, SubmittedJob& job, stored::Job& message) {
   RS_COPY_VALUE(job.snapshots.every_ms, snapshot_every_ms);
   RS_COPY_VALUE(job.snapshots.to, snapshot_to);
   RS_COPY_VALUE(job.snapshots.keep, snapshot_keep);
+  RS_COPY_VALUES(job.filled, filled);
+  RS_COPY_VALUE(job.first_fill, first_fill);
 }
 
 namespace {
@@ -121,6 +123,8 @@ bool is_whole(const SubmittedJob& job) {
   const bool has_tasks = std::all_of(job.former.begin(), job.former.end(),
                                      [](uint32_t tasks) { return tasks > 0 && tasks <= kKeyGroups; });
   const size_t groups = group_sizes(job.graph).size();
+  if (!job.filled.empty() && (job.first_fill + job.filled.size() > job.former.size() || job.filled.back() >= groups))
+    return false;
   if (job.origins.empty()) return job.former.empty() || (has_tasks && job.former.size() == groups);
   const auto is_known = [&](uint32_t origin) { return origin == kNewGroup || origin < job.former.size(); };
   return has_tasks && job.origins.size() == groups && job.origins[0] == 0 && std::ranges::all_of(job.origins, is_known);

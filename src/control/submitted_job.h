@@ -98,8 +98,13 @@ struct SubmittedJob {
   SnapshotSchedule snapshots = {};                 // It needs kRestLevel too.
   std::vector<TappableStage> stages = {};          // Empty if they would repeat large tables.
   std::shared_ptr<const JobSpec> definition = {};  // See StoredPlan.
+  // The groups for which a fill has written logs (V5). Each log counts as a further group of the layout before, with
+  // one task. The first of them is former[first_fill].
+  std::vector<uint32_t> filled = {};
+  uint32_t first_fill = 0;
 };
 constexpr uint32_t kNewGroup = UINT32_MAX;
+constexpr TaskId kFirstFillLog{1U << 24};  // What the process that does a fill calls the first log that it writes.
 constexpr std::string_view kJobFolder = ".jobs/";
 constexpr std::string_view kUploadFolder = ".jobs/uploads/";    // inputs that were uploaded for one job each
 constexpr std::string_view kProgramFolder = ".jobs/programs/";  // Its files are named HASH.DAY, or only HASH.

@@ -7,6 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "control/layout.h"
+#include "operators/weighted/gate.h"
+#include "plan/lowering/shared_processes.h"
 
 namespace rs {
 namespace {
@@ -31,6 +33,7 @@ std::string operation_of(const TaskSpec& task) {
                        : task.sink->connector + ":" + task.sink->path);
   if (is_clock_task(task)) return "clock";
   if (task.name.starts_with("views.")) return "views";
+  if (weighted::gate_of(task) != nullptr) return "gate";
   if (task.name.starts_with("changes."))
     return task.stages.empty() ? "changes" : "changes | " + absl::StrJoin(task.stages, " | ");
   return task.in.empty() && task.stages.empty() ? "read" : absl::StrJoin(task.stages, " | ");
@@ -113,8 +116,11 @@ ProcessReport describe_process(const SubmittedJob& job, ProcessId process) {
   report.operation = task.forks.empty() || job.stages.empty()
                          ? operation_of(task)
                          : steps_of_branches(job, TaskId(first.value - task.number));
+  const bool is_shared = is_shared_process(job.graph, job.processes[process.value]);
+  if (is_shared) absl::StrAppend(&report.operation, ", and ", job.processes[process.value].size() - 1, " more tasks");
   report.writes_output = sink && !sink->refused;
-  ProcessMetrics metrics{.is_quarantine = sink && sink->refused, .rescalable = check_rescalable(job.graph, task).ok()};
+  ProcessMetrics metrics{.is_quarantine = sink && sink->refused,
+                         .rescalable = !is_shared && check_rescalable(job.graph, task).ok()};
   if (task.kind == TaskKind::kSource) metrics.input = inputs_text(job.graph);
   if (sink && sink->branch_id != 0)
     metrics.input = (sink->mode == SinkMode::kToken ? sink->connector : "file") + ":" + sink->path;

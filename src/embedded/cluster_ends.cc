@@ -8,11 +8,13 @@
 #include "base/time.h"
 #include "connectors/stream/shipper.h"
 #include "embedded/cluster_queue.h"
+#include "embedded/embedded.h"
 #include "embedded/run_snapshot.h"
 #include "engine/time/time_paths.h"
+#include "io/real/call_threads.h"
 #include "io/real/host.h"
-#include "io/real/real.h"
 #include "io/real/signals.h"
+#include "plan/bind/external_plan.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/lowering/cluster_check.h"
 
@@ -77,20 +79,23 @@ Status ClusterEnds::check_external(const JobSpec& job) {
 }
 
 Status ClusterEnds::resolve_sources(StateJob* record) {
-  for (size_t input = 0; input < options_.job.inputs(); ++input) {
-    const SourceSpec& source = options_.job.source_of(input);
-    if (source.is_external()) {
-      RS_ASSIGN_OR_RETURN(found, resolve_external_source(input));
-      record->input(input).files = std::move(found.input.files);
-      record->input(input).config = std::move(found.input.config);
-    }
-    if (source.connector().location != Location::kCluster) continue;
-    const SourceSpec asked = source_to_resolve(options_.snapshot ? &options_.snapshot->job : nullptr, source);
-    const auto resolve = [&asked](Resolver* resolver) { return asked.connector().resolve(asked, resolver); };
-    RS_ASSIGN_OR_RETURN(resolved, wait_for(resolve, kNever));
-    record->input(input).files = std::move(resolved.files);
-    record->input(input).config = std::move(resolved.config);
+  for (size_t input = 0; input < options_.job.inputs(); ++input) RS_RETURN_IF_ERROR(resolve_source(input, record));
+  return Ok();
+}
+
+Status ClusterEnds::resolve_source(size_t input, StateJob* record) {
+  const SourceSpec& source = options_.job.source_of(input);
+  if (source.is_external()) {
+    RS_ASSIGN_OR_RETURN(found, resolve_external_source(input));
+    record->input(input).files = std::move(found.input.files);
+    record->input(input).config = std::move(found.input.config);
   }
+  if (source.connector().location != Location::kCluster) return Ok();
+  const SourceSpec asked = source_to_resolve(options_.snapshot ? &options_.snapshot->job : nullptr, source);
+  const auto resolve = [&asked](Resolver* resolver) { return asked.connector().resolve(asked, resolver); };
+  RS_ASSIGN_OR_RETURN(resolved, wait_for(resolve, kNever));
+  record->input(input).files = std::move(resolved.files);
+  record->input(input).config = std::move(resolved.config);
   return Ok();
 }
 
@@ -112,6 +117,22 @@ StatusOr<std::string> ClusterEnds::resolve_sink(const JobSpec& job, uint32_t bra
     return address.connector().resolve(address, resolver);
   };
   return wait_for(resolve, kNever);
+}
+
+StatusOr<ClusterEnds::Clients> ClusterEnds::connect_job(const JobPlan& plan, const StateJob& record,
+                                                        EmbeddedWorld* world) {
+  Clients clients;
+  if (reaches_cluster(options_.job) || std::ranges::any_of(plan.segments, has_ends_in_cluster)) {
+    RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, &clock_));
+    world->report_outage = [this, reached = queue.get()] { reached->report_outage(watch_); };
+    clients.cluster = std::move(queue);
+  }
+  if (std::ranges::any_of(plan.segments, has_external_ends)) clients.threads = io::real_call_threads();
+  if (!exist() && !clients.cluster && !clients.threads && !serves_views(plan.segments[0])) return clients;
+  world->cluster = access(clients.cluster.get(), clients.threads.get(), record, plan.segments.back());
+  for (const Graph& segment : plan.segments)
+    RS_RETURN_IF_ERROR(check_external_ends(segment, world->cluster.external.libraries));
+  return clients;
 }
 
 ClusterAccess ClusterEnds::access(StorageClient* storage, io::CallThreads* threads, const StateJob& record,

@@ -6,10 +6,12 @@
 #include "embedded/run.h"
 #include "embedded/state_record.h"
 #include "io/clock.h"
+#include "plan/plan.h"
 #include "plan/table/cluster_table.h"
 
 namespace rs {
 class ClusterQueue;
+struct EmbeddedWorld;
 
 class ClusterEnds {
  public:
@@ -19,6 +21,7 @@ class ClusterEnds {
 
   // Each fills in its part of the record, and waits while the cluster is away. A signal ends that with kCancelled.
   Status resolve_sources(StateJob* record);
+  Status resolve_source(size_t input, StateJob* record);
   // Creates the output of one of the job's sinks if it is missing, with the header of a csv: sink, and returns its
   // config. `job` has its tables, and `record` its resolved sources.
   StatusOr<std::string> resolve_sink(const JobSpec& job, uint32_t branch, StateJob* record);
@@ -28,13 +31,19 @@ class ClusterEnds {
   // For requests that wait in the same way. No guardian may be forked while the result exists, since it has threads.
   StatusOr<StorageCall> connect();
 
-  ClusterAccess access(StorageClient* storage, io::CallThreads* threads, const StateJob& record,
-                       const Graph& graph) const;
+  struct Clients {
+    std::shared_ptr<ClusterQueue> cluster;     // Null if the plan has no end in a cluster.
+    std::unique_ptr<io::CallThreads> threads;  // Null if it has none in another system.
+  };
+  // Lets the tasks reach the ends of their plan, which may be that before an update. The result must outlive them.
+  StatusOr<Clients> connect_job(const JobPlan& plan, const StateJob& record, EmbeddedWorld* world);
   // Frees what the cluster keeps for the sink of a job that will never write again. A failure is no error.
   void close_writer(const SinkSpecPhysical& sink, uint64_t job_id);
 
  private:
   Uuid new_id();
+  ClusterAccess access(StorageClient* storage, io::CallThreads* threads, const StateJob& record,
+                       const Graph& graph) const;
   template <class Function>
   auto wait_on(ClusterQueue& queue, const Function& resolve, int64_t patience_ns) -> decltype(resolve(nullptr));
   template <class Function>

@@ -15,6 +15,7 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/bind/schema_files.h"
+#include "plan/stored/stored_plan.h"
 
 namespace rs {
 namespace {
@@ -132,6 +133,9 @@ void end_external_sink(const std::string& sink_config, const std::function<void(
 void end_external_sources(const StateJob& job, const std::function<void(const std::string&)>& warn) {
   std::vector<std::string> configs = {job.source_config};
   for (const StateInput& input : job.joined) configs.push_back(input.config);
+  for (const StoredPlan plan = decode_plan(job.plan).value_or(StoredPlan());
+       const JoinedInput& input : plan.graph.dropped_inputs)
+    configs.push_back(input.source.config);
   for (const std::string& config : configs) {
     if (!keeps_data_on_server(config)) continue;
     const Status removed =

@@ -18,6 +18,7 @@ class ExternalEnds {
   // `name` is that of the job or its state. `only_checks` is for `check --connect`, which tries more than a start does.
   ExternalEnds(std::string name, bool only_checks, io::Clock* clock, io::Random* random);
 
+  void continue_job(const Uuid& id) { job_.id = id; }                 // See ExternalEnd::job.
   StatusOr<ExternalTable> resolve(const JobSpec& job, size_t input);  // Each source is asked only once.
   Status check_source(const JobSpec& job, size_t input);              // Also tests what the job will need later.
   StatusOr<ExternalTable> resolve(const SourceSpec& only_source) { return resolve({.source = only_source}, 0); }

@@ -5,11 +5,14 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/failpoint.h"
 #include "engine/added_quarantine.h"
 #include "engine/durable_task.h"
 #include "engine/former_state.h"
 #include "engine/framed/operator_work.h"
 #include "engine/task_log.h"
+#include "io/real/real.h"
+#include "plan/update/fill.h"
 
 namespace rs {
 namespace {
@@ -43,8 +46,11 @@ class LayoutWriter {
         old_logs_(journal, move.layout, move.before),
         new_logs_(journal, next, move.now) {}
 
-  Status stage(const std::vector<TaskId>& before, const std::vector<TaskId>& now) {
+  Status stage(const std::vector<TaskId>& before, const std::vector<TaskId>& now, uint32_t group) {
     FormerStage former{.last = last_, .tasks = static_cast<uint32_t>(now.size())};
+    if (const auto filled = std::ranges::find(move_.filled, group); filled != move_.filled.end())
+      former.fill = old_logs_.in_journal(TaskId(
+          static_cast<uint32_t>(move_.before.tasks.size() + static_cast<size_t>(filled - move_.filled.begin()))));
     for (const TaskId task : before) former.logs.push_back(old_logs_.in_journal(task));
     for (; former.number < now.size(); ++former.number) RS_RETURN_IF_ERROR(task(former, now[former.number]));
     return Ok();
@@ -56,8 +62,9 @@ class LayoutWriter {
     const auto offset = move_.sink_offsets.find(sink.branch_id);
     const bool has_offset = !sink.refused && offset != move_.sink_offsets.end();
     if (!before) return write_synced(now, {.offset = has_offset ? offset->second : 0, .inbox = {.last = last_}});
+    const uint64_t old_branch = move_.before.tasks[before->value].sink.value().branch_id;
     if (sink.mode == SinkMode::kToken)  // Its last token is of this epoch or older.
-      return write_synced(now, {.tuples = move_.sink_tuples.at(sink.branch_id), .inbox = {.last = last_}});
+      return write_synced(now, {.tuples = move_.sink_tuples.at(old_branch), .inbox = {.last = last_}});
     StatusOr<TaskHistory> history = history_of(old_logs_.in_journal(*before), reader(), &journal_);
     if (!history.ok()) return history.status();
     if (!history->synced || history->synced->inbox.last != last_)
@@ -137,7 +144,10 @@ bool is_added_quarantine_log(TaskId in_journal) {
 uint32_t log_of_sink(uint32_t layout, TaskId task) { return layout << kTaskBits | task.value; }
 
 LayoutLogs::LayoutLogs(Journal* journal, uint32_t layout, const Graph& graph)
-    : journal_(*journal), layout_(layout), sources_(static_cast<uint32_t>(graph.sources.size())) {
+    : journal_(*journal),
+      layout_(layout),
+      sources_(static_cast<uint32_t>(graph.sources.size())),
+      tasks_(static_cast<uint32_t>(graph.tasks.size())) {
   if (has_added_quarantine(graph)) added_quarantine_ = TaskId(static_cast<uint32_t>(graph.tasks.size() - 1));
 }
 
@@ -149,7 +159,8 @@ TaskId LayoutLogs::in_journal(TaskId task) const {
 
 Status LayoutLogs::forget_others(Incarnation writer) {
   for (const TaskId task : journal_.tasks()) {
-    if (task.value < sources_ || layout_of(task) == layout_) continue;
+    const bool is_of_task = (task.value & kAddedQuarantineLog) < tasks_ || is_added_quarantine_log(task);
+    if (task.value < sources_ || (layout_of(task) == layout_ && is_of_task)) continue;
     LogContents contents{.may_stay_on_disk = true};
     const auto log = journal_.open(task, writer, &contents, [] {});
     if (!log.ok()) return log.status();
@@ -158,7 +169,39 @@ Status LayoutLogs::forget_others(Incarnation writer) {
   return Ok();
 }
 
-StatusOr<uint32_t> write_next_layout(const LayoutMove& move, Journal* journal) {
+namespace {
+Status run_fill(const LayoutMove& move, Journal* journal) {
+  LayoutLogs logs(journal, move.layout, move.before);
+  const TaskId first_log(static_cast<uint32_t>(move.before.tasks.size()));
+  Fill fill({move.before, move.now, move.origins, move.filled, &logs, first_log, move.writer, move.scratch});
+  while (!move.is_cancelled || !move.is_cancelled()) {
+    RS_ASSIGN_OR_RETURN(step, fill.step());
+    if (step == io::Wake::Kind::kDone) return Ok();
+    if (step == io::Wake::Kind::kIdle) journal->step();
+  }
+  return absl::CancelledError("the update was cancelled");
+}
+}  // namespace
+
+StatusOr<uint32_t> move_to_next_layout(LayoutMove move, const std::string& state, io::Directory* directory) {
+  const std::unique_ptr<io::Clock> clock = io::real_clock();
+  const std::unique_ptr<io::Random> random = io::real_random();
+  const std::unique_ptr<io::Runner> runner = io::thread_runner(*clock);
+  RS_ASSIGN_OR_RETURN(journal, Journal::recover({directory, random.get(), runner.get(), state}));
+  runner->start(journal.get(), "journal");
+  move.writer = Incarnation(journal->start_number() << 20);
+  StatusOr<uint32_t> next = write_next_layout(move, journal.get());
+  journal->close();
+  runner->join();
+  return next.ok() && !journal->status().ok() ? journal->status() : next;
+}
+
+StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal) {
+  if (!move.filled.empty()) {
+    RS_RETURN_IF_ERROR(run_fill(move, journal));
+    failpoint("layout.filled");
+    move.writer = Incarnation(move.writer.value + 1);
+  }
   uint32_t next = move.layout;
   for (const TaskId task : journal->tasks())
     next = std::max(next, layout_of(task));  // of a change that was cut off too
@@ -172,11 +215,11 @@ StatusOr<uint32_t> write_next_layout(const LayoutMove& move, Journal* journal) {
   const auto before = task_groups(move.before), now = task_groups(move.now);
   RS_CHECK(move.origins.size() == now.size(), "each group was compared");
   LayoutWriter writer(move, journal, pacer->sources.back().record.epoch, next);
-  for (size_t group = 0; group < now.size(); ++group) {
+  for (uint32_t group = 0; group < now.size(); ++group) {
     const std::optional<uint32_t> origin = move.origins[group];
     const TaskKind kind = move.now.tasks[now[group][0].value].kind;
     if (kind == TaskKind::kDurable)
-      RS_RETURN_IF_ERROR(writer.stage(origin ? before[*origin] : std::vector<TaskId>(), now[group]));
+      RS_RETURN_IF_ERROR(writer.stage(origin ? before[*origin] : std::vector<TaskId>(), now[group], group));
     if (kind != TaskKind::kSink) continue;
     RS_RETURN_IF_ERROR(writer.sink(origin ? std::optional(before[*origin][0]) : std::nullopt, now[group][0]));
   }

@@ -25,12 +25,12 @@ class LayoutLogs final : public LogStore {
     return journal_.open(in_journal(task), writer, contents, std::move(woken));
   }
   TaskId in_journal(TaskId task) const;
-  // Logs of other layouts take no room any more.
+  // Logs of other layouts, and those of a fill that was given up, take no room any more.
   Status forget_others(Incarnation writer);
 
  private:
   Journal& journal_;
-  const uint32_t layout_, sources_;
+  const uint32_t layout_, sources_, tasks_;
   std::optional<TaskId> added_quarantine_;
 };
 
@@ -43,8 +43,13 @@ struct LayoutMove {
   std::map<uint64_t, uint64_t> sink_tuples = {};   // See RunReport.
   Scratch* scratch = nullptr;                      // For the state of one task at a time. Null: it stays in memory.
   std::map<uint64_t, uint64_t> sink_offsets = {};  // Where a local sink without a predecessor begins, if not at 0.
+  std::vector<uint32_t> filled = {};               // JobChange::filled
+  std::function<bool()> is_cancelled = nullptr;    // It is asked during the fill.
 };
-// Writes the logs of the next layout, and returns its number. All of the job must have settled (TaskCounters::settled).
-// Nothing of the present layout changes: the caller records the new one once the journal is durable.
-StatusOr<uint32_t> write_next_layout(const LayoutMove& move, Journal* journal);
+// Does the fill, writes the logs of the next layout, and returns its number. All of the job must have settled
+// (TaskCounters::settled). Nothing of the present layout changes: the caller records the new one once the journal is
+// durable.
+StatusOr<uint32_t> write_next_layout(LayoutMove move, Journal* journal);
+// Opens the journal of a state, does the above, and waits until that is durable. It sets `writer`.
+StatusOr<uint32_t> move_to_next_layout(LayoutMove move, const std::string& state, io::Directory* directory);
 }  // namespace rs

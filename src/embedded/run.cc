@@ -27,8 +27,10 @@
 #include "embedded/run_site.h"
 #include "embedded/run_snapshot.h"
 #include "embedded/state_folder.h"
+#include "embedded/state_rows.h"
 #include "embedded/state_update.h"
 #include "engine/added_quarantine.h"
+#include "engine/input_slots.h"
 #include "engine/repair.h"
 #include "engine/spill/budget.h"
 #include "io/real/call_threads.h"
@@ -72,9 +74,7 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(inputs_.sample_stdin());
     io::catch_signals();  // before anything is taken that must be given back
     RS_RETURN_IF_ERROR(options_.state ? open_state() : take_output_alone());
-    if (finished_ && updates_)
-      return make_error(ErrorId::kUpdateRefused, "the job of this state has already finished",
-                        {{"next", "replace --update with --fresh to run the new job on all of the input"}});
+    if (finished_ && updates_) return has_finished();
     if (finished_ && !site_.outputs.back().exists && site_.job.sink.is_local_file() &&
         site_.job.sink.partitions.empty())
       return finished_without_output(site_.job.sink.path);
@@ -93,6 +93,7 @@ class EmbeddedRun {
                         "an earlier version ignored `words` in this job, so its state holds wrong results",
                         {{"next", "add --fresh to discard the state and its output"}});
     if (next_job_) RS_RETURN_IF_ERROR(plan_change());
+    if (updates_) announce_update(next_->change, watch_);
     if (watch_.warn) std::ranges::for_each(next_ ? next_->plan.notes : plan_.notes, watch_.warn);
     inputs_.warn_of_line_ends();
     note_limits(options_, plan_, watch_);
@@ -109,6 +110,7 @@ class EmbeddedRun {
       const Graph before = plan_.segments[0];
       is_repaired_ |= has_repairs(before);
       StatusOr<RunReport> report = drain();
+      if (report.ok() && report->end == RunEnd::kFinished && !options_.view_directory.empty()) return has_finished();
       if (report.ok() && report->end == RunEnd::kFinished && updates_) RS_RETURN_IF_ERROR(finish_update_at_end());
       if (report.ok() && report->end == RunEnd::kFinished) close_writers(true);
       if (!report.ok() || !settled_) return report;
@@ -144,6 +146,24 @@ class EmbeddedRun {
     plan.branches = describe_branches(site_.job);
     plan.source_outputs = plan_.source_outputs;
     return plan;
+  }
+
+  // It takes no lock and writes nothing, so the job may be running.
+  StatusOr<UpdateReport> describe_update(StateJob record, bool counts_rows) {
+    describes_ = true;
+    RS_RETURN_IF_ERROR(site_.look());
+    RS_RETURN_IF_ERROR(continue_record(std::move(record)));
+    if (!updates_) return UpdateReport();
+    if (finished_) return has_finished();
+    RS_RETURN_IF_ERROR(plan());
+    RS_RETURN_IF_ERROR(plan_change());
+    const JobChange& change = next_->change;
+    UpdateReport report{change.lines, change.warnings};
+    if (report.changes.empty()) report.changes.emplace_back("change only the text of the job");
+    if (!change.filled.empty() && counts_rows)
+      report.changes.push_back(reading_line(
+          count_kept_rows(options_, plan_.segments[0], record_.layout, change.read_groups, directory_.get())));
+    return report;
   }
 
   Status explain(const Status& failure) const {
@@ -204,9 +224,10 @@ class EmbeddedRun {
     return resolve_cluster_ends();
   }
 
-  void fix_parallelism_for_plan(const JobIdentity* recorded) {
+  JobIdentity fix_job(const JobIdentity* recorded) {
     fixed_ = site_.job;
-    rs::fix_parallelism(recorded, cores(), &fixed_);
+    fix_parallelism(recorded, cores(), &fixed_);
+    return identity_of(fixed_, options_.working_directory);
   }
 
   // A job that is refused neither leaves a new state behind nor discards an old one.
@@ -233,26 +254,21 @@ class EmbeddedRun {
     StatusOr<std::optional<StateJob>> record = state_->job();
     if (!record.ok()) return record.status();
     if (!*record) RS_RETURN_IF_ERROR(outputs_.discard(state_.get()));
-    std::optional<JobIdentity> recorded;
-    if (*record) {
-      StatusOr<JobIdentity> parsed = parse_identity((*record)->identity);
-      if (!parsed.ok()) return parsed.status();
-      recorded = *std::move(parsed);
-      keep_recorded_programs(*recorded, &site_.job);
-      inherit_query(definition_in(**record).value_or(JobSpec()), &site_.job);
-    }
-    if (recorded && !options_.update)
-      RS_RETURN_IF_ERROR(use_pinned_tables(*recorded, state_->path(), directory_.get(), watch_.warn, &site_.job));
-    if (recorded) RS_RETURN_IF_ERROR(check_continues_state(options_, state_.get(), directory_.get()));
-    if (!recorded && options_.snapshot) RS_RETURN_IF_ERROR(take_rules_of_snapshot());
-    if (!recorded) RS_RETURN_IF_ERROR(site_.unread_table);
-    fix_parallelism_for_plan(recorded ? &*recorded : nullptr);
-    JobIdentity now = identity_of(fixed_, options_.working_directory);
-    if (recorded) {
-      record_ = **std::move(record);
-      return resume(*recorded, now);
-    }
-    return record_job(now);
+    if (*record) return continue_record(**std::move(record));
+    if (options_.snapshot) RS_RETURN_IF_ERROR(take_rules_of_snapshot());
+    RS_RETURN_IF_ERROR(site_.unread_table);
+    return record_job(fix_job(nullptr));
+  }
+
+  Status continue_record(StateJob record) {
+    record_ = std::move(record);
+    RS_ASSIGN_OR_RETURN(recorded, parse_identity(record_.identity));
+    keep_recorded_programs(recorded, &site_.job);
+    inherit_query(definition_in(record_).value_or(JobSpec()), &site_.job);
+    if (!options_.update)
+      RS_RETURN_IF_ERROR(use_pinned_tables(recorded, state_->path(), directory_.get(), watch_.warn, &site_.job));
+    if (state_) RS_RETURN_IF_ERROR(check_continues_state(options_, state_.get(), directory_.get()));
+    return resume(recorded, fix_job(&recorded));
   }
 
   // The command has compared the outputs with the snapshot, so those that rows are appended to are not foreign.
@@ -315,7 +331,7 @@ class EmbeddedRun {
 
   // Leaves in fixed_ the job that the state last ran, and in next_job_ the one that it is to get.
   Status resume(const JobIdentity& recorded, const JobIdentity& now) {
-    RS_ASSIGN_OR_RETURN(finished, state_->finished());
+    RS_ASSIGN_OR_RETURN(finished, read_finished_record(options_.state.value(), directory_.get()));
     finished_ = finished;
     const bool is_stream = inputs_.reads_pipe();
     const bool rescales = !is_stream && has_other_parallelism(recorded, now);
@@ -323,13 +339,17 @@ class EmbeddedRun {
     const auto stored_plan = decode_plan(record_.plan).value_or(StoredPlan());
     const bool rewords =
         stored_plan.definition && !is_stream && !finished_ && !has_same_scripts(*stored_plan.definition, site_.job);
-    updates_ =
-        options_.update && ((now != recorded && !rescales) || rewords || !check_same_bound(options_, record_).ok());
-    if (updates_) {
+    const Graph& stored = stored_plan.graph;
+    updates_ = options_.update && ((now != recorded && !rescales) || rewords || options_.history == History::kReplay ||
+                                   !check_same_bound(options_, record_).ok());
+    if (updates_ && is_stream) return update_refused("a job that reads a pipe cannot be updated");
+    const bool has_other_ends = now.sources != recorded.sources || serves_views(stored);
+    if (updates_ && has_other_ends && stored_plan.definition && may_change_inputs({recorded, stored}, fixed_)) {
+      RS_RETURN_IF_ERROR(inputs_.begin_change(match_inputs(recorded, now)));
+    } else if (updates_) {
       RS_ASSIGN_OR_RETURN(old, recorded_job(recorded, record_, site_.job, options_.working_directory));
-      if (is_stream) return update_refused("a job that reads a pipe cannot be updated");
       fixed_ = std::move(old);
-      RS_RETURN_IF_ERROR(use_pinned_tables(recorded, state_->path(), directory_.get(), nullptr, &fixed_));
+      RS_RETURN_IF_ERROR(use_pinned_tables(recorded, *options_.state, directory_.get(), nullptr, &fixed_));
     } else {
       Status same = rescales ? Ok() : check_same_job(recorded, now);
       if (!same.ok() && !record_.query.empty() && record_.query != options_.query)
@@ -337,9 +357,9 @@ class EmbeddedRun {
       if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
       keep_recorded_tasks(recorded, record_, &fixed_);
     }
-    const Graph& stored = stored_plan.graph;
     fixed_.revision = site_.job.revision = revision_of(record_, stored.revision);
-    for (JobSpec* job : {&fixed_, &site_.job}) keep_dates(stored, job);
+    for (JobSpec* job : {&fixed_, &site_.job})
+      inputs_.is_changing() ? keep_dates(stored, match_inputs(recorded, now), job) : keep_dates(stored, job);
     rescales_ = rescales;
     if (updates_ || rescales || has_repairs(stored)) next_job_ = site_.job;  // Only a new layout ends a repair.
     // An update moves a job on plain lines to the current rules. The state of a table's aggregate has no such way.
@@ -381,7 +401,7 @@ class EmbeddedRun {
   Status record_line_limit() {
     if (!record_.quarantine.empty() || options_.max_line_bytes <= largest_line_limit()) return Ok();
     set_largest_line_limit();
-    return state_->save_job(record_);
+    return state_->save_job(inputs_.record_to_save());
   }
 
   // The query has changed, but not its job. From now on, it is the new text that finds the plan of the state.
@@ -401,29 +421,29 @@ class EmbeddedRun {
         if (task.program) task.input_repair.clear();  // It would take all lines, and the job may be healthy.
       begin_repair();
     }
-    return state_->save_job(record_);
+    return state_->save_job(inputs_.record_to_save());
   }
 
   // Plans next_job_ and checks that it can continue plan_. Nothing is written yet.
   Status plan_change() {
-    RS_CHECK(next_job_ && state_, "only the job of a state changes");
-    JobSpec& job = *next_job_;
+    JobSpec& job = next_job_.value();
     RS_RETURN_IF_ERROR(inputs_.recognize_tables(start(), &job));
+    if (inputs_.is_changing() && job.rules().checks_times)
+      RS_RETURN_IF_ERROR(inputs_.find_dates(clock_->wall_ns(), &job));
+    if (inputs_.is_changing()) RS_RETURN_IF_ERROR(inputs_.complete_record(job));
     PlanOptions options = plan_options();
     options.sources = static_cast<uint32_t>(plan_.segments[0].sources.size());
     options.max_line_bytes = options_.max_line_bytes;
-    JobIdentity before = identity_of(fixed_, options_.working_directory);
+    options.gates = updates_ ? Gates::kAll : gates_to_keep(plan_.segments[0]);
     RS_ASSIGN_OR_RETURN(recorded, parse_identity(record_.identity));
+    JobIdentity before = inputs_.is_changing() ? recorded : identity_of(fixed_, options_.working_directory);
     before.branches = std::move(recorded.branches);  // Their paths may have been typed in another directory.
     const PlanJob plan = [&](const JobSpec& fixed) { return plan_with(fixed, options); };
-    const auto plan_next = [&] {
-      return plan_state_update({before, plan_.segments[0]}, job, record_.cores, options_.working_directory, plan);
-    };
+    const UpdateSetting setting{record_.cores, options_.working_directory, {options_.history, record_.layout}};
+    const auto plan_next = [&] { return plan_state_update({before, plan_.segments[0]}, job, setting, plan); };
     RS_ASSIGN_OR_RETURN(next, plan_next());
-    if (!job.rules().updates_freely && (next.plan.keys_of_words || job.has_tee_or_union()))
-      return update_refused(next.plan.keys_of_words
-                                ? "`words` cannot directly precede this aggregate in a state of an earlier version"
-                                : "a state of the first release cannot have branches");
+    RS_RETURN_IF_ERROR(check_update_of_revision(next));
+    if (describes_) return next_ = std::move(next), Ok();
     if (updates_) RS_RETURN_IF_ERROR(check_programs_exist(next.plan));
     for (const StateSink& sink : record_.branches) RS_RETURN_IF_ERROR(outputs_.lock_further({sink.path}));
     // The outputs of new branches are created only when nothing else can refuse the update.
@@ -440,8 +460,6 @@ class EmbeddedRun {
     continue_clocks(plan_.segments[0], next.change.groups, record_.layout, &next.plan.segments[0]);
     if (updates_)
       plan_state_repair(plan_.segments[0], fixed_, !record_.quarantine.empty() && !adds_quarantine_, plan, &next);
-    for (const std::string& line : next.change.lines)
-      if (updates_) note("update: " + line);
     next_ = std::move(next);
     return Ok();
   }
@@ -478,6 +496,7 @@ class EmbeddedRun {
 
   Status record_next_job() {
     RS_CHECK(next_.has_value(), "the next job was planned");
+    inputs_.end_change();
     record_.identity = next_->identity.text();
     record_.line = options_.line;
     record_.query = options_.query;
@@ -505,21 +524,13 @@ class EmbeddedRun {
   Status change_layout(const Graph& before, const RunReport& drained) {
     RS_CHECK(next_ && settled_, "all recorded epochs are in the output");
     failpoint("layout.drained");
-    const std::unique_ptr<io::Runner> runner = io::thread_runner(*clock_);
-    StatusOr<std::unique_ptr<Journal>> journal =
-        Journal::recover({directory_.get(), random_.get(), runner.get(), state_->path()});
-    if (!journal.ok()) return journal.status();
-    runner->start(journal->get(), "journal");
-    const Incarnation writer((*journal)->start_number() << 20);
     Scratch scratch(scratch_options(next_->plan, options_, directory_.get()));
-    const StatusOr<uint32_t> next = write_next_layout(
-        {before, next_->plan.segments[0], next_->change.groups, record_.layout, writer, drained.sink_tuples, &scratch},
-        journal->get());
-    (*journal)->close();
-    runner->join();
-    if (!next.ok()) return next.status();
-    RS_RETURN_IF_ERROR((*journal)->status());
-    record_.layout = *next;
+    LayoutMove move{before,  next_->plan.segments[0], next_->change.groups, record_.layout, {}, drained.sink_tuples,
+                    &scratch};
+    move.filled = next_->change.filled;
+    move.is_cancelled = [this] { return signals() > 0; };
+    RS_ASSIGN_OR_RETURN(next, move_to_next_layout(std::move(move), state_->path(), directory_.get()));
+    record_.layout = next;
     record_.sources = static_cast<uint32_t>(before.sources.size());
     failpoint("layout.written");
     const std::vector<StateSink> removed = sinks_.record_plan(next_->plan.segments[0]);
@@ -538,6 +549,8 @@ class EmbeddedRun {
     return Ok();
   }
 
+  int signals() const { return io::caught_signals() + (watch_.stops && watch_.stops() ? 1 : 0); }
+
   void note(const std::string& text) const {
     if (watch_.note) watch_.note(text);
   }
@@ -554,12 +567,15 @@ class EmbeddedRun {
   }
 
   RunInputs::Start start() const {
-    return describes_ ? RunInputs::Start::kOnlyPlanned
-           : resumed_ ? RunInputs::Start::kResumed
-                      : RunInputs::Start::kFirst;
+    return resumed_     ? RunInputs::Start::kResumed
+           : describes_ ? RunInputs::Start::kOnlyPlanned
+                        : RunInputs::Start::kFirst;
   }
 
   Status plan() {
+    const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
+    sort_folder_ = absl::StrCat(site_.absolute(base), "/rainstorm-sort-", absl::Hex(random_->next()));
+    if (inputs_.is_changing()) return plan_ = with_quarantines({.segments = {inputs_.former_graph()}}), Ok();
     JobSpec &recognized = updates_ ? fixed_ : site_.job, &other = updates_ ? site_.job : fixed_;
     RS_RETURN_IF_ERROR(inputs_.recognize_tables(start(), &recognized));
     const bool keeps_dates = options_.snapshot && !options_.snapshot->job.restarts_input;
@@ -567,10 +583,8 @@ class EmbeddedRun {
       RS_RETURN_IF_ERROR(inputs_.find_dates(clock_->wall_ns(), &recognized));
     other.source = recognized.source;
     other.joined = recognized.joined;
-    const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
-    sort_folder_ = absl::StrCat(site_.absolute(base), "/rainstorm-sort-", absl::Hex(random_->next()));
-    RS_ASSIGN_OR_RETURN(planned,
-                        plan_with(state_ ? fixed_ : site_.job, plan_options(), has_new_types_ ? "" : record_.plan));
+    RS_ASSIGN_OR_RETURN(planned, plan_with(state_ || resumed_ ? fixed_ : site_.job, plan_options(),
+                                           has_new_types_ ? "" : record_.plan));
     plan_ = std::move(planned);
     return check_further_quarantines();
   }
@@ -585,7 +599,7 @@ class EmbeddedRun {
   }
 
   PlanOptions plan_options() const {
-    PlanOptions options{.cores = state_ ? record_.cores : cores(),
+    PlanOptions options{.cores = state_ || resumed_ ? record_.cores : cores(),
                         .state = options_.state.has_value(),
                         .emit_changes = options_.emit_changes,
                         .no_chain = options_.no_chain,
@@ -600,6 +614,7 @@ class EmbeddedRun {
     options.early_windows = options_.emit_changes && accepts_early_windows();
     options.program_limits = options_.program_limits;
     options.job_id = record_.job_id;
+    if (options_.snapshot) options.gates = gates_to_keep(options_.snapshot->job.graph);
     options.source_config = record_.source_config;
     options.joined = inputs_.joined();
     options.keeps_late_rows = record_.keeps_late_rows;
@@ -627,41 +642,14 @@ class EmbeddedRun {
       use_stored_tasks(std::move(earlier.graph), &graph);
     }
     graph.latency_ms = options_.latency_ms;
-    if (record_.quarantine_added && !has_added_quarantine(graph))
-      add_quarantine({.mode = SinkMode::kAppend, .path = record_.quarantine}, &plan->segments.front());
-    quarantine_rejected_rows(&plan->segments.back());
+    return with_quarantines(*std::move(plan));
+  }
+
+  JobPlan with_quarantines(JobPlan plan) const {
+    if (record_.quarantine_added && !has_added_quarantine(plan.segments.front()))
+      add_quarantine({.mode = SinkMode::kAppend, .path = record_.quarantine}, &plan.segments.front());
+    quarantine_rejected_rows(&plan.segments.back());
     return plan;
-  }
-
-  struct Clients {
-    std::unique_ptr<ClusterQueue> cluster;     // Null if the job has no end in a cluster.
-    std::unique_ptr<io::CallThreads> threads;  // Null if it has none in another system.
-  };
-  StatusOr<Clients> connect_cluster(EmbeddedWorld* world) {
-    Clients clients;
-    if (!cluster_.exist()) return clients;
-    if (reaches_cluster(site_.job)) {
-      RS_ASSIGN_OR_RETURN(queue, ClusterQueue::start(options_.connect, clock_.get()));
-      world->report_outage = [this, reached = queue.get()] { reached->report_outage(watch_); };
-      clients.cluster = std::move(queue);
-    }
-    if (has_external_end(site_.job)) clients.threads = io::real_call_threads();
-    world->cluster = cluster_.access(clients.cluster.get(), clients.threads.get(), record_, plan_.segments.back());
-    for (const Graph& segment : plan_.segments)
-      RS_RETURN_IF_ERROR(check_external_ends(segment, world->cluster.external.libraries));
-    return clients;
-  }
-
-  // On quiet input, no failed write would tell the job that the reader of its only output has left.
-  bool watches_reader() const {
-    const bool may_be_quiet = site_.job.unbounded() || (site_.job.reads_stdin() && !io::stdin_file());
-    return may_be_quiet && site_.job.sink.is_stdout() && site_.job.sinks().size() == 1;
-  }
-
-  void find_token_sinks() {
-    token_sinks_.clear();
-    for (const TaskSpec& task : plan_.segments.back().tasks)
-      if (task.sink && !task.sink->refused && task.sink->mode == SinkMode::kToken) token_sinks_.push_back(*task.sink);
   }
 
   StatusOr<std::unique_ptr<io::Children>> guard_programs() {
@@ -672,7 +660,7 @@ class EmbeddedRun {
 
   StatusOr<RunReport> execute() {
     std::unique_ptr<io::Children> children;
-    if (!all_programs(plan_).empty()) {
+    if (!all_programs(plan_).empty() && options_.children == nullptr) {
       RS_ASSIGN_OR_RETURN(guardian, guard_programs());
       children = std::move(guardian);
     }
@@ -684,15 +672,15 @@ class EmbeddedRun {
     std::unique_ptr<LayoutLogs> logs;
     EmbeddedWorld world{.clock = clock_.get(),
                         .directory = directory_.get(),
-                        .children = children.get(),
+                        .children = children ? children.get() : options_.children,
                         .runner = runner.get(),
                         .logs = &nothing,
-                        .signals = io::caught_signals};
+                        .signals = [this] { return signals(); }};
     world.is_replayable = static_cast<bool>(state_);
     world.stream_in = inputs_.standard_input();
     world.stream_out = stdout_.get();
     world.job = &site_.job;
-    if (watches_reader()) world.has_reader_left = io::stdout_reader_left;
+    if (watches_reader(site_.job)) world.has_reader_left = io::stdout_reader_left;
     world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
     const bool has_remedy = next_ && (next_->fallback || next_->repair.graph);
@@ -705,8 +693,9 @@ class EmbeddedRun {
     }
     const auto devices = open_devices(plan_.segments.back(), &world);
     RS_RETURN_IF_ERROR(devices.status());
-    find_token_sinks();
-    const StatusOr<Clients> cluster = connect_cluster(&world);
+    token_sinks_ = token_sinks_of(plan_.segments.back());
+    plan_.segments[0] = in_slot_order(std::move(plan_.segments[0]));
+    const StatusOr<ClusterEnds::Clients> cluster = cluster_.connect_job(plan_, record_, &world);
     RS_RETURN_IF_ERROR(cluster.status());
     if (state_) {
       RS_RETURN_IF_ERROR(state_->clear_mark(StateMark::kSettled));
@@ -795,6 +784,15 @@ StatusOr<Plan> describe_plan(const RunOptions& options) {
   RunWatch nobody;
   EmbeddedRun run(options, nobody);
   StatusOr<Plan> plan = run.describe();
-  return plan.ok() ? plan : run.explain(plan.status());
+  if (!plan.ok()) return run.explain(plan.status());
+  if (!options.update || !holds_job(options.state.value(), io::real_directory().get())) return plan;
+  RS_ASSIGN_OR_RETURN(update, describe_update(options, true));
+  plan->update = std::move(update);
+  return plan;
+}
+
+StatusOr<UpdateReport> describe_update(const RunOptions& options, bool counts_rows) {
+  RS_ASSIGN_OR_RETURN(record, read_job_record(options.state.value(), io::real_directory().get()));
+  return record ? EmbeddedRun(options, {}).describe_update(*record, counts_rows) : UpdateReport();
 }
 }  // namespace rs

@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "base/status.h"
+#include "base/update_history.h"
 #include "engine/metrics.h"
 #include "engine/program_limits.h"
+#include "io/child.h"
 #include "plan/bind/result_shape.h"
 #include "plan/job.h"
 #include "plan/lowering/planned_stage.h"
@@ -57,8 +59,16 @@ struct RunOptions {
   std::vector<std::string> shipped_files = {};  // The values of --file, which are sent to Spark's executors.
   std::string query = {};                       // The SQL from which the job was compiled, if any.
   std::shared_ptr<const RunSnapshot> snapshot = nullptr;  // A new state begins from it. Commands copy the options.
-  std::string view_directory = {};  // The job's views are shown there, and it runs until a signal stops it.
-  bool force = false;               // Continue a state although it was stopped for a snapshot.
+  std::string view_directory = {};   // The job's views are shown there, and it runs until a signal stops it.
+  bool force = false;                // Continue a state although it was stopped for a snapshot.
+  History history = History::kAsk;   // Of an update.
+  io::Children* children = nullptr;  // If it is set, it starts the programs, because the process has other threads.
+};
+
+// What an update does.
+struct UpdateReport {
+  std::vector<std::string> changes = {}, warnings = {};
+  bool changes_views = false;
 };
 
 struct Progress {
@@ -85,6 +95,8 @@ struct RunWatch {
   std::function<void(const RunView& view)> inspect = nullptr;
   // Called before the job starts its tasks, once it has its state. It serves the views, or removes discarded ones.
   std::function<Status()> serve = nullptr;
+  std::function<void(const UpdateReport& update)> planned = nullptr;  // Called before an update begins.
+  std::function<bool()> stops = nullptr;  // Asked about every 50 ms. True has the effect of a signal.
 };
 
 enum class RunEnd {
@@ -132,11 +144,15 @@ struct Plan {
   struct Joined {
     std::string source, table;
   };
-  std::vector<Joined> joined = {};        // The same for the second input of each join and union.
-  std::string late_rows = {};             // The file that would get them. Empty if no row can be late.
-  std::vector<Edge> source_outputs = {};  // One for each input.
-  std::vector<Branch> branches = {};      // The name of one that ends in a sink describes that sink.
-  bool may_have_fewer_sources = false;    // A node chooses `source_tasks` when it has found the input.
+  std::vector<Joined> joined = {};          // The same for the second input of each join and union.
+  std::string late_rows = {};               // The file that would get them. Empty if no row can be late.
+  std::vector<Edge> source_outputs = {};    // One for each input.
+  std::vector<Branch> branches = {};        // The name of one that ends in a sink describes that sink.
+  bool may_have_fewer_sources = false;      // A node chooses `source_tasks` when it has found the input.
+  std::optional<UpdateReport> update = {};  // With --update, if the state has a job.
 };
 StatusOr<Plan> describe_plan(const RunOptions& options);
+// Counting the rows that the update will read takes as long as recovering them.
+StatusOr<UpdateReport> describe_update(const RunOptions& options, bool counts_rows);
+bool has_caught_signal();  // True if a signal has asked a run of this process to stop.
 }  // namespace rs

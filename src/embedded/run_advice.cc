@@ -7,7 +7,9 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/postgres/advice.h"
 #include "engine/program_error.h"
+#include "plan/bind/external_plan.h"
 #include "plan/update/repair_plan.h"
 #include "re2/re2.h"
 
@@ -165,8 +167,11 @@ Status with_query_message(const Status& changed, const std::string& state) {
 Status with_advice(const Status& failure, const RunFacts& run) {
   RS_CHECK(!failure.ok(), "only a failure needs advice");
   if (absl::IsCancelled(failure)) return failure;
-  if (error_id(failure))
-    return with_drain_note(with_append_warning(with_way_out(with_declaration_advice(failure, run), run), run), run);
+  if (error_id(failure)) {
+    const Status advised =
+        with_drain_note(with_append_warning(with_way_out(with_declaration_advice(failure, run), run), run), run);
+    return writes_postgres(run.options.job) ? postgres::with_stale_rows_advice(advised) : advised;
+  }
   const std::string next = rerun_advice(run);
   if (failure.code() == absl::StatusCode::kResourceExhausted) {
     return make_error(ErrorId::kNoSpace, absl::StrCat("NO_SPACE: ", failure.message()),

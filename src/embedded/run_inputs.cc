@@ -19,8 +19,10 @@
 #include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/pending_time.h"
+#include "plan/stored/stored_plan.h"
 #include "plan/syntax/job_text.h"
 #include "plan/table/avro_tables.h"
+#include "plan/update/rebuild.h"
 
 namespace rs {
 RunInputs::RunInputs(const Deps& deps, StateJob* record)
@@ -50,6 +52,46 @@ Status RunInputs::sample_stdin() {
     stdin_sample_ = std::move(sample);
   }
   return Ok();
+}
+
+Status RunInputs::begin_change(std::vector<std::optional<uint32_t>> origins) {
+  RS_ASSIGN_OR_RETURN(stored, decode_plan(record_.plan));
+  origins_ = std::move(origins);
+  StateJob& former = former_.emplace(record_);
+  record_.joined.resize(count() - 1);
+  for (size_t input = 0; input < count(); ++input) {
+    const RunSite::Listed& listed = deps_.site.listed[input];
+    if (is_added(input)) RS_RETURN_IF_ERROR(listed.missing);
+    if (is_added(input) && source(input).is_stdin()) return update_refused("an update cannot add standard input");
+    record_.set_input(
+        input, is_added(input) ? StateInput{listed.files, listed.packed} : former.copy_of_input(*origins_[input]));
+  }
+  if (const std::optional<Uuid> id = external_id_of_inputs(stored.graph)) deps_.cluster.external().continue_job(*id);
+  for (size_t input = 0; input < count(); ++input)
+    if (is_added(input)) RS_RETURN_IF_ERROR(deps_.cluster.resolve_source(input, &record_));
+  return Ok();
+}
+
+Graph RunInputs::former_graph() const {
+  const StateJob& former = former_.value();
+  Graph graph = decode_plan(former.plan).value().graph;
+  graph.files = former.files;
+  for (size_t i = 0; i < graph.joined.size(); ++i) graph.joined[i].files = former.joined.at(i).files;
+  for (size_t input = 0; input < count(); ++input) {
+    if (is_added(input)) continue;
+    const uint32_t old = origins_[input].value();
+    (old == 0 ? graph.find_logs : graph.joined[old - 1].find_logs) = deps_.site.log_finder(input);
+    (old == 0 ? graph.files : graph.joined[old - 1].files) = record_.input(input).files;  // Some may have been renamed.
+  }
+  return graph;
+}
+
+StateJob RunInputs::record_to_save() const {
+  StateJob record = record_;
+  if (!former_) return record;
+  record.set_input(0, former_->copy_of_input(0));
+  record.joined = former_->joined;
+  return record;
 }
 
 void RunInputs::take_listed_files() {
@@ -108,7 +150,7 @@ Status RunInputs::recognize_tables(Start start, JobSpec* job) {
   for (size_t input = 0; input < job->inputs(); ++input) {
     SourceSpec& spec = job->source_of(input);
     if (spec.format == TableFormat::kNone || spec.table) continue;
-    RS_ASSIGN_OR_RETURN(table, recognize(start, input_job(*job, input), input));
+    RS_ASSIGN_OR_RETURN(table, recognize(is_added(input) ? Start::kFirst : start, input_job(*job, input), input));
     spec.table = std::move(table);
   }
   return Ok();
@@ -117,6 +159,7 @@ Status RunInputs::recognize_tables(Start start, JobSpec* job) {
 Status RunInputs::find_dates(int64_t wall_ns, JobSpec* job) {
   RS_CHECK(job->rules().checks_times, "older jobs store no dates");
   for (size_t input = 0; input < count(); ++input) {
+    if (is_changing() && !is_added(input)) continue;
     std::vector<int64_t> of_objects;
     if (source(input).is_external() && !record_.input(input).config.empty()) {  // It has been resolved, and is cached.
       RS_ASSIGN_OR_RETURN(found, deps_.cluster.resolve_external_source(input));
@@ -138,6 +181,7 @@ bool RunInputs::has_fixed_local_files(size_t input) const {
 
 Status RunInputs::complete_record(const JobSpec& job) {
   for (size_t input = 0; input < count(); ++input) {
+    if (is_changing() && !is_added(input)) continue;
     const SourceSpec& spec = job.source_of(input);
     if (spec.table && records_table(spec)) record_.input(input).table = words_of(*spec.table);
     if (has_fixed_local_files(input)) RS_RETURN_IF_ERROR(digest_inputs(&record_.input(input).files, &deps_.directory));
@@ -148,6 +192,7 @@ Status RunInputs::complete_record(const JobSpec& job) {
 Status RunInputs::compare_with_record() {
   RS_CHECK(record_.joined.size() + 1 == count(), "the state has the same sources");
   for (size_t input = 0; input < count(); ++input) {
+    if (is_added(input)) continue;
     if (has_fixed_local_files(input)) recognize_inputs(&record_.input(input).files, &deps_.directory);
     RS_RETURN_IF_ERROR(check_same_stdin(input));
     if (!source(input).on_cluster() && deps_.watch.warn) warn_of_growth(input);

@@ -29,6 +29,14 @@ class RunInputs {
   Status sample_stdin();
   void take_listed_files();  // Makes the record name the files that the site has found.
 
+  // For an update that adds, drops or reorders inputs. `origins` is the result of match_inputs(). From now on, the
+  // record has the inputs of the new job, and the functions for a first start concern only the added ones.
+  Status begin_change(std::vector<std::optional<uint32_t>> origins);
+  bool is_changing() const { return former_.has_value(); }
+  Graph former_graph() const;       // The stored plan. REQUIRES: is_changing().
+  StateJob record_to_save() const;  // It has the former inputs until end_change().
+  void end_change() { former_.reset(); }
+
   enum class Start { kFirst, kResumed, kOnlyPlanned };
   // Sets the table of each source of *job that is one. Files are read up to the sizes that they had at the first start,
   // so each start finds the same.
@@ -51,10 +59,13 @@ class RunInputs {
   Status check_same_stdin(size_t input) const;
   void warn_of_growth(size_t input) const;
   const SourceSpec& source(size_t input) const { return deps_.site.job.source_of(input); }
+  bool is_added(size_t input) const { return is_changing() && !origins_[input]; }
   size_t count() const { return deps_.site.job.inputs(); }
 
   const Deps deps_;
   StateJob& record_;
+  std::optional<StateJob> former_;
+  std::vector<std::optional<uint32_t>> origins_;
   std::string stdin_schema_;  // Set when a container file on standard input is first read.
   std::unique_ptr<io::File> stdin_;
   std::optional<TableSample> stdin_sample_;

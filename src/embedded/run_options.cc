@@ -11,6 +11,20 @@
 #include "io/real/signals.h"
 
 namespace rs {
+bool has_caught_signal() { return io::caught_signals() > 0; }
+
+bool watches_reader(const JobSpec& job) {
+  const bool may_be_quiet = job.unbounded() || (job.reads_stdin() && !io::stdin_file());
+  return may_be_quiet && job.sink.is_stdout() && job.sinks().size() == 1;
+}
+
+std::vector<SinkSpecPhysical> token_sinks_of(const Graph& graph) {
+  std::vector<SinkSpecPhysical> sinks;
+  for (const TaskSpec& task : graph.tasks)
+    if (task.sink && !task.sink->refused && task.sink->mode == SinkMode::kToken) sinks.push_back(*task.sink);
+  return sinks;
+}
+
 Status check_same_options(const RunOptions& options, const StateJob& record, const std::string& quarantine,
                           bool updates) {
   const auto differs = [&options](bool recorded, const std::string& option) {

@@ -19,6 +19,9 @@ Status check_same_bound(const RunOptions& options, const StateJob& record);
 
 void note_limits(const RunOptions& options, const JobPlan& plan, const RunWatch& watch);  // Those that do not apply.
 void tune_allocator(const RunOptions& options);
+// On quiet input, no failed write would tell the job that the reader of its only output has left.
+bool watches_reader(const JobSpec& job);
+std::vector<SinkSpecPhysical> token_sinks_of(const Graph& graph);
 // Opens the outputs that are devices or named pipes, and enters them in *world.
 StatusOr<std::vector<std::unique_ptr<io::File>>> open_devices(const Graph& graph, EmbeddedWorld* world);
 }  // namespace rs

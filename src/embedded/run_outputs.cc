@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/partitioned/partition_writer.h"
+#include "connectors/postgres/advice.h"
 #include "embedded/external_ends.h"
 #include "embedded/own_output.h"
 #include "io/path.h"
@@ -101,9 +102,18 @@ Status RunOutputs::give_up(StateFolder* state) {
     if (wrote_output(sink, state, directory_)) forget(sink.path);
   RS_RETURN_IF_ERROR(check_foreign());
   const auto remote = std::ranges::find_if(sinks, [](const StateSink& sink) { return !sink.config.empty(); });
-  if (remote != sinks.end() && watch_.warn)
-    watch_.warn("the output of the discarded state remains" +
-                std::string(decode_end(remote->config).ok() ? "" : " on the cluster") + ", and this job appends to it");
+  const auto keeps_rows = [](const SinkSpec& sink) {
+    return sink.scheme == "postgres" && !sink.settings.contains("stale");
+  };
+  const auto appends = [](const SinkSpec& sink) {
+    return sink.on_cluster() && !sink.is_view() && !sink.settings.contains("stale");
+  };
+  if (remote != sinks.end() && watch_.warn &&
+      (options_.job.any_sink(appends) || !options_.job.any_sink(&SinkSpec::is_external)))
+    watch_.warn(
+        "the output of the discarded state remains" +
+        std::string(decode_end(remote->config).ok() ? "" : " on the cluster") + ", and this job appends to it" +
+        (options_.job.any_sink(keeps_rows) ? std::string("; to avoid that, ") + postgres::kStaleRowsAdvice : ""));
   RS_RETURN_IF_ERROR(state->give_up());
   for (const StateSink& sink : sinks) end_external_sink(sink.config, watch_.warn);
   if (job && !read_mark(state->path(), StateMark::kHandedOver, directory_)) end_external_sources(*job, watch_.warn);

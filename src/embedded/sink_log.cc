@@ -60,7 +60,9 @@ void add_segment(const std::string& folder, uint64_t number, io::Directory* dire
   }
 }
 
-std::optional<TaskHistory> sink_history(const std::string& folder, uint32_t log, io::Directory* directory) {
+}  // namespace
+
+std::optional<TaskHistory> peek_at_log(const std::string& folder, uint32_t log, io::Directory* directory) {
   const StatusOr<std::vector<std::string>> names = directory->list(folder);
   if (!names.ok()) return std::nullopt;
   std::map<TaskId, Records> tasks;
@@ -80,22 +82,21 @@ std::optional<TaskHistory> sink_history(const std::string& folder, uint32_t log,
   if (!history.ok()) return std::nullopt;
   return *std::move(history);
 }
-}  // namespace
 
 uint64_t last_epoch(const std::string& folder, io::Directory* directory) {
-  const std::optional<TaskHistory> history = sink_history(folder, 0, directory);
+  const std::optional<TaskHistory> history = peek_at_log(folder, 0, directory);
   if (!history) return 0;
   const uint64_t synced = history->synced ? history->synced->inbox.last.value : 0;
   return std::max(synced, history->epochs.empty() ? 0 : history->epochs.back().record.epoch.value);
 }
 
 uint64_t synced_length(const std::string& folder, uint32_t log, io::Directory* directory) {
-  const std::optional<TaskHistory> history = sink_history(folder, log, directory);
+  const std::optional<TaskHistory> history = peek_at_log(folder, log, directory);
   return history && history->synced ? history->synced->offset : 0;
 }
 
 std::optional<FinalRecord> final_result(const std::string& folder, uint32_t log, io::Directory* directory) {
-  const std::optional<TaskHistory> history = sink_history(folder, log, directory);
+  const std::optional<TaskHistory> history = peek_at_log(folder, log, directory);
   return history ? history->final : std::nullopt;
 }
 }  // namespace rs

@@ -12,7 +12,9 @@ namespace rs {
 // and remove segments meanwhile, and damage is for the engine to judge.
 uint64_t last_epoch(const std::string& folder, io::Directory* directory);
 
-// In these two, `log` is StateSink::log.
+// In the following functions, `log` is the number in the journal, as in StateSink::log.
+std::optional<TaskHistory> peek_at_log(const std::string& folder, uint32_t log, io::Directory* directory);
+
 // The final values that the sink has sealed, under their name or not; none: it has not, or it can't be told.
 std::optional<FinalRecord> final_result(const std::string& folder, uint32_t log, io::Directory* directory);
 

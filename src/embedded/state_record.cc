@@ -149,6 +149,16 @@ StateJob::InputFields StateJob::input(size_t number) {
   return {further.files, further.packed, further.config, further.table};
 }
 
+StateInput StateJob::copy_of_input(size_t number) const {
+  return number == 0 ? StateInput{files, packed, source_config, table} : joined.at(number - 1);
+}
+
+void StateJob::set_input(size_t number, StateInput value) {
+  const InputFields fields = input(number);
+  std::tie(fields.files, fields.packed, fields.config, fields.table) =
+      std::tuple(std::move(value.files), value.packed, std::move(value.config), std::move(value.table));
+}
+
 std::vector<StateSink> StateJob::sinks() const {
   std::vector<StateSink> all = branches;
   all.push_back({.path = sink_path, .config = sink_config, .final_values = final_values, .log = sink_log});

@@ -70,6 +70,8 @@ struct StateJob {
     std::map<std::string, std::string>& table;
   };
   InputFields input(size_t number);  // 0 is the first one.
+  StateInput copy_of_input(size_t number) const;
+  void set_input(size_t number, StateInput value);
 };
 
 struct FinishedRecord {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "embedded/run.h"
 #include "embedded/state_record.h"
 #include "engine/repair.h"
 #include "operators/registry.h"
@@ -36,16 +37,16 @@ Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
   return Ok();
 }
 
-StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, uint32_t cores,
-                                   const std::string& working_directory, const PlanJob& plan) {
-  fix_parallelism(nullptr, cores, &job);
+StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, const UpdateSetting& setting,
+                                   const PlanJob& plan) {
+  fix_parallelism(nullptr, setting.cores, &job);
   RS_ASSIGN_OR_RETURN(planned, plan(job));
   RS_CHECK(planned.segments.size() == 1, "a job with a state has one segment");
-  JobIdentity identity = identity_of(job, working_directory);
+  JobIdentity identity = identity_of(job, setting.working_directory);
   const ComparedJob after{identity, planned.segments[0]};
-  RS_RETURN_IF_ERROR(check_same_stream_keys(before.graph, job));
-  RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
-  std::optional<Graph> fallback = with_replaced_program(before, after);
+  RS_ASSIGN_OR_RETURN(change, continue_job(before, identity, setting.change, planned.segments.data()));
+  if (before.identity.sources == identity.sources) RS_RETURN_IF_ERROR(check_same_stream_keys(before.graph, job));
+  std::optional<Graph> fallback = change.rebuilds ? std::nullopt : with_replaced_program(before, after);
   if (!fallback) fallback = without_removed_programs(before, after);
   return StateUpdate{std::move(job), std::move(identity), std::move(planned), std::move(change), std::move(fallback)};
 }
@@ -90,19 +91,40 @@ StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const StateJob& reco
 }
 
 // Which stage continues which is known only from a plan, so the job is planned twice.
-StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec& next, uint32_t cores,
-                                        const std::string& working_directory, const PlanJob& plan) {
-  RS_ASSIGN_OR_RETURN(draft, compare_with(before, next, cores, working_directory, plan));
+StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec& next, const UpdateSetting& setting,
+                                        const PlanJob& plan) {
+  RS_ASSIGN_OR_RETURN(draft, compare_with(before, next, setting, plan));
+  if (draft.change.rebuilds) return std::move(draft);
   RS_CHECK(draft.change.stages.size() == next.stages.size(), "each stage was compared");
   for (size_t i = 0; i < next.stages.size(); ++i) {
     const std::optional<size_t> old = draft.change.stages[i];
     if (old && next.stages[i].parallel == 0) draft.job.stages[i].parallel = before.identity.stages[*old].parallel;
   }
-  return compare_with(before, std::move(draft.job), cores, working_directory, plan);
+  return compare_with(before, std::move(draft.job), setting, plan);
+}
+
+Status has_finished() {
+  return make_error(ErrorId::kUpdateRefused, "the job of this state has already finished",
+                    {{"next", "replace --update with --fresh to run the new job on all of the input"}});
+}
+
+void announce_update(const JobChange& change, const RunWatch& watch) {
+  for (const std::string& line : change.lines)
+    if (watch.note) watch.note("update: " + line);
+  if (watch.warn) std::ranges::for_each(change.warnings, watch.warn);
+  if (watch.planned) watch.planned({change.lines, change.warnings, change.changes_views});
+}
+
+Status check_update_of_revision(const StateUpdate& update) {
+  if (update.job.rules().updates_freely || (!update.plan.keys_of_words && !update.job.has_tee_or_union())) return Ok();
+  return update_refused(update.plan.keys_of_words
+                            ? "`words` cannot directly precede this aggregate in a state of an earlier version"
+                            : "a state of the first release cannot have branches");
 }
 
 void plan_state_repair(const Graph& before, const JobSpec& old_job, bool has_quarantined, const PlanJob& plan,
                        StateUpdate* update) {
+  if (update->change.rebuilds) return;
   const auto plan_graph = [&plan](const JobSpec& job) -> StatusOr<PlannedGraph> {
     RS_ASSIGN_OR_RETURN(planned, plan(job));
     return PlannedGraph{std::move(planned.segments[0]), std::move(planned.stages)};

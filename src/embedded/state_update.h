@@ -7,9 +7,11 @@
 
 #include "plan/plan.h"
 #include "plan/update/identity.h"
+#include "plan/update/rebuild.h"
 #include "plan/update/repair_plan.h"
 
 namespace rs {
+struct RunWatch;
 struct StateJob;
 
 // The job that the state last ran. The line of a state of an earlier release is parsed again.
@@ -36,10 +38,17 @@ struct StateUpdate {
 };
 using PlanJob = std::function<StatusOr<JobPlan>(const JobSpec&)>;
 
+struct UpdateSetting {
+  uint32_t cores = 1;
+  std::string working_directory;
+  ChangeOptions change;
+};
 // A stage of `next` that names no number of tasks keeps that of the stage it continues; a new one gets `cores`.
-StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec& next, uint32_t cores,
-                                        const std::string& working_directory, const PlanJob& plan);
-
+StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec& next, const UpdateSetting& setting,
+                                        const PlanJob& plan);
+Status check_update_of_revision(const StateUpdate& update);
+Status has_finished();  // The refusal of an update that comes after the end of the input.
+void announce_update(const JobChange& change, const RunWatch& watch);
 // Fills in StateUpdate::repair. See RepairRequest for the other arguments.
 void plan_state_repair(const Graph& before, const JobSpec& old_job, bool has_quarantined, const PlanJob& plan,
                        StateUpdate* update);

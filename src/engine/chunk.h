@@ -19,6 +19,7 @@ enum class PayloadKind : uint8_t {
   kLines,    // complete lines
   kKeyed,    // varint key length, key, varint line length, line with its '\n'; repeated
   kEntries,  // partial aggregates (aggregate.h)
+  kErrors,   // See row_errors.h.
 };
 
 // Where a chunk's content comes from: the last source or DURABLE task behind it, and the position there (E3). A

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/failed_row.h"
 #include "base/hash.h"
 #include "engine/entries.h"
 #include "engine/repair.h"
@@ -75,6 +76,10 @@ void ChunkRouter::add_chain_ends(const TaskSpec& task, size_t input, size_t vers
     if (group.spec.refused || (group.combiner && group.version != version)) continue;
     ChainEnd& end = *ends[group.spec.fork];
     end.groups.push_back(&group);
+    for (uint32_t fork = group.spec.fork;; fork = task.forks[fork - 1].from) {
+      ends[fork]->all_groups.push_back(&group);
+      if (fork == 0) break;
+    }
     end.clock_set = clock_set_index(task, group.spec);
   }
 }
@@ -89,6 +94,7 @@ void ChunkRouter::discard() {
   refused_.clear();
   for (Group& group : groups_) {
     for (Builder& builder : group.builders) builder = {};
+    group.errors = {};
     if (!group.combiner) continue;
     group.combiner = group.spec.combine->make_combiner();
     group.combiner->use_filter(group.filter.get());
@@ -125,6 +131,7 @@ void ChunkRouter::begin(Epoch epoch, Origin origin) {
   version_ = turns_ = 0;
   for (Group& group : groups_) {
     if (group.combiner) group.combiner->begin(epoch, origin);
+    group.error_pieces = 0;
     for (Builder& builder : group.builders) {
       RS_CHECK(builder.payload.empty(), "a payload has one origin");
       builder.pieces = 0;
@@ -189,10 +196,37 @@ StatusOr<bool> ChunkRouter::refuse_long(const Batch& batch, ChainEnd& end) {
 
 Status ChunkRouter::ChainEnd::refuse(std::string_view line, const Status& why) {
   if (!router->has_quarantine() && error_id(why) == ErrorId::kLateRow) return Ok();  // Its clock has counted it.
+  if (router->count_error(*this, why)) return Ok();
   if (router->refuse_) return router->refuse_(line, why, fork);
   if (!router->keeps(why)) return why;
   router->keep(line, why, 0, "task " + absl::StrReplaceAll(router->task_, {{"\t", "\\t"}, {"\n", "\\n"}}), fork);
   return Ok();
+}
+
+// R9: returns true if the error is on its way to all that would have got the row. With a quarantine, only deletions
+// are counted, because they may take back an error from the time before it was added.
+bool ChunkRouter::count_error(const ChainEnd& end, const Status& why) const {
+  const auto takes_errors = [](const Group* group) { return group->spec.error_owner != 0; };
+  if (end.all_groups.empty() || !std::ranges::all_of(end.all_groups, takes_errors)) return false;
+  const std::optional<FailedRow> row = failed_row_of(why);
+  if (!row || (keeps(why) && row->weight >= 0)) return false;
+  for (Group* const group : end.all_groups) group->errors.add_row(why);
+  return !keeps(why);
+}
+
+void ChunkRouter::pass_errors(const RowErrors& errors) {
+  for (Group& group : groups_)
+    if (group.spec.error_owner != 0 && group.version == 0) group.errors.add(errors);
+}
+
+// The errors belong to the empty key, so a rescale takes them to the task that gets their deletions.
+void ChunkRouter::flush_errors(Group& group) {
+  if (group.errors.empty()) return;
+  const RowErrors errors = std::exchange(group.errors, {}).given_to(group.spec.error_owner - 1);
+  if (errors.empty()) return;
+  const Origin origin{origin_.task, origin_.split, origin_.piece + group.error_pieces++};
+  const size_t channel = group.owner.empty() ? 0 : group.owner[key_group(hash64("")).value];
+  sink_->made(group.first_out + channel, errors.to_chunk(epoch_, origin));
 }
 
 bool ChunkRouter::keeps(const Status& why) const {
@@ -321,6 +355,7 @@ void ChunkRouter::close(Group& group, size_t b, PayloadKind kind) {
 void ChunkRouter::flush_lines() {
   if (!refused_.empty()) flush_refused();
   for (Group& group : groups_) {
+    flush_errors(group);
     for (size_t b = 0; b < group.builders.size(); ++b) {
       bool keyed = group.builders[b].tuples > 0;
       close(group, b, keyed ? PayloadKind::kKeyed : PayloadKind::kLines);
@@ -358,6 +393,7 @@ Chain::Chain(std::span<const OperatorSpecPtr> operators, Emitter* end) : first_(
 }
 
 Chain::Chain(const TaskSpec& task, ChunkRouter* router, size_t input) : Chain(chain_of(task, input), router) {
+  router_ = router;
   if (task.repairs.empty()) return;
   repair_gate_ = make_repair_gate(task, input, router, first_);
   first_ = repair_gate_.get();
@@ -382,12 +418,21 @@ Status Chain::Probe::emit(const Batch& batch) {
   return next->emit(batch);
 }
 
+void Chain::pass_errors(const RowErrors& errors) const {
+  if (router_ != nullptr) router_->pass_errors(errors);
+}
+
 Status Chain::process(const Batch& batch) { return batch.runs.empty() ? Ok() : first_->emit(batch); }
 
 Status Chain::process_chunk(const Chunk& chunk) {
   if (chunk.kind == PayloadKind::kLines) {
     Run all{0, static_cast<uint32_t>(chunk.bytes())};
     return process(Batch{*chunk.payload, {&all, 1}});
+  }
+  if (chunk.kind == PayloadKind::kErrors) {
+    RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(*chunk.payload));
+    pass_errors(errors);
+    return Ok();
   }
   RS_CHECK(chunk.kind == PayloadKind::kKeyed, "entries go to an aggregate");
   std::vector<Run> runs;

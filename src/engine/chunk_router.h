@@ -13,6 +13,7 @@
 #include "engine/graph.h"
 #include "engine/key_set.h"
 #include "engine/quarantine_row.h"
+#include "engine/row_errors.h"
 #include "engine/selection.h"
 #include "engine/time/clock_sets.h"
 
@@ -56,6 +57,9 @@ class ChunkRouter : public Emitter {
   void begin(Epoch epoch, Origin origin);
   Status emit(const Batch& batch) override { return ends_[0]->emit(batch); }
   Status refuse(std::string_view line, const Status& why) override { return ends_[0]->refuse(line, why); }
+  // Sends errors that have reached the task to all its receivers that take errors (R9).
+  void pass_errors(const RowErrors& errors);
+
   void flush_lines();           // closes the open payloads: at the end of each split or input chunk
   void flush_combined();        // at fixed input positions only (E3)
   void discard();               // drops what is open, in combiners too
@@ -83,6 +87,8 @@ class ChunkRouter : public Emitter {
     std::shared_ptr<const KeySet> filter;
     std::vector<Builder> builders;  // kHash: one for each channel; else one
     std::vector<uint32_t> owner;    // kHash: key group -> channel
+    RowErrors errors = {};          // They leave with the open payloads.
+    uint32_t error_pieces = 0;
   };
   // The end of the input's chain, or of a fork's.
   struct ChainEnd final : Emitter {
@@ -96,8 +102,9 @@ class ChunkRouter : public Emitter {
     std::unique_ptr<Chain> chain;  // Of a fork.
     std::vector<Chain*> forks;
     std::vector<Group*> groups;
-    size_t clock_set = 0;      // An index into clocks_.
-    bool writes_rows = false;  // See OperatorTraits::writes_rows.
+    std::vector<Group*> all_groups;  // Those of its forks too.
+    size_t clock_set = 0;            // An index into clocks_.
+    bool writes_rows = false;        // See OperatorTraits::writes_rows.
   };
   struct Refused {
     uint64_t at = 0;
@@ -111,6 +118,8 @@ class ChunkRouter : public Emitter {
   StatusOr<bool> refuse_long(const Batch& batch, ChainEnd& end);
   Status pass(const Batch& batch, ChainEnd& end);
   void flush_refused();
+  void flush_errors(Group& group);
+  bool count_error(const ChainEnd& end, const Status& why) const;
   void track_place(Builder& builder, std::string_view lines) const;
   void append_lines(Group& group, Builder& builder, std::string_view lines);
   void append_keyed(Group& group, const Batch& batch);
@@ -148,6 +157,7 @@ class Chain {
   Status process(const Batch& batch);
   Status process_chunk(const Chunk& chunk);  // kLines or kKeyed
 
+  void pass_errors(const RowErrors& errors) const;  // See ChunkRouter. The chain of a task has one as its end.
   size_t size() const { return links_.size(); }
   // Shows the observer each batch that enters the operator at `position`, or that leaves the last one if that is
   // size(). It replaces the previous one there, and null removes it. A chain without observers does no work for them.
@@ -179,5 +189,6 @@ class Chain {
   std::map<size_t, Probe> probes_;            // By position.
   std::unique_ptr<Emitter> repair_gate_;
   Emitter* first_;
+  ChunkRouter* router_ = nullptr;
 };
 }  // namespace rs

@@ -132,7 +132,7 @@ Status DurableTask::restore_state(size_t bytes) {
   if (!replay_.done()) return Ok();
   if (spec().emit_changes) work_->state()->track_changes(true);
   count_state();
-  return work_->note_durable();
+  return note_durable();
 }
 
 // Final values are a function of the state alone, so the log does not hold them

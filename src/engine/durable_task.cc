@@ -80,6 +80,15 @@ void DurableTask::count_state() {
   counters_.state_bytes.set(work_->state()->bytes());
 }
 
+Status DurableTask::note_durable() {
+  if (std::string error = work_->row_error(); error != row_error_) {
+    if (row_error_.empty() || error.empty())
+      world_.events->task_noted(id_, error.empty() ? "the rows with errors have been taken back" : error);
+    counters_.symptoms.set_row_error(row_error_ = std::move(error));
+  }
+  return work_->note_durable();
+}
+
 void DurableTask::inbox_chunk(size_t in, Chunk chunk) {
   count_in(chunk);
   const uint64_t bytes = chunk.bytes();
@@ -353,7 +362,7 @@ bool DurableTask::settle() {
     Epoch epoch = commit_->epoch;
     RS_CHECK((closing_ ? epoch.next() : epoch) == inbox_.state().last, "at most one epoch closes during a commit");
     commit_.reset();
-    if (const Status shown = work_->note_durable(); !shown.ok()) fail(shown);
+    if (const Status shown = note_durable(); !shown.ok()) fail(shown);
     outbox_.release(epoch);
     if (world_.key_filters != nullptr) world_.key_filters->note_durable(spec(), epoch);
     failpoint("durable.before-ack");

@@ -92,6 +92,7 @@ class DurableTask : public Task, ChunkSink {
   void commit();
   void remember_digests(SectionWriter* writer);
   void count_state();
+  Status note_durable();
   bool settle();  // commits that have become durable
   void snapshot();
   void begin_snapshot(const InboxState& inbox, std::unique_ptr<StatefulOperator> copy = nullptr);
@@ -123,5 +124,6 @@ class DurableTask : public Task, ChunkSink {
   std::optional<Commit> snapshotting_;
   uint64_t snapshot_first_ = 0, snapshot_bytes_ = 0;
   uint64_t logged_bytes_ = 0;  // Since the last snapshot.
+  std::string row_error_;      // The one that has been reported.
 };
 }  // namespace rs

@@ -19,14 +19,18 @@ constexpr size_t kStepBytes = size_t{256} << 10;  // folded in one call: a few m
 Status damaged(const std::string& what) { return make_error(ErrorId::kStateDamaged, what); }
 }  // namespace
 
+void put_entries(const AggregateState& state, KeyGroup group, std::string_view payload, SectionWriter* writer) {
+  while (!payload.empty()) {  // a large group is cut between entries
+    const size_t size = payload.size() <= kGroupBytes ? payload.size() : state.first_entries(payload, kGroupBytes);
+    writer->group(group, payload.substr(0, size));
+    payload.remove_prefix(size);
+  }
+}
+
 StatusOr<bool> put_groups(AggregateState* state, SectionWriter* writer, uint64_t* bytes) {
   return state->snapshot_step([&](KeyGroup group, std::string_view payload) {
     *bytes += payload.size();
-    while (!payload.empty()) {  // a large group is cut between entries
-      const size_t size = payload.size() <= kGroupBytes ? payload.size() : state->first_entries(payload, kGroupBytes);
-      writer->group(group, payload.substr(0, size));
-      payload.remove_prefix(size);
-    }
+    put_entries(*state, group, payload, writer);
   });
 }
 
@@ -34,6 +38,9 @@ FormerState::FormerState(const FormerStage& stage, LogStore* logs, Incarnation r
                          const std::function<void()>& woken, Spool* spool)
     : stage_(stage), woken_(woken) {
   RS_CHECK(stage.last.value > 0 && stage.number < stage.tasks, "a place in a stage that has something to take over");
+  if (stage.fill)
+    fill_ = std::make_unique<FormerState>(FormerStage{stage.last, {*stage.fill}, stage.number, stage.tasks}, logs,
+                                          reader, woken, spool);
   if (stage.logs.empty()) return;    // An update has added the stage.
   std::map<uint32_t, bool> holders;  // For each one, whether this task owns the first of its key groups.
   std::set<uint32_t> seen;
@@ -97,7 +104,7 @@ Status FormerState::fold_into(AggregateState* state) {
   if (replay_) {
     const StateReplay::Filter own = [&](std::string_view payload) { return own_entries(*state, payload); };
     RS_RETURN_IF_ERROR(replay_->step(kStepBytes, state, stage_.tasks > 1 ? own : nullptr));
-    if (replay_->done()) return Ok();
+    if (replay_->done()) return fill_ ? fill_->fold_into(state) : Ok();
   }
   woken_();
   return absl::UnavailableError("the state of the previous layout is being read");

@@ -18,9 +18,10 @@
 
 namespace rs {
 struct FormerStage {
-  Epoch last;                      // the last epoch of the layout before; 0: there is nothing to take over
-  std::vector<TaskId> logs;        // Of the stage's tasks in that layout, in order. Empty if the stage is new.
-  uint32_t number = 0, tasks = 1;  // the place of this task in its stage, from 0; the stage's size now
+  Epoch last;                       // the last epoch of the layout before; 0: there is nothing to take over
+  std::vector<TaskId> logs;         // Of the stage's tasks in that layout, in order. Empty if the stage is new.
+  uint32_t number = 0, tasks = 1;   // the place of this task in its stage, from 0; the stage's size now
+  std::optional<TaskId> fill = {};  // The log that a fill has written for the stage (V5). It is read after the others.
 };
 
 // What a task of the layout before has recorded last.
@@ -31,6 +32,9 @@ struct FormerTime {
 
 // Writes the next step of a state's snapshot and adds its size to *bytes. Returns true if that was the last one.
 StatusOr<bool> put_groups(AggregateState* state, SectionWriter* writer, uint64_t* bytes);
+
+// Writes entries of the state into a snapshot.
+void put_entries(const AggregateState& state, KeyGroup group, std::string_view payload, SectionWriter* writer);
 
 class FormerState {
  public:
@@ -60,5 +64,6 @@ class FormerState {
   std::vector<TaskHistory> histories_;  // Of the first sources.
   std::vector<FormerTime> times_;
   std::optional<StateReplay> replay_;
+  std::unique_ptr<FormerState> fill_;
 };
 }  // namespace rs

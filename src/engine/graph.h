@@ -67,6 +67,8 @@ struct OutputSpec {
   // In a source that carries partitions: it reads and lists them as it would for this clock of a later task. If it is
   // not set, the input holds time back until it ends.
   std::optional<ClockSpec> later_clock = {};
+  // Unless it is zero, the receiver takes the errors of changing rows (R9). It is their owner in RowErrors, plus one.
+  uint32_t error_owner = 0;
 };
 
 struct ProgramSpec {
@@ -144,6 +146,8 @@ struct TaskSpec {
   std::vector<Repair> repairs = {};
   // The stages that the update puts before this program or sink. A sink applies them only to the rows that it rejects.
   std::vector<OperatorSpecPtr> input_repair = {};
+  // The slots (input_slots.h) whose earlier rows its state lacks, because an update has started it without them.
+  std::vector<uint32_t> missed_slots = {};
 };
 
 constexpr size_t kMaxInputs = 64;
@@ -204,6 +208,7 @@ struct SourceBinding {
   // because offsets are not those of bytes, but several tasks may read.
   std::string columnar = {};
   bool keeps_appends_whole = false;  // An append to this stream is an epoch of changes, so it must not be divided (R7).
+  bool is_dropped = false;           // Only in_slot_order() sets it.
 };
 
 // A further input of a job with joins or unions. The members mean what those of Graph mean for the first input.
@@ -242,6 +247,9 @@ struct Graph {
   std::vector<uint32_t> stage_groups = {};
   uint64_t latency_ms = 0;  // How long results may wait for more input (`--latency`). Zero: the default.
   uint32_t revision = 0;    // JobRevision::number of the job that it was planned from.
+  // The slot of each input (input_slots.h). It is empty until an update changes the inputs.
+  std::vector<uint32_t> input_slots = {};
+  std::vector<JoinedInput> dropped_inputs = {};  // Those of the remaining slots, in order. They have no files.
 
   // A graph lacks the other two flags of JobRevision, whose rules only the planner reads.
   const Rules& rules() const { return rules_of({.number = revision, .former_text_rules = former_text_rules}); }
@@ -257,6 +265,12 @@ inline bool serves_views(const Graph& graph) { return std::ranges::any_of(graph.
 inline std::optional<TaskId> views_task(const Graph& graph) {
   const auto sink = std::ranges::find_if(graph.tasks, is_view_sink);
   return sink == graph.tasks.end() ? std::nullopt : std::optional(graph.channels[sink->in.at(0).value].from);
+}
+
+// True if a task has to know when the sources have read the input that they found at their start (V3).
+inline bool awaits_input(const Graph& graph) {
+  return std::ranges::any_of(graph.tasks,
+                             [](const auto& task) { return task.fold && task.fold->traits().awaits_input; });
 }
 
 inline bool has_endless_input(const Graph& graph) {

@@ -1,6 +1,7 @@
 #include "engine/graph_check.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/rules.h"
 
@@ -50,6 +51,12 @@ bool is_sound(const Graph& graph, uint32_t id) {
 bool is_sound(const Graph& graph) {
   if (graph.sources.empty() || graph.window_epochs == 0 || graph.credit_bytes == 0) return false;
   if (graph.inputs() > kMaxInputs) return false;
+  const size_t slots = graph.inputs() + graph.dropped_inputs.size();
+  const std::set<uint32_t> used(graph.input_slots.begin(), graph.input_slots.end());
+  if (graph.input_slots.empty() ? !graph.dropped_inputs.empty()
+                                : slots > kMaxInputs || graph.input_slots.size() != graph.inputs() ||
+                                      used.size() != graph.inputs() || *used.rbegin() >= slots)
+    return false;
   const size_t groups = group_starts(graph).size();
   if (std::ranges::any_of(graph.stage_groups, [groups](uint32_t group) { return group >= groups; })) return false;
   for (const TaskId source : graph.sources)

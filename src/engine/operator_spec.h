@@ -35,6 +35,7 @@ struct OperatorTraits {
   const char* one_task = nullptr;  // If it can only run as one task: what messages call it.
   bool one_task_by_default = false;  // It keeps the order of its input only as one task, but the user may ask for more.
   bool passes_rows = false;          // It is stateful, yet emits in every epoch, and no row replaces an earlier one.
+  bool awaits_input = false;         // It uses ClosedEpoch::is_filling.
 };
 
 // When a stage emits what it makes of a row (T5, T7).

@@ -46,7 +46,7 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
       skew_(graph.sources.size()),
       reports_(graph.sources.size(), graph.inputs(), clock_sets_of(spec()).size()) {
   RS_CHECK(traits_.sequential || !traits_.partitioned, "partitions are read in order");
-  if (!serves_views(graph) || (!is_pacer() && !traits_.partitioned)) outbox_.note_filled(filled_in_.emplace());
+  if (!awaits_input(graph) || (!is_pacer() && !traits_.partitioned)) outbox_.note_filled(filled_in_.emplace());
 }
 
 // A rate makes many short splits. Over a network, adjacent ones are fetched together.

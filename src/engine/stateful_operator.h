@@ -62,6 +62,8 @@ class StatefulOperator {
   // Asked between epochs, also after recovery. An operator that acts on the epoch's time or on the time of a pause must
   // say when it next does so, because an idle job may close no epoch before (E22). Watermarks need no deadline.
   virtual Deadline deadline(const TimeProgress& /*progress*/) { return {}; }
+  // Describes an error of a changing row because of which a view or a sink has no result at present (R9), if any.
+  virtual std::string row_error() const { return ""; }
   virtual ProgramCounts counts() const { return {}; }
 };
 }  // namespace rs

@@ -40,6 +40,11 @@ void SymptomGauge::set_top_key(std::string key, uint32_t percent) {
   top_key_percent_ = percent;
 }
 
+void SymptomGauge::set_row_error(std::string text) {
+  const std::lock_guard lock(mutex_);
+  row_error_ = std::move(text);
+}
+
 void SymptomGauge::note_retry(int64_t now_ns) {
   const std::lock_guard lock(mutex_);
   retried_ns_ = now_ns;
@@ -51,7 +56,8 @@ TaskSymptoms SymptomGauge::get(int64_t now_ns) const {
                         .highest_watermark = highest_,
                         .top_key = top_key_,
                         .top_key_percent = top_key_percent_,
-                        .retried = retried_ns_ && now_ns - *retried_ns_ < kRetryMemoryNs};
+                        .retried = retried_ns_ && now_ns - *retried_ns_ < kRetryMemoryNs,
+                        .row_error = row_error_};
   if (!intake_) return symptoms;
   const auto met = [&](IntakeLimit limit, const std::optional<int64_t>& ended_ns) {
     return intake_->limit == limit || (ended_ns && now_ns - *ended_ns < kLimitMemoryNs);

@@ -22,6 +22,7 @@ class SymptomGauge {
   void set_watermarks(int64_t lowest, int64_t highest, int64_t now_ns);
   void set_top_key(std::string key, uint32_t percent);
   void note_retry(int64_t now_ns);
+  void set_row_error(std::string text);
 
   // A limit still counts for two seconds after it was last met, because a job that keeps up waits only between epochs.
   TaskSymptoms get(int64_t now_ns) const;
@@ -34,7 +35,7 @@ class SymptomGauge {
       throttled_ns_;                     // When the pacer last stopped waiting for input, and for the rate.
   std::optional<int64_t> watermark_ns_;  // When `lowest_` last changed.
   int64_t lowest_ = kNoWatermark, highest_ = kNoWatermark;
-  std::string top_key_;
+  std::string top_key_, row_error_;
   uint32_t top_key_percent_ = 0;
   std::optional<int64_t> retried_ns_;
 };

@@ -28,7 +28,8 @@ struct TaskSymptoms {
   // In a task with keyed input: the most frequent key of a recent sample, perhaps shortened, and its share.
   std::string top_key = {};
   uint32_t top_key_percent = 0;
-  bool retried = false;  // Its program has failed and was tried again within the last ten seconds.
+  bool retried = false;        // Its program has failed and was tried again within the last ten seconds.
+  std::string row_error = {};  // See StatefulOperator. fields_of() omits it, because older reports lack it.
   bool operator==(const TaskSymptoms&) const = default;
 };
 

@@ -12,7 +12,7 @@ constexpr char kBackendStartFormat = 1;
 template <class Fields>
 void fields_of(BackendStart& start, Fields& f) {
   f(choice(start.kind, BackendStart::Kind::kCancel), start.database, start.job, start.settings, start.cancel_key,
-    start.most_rows, start.directory, start.temp_directory);
+    start.most_rows, start.may_change, start.directory, start.temp_directory, start.update_command);
 }
 
 std::string encode_backend_start(const BackendStart& start) {

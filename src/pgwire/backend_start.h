@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "pgwire/messages.h"
 
@@ -21,7 +22,9 @@ struct BackendStart {
   Settings settings = {};
   uint64_t cancel_key = 0;
   uint64_t most_rows = 0;                           // Of kTable.
-  std::string directory = {}, temp_directory = {};  // The gateway that starts the backend sets them.
+  bool may_change = false;                          // The client may edit the job's script.
+  std::string directory = {}, temp_directory = {};  // The gateway that starts the backend sets these three.
+  std::vector<std::string> update_command = {};     // See GatewayOptions.
 };
 
 std::string encode_backend_start(const BackendStart& start);  // It begins with its length.

@@ -161,7 +161,8 @@ Status Gateway::serve_client(io::Socket* client) {
     cancel(login.startup.cancel_key);
     return Ok();
   }
-  if (!options_.admits(login.password, login.database)) return refused_password();
+  const Rights rights = options_.admits(login.password, login.database);
+  if (rights == Rights::kNone) return refused_password();
   const Sessions::Place place = sessions_->add(0);
   if (place.key == 0) return too_many_connections();
   std::string replies;
@@ -170,10 +171,13 @@ Status Gateway::serve_client(io::Socket* client) {
   RS_ASSIGN_OR_RETURN(route, options_.route(login.database));
   Reply('K', &replies).int32(place.key >> 32).int32(place.key);
   RS_RETURN_IF_ERROR(client->send(replies, kLoginMs));
-  const BackendStart start{
-      .database = login.database, .job = route.job, .settings = login.startup.settings, .cancel_key = place.key};
+  const BackendStart start{.database = login.database,
+                           .job = route.job,
+                           .settings = login.startup.settings,
+                           .cancel_key = place.key,
+                           .may_change = rights == Rights::kChange};
   const Check still_admitted = [this, &login = login, &route = route] {
-    const bool is_admitted = options_.admits(login.password, login.database);
+    const bool is_admitted = options_.admits(login.password, login.database) != Rights::kNone;
     RS_RETURN_IF_ERROR(check(route));
     return is_admitted ? Ok() : sql_error(ErrorId::kQueryDenied, "28P01", "the token has been revoked, or has expired");
   };
@@ -210,6 +214,8 @@ StatusOr<std::unique_ptr<io::Child>> Gateway::start_backend(BackendStart start, 
                                                             const io::Socket& socket) const {
   start.directory = route.directory;
   start.temp_directory = options_.temp_directory;
+  start.update_command = options_.update_command;
+  if (!start.update_command.empty()) start.update_command.push_back(route.job);
   const std::unique_ptr<io::File> connection = socket.duplicate();
   StatusOr<std::unique_ptr<io::Child>> backend = options_.children->start(
       {.argv = {options_.program, std::string(kBackendCommand)},

@@ -24,16 +24,19 @@ struct Route {
   Uuid node = {};
 };
 
+enum class Rights : uint8_t { kNone, kQuery, kChange };
+
 struct GatewayOptions {
   std::string program;  // The path of this executable.
   io::Children* children = nullptr;
   std::string temp_directory = "/tmp";
   // These two are also asked every second while a connection lasts. The second may be null.
-  std::function<bool(const std::string& password, const std::string& database)> admits = nullptr;
+  std::function<Rights(const std::string& password, const std::string& database)> admits = nullptr;
   std::function<bool(const Route& route)> is_current = nullptr;
   std::function<StatusOr<Route>(const std::string& database)> route = nullptr;  // Errors: kNoJob, kViewsAway.
   io::CertificateSource certificate = nullptr;
   io::KeySource node_keys = nullptr;
+  std::vector<std::string> update_command = {};  // On a cluster. It lacks the job and what is to be done.
 };
 
 // Connects to the gateway of a node, and sends it the start. Errors: kViewsAway.

@@ -48,11 +48,11 @@ Status sql_error(ErrorId id, const char* state, std::string_view message, std::s
 std::string state_of(const Status& error) {
   using enum ErrorId;
   constexpr std::pair<ErrorId, const char*> kStates[] = {
-      {kViewFilling, "55000"}, {kViewsAway, "57P03"},      {kViewFile, "58030"},  {kQueryDenied, "42501"},
-      {kQueryLimit, "53200"},  {kClientMessage, "08P01"},  {kViewValue, "22003"}, {kReadOnlyViews, "0A000"},
-      {kNoView, "42P01"},      {kNoJob, "3D000"},          {kQuery, "42601"},     {kExpression, "42601"},
-      {kNoColumn, "42703"},    {kNumberOverflow, "22003"}, {kMemory, "53200"},    {kOutOfMemory, "53200"},
-      {kSpillFailed, "53100"}};
+      {kViewFilling, "55000"},   {kViewError, "22000"},  {kViewsAway, "57P03"},      {kViewFile, "58030"},
+      {kQueryDenied, "42501"},   {kQueryLimit, "53200"}, {kClientMessage, "08P01"},  {kViewValue, "22003"},
+      {kReadOnlyViews, "0A000"}, {kNoView, "42P01"},     {kNoJob, "3D000"},          {kQuery, "42601"},
+      {kExpression, "42601"},    {kNoColumn, "42703"},   {kNumberOverflow, "22003"}, {kMemory, "53200"},
+      {kOutOfMemory, "53200"},   {kSpillFailed, "53100"}};
   constexpr int kUsageExit = 2, kDataExit = 3;
   const ErrorReport report = report_of(error);
   for (const auto& [name, value] : report.details)

@@ -26,6 +26,13 @@ struct ResolvedSink {
   uint64_t id = 0;          // For SinkSpecPhysical::branch_id. Zero: the number of the branch.
 };
 
+// Which sinks of changing rows get a gate (operators/weighted/gate.h).
+enum class Gates : uint8_t {
+  kNone,       // A node of an earlier release must be able to run the job.
+  kForErrors,  // Those whose rows can fail (R9).
+  kAll,        // An update may have a difference for them (V6).
+};
+
 struct PlanOptions {
   uint32_t cores = 2;  // default parallelism
   bool state = false;  // exactly once across restarts; else all or nothing
@@ -51,6 +58,7 @@ struct PlanOptions {
   bool early_windows = false;    // See BindOptions.
   bool plans_partitions =
       true;  // False if the plan only checks a job for another engine, which has its own watermarks.
+  Gates gates = Gates::kForErrors;
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of
@@ -98,6 +106,8 @@ struct ClusterOptions {
   bool keeps_late_rows = false;
   uint64_t memory_bytes = 0;   // See Graph.
   bool early_windows = false;  // See BindOptions.
+  Gates gates = Gates::kForErrors;
+  uint32_t nodes = 1;  // The tasks of a job with views share about so many processes.
 };
 
 struct ClusterPlan {

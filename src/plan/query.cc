@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/job.h"
 #include "plan/syntax/compiled_stage.h"
@@ -91,10 +92,20 @@ void inherit_query(const JobSpec& earlier, JobSpec* job) {
 
 std::string listed_query(const JobSpec* job) {
   const auto is_compiled = [](const StageSpec& stage) { return stage.origin != nullptr; };
-  return job != nullptr && job->query && std::ranges::any_of(job->stages, is_compiled) ? job->query->listed_text : "";
+  if (job == nullptr || !job->query) return "";
+  const std::string& text = job->query->listed_text;
+  return served_script(text) || std::ranges::any_of(job->stages, is_compiled) ? text : "";
 }
 
+std::optional<std::string> served_script(std::string_view listed) {
+  if (!listed.ends_with(kServedMark)) return std::nullopt;
+  return std::string(listed.substr(0, listed.size() - kServedMark.size()));
+}
+
+std::string script_digest(std::string_view script) { return absl::StrCat(absl::Hex(hash64(script))); }
+
 bool has_same_scripts(const JobSpec& a, const JobSpec& b) {
+  if (served_script(listed_query(&a)) != served_script(listed_query(&b))) return false;
   return std::ranges::equal(a.stages, b.stages, [](const StageSpec& x, const StageSpec& y) {
     return x.origin && y.origin ? x.origin->script->text == y.origin->script->text : x.origin == y.origin;
   });

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -68,6 +69,10 @@ void add_query_facts(const QueryFacts& facts, JobSpec* job);
 // also keeps their origins.
 void inherit_query(const JobSpec& earlier, JobSpec* job);
 std::string listed_query(const JobSpec* job);  // It is empty unless there is a job whose stages have origins.
+// The listed text of a script that serves views is whole, and ends with this.
+constexpr std::string_view kServedMark = "\n-- served";
+std::optional<std::string> served_script(std::string_view listed);
+std::string script_digest(std::string_view script);
 // True if both jobs were compiled from the same text, or neither has SQL.
 bool has_same_scripts(const JobSpec& a, const JobSpec& b);
 }  // namespace rs

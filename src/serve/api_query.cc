@@ -49,6 +49,12 @@ Status send_all_rows(const std::vector<DataType>& columns, SpooledRows* rows, Cl
   }
 }
 
+Status send_result(const pgwire::BackendStart& start, const std::vector<DataType>& columns, SpooledRows* rows,
+                   Client* client) {
+  if (start.kind == pgwire::BackendStart::Kind::kTable) return send_table(columns, rows, start.most_rows, client);
+  return send_all_rows(columns, rows, client);
+}
+
 Status with_column(const Status& error, std::string_view text, size_t begin) {
   const std::optional<rows::PlacedError> placed = rows::placed_error(error);
   if (!placed) return error;
@@ -59,6 +65,14 @@ Status with_column(const Status& error, std::string_view text, size_t begin) {
 }  // namespace
 
 Status answer_api_query(const pgwire::BackendStart& start, std::string_view text, Database* database, Client* client) {
+  size_t end = 0;
+  const Command first = next_command(text, &end).value_or(Command());
+  if (first.kind == Command::Kind::kChange || first.kind == Command::Kind::kExplainChange) {
+    database->begin_statement(kNever);
+    RS_ASSIGN_OR_RETURN(rows, rows_of_change(database, first.text + std::string(text.substr(end)),
+                                             first.kind != Command::Kind::kChange));
+    return send_result(start, {{DataType::Kind::kText, "change"}}, rows.get(), client);
+  }
   const StatusOr<Command> command = only_command(text);
   if (!command.ok()) return with_column(command.status(), text, 0);
   const bool explains = command->kind == Command::Kind::kExplain;
@@ -72,15 +86,16 @@ Status answer_api_query(const pgwire::BackendStart& start, std::string_view text
   if (!query.ok()) return with_column(query.status(), text, command->offset.value_or(0));
   if (!query->parameter_types.empty())
     return make_error(ErrorId::kQuery, "the query has a parameter", {{"next", "write its value"}});
-  RS_ASSIGN_OR_RETURN(plan, QueryPlan::of(*std::move(query)));
+  RS_ASSIGN_OR_RETURN(plan, QueryPlan::of(*std::move(query), database->catalog()));
   std::vector<std::vector<std::string>> lines;
   for (std::string& line : explains ? plan->explanation(database->catalog()) : std::vector<std::string>())
     lines.push_back({std::move(line)});
-  RS_ASSIGN_OR_RETURN(rows, explains ? rows_of_texts(*database, lines) : plan->run(database, settings));
+  const auto rows = explains ? rows_of_texts(*database, lines, "plan") : plan->run(database, settings);
+  if (is_stale_plan(rows.status())) return answer_api_query(start, text, database, client);
+  RS_RETURN_IF_ERROR(rows.status());
   const std::vector<DataType> columns =
       explains ? std::vector<DataType>{{DataType::Kind::kText, "plan"}} : plan->query().columns;
-  if (start.kind == pgwire::BackendStart::Kind::kTable) return send_table(columns, rows.get(), start.most_rows, client);
-  return send_all_rows(columns, rows.get(), client);
+  return send_result(start, columns, rows->get(), client);
 }
 
 std::string api_failure(const Status& error) {

@@ -55,9 +55,10 @@ class Backend final : Client {
 
   // Returns the error of which the client has not been told yet.
   Status serve(bool is_session) {
-    RS_ASSIGN_OR_RETURN(database,
-                        Database::open(start_.database, {file_.get(), clock_.get(), random_.get(), directory_.get(),
-                                                         start_.temp_directory, io::caught_interrupts}));
+    RS_ASSIGN_OR_RETURN(
+        database, Database::open(start_.database,
+                                 {file_.get(), clock_.get(), random_.get(), directory_.get(), start_.temp_directory,
+                                  io::caught_interrupts, start_.directory, start_.may_change, start_.update_command}));
     Settings settings;
     RS_RETURN_IF_ERROR(settings.take_startup(start_.settings));
     Session session(database.get(), this, settings);

@@ -60,10 +60,14 @@ std::vector<uint32_t> column_numbers(std::vector<uint32_t> places) {
 
 void list_views(const CatalogRows& rows) {
   const int64_t micros = rows.header.time_ns / 1000;
+  const std::string version = std::to_string(rows.header.catalog);
   for (const Relation& view : rows.views())
-    rows.add({view.name, rows.header.rows[view.view], rows.header.is_filled, rows.header.epoch,
-              micros == 0 ? rows::Value() : rows::Value::of_time(micros),
-              micros == 0 ? rows::Value() : rows::Value::of_duration(rows.wall_ns / 1000 - micros)});
+    rows.add(
+        {view.name, rows.header.rows[view.view], rows.header.is_filled, rows.header.epoch,
+         micros == 0 ? rows::Value() : rows::Value::of_time(micros),
+         micros == 0 ? rows::Value() : rows::Value::of_duration(rows.wall_ns / 1000 - micros),
+         rows.header.errors[view.view].empty() ? rows::Value() : rows::Value::of_text(rows.header.errors[view.view]),
+         version});
 }
 
 void list_namespaces(const CatalogRows& rows) {
@@ -142,7 +146,8 @@ struct CatalogTable {
   void (*list)(const CatalogRows&) = nullptr;
 };
 constexpr CatalogTable kCatalogTables[] = {
-    {"rainstorm_views", "name:text rows:bigint is_filled:boolean epoch:bigint epoch_time:timestamptz age:duration",
+    {"rainstorm_views",
+     "name:text rows:bigint is_filled:boolean epoch:bigint epoch_time:timestamptz age:duration error:text version:text",
      list_views},
     {"pg_namespace", "nspname:text oid:bigint nspowner:bigint=10 nspacl:text", list_namespaces},
     {"pg_class",
@@ -235,7 +240,8 @@ sql::StoredTable stored_table_of(const CatalogTable& table) {
 }  // namespace
 
 StatusOr<Catalog> Catalog::of(std::string database, std::vector<views::Definition> views, const views::Header& header) {
-  Catalog catalog{std::move(database), std::move(views)};
+  if (!views.empty() && views.back().name == views::kIdleView) views.pop_back();
+  Catalog catalog{.database = std::move(database), .views = std::move(views), .version = header.catalog};
   const auto add_relation = [&catalog](Relation relation) {
     relation.oid = kFirstRelationOid + static_cast<uint32_t>(catalog.relations.size());
     catalog.relations.push_back(std::move(relation));

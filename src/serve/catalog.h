@@ -36,5 +36,6 @@ struct Catalog {
   std::vector<views::Definition> views;
   std::vector<sql::StoredTable> tables = {};  // The views come first, in their order.
   std::vector<Relation> relations = {};       // The same.
+  uint64_t version = 0;                       // views::Header::catalog
 };
 }  // namespace rs::serve

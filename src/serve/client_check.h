@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "serve/command.h"
 #include "serve/parameters.h"
+#include "sql/script_edit.h"
 
 namespace rs::serve {
 // Returns the number of statements before the end or the first error.
@@ -14,6 +15,7 @@ inline size_t check_client_text(std::string_view bytes) {
       for (const bool is_binary : {false, true})
         if (const auto value = read_parameter({&type, is_array}, bytes, is_binary); value.ok())
           json_of_parameter(*value);
+  sql::edit_script("CREATE VIEW v AS SELECT 1", bytes).IgnoreError();
   size_t at = 0;
   for (size_t statements = 0;; ++statements) {
     const size_t before = at;

@@ -99,8 +99,27 @@ class CommandReader {
     }
     const bool explains = accept("explain");
     if (explains && at({"analyze", "analyse", "verbose"})) refuse("EXPLAIN with an option", "write EXPLAIN SELECT ...");
+    if (at({"create", "drop"})) return change(explains);
     rows_of_query();
     if (explains && command_.kind == CommandKind::kQuery) is(CommandKind::kExplain);
+  }
+
+  // The tag has the words of the statement before the name, as in CREATE MATERIALIZED VIEW.
+  void change(bool explains) {
+    is(explains ? CommandKind::kExplainChange : CommandKind::kChange, absl::AsciiStrToUpper(token_.text));
+    const size_t begin = token_.begin;
+    size_t end = token_.end;
+    advance();
+    while (accept({"or", "replace"})) {
+    }
+    for (bool is_noun = true; is_noun && !at_end(); advance()) {
+      is_noun = at({"materialized"});
+      command_.tag += " " + absl::AsciiStrToUpper(token_.text);
+      end = token_.end;
+    }
+    for (; !at_end(); advance()) end = token_.end;
+    command_.text = std::string(text_.substr(begin, end - begin)) + ";\n";
+    if (explains) command_.tag.clear();
   }
 
   // It ends before a parenthesis that it has not opened.
@@ -115,7 +134,7 @@ class CommandReader {
     if (at({"insert", "update", "delete", "merge", "truncate"}))
       return refuse(absl::AsciiStrToUpper(token_.text), "change the rows in the source of the job");
     if (at({"create", "drop", "alter", "refresh", "grant", "revoke", "comment"}))
-      return refuse(absl::AsciiStrToUpper(token_.text), "the job's script defines its views");
+      return refuse(absl::AsciiStrToUpper(token_.text), "write CREATE, CREATE OR REPLACE or DROP");
     if (at({"vacuum", "analyze", "lock", "call", "do", "listen", "notify", "prepare", "execute", "reindex",
             "checkpoint"}))
       return refuse(absl::AsciiStrToUpper(token_.text), "write SELECT, or SUBSCRIBE and the name of a view");

@@ -23,6 +23,7 @@ struct Command {
     kEmpty,
     kQuery,
     kExplain,
+    kExplainChange,
     kSubscribe,
     kShow,
     kFetch,  // The kinds up to this one have rows.
@@ -39,11 +40,12 @@ struct Command {
     kDeallocate,
     kDiscard,
     kNoEffect,
+    kChange,  // CREATE or DROP.
   };
   Kind kind = Kind::kEmpty;
   std::string tag = {};   // Of the reply, unless the command has rows.
   std::string name = {};  // Of a view, a setting, a cursor, a savepoint or a statement. It is empty for ALL.
-  std::string text = {};  // A query, or the value of a setting.
+  std::string text = {};  // A query, a change, or the value of a setting.
   std::optional<size_t> offset = {};  // Of the query in the client's text, if it stands there.
   std::optional<CopyOptions> copy = {};
   std::optional<std::string> cursor = {};  // DECLARE gives the rows this name.

@@ -25,6 +25,15 @@ StatusOr<views::Snapshot> Database::snapshot() {
   return snapshot;
 }
 
+Status Database::refresh() {
+  RS_ASSIGN_OR_RETURN(now, snapshot());
+  if (now.header().catalog == catalog_.version) return Ok();
+  RS_ASSIGN_OR_RETURN(definitions, now.definitions());
+  RS_ASSIGN_OR_RETURN(catalog, Catalog::of(catalog_.database, std::move(definitions), now.header()));
+  catalog_ = std::move(catalog);
+  return Ok();
+}
+
 void Database::begin_statement(int64_t most_ns) {
   begun_ns_ = deps_.clock->now_ns();
   most_ns_ = most_ns;

@@ -22,6 +22,9 @@ struct DatabaseDeps {  // They outlive the database.
   io::Directory* directory = nullptr;
   std::string temp_directory;
   std::function<int()> interrupts = nullptr;  // Counts the requests to cancel. Any thread may call it.
+  std::string views = {};                     // These three are those of pgwire::BackendStart.
+  bool may_change = false;
+  std::vector<std::string> update_command = {};
 };
 
 class Database {
@@ -36,6 +39,7 @@ class Database {
   void begin_statement(int64_t most_ns);
   Status check_time() const;
 
+  Status refresh();  // Takes the definitions that an update has left. References into the catalog end with it.
   const Catalog& catalog() const { return catalog_; }
   const DatabaseDeps& deps() const { return deps_; }
   Spool new_spool(uint64_t most_bytes = UINT64_MAX) const {
@@ -47,7 +51,7 @@ class Database {
       : deps_(std::move(deps)), catalog_(std::move(catalog)), identity_(header.identity), epoch_(header.epoch) {}
 
   const DatabaseDeps deps_;
-  const Catalog catalog_;
+  Catalog catalog_;
   uint64_t identity_, epoch_;
   int64_t begun_ns_ = 0, most_ns_ = kNever;
   int interrupts_ = 0;  // Before the statement.

@@ -60,18 +60,21 @@ Status LocalServer::open() {
   RS_ASSIGN_OR_RETURN(program, io::own_program());
   RS_ASSIGN_OR_RETURN(guardian, io::start_guardian(run_.state ? "" : directory_));
   children_ = std::move(guardian);
+  if (run_.state) run_.children = children_.get();
   const auto route = [this](const std::string& database) -> StatusOr<pgwire::Route> {
     if (database == database_) return pgwire::Route{run_.view_directory};
     return make_error(ErrorId::kNoJob, "there is no database " + database,
                       {{"next", "this job's database is " + database_}});
   };
-  gateway_.emplace(
-      pgwire::GatewayOptions{.program = program,
-                             .children = children_.get(),
-                             .temp_directory = temp_directory,
-                             .admits = [this](const std::string& password,
-                                              const std::string&) { return io::same_secret(password, password_); },
-                             .route = route});
+  gateway_.emplace(pgwire::GatewayOptions{.program = program,
+                                          .children = children_.get(),
+                                          .temp_directory = temp_directory,
+                                          .admits =
+                                              [this](const std::string& password, const std::string&) {
+                                                return io::same_secret(password, password_) ? pgwire::Rights::kChange
+                                                                                            : pgwire::Rights::kNone;
+                                              },
+                                          .route = route});
   const StatusOr<io::Endpoint> bound = gateway_->listen(at_);
   if (!bound.ok())
     return make_error(ErrorId::kNodeListen,

@@ -11,7 +11,8 @@ pgwire::BackendStart start_of_query(const InspectionOrder& order, const std::str
   return {.kind = order.rows > 0 ? Kind::kTable : Kind::kAllRows,
           .database = database,
           .job = database,
-          .most_rows = order.rows};
+          .most_rows = order.rows,
+          .may_change = order.may_change};
 }
 
 std::string query_message(std::string_view text) {

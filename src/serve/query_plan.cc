@@ -19,6 +19,7 @@
 
 namespace rs::serve {
 namespace {
+constexpr const char* kStalePlan = "the views have been changed";
 constexpr size_t kFedBytes = 32u << 10;
 constexpr uint64_t kQueryMemoryBytes = pgwire::kMaxBackendBytes / 2;  // Beyond this, the states of its job spill.
 constexpr uint64_t kThreadStackBytes = 8u << 20;
@@ -49,8 +50,8 @@ uint64_t most_result_bytes(uint64_t input_bytes) { return pgwire::kMaxBackendByt
 // Finds the rows of each table that the query reads, at one epoch.
 class QueryPlan::Reads {
  public:
-  Reads(Database* database, const Settings& settings, std::span<const std::string> parameters)
-      : database_(*database), settings_(settings) {
+  Reads(Database* database, uint64_t catalog, const Settings& settings, std::span<const std::string> parameters)
+      : database_(*database), catalog_(catalog), settings_(settings) {
     for (size_t number = 1; number <= parameters.size(); ++number)
       absl::StrAppend(&members_, ",\"", sql::parameter_member(number), "\":", parameters[number - 1]);
     members_ += "}\n";
@@ -66,6 +67,8 @@ class QueryPlan::Reads {
   Status read(const sql::TableRead& table, size_t first_block_bytes, const Take& take) {
     if (!snapshot_) {
       RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
+      if (snapshot.header().catalog != catalog_ || database_.catalog().version != catalog_)
+        return absl::AbortedError(kStalePlan);
       snapshot_ = std::move(snapshot);
     }
     std::string lines;
@@ -89,7 +92,7 @@ class QueryPlan::Reads {
           catalog.rows_of(table.table, snapshot_->header(), settings_, database_.deps().clock->wall_ns());
       for_each_line(all, [&](std::string_view row) { visit("", {1, row}); });
     } else {
-      RS_RETURN_IF_ERROR(snapshot_->check_filled());
+      RS_RETURN_IF_ERROR(snapshot_->check_has_result(table.table));
       for (const views::KeyRange& range :
            ranges_for(catalog.views[table.table], catalog.tables[table.table].columns, table.tests, values_))
         if (status.ok() && !has_enough) RS_RETURN_IF_ERROR(snapshot_->scan(table.table, range, visit));
@@ -100,6 +103,7 @@ class QueryPlan::Reads {
 
  private:
   Database& database_;
+  const uint64_t catalog_;
   const Settings& settings_;
   std::string members_;  // It replaces the closing brace of each row.
   rows::Arena arena_;
@@ -107,8 +111,9 @@ class QueryPlan::Reads {
   std::optional<views::Snapshot> snapshot_;
 };
 
-StatusOr<sql::DatabaseQuery> compile_query(const Database& database, const Settings& settings, std::string_view text,
+StatusOr<sql::DatabaseQuery> compile_query(Database& database, const Settings& settings, std::string_view text,
                                            sql::DatabaseOptions options) {
+  RS_RETURN_IF_ERROR(database.refresh());
   const Catalog& catalog = database.catalog();
   const std::string functions = catalog.functions_for(text, settings);
   options.tables = &catalog.tables;
@@ -121,8 +126,9 @@ StatusOr<sql::DatabaseQuery> compile_query(const Database& database, const Setti
   return sql::compile_database_query(text, options);
 }
 
-StatusOr<std::unique_ptr<QueryPlan>> QueryPlan::of(sql::DatabaseQuery query) {
+StatusOr<std::unique_ptr<QueryPlan>> QueryPlan::of(sql::DatabaseQuery query, const Catalog& catalog) {
   std::unique_ptr<QueryPlan> plan(new QueryPlan(std::move(query)));
+  plan->catalog_ = catalog.version;
   if (plan->query_.job.inputs() > 1) return plan;
   const auto small_file = [](const std::string&) {
     return io::FileStat{.type = io::FileStat::Type::kRegular, .size = 1};
@@ -134,6 +140,8 @@ StatusOr<std::unique_ptr<QueryPlan>> QueryPlan::of(sql::DatabaseQuery query) {
   plan->chain_.emplace(std::span<const OperatorSpecPtr>(plan->operators_), static_cast<Emitter*>(plan.get()));
   return plan;
 }
+
+bool is_stale_plan(const Status& error) { return error == absl::AbortedError(kStalePlan); }
 
 std::vector<std::string> QueryPlan::explanation(const Catalog& catalog) const {
   std::vector<std::string> lines = absl::StrSplit(query_.explanation, '\n', absl::SkipEmpty());
@@ -155,7 +163,7 @@ std::vector<std::string> QueryPlan::explanation(const Catalog& catalog) const {
 StatusOr<std::unique_ptr<SpooledRows>> QueryPlan::run(Database* database, const Settings& settings,
                                                       std::span<const std::string> parameters) {
   RS_CHECK(parameters.empty() || is_chain(), "only a chain reads its parameters");
-  Reads reads(database, settings, parameters);
+  Reads reads(database, catalog_, settings, parameters);
   RS_ASSIGN_OR_RETURN(output, is_chain() ? run_chain(database, &reads) : run_job(database, &reads));
   return std::make_unique<SpooledRows>(std::move(output), query_.offset, query_.limit.value_or(UINT64_MAX));
 }

@@ -13,12 +13,12 @@
 
 namespace rs::serve {
 // Of `options`, the caller sets the members about parameters.
-StatusOr<sql::DatabaseQuery> compile_query(const Database& database, const Settings& settings, std::string_view text,
+StatusOr<sql::DatabaseQuery> compile_query(Database& database, const Settings& settings, std::string_view text,
                                            sql::DatabaseOptions options = {});
 
 class QueryPlan final : Emitter {
  public:
-  static StatusOr<std::unique_ptr<QueryPlan>> of(sql::DatabaseQuery query);
+  static StatusOr<std::unique_ptr<QueryPlan>> of(sql::DatabaseQuery query, const Catalog& catalog);
 
   const sql::DatabaseQuery& query() const { return query_; }
   bool is_chain() const { return chain_.has_value(); }
@@ -39,9 +39,13 @@ class QueryPlan final : Emitter {
   StatusOr<Spool> run_job(Database* database, Reads* reads) const;
 
   const sql::DatabaseQuery query_;
+  uint64_t catalog_ = 0;  // The version for which it was compiled.
   std::vector<OperatorSpecPtr> operators_;
   std::optional<Chain> chain_;
   std::optional<Spool> output_;  // While the chain runs.
   uint64_t rows_ = 0;            // Of that output.
 };
+
+// True if QueryPlan::run() has failed because an update has changed the views. The query must be compiled again.
+bool is_stale_plan(const Status& error);
 }  // namespace rs::serve

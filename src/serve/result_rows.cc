@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "pgwire/replies.h"
 #include "rows/value/convert.h"
+#include "serve/script_change.h"
 
 namespace rs::serve {
 namespace {
@@ -21,13 +22,18 @@ StatusOr<size_t> view_named(const Catalog& catalog, const std::string& name) {
 // Its spool has lines with an epoch, a weight and a row.
 class Subscription final : public ResultRows {
  public:
-  Subscription(Database* database, size_t view) : database_(*database), view_(view) {
+  Subscription(Database* database, size_t view)
+      : database_(*database),
+        view_(view),
+        id_(database->catalog().views[view].id),
+        catalog_(database->catalog().version) {
     for (const DataType& column : database->catalog().tables[view].columns)
       readers_.emplace_back(JsonPath{{column.name}});
   }
 
   Status copy_rows() {
     RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
+    RS_RETURN_IF_ERROR(find_view_again(&snapshot));
     const uint64_t epoch = snapshot.header().epoch;
     Spool spool = database_.new_spool();
     Status status;
@@ -68,12 +74,32 @@ class Subscription final : public ResultRows {
     return spool->append(absl::StrCat(epoch, " ", weight, " ", absl::string_view(row.data(), row.size()), "\n"));
   }
 
+  // V6: a view that replaces this one with the same columns continues its changes.
+  Status find_view_again(views::Snapshot* snapshot) {
+    if (snapshot->header().catalog == catalog_) return Ok();
+    RS_ASSIGN_OR_RETURN(views, snapshot->definitions());
+    const auto found = std::ranges::find_if(
+        views, [this](const views::Definition& view) { return view.id == id_ || (view.replaces == id_ && id_ != 0); });
+    if (found == views.end())
+      return make_error(ErrorId::kNoView, "the view has been dropped, or has got other columns",
+                        {{"next", "subscribe anew"}});
+    view_ = static_cast<size_t>(found - views.begin());
+    id_ = found->id;
+    catalog_ = snapshot->header().catalog;
+    return Ok();
+  }
+
   Status copy_changes() {
     constexpr size_t kBytesAtOnce = 256u << 10;
     RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
-    if (!snapshot.has_changes_from(place_))
+    const bool is_within_epoch = snapshot.header().catalog != catalog_ && place_.piece > 0;
+    RS_RETURN_IF_ERROR(find_view_again(&snapshot));
+    RS_RETURN_IF_ERROR(snapshot.check_has_result(view_));
+    if (is_within_epoch || !snapshot.has_changes_from(view_, place_))
       return pgwire::sql_error(ErrorId::kQueryLimit, "72000",
-                               "the subscription has fallen behind the changes that are kept",
+                               place_.epoch <= snapshot.header().failed_until[view_]
+                                   ? "the view had an error for a time, so it had no changes to send"
+                                   : "the subscription has fallen behind the changes that are kept",
                                "connect again, and subscribe anew");
     if (place_.epoch > snapshot.header().epoch) return Ok();
     Spool spool = database_.new_spool();
@@ -92,7 +118,8 @@ class Subscription final : public ResultRows {
   }
 
   Database& database_;
-  const size_t view_;
+  size_t view_;
+  uint64_t id_, catalog_;
   std::deque<rows::JsonReader> readers_;
   rows::Arena arena_;
   std::optional<SpooledRows> lines_;
@@ -129,12 +156,12 @@ StatusOr<ResultRows::Next> SpooledRows::next(std::vector<rows::Value>* values) {
   return Next::kRow;
 }
 
-std::unique_ptr<SpooledRows> rows_of_texts(const Database& database,
-                                           const std::vector<std::vector<std::string>>& texts) {
+std::unique_ptr<SpooledRows> rows_of_texts(const Database& database, const std::vector<std::vector<std::string>>& texts,
+                                           const char* first_name) {
   std::string lines;
   for (const std::vector<std::string>& row : texts) {
     for (size_t column = 0; column < row.size(); ++column) {
-      absl::StrAppend(&lines, column == 0 ? "{\"" : ",\"", column, "\":");
+      absl::StrAppend(&lines, column == 0 ? "{\"" : ",\"", column == 0 ? first_name : std::to_string(column), "\":");
       rows::put_json_string(row[column], &lines);
     }
     lines += "}\n";
@@ -144,7 +171,18 @@ std::unique_ptr<SpooledRows> rows_of_texts(const Database& database,
   return std::make_unique<SpooledRows>(std::move(spool));
 }
 
-StatusOr<std::vector<DataType>> subscription_columns(const Catalog& catalog, const std::string& view) {
+StatusOr<std::unique_ptr<SpooledRows>> rows_of_change(Database* database, const std::string& statements,
+                                                      bool only_plans) {
+  RS_ASSIGN_OR_RETURN(report, change_script(database, statements, only_plans));
+  std::vector<std::vector<std::string>> lines;
+  for (const std::string& line : report.changes) lines.push_back({line});
+  for (const std::string& line : report.warnings) lines.push_back({"warning: " + line});
+  return rows_of_texts(*database, lines, "change");
+}
+
+StatusOr<std::vector<DataType>> subscription_columns(Database* database, const std::string& view) {
+  RS_RETURN_IF_ERROR(database->refresh());
+  const Catalog& catalog = database->catalog();
   RS_ASSIGN_OR_RETURN(number, view_named(catalog, view));
   std::vector<DataType> columns = catalog.tables[number].columns;
   columns.insert(columns.begin(), {{DataType::Kind::kInt64, "epoch"}, {DataType::Kind::kInt64, "weight"}});

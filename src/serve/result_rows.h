@@ -31,12 +31,16 @@ class SpooledRows final : public ResultRows {
   rows::Arena arena_;
   std::vector<std::pair<rows::Value, rows::Value>> members_;
 };
-std::unique_ptr<SpooledRows> rows_of_texts(const Database& database,
-                                           const std::vector<std::vector<std::string>>& texts);
+std::unique_ptr<SpooledRows> rows_of_texts(const Database& database, const std::vector<std::vector<std::string>>& texts,
+                                           const char* first_name = "0");
 
 // The columns are `epoch`, `weight`, and those of the view. The rows are first the current ones, and then the changes
 // of each epoch. After those of an epoch comes a row with the weight 0. Errors: kNoView, kViewFilling, and later
 // kQueryLimit if the changes have been dropped before the client took them.
-StatusOr<std::vector<DataType>> subscription_columns(const Catalog& catalog, const std::string& view);
+StatusOr<std::vector<DataType>> subscription_columns(Database* database, const std::string& view);
 StatusOr<std::unique_ptr<ResultRows>> subscribe(Database* database, const std::string& view);
+
+// Calls change_script(), and returns a row for each line of its report.
+StatusOr<std::unique_ptr<SpooledRows>> rows_of_change(Database* database, const std::string& statements,
+                                                      bool only_plans);
 }  // namespace rs::serve

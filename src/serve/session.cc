@@ -27,6 +27,7 @@ Status Session::take(const pgwire::Message& message) {
              is_query = std::holds_alternative<pgwire::Query>(message);
   if (skips_until_sync_ && !is_sync && !std::holds_alternative<pgwire::Terminate>(message)) return Ok();
   position_ = 0;
+  has_more_changes_ = false;
   const Status status = std::visit([this](const auto& each) { return this->handle(each); }, message);
   if (status.ok()) return out_.size() >= kSentBytes ? flush() : status;
   RS_RETURN_IF_ERROR(report(status));
@@ -40,6 +41,7 @@ Status Session::report(const Status& error) {
   const bool is_fatal = pgwire::is_fatal(error);
   pgwire::put_error(error, is_fatal, position_, &out_);
   if (transaction_) transaction_->has_failed = true;
+  if (!transaction_) changes_.clear();
   if (!is_fatal) return Ok();
   flush().IgnoreError();
   return error;
@@ -76,6 +78,9 @@ Status Session::handle(const pgwire::Query& query) {
   for (size_t at = 0, count = 0;; ++count) {
     RS_ASSIGN_OR_RETURN(command, located(next_command(*text, &at), *text));
     if (command.kind == Command::Kind::kEmpty && count > 0) return ready();
+    size_t next = at;
+    has_more_changes_ = command.kind == Command::Kind::kChange &&
+                        next_command(*text, &next).value_or(Command{command.kind}).kind == command.kind;
     RS_ASSIGN_OR_RETURN(portal,
                         open(std::make_shared<Statement>(&database_, &settings_, text, std::move(command)), {}));
     if (sends_plain_rows(portal.statement->command())) put_row_description(portal.bound.columns, {}, &out_);

@@ -44,6 +44,7 @@ class Session {
   struct Savepoint {
     std::string name;
     Settings settings, after;
+    size_t change_bytes = 0;  // Of changes_.
   };
   struct Transaction {
     Settings before, after;  // What ROLLBACK and COMMIT leave.
@@ -77,6 +78,7 @@ class Session {
   // These are defined in session_commands.cc.
   Status check_transaction(const Command& command) const;
   StatusOr<std::string> run_command(const Command& command);  // Returns the tag of its reply.
+  Status make_changes();
   Status change_setting(const Command& command);
   Status change_savepoints(const Command& command);
   Status declare(Portal* portal);
@@ -91,6 +93,8 @@ class Session {
   std::map<std::string, std::shared_ptr<Statement>, std::less<>> statements_;
   std::map<std::string, Portal> portals_;
   std::optional<Transaction> transaction_;
+  std::string changes_;            // The CREATE and DROP statements of the transaction, which make one update.
+  bool has_more_changes_ = false;  // Another one follows in the same message.
   bool skips_until_sync_ = false;
   size_t position_ = 0;  // Of the error that is being returned.
   std::vector<rows::Value> row_;

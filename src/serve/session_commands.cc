@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "pgwire/replies.h"
+#include "serve/script_change.h"
 #include "serve/session.h"
+#include "sql/compile.h"
 
 namespace rs::serve {
 Status Session::check_transaction(const Command& command) const {
@@ -24,7 +26,13 @@ StatusOr<std::string> Session::run_command(const Command& command) {
     settings_ = commits ? transaction_->after : transaction_->before;
     transaction_.reset();
     std::erase_if(portals_, [](const auto& named) { return !named.second.is_held; });
+    if (!commits) changes_.clear();
+    RS_RETURN_IF_ERROR(make_changes());
     return commits ? "COMMIT" : "ROLLBACK";
+  }
+  if (command.kind == kChange) {
+    if (changes_.size() <= sql::kMaxScriptBytes) changes_ += command.text;
+    if (!transaction_ && !has_more_changes_) RS_RETURN_IF_ERROR(make_changes());
   }
   if (command.kind == kSavepoint || command.kind == kRelease || command.kind == kRollbackTo)
     RS_RETURN_IF_ERROR(change_savepoints(command));
@@ -40,6 +48,23 @@ StatusOr<std::string> Session::run_command(const Command& command) {
                   [&](const auto& named) { return names_all ? !named.first.empty() : named.first == command.name; });
   }
   return names_all && (command.kind == kDeallocate || command.kind == kClose) ? command.tag + " ALL" : command.tag;
+}
+
+Status Session::make_changes() {
+  if (changes_.empty()) return Ok();
+  RS_ASSIGN_OR_RETURN(report, change_script(&database_, std::exchange(changes_, {}), false));
+  for (const std::string& warning : report.warnings)
+    pgwire::Reply('N', &out_)
+        .bytes("S")
+        .text("WARNING")
+        .bytes("V")
+        .text("WARNING")
+        .bytes("C")
+        .text("01000")
+        .bytes("M")
+        .text(warning)
+        .text("");
+  return Ok();
 }
 
 Status Session::change_setting(const Command& command) {
@@ -62,7 +87,7 @@ Status Session::change_savepoints(const Command& command) {
     return pgwire::sql_error(ErrorId::kClientMessage, "25P01", "a savepoint needs a transaction", "send BEGIN first");
   std::vector<Savepoint>& savepoints = transaction_->savepoints;
   if (command.kind == Command::Kind::kSavepoint) {
-    savepoints.push_back({command.name, settings_, transaction_->after});
+    savepoints.push_back({command.name, settings_, transaction_->after, changes_.size()});
     return Ok();
   }
   const auto found = std::ranges::find(savepoints.rbegin(), savepoints.rend(), command.name, &Savepoint::name);
@@ -73,6 +98,7 @@ Status Session::change_savepoints(const Command& command) {
     settings_ = found->settings;
     transaction_->after = found->after;
     transaction_->has_failed = false;
+    changes_.resize(found->change_bytes);
   }
   savepoints.erase(found.base() - (rolls_back ? 0 : 1), savepoints.end());
   return Ok();

@@ -23,6 +23,12 @@ std::vector<DataType> plan_types(const std::vector<WireType>& types) {
   return all;
 }
 
+// Drivers recognize this message, and prepare the statement again.
+Status changed_columns() {
+  return pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000", "cached plan must not change result type",
+                           "a view of the query has got other columns; prepare the statement again");
+}
+
 BoundStatement bound_texts(const Database* database, std::vector<DataType> columns,
                            std::vector<std::vector<std::string>> texts) {
   return {std::move(columns), [database, texts = std::move(texts)]() -> std::unique_ptr<ResultRows> {
@@ -64,7 +70,8 @@ StatusOr<std::vector<DataType>> Statement::describe() {
     StatusOr<std::vector<DataType>> columns = std::vector<DataType>();
     if (has_query(command_)) columns = infer_types();
     if (command_.kind == Command::Kind::kExplain && columns.ok()) columns = std::vector{text_column("QUERY PLAN")};
-    if (command_.kind == Command::Kind::kSubscribe) columns = subscription_columns(database_.catalog(), command_.name);
+    if (command_.kind == Command::Kind::kExplainChange) columns = std::vector{text_column("QUERY PLAN")};
+    if (command_.kind == Command::Kind::kSubscribe) columns = subscription_columns(&database_, command_.name);
     if (command_.kind == Command::Kind::kShow)
       columns = bind_show().value_or(BoundStatement{{text_column(command_.name)}}).columns;
     RS_RETURN_IF_ERROR(columns.status());
@@ -86,7 +93,7 @@ std::shared_ptr<QueryPlan> Statement::reusable_plan() {
   if (!query.ok() || !query->is_reusable || query->parameter_types.size() != types_.size() ||
       query->job.source.is_generated())
     return nullptr;
-  std::shared_ptr<QueryPlan> plan = QueryPlan::of(*std::move(query)).value_or(nullptr);
+  std::shared_ptr<QueryPlan> plan = QueryPlan::of(*std::move(query), database_.catalog()).value_or(nullptr);
   if (plan && plan->is_chain()) plan_ = std::move(plan);
   return plan_;
 }
@@ -109,23 +116,42 @@ StatusOr<BoundStatement> Statement::bind_query(const std::vector<sql::Parameter>
     if (!query.parameter_types.empty())
       return pgwire::sql_error(ErrorId::kQuery, "42P02",
                                absl::StrCat("the parameter $", query.parameter_types.size(), " has no value"));
-    RS_ASSIGN_OR_RETURN(made, QueryPlan::of(std::move(query)));
+    RS_ASSIGN_OR_RETURN(made, QueryPlan::of(std::move(query), database_.catalog()));
     plan = std::move(made);
     if (values.empty() && plan->query().is_reusable) {
       plan_ = plan;
       planned_in_ = settings_.version();
     }
   }
+  if (command_.kind == Command::Kind::kQuery && described_ && described_->size() != plan->query().columns.size())
+    return changed_columns();
   if (command_.kind == Command::Kind::kExplain) {
+    plan_ = nullptr;  // The plan names views by their places, which an update changes.
     std::vector<std::vector<std::string>> lines;
     for (std::string& line : plan->explanation(database_.catalog())) lines.push_back({std::move(line)});
     return bound_texts(&database_, {text_column("QUERY PLAN")}, std::move(lines));
   }
   return BoundStatement{described_.value_or(plan->query().columns),
-                        [database = &database_, settings = &settings_, plan,
-                         members = std::move(members)]() -> StatusOr<std::unique_ptr<ResultRows>> {
-                          return plan->run(database, *settings, members);
+                        [this, plan, values, members = std::move(members)]() -> StatusOr<std::unique_ptr<ResultRows>> {
+                          StatusOr<std::unique_ptr<ResultRows>> rows = plan->run(&database_, settings_, members);
+                          return is_stale_plan(rows.status()) ? run_again(*plan, values) : std::move(rows);
                         }};
+}
+
+// The client has already been told the columns.
+StatusOr<std::unique_ptr<ResultRows>> Statement::run_again(const QueryPlan& stale,
+                                                           const std::vector<sql::Parameter>& values) {
+  planned_in_.reset();
+  const std::optional<std::vector<DataType>> described = std::exchange(described_, std::nullopt);
+  const StatusOr<BoundStatement> bound = bind_query(values);
+  described_ = described;
+  RS_RETURN_IF_ERROR(bound.status());
+  const auto is_same = [](const DataType& a, const DataType& b) {
+    return wire_type_of(a).oid() == wire_type_of(b).oid();
+  };
+  if (std::ranges::equal(bound->columns, stale.query().columns, is_same)) return bound->run();
+  planned_in_.reset();
+  return changed_columns();
 }
 
 StatusOr<BoundStatement> Statement::bind_show() const {
@@ -145,6 +171,10 @@ StatusOr<BoundStatement> Statement::bind(const pgwire::Bind& values) {
     return BoundStatement{std::move(columns),
                           [database = &database_, view = command_.name] { return subscribe(database, view); }};
   }
+  if (command_.kind == Command::Kind::kExplainChange)
+    return BoundStatement{{text_column("QUERY PLAN")}, [this]() -> StatusOr<std::unique_ptr<ResultRows>> {
+                            return rows_of_change(&database_, command_.text, true);
+                          }};
   if (!has_query(command_)) return BoundStatement();
   types_.resize(std::max(types_.size(), values.values.size()));
   // If that fails, the remaining parameters are texts, and the query is compiled with their values.

@@ -38,6 +38,7 @@ class Statement {
   StatusOr<std::vector<DataType>> infer_types();
   std::shared_ptr<QueryPlan> reusable_plan();
   StatusOr<BoundStatement> bind_query(const std::vector<sql::Parameter>& values);
+  StatusOr<std::unique_ptr<ResultRows>> run_again(const QueryPlan& stale, const std::vector<sql::Parameter>& values);
   StatusOr<BoundStatement> bind_show() const;
 
   Database& database_;

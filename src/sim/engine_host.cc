@@ -165,8 +165,15 @@ Status EngineHost::change_layout(const Settled& settled) {
   RS_ASSIGN_OR_RETURN(journal, Journal::recover(journal_deps(), journal_options_));
   const Incarnation writer(std::exchange(minted_, minted_ + kReaders) + 1);
   Scratch scratch({.directory = process_->directory.get(), .path = "scratch", .state_bytes = job_.state_bytes});
-  RS_ASSIGN_OR_RETURN(layout, write_next_layout({job_.graph, next.graph, next.origins, layout_, writer,
-                                                 settled.sink_tuples, job_.state_bytes > 0 ? &scratch : nullptr},
+  RS_ASSIGN_OR_RETURN(layout, write_next_layout({job_.graph,
+                                                 next.graph,
+                                                 next.origins,
+                                                 layout_,
+                                                 writer,
+                                                 settled.sink_tuples,
+                                                 job_.state_bytes > 0 ? &scratch : nullptr,
+                                                 {},
+                                                 next.filled},
                                                 journal.get()));
   journal->close();
   while (journal->step().kind != io::Wake::Kind::kDone)
@@ -174,6 +181,7 @@ Status EngineHost::change_layout(const Settled& settled) {
   RS_RETURN_IF_ERROR(journal->status());
   check_held();
   most_held_.clear();
+  if (next.begins) next.begins(settled.last);
   job_.graph = std::move(next.graph);
   job_.identity = std::move(next.identity);
   job_.mortal.clear();

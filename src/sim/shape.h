@@ -36,6 +36,8 @@ struct NextLayout {
   Graph graph;
   JobIdentity identity = {};
   std::vector<std::optional<uint32_t>> origins = {};  // JobChange::groups
+  std::vector<uint32_t> filled = {};                  // JobChange::filled
+  std::function<void(Epoch last)> begins = nullptr;   // To be called when the layout is durable.
 };
 
 struct Job {

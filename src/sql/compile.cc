@@ -101,11 +101,16 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
   }
   const RunQuery run = [&](const Sink& result) { return run_query(result, builder, source, options); };
   Binder binder(text, script, {inspect, options.files, &query.sampled_types}, pipe, run, &builder);
-  BoundScript bound = binder.bind(options.prints_records, options.serves_views);
+  BoundScript bound =
+      binder.bind(options.prints_records, options.serves_views, options.earlier && options.earlier->unbounded());
   RS_RETURN_IF_ERROR(builder.error());
   if (builder.uses_start) query.start = options.start;
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};
   if (bound.sinks.empty()) return Compilation{std::move(compiled)};
+  if (options.earlier != nullptr && !options.serves_views && !bound.sinks.back().is_stdout())
+    std::ranges::stable_partition(bound.sinks, [&last = options.earlier->sink](const Sink& sink) {
+      return sink.spec.scheme != last.scheme || sink.spec.path != last.path;
+    });
   std::vector<RelationPtr> roots;
   for (const Sink& sink : bound.sinks) roots.push_back(sink.relation);
   builder.emits_changes = options.emits_changes;

@@ -48,6 +48,8 @@ struct CompileOptions {
   bool is_for_spark = false;    // The stages are to be translated, and Spark lacks some of the aggregates.
   bool prints_records = false;  // The caller will turn plain standard output into a json: sink.
   bool serves_views = false;    // Each materialized view and each table with changes gets a sink view:NAME.
+  // The job that the script updates. If it is live, the new one stays so. Its last sink stays the last one.
+  const JobSpec* earlier = nullptr;
   Parameters parameters = {};
   // Without it, now() can only limit a time in a filter, and random() is refused.
   QueryStart start = {};

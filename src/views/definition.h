@@ -14,6 +14,9 @@ constexpr size_t kMaxIndexes = 16;    // Of one view.
 constexpr size_t kMaxNameBytes = 63;  // Of a view. Clients of PostgreSQL expect no longer names.
 constexpr size_t kMaxColumns = 1600;
 
+// A script without views or without a live table gets this empty view, so that its job keeps running. It is not shown.
+constexpr std::string_view kIdleView = "rainstorm_idle";
+
 struct Index {
   std::string name;
   std::vector<uint32_t> columns;  // Places among the columns of the view.
@@ -25,6 +28,8 @@ struct Definition {
   std::string schema = {};         // The columns, as schema_text() writes them.
   std::vector<uint32_t> key = {};  // The columns that identify a row, if the plan knows any.
   std::vector<Index> indexes = {};
+  uint64_t id = 0;        // The log knows the rows by it. An update that rebuilds the view gives it another one.
+  uint64_t replaces = 0;  // The id before that update, if the columns have stayed the same (V6).
   bool operator==(const Definition&) const = default;
 
   // The rows are stored in the order of these columns.
@@ -41,6 +46,6 @@ void fields_of(Index& index, Fields& f) {
 }
 template <class Fields>
 void fields_of(Definition& view, Fields& f) {
-  f(view.name, view.schema, view.key, view.indexes);
+  f(view.name, view.schema, view.key, view.indexes, view.id, view.replaces);
 }
 }  // namespace rs::views

@@ -18,7 +18,7 @@
 namespace rs::views {
 namespace {
 struct FollowCursor {
-  uint64_t identity = 0;
+  uint64_t identity = 0, catalog = 0, view = 0;  // See Header, and Definition::id.
   ChangePlace place = {};
   uint64_t sent = 0;  // The messages of the piece at `place` that have been sent.
   bool is_copying = true, is_holding = true;
@@ -27,8 +27,8 @@ struct FollowCursor {
 };
 template <class Fields>
 void fields_of(FollowCursor& cursor, Fields& f) {
-  f(cursor.identity, cursor.place.epoch, cursor.place.piece, cursor.sent, cursor.is_copying, cursor.is_holding,
-    cursor.row_key, cursor.copies);
+  f(cursor.identity, cursor.catalog, cursor.view, cursor.place.epoch, cursor.place.piece, cursor.sent,
+    cursor.is_copying, cursor.is_holding, cursor.row_key, cursor.copies);
 }
 
 class PageWriter {
@@ -36,13 +36,19 @@ class PageWriter {
   PageWriter(Snapshot* snapshot, size_t view, size_t page_bytes, FollowCursor cursor)
       : snapshot_(*snapshot), view_(view), page_bytes_(page_bytes), cursor_(std::move(cursor)) {}
 
-  Status write(storage::ViewPage* page) {
+  Status write(const Definition& view, storage::ViewPage* page) {
     const Header& header = snapshot_.header();
     const bool is_other_job = header.identity != cursor_.identity;
     if (is_other_job ? header.identity < cursor_.identity : header.epoch + 1 < cursor_.place.epoch)
       return make_error(ErrorId::kViewsAway, "the views are older than the rows that were read from them before");
-    const bool starts_over = is_other_job || !snapshot_.has_changes_from(cursor_.place);
-    if (starts_over) cursor_ = {header.identity, {header.epoch + 1}};
+    // After an update, the changes of an epoch lie in other pieces, and the rows may have other keys.
+    const bool is_between_epochs = cursor_.place.piece == 0 && cursor_.sent == 0 && !cursor_.is_copying;
+    const bool continues = cursor_.catalog == header.catalog ||
+                           (is_between_epochs && (cursor_.view == view.id || cursor_.view == view.replaces));
+    const bool starts_over = is_other_job || !continues || !snapshot_.has_changes_from(view_, cursor_.place);
+    if (starts_over) cursor_ = {.identity = header.identity, .place = {header.epoch + 1}};
+    cursor_.catalog = header.catalog;
+    cursor_.view = view.id;
     RS_ASSIGN_OR_RETURN(ends_at_epoch, add_changes());
     const bool is_caught_up = cursor_.place.epoch > header.epoch;
     if (is_caught_up && cursor_.is_copying) RS_RETURN_IF_ERROR(add_rows());
@@ -131,8 +137,8 @@ StatusOr<storage::ViewPage> read_view_page(io::SortedFileReader* file, const sto
   if (!request.cursor->empty() && (!read_fields(*request.cursor, &cursor) || cursor.copies < 0 ||
                                    cursor.row_key.size() + table_prefix(0, 0).size() > io::kMaxSortedKeyBytes))
     return make_error(ErrorId::kApiRequest, "the cursor in the view " + request.view + " is malformed");
-  RS_RETURN_IF_ERROR(snapshot.check_filled());
-  RS_RETURN_IF_ERROR(PageWriter(&snapshot, *view, page_bytes, std::move(cursor)).write(&page));
+  RS_RETURN_IF_ERROR(snapshot.check_has_result(*view));
+  RS_RETURN_IF_ERROR(PageWriter(&snapshot, *view, page_bytes, std::move(cursor)).write(views[*view], &page));
   return page;
 }
 }  // namespace rs::views

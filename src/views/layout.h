@@ -23,12 +23,17 @@ struct Header {
   uint64_t epoch = 0;     // The last one that has changed anything.
   int64_t time_ns = 0;    // Of that epoch.
   bool is_filled = false;
-  uint64_t changes_after = 0;      // The file has the changes of all epochs after this one.
-  std::vector<int64_t> rows = {};  // For each view.
+  uint64_t changes_after = 0;  // The file has the changes of all epochs after this one.
+  uint64_t catalog = 0;        // A hash of the definitions.
+  // These have an element for each view.
+  std::vector<int64_t> rows = {};
+  std::vector<std::string> errors = {};     // The message of an error in one of its rows (R9), or nothing.
+  std::vector<uint64_t> failed_until = {};  // The last epoch that has ended such an error.
 };
 template <class Fields>
 void fields_of(Header& header, Fields& f) {
-  f(header.identity, header.job_id, header.epoch, header.time_ns, header.is_filled, header.changes_after, header.rows);
+  f(header.identity, header.job_id, header.epoch, header.time_ns, header.is_filled, header.changes_after,
+    header.catalog, header.rows, header.errors, header.failed_until);
 }
 
 // The keys of the rows of a view begin with this. For `index` > 0, those of its index with that number from 1 do.

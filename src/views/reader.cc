@@ -26,7 +26,9 @@ StatusOr<Snapshot> Snapshot::take(io::SortedFileReader* file) {
                       {{"next", "connect again in a moment"}});
   if (!entries.ok()) return unreadable_file(entries.status().message());
   Snapshot snapshot(*std::move(entries));
-  if (!read_fields(snapshot.entries_->get(kHeaderKey).value_or(""), &snapshot.header_))
+  if (!read_fields(snapshot.entries_->get(kHeaderKey).value_or(""), &snapshot.header_) ||
+      snapshot.header_.errors.size() != snapshot.header_.rows.size() ||
+      snapshot.header_.failed_until.size() != snapshot.header_.rows.size())
     return unreadable_file("its header is malformed");
   return snapshot;
 }
@@ -50,8 +52,16 @@ Status Snapshot::check_filled() const {
                     {{"next", "try again later; SELECT * FROM rainstorm_views shows the progress"}});
 }
 
-Status Snapshot::scan(size_t view, const KeyRange& range, const VisitRow& visit) {
+Status Snapshot::check_has_result(size_t view) {
   RS_RETURN_IF_ERROR(check_filled());
+  if (header_.errors.at(view).empty()) return Ok();
+  RS_ASSIGN_OR_RETURN(views, definitions());
+  return make_error(ErrorId::kViewError, "the view " + views[view].name + " has no result: " + header_.errors[view],
+                    {{"next", "change or delete that row, or replace the view with one that accepts it"}});
+}
+
+Status Snapshot::scan(size_t view, const KeyRange& range, const VisitRow& visit) {
+  RS_RETURN_IF_ERROR(check_has_result(view));
   const std::string prefix = table_prefix(view, range.index), last = prefix + range.through;
   bool has_lost_row = false;
   entries_->scan(prefix + range.from, [&](std::string_view key, std::string_view value) {
@@ -64,8 +74,8 @@ Status Snapshot::scan(size_t view, const KeyRange& range, const VisitRow& visit)
 }
 
 Status Snapshot::read_changes(size_t view, size_t most_bytes, ChangePlace* place, const VisitChange& visit) {
-  RS_RETURN_IF_ERROR(check_filled());
-  RS_CHECK(has_changes_from(*place), "the caller has asked for that");
+  RS_RETURN_IF_ERROR(check_has_result(view));
+  RS_CHECK(has_changes_from(view, *place), "the caller has asked for that");
   ChangePlace next = std::max(*place, ChangePlace{header_.epoch + 1});
   size_t bytes = 0;
   entries_->scan(change_key(*place, 0), [&](std::string_view key, std::string_view piece) {

@@ -31,14 +31,18 @@ class Snapshot {
   StatusOr<std::vector<Definition>> definitions();
   Status check_filled() const;  // Errors: kViewFilling. The functions below make this check too (V3).
 
+  Status check_has_result(size_t view);  // The same, and kViewError.
+
   // Visits rows until `visit` returns false. `key` is that of the entry, without its table_prefix().
   using VisitRow = std::function<bool(std::string_view key, const CountedRow& counted)>;
   Status scan(size_t view, const KeyRange& range, const VisitRow& visit);
 
-  // True if the file has the changes from this place on.
-  bool has_changes_from(const ChangePlace& place) const { return place.epoch > header_.changes_after; }
+  // True if the file has the changes of the view from this place on, and the view had a result after each epoch.
+  bool has_changes_from(size_t view, const ChangePlace& place) const {
+    return place.epoch > std::max(header_.changes_after, header_.failed_until.at(view));
+  }
   // Visits the changes of a view from *place on, and advances that. It stops after about `most_bytes`, and otherwise at
-  // the beginning of the epoch after header().epoch. REQUIRES: has_changes_from(*place).
+  // the beginning of the epoch after header().epoch. REQUIRES: has_changes_from(view, *place).
   using VisitChange = std::function<void(uint64_t epoch, const Change& change)>;
   Status read_changes(size_t view, size_t most_bytes, ChangePlace* place, const VisitChange& visit);
 

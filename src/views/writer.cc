@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
+#include "base/hash.h"
 #include "base/variants.h"
 
 namespace rs::views {
@@ -40,7 +41,10 @@ void put_update(const Update& update, std::string* out) {
   put_varint(out, update.job_id);
   put_varint(out, update.epoch);
   put_fixed(out, update.time_ns);
-  out->push_back(static_cast<char>((update.is_filled ? 1 : 0) | (update.is_snapshot ? 2 : 0)));
+  out->push_back(
+      static_cast<char>((update.is_filled ? 1 : 0) | (update.is_snapshot ? 2 : 0) | (update.is_fill ? 4 : 0)));
+  put_varint(out, update.ids.size());
+  for (const uint64_t id : update.ids) put_fixed(out, id);
   out->append(update.lines);
 }
 
@@ -50,8 +54,10 @@ StatusOr<Update> read_update(std::string_view bytes) {
   const auto flags = in.fixed<uint8_t>();
   update.is_filled = (flags & 1) != 0;
   update.is_snapshot = (flags & 2) != 0;
+  update.is_fill = (flags & 4) != 0;
+  for (uint64_t left = in.varint(); left > 0 && in.ok(); --left) update.ids.push_back(in.fixed<uint64_t>());
   update.lines = in.raw(in.remaining());
-  if (!in.ok() || flags > 3) return malformed_update();
+  if (!in.ok() || flags > 7) return malformed_update();
   return update;
 }
 
@@ -64,11 +70,16 @@ Writer::Writer(const std::vector<Definition>& views, std::unique_ptr<io::SortedF
     for (std::vector<uint32_t>& order : view.orders) order.resize(std::min(order.size(), kKeyColumns));
     for (const DataType& column : view.columns) view.readers.emplace_back(JsonPath{{column.name}});
   }
+  for (const auto member : {&Definition::id, &Definition::replaces})
+    for (const Definition& view : views) ids_.push_back(view.*member);
+  header_.catalog = hash64(definitions_);
   header_.rows.resize(views.size());
+  header_.errors.resize(views.size());
+  header_.failed_until.resize(views.size());
 }
 
 void Writer::put_key(size_t view, size_t index, std::string_view row, std::string* key) {
-  View& of = views_[view];
+  View& of = views_[view % views_.size()];
   *key = table_prefix(view, index);
   for (const uint32_t column : of.orders[index]) {
     rows::Value value;
@@ -78,16 +89,21 @@ void Writer::put_key(size_t view, size_t index, std::string_view row, std::strin
   put_row_hash(row, key);
 }
 
-Status Writer::read_lines(std::string_view lines) {
+Status Writer::read_lines(const Update& update) {
   pending_.clear();
   arena_.clear();
-  while (!lines.empty()) {
+  std::vector<uint32_t> views;
+  for (const uint64_t id : update.ids)
+    views.push_back(static_cast<uint32_t>(std::ranges::find(ids_, id) - ids_.begin()));
+  for (std::string_view lines = update.lines; !lines.empty();) {
     const size_t end = lines.find('\n');
     Pending change{.row = lines.substr(0, end)};
-    if (end == lines.npos || !take_number(&change.row, &change.view) || change.view >= views_.size() ||
+    if (end == lines.npos || !take_number(&change.row, &change.view) || change.view >= views.size() ||
         !take_number(&change.row, &change.weight))
       return malformed_update();
     lines.remove_prefix(end + 1);
+    change.view = views[change.view];
+    if (change.view == ids_.size()) continue;
     put_key(change.view, 0, change.row, &key_);
     change.key = arena_.copy(key_);
     for (const char byte : change.key.substr(0, sizeof change.head))
@@ -99,18 +115,20 @@ Status Writer::read_lines(std::string_view lines) {
 
 // In the order of their keys, the changes of a row are adjacent, and so are those that fall into one page of the file.
 Status Writer::apply(const Update& update) {
-  if (update.epoch != header_.epoch || update.is_snapshot) {
-    keeps_changes_ = header_.is_filled && !update.is_snapshot;
+  if (update.epoch != header_.epoch || update.is_snapshot || update.is_fill) {
+    keeps_changes_ = header_.is_filled && !update.is_snapshot && !update.is_fill;
     pieces_ = 0;
   }
-  header_.identity = update.identity;
-  header_.job_id = update.job_id;
-  header_.epoch = update.epoch;
-  header_.time_ns = update.time_ns;
-  header_.is_filled |= update.is_filled;
-  if (!keeps_changes_) header_.changes_after = update.epoch;
+  if (!update.is_fill) {
+    header_.identity = update.identity;
+    header_.job_id = update.job_id;
+    header_.epoch = update.epoch;
+    header_.time_ns = update.time_ns;
+    header_.is_filled |= update.is_filled;
+    if (!keeps_changes_) header_.changes_after = update.epoch;
+  }
   has_changed_ = true;
-  RS_RETURN_IF_ERROR(read_lines(update.lines));
+  RS_RETURN_IF_ERROR(read_lines(update));
   const auto precedes = [](const Pending& a, const Pending& b) {
     return a.head != b.head ? a.head < b.head : a.key < b.key;
   };
@@ -133,17 +151,78 @@ void Writer::change_row(const Pending& change) {
   value_.clear();
   put_counted_row({after, change.row}, &value_);
   after == 0 ? file_->erase(change.key) : file_->put(change.key, value_);
-  for (size_t index = 1; index < views_[change.view].orders.size() && (before == 0 || after == 0); ++index) {
-    put_key(change.view, index, change.row, &key_);
+  const auto view = static_cast<uint32_t>(change.view % views_.size());
+  const bool is_replaced = view != change.view;
+  negative_rows_ += (after < 0 ? 1 : 0) - (before < 0 ? 1 : 0);
+  if (after < 0) negative_example_ = views_[view].definition.name;
+  if (is_replaced || !is_replacing_ || views_[view].definition.replaces == 0)
+    keep_change(view, {before, after, change.row});
+  if (is_replaced) return;
+  for (size_t index = 1; index < views_[view].orders.size() && (before == 0 || after == 0); ++index) {
+    put_key(view, index, change.row, &key_);
     after == 0 ? file_->erase(key_) : file_->put(key_, change.key);
   }
-  header_.rows[change.view] += change.weight;
-  negative_rows_ += (after < 0 ? 1 : 0) - (before < 0 ? 1 : 0);
-  if (after < 0) negative_example_ = views_[change.view].definition.name;
+  header_.rows[view] += change.weight;
+}
+
+void Writer::keep_change(uint32_t view, const Change& change) {
   if (!keeps_changes_) return;
-  if (change.view != piece_view_ || piece_.size() >= kChangePieceBytes) store_piece();
-  piece_view_ = change.view;
-  put_change({before, after, change.row}, &piece_);
+  if (view != piece_view_ || piece_.size() >= kChangePieceBytes) store_piece();
+  piece_view_ = view;
+  put_change(change, &piece_);
+}
+
+void Writer::set_error(size_t view, std::string message, uint64_t epoch) {
+  if (message.empty() && !header_.errors[view].empty()) header_.failed_until[view] = epoch;
+  header_.errors[view] = std::move(message);
+  has_changed_ = true;
+}
+
+void Writer::forget_changes(uint64_t epoch) {
+  header_.changes_after = std::max(header_.changes_after, epoch);
+  is_replacing_ = false;
+}
+
+// The rows of both views have the same keys after their prefixes. The first phase finds the rows that only the new
+// view has. The second compares each old row, and erases it.
+void Writer::swap_row(size_t view, std::string_view key, std::string_view value) {
+  const bool is_old = swap_phase_ == SwapPhase::kOldRows;
+  key_ = table_prefix(is_old ? view : views_.size() + view, 0);
+  const std::optional<std::string_view> other = file_->get(key_.append(key.substr(key_.size())));
+  const CountedRow own = read_counted_row(value);
+  const int64_t count = other ? read_counted_row(*other).count : 0;
+  if ((is_old ? count != own.count : !other) && !broken(Variant::kSwapWithoutDifference))
+    keep_change(static_cast<uint32_t>(view), {is_old ? own.count : 0, is_old ? count : own.count, own.row});
+  if (is_old) file_->erase(key);
+}
+
+StatusOr<bool> Writer::swap_step() {
+  while (swapped_views_ < views_.size() && views_[swapped_views_].definition.replaces == 0) ++swapped_views_;
+  if (swapped_views_ == views_.size()) {
+    swapped_views_ = 0;
+    is_replacing_ = false;
+    return true;
+  }
+  const bool is_old = swap_phase_ == SwapPhase::kOldRows;
+  const std::string prefix = table_prefix((is_old ? views_.size() : 0) + swapped_views_, 0);
+  std::vector<std::pair<std::string, std::string>> entries;
+  size_t bytes = 0;
+  file_->scan(std::max(prefix, std::exchange(swap_from_, {})), [&](std::string_view key, std::string_view value) {
+    if (!key.starts_with(prefix)) return false;
+    if (bytes >= kSnapshotStepBytes) swap_from_ = key;
+    if (swap_from_.empty()) bytes += entries.emplace_back(key, value).second.size() + key.size();
+    return swap_from_.empty();
+  });
+  for (const auto& [key, value] : entries) swap_row(swapped_views_, key, value);
+  store_piece();
+  if (swap_from_.empty()) {
+    swap_phase_ = is_old ? SwapPhase::kNewRows : SwapPhase::kOldRows;
+    swapped_views_ += is_old ? 1 : 0;
+  }
+  has_changed_ = true;
+  unsaved_bytes_ += bytes;
+  RS_RETURN_IF_ERROR(unsaved_bytes_ >= kUnsavedBytes && !is_published_ ? commit() : file_failure(file_->status()));
+  return false;
 }
 
 void Writer::store_piece() {
@@ -193,7 +272,7 @@ Status Writer::show() {
 // The entries of a view's indexes follow its rows, and are skipped.
 StatusOr<bool> Writer::snapshot_step(const std::function<void(const Update&)>& take) {
   std::string lines, next;
-  for (size_t view = 0; view < views_.size() && next.empty(); ++view) {
+  for (size_t view = 0; view < ids_.size() && next.empty(); ++view) {
     const std::string prefix = table_prefix(view, 0), number = absl::StrCat(view, " ");
     file_->scan(std::max(prefix, snapshot_from_), [&](std::string_view key, std::string_view value) {
       if (!key.starts_with(prefix)) return false;
@@ -205,7 +284,7 @@ StatusOr<bool> Writer::snapshot_step(const std::function<void(const Update&)>& t
     });
   }
   RS_RETURN_IF_ERROR(file_failure(file_->status()));
-  take({header_.identity, header_.job_id, header_.epoch, header_.time_ns, header_.is_filled, true, lines});
+  take({header_.identity, header_.job_id, header_.epoch, header_.time_ns, header_.is_filled, true, false, ids_, lines});
   snapshot_from_ = std::move(next);
   return snapshot_from_.empty();
 }

@@ -19,8 +19,10 @@ struct Update {
   uint64_t identity = 0, job_id = 0, epoch = 0;  // See Header.
   int64_t time_ns = 0;
   bool is_filled = false;
-  bool is_snapshot = false;     // The rows are all those up to the epoch, and not its changes.
-  std::string_view lines = {};  // Each has the number of a view, a weight and a JSON object, with spaces between them.
+  bool is_snapshot = false;        // The rows are all those up to the epoch, and not its changes.
+  bool is_fill = false;            // The rows are those of new views (V5). The members above are not used.
+  std::vector<uint64_t> ids = {};  // Of views. The rows of a view that no longer exists are ignored.
+  std::string_view lines = {};  // Each has an index into `ids`, a weight and a JSON object, with spaces between them.
 };
 void put_update(const Update& update, std::string* out);
 StatusOr<Update> read_update(std::string_view bytes);  // The result refers to the bytes. Errors: kStateDamaged.
@@ -32,6 +34,16 @@ class Writer {
 
   // Errors of all functions: kViewFile, kStateDamaged.
   Status apply(const Update& update);
+  // The view has no result from now on, or with an empty message, has one again after this epoch (R9).
+  void set_error(size_t view, std::string message, uint64_t epoch);
+
+  // V6: between these two, the changes of a view that replaces another one are not kept for its readers. The second
+  // gives them the difference between the two views instead, in the last update's epoch, and returns true at the end.
+  void begin_replacing() { is_replacing_ = true; }
+  StatusOr<bool> swap_step();
+  // Ends the replacing without a difference. The readers that are before this epoch must start over.
+  void forget_changes(uint64_t epoch);
+
   // Ends an epoch. It fails with kNegativeCount if a row has been deleted more often than it was inserted (R4).
   Status check_counts() const;
   // Lets readers see all that has been applied. It must be whole epochs, and durable (V1).
@@ -40,6 +52,8 @@ class Writer {
   StatusOr<bool> snapshot_step(const std::function<void(const Update&)>& take);
 
   const Header& header() const { return header_; }
+  // For the lines of an epoch: the ids of the views, followed by those that they replace.
+  const std::vector<uint64_t>& ids() const { return ids_; }
 
  private:
   struct View {
@@ -50,11 +64,15 @@ class Writer {
   };
   struct Pending {
     std::string_view key, row;
-    uint32_t view = 0;
+    uint32_t view = 0;  // An index into ids_.
     int64_t weight = 0;
     unsigned __int128 head = 0;  // The first bytes of the key, which decide most comparisons.
   };
-  Status read_lines(std::string_view lines);
+  enum class SwapPhase : uint8_t { kNewRows, kOldRows };
+
+  Status read_lines(const Update& update);
+  void keep_change(uint32_t view, const Change& change);
+  void swap_row(size_t view, std::string_view key, std::string_view value);
   void put_key(size_t view, size_t index, std::string_view row, std::string* key);
   void change_row(const Pending& change);
   void store_piece();
@@ -62,6 +80,7 @@ class Writer {
   Status commit();
 
   std::deque<View> views_;
+  std::vector<uint64_t> ids_;
   const std::unique_ptr<io::SortedFile> file_;
   std::string definitions_;  // The first commit stores them, because the file belongs to the thread that uses it first.
   Header header_;
@@ -76,6 +95,10 @@ class Writer {
   uint64_t change_bytes_ = 0;  // Of all pieces in the file.
 
   std::string snapshot_from_;  // The key at which a snapshot continues. It is empty between snapshots.
+  bool is_replacing_ = false;
+  size_t swapped_views_ = 0;
+  SwapPhase swap_phase_ = SwapPhase::kNewRows;
+  std::string swap_from_;
   std::vector<Pending> pending_;
   rows::Arena arena_;
   std::string key_, value_;

@@ -78,7 +78,7 @@ template <class Fields>
 void fields_of(Data& m, Fields& f) {  // but for the payload
   Chunk& chunk = m.chunk;
   f(m.number, chunk.epoch, chunk.origin.task, chunk.origin.split, chunk.origin.piece,
-    choice(chunk.kind, PayloadKind::kEntries), chunk.tuples, chunk.digest);
+    choice(chunk.kind, PayloadKind::kErrors), chunk.tuples, chunk.digest);
 }
 template <class Fields>
 void fields_of(InputPlace& m, Fields& f) {

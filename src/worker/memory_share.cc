@@ -22,6 +22,12 @@ double share_of_pool(uint64_t pool, std::vector<uint64_t> others) {
   return static_cast<double>(std::max(share, pool / kSmallestShare)) / static_cast<double>(pool);
 }
 
+double CededMemory::share_among(double share, std::vector<uint64_t> states, size_t own) const {
+  states.erase(states.begin() + static_cast<ptrdiff_t>(own));
+  return share_of_pool(static_cast<uint64_t>(static_cast<double>(scratch()->state_bytes()) * share) + 1,
+                       std::move(states));
+}
+
 void CededMemory::keep_only(double share) {
   RS_CHECK(share >= 0 && share <= 1, "a share is a fraction");
   bytes_ = static_cast<uint64_t>(static_cast<double>(scratch()->state_bytes()) * (1 - share));

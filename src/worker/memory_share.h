@@ -17,6 +17,10 @@ class CededMemory final : private Scratch::Holder {
   explicit CededMemory(Scratch* scratch) : Holder(scratch) {}
   void keep_only(double share);
   uint64_t bytes() const { return bytes_; }
+  uint64_t state_bytes() const { return scratch()->held_bytes() - bytes_; }
+  // The tasks of a process divide its `share` as the processes divide the pool. `states` has the state_bytes() of each,
+  // and `own` is the place of this one.
+  double share_among(double share, std::vector<uint64_t> states, size_t own) const;
 
  private:
   Status spill() override { return Ok(); }

@@ -16,12 +16,11 @@ namespace rs {
 class NodeStores::Store {
  public:
   Store(NodeStores* stores, TaskId task, Kind kind, std::function<void()> woken)
-      : task_(task), woken_(std::move(woken)), stores_(*stores), kind_(kind) {
-    RS_CHECK(stores_.stores_.emplace(std::pair(task, kind), this).second, "a task has one log and one output at most");
-  }
-  virtual ~Store() {
-    RS_CHECK(stores_.stores_.erase({task_, kind_}) == 1, "the node's words find a store while it lives");
-  }
+      : task_(task),
+        woken_(std::move(woken)),
+        stores_(*stores),
+        entry_(stores_.stores_.emplace(std::pair(task, kind), this)) {}
+  virtual ~Store() { stores_.stores_.erase(entry_); }
   Store(const Store&) = delete;
   Store& operator=(const Store&) = delete;
 
@@ -45,10 +44,10 @@ class NodeStores::Store {
   void refuse() { fail(absl::StatusCode::kDataLoss, "unexpected message from the node about a task's log or output"); }
   const TaskId task_;
   const std::function<void()> woken_;
+  NodeStores& stores_;
 
  private:
-  NodeStores& stores_;
-  const Kind kind_;
+  const decltype(NodeStores::stores_)::iterator entry_;
   Status condition_ = absl::UnavailableError("the node is still opening it");
 };
 
@@ -56,7 +55,7 @@ class NodeStores::NodeLog final : public Store, public Log {
  public:
   NodeLog(NodeStores* stores, TaskId task, LogContents* contents, std::function<void()> woken)
       : Store(stores, task, Kind::kLog, std::move(woken)), contents_(contents) {
-    say(OpenLog{task});
+    if (stores_.first_opening(task, Kind::kLog) == this) say(OpenLog{task});
   }
 
   uint64_t append(std::string record) override {
@@ -111,6 +110,8 @@ class NodeStores::NodeLog final : public Store, public Log {
     end_ = durable_ = found->end;
     contents_ = nullptr;
     opened();
+    // The readers of one log take turns, because the node's messages name only the task.
+    if (stores_.first_opening(task_, Kind::kLog) != nullptr) say(OpenLog{task_});
   }
   void keep(size_t bytes) {
     sizes_.push_back(bytes);
@@ -201,6 +202,12 @@ std::unique_ptr<Sink> NodeStores::open(TaskId task, Incarnation, const std::stri
   return std::make_unique<NodeSink>(this, task, last_token, std::move(woken));
 }
 
+NodeStores::Store* NodeStores::first_opening(TaskId task, Kind kind) const {
+  for (auto [store, end] = stores_.equal_range({task, kind}); store != end; ++store)
+    if (absl::IsUnavailable(store->second->condition())) return store->second;
+  return nullptr;
+}
+
 void NodeStores::handle(NodeMessage message) {
   const auto task = std::visit(
       [](const auto& content) -> std::optional<TaskId> {
@@ -210,6 +217,7 @@ void NodeStores::handle(NodeMessage message) {
       message);
   if (!task) return;  // nothing that a node says
   const auto deliver = [&](Kind kind, NodeMessage content) {
+    if (Store* const opening = first_opening(*task, kind)) return opening->take(std::move(content));
     if (const auto store = stores_.find({*task, kind}); store != stores_.end()) store->second->take(std::move(content));
   };
   if (std::holds_alternative<StoreFailed>(message)) deliver(Kind::kSink, message);  // It ends both stores of the task.

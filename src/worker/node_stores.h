@@ -16,7 +16,8 @@ class NodeStores final : public LogStore, public SinkStore {
  public:
   explicit NodeStores(std::function<void(NodeMessage)> say) : say_(std::move(say)) {}  // to the node
 
-  // At most one log and one output for each task; what is opened must end before this does.
+  // At most one log and one output for each task, except that several tasks can read one log of the former layout. What
+  // is opened must end before this does.
   StatusOr<std::unique_ptr<Log>> open(TaskId task, Incarnation writer, LogContents* contents,
                                       std::function<void()> woken) override;
   std::unique_ptr<Sink> open(TaskId task, Incarnation writer, const std::string& output, std::string* last_token,
@@ -33,6 +34,8 @@ class NodeStores final : public LogStore, public SinkStore {
   class NodeSink;
   enum class Kind { kLog, kSink };
   const std::function<void(NodeMessage)> say_;
-  std::map<std::pair<TaskId, Kind>, Store*> stores_;  // each takes itself out
+  Store* first_opening(TaskId task, Kind kind) const;  // It is null if none of that task is still being opened.
+
+  std::multimap<std::pair<TaskId, Kind>, Store*> stores_;  // each takes itself out
 };
 }  // namespace rs

@@ -55,6 +55,20 @@ TEST_F(NodeStoresTest, ALogOpensWithWhatIsThere) {
   EXPECT_EQ(said<AppendLog>().at(0).record, "ten");
 }
 
+TEST_F(NodeStoresTest, TwoReadersOfOneLogTakeTurns) {
+  LogContents also_found;
+  const std::unique_ptr<Log> first = open_log();
+  const std::unique_ptr<Log> second = stores_.open(TaskId(1), Incarnation(5), &also_found, [] {}).value();
+  for (const size_t requests : {1, 2}) {
+    EXPECT_EQ(said<OpenLog>().size(), requests);
+    EXPECT_FALSE(stores_.open());
+    stores_.handle(LogRecords{TaskId(1), 7, {"seven"}, true, 7});
+  }
+  EXPECT_TRUE(stores_.open());
+  EXPECT_EQ(found_.records.size(), 1u);
+  EXPECT_EQ(also_found.records.size(), 1u);
+}
+
 TEST_F(NodeStoresTest, AnEmptyLogGoesOnWhereItWasTrimmed) {
   const std::unique_ptr<Log> log = open_log();
   stores_.handle(LogRecords{TaskId(1), 0, {}, true, 57});

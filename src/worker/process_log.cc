@@ -35,7 +35,7 @@ void ProcessLog::sent(const Message& message) {
 
 void ProcessLog::output(TaskId task, const Chunk& chunk, Told* told) {
   told->tuples += chunk.tuples;
-  if (chunk.kind == PayloadKind::kEntries) return;  // sums of a stage, and no lines
+  if (chunk.kind >= PayloadKind::kEntries) return;  // sums of a stage, and no lines
   ByteReader keyed(*chunk.payload);
   std::string_view lines = *chunk.payload;
   while (told->shown < kLinesEachSecond) {

@@ -11,13 +11,16 @@
 #include "base/time.h"
 #include "base/variants.h"
 #include "connectors/job_connectors.h"
+#include "connectors/postgres/advice.h"
 #include "control/layout.h"
 #include "control/node_releases.h"
 #include "control/task_report.h"
+#include "engine/input_slots.h"
 #include "engine/spill/budget.h"
 #include "engine/task.h"
 #include "io/path.h"
 #include "plan/bind/table_watch.h"
+#include "plan/update/fill.h"
 #include "worker/channels.h"
 #include "worker/memory_share.h"
 #include "worker/node_link.h"
@@ -52,14 +55,19 @@ ProcessReport introduce(const SubmittedJob& job, const TaskStart& start, int64_t
 
 SubmittedJob ready_to_run(SubmittedJob job, const TableWatchDeps& tables) {
   watch_lookup_tables(tables, &job.graph);
+  job.graph = in_slot_order(std::move(job.graph));
   if (job.graph.memory_bytes > 0) fit_epochs_to_memory(job.graph.memory_bytes, 1, &job.graph);
   return job;
 }
 
 // Scratch space lies in the directory in which the node keeps the files of jobs.
-ScratchOptions scratch_options(const SubmittedJob& job, const TaskStart& start, const TaskProcessDeps& deps) {
+// A task that shares its process with other stages has the budget that it would have alone.
+ScratchOptions scratch_options(const SubmittedJob& job, TaskId own, const TaskStart& start,
+                               const TaskProcessDeps& deps) {
+  const std::vector<TaskId>& process = job.processes[start.process.value];
+  const bool is_alone = serves_views(job.graph);
   std::vector<const TaskSpec*> tasks;
-  for (const TaskId task : job.processes[start.process.value]) tasks.push_back(&job.graph.tasks[task.value]);
+  for (const TaskId task : is_alone ? std::vector{own} : process) tasks.push_back(&job.graph.tasks[task.value]);
   const uint64_t limit = job.graph.memory_bytes;
   ScratchOptions options = divide_memory(limit > 0 ? limit : deps.default_memory_bytes, tasks);
   options.is_default = limit == 0;
@@ -77,7 +85,8 @@ io::Wake sooner(const io::Wake& wake, int64_t at_ns) {
 
 class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
  public:
-  Parts(TaskStart start, SubmittedJob job, JobRecord record, const TaskProcessDeps& deps);
+  Parts(TaskStart start, SubmittedJob job, std::optional<SubmittedJob> next, JobRecord record,
+        const TaskProcessDeps& deps);
 
   io::Wake step();
   const Status& status() const { return status_; }
@@ -109,6 +118,9 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void see(const Peers& peers);
   void see(const JobRecord& record);
   void drain(bool for_good);
+  void start_tasks(const JobRecord& record);
+  void start_fill();
+  io::Wake step_fill();
   io::Wake step_tasks();
   void share_memory(int64_t now_ns);
   void note_start(Member* member);
@@ -119,7 +131,13 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   void end(const Status& why, int64_t now_ns);
   io::Wake leave(int64_t now_ns) const;
 
+  struct Update {
+    Graph before;  // As it was planned.
+    SubmittedJob after;
+  };
+
   const TaskStart start_;
+  const std::optional<Update> update_;  // If it is set, the process has no tasks, and does the fill instead.
   const SubmittedJob job_;
   const TaskProcessDeps deps_;
   const uint32_t layout_;
@@ -138,7 +156,9 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   std::vector<std::unique_ptr<Scratch>> scratches_;
   std::deque<CededMemory> ceded_;  // One for each of them, unless the job has --memory.
   int64_t next_share_ns_ = 0;
-  std::vector<Member> members_;              // last: tasks use all the others
+  std::vector<Member> members_;  // last: tasks use all the others
+  std::optional<Fill> fill_;
+  bool has_filled_ = false;
   bool woken_ = false;                       // a task has something to do
   bool draining_ = false, pausing_ = false;  // for good, or for the next layout
   bool is_changing_ = false;                 // the job is about to get another layout, or has just got it
@@ -158,8 +178,10 @@ class TaskProcess::Parts final : Transport, Incarnations, JobEvents {
   Status status_;
 };
 
-TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, const TaskProcessDeps& deps)
+TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, std::optional<SubmittedJob> next, JobRecord record,
+                          const TaskProcessDeps& deps)
     : start_(std::move(start)),
+      update_(next ? std::optional(Update{job.graph, *std::move(next)}) : std::nullopt),
       job_(ready_to_run(std::move(job), {.clock = deps.clock, .events = this, .storage = &storage_})),
       deps_(deps),
       layout_(record.layout),
@@ -185,6 +207,33 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
                    .layout = layout_}),
       programs_(job_, start_, deps.children) {
   see(record);  // E11: it is no older than this incarnation
+  update_ ? start_fill() : start_tasks(record);
+  if (pausing_) drain(false);
+  if (draining_) drain(true);
+  report(deps.clock->now_ns());
+}
+
+void TaskProcess::Parts::start_fill() {
+  const SubmittedJob& after = update_.value().after;
+  FillSetup setup{update_->before, after.graph, {}, after.filled, &stores_, kFirstFillLog, start_.incarnation};
+  for (const uint32_t origin : after.origins)
+    setup.origins.push_back(origin == kNewGroup ? std::nullopt : std::optional(origin));
+  if (deps_.directory != nullptr)
+    setup.scratch =
+        scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, TaskId(0), start_, deps_))).get();
+  setup.woken = [this] { woken_ = true; };
+  fill_.emplace(std::move(setup));
+}
+
+io::Wake TaskProcess::Parts::step_fill() {
+  const StatusOr<io::Wake::Kind> step = fill_->step();
+  if (!step.ok()) task_failed(TaskId(0), step.status());
+  has_filled_ = step.ok() && *step == io::Wake::Kind::kDone;
+  return {step.ok() && *step == io::Wake::Kind::kAgain ? *step : io::Wake::Kind::kIdle};
+}
+
+void TaskProcess::Parts::start_tasks(const JobRecord& record) {
+  const TaskProcessDeps& deps = deps_;
   TaskWorld world{.clock = deps.clock,
                   .directory = nullptr,
                   .children = deps.children == nullptr ? nullptr : &programs_,
@@ -208,16 +257,14 @@ TaskProcess::Parts::Parts(TaskStart start, SubmittedJob job, JobRecord record, c
     // The node itself appends to HyDFS files, which lets a long epoch be staged in parallel while it is still open.
     world.sinks = writes_file(job_.graph.tasks[task.value]) ? static_cast<SinkStore*>(&stores_) : &connectors_;
     if (deps.directory != nullptr)
-      world.scratch = scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, start_, deps))).get();
+      world.scratch =
+          scratches_.emplace_back(std::make_unique<Scratch>(scratch_options(job_, task, start_, deps))).get();
     if (deps.share_memory && world.scratch != nullptr && world.scratch->has_default_limit())
       ceded_.emplace_back(world.scratch);
     has_view_sink_ |= is_view_sink(job_.graph.tasks[task.value]);
     world.former = former_stage(job_, task, record.begins_behind);
     members_.push_back({make_task(job_.graph, task, start_.incarnation, world, woken)});
   }
-  if (pausing_) drain(false);
-  if (draining_) drain(true);
-  report(deps.clock->now_ns());
 }
 
 TaskProcess::Parts::Member& TaskProcess::Parts::member(TaskId task) {
@@ -228,8 +275,9 @@ TaskProcess::Parts::Member& TaskProcess::Parts::member(TaskId task) {
 }
 
 Chain* TaskProcess::Parts::find_chain(TaskId task, size_t input) const {
+  const bool is_input = task.value < job_.graph.sources.size() && input < job_.graph.input_slots.size();
   for (const Member& member : members_)
-    if (member.task->id() == task) return member.task->chain(input);
+    if (member.task->id() == task) return member.task->chain(is_input ? job_.graph.input_slots[input] : input);
   return nullptr;
 }
 
@@ -239,6 +287,7 @@ bool TaskProcess::Parts::stores_file(TaskId source, uint32_t file) const {
 }
 
 void TaskProcess::Parts::deliver(TaskId to, Message message) {
+  if (update_) return;
   member(to).task->post(std::move(message));
   woken_ = true;
 }
@@ -313,7 +362,7 @@ io::Wake TaskProcess::Parts::step() {
   }
   for (NodeMessage& message : said) take(std::move(message));
   share_memory(now_ns);
-  io::Wake wake = ended_ ? io::Wake{} : step_tasks();
+  io::Wake wake = ended_ ? io::Wake{} : fill_ ? step_fill() : step_tasks();
   taps_.flush();
   const int64_t next_ns = std::min({storage_.step(), node_.step(now_ns), channels_.step()});
   if (!node_.status().ok() && !ended_) {
@@ -337,7 +386,10 @@ void TaskProcess::Parts::share_memory(int64_t now_ns) {
     held -= ceded.bytes();
   }
   const double share = deps_.share_memory(held);
-  for (CededMemory& ceded : ceded_) ceded.keep_only(share);
+  std::vector<uint64_t> states;
+  for (const CededMemory& ceded : ceded_) states.push_back(ceded.state_bytes());
+  for (size_t own = 0; own < ceded_.size(); ++own)
+    ceded_[own].keep_only(share * ceded_[own].share_among(share, states, own));
 }
 
 // Each once: what comes from others is taken between.
@@ -409,7 +461,7 @@ void TaskProcess::Parts::report(int64_t now_ns) {
     return std::all_of(members_.begin(), members_.end(), [said](const Member& member) { return member.*said; });
   };
   using State = ProcessReport::State;
-  const bool has_finished = all(&Member::finished) && (!has_view_sink_ || draining_);
+  const bool has_finished = fill_ ? has_filled_ : all(&Member::finished) && (!has_view_sink_ || draining_);
   const State state = has_finished ? State::kFinished : !stores_.open() ? State::kStarting : State::kRunning;
   const bool due = now_ns >= next_report_ns();
   const bool advanced = is_changing_ && committed() > told_epoch_;
@@ -435,7 +487,7 @@ int64_t TaskProcess::Parts::next_report_ns() const {
 
 // The newest epoch that all tasks of this process have committed.
 Epoch TaskProcess::Parts::committed() const {
-  Epoch least(UINT64_MAX);
+  Epoch least(fill_ ? 0 : UINT64_MAX);
   for (const Member& member : members_) {
     const TaskSpec& spec = job_.graph.tasks[member.task->id().value];
     least = std::min(least, spec.in.empty() ? member.task->outbox().acknowledged() : member.committed);
@@ -462,13 +514,20 @@ ProcessReport TaskProcess::Parts::facts(ProcessReport::State state, int64_t now_
     task.duplicates_rejected = member.duplicates;
     task.symptoms.top_key = programs_.redact_shortened(task.symptoms.top_key);
   }
+  if (fill_) {
+    report.operation = "fill the states of the update";
+    report.tasks.push_back({.tuples_out = fill_->rows_read()});
+  }
   if (start_.node_level < kMetricsLevel) drop_metrics(&report);
   return report;
 }
 
 void TaskProcess::Parts::end(const Status& why, int64_t now_ns) {
   if (std::exchange(ended_, true)) return;
-  const std::string words = why.ok() ? "" : error_words(why), safe_words = programs_.redact(words);
+  const auto writes_table = [](const TaskSpec& task) { return task.sink && task.sink->connector == "postgres"; };
+  const Status advised =
+      std::ranges::any_of(job_.graph.tasks, writes_table) ? postgres::with_stale_rows_advice(why) : why;
+  const std::string words = why.ok() ? "" : error_words(advised), safe_words = programs_.redact(words);
   status_ = safe_words == words ? why : make_error(report_of(why).row->id, safe_words);
   leave_ns_ = now_ns;
   for (const Member& member : members_) {
@@ -506,8 +565,13 @@ StatusOr<std::unique_ptr<TaskProcess>> TaskProcess::make(TaskStart start, const 
     return make_error(ErrorId::kStateDamaged, "the task to start is not part of its job");
   }
   RS_RETURN_IF_ERROR(check_external_ends(job->graph, deps.external.libraries));
+  std::optional<SubmittedJob> next;
+  if (!start.next_job.empty()) {
+    RS_ASSIGN_OR_RETURN(decoded, decode_job(std::exchange(start.next_job, {})));
+    next = std::move(decoded);
+  }
   start.job.clear();  // it may be large
-  return std::unique_ptr<TaskProcess>(
-      new TaskProcess(std::make_unique<Parts>(std::move(start), *std::move(job), *std::move(record), deps)));
+  return std::unique_ptr<TaskProcess>(new TaskProcess(
+      std::make_unique<Parts>(std::move(start), *std::move(job), std::move(next), *std::move(record), deps)));
 }
 }  // namespace rs

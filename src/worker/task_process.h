@@ -42,6 +42,7 @@ struct TaskStart {     // what the node writes to the stdin of the process, whic
   // The kReleaseLevel of the node. It is zero if an earlier release has started this binary, as during an upgrade.
   uint32_t node_level = 0;
   std::string connections = {};  // The node's setting: the path of its connections file, or empty for the default.
+  std::string next_job = {};     // The plan of the update, if the process does its fill (JobRecord::fills_behind).
 };
 std::string encode_start(const TaskStart& start);
 StatusOr<TaskStart> decode_start(std::string_view bytes);

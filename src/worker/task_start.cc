@@ -17,6 +17,8 @@ constexpr size_t kMostConnections = 4096, kMostStrangers = 1024;  // each task m
 constexpr int64_t kSilenceNs = 3'000'000'000, kRestNs = 10 * kSilenceNs;
 constexpr uint64_t kFrameRoomBytes = 8u << 20;  // for the headers of small chunks, which credit does not count
 
+constexpr char kFillMark = '\0';  // Otherwise the first byte belongs to the size of the job, which is not empty.
+
 struct StartBytes {
   TaskStart start;
   std::string node, listen;
@@ -32,10 +34,17 @@ void fields_of(StartBytes& bytes, Fields& f) {
 
 std::string encode_start(const TaskStart& start) {
   RS_CHECK(!start.record.empty() && start.incarnation.value > 0, "a process gets the record that assigned it (E11)");
-  return write_fields(StartBytes{start, start.node.text(), start.listen.text()});
+  const std::string fields = write_fields(StartBytes{start, start.node.text(), start.listen.text()});
+  return start.next_job.empty() ? fields : kFillMark + write_fields(std::vector{fields, start.next_job});
 }
 
 StatusOr<TaskStart> decode_start(std::string_view bytes) {
+  if (std::vector<std::string> parts;
+      bytes.starts_with(kFillMark) && read_fields(bytes.substr(1), &parts) && parts.size() == 2) {
+    RS_ASSIGN_OR_RETURN(start, decode_start(parts[0]));
+    start.next_job = std::move(parts[1]);
+    return std::move(start);
+  }
   StartBytes read;
   // During an upgrade an older node starts this binary. It sends no connections file, perhaps no level, perhaps no
   // directory and environment, perhaps no limits of the log, and perhaps neither last_port nor key_file.

@@ -51,9 +51,21 @@ export async function queriesTheViewsOfAJob({ page, cluster, faults, shoot }: Co
   await page.getByLabel("Query on the views").fill("SELECT sum(square) + 4000 AS total FROM squares");
   await button(page, "Run").click();
   await see(rows(page, "Rows of the query"), /4,?030/);
+  await cluster.run("stop", "served");
+
+  await cluster.run("submit", "--detach", "--serve", "--name", "growing", "");
+  await eventually(() => cluster.run("sql", "--job", "growing", "SHOW TABLES"));
+  await visit(page, "jobs/growing/views");
+  await button(page, "Change").click();
+  await page.getByLabel("CREATE and DROP statements").fill("CREATE MATERIALIZED VIEW answer AS SELECT 417 AS n");
+  await button(page, "Show plan").click();
+  await see(page.getByRole("dialog"), "add the view answer");
+  await shoot("change-views");
+  await button(page, "Update job").click();
+  await see(rows(page, "Rows of the query"), "417");
   assert.deepEqual(faults, []);
   await visit(page, "jobs");
-  await cluster.run("stop", "served");
+  await cluster.run("stop", "growing");
 }
 
 export async function showsRowsAsText({ page, traffic, shoot }: Context) {

@@ -15,12 +15,15 @@
 #include "cli/exit_codes.h"
 #include "cli/query/named_query.h"
 #include "cli/values.h"
+#include "connectors/postgres/advice.h"
 #include "control/submitted_job.h"
+#include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/table/cluster_table.h"
 #include "plan/update/repair_plan.h"
+#include "sql/script_edit.h"
 
 namespace rs {
 namespace {
@@ -63,6 +66,7 @@ class LifecycleCommand {
     Failover failover(client_);
     for (;;) {
       StatusOr<Json> job = ask_job(command_.words[0], client_);
+      writes_postgres_ = job.ok() && writes_postgres(parse_job(text_in(*job, "text")).value_or(JobSpec()));
       if (job.ok()) return job;
       RS_RETURN_IF_ERROR(failover.recover(job.status()));
     }
@@ -86,7 +90,7 @@ class LifecycleCommand {
                         "it is not known whether the request took effect: " + std::string(answer.status().message()),
                         {{"next", "repeat the command, or check with rainstorm jobs " + job}});
     if (answer.ok()) print_warnings(*answer, command_, console_);
-    return answer;
+    return !answer.ok() && writes_postgres_ ? postgres::with_stale_rows_advice(answer.status()) : answer;
   }
 
   // If the job has a quarantine, tells `dlq replay` which stages to run and where their programs are. The job is not
@@ -157,18 +161,44 @@ class LifecycleCommand {
       definition->job.sink.scheme = "stdout";
       definition->job.sink.path.clear();
     }
-    RS_RETURN_IF_ERROR(write_new_headers(definition->job, parse_job(text_in(before, "text")).value_or(JobSpec())));
+    if (!command_.plan)
+      RS_RETURN_IF_ERROR(write_new_headers(definition->job, parse_job(text_in(before, "text")).value_or(JobSpec())));
     ShipOptions options = ship_options(command_, console_);
     options.inputs = false;
     return ship_job(definition->line, definition->job, &table, options, console_, backend_, client_, cancelled_);
   }
 
-  Status update() {
-    RS_CHECK(command_.words.size() == 2, "the parser requires a job and its new definition");
-    RS_ASSIGN_OR_RETURN(definition, read_job_definition(command_.words[1], console_, backend_, client_, &command_));
-    RS_ASSIGN_OR_RETURN(body, option_fields(command_));
+  Status cancel_update() {
     RS_ASSIGN_OR_RETURN(before, find_changeable_job());
-    if (definition.query) definition.query->serves_views = serves_script(before);
+    RS_ASSIGN_OR_RETURN(job, change("DELETE", text_in(before, "job"), "/update", ""));
+    report(job, "cancelled the update of " + job_label(job) + ", which continues as it was\n");
+    return Ok();
+  }
+
+  StatusOr<JobDefinition> edited_definition(std::string* replaced) {
+    const std::string& word = command_.words[1];
+    const bool is_file = word == "-" || names_script(word, backend_.directory);
+    RS_ASSIGN_OR_RETURN(statements, is_file ? read_script(word, console_, backend_) : Query{.text = word});
+    RS_ASSIGN_OR_RETURN(job, find_changeable_job());
+    RS_ASSIGN_OR_RETURN(script, script_of_job(job, client_));
+    RS_ASSIGN_OR_RETURN(edited, sql::edit_script(script, statements.text));
+    *replaced = script_digest(script);
+    command_.from_now |= edited.history == History::kFromNow;
+    command_.replay |= edited.history == History::kReplay;
+    return JobDefinition{.query = Query{.text = std::move(edited.text)}};
+  }
+
+  Status update() {
+    if (command_.cancel) return cancel_update();
+    RS_CHECK(command_.words.size() == 2, "the parser requires a job and its new definition");
+    std::string replaced;
+    RS_ASSIGN_OR_RETURN(definition,
+                        command_.edit ? edited_definition(&replaced)
+                                      : read_job_definition(command_.words[1], console_, backend_, client_, &command_));
+    RS_ASSIGN_OR_RETURN(body, option_fields(command_));
+    if (command_.edit) body["replaces"] = replaced;
+    RS_ASSIGN_OR_RETURN(before, find_changeable_job());
+    if (definition.query) definition.query->serves_views = serves_script(before, client_);
     RS_ASSIGN_OR_RETURN(compiled, definition.query
                                       ? compile_for_cluster(*definition.query, before, true, console_, client_)
                                       : sql::CompiledQuery());
@@ -186,19 +216,31 @@ class LifecycleCommand {
     add_query_field(definition.job, &body);
     RS_RETURN_IF_ERROR(add_shipped_fields(shipped, &body));
     if (adds_packed_output(definition.job, before)) body["compresses"] = true;
-    const bool needs_new_node = require_time_release(definition.job, &body) || body.contains("compresses");
+    const bool needs_new_node = require_time_release(definition.job, &body) || body.contains("compresses") ||
+                                body.contains("history") || command_.plan;
+    const bool serves_views = definition.query && definition.query->serves_views && !command_.plan;
+    const Json old_views = serves_views ? version_of_views(before).value_or(Json()) : Json();
     StatusOr<Json> answer = change("POST", text_in(before, "job"), "/update", dumped(body));
     if (error_id(answer.status()) == ErrorId::kApiRequest && body.erase("query") > 0)
       answer = change("POST", text_in(before, "job"), "/update", dumped(body));
     if (needs_new_node && error_id(answer.status()) == ErrorId::kApiRequest)
       return older_node_error(answer.status(), client_->node());
     if (!answer.ok()) return answer.status();
+    if (command_.plan) return show_update(*answer);
     record_for_replays(*answer, definition.line, definition.encoded);
     if (definition.query && has(before, "name"))  // If this fails, the next submission compiles the query again.
       keep_named_query(text_in(before, "name"), {definition.query->identity(), compiled.line(), definition.typed},
                        client_)
           .IgnoreError();
-    return await_update(*answer);
+    return await_update(*answer, old_views);
+  }
+
+  Status show_update(const Json& planned) const {
+    const Json& changes = list_in(planned, "changes");
+    std::string text = changes.empty() ? "the update would change nothing\n" : "the update would:\n";
+    for (const Json& line : changes) text += line.is_string() ? "  " + line.get<std::string>() + "\n" : "";
+    console_.out(command_.json ? dumped(planned) + "\n" : text);
+    return Ok();
   }
 
   Status report_only_repaired(const Json& job) const {
@@ -209,7 +251,24 @@ class LifecycleCommand {
     return Ok();
   }
 
-  Status await_update(const Json& accepted) {
+  StatusOr<Json> version_of_views(const Json& job) const {
+    const Json query = {{"text", "SELECT version FROM rainstorm_views"}, {"rows", 1}};
+    const std::string target = job_target(text_in(job, "job")) + "/query";
+    RS_ASSIGN_OR_RETURN(table, ask_json({.method = "POST", .target = target, .body = dumped(query)}, client_));
+    return list_in(table, "rows");
+  }
+
+  // The new views appear when their task has loaded them, and when the inputs that they add have been read.
+  Status await_other_views(const Json& job, const Json& old_version) const {
+    constexpr int64_t kPollMs = 50;
+    for (; version_of_views(job).value_or(old_version) == old_version; backend_.nap(kPollMs)) {
+      RS_ASSIGN_OR_RETURN(now, ask_json({.target = job_target(text_in(job, "job"))}, client_));
+      if (has_ended(now)) return judge_end(now);
+    }
+    return Ok();
+  }
+
+  Status await_update(const Json& accepted, const Json& old_views) {
     const Json& changes = list_in(accepted, "changes");
     for (const Json& line : changes)
       if (is_verbose() && line.is_string()) console_.out(line.get<std::string>() + "\n");
@@ -223,7 +282,16 @@ class LifecycleCommand {
                         job_label(job) + " finished before the update took effect; the old job handled all input",
                         {{"next", "rainstorm jobs " + text_in(job, "job")}});
     }
+    if (has(job, "failed_update") && flag_in(accepted, "changing"))
+      return make_error(ErrorId::kUpdateRefused,
+                        "the update was given up, and " + job_label(job) + " continues as it was: " +
+                            text_in(job, "failed_update").substr(0, text_in(job, "failed_update").find('\n')),
+                        {{"next", "see the details with rainstorm logs " + text_in(job, "job")}});
+    if (flag_in(accepted, "changes_views") && !old_views.is_null())
+      RS_RETURN_IF_ERROR(await_other_views(job, old_views));
     job["changes"] = changes;
+    for (const char* field : {"changes_views", "warnings"})
+      if (has(accepted, field)) job[field] = accepted[field];
     report(job, changes.empty() ? job_label(job) + " is unchanged\n" : "updated " + job_label(job) + "\n");
     return Ok();
   }
@@ -278,6 +346,7 @@ class LifecycleCommand {
   const ClientBackend& backend_;
   ApiClient* const client_;
   const std::function<bool()>& cancelled_;
+  bool writes_postgres_ = false;
 };
 }  // namespace
 

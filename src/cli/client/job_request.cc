@@ -166,6 +166,7 @@ StatusOr<JobDefinition> read_job_definition(const std::string& argument, const C
   RS_CHECK(command->kind == Kind::kSubmit || command->kind == Kind::kUpdate, "only these commands accept a job");
   io::Directory* const files = backend.directory;
   RS_ASSIGN_OR_RETURN(script, script_in_argument(argument, console, backend));
+  if (argument.empty() && command->serve) script.emplace();
   JobDefinition definition{.query = std::move(script)};
   if (definition.query) definition.query->serves_views = command->serve;
   if (definition.query) return definition;
@@ -212,6 +213,9 @@ StatusOr<Json> option_fields(const ClientCommand& command) {
         std::pair("overwrite", command.overwrite), std::pair("skip_missing", command.skip_missing),
         std::pair("force", command.given.contains("--force"))})
     if (given) body[name] = true;
+  RS_ASSIGN_OR_RETURN(history, history_option(command));
+  if (history != History::kAsk) body["history"] = history == History::kReplay ? "replay" : "from_now";
+  if (command.kind == Kind::kUpdate && command.plan) body["plan"] = true;
   RS_RETURN_IF_ERROR(add_marks(command.autoscale, &body));
   RS_RETURN_IF_ERROR(add_policy(command, &body));
   RS_RETURN_IF_ERROR(add_lifetime(command, &body));

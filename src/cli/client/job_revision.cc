@@ -37,6 +37,11 @@ std::string recorded_part(const std::string& text) { return as_utf8(as_utf8(text
 
 std::optional<SubmittedJob> plan_of_job(const Json& job, ApiClient client) {
   const StorageCall call = storage_calls(&client);
+  // Several plans may begin with the same text, and only the record tells which one runs.
+  if (has(job, "plan_file"))
+    if (StatusOr<SubmittedJob> plan = decode_job(read_stored_file(text_in(job, "plan_file"), call).value_or(""));
+        plan.ok())
+      return *std::move(plan);
   const auto plans = reply_as<storage::FileChanges>(
       call(storage::ListFiles{absl::StrCat(std::string(kJobFolder), text_in(job, "job"), "/spec")}));
   if (!plans.ok()) return std::nullopt;

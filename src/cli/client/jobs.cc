@@ -63,6 +63,11 @@ class JobCommands {
   Status job() {
     auto job = ask_job(command_.words[0], client_);
     if (!job.ok()) return job.status();
+    if (command_.given.contains("--script")) {
+      RS_ASSIGN_OR_RETURN(script, script_of_job(*job, client_));
+      console_.out(command_.json ? dumped({{"script", script}}) + "\n" : script + (script.empty() ? "" : "\n"));
+      return Ok();
+    }
     const std::string query = query_of_job(*job, client_);
     if (!query.empty()) (*job)["query"] = query;
     console_.out(command_.json ? dumped(*job) + "\n" : job_text(*job));

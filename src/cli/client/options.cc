@@ -66,7 +66,7 @@ constexpr Form kClientForms[] = {
     {{"wait", ""}, Kind::kWait, 1, 1, "wait JOB [--timeout TIME]"},
     {{"jobs", "ls"}, Kind::kJobs, 0, 0, "jobs ls"},
     {{"jobs", "rm"}, Kind::kRemoveJobs, 1, kAny, "jobs rm JOB ..."},
-    {{"jobs", ""}, Kind::kJobs, 0, 1, "jobs [JOB]"},
+    {{"jobs", ""}, Kind::kJobs, 0, 1, "jobs [JOB [--script]]"},
     {{"node", "init"}, Kind::kInitNode, 0, 0, "node init [--listen HOST[:PORT]]"},
     {{"node", "join"}, Kind::kJoin, 0, kAny, "node join [HOST:PORT ...] [--key FILE]"},
     {{"node", "start"}, Kind::kStartNode, 0, 0, "node start"},
@@ -176,7 +176,10 @@ Status read_form(const Form& form, const Words& arguments, ClientCommand* to) {
     if (unknown != stop) return unknown_client_option(form, typed_name(*unknown, arguments));
     if (stop != to->words.end()) to->words.erase(stop);
   }
-  if (!to->words.empty() || to->from_snapshot.empty()) RS_RETURN_IF_ERROR(check_arguments(form, to->words));
+  if (to->cancel && to->words.size() != 1)
+    return client_usage("--cancel needs only a job", "rainstorm update JOB --cancel");
+  if (!to->cancel && (!to->words.empty() || to->from_snapshot.empty()))
+    RS_RETURN_IF_ERROR(check_arguments(form, to->words));
   if (!to->plot.empty() && (to->follow || !to->lines.empty()))
     return client_usage("--plot cannot be combined with --follow or --lines", synopsis(form));
   if (to->no_clobber && to->overwrite)

@@ -28,10 +28,12 @@
 #include "cli/snapshot/restore.h"
 #include "connectors/file/output.h"
 #include "connectors/kafka/schemas/settings.h"
+#include "connectors/postgres/advice.h"
 #include "control/job_record.h"
 #include "control/layout.h"
 #include "format/packer.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
 #include "plan/bind/sink_table.h"
@@ -108,6 +110,7 @@ class Submission {
     if (command_.detach) return leave(*submitted);
     return follow(*submitted);
   }
+  const JobSpec& job() const { return job_; }
   uint64_t tuples_in() const { return tuples_in_; }
 
  private:
@@ -187,7 +190,7 @@ class Submission {
     RS_RETURN_IF_ERROR(client_->choose(ApiClient::Whose::kAny));
     const StatusOr<Json> named = command_.name.empty() || command_.fresh ? Json() : ask_job(command_.name, client_);
     if (error_id(named.status()) != ErrorId::kNoJob) RS_RETURN_IF_ERROR(named.status());
-    query.serves_views |= named.ok() && serves_script(*named);
+    query.serves_views |= named.ok() && serves_script(*named, client_);
     RS_ASSIGN_OR_RETURN(compiled, compile_for_cluster(query, named.value_or(Json()), command_.plan, console_, client_));
     compiled_ = std::move(compiled);
     return Ok();
@@ -401,6 +404,7 @@ class Submission {
 
   const char* rerun_advice() const {
     if (job_.sink.scheme == "hydfs" && !job_.sink.csv) return " --overwrite to run it again";
+    if (writes_postgres(job_)) return " and stale=delete after each postgres:// sink to run it again";
     return job_.sink.on_cluster() ? " and a new output to run it again" : " to run it again";
   }
 
@@ -508,6 +512,6 @@ StatusOr<int> run_submit(const ClientCommand& command, const Console& console, c
   Submission submission(command, console, backend, client, cancelled);
   StatusOr<int> code = submission.run();
   if (tuples_in != nullptr) *tuples_in = submission.tuples_in();
-  return code;
+  return !code.ok() && writes_postgres(submission.job()) ? postgres::with_stale_rows_advice(code.status()) : code;
 }
 }  // namespace rs

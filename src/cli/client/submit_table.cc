@@ -197,7 +197,8 @@ StatusOr<SubmittedTable> prepare_table(JobSpec* job, const std::string& earlier_
     const SourceSpec& source = alone.source;
     if (source.format == TableFormat::kNone) continue;
     if (source.unbounded() && !source.on_cluster()) return cannot_follow_local_file();
-    const SourceSpec before = input < earlier.inputs() ? earlier.source_of(input) : SourceSpec();
+    SourceSpec before = input < earlier.inputs() ? earlier.source_of(input) : SourceSpec();
+    for (size_t old = 0; old < earlier.inputs() && before.paths != source.paths; ++old) before = earlier.source_of(old);
     RS_ASSIGN_OR_RETURN(table, is_live(source) ? recognize_live(alone, leading_filters(*job, input), before, client)
                                : source.on_cluster() ? recognize_in_hydfs(&alone, client)
                                : source.is_stdin()

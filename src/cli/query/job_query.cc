@@ -72,7 +72,7 @@ Status print_job_query(const JobQueryOrder& order, const Console& console, const
   JobQueryPrinter printer(style, console);
   io::HttpCall call{.method = "POST",
                     .target = job_target(order.job) + "/query",
-                    .body = dumped({{"text", order.text}}),
+                    .body = dumped({{"text", order.text}, {"may_change", true}}),
                     .answer_ms = kAnswerMs};
   return printer.finish(
       client.stream(std::move(call), [&printer](std::string_view bytes) { return printer.take(bytes); }));

@@ -65,15 +65,29 @@ Status has_another_query(const Json& job, const Query& query) {
 }
 }  // namespace
 
-bool serves_script(const Json& job) {
-  return parse_job(text_in(job, "text")).value_or(JobSpec()).any_sink(&SinkSpec::is_view);
+// The record has only the beginning of a long job.
+bool serves_script(const Json& job, ApiClient* client) {
+  const std::string text = text_in(job, "text");
+  if (recorded_part(text) == text) return parse_job(text).value_or(JobSpec()).any_sink(&SinkSpec::is_view);
+  const std::optional<SubmittedJob> plan = plan_of_job(job, *client);
+  return plan && serves_views(plan->graph);
+}
+
+StatusOr<std::string> script_of_job(const Json& job, ApiClient* client) {
+  const std::optional<SubmittedJob> plan = plan_of_job(job, *client);
+  if (std::optional<std::string> script = plan ? served_script(listed_query(plan->definition.get())) : std::nullopt)
+    return *std::move(script);
+  return make_error(
+      ErrorId::kUpdateRefused, "job " + text_in(job, "job") + " is not a script that serves views",
+      {{"next", "see it with rainstorm jobs " + text_in(job, "job") + ", and update it with the whole job"}});
 }
 
 StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json& job, bool may_change,
                                                  const Console& console, ApiClient* client) {
   RS_ASSIGN_OR_RETURN(known, queries_behind(job, client));
   const auto same = std::ranges::find(known.rbegin(), known.rend(), as_utf8(query.identity()), &NamedQuery::query);
-  if (same != known.rend()) {  // The node gives these stages the operands of the job that it has.
+  if (same != known.rend() &&
+      !(may_change && query.serves_views)) {  // The node gives these stages the operands of the job that it has.
     RS_ASSIGN_OR_RETURN(known_job, parse_job(same->line));
     return sql::CompiledQuery{.job = std::move(known_job)};
   }

@@ -9,7 +9,9 @@
 #include "cli/query/query.h"
 
 namespace rs {
-bool serves_script(const Json& job);  // True if this job, which may be null, was submitted with --serve.
+StatusOr<std::string> script_of_job(const Json& job, ApiClient* client);  // Of one that serves views.
+bool serves_script(const Json& job,
+                   ApiClient* client);  // True if this job, which may be null, was submitted with --serve.
 
 // Compiles the query, unless `job` was compiled from the same one. `job` is a node's answer, or null for a new job.
 // Unless `may_change`, a query that gives another job than `job` fails with kNameTaken.

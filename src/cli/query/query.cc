@@ -40,7 +40,8 @@ void leave_weights_to_display(sql::CompiledQuery* compiled) {
 std::string cut_for_lists(const Query& query) {
   constexpr size_t kMostListedBytes = 1000;
   const std::string text = query.identity();
-  return text.size() <= kMostListedBytes ? text : as_utf8(text.substr(0, kMostListedBytes)) + "...";
+  return text.size() <= kMostListedBytes || served_script(text) ? text
+                                                                : as_utf8(text.substr(0, kMostListedBytes)) + "...";
 }
 
 // The search for the columns has no quarantine, so the usual advice would not work.
@@ -78,6 +79,7 @@ void Query::continue_job(uint32_t its_revision, const JobSpec* definition) {
   revision = its_revision;
   if (definition == nullptr || !definition->query) return;
   earlier = *definition->query;
+  earlier_job = *definition;
   // A changed query may number rows from 1 again, which would repeat the random values of the old seed.
   const auto has_same_script = [this](const StageSpec& stage) {
     return job || !stage.origin ||
@@ -120,7 +122,8 @@ void Query::allow_running(const ConnectCluster& connect, const Console& console,
 }
 
 std::string Query::identity() const {
-  const std::string script = absl::StrCat(absl::StripAsciiWhitespace(text), serves_views ? "\n-- served" : "");
+  const std::string script =
+      absl::StrCat(absl::StripAsciiWhitespace(text), serves_views ? std::string(kServedMark) : "");
   return parameters.empty() ? script : script + "\n-- parameters: " + parameters_text(parameters);
 }
 
@@ -165,6 +168,7 @@ StatusOr<sql::CompiledQuery> compile_query(const Query& query, const sql::Inspec
                               .is_for_spark = query.is_for_spark,
                               .prints_records = query.style.has_format(),
                               .serves_views = query.serves_views && query.is_script(),
+                              .earlier = query.earlier_job ? &*query.earlier_job : nullptr,
                               .parameters = query.parameters,
                               .start = query.earlier.start,
                               .run_job = query.run_job};

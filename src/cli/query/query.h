@@ -21,6 +21,7 @@ struct Query {
   std::string definitions = {};  // The statements before `text`: earlier ones at the prompt, or those of --bind.
   uint32_t revision = kCurrentRevision;  // Of the job that it updates or restores, if any.
   JobQuery earlier = {};                 // The same job's.
+  std::optional<JobSpec> earlier_job = {};
   sql::Parameters parameters = {};
   ResultStyle style = {};
   bool serves_views = false;                                            // See sql::CompileOptions.

@@ -20,6 +20,12 @@ constexpr Setting kSettings[] = {
        return make_error(ErrorId::kBadValue, "mode=" + std::string(value) + ": invalid value",
                          {{"next", "use mode=append, or omit it to replace rows that have the same key"}});
      }},
+    {"stale", "delete", "the first complete result replaces all rows of the table",
+     [](std::string_view value) {
+       if (value == "delete") return Ok();
+       return make_error(ErrorId::kBadValue, "stale=" + std::string(value) + ": invalid value",
+                         {{"next", "use stale=delete, or omit it to keep the rows that the table already has"}});
+     }},
     {"values", "exact", "reject a text that its column would change, such as 007",
      [](std::string_view value) {
        if (value == "exact") return Ok();

@@ -29,8 +29,8 @@ TableLines::Pass TableLines::pass_of(std::string_view line) const {
   RS_CHECK(line.size() >= place_bytes_ && table < shapes_.size(), "a line begins with the place of its table");
   if (!shapes_[table].has_signs) return {table, false};
   line.remove_prefix(place_bytes_);
-  RS_CHECK(line.starts_with('+') || line.starts_with('-'), "a change has a sign");
-  return {table, line[0] == '-'};
+  RS_CHECK(line.starts_with('+') || line.starts_with('-') || line == kClearTableLine, "a change has a sign");
+  return {table, line[0] != '+'};
 }
 
 Status TableLines::write(size_t pass, std::string_view lines, WriteMode mode, Database* database) const {

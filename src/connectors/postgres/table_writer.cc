@@ -24,7 +24,17 @@ void TableWriter::begin(bool has_commits) {
   forget_table();
 }
 
+// Removes the line that clears the table from the start of *lines, if it is there, and obeys it.
+Status TableWriter::take_clear_line(std::string_view* lines) {
+  if (lines->substr(0, lines->find('\n')) != kClearTableLine) return Ok();
+  lines->remove_prefix(kClearTableLine.size() + 1);
+  RS_CHECK(sample_.empty() && copied_bytes_ == 0, "it is the first line of its table");
+  RS_ASSIGN_OR_RETURN(existing, read_table(&session_, target_.table, false));
+  return existing ? session_.run("DELETE FROM " + quote_table(target_.table)) : Ok();
+}
+
 Status TableWriter::write(std::string_view lines) {
+  RS_RETURN_IF_ERROR(take_clear_line(&lines));
   const bool has_types = note_creation_ ? has_found_table_ : has_commits_;
   if (reader_ || has_types || !target_.creates_table) return write_lines(lines);
   sample_.append(lines);
@@ -34,7 +44,8 @@ Status TableWriter::write(std::string_view lines) {
 Status TableWriter::try_write(std::string_view lines) {
   RS_CHECK(sample_.empty() && copied_bytes_ == 0, "the transaction does not use write()");
   RS_RETURN_IF_ERROR(session_.run("SAVEPOINT rainstorm_try"));
-  Status written = write_lines(lines);
+  Status written = take_clear_line(&lines);
+  if (written.ok()) written = write_lines(lines);
   if (written.ok()) written = end_statement();
   if (!written.ok()) {
     if (error_id(written) != ErrorId::kRowRejected) return written;

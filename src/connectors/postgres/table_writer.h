@@ -34,6 +34,7 @@ class TableWriter {
 
  private:
   void forget_table();
+  Status take_clear_line(std::string_view* lines);
   Status write_lines(std::string_view lines);
   Status write_row();
   Status delete_row(std::string_view line);

@@ -9,15 +9,18 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/empty_source.h"
 #include "connectors/file/file_source.h"
 #include "connectors/registry.h"
 
 namespace rs {
 namespace {
 constexpr uint64_t kLongestRange = 1'000'000'000'000'000;
+constexpr std::string_view kIdleRange = "idle";      // It has no lines and no end.
 constexpr std::string_view kRangePrefix = "range:";  // The file has the name of the source, which messages show.
 
 std::optional<uint64_t> parse_range(std::string_view digits) {
+  if (digits == kIdleRange) return 0;
   uint64_t count = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), count);
   if (error != std::errc() || end != digits.data() + digits.size() || count > kLongestRange) return std::nullopt;
@@ -116,6 +119,7 @@ StatusOr<ResolvedSource> resolve_range(const SourceAddress& source, Resolver*) {
 }
 
 std::unique_ptr<Source> open_range(const SourceContext& context, StorageClient*) {
+  if (context.graph.source.endless) return std::make_unique<EmptySource>(true);
   RS_CHECK(context.graph.files.size() == 1, "a range is one file");
   return std::make_unique<RangeSource>(context, std::make_unique<RangeDirectory>(context.graph.files[0].at_start));
 }
@@ -148,6 +152,7 @@ const SourceConnector kRangeSource = {
     .location = Location::kGenerated,
     .names = SourceConnector::Names::kOne,
     .check_name = check_range,
+    .is_endless = [](const SourceAddress& source) { return source.paths.at(0).text == kIdleRange; },
     .resolve = resolve_range,
     .open = open_range,
 };

@@ -90,7 +90,8 @@ class ViewSource final : public Source {
   Status take_page(StatusOr<storage::ViewPage> page) {
     const int64_t now_ns = context_.clock->now_ns();
     const std::optional<ErrorId> id = error_id(page.status());
-    if (id == ErrorId::kViewsAway || id == ErrorId::kViewFilling || id == ErrorId::kNoJob) {
+    if (id == ErrorId::kViewsAway || id == ErrorId::kViewFilling || id == ErrorId::kViewError ||
+        id == ErrorId::kNoJob) {
       ask_ns_ =
           now_ns + backoff_.failed(make_error(ErrorId::kServerAway, name_ + ": " + report_of(page.status()).message));
       return Ok();

@@ -5,6 +5,7 @@
 
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
+#include "operators/weighted/gate.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
@@ -52,7 +53,8 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 uint32_t required_level(const SubmittedJob& job) {
   for (size_t input = 0; input < job.graph.inputs(); ++input)
     if (job.graph.source_of(input).connector == kViewScheme) return kViewsLevel;
-  if (serves_views(job.graph)) return kViewsLevel;
+  if (serves_views(job.graph) || weighted::has_gate(job.graph) || !job.graph.input_slots.empty() || !job.filled.empty())
+    return kViewsLevel;
   if (job.graph.revision > kRevision040) return kLevel050;
   if (job.graph.revision > kRevision030 || job.is_numbered || !fits_released_format(job) ||
       (!job.former_ends && has_exact_ends(job.graph)))

@@ -331,8 +331,9 @@ Status Clocks::apply(std::string_view bytes) {
   const auto read_counts = [&in](PartitionClock* clock) {
     for (uint64_t* count : {&clock->late_rows, &clock->kept_rows, &clock->ahead_rows}) *count = in.varint();
   };
-  const bool fits = (form == kCompleteClocks || form == kChangedClocks) && in.varint() == inputs_.size();
-  for (size_t i = 0; fits && i < inputs_.size(); ++i) {
+  const uint64_t inputs = in.varint();  // An update may have added further ones.
+  const bool fits = (form == kCompleteClocks || form == kChangedClocks) && inputs > 0 && inputs <= inputs_.size();
+  for (size_t i = 0; fits && i < inputs; ++i) {
     Input& input = inputs_[i];
     if (form == kCompleteClocks) input.entries.clear();
     input.floor = in.fixed<int64_t>();

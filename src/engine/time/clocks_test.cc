@@ -149,7 +149,8 @@ TEST_F(ClocksTest, DamagedRecordsAreRefusedOrHarmless) {
   read(0, {100, 100});
   const std::string clocks = clocks_.encode();
   for (size_t size = 0; size < clocks.size(); ++size) EXPECT_FALSE(Clocks(task(1)).apply(clocks.substr(0, size)).ok());
-  EXPECT_FALSE(Clocks(task(2)).apply(clocks).ok());
+  EXPECT_TRUE(Clocks(task(2)).apply(clocks).ok()) << "an update may add an input";
+  EXPECT_FALSE(Clocks(task(1)).apply(Clocks(task(2)).encode()).ok());
   const std::string record = encode_source_clocks({2, {5, kEndOfTime}, {1'700'000'000}, clocks});
   EXPECT_EQ(encode_source_clocks(decode_source_clocks(record).value()), record);
   std::mt19937 random(1);

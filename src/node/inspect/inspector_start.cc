@@ -13,7 +13,8 @@ template <class Fields>
 void fields_of(InspectorStart& start, Fields& f) {
   InspectionOrder& order = start.order;
   f(choice(order.kind, InspectionOrder::Kind::kQuery), order.read_only, order.rows, order.job, order.stage,
-    order.wait_ms, order.text, order.sample, order.name, order.quarantine, order.rate, order.submitted_by);
+    order.wait_ms, order.text, order.sample, order.name, order.quarantine, order.rate, order.submitted_by,
+    order.may_change);
   f(start.cluster, start.node, start.key_file, start.spec, start.layout);
 }
 

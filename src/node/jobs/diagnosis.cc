@@ -134,6 +134,10 @@ Diagnostician::Diagnostician(const JobCondition& condition) : condition_(conditi
 JobDiagnosis Diagnostician::diagnose() const {
   if (job_.state == "FINISHED" || job_.state == "FAILED" || job_.state == "CANCELED") return ended();
   if (condition_.wait) return waiting(*condition_.wait);
+  for (const TaskCondition& task : condition_.tasks)
+    if (!task.symptoms.row_error.empty())
+      return {JobCause::kRowError, closing_clause(task.symptoms.row_error),
+              "it goes on by itself when that row changes; or change the query with an update", task.stage};
   if (const std::optional<JobDiagnosis> sink = lagging_sink()) return *sink;
   if (keeps_up()) return with_lost_rows(held_watermark().value_or(limited_by_intake()));
   return with_lost_rows(bottleneck().value_or(without_bottleneck()));

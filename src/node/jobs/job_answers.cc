@@ -96,6 +96,7 @@ JobInfo job_info(const JobRecord& record, int64_t wall_ns) {
   info.partial = is_partial(record);
   info.resumable_until_wall_ns = record.kept ? record.kept->until_wall_ns : 0;
   info.changing = record.next.has_value();
+  info.failed_update = record.failed_update;
   const bool repeats =
       record.text.find("http") != std::string::npos && parse_job(record.text).value_or(JobSpec()).sends_requests();
   info.delivery = record.exactly_once && !repeats ? "exactly-once" : "at-least-once";
@@ -169,6 +170,17 @@ JobAnswer jobs_answer(const AnswerFacts& facts, const std::string& job) {
   return answer;
 }
 
+std::vector<uint64_t> state_keys_of(const std::vector<const ProcessReport*>& reports) {
+  std::vector<uint64_t> keys;
+  for (const ProcessReport* report : reports) {
+    for (const TaskFacts& facts : report != nullptr ? report->tasks : std::vector<TaskFacts>()) {
+      keys.resize(std::max<size_t>(keys.size(), facts.task.value + size_t{1}));
+      keys[facts.task.value] = facts.state_keys;
+    }
+  }
+  return keys;
+}
+
 void merge_own_records(const KnownJobs& jobs, const std::string& job, bool older_leader, int64_t wall_ns,
                        JobAnswer* answer) {
   std::set<std::string> listed;
@@ -183,6 +195,7 @@ void merge_own_records(const KnownJobs& jobs, const std::string& job, bool older
     if (info.ended_wall_ns != 0 && info.ended_wall_ns == own->record.ended_wall_ns)
       info = job_info(own->record, wall_ns);
     info.changing |= own->record.next.has_value();
+    info.failed_update = own->record.failed_update;
   }
   for (const JobRecord* record : by_age(jobs)) {
     const bool unreadable = older_leader && needs_current_release(*record);

@@ -49,4 +49,6 @@ void log_job_event(const LeaderOrders::Event& event, int64_t wall_ns, const std:
 // The number that the last job got, by the meta store (job_host.h), and the revision of its key.
 using LastJob = std::pair<uint64_t, io::Revision>;
 std::optional<LastJob> last_job_of(const io::MetaEvent& event, std::optional<LastJob> known);
+
+std::vector<uint64_t> state_keys_of(const std::vector<const ProcessReport*>& reports);  // See JobAnswer.
 }  // namespace rs

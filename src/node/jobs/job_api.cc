@@ -41,6 +41,7 @@ class Operation final : public JobOperation {
       if (const KnownJob* known = host_.jobs().find(job.id)) {
         job.submitted_by = known->record.submitted_by;
         job.sql = known->record.sql;
+        if (known->record.layout > 1 && !has_ended(known->record.state)) job.plan_file = spec_name(known->record);
       }
     }
     return *answer_;
@@ -193,6 +194,9 @@ std::unique_ptr<JobOperation> JobApi::begin(const JobOrder& asked) {
       return after_catching_up<Resumption>(&host_, answer, order.job, order.request);
     case JobOrder::Kind::kUpdate:
       return after_catching_up<PlanUpdate>(&host_, answer, order.job, order.request);
+    case JobOrder::Kind::kCancelUpdate:
+      host_.catch_up([host = &host_, job = order.job, done](const Status&) { cancel_update(host, job, done); });
+      break;
     case JobOrder::Kind::kRemove:
       return after_catching_up<JobRemoval>(&host_, answer, order.job);
     case JobOrder::Kind::kTaskLogs:

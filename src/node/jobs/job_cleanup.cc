@@ -110,8 +110,15 @@ class JobCleanup::Removal {
         remove(file.path, file.id, [this] { one_less(); });
       }
     }
+    if (deletes && has_ended(record_.state)) remove_traces_of_updates(*job);
     left_ += fences_.start(deletes && has_ended(record_.state)) ? 1 : 0;
     one_less();
+  }
+
+  void remove_traces_of_updates(const SubmittedJob& job) {
+    for (uint32_t log = 0; log < record_.fill_logs; ++log) remove_log(job, TaskId(kFirstFillLog.value + log));
+    for (const JoinedInput& input : job.graph.dropped_inputs)
+      if (!has_stopped_for_snapshot(record_)) fences_.end_source(input.source);
   }
 
   // The sources keep their logs. Sinks share one output, or have one each.

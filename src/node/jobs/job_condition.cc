@@ -102,6 +102,8 @@ std::vector<TaskCondition> task_conditions(const AnswerFacts& facts, const JobRe
     }
     task.writes_output = report->writes_output;
     if (!report->tasks.empty()) task.symptoms = report->tasks.front().symptoms;
+    for (const TaskFacts& other : report->tasks)
+      if (task.symptoms.row_error.empty()) task.symptoms.row_error = other.symptoms.row_error;
     if (report->metrics) {
       task.rescalable = report->metrics->rescalable;
       task.pending_ms = static_cast<uint64_t>(report->metrics->pending_ns / kMillisecond);

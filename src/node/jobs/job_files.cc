@@ -49,7 +49,11 @@ JobFiles::Found JobFiles::find(const JobRecord& record, ProcessId process) {
   RS_CHECK(record.spec != Uuid(), "a record names its plan");
   Entry& entry = jobs_[record.id];
   if (entry.spec != record.spec) read_plan(record, &entry);
+  const bool fills = record.fills_behind && process.value == 0;
+  if (fills && entry.next_spec != record.next.value().spec) read_next_plan(record, &entry);
   entry.failed |= !entry.trouble.ok();
+  if (fills)
+    return {.trouble = entry.trouble, .job = entry.next_job.empty() ? nullptr : entry.job, .next_job = entry.next_job};
   if (!entry.job || !runs_program(*entry.job, process)) return {.trouble = entry.trouble, .job = entry.job};
   if (!entry.directory) {
     entry.directory = std::make_unique<JobDirectory>(deps_, new_root(record.id), *entry.job, record.secret);
@@ -78,6 +82,17 @@ void JobFiles::read_plan(const JobRecord& record, Entry* entry) {
     remove_ns_ = 0;
   };
   entry->reading = std::make_unique<WholeFile>(deps_.files, spec_name(record), record.spec, read);
+}
+
+void JobFiles::read_next_plan(const JobRecord& record, Entry* entry) const {
+  entry->next_spec = record.next.value().spec;
+  entry->next_job.clear();
+  const auto read = [entry](StatusOr<std::string> bytes) {
+    entry->trouble.Update(bytes.status());
+    entry->next_job = std::move(bytes).value_or("");
+  };
+  entry->reading_next = std::make_unique<WholeFile>(
+      deps_.files, spec_name(record.id, record.layout + 1, entry->next_spec), entry->next_spec, read);
 }
 
 std::string JobFiles::new_root(const std::string& job) {

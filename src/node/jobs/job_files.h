@@ -64,6 +64,7 @@ class JobFiles {
     std::string waits_for;                    // Meanwhile, for people. It is empty while the plan is read.
     std::string directory;                    // These two are for TaskStart.
     std::vector<std::string> environment;
+    std::string next_job;  // For TaskStart too.
   };
   // Finds the plan that `record` names. Deps::files.news() or step() tells when to ask again.
   Found find(const JobRecord& record, ProcessId process);
@@ -73,8 +74,9 @@ class JobFiles {
 
  private:
   struct Entry {
-    Uuid spec;
-    std::unique_ptr<WholeFile> reading;
+    Uuid spec, next_spec;
+    std::unique_ptr<WholeFile> reading, reading_next;
+    std::string next_job;  // It is read only for a fill.
     std::shared_ptr<const SubmittedJob> job;
     Status trouble;           // Of reading the plan.
     std::string fingerprint;  // Of the plan that the directory was made for.
@@ -82,6 +84,7 @@ class JobFiles {
     bool failed = false;  // find() has reported trouble.
   };
   void read_plan(const JobRecord& record, Entry* entry);
+  void read_next_plan(const JobRecord& record, Entry* entry) const;
   std::string new_root(const std::string& job);
   int64_t remove_unused(const JobChildren& children);
   void retire_environments();

@@ -524,6 +524,13 @@ bool JobHost::start(const ProcessOrder& order) {
     worker_.preparing(order, found.waits_for);
     return false;
   }
+  // Many processes that start at once would take the CPU from this one, and its peers would think it dead.
+  constexpr size_t kMostStartingProcesses = 4;
+  if (children_.size() >= task_links_.connected() + kMostStartingProcesses && now_ns() < last_spawn_ns_ + kSecond / 4) {
+    worker_.preparing(order, "");
+    return false;
+  }
+  last_spawn_ns_ = now_ns();
   const Status trouble = found.trouble.ok() ? spawn(order, found, *known) : found.trouble;
   if (trouble.ok()) {  // from now on it has to speak
     worker_.hear(now_ns(), {.job = order.job, .process = order.process, .incarnation = order.incarnation});
@@ -569,7 +576,8 @@ Status JobHost::spawn(const ProcessOrder& order, const JobFiles::Found& found, c
                         .directory = found.directory,
                         .environment = found.environment,
                         .node_level = kReleaseLevel,
-                        .connections = options_.connections};
+                        .connections = options_.connections,
+                        .next_job = found.next_job};
   if (order.process.value == 0) snapshots_.add(*job, deps_.clock.wall_ns());
   log_event(LogLevel::kInfo, "task starts",
             {{"job", order.job}, {"task", task}, {"incarnation", order.incarnation.value}});
@@ -714,6 +722,9 @@ NodeAnswer JobHost::answer(const NodeQuestion& question) {
     const KnownJob* const known = known_.find(question.job);
     answer.answer.committed =
         known == nullptr || has_ended(known->record.state) ? 0 : committed_epoch(leader_->reports(known->record));
+  } else if (question.kind == NodeQuestion::Kind::kStateKeys) {
+    if (const KnownJob* known = known_.find(question.job))
+      answer.answer.state_keys = state_keys_of(leader_->reports(known->record));
   } else {
     const AnswerFacts facts{known_, *leader_, nodes_, deps_.clock.wall_ns(), obstacles()};
     answer.answer = question.kind == NodeQuestion::Kind::kTasks ? tasks_answer(facts, question.job)

@@ -199,8 +199,9 @@ class JobHost {
   std::vector<ProcessOrder> starting_;
   int64_t look_at_children_ns_ = 0;
   int64_t review_ns_ = 0, processes_ns_ = 0;  // When the nodes and the processes are looked at without any news.
-  int64_t start_ns_ = 0;                      // a start failed for lack of room, and the next one waits until then
-  std::map<std::string, JobVersion> told_;    // what the processes of each job here know
+  int64_t last_spawn_ns_ = 0;
+  int64_t start_ns_ = 0;                    // a start failed for lack of room, and the next one waits until then
+  std::map<std::string, JobVersion> told_;  // what the processes of each job here know
   int64_t rotate_logs_ns_ = 0, remove_logs_ns_ = 0;  // When these are due next.
 
   uint64_t last_question_ = 0;

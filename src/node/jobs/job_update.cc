@@ -11,11 +11,17 @@
 #include "control/layout.h"
 #include "control/released/required_level.h"
 #include "hydfs/name.h"
+#include "node/jobs/connection_check.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/snapshot_orders.h"
 #include "node/jobs/start_over.h"
+#include "plan/bind/dates.h"
+#include "plan/bind/external_plan.h"
+#include "plan/group_graph.h"
+#include "plan/lowering/shared_processes.h"
 #include "plan/query.h"
+#include "plan/update/rebuild.h"
 
 namespace rs {
 namespace {
@@ -84,6 +90,8 @@ void PlanUpdate::finish(StatusOr<JobAnswer> answer) {
 
 // An update waits for a pending change of a healthy job, so it is always planned from the plan that runs.
 void PlanUpdate::step() {
+  if (!finished_ && state_keys_) return describe();
+  if (!finished_ && attempt_ && attempt_->source) return resolve_sources();
   if (!finished_ && attempt_ && attempt_->checking) return check_outputs();
   if (!finished_ && attempt_ && attempt_->sinks) return resolve_sinks();
   if (finished_ || !shipment_ || (attempt_ && !attempt_->overtaken)) return;
@@ -112,12 +120,65 @@ void PlanUpdate::begin(const JobRecord& record) {
         attempt_->overtaken = known == nullptr || known->record.spec != attempt_->seen.spec;
         if (attempt_->overtaken) return host_.deps().files.news();
         const StatusOr<SubmittedJob> job = bytes.ok() ? decode_job(*bytes) : bytes.status();
-        if (const Status status = job.ok() ? plan(*job) : job.status(); !status.ok()) return finish(status);
-        if (!has_ended(attempt_->seen.state)) return store_amended();
-        attempt_->current = *job;
-        attempt_->checking.emplace(&client_, Uuid(), nullptr);
-        check_outputs();
+        job.ok() ? take_plan(*job) : finish(job.status());
       });
+}
+
+void PlanUpdate::take_plan(SubmittedJob job) {
+  Attempt& attempt = *attempt_;
+  attempt.current = std::move(job);
+  StatusOr<AddedInputs> inputs = find_added_inputs(attempt.current, attempt.seen, request_, shipment_.value().tables);
+  if (!inputs.ok()) return finish(inputs.status());
+  attempt.inputs = *std::move(inputs);
+  if (!attempt.inputs.missing.empty() && has_external_end(attempt.inputs.job)) {
+    ExternalJob& external = attempt.external.emplace(external_job(host_.deps(), job_));
+    external.id = external_id_of_inputs(attempt.current.graph).value_or(external.id);
+  }
+  resolve_sources();
+}
+
+void PlanUpdate::resolve_sources() {
+  Attempt& attempt = *attempt_;
+  for (AddedInputs& inputs = attempt.inputs; !inputs.missing.empty(); inputs.missing.pop_back()) {
+    const size_t input = inputs.missing.back();
+    if (!attempt.source) attempt.source.emplace(&host_.deps(), &client_, inputs.job, input, attempt.external);
+    std::optional<StatusOr<FoundSource>> found = attempt.source->step();
+    if (!found) return;
+    attempt.source.reset();
+    if (!found->ok()) return finish(found->status());
+    auto& [source, dates] = **found;
+    inputs.found[input] = {
+        {source.files, source.config},
+        dates_at_first_start(inputs.job.source_of(input), source.files, dates, host_.deps().clock.wall_ns())};
+  }
+  if (const Status status = plan(attempt.current); !status.ok()) return finish(status);
+  if (request_.only_plans) return describe();
+  if (!has_ended(attempt.seen.state)) return store_amended();
+  attempt.checking.emplace(&client_, Uuid(), nullptr);
+  check_outputs();
+}
+
+// Only the tasks of a running job report the sizes of their states.
+void PlanUpdate::describe() {
+  const UpdatedPlan& plan = attempt_->plan;
+  const bool counts = !plan.job.filled.empty() && !has_ended(attempt_->seen.state);
+  if (counts && !state_keys_) {
+    state_keys_ = std::make_shared<std::optional<JobAnswer>>();
+    host_.ask({.kind = NodeQuestion::Kind::kStateKeys, .job = job_}, "",
+              [keys = state_keys_](const StatusOr<JobAnswer>& given) { *keys = given.value_or(JobAnswer()); });
+  }
+  if (counts && !*state_keys_) return;
+  JobAnswer answer{.jobs = {job_info(attempt_->seen, host_.deps().clock.wall_ns())},
+                   .changes = plan.changes,
+                   .warnings = plan.warnings};
+  if (const std::vector<uint64_t> keys = counts ? (*state_keys_)->state_keys : std::vector<uint64_t>(); !keys.empty()) {
+    const GroupGraph groups(attempt_->current.graph);
+    uint64_t rows = 0;
+    for (const uint32_t group : plan.read_groups)
+      for (const TaskId task : groups.tasks(group)) rows += task.value < keys.size() ? keys[task.value] : 0;
+    answer.changes.push_back(reading_line(rows));
+  }
+  finish(std::move(answer));
 }
 
 void PlanUpdate::check_outputs() {
@@ -131,15 +192,20 @@ void PlanUpdate::check_outputs() {
   store_amended();
 }
 
+ClusterSetting PlanUpdate::setting(size_t nodes) const {
+  return {nodes, shipment_.value().tables, attempt_->inputs.found};
+}
+
 Status PlanUpdate::plan(const SubmittedJob& job) {
   RS_CHECK(shipment_.has_value(), "the request's files were looked up");
   const size_t nodes = host_.living().size();
   if (nodes == 0) return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster");
   Attempt& attempt = *attempt_;
-  RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, nodes, shipment_->tables));
+  RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, setting(nodes)));
   planned.job.is_numbered = job.is_numbered || host_.cluster_level() >= kLevel040;
   RS_RETURN_IF_ERROR(host_.check_releases("this update", required_level(planned.job)));
   attempt.plan = std::move(planned);
+  attempt.warnings = attempt.plan.warnings;
   host_.quarantine_rejected_rows(&attempt.plan.job);
   RS_RETURN_IF_ERROR(host_.enable_rest(&attempt.plan.job));
   const bool failing = cannot_drain(attempt.seen);
@@ -188,9 +254,10 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   if (cannot_drain(attempt.seen)) attempt.warnings.push_back(drain_warning(attempt.plan));
   if (attempt.seen.next) attempt.warnings.emplace_back("this replaces a change that had not taken effect");
   if (group_sizes(amended.graph) != group_sizes(job.graph)) {  // It has gained a quarantine.
-    RS_ASSIGN_OR_RETURN(again, plan_update(amended, attempt.seen, request_, host_.living().size()));
+    RS_ASSIGN_OR_RETURN(again, plan_update(amended, attempt.seen, request_, setting(host_.living().size())));
     attempt.plan.job.former = again.job.former;
     attempt.plan.job.origins = again.job.origins;
+    attempt.plan.job.first_fill = again.job.first_fill;
   }
   attempt.amended = std::move(amended);
   return Ok();
@@ -257,10 +324,14 @@ StatusOr<JobRecord> PlanUpdate::updated_record(JobRecord record) const {
     record.sql = std::exchange(sql, "");
   }
   if (attempt.plan.changes.empty()) return record;
-  const bool accepted =
-      change_layout(&record, {.spec = attempt.next_spec,
-                              .processes = static_cast<uint32_t>(attempt.plan.job.processes.size()),
-                              .update = PlanChange{std::move(text), attempt.plan.scaling, std::move(sql)}});
+  const SubmittedJob& next = attempt.plan.job;
+  PlanChange change{std::move(text), attempt.plan.scaling, std::move(sql), static_cast<uint32_t>(next.filled.size())};
+  if (serves_views(attempt.current.graph) && serves_views(next.graph))
+    change.staying_processes = static_cast<uint32_t>(next.graph.sources.size() + 1);
+  if (attempt.plan.spec.sink.is_view()) record.output = output_name(attempt.plan.spec.sink);
+  const bool accepted = change_layout(
+      &record,
+      {.spec = attempt.next_spec, .processes = static_cast<uint32_t>(next.processes.size()), .update = change});
   RS_CHECK(accepted, "a job that can be updated runs, or has just been resumed");
   return record;
 }
@@ -299,6 +370,7 @@ void PlanUpdate::swap() {
   if (record->keep_state_ms != known->record.keep_state_ms) answer.changes.emplace_back("change --keep-state");
   if (has_ended(known->record.state)) answer.changes.emplace_back("resume the job");
   answer.warnings = attempt_->warnings;
+  answer.changes_views = attempt_->plan.changes_views;
   answer.jobs = {
       job_info(answer.changes.empty() && !attempt_->amended ? known->record : *record, host_.deps().clock.wall_ns())};
   if (answer.changes.empty() && !attempt_->amended) return finish(std::move(answer));
@@ -310,6 +382,21 @@ void PlanUpdate::swap() {
                                {{"next", "repeat the command; an update that has taken effect is not applied twice"}}));
     if (!at.ok()) return finish(at.status());
     finish(answer);
+  });
+}
+
+void cancel_update(JobHost* host, const std::string& job, const PlanUpdate::Done& done) {
+  const KnownJob* known = host->jobs().find(job);
+  if (known == nullptr) return done(make_error(ErrorId::kNoJob, absl::StrCat("job ", job, " was removed")));
+  if (const Status same = host->check_releases("--cancel", kViewsLevel); !same.ok()) return done(same);
+  JobRecord next = known->record;
+  if (!abandon_update(&next, "it was cancelled"))
+    return done(make_error(ErrorId::kUpdateRefused,
+                           absl::StrCat("job ", job, " has no update that is waiting to take effect"),
+                           {{"next", "to undo one that has taken effect, update the job again"}}));
+  host->commit_and_watch(swap_record(next, known->revision), [=](const StatusOr<io::Revision>& at) {
+    if (is_conflict(at.status())) return void(host->catch_up([=](const Status&) { cancel_update(host, job, done); }));
+    done(at.ok() ? StatusOr<JobAnswer>({.jobs = {job_info(next, host->deps().clock.wall_ns())}}) : at.status());
   });
 }
 }  // namespace rs

@@ -16,6 +16,7 @@
 #include "node/jobs/service_client.h"
 #include "node/jobs/shipment_lookup.h"
 #include "node/jobs/sink_resolution.h"
+#include "node/jobs/source_resolution.h"
 #include "node/jobs/updated_plan.h"
 
 namespace rs {
@@ -39,14 +40,21 @@ class PlanUpdate {
     std::vector<std::string> warnings;
     std::unique_ptr<WholeFile> reading;
     SubmittedJob current;
-    std::optional<SinkResolution> sinks;  // Set while the sinks that the update adds are resolved.
-    std::optional<Resolver> checking;     // Set while the outputs of an ended job are looked up.
+    AddedInputs inputs;
+    std::optional<ExternalJob> external;     // For those.
+    std::optional<SourceResolution> source;  // Set while one of them is resolved.
+    std::optional<SinkResolution> sinks;     // Set while the sinks that the update adds are resolved.
+    std::optional<Resolver> checking;        // Set while the outputs of an ended job are looked up.
     std::optional<JobOutputs> amended_outputs, next_outputs;
     std::optional<SpecWriter> amended_writer, next_writer;
     bool overtaken = false;
   };
 
   void begin(const JobRecord& record);
+  void take_plan(SubmittedJob job);
+  void resolve_sources();
+  void describe();
+  ClusterSetting setting(size_t nodes) const;
   Status plan(const SubmittedJob& job);
   Status amend(const SubmittedJob& job);
   void check_outputs();
@@ -71,5 +79,9 @@ class PlanUpdate {
   std::unique_ptr<Attempt> attempt_;
   io::MetaCall committing_;
   bool finished_ = false;
+  std::shared_ptr<std::optional<JobAnswer>> state_keys_;  // Set while the leader is asked for them.
 };
+
+// Gives up the update of a job, unless it has taken effect (V5).
+void cancel_update(JobHost* host, const std::string& job, const PlanUpdate::Done& done);
 }  // namespace rs

@@ -8,7 +8,7 @@ namespace rs {
 namespace {
 constexpr char kQuestionFormat = 1;
 constexpr char kLongAnswerFormat = 2, kLiveAnswerFormat = 3, kResumeAnswerFormat = 4;  // Each adds fields.
-constexpr char kTimeAnswerFormat = 5, kMetricsAnswerFormat = 6, kCommittedAnswerFormat = 7;
+constexpr char kTimeAnswerFormat = 5, kMetricsAnswerFormat = 6, kCommittedAnswerFormat = 7, kKeysAnswerFormat = 8;
 
 bool needs_metrics_format(const JobAnswer& answer) {
   return answer.metrics || std::ranges::any_of(answer.jobs, [](const JobInfo& job) { return job.why.has_value(); }) ||
@@ -17,6 +17,7 @@ bool needs_metrics_format(const JobAnswer& answer) {
 
 // An answer is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char answer_format(const NodeAnswer& answer) {
+  if (!answer.answer.state_keys.empty()) return kKeysAnswerFormat;
   if (answer.answer.committed) return kCommittedAnswerFormat;
   if (needs_metrics_format(answer.answer)) return kMetricsAnswerFormat;
   if (std::ranges::any_of(answer.answer.jobs, [](const JobInfo& job) { return job.event_time.has_value(); }))
@@ -44,6 +45,7 @@ void later_fields(char format, JobAnswer* answer, Fields& f) {
   for (JobTask& task : answer->tasks) f(task.address);
   f(answer->metrics);
   if (format >= kCommittedAnswerFormat) f(answer->committed);
+  if (format >= kKeysAnswerFormat) f(answer->state_keys);
 }
 }  // namespace
 
@@ -108,7 +110,7 @@ void fields_of(JobAnswer& answer, Fields& f) {
 }
 template <class Fields>
 void fields_of(NodeQuestion& question, Fields& f) {
-  f(question.id, choice(question.kind, NodeQuestion::Kind::kCommitted), question.job, question.pid);
+  f(question.id, choice(question.kind, NodeQuestion::Kind::kStateKeys), question.job, question.pid);
   if (question.kind == NodeQuestion::Kind::kMetrics) f(question.after_second);
 }
 template <class Fields>

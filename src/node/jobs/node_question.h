@@ -9,8 +9,9 @@
 
 namespace rs {
 struct NodeQuestion {
-  // Only a node with kMetricsLevel reads kMetrics, and only one with kRestLevel reads kCommitted.
-  enum class Kind : uint8_t { kList, kTasks, kKill, kMetrics, kCommitted };
+  // Only a node with kMetricsLevel reads kMetrics, and only one with kRestLevel reads kCommitted. kStateKeys needs
+  // kViewsLevel.
+  enum class Kind : uint8_t { kList, kTasks, kKill, kMetrics, kCommitted, kStateKeys };
   uint64_t id = 0;  // of the asker
   Kind kind = Kind::kList;
   std::string job;           // kList, kTasks, kMetrics: this one alone; empty: all

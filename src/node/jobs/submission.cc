@@ -27,6 +27,7 @@
 #include "plan/bind/output_names.h"
 #include "plan/query.h"
 #include "plan/table/external_table.h"
+#include "plan/update/rebuild.h"
 #include "plan/update/restored_job.h"
 
 namespace rs {
@@ -124,7 +125,7 @@ void Submission::step() {
                              {{"why", health.ok() ? "it is not responding" : std::string(health.message())},
                               {"next", "check the meta store with rainstorm status"}}));
   }
-  if ((source_resolver_ || source_call_) && !finished_) resolve_source();
+  if (source_ && !finished_) resolve_source();
   if (choosing_since_ns_ != kNever && !finished_) choose_rules();
   if (planned_ && !finished_) check_releases();
   if (output_resolver_ && !finished_) check_output();
@@ -138,39 +139,19 @@ Resolver Submission::new_resolver() {
 }
 
 void Submission::begin_source() {
-  const SourceSpec& source = parsed_.source_of(sources_.size());
-  if (source.is_external()) {
-    const auto resolve = [job = parsed_, input = sources_.size(),
-                          shared = external_.value()]() -> StatusOr<ExternalInput> {
-      RS_ASSIGN_OR_RETURN(found, resolve_external_table(job, input, shared));
-      return std::move(found.input);
-    };
-    source_call_.emplace(host_.deps().external.threads, resolve, host_.deps().wake);
-  } else {
-    source_resolver_.emplace(new_resolver());
-  }
+  JobSpec asked = parsed_;
+  SourceSpec& source = asked.source_of(sources_.size());
+  source = source_to_resolve(snapshot_ ? &snapshot_->old() : nullptr, source);
+  source_.emplace(&host_.deps(), &client_, asked, sources_.size(), external_);
   resolve_source();
 }
 
 void Submission::resolve_source() {
-  if (source_call_) {
-    std::optional<StatusOr<ExternalInput>> found = source_call_->take();
-    if (!found) return;
-    source_call_.reset();
-    if (!found->ok()) return finish(found->status());
-    object_dates_ = std::move((*found)->dates);
-    return take_source(ResolvedSource{std::move((*found)->files), std::move((*found)->config), (*found)->bytes});
-  }
-  const SourceSpec source =
-      source_to_resolve(snapshot_ ? &snapshot_->old() : nullptr, parsed_.source_of(sources_.size()));
-  auto resolved = source_resolver_->run([&](Resolver* asked) { return source.connector().resolve(source, asked); });
-  if (!resolved) return;
-  source_resolver_.reset();
-  take_source(*std::move(resolved));
-}
-
-void Submission::take_source(StatusOr<ResolvedSource> resolved) {
-  if (!resolved.ok()) return finish(resolved.status());
+  std::optional<StatusOr<FoundSource>> step = source_.value().step();
+  if (!step) return;
+  source_.reset();
+  if (!step->ok()) return finish(step->status());
+  ResolvedSource* const resolved = &(*step)->source;
   SourceSpec& source = parsed_.source_of(sources_.size());
   if (snapshot_) {
     ResolvedInput found{std::move(resolved->files), std::move(resolved->config)};
@@ -179,10 +160,9 @@ void Submission::take_source(StatusOr<ResolvedSource> resolved) {
     *resolved = {std::move(found.files), std::move(found.config), resolved->bytes};
   }
   if (parsed_.rules().checks_times && (!snapshot_ || snapshot_->old().restarts_input))
-    source.dates =
-        dates_at_first_start(source, resolved->files, std::exchange(object_dates_, {}), host_.deps().clock.wall_ns());
+    source.dates = dates_at_first_start(source, resolved->files, (*step)->object_dates, host_.deps().clock.wall_ns());
   input_bytes_ += resolved->bytes;
-  sources_.push_back(*std::move(resolved));
+  sources_.push_back(std::move(*resolved));
   if (sources_.size() < parsed_.inputs()) return begin_source();
   for (const InputFile& file : sources_[0].files) job_.inputs.push_back(file.id);
   look_up_shipment();
@@ -256,6 +236,9 @@ ClusterOptions Submission::cluster_options(uint32_t living) const {
   options.memory_bytes = request_.memory_bytes;
   options.late_rows = quarantine_name(job_.id);
   options.early_windows = request_.emit_changes;
+  options.nodes = living;
+  if (host_.cluster_level() < kViewsLevel) options.gates = Gates::kNone;
+  if (snapshot_) options.gates = gates_to_keep(snapshot_->old().graph);
   if (snapshot_) options.sources = static_cast<uint32_t>(snapshot_->old().graph.sources.size());
   if (snapshot_) options.keeps_late_rows = snapshot_->old().graph.quarantines_only_late_rows;
   return options;

@@ -18,6 +18,7 @@
 #include "node/jobs/shipment_lookup.h"
 #include "node/jobs/sink_resolution.h"
 #include "node/jobs/snapshot_import.h"
+#include "node/jobs/source_resolution.h"
 #include "plan/job.h"
 #include "plan/lowering/planned_stage.h"
 #include "plan/plan.h"
@@ -39,7 +40,6 @@ class Submission {
   void read_snapshot();
   void resolve_source();
   void begin_source();
-  void take_source(StatusOr<ResolvedSource> resolved);
   void resolve_sink();
   Resolver new_resolver();
   void look_up_shipment();
@@ -68,11 +68,10 @@ class Submission {
   SubmittedJob job_;
   JobRecord record_;
   ServiceClient client_;
-  std::optional<Resolver> source_resolver_, output_resolver_;  // Each is set while it waits.
-  std::optional<ExternalJob> external_;                        // Set if the job has an external end.
-  std::optional<OneCall<StatusOr<ExternalInput>>> source_call_;
+  std::optional<Resolver> output_resolver_;  // It is set while it waits.
+  std::optional<ExternalJob> external_;      // Set if the job has an external end.
+  std::optional<SourceResolution> source_;
   std::optional<SinkResolution> sinks_;
-  std::vector<int64_t> object_dates_;    // Of the external source that has just been resolved.
   std::vector<ResolvedSource> sources_;  // For each input that has been resolved.
   uint64_t input_bytes_ = 0;
   std::optional<SnapshotImport> snapshot_;  // Set if the job continues one.

@@ -19,6 +19,7 @@ StoreFailed failed(TaskId task, const Status& why) { return {task, why.code(), r
 // LAYOUT.TASK
 std::string place_of(const SubmittedJob& job, uint32_t layout, TaskId task) {
   const auto tasks = static_cast<uint32_t>(job.graph.tasks.size());
+  if (task >= kFirstFillLog) return absl::StrCat(layout, ".", tasks + task.value - kFirstFillLog.value);
   const bool former = is_former(job, task);
   const uint32_t number = task.value - (former ? tasks : 0);
   if (number >= (former ? job.former.at(0) : job.graph.sources.size()))
@@ -214,8 +215,9 @@ void TaskStores::decongested() {
 bool TaskStores::open_log(TaskId task) {
   const std::vector<uint32_t>& former = options_.job.former;
   const size_t known = std::accumulate(former.begin(), former.end(), options_.job.graph.tasks.size());
-  if (task.value >= known || logs_.contains(task)) return false;
-  logs_.emplace(task, std::make_unique<TaskLog>(*this, task));
+  const bool is_taken = logs_.contains(task) && !is_former(options_.job, task);  // Several tasks may read a former one.
+  if ((task.value >= known && task < kFirstFillLog) || is_taken) return false;
+  logs_[task] = std::make_unique<TaskLog>(*this, task);
   return true;
 }
 

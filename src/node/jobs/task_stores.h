@@ -25,7 +25,9 @@ hydfs::WriterEpoch sink_epoch(Incarnation incarnation);
 // Logs of a former layout are opened by all who read them, and by who deletes them, as this writer: it fences their
 // last one, and none of the others.
 constexpr Incarnation kReaderOfFormer{UINT64_MAX};
-inline bool is_former(const SubmittedJob& job, TaskId task) { return task.value >= job.graph.tasks.size(); }
+inline bool is_former(const SubmittedJob& job, TaskId task) {
+  return task.value >= job.graph.tasks.size() && task < kFirstFillLog;
+}
 
 class TaskStores {
  public:

@@ -18,6 +18,7 @@
 #include "operators/rows/rows.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
+#include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/stream_key.h"
@@ -28,6 +29,7 @@
 #include "plan/table/ends.h"
 #include "plan/update/continued_clocks.h"
 #include "plan/update/job_change.h"
+#include "plan/update/rebuild.h"
 
 namespace rs {
 namespace {
@@ -76,30 +78,55 @@ std::string scaling_text(const std::optional<Scaling>& scaling) {
 
 class UpdatePlanner {
  public:
-  UpdatePlanner(const SubmittedJob& job, const JobRecord& record, const JobRequest& request, size_t nodes,
-                const PinnedTables& tables)
-      : old_(job), record_(record), request_(request), nodes_(nodes), tables_(tables) {}
+  UpdatePlanner(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
+                const ClusterSetting& setting)
+      : old_(job),
+        record_(record),
+        request_(request),
+        setting_(setting),
+        nodes_(setting.nodes),
+        tables_(setting.tables) {}
+
+  StatusOr<AddedInputs> added_inputs() {
+    RS_RETURN_IF_ERROR(check_options());
+    RS_RETURN_IF_ERROR(parse());
+    AddedInputs added{parsed_};
+    for (size_t input = 0; input < inputs_.size(); ++input) {
+      if (inputs_[input]) continue;
+      if (!parsed_.source_of(input).on_cluster())
+        return make_error(ErrorId::kUpdateRefused, "an update cannot upload a local file as a new input",
+                          {{"next", "store it with rainstorm fs put, and read hydfs:NAME"}});
+      added.missing.push_back(input);
+    }
+    return added;
+  }
 
   // Which stage continues which is known only from a plan, so the job is planned twice.
   StatusOr<UpdatedPlan> plan() {
     RS_RETURN_IF_ERROR(check_options());
     RS_RETURN_IF_ERROR(parse());
-    RS_ASSIGN_OR_RETURN(draft, plan_graph(parsed_));
-    RS_RETURN_IF_ERROR(check_same_stream_keys(old_.graph, parsed_));
-    RS_ASSIGN_OR_RETURN(matched, compare_jobs({old_identity_, old_.graph}, {identity_, draft.graph}));
+    for (const auto& [input, added] : setting_.added) parsed_.source_of(input).dates = added.dates;
+    const ComparedJob before{old_identity_, old_.graph};
+    const ChangeOptions options{request_.history, record_.layout};
+    RS_ASSIGN_OR_RETURN(draft, plan_graph(parsed_, true));
+    if (!changes_inputs()) RS_RETURN_IF_ERROR(check_same_stream_keys(old_.graph, parsed_));
+    RS_ASSIGN_OR_RETURN(matched, continue_job(before, identity_, options, &draft.graph));
     if (!same_header_) return update_refused("the columns of the output cannot change, because it has only one header");
-    RS_ASSIGN_OR_RETURN(planned, plan_graph(with_kept_sizes(matched, draft.stages)));
-    const ComparedJob before{old_identity_, old_.graph}, after{identity_, planned.graph};
-    RS_ASSIGN_OR_RETURN(change, compare_jobs(before, after));
-    UpdatedPlan update{
-        .job = next_layout(planned, change), .changes = change.lines, .fallback = fallback(before, after)};
+    RS_ASSIGN_OR_RETURN(planned, plan_graph(with_kept_sizes(matched, draft.stages), matched.rebuilds));
+    RS_ASSIGN_OR_RETURN(change, continue_job(before, identity_, options, &planned.graph));
+    const ComparedJob after{identity_, planned.graph};
+    UpdatedPlan update{.job = next_layout(planned, change),
+                       .changes = change.lines,
+                       .fallback = change.rebuilds ? std::nullopt : fallback(before, after)};
+    std::tie(update.read_groups, update.warnings, update.changes_views) =
+        std::tie(change.read_groups, change.warnings, change.changes_views);
     update.without_removed = without_removed_programs(before, after);
     update.spec = parsed_;
     continue_sinks(&update);
     continue_clocks(old_.graph, change.groups, record_.layout, &update.job.graph);
     RS_RETURN_IF_ERROR(check_layout_size(update.job, old_, nodes_));
     RS_RETURN_IF_ERROR(plan_scaling(planned.stages, &update));
-    if (!update.fallback && (has_ended(record_.state) || is_retrying(record_)))
+    if (!update.fallback && !change.rebuilds && (has_ended(record_.state) || is_retrying(record_)))
       update.repair = repair(update.job.graph, change);
     if (update.changes.empty() && has_repairs(old_.graph)) update.changes.emplace_back("undo an unfinished update");
     // The text identifies a named job, so it must follow even if the plan does the same.
@@ -128,7 +155,13 @@ class UpdatePlanner {
     inherit_query(old, &job);
     old_identity_ = identity_as_typed(old, old.stages);
     identity_ = identity_as_typed(typed, job.stages);
-    RS_RETURN_IF_ERROR(check_same_ends(old_identity_, identity_));
+    if (!may_change_inputs({old_identity_, old_.graph}, typed))
+      RS_RETURN_IF_ERROR(check_same_ends(old_identity_, identity_));
+    if (!request_.replaces.empty() &&
+        request_.replaces != script_digest(served_script(listed_query(&old)).value_or("")))
+      return make_error(ErrorId::kUpdateRefused, "another update has changed the script meanwhile",
+                        {{"next", "repeat the statement"}});
+    inputs_ = match_inputs(old_identity_, identity_);
     retyped_ = one_line(typed) != one_line(parse_job(old_.text).value_or(old)) || !has_same_scripts(old, job);
     old_stages_ = old.stages;
     parsed_ = std::move(job);
@@ -136,11 +169,13 @@ class UpdatePlanner {
     RS_RETURN_IF_ERROR(check_output_names(parsed_, &old_.graph));
     parsed_.sink = typed.sink;
     old.revision = parsed_.revision;
-    keep_dates(old_.graph, &parsed_);
+    keep_dates(old_.graph, inputs_, &parsed_);
+    old = with_inputs_of(parsed_, inputs_, std::move(old));
     parsed_.describes_outputs = has_small_tables(tables_);
     // Local input was uploaded at submission. The plan keeps the resolved source in any case.
     for (size_t input = 0; input < parsed_.inputs(); ++input) {
-      parsed_.source_of(input).scheme = old_.graph.source_of(input).connector;
+      if (!inputs_[input]) continue;
+      parsed_.source_of(input).scheme = old_.graph.source_of(*inputs_[input]).connector;
       parsed_.source_of(input).settings = old.source_of(input).settings;
     }
     RS_RETURN_IF_ERROR(read_table_options(&parsed_));
@@ -170,7 +205,7 @@ class UpdatePlanner {
     RS_ASSIGN_OR_RETURN(new_layout, bind_sink(parsed_));
     header_ = new_layout.header;
     same_header_ = header_ == old_.header;
-    if (std::ranges::any_of(old.stages, is_lookup)) return Ok();
+    if (changes_inputs() || std::ranges::any_of(old.stages, is_lookup)) return Ok();
     RS_ASSIGN_OR_RETURN(old_layout, bind_sink(old));
     same_header_ = header_ == old_layout.header;
     return Ok();
@@ -188,7 +223,15 @@ class UpdatePlanner {
   const std::string& typed_text() const { return request_.typed.empty() ? request_.text : request_.typed; }
   double rate() const { return request_.rate == 0 ? old_.graph.policy.rate : std::max(request_.rate, 0.0); }
 
-  StatusOr<ClusterPlan> plan_graph(const JobSpec& job) const {
+  bool changes_inputs() const { return old_identity_.sources != identity_.sources; }
+
+  ResolvedInput resolved(size_t input) const {
+    const std::optional<uint32_t> old = inputs_[input];
+    return old ? ResolvedInput{old_.graph.files_of(*old)} : setting_.added.at(input).input;
+  }
+
+  // A job that is not rebuilt needs no further gates, and older nodes could not run them.
+  StatusOr<ClusterPlan> plan_graph(const JobSpec& job, bool rebuilds = false) const {
     const auto or_else = [](uint64_t given, uint64_t present) { return given > 0 ? given : present; };
     const Graph& old = old_.graph;
     const ProgramLimits& limits = old.program_limits;
@@ -199,11 +242,14 @@ class UpdatePlanner {
     options.early_windows =
         has_early_windows(old) || (request_.emit_changes && (old.rules().emits_open_windows || !old.has_watermarks));
     options.rate = rate();
-    options.output = record_.output;
+    options.output = job.sink.is_view() ? output_name(job.sink) : record_.output;
+    options.gates = rebuilds ? Gates::kAll : gates_to_keep(old);
+    options.nodes = static_cast<uint32_t>(nodes_);
+    options.source_config = resolved(0).config;
     options.late_rows = quarantine_name(old_.id);
     options.keeps_late_rows = old.quarantines_only_late_rows;
     options.memory_bytes = old.memory_bytes;
-    for (const JoinedInput& input : old.joined) options.joined.push_back({input.files});
+    for (size_t input = 1; input < inputs_.size(); ++input) options.joined.push_back(resolved(input));
     options.quarantine =
         (old_.quarantine && !old.quarantines_only_late_rows) || request_.quarantine ? quarantine_name(old_.id) : "";
     options.max_line_bytes = or_else(request_.max_line_bytes, old.max_line_bytes);
@@ -213,14 +259,15 @@ class UpdatePlanner {
     options.memory_bytes = or_else(request_.memory_bytes, old.memory_bytes);
     options.input_bytes = record_.input_bytes;
     options.sources = static_cast<uint32_t>(old.sources.size());
-    StatusOr<ClusterPlan> plan = plan_cluster_job(job, old.files, options);
+    StatusOr<ClusterPlan> plan = plan_cluster_job(job, resolved(0).files, options);
     if (!plan.ok()) return plan;
     plan->graph.job_id = old.job_id;
     plan->graph.latency_ms = or_else(request_.latency_ms, old.latency_ms);
-    plan->graph.source = old.source;
-    plan->graph.source.skip_missing |= request_.skip_missing;
-    plan->graph.joined = old.joined;
-    for (JoinedInput& input : plan->graph.joined) input.source.skip_missing |= request_.skip_missing;
+    for (size_t input = 0; input < inputs_.size(); ++input) {
+      SourceBinding& source = input == 0 ? plan->graph.source : plan->graph.joined[input - 1].source;
+      if (inputs_[input]) source = old.source_of(*inputs_[input]);
+      source.skip_missing |= request_.skip_missing;
+    }
     return plan;
   }
 
@@ -255,17 +302,25 @@ class UpdatePlanner {
     job.graph = plan.graph;
     job.processes = plan.processes;
     job.former = group_sizes(old_.graph);
+    job.filled = change.filled;
+    const size_t fill_logs =
+        std::max<size_t>(change.filled.size(), record_.fill_logs);  // An earlier fill may have left some.
+    job.first_fill = fill_logs > 0 ? static_cast<uint32_t>(job.former.size()) : 0;
+    job.former.resize(job.former.size() + fill_logs, 1);
+    job.inputs.clear();
+    for (const InputFile& file : job.graph.files) job.inputs.push_back(file.id);
+    if (changes_inputs() || !job.graph.input_slots.empty()) job.replicas = {};
     job.origins.clear();
     for (const std::optional<uint32_t> origin : change.groups) job.origins.push_back(origin.value_or(kNewGroup));
     if (std::ranges::any_of(job.graph.tasks, is_quarantine) && !job.quarantine)
       job.quarantine = JobOutput{.name = quarantine_name(job.id)};
 
-    for (TaskSpec& task : job.graph.tasks) {
-      if (task.kind == TaskKind::kSource && parsed_.source.table)
-        task.chain[0] = with_files_of(task.chain[0], old_.graph.tasks[0].chain[0]);
-      for (size_t i = 0; i < task.joined_chains.size(); ++i)
-        if (parsed_.joined[i].table)
-          task.joined_chains[i][0] = with_files_of(task.joined_chains[i][0], old_.graph.tasks[0].joined_chains[i][0]);
+    for (const TaskId source : job.graph.sources) {
+      for (size_t input = 0; input < inputs_.size(); ++input) {
+        if (!inputs_[input] || !parsed_.source_of(input).table) continue;
+        OperatorSpecPtr& reader = chain_of(job.graph.tasks[source.value], input).at(0);
+        reader = with_files_of(reader, chain_of(old_.graph.tasks[0], *inputs_[input]).at(0));
+      }
     }
     return job;
   }
@@ -342,10 +397,12 @@ class UpdatePlanner {
   const SubmittedJob& old_;
   const JobRecord& record_;
   const JobRequest& request_;
+  const ClusterSetting& setting_;
   const size_t nodes_;
   const PinnedTables& tables_;
   std::string header_;  // Of the new job's csv: sink.
   JobIdentity old_identity_, identity_;
+  std::vector<std::optional<uint32_t>> inputs_;  // See JobChange.
   std::vector<StageSpec> old_stages_;
   JobSpec parsed_;
   std::shared_ptr<const JobSpec> definition_;  // What the next layout stores of it.
@@ -394,8 +451,13 @@ Status read_requested_query(const JobRequest& request, JobSpec* job) {
 }
 
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                  size_t nodes, const PinnedTables& tables) {
-  RS_CHECK(job.id == record.id && nodes > 0, "the plan is this job's, and the node is a member of the cluster");
-  return UpdatePlanner(job, record, request, nodes, tables).plan();
+                                  const ClusterSetting& setting) {
+  RS_CHECK(job.id == record.id && setting.nodes > 0, "the plan is this job's, and the node is a member of the cluster");
+  return UpdatePlanner(job, record, request, setting).plan();
+}
+
+StatusOr<AddedInputs> find_added_inputs(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
+                                        const PinnedTables& tables) {
+  return UpdatePlanner(job, record, request, {.tables = tables}).added_inputs();
 }
 }  // namespace rs

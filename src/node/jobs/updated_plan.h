@@ -1,6 +1,7 @@
 // Plans the job that is to replace a stored one (docs/internals/design/0041-update.md). Pure.
 #pragma once
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "control/job_record.h"
 #include "control/submitted_job.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/plan.h"
 #include "plan/update/repair_plan.h"
 
 namespace rs {
@@ -24,6 +26,28 @@ struct UpdatedPlan {
   RepairPlan repair = {};                     // For use if there is neither.
   JobSpec spec = {};                          // What `job` was planned from.
   std::vector<uint32_t> added_sinks = {};     // Those of JobSpec::sinks() that have to be resolved.
+  std::vector<uint32_t> read_groups = {};     // These three are those of JobChange.
+  std::vector<std::string> warnings = {};
+  bool changes_views = false;
+};
+
+struct AddedInput {
+  ResolvedInput input;
+  InputDates dates;
+};
+// The inputs that an update adds. They must be resolved before it is planned.
+struct AddedInputs {
+  JobSpec job;
+  std::vector<size_t> missing = {};
+  std::map<size_t, AddedInput> found = {};
+};
+StatusOr<AddedInputs> find_added_inputs(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
+                                        const PinnedTables& tables);
+
+struct ClusterSetting {
+  size_t nodes = 1;  // The live ones.
+  PinnedTables tables = {};
+  std::map<size_t, AddedInput> added = {};
 };
 
 // The job with its source and sink as they were typed, and its stages as they were planned. Errors: kUpdateRefused.
@@ -36,8 +60,8 @@ std::shared_ptr<const JobSpec> definition_of_fallback(const SubmittedJob& job, c
 // Gives *job, which was parsed from the request and has its revision, the SQL behind it. Errors: kBadValue.
 Status read_requested_query(const JobRequest& request, JobSpec* job);
 
-// `job` is the plan that `record` names, and `nodes` counts the live nodes. An option that the request leaves at its
+// `job` is the plan that `record` names. An option that the request leaves at its
 // default keeps its value, and a negative rate removes the limit. Fails with kUpdateRefused, or as a submission would.
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                  size_t nodes, const PinnedTables& tables = {});
+                                  const ClusterSetting& setting);
 }  // namespace rs

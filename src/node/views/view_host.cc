@@ -29,7 +29,8 @@ ViewHost::~ViewHost() {
 
 pgwire::GatewayOptions ViewHost::gateway_options() {
   const auto is_admitted = [this](const std::string& password, const std::string& database) {
-    return queue_.ask<bool>([=, this](const auto& answer) { answer(admits(password, database)); }).value_or(false);
+    return queue_.ask<pgwire::Rights>([=, this](const auto& answer) { answer(admits(password, database)); })
+        .value_or(pgwire::Rights::kNone);
   };
   const auto is_current = [this](const pgwire::Route& route) {
     const auto look = [this, route](const auto& answer) {
@@ -49,17 +50,21 @@ pgwire::GatewayOptions ViewHost::gateway_options() {
           .is_current = is_current,
           .route = find_route,
           .certificate = deps_.certificate,
-          .node_keys = deps_.node_keys};
+          .node_keys = deps_.node_keys,
+          .update_command = {options_.program, "update", "--json", "--cluster", deps_.config.cluster.path, "--node",
+                             deps_.config.name}};
 }
 
 // A token for the views of a job holds for its name and for its id alike.
-bool ViewHost::admits(const std::string& password, const std::string& database) {
-  if (io::same_secret(password, options_.token)) return true;
+pgwire::Rights ViewHost::admits(const std::string& password, const std::string& database) {
+  using enum pgwire::Rights;
+  if (io::same_secret(password, options_.token)) return kChange;
   const std::optional<TokenInfo> token = deps_.access.authenticate(password);
-  if (!token || !token->append_to.empty()) return false;
-  if (token->views_of.empty() || token->views_of == database) return true;
+  if (!token || !token->append_to.empty()) return kNone;
+  if (token->views_of.empty()) return token->read_only ? kQuery : kChange;
   const KnownJobs& jobs = deps_.core.jobs().jobs();
-  return jobs.resolve(database) != nullptr && jobs.resolve(database) == jobs.resolve(token->views_of);
+  const bool is_its_job = jobs.resolve(database) != nullptr && jobs.resolve(database) == jobs.resolve(token->views_of);
+  return token->views_of == database || is_its_job ? kQuery : kNone;
 }
 
 void ViewHost::route(const std::string& database, const std::function<void(StatusOr<pgwire::Route>)>& done) {

@@ -46,7 +46,7 @@ class ViewHost {
 
  private:
   pgwire::GatewayOptions gateway_options();
-  bool admits(const std::string& password, const std::string& database);
+  pgwire::Rights admits(const std::string& password, const std::string& database);
   void route(const std::string& database, const std::function<void(StatusOr<pgwire::Route>)>& done);
   StatusOr<io::Endpoint> port_for_nodes();
 

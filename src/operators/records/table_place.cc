@@ -61,6 +61,11 @@ class NoLinesVerb final : public VerbOf<NoLines> {
 }  // namespace
 
 VerbPtr table_place_verb(std::string prefix) { return make_verb<TablePlaceVerb>({std::move(prefix)}); }
+const std::string* table_place_of(const OperatorSpec& spec) {
+  const TablePlace* const place = options_of<TablePlace>(spec);
+  return place != nullptr ? &place->prefix : nullptr;
+}
+
 VerbPtr no_lines_verb() { return make_verb<NoLinesVerb>({}); }
 
 std::vector<VerbDecoder> table_place_decoders() { return {decoder_of<TablePlaceVerb>(), decoder_of<NoLinesVerb>()}; }

@@ -4,10 +4,17 @@
 #include <vector>
 
 #include "engine/graph.h"
+#include "engine/row_errors.h"
 #include "operators/descriptor.h"
 #include "views/definition.h"
 
 namespace rs {
 VerbPtr views_verb(std::vector<views::Definition> views);
 std::vector<views::Definition> views_of(const Graph& graph);  // It is empty for a job without views.
+
+// A fill (V5) writes these entries of the operator's log: the first once, and then the rows and errors of the new
+// views.
+std::string view_change_entry(bool awaits_input);
+std::string view_fill_entry(const std::vector<views::Definition>& views, std::string_view lines);
+std::string view_errors_entry(const views::Definition& view, uint64_t epoch, const RowErrors& errors);
 }  // namespace rs

@@ -15,7 +15,8 @@
 
 namespace rs::weighted {
 // The bits of an entry with the weight zero, which a source of messages sends to all tasks (connectors/changes.h).
-enum Control : uint8_t { kDiscard = 1, kClear = 2, kHold = 4, kRelease = 8 };
+// A fill sends kHold and kAwaitInput to a gate.
+enum Control : uint8_t { kDiscard = 1, kClear = 2, kHold = 4, kRelease = 8, kAwaitInput = 16 };
 
 struct Change {
   StateStore::Key group;

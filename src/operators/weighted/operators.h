@@ -15,6 +15,7 @@ std::unique_ptr<Combiner> make_sender(const WeightedJoinInput& spec);
 std::unique_ptr<Combiner> make_sender(const UpsertsToWeights& spec);
 std::unique_ptr<Combiner> make_sender(const WeightsToUpserts& spec);
 std::unique_ptr<Combiner> make_sender(const FinalRows& spec);
+std::unique_ptr<Combiner> make_sender(const KeptRows& spec);
 std::unique_ptr<Combiner> make_sender(const TemporalFilter& spec);
 // The key of each row is empty unless the sender `uses_keys`. A deletion has the weight -1.
 std::unique_ptr<Combiner> make_message_sender(const KeyedRows& input, bool uses_keys);
@@ -26,5 +27,6 @@ std::unique_ptr<StatefulOperator> make_operator(const JoinSpec& spec, const Stat
 std::unique_ptr<StatefulOperator> make_operator(const UpsertsToWeights& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const WeightsToUpserts& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const FinalRows& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_operator(const KeptRows& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const TemporalFilter& spec, const StatefulContext& context);
 }  // namespace rs::weighted

@@ -125,6 +125,8 @@ VerbPtr plan_upserts(UpsertsToWeights spec, RowBuilder* rows) {
 
 VerbPtr plan_final_rows(FinalRows spec, RowBuilder* rows) { return finish_keyed_rows(std::move(spec), rows); }
 
+VerbPtr plan_kept_rows(RowBuilder* rows) { return finish_keyed_rows(KeptRows{}, rows); }
+
 VerbPtr plan_sink_rows(std::vector<rows::Slot> keys, rows::Slot line, RowBuilder* rows) {
   RS_CHECK(rows->weight().has_value(), "rows without weights go to the sink as they are");
   rows->forget_time_marks();

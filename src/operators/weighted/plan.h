@@ -15,6 +15,7 @@ StatusOr<VerbPtr> plan_top(TopSpec spec, uint64_t skipped, RowBuilder* rows);
 // The caller sets the keys or the format of the messages.
 VerbPtr plan_upserts(UpsertsToWeights spec, RowBuilder* rows);
 VerbPtr plan_final_rows(FinalRows spec, RowBuilder* rows);
+VerbPtr plan_kept_rows(RowBuilder* rows);
 // The result has one column, which holds the text in `line`.
 VerbPtr plan_sink_rows(std::vector<rows::Slot> keys, rows::Slot line, RowBuilder* rows);
 // Gives weights to the results that an aggregate of appended rows has just been planned to emit.

@@ -12,7 +12,8 @@
 
 namespace rs {
 struct Graph;
-}
+struct TaskSpec;
+}  // namespace rs
 
 namespace rs::weighted {
 constexpr OperatorTraits kWeightedTraits = {.stateful = true, .keys = KeyEffect::kDrops};
@@ -96,6 +97,13 @@ struct FinalRows {
   KeyedRows input;
 };
 
+// Passes the rows of a source with changes=weights on, and keeps them, so that a later view can be filled (V5).
+struct KeptRows {
+  static constexpr StoredForm kForm = {.name = "kept-rows"};
+  static constexpr OperatorTraits kTraits = kWeightedTraits;
+  KeyedRows input;
+};
+
 // The slots that a verb reads, to which its program can be pruned.
 std::vector<rows::Slot> used_slots(const WeightedStats& spec);
 std::vector<rows::Slot> used_slots(const WeightedTop& spec);
@@ -104,12 +112,14 @@ std::vector<rows::Slot> used_slots(const WeightedJoinInput& spec);
 std::vector<rows::Slot> used_slots(const UpsertsToWeights& spec);
 std::vector<rows::Slot> used_slots(const WeightsToUpserts& spec);
 std::vector<rows::Slot> used_slots(const FinalRows& spec);
+std::vector<rows::Slot> used_slots(const KeptRows& spec);
 
 template <class Spec>
 VerbPtr weighted_verb(Spec spec);
 // True for a total that has a result before any input, and therefore needs an epoch even if the job is idle.
 bool has_row_without_input(const Verb& verb);
 bool has_weighted_verb(const Graph& graph);
+bool takes_weights(const TaskSpec& task);  // True if it runs one of these verbs, or a join of weighted rows.
 
 template <class Fields>
 void fields_of(WeightedStats& spec, Fields& f) {
@@ -145,6 +155,10 @@ void fields_of(WeightsToUpserts& spec, Fields& f) {
 }
 template <class Fields>
 void fields_of(FinalRows& spec, Fields& f) {
+  f(spec.input);
+}
+template <class Fields>
+void fields_of(KeptRows& spec, Fields& f) {
   f(spec.input);
 }
 }  // namespace rs::weighted

@@ -10,8 +10,8 @@
 
 namespace rs::weighted {
 namespace {
-// The first byte of a body. The number of the Values is added to the last two.
-enum EntryTag : uint8_t { kRowsTag = 0, kValueTag = 1, kErasureTag = 3, kTagLimit = 5 };
+// The first byte of a body. The number of the Values is added to kValueTag and kErasureTag.
+enum EntryTag : uint8_t { kRowsTag = 0, kValueTag = 1, kErasureTag = 3, kErrorsTag = 5, kTagLimit = 6 };
 
 void put_state_entry(std::string_view key, int tag, uint64_t number, std::string_view bytes, std::string* payload) {
   std::string head(1, static_cast<char>(tag));
@@ -37,6 +37,10 @@ void put_erasure_entry(Values values, std::string_view key, std::string* payload
   put_state_entry(key, kErasureTag + static_cast<int>(values), 0, "", payload);
 }
 
+void put_errors_entry(const RowErrors& errors, std::string* payload) {
+  put_state_entry("", kErrorsTag, 0, errors.encode(), payload);
+}
+
 Status WeightedState::make_room() {
   RS_RETURN_IF_ERROR(rows_.make_room());
   RS_RETURN_IF_ERROR(values_[0].make_room());
@@ -54,6 +58,11 @@ Status WeightedState::fold(std::string_view payload) {
     if (!in.ok() || !body.ok() || tag >= kTagLimit || (tag == kRowsTag && number == 0))
       return aggregate::malformed_payload();
     const std::string_view bytes = body.raw(body.remaining());
+    if (tag == kErrorsTag) {
+      RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(bytes));
+      errors_ = std::move(errors);
+      continue;
+    }
     if (tag == kRowsTag)
       rows_.add(key, bytes, stats::unzigzag(number));
     else if (tag < kErasureTag)
@@ -83,12 +92,14 @@ StatusOr<bool> WeightedState::visit_step(const Groups& sink) const {
   };
   const bool is_last = snapshot_part_ == values_.size();
   RS_ASSIGN_OR_RETURN(is_done, is_last ? rows_.scan_step(put_row) : values_[snapshot_part_].scan_step(put_value));
+  if (is_done && is_last && !errors_.empty()) put_errors_entry(errors_, groups.of(""));
   if (is_done) snapshot_part_ = is_last ? 0 : snapshot_part_ + 1;
   return is_done && is_last;
 }
 
 bool WeightedState::share_with(AggregateState* empty) {
   auto& copy = dynamic_cast<WeightedState&>(*empty);
+  copy.errors_ = errors_;
   rows_.share_with(&copy.rows_);
   for (size_t part = 0; part < values_.size(); ++part) values_[part].share_with(&copy.values_[part]);
   return true;

@@ -8,6 +8,7 @@
 
 #include "engine/aggregate.h"
 #include "engine/entries.h"
+#include "engine/row_errors.h"
 #include "operators/weighted/ordered_store.h"
 
 namespace rs::weighted {
@@ -19,12 +20,16 @@ void put_rows_entry(std::string_view group, std::string_view row, int64_t weight
 void put_value_entry(Values values, const StateStore::Entry& entry, std::string* payload);
 void put_erasure_entry(Values values, std::string_view key, std::string* payload);
 
+void put_errors_entry(const RowErrors& errors, std::string* payload);  // It replaces all errors.
+
 class WeightedState final : public AggregateState {
  public:
   explicit WeightedState(Scratch* scratch) : rows_(scratch), values_{StateStore(scratch), StateStore(scratch)} {}
 
   OrderedStore& rows() { return rows_; }
   StateStore& values(Values which) { return values_[static_cast<size_t>(which)]; }
+  RowErrors& errors() { return errors_; }  // Those of the rows that would have reached the operator (R9).
+  const RowErrors& errors() const { return errors_; }
   Status make_room();
 
   Status fold(std::string_view payload) override;
@@ -45,5 +50,6 @@ class WeightedState final : public AggregateState {
   mutable OrderedStore rows_;
   mutable std::array<StateStore, 2> values_;
   mutable size_t snapshot_part_ = 0;
+  RowErrors errors_;
 };
 }  // namespace rs::weighted

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "engine/graph.h"
 #include "operators/stats/aggregate_table.h"
+#include "operators/weighted/gate.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/state.h"
 
@@ -75,7 +76,8 @@ class WeightedVerb final : public VerbOf<Spec>, public TakesWeights {
   }
   bool has_key() const {
     const bool has_messages = messages() != nullptr;
-    return std::is_same_v<Spec, FinalRows> ? !has_messages : has_messages || !inner_of(options()).keys.empty();
+    const bool keys_lines = std::is_same_v<Spec, FinalRows> || std::is_same_v<Spec, KeptRows>;
+    return keys_lines ? !has_messages : has_messages || !inner_of(options()).keys.empty();
   }
 };
 }  // namespace
@@ -84,6 +86,7 @@ std::vector<rows::Slot> used_slots(const WeightedStats& spec) { return with_slot
 std::vector<rows::Slot> used_slots(const WeightedTop& spec) { return with_slot(used_slots(spec.top), spec.weight); }
 std::vector<rows::Slot> used_slots(const WeightedOver& spec) { return with_slot(used_slots(spec.over), spec.weight); }
 std::vector<rows::Slot> used_slots(const WeightsToUpserts& spec) { return slots_of_input(spec.input); }
+std::vector<rows::Slot> used_slots(const KeptRows& spec) { return slots_of_input(spec.input); }
 std::vector<rows::Slot> used_slots(const FinalRows& spec) { return slots_of_input(spec.input); }
 
 std::vector<rows::Slot> used_slots(const UpsertsToWeights& spec) {
@@ -113,12 +116,18 @@ template VerbPtr weighted_verb(WeightedJoinInput);
 template VerbPtr weighted_verb(UpsertsToWeights);
 template VerbPtr weighted_verb(WeightsToUpserts);
 template VerbPtr weighted_verb(FinalRows);
+template VerbPtr weighted_verb(KeptRows);
 template VerbPtr weighted_verb(TemporalFilter);
 
 bool has_row_without_input(const Verb& verb) {
   const auto* const total = options_of<WeightedStats>(verb);
   const auto* const converter = options_of<UpsertsToWeights>(verb);
   return (total != nullptr && total->stats.keys.empty()) || (converter != nullptr && !converter->first_row.empty());
+}
+
+bool takes_weights(const TaskSpec& task) {
+  const auto* const join = dynamic_cast<const JoinVerb*>(task.fold.get());
+  return join != nullptr ? join->spec.has_weights : dynamic_cast<const TakesWeights*>(task.fold.get()) != nullptr;
 }
 
 bool has_weighted_verb(const Graph& graph) {
@@ -135,6 +144,7 @@ OperatorDescriptor describe_weighted() {
   return {.decoders = {decoder_of<WeightedVerb<WeightedStats>>(), decoder_of<WeightedVerb<WeightedTop>>(),
                        decoder_of<WeightedVerb<WeightedOver>>(), decoder_of<WeightedVerb<WeightedJoinInput>>(),
                        decoder_of<WeightedVerb<UpsertsToWeights>>(), decoder_of<WeightedVerb<WeightsToUpserts>>(),
-                       decoder_of<WeightedVerb<FinalRows>>(), decoder_of<WeightedVerb<TemporalFilter>>()}};
+                       decoder_of<WeightedVerb<FinalRows>>(), decoder_of<WeightedVerb<TemporalFilter>>(),
+                       decoder_of<WeightedVerb<KeptRows>>(), gate_decoder(), gate_input_decoder()}};
 }
 }  // namespace rs

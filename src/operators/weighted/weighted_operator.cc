@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 #include <utility>
 
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
+#include "engine/chunk_router.h"
 #include "engine/spill/scratch.h"
 #include "format/text/field.h"
 #include "rows/value/convert.h"
@@ -21,13 +23,14 @@ WeightedOperator::WeightedOperator(EpochInput::Order order, const StatefulContex
     : input_(order, context.scratch),
       state_(context.scratch),
       scratch_(context.scratch),
+      chain_(context.chain),
       out_(context.chain),
       most_logged_bytes_(std::min(kMostLoggedBytes, scratch_ != nullptr ? scratch_->buffer_bytes() : SIZE_MAX)),
       differences_(context.scratch),
       difference_(&differences_) {}
 
 void WeightedOperator::chunk(size_t, Chunk chunk) {
-  RS_CHECK(chunk.kind == PayloadKind::kEntries, "a sender has made entries of the rows");
+  RS_CHECK(chunk.kind >= PayloadKind::kEntries, "a sender has made entries of the rows");
   open_.push_back(std::move(chunk));
 }
 
@@ -44,6 +47,7 @@ StatusOr<bool> WeightedOperator::run(const ClosedEpoch& closed, io::Wake* wake) 
     std::exchange(paused_, nullptr).resume();
   } else {
     const bool is_last_part = !closed.partial || broken(Variant::kEmitsEachPart);
+    RS_RETURN_IF_ERROR(take_errors(is_last_part));
     RS_RETURN_IF_ERROR(input_.add(std::exchange(closing_, {}), is_last_part));
     if (!is_last_part) return true;
     closed_ = closed;
@@ -63,6 +67,20 @@ StatusOr<bool> WeightedOperator::run(const ClosedEpoch& closed, io::Wake* wake) 
     input_.clear();
   }
   return out_.end_step(is_done || wants_another_part_, closed.epoch, wake);
+}
+
+// R9: the errors of an epoch are summed like its rows, and then passed on.
+Status WeightedOperator::take_errors(bool is_last_part) {
+  const auto has_errors = [](const Chunk& chunk) { return chunk.kind == PayloadKind::kErrors; };
+  for (const Chunk& chunk : closing_ | std::views::filter(has_errors)) {
+    RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(*chunk.payload));
+    epoch_errors_.add(errors);
+  }
+  std::erase_if(closing_, has_errors);
+  if (!is_last_part || epoch_errors_.empty()) return Ok();
+  chain_->pass_errors(state_.errors().apply(with_own_owners(std::exchange(epoch_errors_, {}))));
+  put_errors_entry(state_.errors(), log_entry(0));
+  return Ok();
 }
 
 bool WeightedOperator::ends_step() {
@@ -130,6 +148,11 @@ void WeightedOperator::emit(std::string_view line, int64_t weight) {
   constexpr size_t kLongestWeight = 24;
   char* const begin = out_.line().append(line).append("i:").room(kLongestWeight);
   out_.line().added(static_cast<size_t>(std::to_chars(begin, begin + kLongestWeight, weight).ptr - begin));
+  out_.end_line();
+}
+
+void WeightedOperator::emit_line(std::string_view prefix, std::string_view line) {
+  out_.line().append(prefix).append(line);
   out_.end_line();
 }
 

@@ -47,6 +47,9 @@ class WeightedOperator : public StatefulOperator {
   // The values of a row of the input, for messages.
   virtual std::string_view typed_part(std::string_view row) const { return row; }
 
+  // Turns the owners that the senders have given to an epoch's errors into those of the state.
+  virtual RowErrors with_own_owners(const RowErrors& errors) const { return errors; }
+
   // A loop awaits this in each round, and holds no view into the state when it does.
   Pause pause() { return {this}; }
   Pause pause_after_scan_step();
@@ -62,6 +65,7 @@ class WeightedOperator : public StatefulOperator {
 
   // `line` is a typed line whose last value, which is the weight, is missing after its tab.
   void emit(std::string_view line, int64_t weight);
+  void emit_line(std::string_view prefix, std::string_view line);  // It adds no weight.
   // Collects lines whose weights may cancel, until emit_differences().
   void add_difference(std::string_view line, int64_t weight);
   Steps emit_differences();
@@ -75,9 +79,12 @@ class WeightedOperator : public StatefulOperator {
   static constexpr uint64_t kWorkBetweenChecks = 32, kWorkOfStep = 1 << 17;
 
   bool ends_step();
+  Status take_errors(bool is_last_part);
   std::string* log_entry(size_t bytes);
 
   std::vector<Chunk> open_, closing_;
+  const Chain* const chain_;
+  RowErrors epoch_errors_;
   joins::EpochOutput out_;
   const size_t most_logged_bytes_;  // Of one part.
   size_t logged_bytes_ = 0;

@@ -1,4 +1,4 @@
-// The two operators that end the weights of rows: before a sink that upserts, and after a finite source.
+// The operators that keep whole rows: before a sink that upserts, after a finite source, and for later views.
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
@@ -56,6 +56,20 @@ class SinkRowsOperator final : public WeightedOperator {
 
   Cursor cursor_;
   std::string deleted_;
+};
+
+// Each line is a group with one empty row.
+class KeptRowsOperator final : public WeightedOperator {
+ public:
+  explicit KeptRowsOperator(const StatefulContext& context) : WeightedOperator(EpochInput::Order::kAny, context) {}
+
+ private:
+  Steps update(Group line) override {
+    const int64_t weight = input_.front().weight;
+    input_.pop();
+    if (add_row_unchecked(line, "", weight) < 0) co_return fail_negative_count(line.bytes);
+    emit(line.bytes, weight);
+  }
 };
 
 // Weighted lines are groups with one empty row. Messages are the rows of one group, each after its place in the input.
@@ -119,6 +133,12 @@ std::unique_ptr<Combiner> make_sender(const WeightsToUpserts& spec) {
 
 std::unique_ptr<StatefulOperator> make_operator(const WeightsToUpserts&, const StatefulContext& context) {
   return std::make_unique<SinkRowsOperator>(context);
+}
+
+std::unique_ptr<Combiner> make_sender(const KeptRows& spec) { return std::make_unique<LineSender>(spec.input, true); }
+
+std::unique_ptr<StatefulOperator> make_operator(const KeptRows&, const StatefulContext& context) {
+  return std::make_unique<KeptRowsOperator>(context);
 }
 
 std::unique_ptr<Combiner> make_sender(const FinalRows& spec) {

@@ -27,6 +27,7 @@
 #include "connectors/changes.h"
 #include "operators/branch/union.h"
 #include "operators/stats/plan.h"
+#include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
 #include "operators/where/where.h"
 #include "plan/bind/bind_sink.h"
@@ -134,6 +135,8 @@ class RowBinder {
     LogicalNode& read = plan_.nodes[pipeline_];
     pipeline().is_live = source().unbounded();
     RS_RETURN_IF_ERROR(bind_source_changes(source(), options_.emit_changes || job_.unbounded(), &builder(), &read));
+    if (read.output.has_weights && !read.converter && job_.any_sink(&SinkSpec::is_view))
+      read.converter = weighted::plan_kept_rows(&builder());
     if (read.converter) note_first_reader(has_change_messages(source()) || builder().parsed_input());
     return Ok();
   }

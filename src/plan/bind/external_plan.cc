@@ -23,6 +23,10 @@ bool has_external_end(const JobSpec& job) {
          std::ranges::any_of(job.joined, &SourceSpec::is_external);
 }
 
+bool writes_postgres(const JobSpec& job) {
+  return job.any_sink([](const SinkSpec& sink) { return sink.scheme == "postgres"; });
+}
+
 bool reaches_cluster(const JobSpec& job) {
   const auto is_there = [](const auto& end) { return end.connector().location == Location::kCluster; };
   return is_there(job.source) || job.any_sink(is_there) || std::ranges::any_of(job.joined, is_there);

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "base/rules.h"
 #include "plan/bind/declared_table_types.h"
 #include "plan/bind/sink_table.h"
@@ -89,7 +90,7 @@ Status bind_view_sink(const JobSpec& job, const Edge& edge, const SinkRows& rows
   if (columns.children.empty() || columns.children.size() > views::kMaxColumns)
     return refused_view(absl::StrCat("a view needs 1 to ", views::kMaxColumns, " known columns"),
                         "name them: ... | select A,B > view:" + sink.path);
-  layout->view = {.name = sink.path, .schema = schema_text(columns)};
+  layout->view = {.name = sink.path, .schema = schema_text(columns), .id = hash64(sink.path) | 1};
   if (!rows.unknown) {
     RS_RETURN_IF_ERROR(define_keys(sink, edge, columns, &layout->view));
     note_untyped_columns(sink.path, columns, &builder);

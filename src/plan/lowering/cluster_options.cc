@@ -20,8 +20,9 @@ Status check_cluster_sinks(const JobSpec& job) {
   return Ok();
 }
 
-PlanOptions plan_options_of(const ClusterOptions& options) {
-  return {.cores = options.tasks,
+// A job with views is spread over the nodes by its many stages, so each of those has one task by default.
+PlanOptions plan_options_of(const JobSpec& job, const ClusterOptions& options) {
+  return {.cores = job.any_sink(&SinkSpec::is_view) ? 1 : options.tasks,
           .state = true,
           .emit_changes = options.emit_changes || options.classic,
           .no_chain = options.classic,
@@ -36,6 +37,7 @@ PlanOptions plan_options_of(const ClusterOptions& options) {
           .joined = options.joined,
           .late_rows = options.late_rows,
           .keeps_late_rows = options.keeps_late_rows,
-          .early_windows = options.early_windows};
+          .early_windows = options.early_windows,
+          .gates = options.gates};
 }
 }  // namespace rs

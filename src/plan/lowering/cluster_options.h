@@ -6,5 +6,5 @@
 namespace rs {
 // Refuses a sink that is reserved for streams, and a branch that writes a local file. Errors: kFileName, kBadSink.
 Status check_cluster_sinks(const JobSpec& job);
-PlanOptions plan_options_of(const ClusterOptions& options);
+PlanOptions plan_options_of(const JobSpec& job, const ClusterOptions& options);
 }  // namespace rs

@@ -12,6 +12,8 @@
 #include "engine/chunk.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
+#include "plan/lowering/gates.h"
+#include "plan/lowering/shared_processes.h"
 #include "plan/lowering/shared_transactions.h"
 #include "plan/lowering/views_task.h"
 
@@ -58,8 +60,9 @@ class SegmentFinisher {
         plan_(*plan) {
     RS_CHECK(!sinks_.empty(), "a segment has a result");
     const auto has_weights = [](const LogicalNode& node) { return node.output.has_weights; };
-    if (std::ranges::any_of(segment.logical.nodes, has_weights) && !broken(Variant::kTablesCommitApart))
-      share_transactions(&sinks_, &graph_);
+    const bool shares = std::ranges::any_of(segment.logical.nodes, has_weights) && !broken(Variant::kTablesCommitApart);
+    for (const std::vector<PlannedSink*>& together : number_transactions(shares, &sinks_))
+      share_transaction(together, add_gate(together, options_, &graph_), &graph_);
     add_views_task(&sinks_, &graph_);
   }
 
@@ -76,6 +79,7 @@ class SegmentFinisher {
     const uint64_t share = options_.memory_bytes / kCreditShare / graph_.channels.size();
     graph_.credit_bytes = std::clamp(share, uint64_t{kChunkBytes}, kCreditBytes);
     fit_epochs_to_sink();
+    route_row_errors(&graph_);
     plan_.segments.push_back(std::move(graph_));
   }
 
@@ -98,9 +102,13 @@ class SegmentFinisher {
           sink.ends.size() == 1 && (cluster_->classic || to_folder || is_single || sink.node->sink.is_view());
       add_sinks(sink.ends, paired, sink_of, &graph_, &processes);
     }
+    const auto has_range = [](const StageSpec& stage) { return stage.parallel_most > 0; };
+    if (serves_views(graph_) && std::ranges::none_of(job_.stages, has_range))
+      processes = shared_processes(graph_, cluster_->nodes);
     graph_.memory_bytes = cluster_->memory_bytes;
     pace_on_cluster();
     fit_epochs_to_sink();
+    route_row_errors(&graph_);
     plan_.segments.push_back(std::move(graph_));
     return processes;
   }

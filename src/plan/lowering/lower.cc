@@ -788,7 +788,7 @@ StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<Inp
   RS_CHECK(std::ranges::all_of(job.joined, &SourceSpec::on_cluster), "the inputs of its joins are in the cluster");
   RS_CHECK(job.source.on_cluster() && !options.output.empty(), "its input and its output are in the cluster");
   RS_RETURN_IF_ERROR(check_cluster_sinks(job));
-  const PlanOptions common = plan_options_of(options);
+  const PlanOptions common = plan_options_of(job, options);
   Planner planner(job, files, common, &options);
   StatusOr<JobPlan> plan = planner.plan();
   if (!plan.ok()) return plan.status();

@@ -27,28 +27,36 @@ PipelineEnd fork_with(const PipelineEnd& end, const VerbPtr& verb, Graph* graph)
   return fork;
 }
 
-void share_one_transaction(const std::vector<PlannedSink*>& sinks, uint32_t number, Graph* graph) {
+}  // namespace
+
+std::vector<std::vector<PlannedSink*>> number_transactions(bool shares, std::vector<PlannedSink>* sinks) {
+  std::vector<std::vector<PlannedSink*>> sets;
+  std::map<DatabaseAddress, std::vector<PlannedSink*>> databases;
+  for (PlannedSink& sink : *sinks) {
+    const bool is_table = shares && sink.node != nullptr && sink.node->sink.scheme == "postgres";
+    (is_table ? databases[database_address(sink.node->sink)] : sets.emplace_back()).push_back(&sink);
+  }
+  uint32_t transactions = 0;
+  for (const auto& [address, tables] : databases) {
+    const uint32_t number = tables.size() > 1 ? ++transactions : 0;
+    for (PlannedSink* const table : tables) table->transaction = number;
+    sets.push_back(tables);
+  }
+  return sets;
+}
+
+void share_transaction(const std::vector<PlannedSink*>& sinks, const std::optional<PipelineEnd>& gate, Graph* graph) {
+  if (sinks.size() == 1) return;
   std::vector<PipelineEnd> all;
+  if (gate) all.push_back(add_fork(*gate, graph));
   for (size_t place = 0; place < sinks.size(); ++place) {
-    RS_CHECK(sinks[place]->transaction == 0, "a table is in one database");
-    sinks[place]->transaction = number;
     const VerbPtr prefix = table_place_verb(postgres::place_prefix(place, sinks.size()));
     for (PipelineEnd& end : sinks[place]->ends) {
-      all.push_back(fork_with(end, prefix, graph));
+      if (!gate) all.push_back(fork_with(end, prefix, graph));
       if (place + 1 < sinks.size()) end = fork_with(end, no_lines_verb(), graph);
     }
   }
   sinks.back()->ends = std::move(all);
 }
-}  // namespace
 
-void share_transactions(std::vector<PlannedSink>* sinks, Graph* graph) {
-  std::map<DatabaseAddress, std::vector<PlannedSink*>> databases;
-  for (PlannedSink& sink : *sinks)
-    if (sink.node != nullptr && sink.node->sink.scheme == "postgres")
-      databases[database_address(sink.node->sink)].push_back(&sink);
-  uint32_t transactions = 0;
-  for (const auto& [address, tables] : databases)
-    if (tables.size() > 1) share_one_transaction(tables, ++transactions, graph);
-}
 }  // namespace rs

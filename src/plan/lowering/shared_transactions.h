@@ -6,6 +6,9 @@
 #include "plan/lowering/finish_segment.h"
 
 namespace rs {
-// Sets PlannedSink::transaction, and changes the ends of the sinks that have one.
-void share_transactions(std::vector<PlannedSink>* sinks, Graph* graph);
+// Returns the sinks in sets that commit together, and sets PlannedSink::transaction in those of several. Unless the job
+// `shares` transactions, each sink is alone.
+std::vector<std::vector<PlannedSink*>> number_transactions(bool shares, std::vector<PlannedSink>* sinks);
+// Sends the lines of such a set to its last sink. `gate` is the task that already has them all, if there is one.
+void share_transaction(const std::vector<PlannedSink*>& sinks, const std::optional<PipelineEnd>& gate, Graph* graph);
 }  // namespace rs

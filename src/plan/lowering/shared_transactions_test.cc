@@ -23,6 +23,7 @@ class SharedTransactionsTest : public testing::Test, Emitter {
   std::set<std::string> states_of(const std::string& line) {
     const JobSpec job = parse_job(line).value();
     PlanOptions options{.state = true};
+    options.gates = Gates::kNone;  // A gate would write the places itself.
     for (const uint32_t branch : job.sinks())
       options.sinks[branch].config =
           resolve_external(job.sink_of(branch), sink_content(job, branch).value(), {{1, branch}, "", access_}).value();

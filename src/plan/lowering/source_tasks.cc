@@ -24,6 +24,7 @@ bool keeps_clock(const LogicalPlan& plan, const LogicalNode& node) {
 uint32_t count_source_tasks(const JobSpec& job, const LogicalPlan& plan, const std::vector<ResolvedInput>& inputs,
                             const PlanOptions& options, const ClusterOptions* cluster) {
   if (options.sources > 0) return options.sources;
+  if (job.any_sink(&SinkSpec::is_view)) return 1;  // An update may add a source that only one task can read.
   size_t most = 1, partitioned = 0, partitioned_streams = 0;
   for (size_t input = 0; input < job.inputs(); ++input) {
     const SourceSpec& source = job.source_of(input);

@@ -56,6 +56,7 @@ void copy_fields(Copier& copier, OutputSpec& output, stored::Output& message) {
   RS_COPY_VALUE(output.awaits_open_windows, awaits_open_windows);
   RS_COPY_VALUE(output.carries_partitions, carries_partitions);
   RS_COPY_OPTIONAL(output.later_clock, later_clock);
+  RS_COPY_VALUE(output.error_owner, error_owner);
 }
 
 template <class Copier>
@@ -106,6 +107,7 @@ void copy_fields(Copier& copier, TaskSpec& task, stored::Task& message) {
   RS_COPY_MESSAGES(task.repairs, repairs);
   RS_COPY_VALUES(task.input_repair, input_repair);
   RS_COPY_VALUE(task.ends_early, ends_early);
+  RS_COPY_VALUES(task.missed_slots, missed_slots);
 }
 
 template <class Copier>
@@ -213,6 +215,8 @@ void copy_fields(Copier& copier, StoredPlan& plan, stored::Plan& message) {
   RS_COPY_VALUES(graph.stage_groups, stage_groups);
   RS_COPY_MESSAGES(plan.stages, stages);
   RS_COPY_VALUE(graph.revision, revision);
+  RS_COPY_VALUES(graph.input_slots, input_slots);
+  RS_COPY_MESSAGES(graph.dropped_inputs, dropped_inputs);
 }
 
 namespace {
@@ -326,6 +330,8 @@ void use_stored_tasks(Graph stored, Graph* graph) {
   graph->sources = std::move(stored.sources);
   graph->source_stages = std::move(stored.source_stages);
   graph->stage_groups = std::move(stored.stage_groups);
+  graph->input_slots = std::move(stored.input_slots);
+  graph->dropped_inputs = std::move(stored.dropped_inputs);
   graph->has_watermarks = stored.has_watermarks;
   graph->sink_keeps_logs = stored.sink_keeps_logs;
   graph->window_epochs = stored.window_epochs;

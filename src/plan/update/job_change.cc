@@ -15,33 +15,27 @@
 #include "engine/added_quarantine.h"
 #include "engine/framed/operator_work.h"
 #include "operators/aggregate/aggregate.h"
-#include "operators/flatten/flatten.h"
 #include "operators/over/spec.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/rows/rows.h"
 #include "operators/sort/sort_verb.h"
 #include "operators/stats/specs.h"
-#include "operators/views/views.h"
+#include "operators/weighted/gate.h"
 #include "operators/weighted/specs.h"
 #include "operators/window/timed_spec.h"
 #include "plan/bind/inputs.h"
+#include "plan/group_graph.h"
 #include "plan/update/continued_clocks.h"
 #include "plan/update/held_rows.h"
 #include "plan/update/lineage.h"
+#include "plan/update/sink_change.h"
 #include "plan/update/state_terms.h"
 #include "plan/update/time_change.h"
 #include "rows/time/pinned_zone.h"
 
 namespace rs {
 namespace {
-Status changed_sink(const std::string& before, const std::string& after) {
-  const Status refused = update_refused(absl::StrCat("the sink cannot change from `", before, "` to `", after, "`"));
-  if (!absl::StrContains(before + after, " view:")) return refused;
-  return make_error(report_of(refused).row->id, "an update cannot add or change views and their indexes",
-                    {{"next", "start the job over with --fresh, which reads its input again"}});
-}
-
 struct Stage {
   const StageIdentity* identity = nullptr;
   std::string pipeline;   // Identifies its pipeline in every version of the job.
@@ -386,109 +380,6 @@ std::vector<std::string> table_form(const Graph& graph) {
   return forms;
 }
 
-std::optional<uint32_t> quarantine_group(const Graph& graph) {
-  const std::vector<TaskId> starts = group_starts(graph);
-  for (uint32_t group = 0; group < starts.size(); ++group)
-    if (is_quarantine(graph.tasks[starts[group].value])) return group;
-  return std::nullopt;
-}
-bool quarantines_lines(const Graph& graph) { return quarantine_group(graph) && !graph.quarantines_only_late_rows; }
-
-struct ComparedSink {
-  std::string id;  // That of its branch, or empty for the job's last sink.
-  uint32_t group = 0;
-  const SinkSpecPhysical* spec = nullptr;
-};
-
-std::vector<ComparedSink> sinks_of(const ComparedJob& job) {
-  std::vector<ComparedSink> sinks;
-  for (const std::string& id : job.identity.branches)
-    if (is_sink_branch(id)) sinks.push_back({id});
-  sinks.emplace_back();
-  const std::vector<TaskId> starts = group_starts(job.graph);
-  size_t next = 0;
-  for (uint32_t group = 0; group < starts.size(); ++group) {
-    const std::optional<SinkSpecPhysical>& sink = job.graph.tasks[starts[group].value].sink;
-    if (!sink || sink->refused) continue;
-    sinks.at(next).group = group;
-    sinks[next++].spec = &*sink;
-  }
-  RS_CHECK(next == sinks.size(), "each sink has its tasks");
-  return sinks;
-}
-
-Status check_same_sink(const ComparedSink& before, const ComparedSink& after) {
-  const std::string output = before.id.empty() ? "the output" : "`" + before.id + "`";
-  if (before.spec->header != after.spec->header)
-    return update_refused("the columns of " + output + " cannot change, because it has only one header");
-  if ((before.spec->mode == SinkMode::kFinal) != (after.spec->mode == SinkMode::kFinal))
-    return update_refused(output + " cannot switch between final values and appended lines");
-  return Ok();
-}
-
-// Returns the group that holds the records of a csv: sink until its header is known, if there is one.
-std::optional<uint32_t> flattening_group(const Graph& graph, const ComparedSink& sink) {
-  const std::vector<TaskId> starts = group_starts(graph);
-  const TaskSpec& writer = graph.tasks[starts[sink.group].value];
-  for (uint32_t group = 0; group < starts.size(); ++group) {
-    const TaskSpec& task = graph.tasks[starts[group].value];
-    if (!task.fold || options_of<FlattenSpec>(*task.fold) == nullptr) continue;
-    for (const OutputSpec& output : task.outputs)
-      if (std::ranges::count(writer.in, output.channels[0]) > 0) return group;
-  }
-  return std::nullopt;
-}
-
-// The stored rows are those of the old definitions, and the input from which they came is gone.
-Status match_views(const Graph& before, const Graph& after, JobChange* change) {
-  if (views_of(before) != views_of(after))
-    return update_refused("an update cannot add, remove or change a view or an index");
-  const auto group_of_views = [](const Graph& graph) {
-    const std::vector<TaskId> starts = group_starts(graph);
-    return static_cast<uint32_t>(std::ranges::find(starts, views_task(graph)) - starts.begin());
-  };
-  if (serves_views(after)) change->groups.at(group_of_views(after)) = group_of_views(before);
-  return Ok();
-}
-
-// Fills in the groups of the sinks, and lists those that are added or removed.
-Status match_sinks(const ComparedJob& before, const ComparedJob& after, JobChange* change) {
-  const std::vector<ComparedSink> old_sinks = sinks_of(before), sinks = sinks_of(after);
-  for (const ComparedSink& old : old_sinks) {
-    if (std::ranges::count(sinks, old.id, &ComparedSink::id) > 0) continue;
-    const auto same_output = [&](const ComparedSink& sink) {
-      return sink.spec->path == old.spec->path && sink.spec->connector == old.spec->connector;
-    };
-    if (const auto other = std::ranges::find_if(sinks, same_output); other != sinks.end())
-      return changed_sink(old.id, other->id);
-    const bool is_written =
-        old.spec->mode != SinkMode::kFinal &&
-        (old.spec->parquet.empty() || !old.spec->partitioning.empty() || old.spec->mode == SinkMode::kToken);
-    change->lines.push_back(
-        absl::StrCat("remove the sink `", old.id,
-                     is_written ? "`; its output stays as it is" : "`; its output will not be written"));
-  }
-  for (const ComparedSink& sink : sinks) {
-    const auto old = std::ranges::find(old_sinks, sink.id, &ComparedSink::id);
-    if (old == old_sinks.end()) {
-      change->lines.push_back("add the sink `" + sink.id + "`, which gets only the rows from now on");
-      continue;
-    }
-    RS_RETURN_IF_ERROR(check_same_sink(*old, sink));
-    change->groups[sink.group] = old->group;
-    const std::optional<uint32_t> held = flattening_group(before.graph, *old),
-                                  holds = flattening_group(after.graph, sink);
-    if (held.has_value() != holds.has_value())
-      return update_refused("the output cannot switch between fixed columns and the keys of records");
-    if (holds) change->groups[*holds] = held;
-  }
-  if (quarantine_group(before.graph) && !quarantine_group(after.graph))
-    return update_refused("the quarantine cannot be removed");
-  if (const std::optional<uint32_t> group = quarantine_group(after.graph))
-    change->groups[*group] = quarantine_group(before.graph);
-  return Ok();
-}
-
 std::string replacement_text(const Stage& old, const Stage& stage) {
   // Two stages from SQL can have one description although the compiler has written them differently.
   const bool is_rewritten = stage.identity->is_compiled && stage.identity->type() != VerbType::kLookup;
@@ -555,22 +446,6 @@ Status check_same_stages(const ComparedJob& before, const Stages& old_stages, co
       "insertion");
 }
 
-void list_limits(const Graph& before, const Graph& after, std::vector<std::string>* lines) {
-  const auto list = [lines](const char* option, auto from, auto to, const char* unit, const char* zero) {
-    const auto text = [&](auto value) { return value == 0 ? std::string(zero) : absl::StrCat(value, unit); };
-    if (from != to) lines->push_back(absl::StrCat("change ", option, " from ", text(from), " to ", text(to)));
-  };
-  const ProgramLimits &from = before.program_limits, &to = after.program_limits;
-  list("--rate", before.policy.rate, after.policy.rate, "/s", "unlimited");
-  list("--max-line", before.max_line_bytes, after.max_line_bytes, " bytes", "the default");
-  list("--memory", before.memory_bytes, after.memory_bytes, " bytes", "the default");
-  list("--latency", before.latency_ms, after.latency_ms, " ms", "the default");
-  list("--batch-timeout", from.timeout_ms, to.timeout_ms, " ms", "the default");
-  list("--program-memory", from.memory_bytes, to.memory_bytes, " bytes", "the default");
-  list("--program-processes", from.processes, to.processes, "", "the default");
-  if (!quarantines_lines(before) && quarantines_lines(after)) lines->emplace_back("quarantine bad lines");
-  if (!before.source.skip_missing && after.source.skip_missing) lines->emplace_back("skip missing input");
-}
 }  // namespace
 
 Status update_refused(const std::string& why) {
@@ -587,7 +462,7 @@ Status check_same_ends(const JobIdentity& before, const JobIdentity& after) {
   if (before.sources != after.sources)
     return update_refused(absl::StrCat("the source cannot change from `", text_of(before.sources), "` to `",
                                        text_of(after.sources), "`"));
-  return before.sink == after.sink ? Ok() : changed_sink(before.sink, after.sink);
+  return check_same_last_sink(before, after);
 }
 
 StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& after) {
@@ -613,7 +488,6 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   change.groups.resize(group_starts(after.graph).size());
   RS_CHECK(change.groups.size() >= 2, "a job has sources and sinks");
   change.groups.front() = 0;
-  RS_RETURN_IF_ERROR(match_views(before.graph, after.graph, &change));
   RS_RETURN_IF_ERROR(match_sinks(before, after, &change));
   list_stages(old_stages, new_stages, change.stages, &change.lines);
   const auto links = [](const JobIdentity& job) {
@@ -632,12 +506,20 @@ StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& a
   match_clock_tasks(before.graph, after.graph, &change.groups);
   const std::vector<TaskId> starts = group_starts(after.graph);
   for (uint32_t group = 0; has_weights && group < starts.size(); ++group)
-    if (after.graph.tasks[starts[group].value].fold) change.groups[group] = group;
+    if (const TaskSpec& task = after.graph.tasks[starts[group].value]; task.fold && !weighted::gate_of(task))
+      change.groups[group] = group;
+  if (serves_views(after.graph))
+    change.groups[GroupGraph(after.graph).views().value()] = GroupGraph(before.graph).views();
   for (const Stage& stage : new_stages)
     if (stage.stateful && !keeps_time_senders(before.graph, after.graph, change.groups, stage.group))
       return update_refused(stage.text +
                             " has state that depends on its watermark, so that cannot come from another place");
   return change;
+}
+
+bool has_same_work(const ComparedJob& before, const ComparedJob& after) {
+  return before.identity.sources == after.identity.sources && before.identity.sink == after.identity.sink &&
+         check_same_stages(before, stages_of(before), after, stages_of(after)).ok();
 }
 
 std::vector<uint32_t> stage_sizes(const Graph& graph) {

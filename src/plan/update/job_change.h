@@ -23,12 +23,23 @@ struct JobChange {
   std::vector<std::optional<size_t>> stages;
   // For each new group of tasks, the old group whose logs or output it takes over. Groups without state have none.
   std::vector<std::optional<uint32_t>> groups;
+
+  // Only continue_job() sets the following members (rebuild.h).
+  std::vector<std::optional<uint32_t>> inputs = {};  // For each new input, the old one that it continues.
+  bool rebuilds = false;                             // The states were matched by their fingerprints, and no stage was.
+  std::vector<uint32_t> filled = {};                 // The new groups for which a fill writes a log (fill.h).
+  std::vector<uint32_t> read_groups = {};            // The old groups whose rows it reads for them.
+  std::vector<std::string> warnings = {};            // A result will differ from that of a job that starts over.
+  bool changes_views = false;                        // Their definitions differ.
 };
 
 // Fails with kUpdateRefused, which names the difference, if the positions or the state would lose their meaning.
 StatusOr<JobChange> compare_jobs(const ComparedJob& before, const ComparedJob& after);
 // The part of compare_jobs() that needs no plans: the sources and the last sink must be the same.
 Status check_same_ends(const JobIdentity& before, const JobIdentity& after);
+// True if the two have the same ends, branches and stages, whatever their numbers of tasks and their limits are.
+bool has_same_work(const ComparedJob& before, const ComparedJob& after);
+
 Status update_refused(const std::string& why);
 
 // For each stage, the number of tasks that run it.

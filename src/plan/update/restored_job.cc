@@ -20,6 +20,7 @@
 #include "plan/query.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/update/continued_clocks.h"
+#include "plan/update/rebuild.h"
 
 namespace rs {
 template <class Fields>
@@ -222,7 +223,10 @@ StatusOr<std::vector<std::optional<uint32_t>>> continue_stages(const RestoredJob
     old_identity.stages[i].is_compiled = old.definition->stages.at(i).origin != nullptr;
   Graph old_graph = old.graph;
   adopt_ends({identity, *graph}, &old_identity, &old_graph);
-  StatusOr<JobChange> change = compare_jobs({old_identity, old_graph}, {identity, *graph});
+  StatusOr<JobChange> change = continue_job({old_identity, old_graph}, identity, {}, graph);
+  if (change.ok() && change->rebuilds)
+    return snapshot_refused("a job with views or changing results must be restored with the same stages",
+                            "restore it with the snapshot's job, and then change it with an update");
   if (!change.ok()) {  // An update would be refused too, so the advice is that of the comparison.
     const ErrorReport report = report_of(change.status());
     return make_error(ErrorId::kSnapshotRefused, report.message, report.details);

@@ -114,6 +114,15 @@ std::vector<Slot> slots_written(const Step& step) {
   return slots;
 }
 
+std::optional<Slot> source_weight(const Program& program) {
+  for (const Step& step : program.steps) {
+    const auto* const compute = std::get_if<Compute>(&step);
+    const Node* const root = compute != nullptr ? &compute->value.nodes.back() : nullptr;
+    if (root != nullptr && root->kind == Node::Kind::kCall && root->text == "change_weight") return compute->slot;
+  }
+  return std::nullopt;
+}
+
 void prune(Program* program, std::span<const Slot> results) {
   std::vector<bool> needed(program->slots);
   const auto need = [&](std::span<const Slot> slots) {

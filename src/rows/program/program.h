@@ -79,6 +79,9 @@ std::vector<Slot> slots_read(const Step& step);
 std::vector<Slot> slots_written(const Step& step);
 const Expression* expression_of(const Step& step);  // Null unless it is a Filter or a Compute.
 
+// The slot in which the program reads the weights of a source with changes=weights, if it does.
+std::optional<Slot> source_weight(const Program& program);
+
 // Removes the columns and steps that neither select rows nor lead to one of `results`. A Parse step always stays,
 // because it refuses malformed records. Slots keep their numbers.
 void prune(Program* program, std::span<const Slot> results);

@@ -3,6 +3,7 @@
 #include "rows/program/runner.h"
 
 #include <algorithm>
+#include <charconv>
 #include <deque>
 #include <numeric>
 #include <optional>
@@ -11,6 +12,8 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/failed_row.h"
+#include "base/hash.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"
 #include "rows/expr/evaluator.h"
@@ -104,7 +107,8 @@ enum class RowPass : uint8_t {
 
 class Runner::State {
  public:
-  explicit State(const Program& program) : capacity_(batch_rows_of(program)), refused_(capacity_) {
+  explicit State(const Program& program)
+      : capacity_(batch_rows_of(program)), weight_(source_weight(program)), refused_(capacity_) {
     std::vector<Slot> written = {kLineSlot};
     frames_.emplace_back();
     for (const Step& step : program.steps) {
@@ -228,10 +232,12 @@ class Runner::State {
     frame.size = frame.line_bytes = 0;
     frame.arena.clear();
     frame.slots.begin_batch(&frame.selected, &frame.arena);
+    bool has_weights = weight_ && index > 0;
     for (ReadyStep& step : frame.steps) {
       if (frame.selected.empty()) break;
       run_step(step, &frame);
-      if (!refusals_.empty()) drop_refused(&frame);
+      if (!refusals_.empty()) drop_refused(&frame, has_weights);
+      has_weights |= step.result && step.result == weight_;
       if (forced_batches.kind != ForcedBatches::Kind::kNone) force_values(step, &frame);
       // A trial must leave the clock alone, because its rows come again.
       PartitionClock* const clock = step.time && pass != RowPass::kTrial ? to_->clock() : nullptr;
@@ -280,12 +286,14 @@ class Runner::State {
   }
 
   // Removes the rows that a parser has skipped, and all rows of the lines that a step has refused.
-  void drop_refused(RowFrame* frame) {
+  void drop_refused(RowFrame* frame, bool has_weights) {
     skipped_.assign(capacity_, false);
     for (Refusal& refusal : refusals_) {
       RS_CHECK(refusal.row < capacity_, "a step refuses a row of its batch");
       if (refusal.why.ok())
         skipped_[refusal.row] = true;
+      else if (has_weights)  // The line has the weight among its values, so it cannot identify the row.
+        refuse(frame->lines[refusal.row], with_failed_row(refusal.why, {frame->slots[*weight_][refusal.row].integer}));
       else
         refuse(frame->lines[refusal.row], std::move(refusal.why));
     }
@@ -305,9 +313,22 @@ class Runner::State {
     for (; any_refused_ && reported_ < end; ++reported_) {
       if (refused_[reported_].ok()) continue;
       const std::string_view text = refused_text(reported_);
-      RS_RETURN_IF_ERROR(to_->refuse(text, reads_typed_ ? with_tuple(refused_[reported_], text) : refused_[reported_]));
+      RS_RETURN_IF_ERROR(to_->refuse(text, reads_typed_ ? error_of_typed_row(reported_, text) : refused_[reported_]));
     }
     return Ok();
+  }
+
+  // If the rows have weights, the last value is one, or after a verb on lines the value before that line. Only the plan
+  // knows whether they do.
+  Status error_of_typed_row(size_t line, std::string_view text) const {
+    Status error = with_tuple(refused_[line], text);
+    for (const std::string_view values : {text, text.substr(0, text.rfind('\t'))}) {
+      const size_t last = values.rfind('\t') + 1;
+      FailedRow row{.hash = hash64(text.substr(values.size()), hash64(values.substr(0, last)))};
+      const auto [end, failure] = std::from_chars(values.data() + last, values.data() + values.size(), row.weight);
+      if (failure == std::errc() && end == values.data() + values.size()) return with_failed_row(error, row);
+    }
+    return error;
   }
 
   static Status with_tuple(const Status& why, std::string_view text) {
@@ -435,6 +456,7 @@ class Runner::State {
   std::vector<bool> skipped_;
   const TypedRows* typed_ = nullptr;
   bool reads_typed_ = false;
+  const std::optional<Slot> weight_;  // See source_weight().
   std::string refused_text_;
 
   RowReceiver* to_ = nullptr;    // During flush().

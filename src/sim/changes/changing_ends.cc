@@ -131,11 +131,24 @@ ChangingEnds::ChangingEnds(ChangingQuery query, ChangeLog log, bool is_sequentia
     views_.emplace(world->seed, std::bind_front(&ChangingEnds::compare_views, this), verdict);
 }
 
+const ChangingQuery& ChangingEnds::query_in(Epoch epoch) const {
+  const auto later = updates_.lower_bound(std::max(epoch, Epoch(1)));
+  return later == updates_.begin() ? query_ : std::prev(later)->second;
+}
+
+bool ChangingEnds::fails_in_the_end(const ChangingQuery& query) const {
+  return query.has_error(query.sinks.size() - 1, log_.tables_after(log_.pieces.size()));
+}
+
 void ChangingEnds::compare_views(uint64_t epoch, const std::map<size_t, ViewRows>& views) {
   const size_t pieces = epoch == 0 ? 0 : epochs_.at(Epoch(epoch)).pieces;
   if (pieces < log_.pieces.size() && log_.pieces[pieces].arrival_ns <= started_ns_.value_or(kNever))
     return verdict_.breach(Invariant::kViewsFilled,
                            absl::StrCat("epoch ", epoch, " is shown after ", pieces, " pieces"));
+  for (size_t sink = 0; sink < tables_.size(); ++sink)
+    if (views.contains(sink) == query_in(Epoch(epoch)).has_error(sink, log_.tables_after(pieces)))
+      return verdict_.breach(Invariant::kRecomputed,
+                             absl::StrCat("view ", sink, " is wrong about an error in epoch ", epoch));
   for (const auto& [sink, rows] : views) {
     Table& table = tables_.at(sink) = {.compared = Epoch(epoch)};
     for (const auto& [line, count] : rows) {
@@ -181,6 +194,8 @@ void ChangingEnds::breach(size_t sink, const std::string& what) {
 void ChangingEnds::commit(size_t sink, Epoch epoch, std::string_view lines) {
   if (epoch <= tables_.at(sink).compared) return breach(sink, absl::StrCat("epoch ", epoch.value, " comes again"));
   compare_through(sink, Epoch(epoch.value - 1));
+  if (!lines.empty() && query_in(epoch).has_error(sink, log_.tables_after(epochs_.at(epoch).pieces)))
+    return breach(sink, "the next epoch has an error, and yet the lines " + shown(std::string(lines)));
   query_.sinks[sink].has_signs ? apply_signs(sink, lines) : apply_weights(sink, lines);
   compare_through(sink, epoch);
 }
@@ -197,6 +212,12 @@ void ChangingEnds::apply_weights(size_t sink, std::string_view lines) {
 
 void ChangingEnds::apply_signs(size_t sink, std::string_view lines) {
   Weights& rows = tables_[sink].rows;
+  // Of the changes that a gate has held, it releases the last one for each key, which may delete a row that it held
+  // too.
+  const Epoch last = tables_[sink].compared;
+  const bool was_held =
+      (last.value > 0 && query_in(last).has_error(sink, log_.tables_after(epochs_.at(last).pieces))) ||
+      updates_.contains(last);
   std::set<ModelCell> keys;
   for (const std::string& line : lines_of(std::string(lines))) {
     const bool has_sign = line.starts_with('+') || line.starts_with('-');
@@ -205,7 +226,8 @@ void ChangingEnds::apply_signs(size_t sink, std::string_view lines) {
     if (!change) return breach(sink, "the next epoch has the line " + shown(line));
     if (!keys.insert(change->row.k).second)
       return verdict_.breach(Invariant::kOneChange, absl::StrCat("sink ", sink, " gets ", shown(std::string(lines))));
-    if (line[0] == '-' && !rows.contains(change->row)) return breach(sink, "the next epoch deletes " + shown(line));
+    if (line[0] == '-' && !was_held && !rows.contains(change->row))
+      return breach(sink, "the next epoch deletes " + shown(line));
     std::erase_if(rows, [&](const auto& entry) { return entry.first.k == change->row.k; });
     if (line[0] != '-') rows[change->row] = 1;
   }
@@ -223,9 +245,11 @@ void ChangingEnds::compare_through(size_t sink, Epoch last) {
 // Unless `is_whole`, the sink may lack rows, because their windows are still open.
 void ChangingEnds::compare(size_t sink, size_t pieces, bool is_whole) {
   if (pieces > log_.sound_pieces) return breach(sink, "the job has continued after deleting a row that does not exist");
+  const ChangingQuery& query = query_in(tables_[sink].compared);
+  if (query.has_error(sink, log_.tables_after(pieces))) return;
   std::map<ModelRow, std::pair<int64_t, int64_t>> counts;
   for (const auto& [row, weight] : tables_[sink].rows) counts[row].first = weight;
-  for (const ModelRow& row : query_.result(sink, log_.tables_after(pieces))) ++counts[row].second;
+  for (const ModelRow& row : query.result(sink, log_.tables_after(pieces))) ++counts[row].second;
   for (const auto& [row, count] : counts) {
     if (count.first == count.second || (count.first == 0 && !is_whole)) continue;
     return breach(sink, absl::StrCat("after ", pieces, " pieces, ", shown_row(row), " has the weight ", count.first,

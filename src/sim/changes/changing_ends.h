@@ -31,6 +31,8 @@ class ChangingEnds final : public Connectors, public SinkStore {
   bool must_fail() const { return log_.sound_pieces != SIZE_MAX; }  // With kNegativeCount.
   ViewReaders* views() { return views_ ? &*views_ : nullptr; }      // It is null unless the sinks are views.
   void finished();                                                  // Checks the epochs that brought no output.
+  void change_query(Epoch last, const ChangingQuery& query) { updates_[last] = query; }  // For the later epochs.
+  bool fails_in_the_end(const ChangingQuery& query) const;
   uint64_t compared_epochs() const { return compared_epochs_; }
 
  private:
@@ -44,6 +46,7 @@ class ChangingEnds final : public Connectors, public SinkStore {
     Incarnation pacer;
     size_t pieces = 0;  // Those of this epoch and of all earlier ones.
   };
+  const ChangingQuery& query_in(Epoch epoch) const;
   void end_epoch(Epoch epoch, EpochEnd end);
   void commit(size_t sink, Epoch epoch, std::string_view lines);
   void compare_views(uint64_t epoch, const std::map<size_t, ViewRows>& views);
@@ -54,6 +57,7 @@ class ChangingEnds final : public Connectors, public SinkStore {
   void breach(size_t sink, const std::string& what);
 
   const ChangingQuery query_;
+  std::map<Epoch, ChangingQuery> updates_;  // By the last epoch before each.
   const ChangeLog log_;
   const bool is_sequential_;
   Verdict& verdict_;

@@ -10,6 +10,7 @@
 #include "plan/stored/stored_plan.h"
 #include "plan/table/recognize.h"
 #include "plan/update/job_change.h"
+#include "plan/update/rebuild.h"
 #include "sim/changes/changing_ends.h"
 
 namespace rs::sim {
@@ -24,6 +25,8 @@ class ChangingPlanner {
     is_sequential_ = random_.coin() || input.has_batches || query_.closes_windows() || joins_plain_rows;
     options_ = {.cores = static_cast<uint32_t>(random_.between(1, 3)), .state = true, .emit_changes = !is_sequential_};
     options_.no_chain = random_.below(8) == 0;
+    // A gate would hide an error that an operator causes and takes back within one epoch (R2).
+    if (workload.knob("updates").low == 0) options_.gates = Gates::kNone;
     options_.sources = is_sequential_ ? 1 : options_.cores;
     credit_bytes_ = workload.knob("credit_bytes").draw(&random_);
     window_epochs_ = static_cast<uint32_t>(workload.knob("window_epochs").draw(&random_));
@@ -36,8 +39,26 @@ class ChangingPlanner {
   }
   bool is_sequential() const { return is_sequential_; }
 
-  StatusOr<NextLayout> plan(const ComparedJob* before) {
-    RS_ASSIGN_OR_RETURN(job, parsed_job());
+  // Only a job that keeps the rows that the new query needs is updated. Otherwise it is rescaled.
+  StatusOr<NextLayout> update(const ComparedJob& before, const ChangeLogOptions& input, ChangingEnds* ends) {
+    constexpr int kAttempts = 10;
+    options_.gates = Gates::kAll;
+    for (int attempt = 0; attempt < kAttempts && !query_.closes_windows(); ++attempt) {
+      const ChangingQuery query = draw_updated_query(query_, input, &random_);
+      if (ends->fails_in_the_end(query)) continue;
+      StatusOr<NextLayout> next = plan(query, &before);
+      if (error_id(next.status()) == ErrorId::kUpdateRefused) continue;
+      if (next.ok()) next->begins = [this, ends, query](Epoch last) { ends->change_query(last, query_ = query); };
+      return next;
+    }
+    return plan(&before);
+  }
+
+  StatusOr<NextLayout> plan(const ComparedJob* before) { return plan(query_, before); }
+
+ private:
+  StatusOr<NextLayout> plan(const ChangingQuery& query, const ComparedJob* before) {
+    RS_ASSIGN_OR_RETURN(job, parsed_job(query));
     RS_ASSIGN_OR_RETURN(planned, plan_job(job, {input_file(0)}, options_));
     RS_CHECK(planned.segments.size() == 1, "the job has no programs");
     NextLayout next{std::move(planned.segments[0])};
@@ -46,12 +67,16 @@ class ChangingPlanner {
     connect_ends(&next.graph);
     next.identity = identity_of(job, "/");
     if (before == nullptr) return next;
-    RS_ASSIGN_OR_RETURN(change, compare_jobs(*before, {next.identity, next.graph}));
+    RS_ASSIGN_OR_RETURN(change, continue_job(*before, next.identity, {.layout = layouts_++}, &next.graph));
     next.origins = std::move(change.groups);
+    next.filled = std::move(change.filled);
+    const auto is_partial = [](const std::string& line) { return line.ends_with("from now on"); };
+    const bool keeps_past = change.rebuilds && std::ranges::none_of(change.lines, is_partial);
+    if (!change.warnings.empty() || (&query != &query_ && !keeps_past))
+      return update_refused("a result would lack rows");
     return next;
   }
 
- private:
   static InputFile input_file(size_t input) {
     return {absl::StrCat("/in/", input), {.type = io::FileStat::Type::kRegular, .size = 1 << 20}};
   }
@@ -73,10 +98,10 @@ class ChangingPlanner {
     }
   }
 
-  StatusOr<JobSpec> parsed_job() {
+  StatusOr<JobSpec> parsed_job(const ChangingQuery& query) {
     std::vector<std::string> sources;
     for (size_t input = 0; input < spellings_.size(); ++input) sources.push_back(source_text(input));
-    const std::string text = query_.text(sources, &random_);
+    const std::string text = query.text(sources, &random_);
     world_.trace.add("job", 0, text);
     RS_ASSIGN_OR_RETURN(job, parse_job(text));
     options_.joined.assign(job.joined.size(), {{input_file(1)}});
@@ -110,7 +135,8 @@ class ChangingPlanner {
     graph->window_epochs = window_epochs_;
   }
 
-  const ChangingQuery query_;
+  ChangingQuery query_;
+  uint32_t layouts_ = 0;
   const std::vector<ChangeSpelling> spellings_;
   io::SimWorld& world_;
   io::SimRandom random_;
@@ -140,6 +166,8 @@ Job make_changing_job(const Workload& workload, io::SimWorld* world, Verdict* ve
   world->disk.put(std::string(kLookupPath), std::string(kLookupText));
   io::SimRandom random(world->seed, "changing job");
   ChangeLogOptions input = draw_changing_input(workload, &random);
+  const bool updates = workload.knob("updates").low > 0;
+  if (updates) input.deletes_missing_row = false;
   ChangingQuery query = draw_changing_query(input, &random);
   for (ChangingQuery::Sink& sink : query.sinks) sink.is_view = workload.knob("views").low > 0;
   if (!query.reads_other()) input.spellings.pop_back();
@@ -155,7 +183,9 @@ Job make_changing_job(const Workload& workload, io::SimWorld* world, Verdict* ve
   if (random.coin()) job.state_bytes = workload.knob("state_bytes").draw(&random);
   job.changes =
       std::make_shared<ChangingEnds>(query, draw_change_log(input, &random), planner->is_sequential(), world, verdict);
-  job.plan_again = [planner](const ComparedJob& before) { return planner->plan(&before); };
+  job.plan_again = [planner, input, ends = job.changes.get(), updates](const ComparedJob& before) {
+    return updates ? planner->update(before, input, ends) : planner->plan(&before);
+  };
   return job;
 }
 }  // namespace rs::sim

@@ -68,6 +68,35 @@ ModelRows ChangingQuery::result(size_t sink, const ModelTables& tables) const {
   return rows;
 }
 
+bool ChangingQuery::has_error(size_t sink, const ModelTables& tables) const {
+  ModelRows rows = tables[0];
+  for (size_t step = 0; step < sinks.at(sink).steps; ++step) {
+    ModelRows next = steps[step]->model(rows, tables[1]);
+    if (steps[step] == &failing_step() && next.size() < rows.size()) return true;
+    rows = std::move(next);
+  }
+  return false;
+}
+
+ChangingQuery draw_updated_query(const ChangingQuery& old, const ChangeLogOptions& input, io::SimRandom* random) {
+  for (;;) {
+    ChangingQuery query{.sinks = old.sinks};
+    const size_t changed = random->below(old.steps.size());
+    bool fits = true;
+    for (size_t place = 0; place < old.steps.size() && fits; ++place) {
+      const QueryStep* const step = place != changed        ? old.steps[place]
+                                    : random->below(3) == 0 ? &failing_step()
+                                                            : draw_step(query, input, random);
+      fits = may_come_next(*step, query, input) && !step->has(QueryStep::kClosesWindows);
+      query.steps.push_back(step);
+    }
+    const auto has_key = [&query](const ChangingQuery::Sink& sink) {
+      return !sink.has_signs || query.steps[sink.steps - 1]->has(QueryStep::kUniqueKey);
+    };
+    if (fits && query.reads_other() == old.reads_other() && std::ranges::all_of(query.sinks, has_key)) return query;
+  }
+}
+
 ChangingQuery draw_changing_query(const ChangeLogOptions& input, io::SimRandom* random) {
   ChangingQuery query;
   const uint64_t steps = random->between(1, input.group_rows > 0 ? 2 : 4);

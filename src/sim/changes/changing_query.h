@@ -23,8 +23,11 @@ struct ChangingQuery {
   // Each call draws other numbers of tasks. `sources` has one for each input.
   std::string text(const std::vector<std::string>& sources, io::SimRandom* random) const;
   ModelRows result(size_t sink, const ModelTables& tables) const;
+  bool has_error(size_t sink, const ModelTables& tables) const;  // In a row from which that result is computed (R9).
 };
 
 // The query suits the first of the spellings, and reads the second table only if there is one.
 ChangingQuery draw_changing_query(const ChangeLogOptions& input, io::SimRandom* random);
+// Draws one of its steps again. REQUIRES: it closes no windows.
+ChangingQuery draw_updated_query(const ChangingQuery& old, const ChangeLogOptions& input, io::SimRandom* random);
 }  // namespace rs::sim

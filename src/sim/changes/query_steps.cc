@@ -20,6 +20,7 @@ ModelRows rows_that(Input rows, Input) {
   return kept;
 }
 bool has_large_value(const ModelRow& row) { return row.v > 0; }
+bool has_divisor(const ModelRow& row) { return (row.v.value_or(0) + row.t) % 7 != 0; }
 bool has_digit_one(const ModelRow& row) {
   return std::ranges::any_of(std::array{row.k.value_or(0), row.v.value_or(0), row.t},
                              [](int64_t cell) { return std::to_string(cell).find('1') != std::string::npos; });
@@ -296,4 +297,10 @@ constexpr QueryStep kQuerySteps[] = {
 }  // namespace
 
 std::span<const QueryStep> query_steps() { return kQuerySteps; }
+
+const QueryStep& failing_step() {
+  static constexpr QueryStep kStep = {"where 6 // ((coalesce(v, 0) + t) % 7) < 100", rows_that<has_divisor>,
+                                      kNeedsWeights};
+  return kStep;
+}
 }  // namespace rs::sim

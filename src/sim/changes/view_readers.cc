@@ -30,6 +30,7 @@ void ViewReaders::read_as_statement() {
   const std::vector<views::Definition> definitions = snapshot->definitions().value();
   std::map<size_t, ViewRows> all;
   for (size_t view = 0; view < definitions.size(); ++view) {
+    if (!snapshot->header().errors[view].empty()) continue;
     ViewRows& rows = all[static_cast<size_t>(definitions[view].name.back() - '0')];
     const Status scanned = snapshot->scan(view, {}, [&rows](std::string_view, const views::CountedRow& counted) {
       rows[std::string(counted.row)] += counted.count;
@@ -45,6 +46,7 @@ void ViewReaders::read_as_statement() {
 bool ViewReaders::read_page() {
   const StatusOr<storage::ViewPage> page =
       views::read_view_page(&files_, {"job", name_, cursor_}, random_.between(1, 300));
+  if (error_id(page.status()) == ErrorId::kViewError) return true;
   if (!page.ok()) {
     verdict_.breach(Invariant::kViewsAdvance, page.status().ToString());
     return true;

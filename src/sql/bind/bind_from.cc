@@ -169,7 +169,9 @@ Table Binder::named_table(const Name& name) {
       column.table = name.text;
       values.push_back(&column.value);
     }
-    if (std::exchange(definition->is_used, true)) table.relation = builder_.rename(table.relation, values);
+    // The plan of a served view must not depend on whether another one has used the table before it.
+    if (std::exchange(definition->is_used, true) || serves_views_)
+      table.relation = builder_.rename(table.relation, values);
     return table;
   }
   if (access_.database != nullptr && !same_name(name.text, recursive_name_)) return stored_table("", name);

@@ -70,7 +70,8 @@ Binder::Binder(std::string_view text, const Script& script, SourceAccess access,
   }
 }
 
-BoundScript Binder::bind(bool prints_records, bool serves_views) {
+BoundScript Binder::bind(bool prints_records, bool serves_views, bool stays_live) {
+  serves_views_ = serves_views;
   prints_records_ = prints_records;
   if (pipe_ != nullptr) definitions_.push_back({"input", source({.text = "", .job = pipe_}, 0)});
   for (const Statement& each : script_.statements) {
@@ -82,7 +83,7 @@ BoundScript Binder::bind(bool prints_records, bool serves_views) {
       builder_.fail(each.at, "the verb `sql` takes neither COPY nor EXPLAIN", "use `> SINK` or --plan");
     if (!builder_.failed()) statement(each);
   }
-  if (serves_views && !builder_.failed()) add_view_sinks();
+  if (serves_views && !builder_.failed()) add_view_sinks(stays_live);
   std::ranges::stable_partition(result_.sinks, [](const Sink& sink) { return !sink.is_stdout(); });
   for (const Definition& definition : definitions_) {
     result_.names.push_back(definition.name);

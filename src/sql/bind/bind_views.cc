@@ -36,7 +36,15 @@ void Binder::add_index(const Statement& statement) {
   view->indexes.push_back((statement.text.text.empty() ? "" : statement.text.text + ":") + absl::StrJoin(columns, "+"));
 }
 
-void Binder::add_view_sinks() {
+void Binder::add_view_sinks(bool stays_live) {
+  const auto is_live_view = [](const Definition& each) { return each.is_served && each.table.relation->is_live; };
+  const bool has_view = std::ranges::any_of(definitions_, &Definition::is_served);
+  const bool is_live = std::ranges::any_of(definitions_, is_live_view) ||
+                       std::ranges::any_of(result_.sinks, [](const Sink& sink) { return sink.relation->is_live; });
+  if (stays_live ? !has_view || !is_live : !has_view && result_.sinks.empty()) {
+    if (!has_view && !definitions_.empty()) warn("the script has no view to serve yet; write CREATE MATERIALIZED VIEW");
+    definitions_.push_back({std::string(views::kIdleView), source({.text = "range:idle"}, 0), false, 0, true});
+  }
   for (const Definition& view : definitions_) {
     if (!view.is_served) continue;
     if (const Status valid = views::check_view_name(view.name); !valid.ok()) return builder_.fail(view.at, valid);

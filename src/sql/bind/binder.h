@@ -42,8 +42,8 @@ class Binder {
   // `pipe` is the job before the verb `sql`, which the script knows as the table `input`. It is null otherwise.
   Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe, RunQuery run_query,
          PlanBuilder* builder);
-  BoundScript bind(bool prints_records, bool serves_views = false);                // See CompileOptions.
-  void take_optimized(const std::vector<RelationPtr>& roots, BoundScript* bound);  // One root for each sink.
+  BoundScript bind(bool prints_records, bool serves_views = false, bool stays_live = false);  // See CompileOptions.
+  void take_optimized(const std::vector<RelationPtr>& roots, BoundScript* bound);             // One root for each sink.
 
  private:
   // A view, a declared table, or a query of WITH.
@@ -108,7 +108,7 @@ class Binder {
 
   // These are defined in bind_views.cc.
   void add_index(const Statement& statement);
-  void add_view_sinks();
+  void add_view_sinks(bool stays_live);
 
   // These are defined in bind_database.cc.
   Table stored_table(const std::string& schema, const Name& name);
@@ -242,7 +242,7 @@ class Binder {
   std::map<std::string, MacroCall> macro_calls_;  // Those whose bodies are being bound, by their numbers.
   std::string recursive_name_;                    // Of the query whose start rows are being bound.
   uint64_t random_calls_ = 0, most_rounds_ = 10'000;
-  bool integer_division_ = false, prints_records_ = false;
+  bool integer_division_ = false, prints_records_ = false, serves_views_ = false;
   size_t depth_ = 0;  // Of expression(), which aliases can make deeper than the syntax.
   BoundScript result_;
 };

@@ -144,6 +144,7 @@ struct Statement {
   std::vector<std::string> primary_key = {};
   std::optional<NamedValue> watermark = {};
   std::vector<NamedValue> options = {};  // Of COPY. A value is a text, or a list of texts.
+  std::set<std::string> tables = {};     // The tables and views that it reads by their names, in lower case.
 };
 
 struct Script {

@@ -115,6 +115,7 @@ TableReference ScriptParser::unaliased_table() {
   } else {
     advance();
     if (at("(")) function_arguments(&found);
+    if (found.kind == TableKind::kNamed) read_names_.insert(absl::AsciiStrToLower(found.name.text));
     if (found.kind == TableKind::kFunction) expand_table_function(&found);
   }
   --depth_;

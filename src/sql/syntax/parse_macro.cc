@@ -21,7 +21,7 @@ bool is_named_argument(const Syntax& tree) { return is_call_of(tree, kNamedArgum
 void ScriptParser::create_macro(Statement* statement) {
   constexpr std::string_view kForm = "write CREATE MACRO name(a, b := 1) AS a + b, or AS TABLE SELECT ...";
   statement->kind = Statement::Kind::kMacro;
-  const Name name = identifier("a name");
+  const Name& name = statement->definition.name = identifier("a name");
   Macro macro{.name = absl::AsciiStrToLower(name.text), .parameters = {}};
   const uint32_t opened = open(kForm);
   for (bool more = !at(")"); more; more = accept(",")) {

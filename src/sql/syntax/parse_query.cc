@@ -1,6 +1,7 @@
 // Queries: WITH, set operations, SELECT, VALUES, ORDER BY and LIMIT.
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "sql/syntax/parser.h"
 
 namespace rs::sql {
@@ -39,6 +40,7 @@ std::vector<NamedQuery> ScriptParser::with_clause() {
   const bool is_recursive = accept("recursive");
   do {
     NamedQuery named{.name = identifier("the name of a query"), .is_recursive = is_recursive};
+    query_names_.insert(absl::AsciiStrToLower(named.name.text));
     named.columns = identifiers_if_enclosed();
     expect("as", kForm);
     accept("not");

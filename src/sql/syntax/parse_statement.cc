@@ -13,6 +13,8 @@ StatusOr<Script> ScriptParser::script() {
   while (token_.kind != rows::Lexeme::Kind::kEnd) {
     if (accept(";")) continue;
     result.statements.push_back(statement());
+    for (const std::string& name : std::exchange(query_names_, {})) read_names_.erase(name);
+    result.statements.back().tables = std::exchange(read_names_, {});
     if (at(")")) fail(token_.begin, "this parenthesis was never opened", "remove it, or add the opening one");
     if (token_.kind == rows::Lexeme::Kind::kEnd || at(";")) continue;
     constexpr std::string_view kClauses[] = {"from", "where", "group", "having", "order", "limit", "join", "union"};

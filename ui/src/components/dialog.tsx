@@ -31,11 +31,13 @@ interface ConfirmProps extends DialogProps {
   action: string;
   danger?: boolean;
   disabled?: boolean;
+  /** The action is only the first step. */
+  staysOpen?: boolean;
   /** If it fails, the dialog stays open and shows the error. */
   onConfirm: () => Promise<unknown>;
 }
 
-export function Confirm({ title, action, danger, disabled, onConfirm, onClose, children }: ConfirmProps) {
+export function Confirm({ title, action, danger, disabled, staysOpen, onConfirm, onClose, children }: ConfirmProps) {
   const [isPending, setPending] = useState(false);
   const [error, setError] = useState<ApiError>();
   const submit = (event: Event) => {
@@ -43,7 +45,7 @@ export function Confirm({ title, action, danger, disabled, onConfirm, onClose, c
     if (isPending) return;
     setPending(true);
     setError(undefined);
-    onConfirm().then(onClose, (failure: unknown) => {
+    onConfirm().then(staysOpen ? () => setPending(false) : onClose, (failure: unknown) => {
       setError(asApiError(failure));
       setPending(false);
     });

@@ -8,6 +8,8 @@ import type { RowTable } from "../api/rows";
 import { Card, PauseButton } from "../components/display";
 import { Loaded } from "../components/notice";
 import { count, plural } from "../format";
+import { useSession } from "../session";
+import { ChangeViewsDialog } from "./change_views";
 import { RowsTable } from "./rows";
 
 const SHOWN_ROWS = 1000;
@@ -46,13 +48,20 @@ function QueryCard({ job, first }: { job: Job; first: string }) {
 export function ViewsTab({ job }: { job: Job }) {
   const views = useViewQuery(job, "SELECT name, rows, is_filled FROM rainstorm_views", INTERVAL_MS);
   const [chosen, setChosen] = useState<string>();
+  const [isChanging, setChanging] = useState(false);
+  const { read_only } = useSession();
+  const change = !read_only && (
+    <button type="button" onClick={() => setChanging(true)}>
+      Change
+    </button>
+  );
   return (
     <Loaded from={views}>
       {({ rows }) => {
-        const view = chosen ?? rows.at(-1)?.[0] ?? "";
+        const view = (rows.find(([name]) => name === chosen) ?? rows.at(-1))?.[0] ?? "";
         return (
           <>
-            <Card title="Views" note={rows.some((row) => row[2] !== "t") ? "still being filled" : undefined}>
+            <Card title="Views" note={rows.some((row) => row[2] !== "t") ? "still being filled" : undefined} tools={change}>
               <div class="view-list">
                 {rows.map(([name, size]) => (
                   <button key={name} type="button" aria-pressed={name === view} onClick={() => setChosen(name ?? "")}>
@@ -61,7 +70,8 @@ export function ViewsTab({ job }: { job: Job }) {
                 ))}
               </div>
             </Card>
-            <QueryCard key={view} job={job} first={selectFrom(view)} />
+            {view && <QueryCard key={view} job={job} first={selectFrom(view)} />}
+            {isChanging && <ChangeViewsDialog job={job} onClose={() => setChanging(false)} />}
           </>
         );
       }}

@@ -68,7 +68,9 @@ class ChangeFetcher final : public Fetcher {
     if (subscription_.is_temporary) position_.lsn = 0;  // The slot has ended with its connection.
     copies_all_ |= position_.lsn == 0 || !has_copied_rows();
     upstream_ = library_.open(subscription_);
-    RS_RETURN_IF_ERROR(upstream_->connect());
+    const bool sets_tables = subscription_.has_other_tables && !has_set_tables_;
+    RS_RETURN_IF_ERROR(upstream_->connect(sets_tables ? &position_.history.publication : nullptr));
+    has_set_tables_ = true;
     RS_RETURN_IF_ERROR(inspect());
     if (slot_.exists && (subscription_.is_temporary || slot_.confirmed == 0))
       return make_error(ErrorId::kServerAway,
@@ -280,7 +282,7 @@ class ChangeFetcher final : public Fetcher {
   BatchBuilder builder_;
   std::unique_ptr<Upstream> upstream_;
   Phase phase_ = Phase::kBeforeSnapshot;
-  bool is_in_transaction_ = false;
+  bool is_in_transaction_ = false, has_set_tables_ = false;
   bool copies_all_ = false;         // The next snapshot begins a complete copy.
   std::optional<Overlap> overlap_;  // It is set while the stream repeats what the job has read.
   std::optional<size_t> parent_;    // The partitioned table that the previous message has described.

@@ -30,7 +30,7 @@ class CopyFetcher final : public Fetcher {
   Status start() {
     lines_ = broken(Variant::kPostgresKeepsHalf) ? "" : kDiscardLine;
     upstream_ = library_.open(subscription_);
-    RS_RETURN_IF_ERROR(upstream_->connect());
+    RS_RETURN_IF_ERROR(upstream_->connect(nullptr));
     RS_RETURN_IF_ERROR(upstream_->open_snapshot(Upstream::Snapshot::kPlain).status());
     return upstream_->start_copy(0, {});
   }

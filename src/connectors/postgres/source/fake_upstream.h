@@ -150,7 +150,7 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
       if (subscription_.is_temporary) server_.confirmed = 0;
     }
 
-    Status connect() override { return survive(); }
+    Status connect(int64_t*) override { return survive(); }
 
     StatusOr<Inspection> inspect(std::span<const TableVersion>) override {
       RS_RETURN_IF_ERROR(survive());

@@ -8,20 +8,23 @@
 #include "connectors/external/backoff.h"
 #include "connectors/external/client_queue.h"
 #include "connectors/postgres/source/fetcher.h"
+#include "connectors/postgres/source/table_places.h"
 #include "engine/source.h"
 
 namespace rs::postgres {
 class Feed {
  public:
-  Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary* library, Subscription subscription);
+  // The subscription has a table for each place.
+  Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary* library, Subscription subscription,
+       TablePlaces places);
 
-  bool start(ReadPosition position);  // Returns false if the position does not fit the subscription.
-  StatusOr<int64_t> advance();        // See SplitEnumerator::discover().
+  bool start(const ReadPosition& stored);  // Returns false if the position does not fit the subscription.
+  StatusOr<int64_t> advance();             // See SplitEnumerator::discover().
 
-  bool has_lines(size_t table) const;  // True if the open epoch can take lines of this table now.
+  bool has_lines(size_t place) const;  // True if the open epoch can take lines of this table now.
   bool is_within_batch() const { return is_within_batch_; }
-  std::string take_lines(size_t table);  // REQUIRES: has_lines(table).
-  bool is_done() const { return !follows() && taken_.copied_tables > 0; }
+  std::string take_lines(size_t place);  // REQUIRES: has_lines(place).
+  bool is_done() const { return follows() ? subscription_.tables.empty() && !former_ : taken_.copied_tables > 0; }
   // True if the lines so far are a consistent state of all tables.
   bool is_filled() const {
     return follows() && taken_.copied_tables == subscription_.tables.size() && taken_.lsn >= taken_.held_until;
@@ -38,7 +41,9 @@ class Feed {
   const SourceContext context_;
   io::CallThreads& threads_;
   SourceLibrary& library_;
-  const Subscription subscription_;
+  const TablePlaces places_;
+  const Subscription whole_;  // With the tables that were dropped.
+  Subscription subscription_;
   const size_t batch_bytes_;
   Backoff backoff_;
   std::optional<ClientQueue<Fetcher>> queue_;
@@ -51,6 +56,9 @@ class Feed {
   bool epoch_has_controls_ = false;
 
   ReadPosition taken_;  // After the last batch that has been handed out.
+  // The position with which the job has started, until the server has been told of the other tables of an update.
+  std::optional<ReadPosition> former_;
+  bool has_new_places_ = false;  // That has happened, and no epoch has recorded it yet.
   Lsn recorded_ = 0, durable_ = 0;
   int64_t recorded_ns_ = 0;
 };

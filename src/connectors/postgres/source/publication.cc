@@ -39,13 +39,17 @@ bool has_partitioned_table(const Subscription& subscription) {
   return std::ranges::any_of(subscription.tables, &SourceTable::is_partitioned);
 }
 
-std::string create_publication(const Subscription& subscription, int server_version) {
+std::string published_tables(const Subscription& subscription) {
   std::set<std::string> tables;
   for (const SourceTable& table : subscription.tables) tables.insert("ONLY " + quote_table(table.name));
+  return absl::StrJoin(tables, ", ");
+}
+
+std::string create_publication(const Subscription& subscription, int server_version) {
   std::vector<std::string> options;
   if (has_partitioned_table(subscription)) options.emplace_back("publish_via_partition_root = true");
   if (server_version >= kFirstVersionWithGeneratedColumns) options.emplace_back(kWithGeneratedColumns);
-  return absl::StrCat("CREATE PUBLICATION ", subscription.slot, " FOR TABLE ", absl::StrJoin(tables, ", "),
+  return absl::StrCat("CREATE PUBLICATION ", subscription.slot, " FOR TABLE ", published_tables(subscription),
                       options.empty() ? "" : " WITH (" + absl::StrJoin(options, ", ") + ")");
 }
 }  // namespace
@@ -63,6 +67,29 @@ Status publish(SqlSession* sql, const Subscription& subscription) {
   if (subscription.is_temporary)
     RS_RETURN_IF_ERROR(sql->run(absl::StrCat("COMMENT ON PUBLICATION ", name, " IS ", quote_text(kRunComment))));
   return sql->run("COMMIT");
+}
+
+// Servers before 15.13 lose later changes of a table that a transaction is writing while it is published. The lock
+// prevents that, and is given up soon, because it makes writers wait.
+StatusOr<int64_t> publish_other_tables(SqlSession* sql, const Subscription& subscription, int64_t known) {
+  RS_ASSIGN_OR_RETURN(before, read_publication(sql, subscription));
+  if (before.is_complete) return before.version;
+  if (before.version == 0) return known;
+  const std::string alter = "ALTER PUBLICATION " + subscription.slot;
+  RS_RETURN_IF_ERROR(sql->run("BEGIN"));
+  RS_RETURN_IF_ERROR(sql->run("SET LOCAL lock_timeout = '200ms'"));
+  for (const SourceTable& table : subscription.tables) {
+    RS_ASSIGN_OR_RETURN(published, sql->query("SELECT 1 FROM pg_publication_rel r JOIN pg_publication p ON p.oid = "
+                                              "prpubid WHERE pubname = $1 AND prrelid = $2::oid",
+                                              {subscription.slot, std::to_string(table.oid)}, 1));
+    if (published.empty()) RS_RETURN_IF_ERROR(sql->run("LOCK TABLE " + quote_table(table.name) + " IN SHARE MODE"));
+  }
+  if (has_partitioned_table(subscription))
+    RS_RETURN_IF_ERROR(sql->run(alter + " SET (publish_via_partition_root = true)"));
+  RS_RETURN_IF_ERROR(sql->run(alter + " SET TABLE " + published_tables(subscription)));
+  RS_RETURN_IF_ERROR(sql->run("COMMIT"));
+  RS_ASSIGN_OR_RETURN(after, read_publication(sql, subscription));
+  return known == before.version ? after.version : known;
 }
 
 Status upgrade_publication(SqlSession* sql, const std::string& name) {

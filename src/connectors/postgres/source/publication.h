@@ -11,6 +11,8 @@ namespace rs::postgres {
 Status publish(SqlSession* sql, const Subscription& subscription);
 // Lets an existing publication include stored generated columns, if the server needs that in order to accept updates.
 Status upgrade_publication(SqlSession* sql, const std::string& name);
+StatusOr<int64_t> publish_other_tables(SqlSession* sql, const Subscription& subscription,
+                                       int64_t known);  // See Upstream.
 // These two also work in a replication session.
 StatusOr<PublicationState> read_publication(SqlSession* sql, const Subscription& subscription);
 Status drop_publication(SqlSession* sql, const std::string& name);

@@ -98,12 +98,16 @@ class SqlUpstream final : public Upstream {
                                    : Keywords{{"replication", "database"},
                                               {"application_name", reader_name(subscription.incarnation)}}) {}
 
-  Status connect() override {
+  Status connect(int64_t* publication) override {
     RS_RETURN_IF_ERROR(plain_.sql.connect());
     if (slot_.empty()) return Ok();
     RS_RETURN_IF_ERROR(plain_.sql.run(set_source_settings(false)));
     RS_RETURN_IF_ERROR(upgrade_publication(&plain_.sql, slot_));
     RS_RETURN_IF_ERROR(plain_.sql.change(kEndSlotSession, {slot_, reader_name(subscription_.incarnation)}).status());
+    if (publication != nullptr) {
+      RS_ASSIGN_OR_RETURN(version, publish_other_tables(&plain_.sql, subscription_, *publication));
+      *publication = version;
+    }
     RS_RETURN_IF_ERROR(replication_.sql.connect());
     return replication_.sql.run(set_source_settings(false) + ", set_config('wal_sender_timeout', '60s', false)");
   }

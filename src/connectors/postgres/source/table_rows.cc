@@ -19,7 +19,7 @@ StatusOr<std::string> read_table_rows(const SourceAddress& source, const Externa
   RS_ASSIGN_OR_RETURN(url, parse_url("postgres", source.paths[0].text));
   RS_ASSIGN_OR_RETURN(found, describe_source({.url = url, .settings = source.settings}, access));
   const std::unique_ptr<Upstream> upstream = source_library(access).open({url, access.connections, {found.table}});
-  RS_RETURN_IF_ERROR(upstream->connect());
+  RS_RETURN_IF_ERROR(upstream->connect(nullptr));
   RS_RETURN_IF_ERROR(upstream->open_snapshot(Upstream::Snapshot::kPlain).status());
   RS_RETURN_IF_ERROR(upstream->start_copy(0, {}));
   std::string lines, buffer;

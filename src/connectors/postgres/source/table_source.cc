@@ -75,6 +75,7 @@ class TableSource final : public Source {
     subscription.is_temporary = end.settings.contains(kWithoutState);
     subscription.incarnation = context.incarnation.value;
     const bool may_share = context.job != nullptr && !subscription.slot.empty();
+    TablePlaces places{{context.graph.source.is_dropped}, !context.graph.input_slots.empty()};
     for (size_t input = 0; may_share && input < context.job->inputs(); ++input) {
       const SourceBinding& other = context.job->source_of(input);
       if (input == context.input || other.connector != context.graph.source.connector) continue;
@@ -82,9 +83,10 @@ class TableSource final : public Source {
       RS_ASSIGN_OR_RETURN(others, subscription_of(other_end, access));
       if (others.slot != subscription.slot) continue;
       subscription.tables.push_back(std::move(others.tables[0]));
+      places.is_dropped.push_back(other.is_dropped);
       table_ += input < context.input ? 1 : 0;
     }
-    feed_ = table_ == 0 ? std::make_shared<Feed>(context, access.threads, &source_library(access), subscription)
+    feed_ = table_ == 0 ? std::make_shared<Feed>(context, access.threads, &source_library(access), subscription, places)
                         : std::static_pointer_cast<Feed>((*context.shared)[subscription.slot]);
     if (may_share) (*context.shared)[subscription.slot] = feed_;
     return feed_ != nullptr ? Ok() : make_error(ErrorId::kStateDamaged, "could not open the inputs beside " + name_);

@@ -22,6 +22,7 @@ struct Subscription {
   std::string slot = {};      // Also the name of the publication. It is empty unless the tables are followed.
   bool is_temporary = false;  // The slot ends with the connection.
   uint64_t incarnation = 0;
+  bool has_other_tables = false;  // An update has changed them, so the publication may still have the former ones.
 };
 
 struct SlotState {
@@ -52,7 +53,10 @@ class Upstream {
     kOfNow,      // The slot exists already, and is not changed.
   };
   virtual ~Upstream() = default;
-  virtual Status connect() = 0;  // Also ends a session that uses the slot, unless it is of a later incarnation.
+  // Also ends a session that uses the slot, unless it is of a later incarnation. Unless `publication` is null, it gives
+  // the publication the tables of the subscription. That argument is its version as the job last saw it, and becomes
+  // the version to expect from now on. It stays the same if somebody else has altered the publication.
+  virtual Status connect(int64_t* publication) = 0;
   // Directly after a snapshot has been opened, the publication and the tables are those of the snapshot. It fails,
   // after undoing the cause, if the job hinders the writers of the server. Without a slot, the result is empty.
   // File::is_empty is set only for attached partitions that are new since `known`, which has an entry for each table.

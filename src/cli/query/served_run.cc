@@ -1,0 +1,128 @@
+#include "cli/query/served_run.h"
+
+#include <utility>
+
+#include "base/error.h"
+#include "cli/query/query.h"
+#include "embedded/state_folder.h"
+#include "serve/script_change.h"
+#include "sql/script_edit.h"
+
+namespace rs {
+namespace {
+
+// While the job runs, the thread that controls it calls this object, and no other does.
+class ServedRun {
+ public:
+  ServedRun(Invocation* invocation, const RunWatch& watch, const Console& console, const Backend& backend)
+      : invocation_(*invocation),
+        run_(invocation->run),
+        console_(console),
+        backend_(backend),
+        files_(backend.client.directory),
+        watch_(watch) {
+    watch_.stops = [this] { return stops(); };
+    watch_.planned = [this](const UpdateReport& update) { update_ = update; };
+    watch_.serve = [this, serve = watch.serve] {
+      if (!std::exchange(has_served_, true)) serve::forget_requested_change(run_.view_directory, files_);
+      if (phase_ == Phase::kUpdating) answer(update_);
+      return serve();
+    };
+    if (watch.note)
+      watch_.note = [this, note = watch.note](const std::string& text) {
+        if (phase_ != Phase::kStopping && !is_cancelled_) note(text);
+      };
+  }
+
+  StatusOr<RunReport> run() {
+    for (;;) {
+      update_ = {};
+      StatusOr<RunReport> report = backend_.run(run_, watch_);
+      if (phase_ == Phase::kServing || has_caught_signal()) return report;
+      if (phase_ == Phase::kStopping) {
+        run_ = std::move(next_);
+        phase_ = Phase::kUpdating;
+        continue;
+      }
+      answer(report.ok() || is_cancelled_ ? update_refused("the update was cancelled") : report.status());
+      RS_ASSIGN_OR_RETURN(script, script_of_state(run_.state, files_));
+      RS_ASSIGN_OR_RETURN(former, options_for({script}));
+      run_ = std::move(former);
+    }
+  }
+
+ private:
+  enum class Phase : uint8_t { kServing, kStopping, kUpdating };
+
+  bool stops() {
+    if (phase_ == Phase::kStopping || is_cancelled_) return true;
+    if (!has_served_) return false;
+    const std::optional<serve::ScriptChange> change = serve::requested_change(run_.view_directory, files_);
+    if (phase_ == Phase::kUpdating) return is_cancelled_ = !change || change->id != id_;
+    if (!change || std::exchange(id_, change->id) == change->id) return false;
+    const StatusOr<UpdateReport> plan = prepare(*change);
+    if (!plan.ok() || change->only_plans || plan->changes.empty()) return answer(plan), false;
+    phase_ = Phase::kStopping;
+    return true;
+  }
+
+  // What can be refused is refused here, while the job goes on.
+  StatusOr<UpdateReport> prepare(const serve::ScriptChange& change) {
+    RS_ASSIGN_OR_RETURN(script, script_of_state(run_.state, files_));
+    RS_ASSIGN_OR_RETURN(edited, sql::edit_script(script, change.statements));
+    RS_ASSIGN_OR_RETURN(next, options_for(edited));
+    next_ = std::move(next);
+    return describe_update(next_, change.only_plans);
+  }
+
+  StatusOr<RunOptions> options_for(const sql::EditedScript& script) const {
+    Invocation parsed;
+    RS_RETURN_IF_ERROR(
+        parse_changed_script({.text = script.text}, invocation_.prompt_options, console_, backend_.client, &parsed));
+    RunOptions& options = parsed.run;
+    options.history = script.history;
+    options.connect = run_.connect;
+    options.view_directory = run_.view_directory;
+    options.children = run_.children;
+    return std::move(options);
+  }
+
+  void answer(const StatusOr<UpdateReport>& outcome) {
+    serve::answer_change(run_.view_directory, id_, outcome, files_);
+    phase_ = Phase::kServing;
+    is_cancelled_ = false;
+  }
+
+  const Invocation& invocation_;
+  RunOptions& run_;
+  const Console& console_;
+  const Backend& backend_;
+  io::Directory* const files_;
+  RunWatch watch_;
+  Phase phase_ = Phase::kServing;
+  uint64_t id_ = 0;  // Of the last request.
+  RunOptions next_;
+  UpdateReport update_;
+  bool has_served_ = false, is_cancelled_ = false;
+};
+
+}  // namespace
+
+StatusOr<std::string> script_of_state(const std::optional<std::string>& state, io::Directory* files) {
+  if (!state)
+    return make_error(ErrorId::kUpdateRefused, "a job without a state cannot be changed",
+                      {{"next", "start it with --state NAME"}});
+  if (!holds_job(*state, files)) return "";
+  RS_ASSIGN_OR_RETURN(record, read_job_record(*state, files));
+  const std::optional<std::string> script = record ? served_script(record->query) : "";
+  if (script) return *script;
+  return make_error(ErrorId::kUpdateRefused, "the job of this state is not a script that serves views",
+                    {{"next", "give the whole job, and add --update to change it"}});
+}
+
+StatusOr<RunReport> run_served_job(Invocation* invocation, const RunWatch& watch, const Console& console,
+                                   const Backend& backend) {
+  return ServedRun(invocation, watch, console, backend).run();
+}
+
+}  // namespace rs

@@ -1,0 +1,33 @@
+#include "embedded/state_rows.h"
+
+#include "embedded/embedded.h"
+#include "embedded/new_layout.h"
+#include "embedded/sink_log.h"
+#include "engine/durable_task.h"
+#include "engine/state_replay.h"
+#include "plan/group_graph.h"
+
+namespace rs {
+
+uint64_t count_kept_rows(const RunOptions& options, const Graph& graph, uint32_t layout,
+                         const std::vector<uint32_t>& groups, io::Directory* directory) {
+  constexpr size_t kBytesAtOnce = 1u << 20;
+  const GroupGraph grouped(graph);
+  Scratch scratch(scratch_options({.segments = {graph}}, options, directory));
+  uint64_t rows = 0;
+  for (const uint32_t group : groups) {
+    for (const TaskId task : grouped.tasks(group)) {
+      std::optional<TaskHistory> history = peek_at_log(options.state.value(), log_of_sink(layout, task), directory);
+      if (!history) continue;
+      Chain unused(std::span<const OperatorSpecPtr>(), nullptr);
+      const auto work = make_fold_work(graph.tasks[task.value], &unused, &scratch);
+      StateReplay replay;
+      replay.add({&*history, 1});
+      for (Status folded; folded.ok() && !replay.done();) folded = replay.step(kBytesAtOnce, work->state());
+      rows += work->state()->keys();
+    }
+  }
+  return rows;
+}
+
+}  // namespace rs

@@ -1,0 +1,63 @@
+#include "operators/weighted/stored_results.h"
+
+#include "operators/stats/big_number.h"
+#include "operators/weighted/sender.h"
+#include "operators/weighted/specs.h"
+#include "operators/weighted/state.h"
+
+namespace rs::weighted {
+namespace {
+
+void put_weighted_line(std::string_view line, int64_t weight, std::string* lines) {
+  lines->append(line).append("i:").append(std::to_string(weight)).push_back('\n');
+}
+
+// See temporal_filter.cc for the key. A row has been emitted if it is due at the end of its interval.
+void put_passing_row(const StateStore::Entry& entry, std::string* lines) {
+  const std::string_view after_begin = entry.key.bytes.substr(sizeof(int64_t));
+  if (entry.due == read_sortable(after_begin))
+    put_weighted_line(after_begin.substr(sizeof(int64_t)), read_sortable(entry.value), lines);
+}
+
+}  // namespace
+
+// The results of closed windows are forgotten, and so are the rows of a left join that have a null key.
+StoredResult stored_result_of(const TaskSpec& task) {
+  using enum StoredResult;
+  if (!takes_weights(task)) return kNone;
+  const OperatorSpec& verb = *task.fold;
+  if (const auto* const upserts = options_of<UpsertsToWeights>(verb))
+    return upserts->window_end || upserts->emits_at_end ? kNone : kLines;
+  if (options_of<KeptRows>(verb) || options_of<WeightedStats>(verb) || options_of<TemporalFilter>(verb)) return kLines;
+  if (const auto* const join = dynamic_cast<const JoinVerb*>(&verb))
+    return join->spec.type == JoinType::kInner ? kInput : kNone;
+  return options_of<WeightedTop>(verb) ? kInput : kNone;
+}
+
+StatusOr<bool> read_lines_step(const TaskSpec& task, AggregateState* state, std::string* lines) {
+  auto& stored = dynamic_cast<WeightedState&>(*state);
+  if (options_of<KeptRows>(*task.fold))
+    return stored.rows().scan_step(
+        [lines](std::string_view line, std::string_view, int64_t count) { put_weighted_line(line, count, lines); });
+  StateStore& values = stored.values(Values::kCurrent);
+  if (options_of<TemporalFilter>(*task.fold))
+    return values.scan_step([lines](const StateStore::Entry& entry) { put_passing_row(entry, lines); });
+  const bool has_groups = options_of<WeightedStats>(*task.fold) != nullptr;  // A group's value begins with its line.
+  return values.scan_step([=](const StateStore::Entry& entry) {
+    put_weighted_line(has_groups ? ByteReader(entry.value).string() : entry.value, 1, lines);
+  });
+}
+
+StatusOr<bool> read_input_step(AggregateState* state, int sign, std::string* entries) {
+  std::string weight;
+  return dynamic_cast<WeightedState&>(*state).rows().scan_step(
+      [&](std::string_view group, std::string_view row, int64_t count) {
+        weight.clear();
+        put_varint(&weight, stats::zigzag(sign * count));
+        put_string(entries, group);
+        put_varint(entries, weight.size() + row.size());
+        entries->append(weight).append(row);
+      });
+}
+
+}  // namespace rs::weighted

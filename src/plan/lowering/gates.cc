@@ -1,0 +1,130 @@
+#include "plan/lowering/gates.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/hash.h"
+#include "connectors/changes.h"
+#include "connectors/postgres/table_lines.h"
+#include "connectors/table_shape.h"
+#include "operators/flatten/flatten.h"
+#include "operators/weighted/gate.h"
+#include "operators/weighted/specs.h"
+#include "plan/group_graph.h"
+
+namespace rs {
+namespace {
+
+// The planner's own calls on a weight or on a finished line cannot fail. Any other call is assumed to.
+bool can_fail(const rows::Step& step) {
+  const rows::Expression* const value = rows::expression_of(step);
+  if (value == nullptr)
+    return std::holds_alternative<rows::Unnest>(step) || std::holds_alternative<rows::ReadTime>(step);
+  const auto is_call = [](const rows::Node& node) { return node.kind == rows::Node::Kind::kCall && node.text != "||"; };
+  const auto is_value = [](const rows::Node& node) {
+    return node.kind == rows::Node::Kind::kColumn && node.text != "weight" && node.text != "row";
+  };
+  return std::ranges::any_of(value->nodes, is_call) && std::ranges::any_of(value->nodes, is_value);
+}
+
+bool has_failing_step(const OperatorSpecPtr& spec) {
+  const rows::Program* const program = spec ? spec->row_input().program : nullptr;
+  return program != nullptr && std::ranges::any_of(program->steps, can_fail);
+}
+
+// True if a changing row can fail on its way to this end.
+bool can_fail_before(const PipelineEnd& end, const Graph& graph) {
+  const TaskSpec& last = graph.tasks[end.tasks[0].value];
+  if (std::ranges::any_of(operators_of(last, end.input, end.fork), has_failing_step)) return true;
+  const GroupGraph groups(graph);
+  std::set<uint32_t> open;
+  for (uint32_t group = 0; group < groups.size(); ++group)
+    if (&groups.task(group) == &last) open.insert(group);
+  while (!open.empty()) {
+    for (const GroupEdge* edge : groups.edges_into(open.extract(std::prev(open.end())).value())) {
+      if (!groups.has_weights(*edge)) continue;
+      if (has_failing_step(edge->output->combine) || std::ranges::any_of(edge->operators, has_failing_step))
+        return true;
+      open.insert(edge->from);
+    }
+  }
+  return false;
+}
+
+bool deletes_stale_rows(const PlannedSink& sink) { return sink.node->sink.settings.contains("stale"); }
+
+// The task that waits for the header of a csv: sink cannot take an error back.
+bool needs_gate(const PlannedSink& sink, const PlanOptions& options, const Graph& graph) {
+  if (sink.node == nullptr || sink.node->sink.is_view()) return false;
+  if (deletes_stale_rows(sink)) return true;
+  if (!sink.node->output.has_weights || (sink.node->verb && sink.node->verb->traits().stateful)) return false;
+  const auto can_fail_at = [&graph](const PipelineEnd& end) { return can_fail_before(end, graph); };
+  return options.gates == Gates::kAll || (options.gates == Gates::kForErrors && options.quarantine.empty() &&
+                                          std::ranges::any_of(sink.ends, can_fail_at));
+}
+
+weighted::GatedSink gated_sink(const PlannedSink& planned, size_t place, size_t sinks) {
+  using Lines = weighted::GatedSink::Lines;
+  const LogicalNode& node = *planned.node;
+  const TableShape shape = decode_table_shape(node.layout.table_shape).value_or(TableShape());
+  const bool has_weights = node.output.has_weights && change_format_of(node.sink.settings) == ChangeFormat::kWeights;
+  return {.id = static_cast<uint32_t>(hash64(node.sink.path, place)),
+          .lines = shape.has_signs ? Lines::kSigned
+                   : has_weights   ? Lines::kWeights
+                                   : Lines::kOrdered,
+          .key = shape.key,
+          .prefix = postgres::place_prefix(place, sinks),
+          .clears = deletes_stale_rows(planned),
+          .clear_line = std::string(kClearTableLine)};
+}
+
+uint32_t place_of(const GroupEdge& edge) {
+  const OperatorSpecPtr& combiner = edge.output->combine;
+  if (const auto* const input = combiner ? options_of<weighted::GateInput>(*combiner) : nullptr) return input->place;
+  return edge.prefix.empty() ? 0 : static_cast<uint32_t>(std::stoul(edge.prefix));
+}
+
+}  // namespace
+
+std::optional<PipelineEnd> add_gate(const std::vector<PlannedSink*>& sinks, const PlanOptions& options, Graph* graph) {
+  if (std::ranges::none_of(sinks, [&](const PlannedSink* sink) { return needs_gate(*sink, options, *graph); }))
+    return std::nullopt;
+  const PipelineEnd gate = add_group(TaskKind::kDurable, 1, "gate", graph);
+  weighted::Gate spec;
+  bool writes_rows = false;
+  for (PlannedSink* const sink : sinks) {
+    const VerbPtr input = weighted::gate_input_verb({static_cast<uint32_t>(spec.sinks.size())});
+    for (const PipelineEnd& end : std::exchange(sink->ends, {gate})) {
+      const std::vector<OperatorSpecPtr> operators =
+          operators_of(graph->tasks[end.tasks[0].value], end.input, end.fork);
+      writes_rows |= !operators.empty() && operators.back()->traits().writes_rows;
+      link_groups(end, gate, {.routing = Routing::kHash, .combine = input}, graph);
+    }
+    spec.sinks.push_back(gated_sink(*sink, spec.sinks.size(), sinks.size()));
+    sink->is_repeatable = false;
+  }
+  if (writes_rows) append_operator(gate, end_rows_verb(), graph);
+  TaskSpec& task = graph->tasks[gate.tasks[0].value];
+  task.fold = weighted::gate_verb(std::move(spec));
+  task.emit_changes = true;
+  return gate;
+}
+
+void route_row_errors(Graph* graph) {
+  const GroupGraph groups(*graph);
+  const auto passes_errors = [](const OutputSpec& output) { return output.refused || output.error_owner != 0; };
+  for (uint32_t group = groups.size(); group-- > 1;) {
+    const TaskSpec& task = groups.task(group);
+    const bool is_end = group == groups.views() || weighted::gate_of(task) != nullptr;
+    const bool passes_rows = weighted::takes_weights(task) || task.kind == TaskKind::kTransparent;
+    if (!is_end && !(passes_rows && std::ranges::all_of(task.outputs, passes_errors))) continue;
+    for (const GroupEdge* edge : groups.edges_into(group)) {
+      if (!groups.has_weights(*edge)) continue;
+      const auto output = static_cast<size_t>(edge->output - groups.task(edge->from).outputs.data());
+      for (const TaskId sender : groups.tasks(edge->from))
+        graph->tasks[sender.value].outputs[output].error_owner = place_of(*edge) + 1;
+    }
+  }
+}
+
+}  // namespace rs

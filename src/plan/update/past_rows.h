@@ -1,0 +1,49 @@
+// Tells how the rows that have so far passed an edge of a plan can be produced again from the states of its tasks.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "plan/group_graph.h"
+
+namespace rs {
+
+class PastRows {
+ public:
+  enum class Way : uint8_t {
+    kNone,   // There are none, or they are lost.
+    kLines,  // See weighted::StoredResult for these two.
+    kInput,
+    kTotals,    // They are the results of `stats` on appended rows, which replace each other.
+    kComputed,  // The sender's operator computes them from the past rows of its own edges.
+  };
+  struct Gap {
+    std::set<uint32_t> slots = {};   // Of the inputs whose past rows are needed, but not kept.
+    bool has_deletions = false;      // Later changes may delete those rows, so the receiver cannot do without them.
+    std::set<uint32_t> missed = {};  // Of the inputs whose past rows some of the kept states have never seen.
+    void add(const Gap& other);
+  };
+
+  // `has_state` says for each group whether its state is known. Inputs from `first_new_slot` on have no past.
+  PastRows(const GroupGraph& graph, std::vector<bool> has_state, uint32_t first_new_slot);
+
+  Way way(const GroupEdge& edge) const;
+  Gap gap(const GroupEdges& edges) const;
+  const std::set<uint32_t>& slots_before(uint32_t group) const {
+    return slots_[group];
+  }  // Of all inputs that reach it.
+
+ private:
+  uint32_t slot_of(const GroupEdge& edge) const;
+  Gap gap(const GroupEdge& edge) const;
+
+  const GroupGraph& graph_;
+  const std::vector<bool> has_state_;
+  const uint32_t first_new_slot_;
+  std::vector<std::set<uint32_t>> slots_;  // By group.
+  std::vector<Gap> gaps_;                  // By group: those of its edges together.
+};
+
+}  // namespace rs

@@ -1,0 +1,45 @@
+// Plans how a job continues another. If it has weights or views, each state whose definition has changed is rebuilt
+// (docs/internals/design/0098-changing-views.md). Other jobs follow the rules of job_change.h. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/update_history.h"
+#include "plan/plan.h"
+#include "plan/update/job_change.h"
+
+namespace rs {
+
+bool rebuilds_states(const ComparedJob& job);  // True if it has weights or views.
+bool may_change_inputs(const ComparedJob& before, const JobSpec& next);
+
+// For each input of `after`, the one of `before` that it continues.
+std::vector<std::optional<uint32_t>> match_inputs(const JobIdentity& before, const JobIdentity& after);
+
+// The two functions below take that result. This one returns `old` with one source for each of `next`.
+JobSpec with_inputs_of(const JobSpec& next, const std::vector<std::optional<uint32_t>>& inputs, JobSpec old);
+void keep_dates(const Graph& stored, const std::vector<std::optional<uint32_t>>& inputs, JobSpec* job);
+
+std::vector<std::string> input_configs(const Graph& graph);  // With those of its dropped inputs.
+// The ExternalEnd::job for an added input, so that it shares the replication slot of the others.
+std::optional<Uuid> external_id_of_inputs(const Graph& graph);
+
+// With which a job that has the same stages as this one must be planned, so that no gate loses its lines.
+Gates gates_to_keep(const Graph& graph);
+
+std::string reading_line(uint64_t rows);  // The last line of the plan of an update that fills something.
+
+struct ChangeOptions {
+  History history = History::kAsk;
+  uint32_t layout = 0;  // It differs between the updates of a job, and makes the ids of new views.
+};
+
+// Gives *after the slots of its inputs, and the ids of its views and gated sinks. It must have been planned with
+// Gates::kAll if its stages differ. Errors: kUpdateRefused.
+StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options,
+                                 Graph* after);
+
+}  // namespace rs

@@ -1,0 +1,32 @@
+// How a backend has the script of its job changed (docs/internals/design/0098-changing-views.md). On a cluster, it runs
+// `rainstorm update --edit`. Under `run`, it leaves a request in the directory of the views, and waits for the answer.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/status.h"
+#include "embedded/run.h"
+#include "io/file.h"
+#include "serve/database.h"
+
+namespace rs::serve {
+
+struct ScriptChange {
+  uint64_t id = 0;
+  std::string statements = {};
+  bool only_plans = false;
+};
+
+// Returns when queries see the change. One connection at a time makes changes. Errors: those of an update,
+// kQueryDenied.
+StatusOr<UpdateReport> change_script(Database* database, const std::string& statements, bool only_plans);
+
+// The side of `run`. `views` is RunOptions::view_directory. A backend cancels its request by removing it.
+std::optional<ScriptChange> requested_change(const std::string& views, io::Directory* directory);
+void answer_change(const std::string& views, uint64_t id, const StatusOr<UpdateReport>& outcome,
+                   io::Directory* directory);
+void forget_requested_change(const std::string& views, io::Directory* directory);
+
+}  // namespace rs::serve

@@ -1,0 +1,249 @@
+#include "sql/script_edit.h"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/error.h"
+#include "plan/query.h"
+#include "rows/expr/caret.h"
+#include "rows/expr/lexer.h"
+#include "sql/compile.h"
+#include "sql/syntax/ast.h"
+
+namespace rs::sql {
+namespace {
+
+using StatementKind = Statement::Kind;
+
+struct ScriptItem {
+  std::string text;  // With the comments before it, and its semicolon.
+  StatementKind kind = StatementKind::kQuery;
+  std::string name;            // Of what it defines, in lower case.
+  std::set<std::string> uses;  // The tables and views.
+  bool is_materialized = false, replaces = false;
+
+  bool is_relation() const { return kind == StatementKind::kTable || kind == StatementKind::kView; }
+  bool has_name_of(const ScriptItem& other) const {
+    return !name.empty() && name == other.name && (kind == other.kind || (is_relation() && other.is_relation()));
+  }
+  std::string noun() const {
+    if (kind == StatementKind::kView) return is_materialized ? "materialized view" : "view";
+    return kind == StatementKind::kTable ? "table" : kind == StatementKind::kIndex ? "index" : "macro";
+  }
+};
+using ScriptItems = std::vector<ScriptItem>;
+
+ScriptItem item_of(const Statement& statement, std::string_view text) {
+  ScriptItem item{std::string(absl::StripAsciiWhitespace({text.data(), text.size()})),
+                  statement.kind,
+                  statement.kind == StatementKind::kSet ? "" : statement.definition.name.text,
+                  statement.tables,
+                  statement.is_materialized,
+                  statement.replaces};
+  if (split_statements(text).size() == 1)  // It has no semicolon, other than in a comment.
+    item.text += absl::StrContains(item.text.substr(item.text.rfind('\n') + 1), "--") ? "\n;" : ";";
+  if (item.kind == StatementKind::kIndex) {
+    item.uses = {absl::AsciiStrToLower(item.name)};
+    for (const Name& column : statement.definition.columns) item.name += "_" + column.text;
+    item.name = statement.text.text.empty() ? item.name + "_idx" : statement.text.text;
+  }
+  absl::AsciiStrToLower(&item.name);
+  return item;
+}
+
+// The first `hidden_bytes` are not part of the places of errors.
+StatusOr<ScriptItems> items_of(const std::string& text, size_t hidden_bytes = 0) {
+  const StatusOr<Script> script = parse_script(text);
+  if (const auto placed = rows::placed_error(script.status()))
+    return QueryScript{text, "", static_cast<uint32_t>(hidden_bytes)}.error_at(placed->offset, script.status());
+  RS_RETURN_IF_ERROR(script.status());
+  ScriptItems items;
+  for (const std::string_view part : split_statements(text)) {
+    const auto end = static_cast<size_t>(part.data() + part.size() - text.data());
+    if (items.size() < script->statements.size() && script->statements[items.size()].at < end)
+      items.push_back(item_of(script->statements[items.size()], part));
+  }
+  return items;
+}
+
+std::string text_of(const ScriptItems& items) {
+  std::string text;
+  for (const ScriptItem& item : items) text += item.text + "\n";
+  return text;
+}
+
+// The words of one statement, from which those that only an edit has can be removed.
+class StatementWords {
+ public:
+  explicit StatementWords(std::string_view text) : text_(text) {
+    for (rows::Lexeme word = next(0); word.kind != rows::Lexeme::Kind::kEnd && word.keyword != ";";
+         word = next(word.end))
+      words_.push_back(word);
+  }
+
+  size_t size() const { return words_.size(); }
+  const rows::Lexeme& front() const { return words_.front(); }
+  const std::string& text() const { return text_; }
+
+  // Removes the keywords if they begin at the word with this index.
+  bool take(size_t at, std::initializer_list<std::string_view> keywords) {
+    if (at > words_.size() || words_.size() - at < keywords.size()) return false;
+    const auto first = words_.begin() + static_cast<std::ptrdiff_t>(at), last = first + std::ssize(keywords);
+    if (!std::ranges::equal(first, last, keywords.begin(), keywords.end(), {}, &rows::Lexeme::keyword)) return false;
+    text_.erase(first->begin, last[-1].end - first->begin);
+    *this = StatementWords(text_);
+    return true;
+  }
+  bool take_last(std::initializer_list<std::string_view> keywords) { return take(size() - keywords.size(), keywords); }
+
+  std::string take_name() {
+    const bool is_name = size() > 0 && front().kind == rows::Lexeme::Kind::kName && !front().path.empty();
+    std::string name = is_name ? absl::AsciiStrToLower(front().path.back().name) : "";
+    if (is_name) *this = StatementWords(text_.substr(front().end));
+    return name;
+  }
+
+ private:
+  rows::Lexeme next(size_t at) const { return rows::next_lexeme(text_, at, rows::Dialect::kSql); }
+
+  std::string text_;
+  std::vector<rows::Lexeme> words_;
+};
+
+class ScriptEditor {
+ public:
+  explicit ScriptEditor(ScriptItems items) : items_(std::move(items)) {}
+
+  Status apply(std::string_view statement) {
+    StatementWords words(statement);
+    if (words.size() == 0) return Ok();
+    if (words.take(0, {"drop"})) return drop(&words);
+    if (words.front().keyword == "create") return create(&words);
+    return make_error(ErrorId::kQuery, "only CREATE and DROP can edit a script",
+                      {{"next", "for other changes, update the job with the whole script"}});
+  }
+
+  EditedScript result() const { return {text_of(items_), history_}; }
+
+ private:
+  Status create(StatementWords* words) {
+    constexpr size_t kMostWordsBeforeName = 5;
+    bool may_exist = false;
+    for (size_t at = 2; at <= kMostWordsBeforeName; ++at) may_exist |= words->take(at, {"if", "not", "exists"});
+    const History asked = words->take_last({"with", "no", "data"}) ? History::kFromNow
+                          : words->take_last({"with", "data"})     ? History::kReplay
+                                                                   : history_;
+    if (history_ != History::kAsk && asked != history_)
+      return make_error(ErrorId::kQuery, "WITH DATA and WITH NO DATA cannot be part of one change",
+                        {{"next", "send the statements one by one"}});
+    history_ = asked;
+    const std::string before = text_of(items_);
+    RS_ASSIGN_OR_RETURN(all, items_of(before + words->text(), before.size()));
+    const ScriptItem item = all.back();
+    const auto old =
+        std::ranges::find_if(items_.rbegin(), items_.rend(), [&](const auto& each) { return each.has_name_of(item); });
+    if (old == items_.rend()) {
+      items_.push_back(item);
+    } else if (item.replaces) {
+      replace(static_cast<size_t>(items_.rend() - old - 1), item);
+    } else if (!may_exist) {
+      return make_error(ErrorId::kQuery, absl::StrCat("the ", old->noun(), " ", item.name, " already exists"),
+                        {{"next", "choose another name, or write CREATE OR REPLACE"}, {kStateDetail, "42P07"}});
+    }
+    return Ok();
+  }
+
+  // If it now uses later definitions, it moves behind them, together with all that depends on it.
+  void replace(size_t place, const ScriptItem& item) {
+    items_[place] = item;
+    const auto is_used = [&item](const ScriptItem& later) {
+      return later.kind == StatementKind::kMacro || (later.is_relation() && item.uses.contains(later.name));
+    };
+    if (!item.is_relation() ||
+        std::none_of(items_.begin() + static_cast<std::ptrdiff_t>(place) + 1, items_.end(), is_used))
+      return;
+    const ScriptItems moved = take_with_dependents({item.name}, place);
+    items_.insert(items_.end(), moved.begin(), moved.end());
+  }
+
+  ScriptItems take_with_dependents(std::set<std::string> names, size_t from = 0) {
+    ScriptItems taken, kept;
+    for (size_t place = 0; const ScriptItem& item : items_) {
+      const bool depends =
+          (item.is_relation() && names.contains(item.name)) ||
+          std::ranges::any_of(item.uses, [&](const std::string& used) { return names.contains(used); });
+      const bool is_taken = place++ >= from && depends;
+      if (is_taken && item.is_relation()) names.insert(item.name);
+      (is_taken ? taken : kept).push_back(item);
+    }
+    items_ = std::move(kept);
+    return taken;
+  }
+
+  Status drop(StatementWords* words) {
+    ScriptItem wanted{.kind = StatementKind::kView, .is_materialized = words->take(0, {"materialized", "view"})};
+    if (!wanted.is_materialized && !words->take(0, {"view"}))
+      wanted.kind = words->take(0, {"table"})                                   ? StatementKind::kTable
+                    : words->take(0, {"index"})                                 ? StatementKind::kIndex
+                    : words->take(0, {"macro"}) || words->take(0, {"function"}) ? StatementKind::kMacro
+                                                                                : StatementKind::kQuery;
+    const bool may_be_missing = words->take(0, {"if", "exists"}), cascades = words->take_last({"cascade"});
+    words->take_last({"restrict"});
+    std::set<std::string> names;
+    do names.insert(words->take_name());
+    while (words->take(0, {","}));
+    if (wanted.kind == StatementKind::kQuery || names.contains("") || words->size() > 0)
+      return make_error(
+          ErrorId::kQuery, "this form of DROP is not supported",
+          {{"next", "write DROP MATERIALIZED VIEW name [CASCADE], or the same for a TABLE, VIEW, INDEX or MACRO"}});
+    for (const std::string& name : names) {
+      wanted.name = name;
+      if (!may_be_missing && std::ranges::none_of(items_, [&](const auto& each) { return each.has_name_of(wanted); }))
+        return make_error(ErrorId::kNoView, absl::StrCat("the script has no ", wanted.noun(), " ", name),
+                          {{"next", "check the name, or write IF EXISTS"}});
+      if (!wanted.is_relation())
+        std::erase_if(items_, [&](const ScriptItem& each) { return each.has_name_of(wanted); });
+    }
+    return wanted.is_relation() ? drop_relations(names, cascades) : Ok();
+  }
+
+  // Clients see a materialized view as a table, so the kind that DROP names is not checked.
+  Status drop_relations(const std::set<std::string>& names, bool cascades) {
+    for (const ScriptItem& item : take_with_dependents(names)) {
+      if (cascades || item.kind == StatementKind::kIndex || (item.is_relation() && names.contains(item.name))) continue;
+      const auto used = std::ranges::find_first_of(item.uses, names);
+      return make_error(
+          ErrorId::kUpdateRefused,
+          absl::StrCat(*used, " cannot be dropped, because ",
+                       item.is_relation() ? "the " + item.noun() + " " + item.name : "a sink", " uses it"),
+          {{"next", "add CASCADE to drop that too"}, {kStateDetail, "2BP01"}});
+    }
+    return Ok();
+  }
+
+  ScriptItems items_;
+  History history_ = History::kAsk;
+};
+
+}  // namespace
+
+StatusOr<EditedScript> edit_script(std::string_view script, std::string_view statements) {
+  constexpr size_t kMostStatements = 1000;
+  const std::vector<std::string_view> parts = split_statements(statements.substr(0, kMaxScriptBytes));
+  if (statements.size() > kMaxScriptBytes || parts.size() > kMostStatements + 1)
+    return make_error(
+        ErrorId::kQuery,
+        absl::StrCat("one change can have ", kMostStatements, " statements and ", kMaxScriptBytes, " bytes"),
+        {{"next", "divide it"}});
+  RS_ASSIGN_OR_RETURN(items, items_of(std::string(script.substr(script.starts_with("\xef\xbb\xbf") ? 3 : 0))));
+  ScriptEditor editor(std::move(items));
+  for (const std::string_view statement : parts) RS_RETURN_IF_ERROR(editor.apply(statement));
+  return editor.result();
+}
+
+}  // namespace rs::sql

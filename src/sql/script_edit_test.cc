@@ -1,0 +1,66 @@
+#include "sql/script_edit.h"
+
+#include <gtest/gtest.h>
+
+#include <random>
+#include <string>
+#include <vector>
+
+namespace rs::sql {
+namespace {
+
+constexpr std::string_view kScript =
+    "CREATE TABLE t FROM 'a.csv';\n"
+    "-- DROP VIEW v;\n"
+    "CREATE VIEW v AS FROM t;\n"
+    "CREATE VIEW w AS SELECT ';' AS a FROM v;\n";
+
+std::string edited(std::string_view statements) {
+  const StatusOr<EditedScript> result = edit_script(kScript, statements);
+  return result.ok() ? result->text : "refused";
+}
+
+TEST(ScriptEdit, ADropTakesItsDependentsOnlyWithCascade) {
+  EXPECT_EQ(edited("DROP VIEW v"), "refused");
+  EXPECT_EQ(edited("DROP VIEW v CASCADE"), "CREATE TABLE t FROM 'a.csv';\n");
+  EXPECT_EQ(edited("drop view W, public.v"), "CREATE TABLE t FROM 'a.csv';\n");
+  EXPECT_EQ(edited("DROP VIEW IF EXISTS x; CREATE VIEW IF NOT EXISTS v AS SELECT 1"), kScript);
+}
+
+TEST(ScriptEdit, AReplacedViewMovesBehindWhatItUses) {
+  EXPECT_EQ(edited("CREATE VIEW x AS FROM t -- new\n; CREATE OR REPLACE VIEW v AS FROM x"),
+            "CREATE TABLE t FROM 'a.csv';\n"
+            "CREATE VIEW x AS FROM t -- new\n;\n"
+            "CREATE OR REPLACE VIEW v AS FROM x;\n"
+            "CREATE VIEW w AS SELECT ';' AS a FROM v;\n");
+}
+
+TEST(ScriptEdit, WithDataChoosesTheHistory) {
+  EXPECT_EQ(edit_script(kScript, "CREATE VIEW x AS FROM t WITH NO DATA").value().history, History::kFromNow);
+  EXPECT_EQ(edit_script(kScript, "CREATE VIEW x AS FROM t WITH DATA;").value().history, History::kReplay);
+  EXPECT_EQ(edited("CREATE VIEW x AS FROM t WITH DATA; CREATE VIEW y AS FROM t WITH NO DATA"), "refused");
+}
+
+TEST(ScriptEdit, RandomWordsAreRefusedOrGiveAScriptThatParses) {
+  const std::vector<std::string> beginnings = {"DROP VIEW ", "DROP ", "CREATE ", "CREATE OR REPLACE VIEW v AS FROM t ",
+                                               "CREATE INDEX ON v (a) "};
+  const std::vector<std::string> words = {"v ", "w ", "t ", "VIEW ",      "TABLE ",   "INDEX ",         "AS ", "FROM ",
+                                          ";",  ",",  "'",  "IF EXISTS ", "CASCADE ", "WITH DATA ",     "\"",  "--",
+                                          "/*", "*/", "\n", "\xff",       ".",        "IF NOT EXISTS ", "(",   ")"};
+  std::mt19937 random(71);
+  int accepted = 0;
+  for (int round = 0; round < 20'000; ++round) {
+    std::string statements = beginnings[random() % beginnings.size()];
+    for (size_t left = random() % 5; left > 0; --left) statements += words[random() % words.size()];
+    const StatusOr<EditedScript> once = edit_script(kScript, statements);
+    if (!once.ok()) continue;
+    ++accepted;
+    const StatusOr<EditedScript> twice = edit_script(once->text, "CREATE VIEW z AS SELECT 1; DROP VIEW z");
+    ASSERT_TRUE(twice.ok()) << statements;
+    ASSERT_EQ(twice->text, once->text) << statements;
+  }
+  EXPECT_GT(accepted, 1000);
+}
+
+}  // namespace
+}  // namespace rs::sql
