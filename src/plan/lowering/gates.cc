@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "absl/strings/str_cat.h"
 #include "base/hash.h"
 #include "connectors/changes.h"
 #include "connectors/postgres/table_lines.h"
@@ -68,7 +69,7 @@ weighted::GatedSink gated_sink(const PlannedSink& planned, size_t place, size_t 
   const LogicalNode& node = *planned.node;
   const TableShape shape = decode_table_shape(node.layout.table_shape).value_or(TableShape());
   const bool has_weights = node.output.has_weights && change_format_of(node.sink.settings) == ChangeFormat::kWeights;
-  return {.id = static_cast<uint32_t>(hash64(node.sink.path, place)),
+  return {.id = static_cast<uint32_t>(hash64(absl::StrCat(place, "/", node.sink.path))),
           .lines = shape.has_signs ? Lines::kSigned
                    : has_weights   ? Lines::kWeights
                                    : Lines::kOrdered,

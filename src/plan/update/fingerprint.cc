@@ -20,8 +20,8 @@ namespace {
 
 uint64_t mixed(uint64_t first, uint64_t second) {
   std::string bytes;
-  put_fixed(&bytes, second);
-  return hash64(bytes, first);
+  for (const uint64_t part : {first, second}) put_fixed(&bytes, part);
+  return hash64(bytes);
 }
 
 // The lines at some point of a path: how each is computed, and which of them exist.

@@ -284,7 +284,8 @@ class Rebuild {
         list_view(view, "keep " + name + (old->indexes == view.indexes ? "" : ", with other indexes"));
         continue;
       }
-      view.id = hash64(view.name, options_.layout + 1) | 1;
+      // The layout cannot be the seed, because a short name and a seed can cancel each other in this hash.
+      view.id = hash64(absl::StrCat(options_.layout, "/", view.name)) | 1;
       view.replaces = has_columns ? old->id : 0;
       has_new_view = true;
       need(new_.views().value(), edges, name);
