@@ -92,7 +92,8 @@ StatusOr<int64_t> Feed::advance() {
 
 StatusOr<int64_t> Feed::take_result(StatusOr<Fetched> fetched) {
   if (subscription_.tables.empty()) {
-    if (!fetched.ok() && context_.note)
+    has_unsubscribed_ = true;
+    if (!fetched.ok() && former_ && context_.note)
       context_.note("could not drop the replication slot " + whole_.slot +
                     ", which keeps its WAL: " + report_of(fetched.status()).message);
     has_new_places_ = std::exchange(former_, std::nullopt).has_value();

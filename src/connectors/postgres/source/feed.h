@@ -24,7 +24,7 @@ class Feed {
   bool has_lines(size_t place) const;  // True if the open epoch can take lines of this table now.
   bool is_within_batch() const { return is_within_batch_; }
   std::string take_lines(size_t place);  // REQUIRES: has_lines(place).
-  bool is_done() const { return follows() ? subscription_.tables.empty() && !former_ : taken_.copied_tables > 0; }
+  bool is_done() const { return follows() ? has_unsubscribed_ : taken_.copied_tables > 0; }
   // True if the lines so far are a consistent state of all tables.
   bool is_filled() const {
     return follows() && taken_.copied_tables == subscription_.tables.size() && taken_.lsn >= taken_.held_until;
@@ -58,6 +58,8 @@ class Feed {
   ReadPosition taken_;  // After the last batch that has been handed out.
   // The position with which the job has started, until the server has been told of the other tables of an update.
   std::optional<ReadPosition> former_;
+  // A feed without tables drops the slot at each start, because the slot may be older than the first position.
+  bool has_unsubscribed_ = false;
   bool has_new_places_ = false;  // That has happened, and no epoch has recorded it yet.
   Lsn recorded_ = 0, durable_ = 0;
   int64_t recorded_ns_ = 0;
