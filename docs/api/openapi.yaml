@@ -1360,6 +1360,7 @@ components:
         output: { type: string, description: "the stream or file that the job writes; a trailing slash means all files with this prefix" }
         endless: { type: boolean, description: "whether the source is endless" }
         lag_bytes: { type: integer, description: "for an endless job, the input that has not been processed yet" }
+        wal_bytes: { type: integer, description: "the WAL that PostgreSQL keeps for the job's replication slots, also while it is stopped" }
         expiring_bytes: { type: integer, description: "the part of lag_bytes that has used up three quarters of its retention" }
         output_begin: { type: integer, description: "size of the output file at submission, where the job's output starts; 0 for several files" }
         submitted: { type: string, format: date-time }

@@ -41,6 +41,7 @@ Json json_of(const JobInfo& job) {
   json["sink"] = job.sink;
   json["endless"] = job.endless;
   if (job.endless && job.ended_wall_ns == 0) json["lag_bytes"] = job.lag_bytes;
+  if (job.wal_bytes) json["wal_bytes"] = *job.wal_bytes;
   if (job.expiring_bytes > 0) json["expiring_bytes"] = job.expiring_bytes;
   if (!job.name.empty()) json["name"] = job.name;
   json["partial"] = job.partial;

@@ -110,6 +110,7 @@ struct JobInfo {
   std::string sql = {};            // The beginning of its query, if it has one.
   std::string failed_update = {};  // Why its last update was given up, if it was.
   std::string plan_file = {};      // The name in HyDFS of the plan that runs, if an update has replaced the first.
+  std::optional<uint64_t> wal_bytes = {};  // What PostgreSQL keeps for its replication slots, also while it is stopped.
 };
 
 struct JobTask {  // a process, as people see it

@@ -4,7 +4,7 @@
 
 namespace rs {
 inline constexpr HelpPage kChangesPage = {"changes", "results that follow updates and deletions",
-                                          R"page(  postgres://db/table changes=on
+                                          R"page(  postgres://db/table changes=on|events
   json:SOURCE changes=debezium [key=COLUMN,...]
   SOURCE changes=upserts [key=COLUMN,...]
   SOURCE changes=weights
@@ -20,6 +20,7 @@ Programs, sort, sessions, first, last and list do not.
 With changes=upserts, a row replaces the one with the same key, and a tombstone
 of Kafka deletes it. changes=weights reads or writes the column `weight`. In a
 finite job, a source of changes gives the rows that remain at its end.
+changes=events appends a row for each change instead.
 
 A PostgreSQL sink deletes and upserts by key, Kafka gets tombstones, and a
 terminal shows the current table. Any other sink needs changes=weights if rows

@@ -17,7 +17,7 @@ Programs, files, variables and limits stay as they are, except for those given:
   --env NAME             pass the current value of this variable
   --requirements FILE    replace the Python requirements
   --on-error quarantine  set bad lines aside from now on (rainstorm help dlq)
-  --skip-missing         continue after removed input or lost Kafka commits
+  --skip-missing         continue after lost input, Kafka commits or a slot
   --retry-for TIME|forever
                          how long to retry a failing task
   --latency TIME         how long the job may collect input before it commits

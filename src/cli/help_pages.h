@@ -40,7 +40,7 @@ failure, the same command resumes where the job stopped.
                     output already written to a cluster stays there
   --update          change the state's job, keeping its positions and state; see
                     rainstorm help update, also for --from-now and --replay
-  --skip-missing    continue after removed input, or commits that Kafka has lost
+  --skip-missing    continue after removed input, a lost slot or Kafka commits
   --overwrite       let a new state, or --save, replace an existing file
   -n, --plan        print the plan without running the job
   --rate N/s        read at most N tuples per second: 10/s, 100k/s, 1M/s

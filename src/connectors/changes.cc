@@ -9,15 +9,17 @@ namespace {
 ChangeFormat change_format_named(std::string_view name) {
   if (name == "on" || name == "upserts") return ChangeFormat::kUpserts;
   if (name == "debezium") return ChangeFormat::kDebezium;
+  if (name == "events") return ChangeFormat::kEvents;
   return name == "weights" ? ChangeFormat::kWeights : ChangeFormat::kNone;
 }
 
 template <bool kOfSink>
 Status check_change_format(std::string_view value) {
   const ChangeFormat format = change_format_named(value);
-  if (format != ChangeFormat::kNone && !(kOfSink && format == ChangeFormat::kDebezium)) return Ok();
+  const bool is_of_source = format == ChangeFormat::kDebezium || format == ChangeFormat::kEvents;
+  if (format != ChangeFormat::kNone && !(kOfSink && is_of_source)) return Ok();
   return make_error(ErrorId::kBadValue, "changes=" + std::string(value) + ": invalid value",
-                    {{"next", kOfSink ? "use weights or upserts" : "use on, upserts, debezium or weights"}});
+                    {{"next", kOfSink ? "use weights or upserts" : "use on, upserts, debezium, weights or events"}});
 }
 
 Status check_change_key(std::string_view value) {
@@ -26,7 +28,7 @@ Status check_change_key(std::string_view value) {
 }
 
 constexpr Setting kSourceChangeSettings[] = {
-    {"changes", "on|upserts|debezium|weights", "the rows are changes of a table", check_change_format<false>},
+    {"changes", "on|upserts|debezium|weights|events", "the rows are changes of a table", check_change_format<false>},
     {"key", "COLUMN,...", "with changes=, the columns that identify a row", check_change_key},
 };
 constexpr Setting kSinkChangeSettings[] = {
@@ -39,12 +41,18 @@ ChangeFormat change_format_of(const Settings& settings) {
   return found == settings.end() ? ChangeFormat::kNone : change_format_named(found->second);
 }
 
+bool has_changing_rows(const SourceAddress& source) {
+  return change_format_of(source.settings) > ChangeFormat::kEvents;
+}
+
 std::span<const Setting> change_settings(bool of_sink) {
   return of_sink ? std::span<const Setting>(kSinkChangeSettings) : kSourceChangeSettings;
 }
 
 bool has_change_messages(const SourceAddress& source) {
   const SourceConnector& connector = source.connector();
-  return connector.gives_rows || (connector.has_messages && change_format_of(source.settings) > ChangeFormat::kWeights);
+  const ChangeFormat format = change_format_of(source.settings);
+  return connector.gives_rows ? format != ChangeFormat::kEvents
+                              : connector.has_messages && format > ChangeFormat::kWeights;
 }
 }  // namespace rs

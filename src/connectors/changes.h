@@ -11,11 +11,13 @@
 namespace rs {
 enum class ChangeFormat : uint8_t {
   kNone,
+  kEvents,    // Each row describes a change of a PostgreSQL table. These rows are only appended.
   kWeights,   // Each row has the column `weight`, which is negative in a deletion.
   kUpserts,   // A row replaces the one with the same key. It is written changes=upserts or changes=on.
   kDebezium,  // The same, in Debezium's envelope. Only a source has it.
 };
 ChangeFormat change_format_of(const Settings& settings);
+bool has_changing_rows(const SourceAddress& source);  // True if it replaces or deletes rows.
 
 // Every source and every sink takes these settings, besides those of its connector.
 std::span<const Setting> change_settings(bool of_sink);

@@ -121,6 +121,11 @@ ExternalSinkContext JobConnectors::external_context(TaskId task, Incarnation sel
   context.waits = [events = cluster_.events, task](const std::string& cause) {
     if (events != nullptr) events->task_waits_for_server(task, cause);
   };
+  context.note = [events = cluster_.events, task](const std::string& text) {
+    if (events != nullptr) events->task_noted(task, text);
+  };
+  for (size_t input = 0; input < graph_.inputs(); ++input)
+    context.follows_tables |= graph_.source_of(input).connector == "postgres" && graph_.source_of(input).endless;
   return context;
 }
 

@@ -52,6 +52,14 @@ DataType column_types_of(const TableShape& shape) {
   return all;
 }
 
+void let_numbers_widen(DataType* columns) {
+  using enum DataType::Kind;
+  for (DataType& type : columns->children) {
+    type.is_inferred |= type.kind == kInt16 || type.kind == kInt32 || type.kind == kFloat || type.precision > 0;
+    let_numbers_widen(&type);
+  }
+}
+
 std::string encode_table_shape(const TableShape& shape) {
   RS_CHECK(shape.open || !shape.columns.empty(), "a row has a column");
   std::string bytes(1, shape.has_final_types ? kShapeWithFinalTypes : kShapeWithNumberedTypes);

@@ -34,6 +34,9 @@ struct TableShape {
 // Returns a kStruct with the members of `schema` and the other columns. The type in `columns` wins unless it is kAny.
 DataType column_types_of(const TableShape& shape);
 
+// Marks the numbers among the columns as inferred, so that a sink widens them when their source has.
+void let_numbers_widen(DataType* columns);
+
 // The stored form is SinkSpecPhysical::table_shape. The empty text stands for a shape about which nothing is known.
 std::string encode_table_shape(const TableShape& shape);
 StatusOr<TableShape> decode_table_shape(std::string_view bytes);  // Errors: kStateDamaged.

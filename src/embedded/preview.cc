@@ -28,7 +28,9 @@ StatusOr<std::vector<InputFile>> read_samples_instead(size_t input, std::span<co
   RS_CHECK(!samples.empty(), "an input has a file");
   SourceSpec& source = job->source_of(input);
   // A sample has only the values of messages, so they are plain rows unless they have Debezium's envelope.
-  const bool has_changes = !has_change_messages(source) || change_format_of(source.settings) == ChangeFormat::kDebezium;
+  const ChangeFormat format = change_format_of(source.settings);
+  const bool has_changes =
+      has_change_messages(source) ? format == ChangeFormat::kDebezium : format != ChangeFormat::kEvents;
   source.scheme = "file";
   source.paths.clear();
   source.dates = {.first_start = samples[0].now_seconds};

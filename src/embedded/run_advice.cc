@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "connectors/changes.h"
 #include "connectors/postgres/advice.h"
 #include "engine/program_error.h"
 #include "plan/bind/external_plan.h"
@@ -121,7 +122,7 @@ Status with_declaration_advice(const Status& status, const RunFacts& run) {
 
 bool reads_changes(const JobSpec& job) {
   const auto deletes = [](const SourceSpec& source) {
-    return source.settings.contains("changes") || source.connector().gives_rows;
+    return has_changing_rows(source) || has_change_messages(source);
   };
   return deletes(job.source) || std::ranges::any_of(job.joined, deletes);
 }

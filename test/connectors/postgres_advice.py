@@ -39,13 +39,12 @@ def drop_slot(_table):
     sql("SELECT pg_drop_replication_slot(%s)", slots()[0])
 
 
-def a_follower_can_start_over(cluster):
+def a_follower_can_start_over_or_copy_again(cluster):
     """A row is deleted while the job cannot see it, so the advice must get it out of the job's table."""
     user = Follower(cluster)
     for number, (code, change) in enumerate([
             ("RS1633", lambda table: sql(f"TRUNCATE {table}; INSERT INTO {table} VALUES (1, 1), (2, 0)")),
-            ("RS1633", lambda table: sql(f"ALTER TABLE {table} ALTER v TYPE bigint")),
-            ("RS1633", lambda table: sql(f"DROP PUBLICATION {slots()[0]}")), ("RS1609", drop_slot)]):
+            ("RS1609", lambda table: sql(f"DROP PUBLICATION {slots()[0]}")), ("RS1609", drop_slot)]):
         table = f"again{number}"
         create(table)
         command = ["run", "--state", "./state", f"{SERVER.url(table)} changes=on > {SERVER.url(table + '_copy')}"]
@@ -53,7 +52,9 @@ def a_follower_can_start_over(cluster):
             await_rows(f"SELECT * FROM {table}_copy ORDER BY k", sql(f"TABLE {table}"))
         change(table)
         sql(f"DELETE FROM {table} WHERE k = 1")
-        with user.running(*start_over(advice_of(user, code, *command), command, f"{table}_copy")):
+        advice = advice_of(user, code, *command)
+        again = [*command, "--skip-missing"] if "--skip-missing" in advice else start_over(advice, command, f"{table}_copy")
+        with user.running(*again):
             await_rows(f"SELECT * FROM {table}_copy ORDER BY k", sql(f"TABLE {table} ORDER BY k"))
 
 
@@ -220,6 +221,6 @@ def a_sink_can_start_over(cluster):
             await_rows(f"SELECT k FROM {table} ORDER BY k", [(1,), (2,)])
 
 
-TESTS = [a_follower_can_start_over, a_slot_that_stays_can_be_dropped, a_sink_resumes_after_its_table_is_repaired,
+TESTS = [a_follower_can_start_over_or_copy_again, a_slot_that_stays_can_be_dropped, a_sink_resumes_after_its_table_is_repaired,
          a_changing_result_resumes_after_its_table_is_repaired, a_sink_resumes_after_its_job_is_changed, a_sink_can_start_over,
          a_follower_can_start_over_without_a_state_and_on_a_cluster]

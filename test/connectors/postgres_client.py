@@ -32,7 +32,7 @@ def same(found, expected):
 
 def types(table):
     return dict(sql("SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute "
-                    "WHERE attrelid = %s::regclass AND attnum > 0", table))
+                    "WHERE attrelid = %s::regclass AND attnum > 0 AND NOT attisdropped", table))
 
 
 def await_rows(query, expected):

@@ -169,3 +169,27 @@ class PgBouncer(Server):
 
     def connect(self):
         return require("psycopg").connect(self.server.conninfo(), port=self.port, autocommit=True, prepare_threshold=None)
+
+
+class PostgresStandby(PostgresServer):
+    """Streams from the primary through a physical slot. From version 17 on, it also keeps the slots that are for failover."""
+
+    def __init__(self, primary):
+        super().__init__({name: value for name, value in primary.settings.items() if name != "port"})
+        self.primary = primary
+        self.slot = f"standby_{self.port}"
+        self.settings.update({"hot_standby_feedback": "on", "primary_slot_name": self.slot,
+                              "primary_conninfo": primary.conninfo(), "ssl": "off"})
+        if os.environ.get("RS_POSTGRES") == "18":
+            self.settings["sync_replication_slots"] = "on"
+
+    def prepare(self):
+        if self.account():
+            shutil.chown(self.folder, self.user, self.user)
+        self.run_as_server(programs() / "pg_basebackup", "--pgdata", self.data, "--dbname", self.primary.conninfo(),
+                           "--checkpoint", "fast", "--create-slot", "--slot", self.slot, "--no-sync")
+        (self.data / "standby.signal").touch()
+
+    def promote(self):
+        with self.connect() as connection:
+            connection.execute("SELECT pg_promote()")

@@ -70,7 +70,7 @@ def new_partitions_without_rows_need_no_copy(cluster):
             user.await_result("TABLE growing", job)
             job.kill()
             said = job.stderr.read()
-            check("copies its tables again" not in said, said)
+            check("copies it again" not in said, said)
     sql("CREATE UNLOGGED TABLE growing_e PARTITION OF growing DEFAULT")
     user.refused("RS1633", "unlogged", *user.command("growing"))
 
@@ -100,14 +100,17 @@ def an_altered_publication_loses_no_change(cluster):
                  ["ALTER PUBLICATION {0} SET TABLE withheld WHERE (k > 9)", "ALTER PUBLICATION {0} SET TABLE withheld"]]:
         if step:
             take_step([step[0], "UPDATE withheld SET v = v + 1"], slots()[0])
-            user.refused("RS1633", "was altered or dropped", *user.command("withheld"))
+            if "DROP" not in step[0]:
+                user.refused("RS1633", "was altered", *user.command("withheld"))
             take_step(step[1:], slots()[0])
         with user.follows("withheld") as job:
             user.await_result("TABLE withheld", job)
     with user.follows("withheld") as job:
         await_streaming()
         take_step(["DROP PUBLICATION {0}", "UPDATE withheld SET v = 0"], slots()[0])
-        await_error(job, "RS1633", "was altered or dropped")
+        await_error(job, "RS1609", "publication", "--skip-missing")
+    with user.running(*user.command("withheld"), "--skip-missing") as job:
+        user.await_result("TABLE withheld", job)
 
 
 def restore_under_a_job(user, table, promotes):

@@ -28,7 +28,7 @@ def a_table_that_loses_its_identity_is_no_longer_published(cluster):
     with user.follows("unkeyed") as job:
         user.await_result("TABLE unkeyed", job)
         sql("ALTER TABLE unkeyed DROP CONSTRAINT unkeyed_pkey")
-        await_error(job, "RS1633", "no replica identity", "dropped its publication")
+        await_error(job, "RS1633", "no primary key or other replica identity")
     sql("UPDATE unkeyed SET v = 0")
 
 
@@ -72,7 +72,7 @@ def a_copy_gives_way_to_a_command_that_needs_its_lock(cluster):
         sql(f"SET lock_timeout = '{PATIENCE_S}s'; ALTER TABLE locked ADD later int; DELETE FROM locked WHERE k > 3")
         await_message(job, "another session needs its lock")
     with user.follows("locked") as job:
-        user.await_result("SELECT k, v FROM locked", job)
+        user.await_result("TABLE locked", job)
 
 
 def a_single_read_gives_way_too(cluster):

@@ -131,6 +131,14 @@ std::string lag_note(const JobSpec& job) {
 }
 }  // namespace
 
+std::string wal_text(const Json& job) {
+  const std::string text = "PostgreSQL keeps " + bytes_text(static_cast<double>(number_in(job, "wal_bytes"))) +
+                           " for the job's replication slot";
+  return has_ended(job) ? text + ", and more with each write, until you resume the job or run rainstorm jobs rm " +
+                              text_in(job, "job")
+                        : text;
+}
+
 std::vector<std::string> event_time_lines(const Json& job) {
   if (!has(job, "late_rows") || has_ended(job)) return {};
   std::string text =
@@ -277,6 +285,7 @@ std::string job_text(const Json& job) {
   if (ended.empty()) rows.push_back({"rate", rate_of(job) + " tuples/s"});
   if (job.contains("lag_bytes"))
     rows.push_back({"lag", bytes_text(static_cast<double>(number_in(job, "lag_bytes"))) + lag_note(typed)});
+  if (has(job, "wal_bytes")) rows.push_back({"WAL", wal_text(job)});
   if (job.contains("expiring_bytes")) rows.push_back({"warning", expiring_text(job)});
   add_event_time(job, &rows);
   rows.insert(rows.end(),

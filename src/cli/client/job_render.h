@@ -29,4 +29,5 @@ struct JobFailure {
 JobFailure failure_of(const Json& job);
 std::vector<std::string> event_time_lines(const Json& job);  // One or two about a running job in event time.
 std::string omission_warnings(const Json& job);  // Whole lines about input that the result does not include.
+std::string wal_text(const Json& job);           // REQUIRES: it has wal_bytes.
 }  // namespace rs

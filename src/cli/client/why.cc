@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "cli/client/job_render.h"
 #include "cli/client/jobs.h"
 #include "cli/client/screen.h"
 
@@ -18,11 +19,13 @@ Status explain_job(const ClientCommand& command, const Console& console, ApiClie
   if (command.json) {
     Json json = {{"job", id}, {"state", text_in(job, "state")}};
     json.update(why);
+    if (has(job, "wal_bytes")) json["wal_bytes"] = job["wal_bytes"];
     console.out(dumped(json) + "\n");
     return Ok();
   }
   console.out(printable(text_in(why, "text")) + "\n");
   if (has(why, "next") && !command.quiet) console.out("next: " + printable(text_in(why, "next")) + "\n");
+  if (has(job, "wal_bytes")) console.out("WAL: " + wal_text(job) + "\n");
   return Ok();
 }
 }  // namespace rs

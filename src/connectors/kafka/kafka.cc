@@ -1,4 +1,5 @@
 // The descriptors of `kafka://` as a source and as a sink.
+#include <algorithm>
 #include "absl/strings/numbers.h"
 #include "connectors/kafka/cluster.h"
 #include "connectors/kafka/kafka_sink.h"
@@ -33,9 +34,9 @@ Status check_kafka_url(std::string_view rest) {
 Status check_kafka_sink_url(std::string_view rest) {
   RS_RETURN_IF_ERROR(check_kafka_url(rest));
   RS_ASSIGN_OR_RETURN(url, parse_url("kafka", rest));
-  if (!KafkaSelection(url.path).is_several()) return Ok();
+  if (url.path.find(',') == std::string::npos && std::ranges::count(url.path, '*') <= 1) return Ok();
   return make_error(ErrorId::kBadSink, "a list or a pattern of Kafka topics cannot be a sink",
-                    {{"next", "name one topic"}});
+                    {{"next", "name one topic; after a pattern of PostgreSQL tables, one * stands for each table"}});
 }
 
 Status check_kafka_format(std::string_view value) {
@@ -106,7 +107,13 @@ constexpr Setting kKafkaSourceSettings[] = {
 };
 
 constexpr Setting kKafkaSinkSettings[] = {
-    {"format", "lines|envelope", "the value alone (default), or the message as JSON", check_kafka_format},
+    {"format", "lines|envelope|debezium", "the value alone (default), the message as JSON, or Debezium's",
+     [](std::string_view value) {
+       return check_kafka_setting(value == "debezium" || check_kafka_format(value).ok(), "format", value,
+                                  "use lines, envelope or debezium");
+     }},
+    {"schemas", "on", "with format=debezium, JSON has its schema beside it",
+     [](std::string_view value) { return check_kafka_setting(value == "on", "schemas", value, "use on, or omit it"); }},
     {"key", "COLUMNS|none", "the key of each message (default: that of `by`)",
      [](std::string_view value) {
        const bool is_list = ("," + std::string(value) + ",").find(",,") == std::string::npos;
@@ -158,6 +165,7 @@ constexpr ExternalSource kExternalKafkaSource = {
 };
 
 StatusOr<uint64_t> sum_of_offsets(const ExternalEnd& end, const ExternalAccess& access) {
+  if (is_topic_pattern(end.url)) return 0;
   KafkaCluster cluster(end.url, access);
   RS_ASSIGN_OR_RETURN(found, cluster.ask(&KafkaAdmin::describe, std::vector{cluster.topic()}, KafkaLookup()));
   if (found.empty()) return 0;

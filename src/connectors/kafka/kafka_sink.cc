@@ -27,19 +27,23 @@ uint64_t results_through(const KafkaMarker& marker) {
 
 KafkaSink::KafkaSink(const ExternalSinkContext& context) : context_(context), backoff_(context.clock, context.waits) {
   RS_CHECK(context.incarnation > 0 && context.last_token != nullptr, "the sink has an incarnation and a task");
-  const ExternalEnd& end = context.end;
+  ExternalEnd end = context.end;
+  if (context.follows_tables) end.settings[kKafkaWidens] = "";
   const std::optional<KafkaOutput> output = decode_kafka_output(end.config);
-  auto maker = output ? KafkaMessageMaker::for_sink(end.settings, context.content, output->is_compacted)
-                      : make_error(ErrorId::kStateDamaged, "could not read the settings of " + end.url.text());
-  if (Status opened = maker.ok() ? (*maker)->open_encoders(end, context.content, context.access) : maker.status();
+  auto tables = has_table_topics(end) ? std::make_unique<TableTopics>(end, context.content, context.access) : nullptr;
+  auto maker = !output  ? make_error(ErrorId::kStateDamaged, "could not read the settings of " + end.url.text())
+               : tables ? KafkaMessageMaker::create({}, false, {})
+                        : KafkaMessageMaker::for_sink(end.settings, context.content, output->is_compacted);
+  if (Status opened =
+          maker.ok() && !tables ? (*maker)->open_encoders(end, context.content, context.access) : maker.status();
       !opened.ok()) {
     status_ = std::move(opened);
     phase_ = Phase::kFailed;
     return;
   }
   has_registry_ = lacks_schema_ = !(*maker)->has_schemas();
-  auto writer =
-      std::make_unique<KafkaWriter>(KafkaCluster(end.url, context.access), *output, context.writer, *std::move(maker));
+  auto writer = std::make_unique<KafkaWriter>(KafkaCluster(end.url, context.access), *output, context.writer,
+                                              *std::move(maker), std::move(tables));
   queue_.emplace(context.access.threads, "kafka-sink", std::move(writer), context.woken);
   reopen(0);
 }

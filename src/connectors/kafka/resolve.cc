@@ -9,6 +9,7 @@
 #include "connectors/kafka/key_schema.h"
 #include "connectors/kafka/message_maker.h"
 #include "connectors/kafka/sample.h"
+#include "connectors/kafka/table_topics.h"
 #include "connectors/kafka/topics.h"
 #include "storage/start.h"
 
@@ -159,18 +160,23 @@ StatusOr<std::string> resolve_kafka_sink(const ExternalRequest& request) {
   const ExternalEnd& end = request.end;
   KafkaCluster cluster(end.url, request.access);
   RS_ASSIGN_OR_RETURN(maker, KafkaMessageMaker::for_sink(end.settings, request.content, true));
-  RS_RETURN_IF_ERROR(maker->open_encoders(end, request.content, request.access));
+  if (!has_table_topics(end)) RS_RETURN_IF_ERROR(maker->open_encoders(end, request.content, request.access));
+  // The schemas of tables are registered with their first rows, so this only shows that the registry answers.
+  if (has_table_topics(end) && (!end.codec.empty() || end.settings.contains("registry")))
+    RS_RETURN_IF_ERROR(SchemaRegistry(end, request.access).latest("rainstorm").status());
   for (ValueEncoder* const encoder : maker->encoders()) RS_RETURN_IF_ERROR(encoder->check(!request.only_checks));
-  RS_ASSIGN_OR_RETURN(key_schema_id, latest_key_schema_id(end, request.content, request.access));
+  RS_ASSIGN_OR_RETURN(key_schema_id,
+                      has_table_topics(end) ? 0 : latest_key_schema_id(end, request.content, request.access));
   const bool names_progress = end.settings.contains("progress");
   const std::string name = setting_or(end, "progress", std::string(kProgressPrefix) + uuid_text(end.job));
   if (name == cluster.topic()) return unfit_for_progress(cluster, name);
-  RS_ASSIGN_OR_RETURN(topic, output_topic(cluster, request, maker->has_signs()));
+  RS_ASSIGN_OR_RETURN(topic,
+                      is_topic_pattern(end.url) ? KafkaTopic() : output_topic(cluster, request, maker->has_signs()));
   const StatusOr<KafkaTopicRules> rules =
       topic.partitions == 0 ? KafkaTopicRules{} : cluster.ask(&KafkaAdmin::rules, cluster.topic());
   if (is_outage(rules.status())) return rules.status();
   if (request.only_checks) {
-    if (rules.ok() && rules->compacts && !maker->writes_keys())
+    if (rules.ok() && rules->compacts && !maker->writes_keys() && !has_table_topics(end))
       return make_error(ErrorId::kServerUnfit, end.url.text() + " is compacted, but the results have no key",
                         {{"next", "add key=COLUMN after the sink"}});
     RS_RETURN_IF_ERROR(try_transactions(cluster));

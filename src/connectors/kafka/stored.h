@@ -14,6 +14,7 @@ namespace rs {
 // The planner adds these to the settings of a source and of a sink when a job first starts. Users cannot give them.
 constexpr char kKafkaCopy[] = "copy";            // How the job copies values: `lines`, `records` or `json`.
 constexpr char kKafkaSeparator[] = "separator";  // The byte between the cells of CSV.
+constexpr char kKafkaWidens[] = "widens";        // A sink has it when it is opened, if its source may widen a number.
 
 // The part of a topic that a job reads, fixed when the job first starts.
 struct KafkaExtent {

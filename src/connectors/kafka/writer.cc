@@ -33,11 +33,26 @@ struct MarkerSearch final : KafkaConsumer::Events {
 }  // namespace
 
 KafkaWriter::KafkaWriter(KafkaCluster cluster, KafkaOutput output, std::string name,
-                         std::unique_ptr<KafkaMessageMaker> maker)
-    : cluster_(std::move(cluster)), output_(std::move(output)), name_(std::move(name)), maker_(std::move(maker)) {}
+                         std::unique_ptr<KafkaMessageMaker> maker, std::unique_ptr<TableTopics> tables)
+    : cluster_(std::move(cluster)),
+      output_(std::move(output)),
+      name_(std::move(name)),
+      maker_(std::move(maker)),
+      tables_(std::move(tables)) {}
+
+Status KafkaWriter::prepare_topic(const std::string& topic) {
+  if (prepared_.contains(topic)) return Ok();
+  Status found = find_topic(cluster_, topic, {.write = true}).status();
+  if (error_id(found) == ErrorId::kServerLacks) {
+    RS_RETURN_IF_ERROR(create_topic(cluster_, tables_->new_topic(topic)));
+    found = await_topic(cluster_, topic, {.write = true}).status();
+  }
+  if (found.ok()) prepared_.insert(topic);
+  return found;
+}
 
 Status KafkaWriter::check_topics() {
-  RS_RETURN_IF_ERROR(cluster_.check_topic(cluster_.topic(), output_.topic_id, ErrorId::kDataLoss));
+  if (has_one_topic()) RS_RETURN_IF_ERROR(cluster_.check_topic(cluster_.topic(), output_.topic_id, ErrorId::kDataLoss));
   RS_RETURN_IF_ERROR(cluster_.check_topic(output_.progress_topic, output_.progress_id, ErrorId::kDataLoss));
   if (maker_ == nullptr || !maker_->omits_window()) return Ok();
   const StatusOr<KafkaTopicRules> rules = cluster_.ask(&KafkaAdmin::rules, cluster_.topic());
@@ -50,11 +65,14 @@ Status KafkaWriter::check_topics() {
 // The limit of the topic is only an optimization, and reading it needs a permission of its own.
 Status KafkaWriter::fence() {
   producer_.reset();
-  const StatusOr<KafkaTopicRules> rules = cluster_.ask(&KafkaAdmin::rules, cluster_.topic());
+  prepared_.clear();
+  const StatusOr<KafkaTopicRules> rules =
+      has_one_topic() ? cluster_.ask(&KafkaAdmin::rules, cluster_.topic()) : KafkaTopicRules();
   if (is_outage(rules.status())) return rules.status();
   RS_ASSIGN_OR_RETURN(producer, cluster_.producer(name_, rules.ok() ? rules->max_message_bytes : 0));
   producer_ = std::move(producer);
   needs_keys_ = rules.ok() && rules->compacts;
+  if (!has_one_topic()) return producer_->init({output_.progress_topic});
   return producer_->init({cluster_.topic(), output_.progress_topic});
 }
 
@@ -86,8 +104,16 @@ StatusOr<KafkaMarker> KafkaWriter::find_marker() {
   return make_error(ErrorId::kDataLoss, "the job's marker in " + cluster_.name_of(topic) + " is damaged");
 }
 
+Status KafkaWriter::send_tables(std::string_view lines, decltype(&KafkaProducer::produce) produce) {
+  return tables_->route(lines, [&](const std::string& topic, std::span<const KafkaMessage> messages) {
+    RS_RETURN_IF_ERROR(prepare_topic(topic));
+    return (*producer_.*produce)(topic, messages);
+  });
+}
+
 Status KafkaWriter::send(std::string_view lines) {
   RS_CHECK(producer_ != nullptr, "the writer has fenced its predecessors");
+  if (tables_) return send_tables(lines, &KafkaProducer::produce);
   RS_ASSIGN_OR_RETURN(messages, maker_->make(lines));
   const Status sent = producer_->produce(cluster_.topic(), messages);
   return is_outage(sent) || !broken(Variant::kKafkaProduceUnchecked) ? sent : Ok();
@@ -95,6 +121,7 @@ Status KafkaWriter::send(std::string_view lines) {
 
 Status KafkaWriter::try_send(std::string_view lines) {
   RS_CHECK(producer_ != nullptr, "the writer has fenced its predecessors");
+  if (tables_) return send_tables(lines, &KafkaProducer::try_produce);
   RS_ASSIGN_OR_RETURN(messages, maker_->make(lines));
   // The broker would reject these too, but recovering from that takes half a second each time.
   if (needs_keys_ && std::ranges::any_of(messages, [](const KafkaMessage& message) { return !message.key; }))

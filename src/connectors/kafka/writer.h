@@ -3,18 +3,21 @@
 #pragma once
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "connectors/kafka/cluster.h"
 #include "connectors/kafka/message_maker.h"
 #include "connectors/kafka/stored.h"
+#include "connectors/kafka/table_topics.h"
 #include "engine/sink.h"
 
 namespace rs {
 class KafkaWriter {
  public:
-  // `maker` may be null if no lines are sent.
-  KafkaWriter(KafkaCluster cluster, KafkaOutput output, std::string name, std::unique_ptr<KafkaMessageMaker> maker);
+  // `maker` may be null if no lines are sent. Unless `tables` is null, it makes the messages instead.
+  KafkaWriter(KafkaCluster cluster, KafkaOutput output, std::string name, std::unique_ptr<KafkaMessageMaker> maker,
+              std::unique_ptr<TableTopics> tables = nullptr);
 
   Status check_topics();  // Fails with kDataLoss if the output or the progress topic is not the original one.
   Status fence();         // Replaces the producer, which ends the transactions of all earlier ones with this name.
@@ -28,10 +31,16 @@ class KafkaWriter {
   StatusOr<KafkaProducer::Committed> commit();
 
  private:
+  bool has_one_topic() const { return cluster_.topic().find('*') == std::string::npos; }
+  Status prepare_topic(const std::string& topic);  // Creates the topic of a table, unless it exists.
+  Status send_tables(std::string_view lines, decltype(&KafkaProducer::produce) produce);
+
   KafkaCluster cluster_;
   const KafkaOutput output_;
   const std::string name_;
   const std::unique_ptr<KafkaMessageMaker> maker_;
+  const std::unique_ptr<TableTopics> tables_;
+  std::set<std::string> prepared_;
   std::unique_ptr<KafkaProducer> producer_;
   bool needs_keys_ = false;  // The topic is known to be compacted.
 };

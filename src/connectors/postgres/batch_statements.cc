@@ -160,6 +160,23 @@ std::string delete_rows(const TableMapping& mapping, const RowShape& shape) {
   return absl::StrCat("DELETE FROM ", clauses.scanned, " USING ", rows_from_parameters({&shape, 1}), clauses.where());
 }
 
+// Not every type has an equality, so the rows are compared as text.
+std::string delete_copies(const TableMapping& mapping, const RowShape& shape) {
+  Parts given, stored;
+  for (size_t i = 0; i < shape.size(); ++i) {
+    if (shape[i] == Presence::kAbsent) continue;
+    given.push_back(absl::StrCat("s.c", i, "::", mapping.table.columns[i].type));
+    stored.push_back("t." + quote_name(mapping.table.columns[i].name));
+  }
+  const std::string table = Clauses(mapping, shape).scanned;
+  return absl::StrCat(
+      "WITH gone AS (SELECT ROW(", absl::StrJoin(given, ", "), ")::text AS line, count(*) AS copies FROM ",
+      rows_from_parameters({&shape, 1}), " GROUP BY 1), found AS MATERIALIZED (SELECT t.tableoid AS part,",
+      " t.ctid AS place, gone.copies, row_number() OVER (PARTITION BY gone.line) AS number FROM ", table,
+      " JOIN gone ON gone.line = ROW(", absl::StrJoin(stored, ", "), ")::text) DELETE FROM ", table,
+      " USING found WHERE found.number <= found.copies AND t.tableoid = found.part", " AND t.ctid = found.place");
+}
+
 std::string find_any_row(const TableMapping& mapping, const RowShape& shape) {
   const Clauses clauses(mapping, shape);
   return absl::StrCat("SELECT FROM ", clauses.scanned,

@@ -24,6 +24,8 @@ std::string write_declared_rows(const TableMapping& mapping, std::span<const Row
 // The shape of these two has only the columns of the key. If the table has no key, they concern all of its rows.
 std::string delete_rows(const TableMapping& mapping, const RowShape& shape);
 std::string find_any_row(const TableMapping& mapping, const RowShape& shape);
+// For each row of the parameters, it deletes one row that has the same values in the columns of the shape.
+std::string delete_copies(const TableMapping& mapping, const RowShape& shape);
 
 std::string cast_values(const TableColumn& column);  // Fails if one of the values does not fit the column's type.
 

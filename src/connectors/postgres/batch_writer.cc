@@ -153,7 +153,13 @@ StatusOr<std::vector<size_t>> BatchWriter::release_keys(const RowShape& shape, s
 }
 
 Status BatchWriter::remove() {
-  RS_CHECK(!mapping_.key.empty(), "rows are deleted by their key");
+  if (mapping_.key.empty()) {
+    RowShape shape;
+    batch_.get_shape(0, &shape);
+    std::vector<size_t> rows(batch_.size());
+    std::iota(rows.begin(), rows.end(), 0);
+    return session_.change(delete_copies(mapping_, shape), parameters(rows, {&shape, 1})).status();
+  }
   for (const auto& [shape, all] : rows_by_key_shape()) {
     RS_ASSIGN_OR_RETURN(rows, has_ambiguous_key() ? release_keys(shape, all) : StatusOr<std::vector<size_t>>(all));
     const std::vector<std::string> keys = parameters(rows, {&shape, 1});

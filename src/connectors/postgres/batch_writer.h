@@ -17,7 +17,7 @@ class BatchWriter {
       : session_(*session), mapping_(*mapping), batch_(*batch), spellings_(*spellings) {}
 
   Status write();
-  Status remove();  // Deletes the rows with the keys of the batch.
+  Status remove();  // Deletes the rows with the keys of the batch, or without a key one copy of each row.
 
  private:
   Status check_values(uint32_t column);

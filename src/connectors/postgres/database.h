@@ -26,7 +26,11 @@ struct Target {
   TableName table = {};
   bool creates_table = false;
   TableShape shape = {};
-  bool keeps_values = false;  // The sink has values=exact.
+  bool keeps_values = false;        // The sink has values=exact.
+  bool deletes_stale_rows = false;  // The sink has stale=delete.
+  bool follows_source = false;      // See ExternalSinkContext::follows_tables.
+  bool counts_copies = false;       // The rows have signs but no key, so a deletion removes one row with equal values.
+  std::string job = {};             // Its UUID.
   // The writer's transactions also write these tables. They have the places from 0, and this one has the last.
   std::vector<Target> other_tables = {};
 };
@@ -69,7 +73,8 @@ class Database {
   // sign if the table's shape has signs. They take effect in order. All calls in one transaction have the same `mode`.
   virtual Status write(size_t table, std::string_view lines, WriteMode mode) = 0;
   virtual Status commit() = 0;
-  virtual void disconnect() = 0;  // Rolls back an open transaction.
+  virtual void disconnect() = 0;                                // Rolls back an open transaction.
+  virtual std::vector<std::string> take_notes() { return {}; }  // For the user.
 };
 
 class SourceLibrary;  // See source/upstream.h.

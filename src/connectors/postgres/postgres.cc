@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/address.h"
+#include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/sink.h"
 #include "connectors/registry.h"
 
@@ -52,6 +53,8 @@ StatusOr<Target> placed_target(const ExternalEnd& end, const ExternalAccess& acc
   RS_ASSIGN_OR_RETURN(placement, decode_placement(end.config));
   target.table.schema = std::move(placement.schema);
   target.creates_table = placement.creates_table;
+  target.deletes_stale_rows = end.settings.contains("stale");
+  target.job = uuid_text(end.job);
   return target;
 }
 
@@ -59,13 +62,18 @@ StatusOr<std::unique_ptr<Database>> open_database(const ExternalSinkContext& con
   RS_ASSIGN_OR_RETURN(target, placed_target(context.end, context.access, context.content.table_shape));
   for (const auto& [end, content] : context.other_tables) {
     RS_ASSIGN_OR_RETURN(other, placed_target(end, context.access, content.table_shape));
+    other.follows_source = context.follows_tables;
     target.other_tables.push_back(std::move(other));
   }
+  target.follows_source = context.follows_tables;
   return context.access.libraries.postgres->open(target);
 }
 
 StatusOr<std::string> resolve_table(const ExternalRequest& request) {
   RS_ASSIGN_OR_RETURN(target, typed_target(request.end, request.access, request.content.table_shape));
+  if (target.table.name.ends_with('*') && !takes_described_rows(target.shape))
+    return make_error(ErrorId::kBadSink, "a pattern can be a sink only for a pattern of PostgreSQL tables",
+                      {{"next", "name one table"}});
   RS_ASSIGN_OR_RETURN(placement, request.access.libraries.postgres->prepare(target, request.only_checks));
   return encode_placement(placement);
 }

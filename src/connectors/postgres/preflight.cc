@@ -9,6 +9,7 @@
 #include "connectors/postgres/batch_statements.h"
 #include "connectors/postgres/catalog.h"
 #include "connectors/postgres/column_types.h"
+#include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {
@@ -107,10 +108,10 @@ StatusOr<Placement> run_preflight(SqlSession* session, Target* target, bool only
   RS_ASSIGN_OR_RETURN(schema, find_schema(session, target->table));
   target->table.schema = schema;
   RS_ASSIGN_OR_RETURN(table, read_table(session, target->table, upserts));
+  const bool is_described = takes_described_rows(target->shape);  // The columns are known only with the first rows.
   RS_RETURN_IF_ERROR(check_server(session, upserts || (table && table->has_row_security)));
-  if (table) {
-    RS_RETURN_IF_ERROR(check_existing_table(session, *target, *table, only_checks));
-  } else {
+  if (table && !is_described) RS_RETURN_IF_ERROR(check_existing_table(session, *target, *table, only_checks));
+  if (!table) {
     RS_RETURN_IF_ERROR(check_may_create(session, target->table));
     RS_RETURN_IF_ERROR(missing_columns({}, target->shape, "").status());
   }

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/advice.h"
+#include "connectors/postgres/wider_type.h"
 
 namespace rs::postgres {
 std::optional<uint32_t> find_column(const TableColumns& columns, std::string_view name, bool any_case) {
@@ -51,6 +52,13 @@ StatusOr<bool> RowReader::read(std::string_view line) {
   for (size_t position = 0; 2 * position < children_.size(); ++position) {
     const Member& member = member_at(position, children_[2 * position]);
     const JsonSpan& value = children_[2 * position + 1];
+    const bool is_number = value.kind == JsonSpan::Kind::kInteger || value.kind == JsonSpan::Kind::kNumber;
+    needed_type_ = member.can_widen && is_number ? wider_type(columns()[member.column].type, value.in(line)) : "";
+    if (!needed_type_.empty()) {
+      unknown_member_ = member.name;
+      return false;
+    }
+    if (member.is_ignored) continue;
     if (member.column != kNoColumn && !columns()[member.column].is_generated) {
       if (has(member.column)) RS_RETURN_IF_ERROR(check_repeated(position));
       values_[member.column] = value;
@@ -95,6 +103,9 @@ const RowReader::Member& RowReader::member_at(size_t position, const JsonSpan& k
     member.key = key.in(line_);
     member.name = json_string_content(key, line_);
     member.column = find_column(columns(), member.name, !mapping_.is_own).value_or(kNoColumn);
+    member.is_ignored = member.column == kNoColumn && std::ranges::count(mapping_.ignored, member.name) > 0;
+    member.can_widen =
+        mapping_.widens_columns && member.column != kNoColumn && can_widen(columns()[member.column].type);
   }
   return member;
 }

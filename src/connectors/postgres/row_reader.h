@@ -23,10 +23,12 @@ class RowReader {
   const TableMapping& mapping() const { return mapping_; }
   const TableColumns& columns() const { return mapping_.table.columns; }
 
-  // Returns false if the row has a value for which there is no column. The line must last until the next call.
+  // Returns false if the row has a value for which there is no column, or only one that must be widened. The line must
+  // last until the next call.
   StatusOr<bool> read(std::string_view line);
   Status read_key(std::string_view line);  // The same for a deleted row, whose other members do not matter.
   const std::string& unknown_member() const { return unknown_member_; }
+  std::string_view needed_type() const { return needed_type_; }  // Of that member. It is empty if it has no column.
 
   // These describe the row that read() has accepted. A field is valid until the next call.
   bool has(uint32_t column) const { return values_[column].kind != JsonSpan::Kind::kAbsent; }
@@ -43,6 +45,7 @@ class RowReader {
     std::string key;   // As it is spelled in JSON, with its quotes.
     std::string name;  // The content of that string.
     uint32_t column = kNoColumn;
+    bool is_ignored = false, can_widen = false;
   };
   Status scan(std::string_view line);
   const Member& member_at(size_t position, const JsonSpan& key);
@@ -56,6 +59,7 @@ class RowReader {
   std::vector<Member> members_;   // Those of the previous row, which the next one is likely to repeat.
   std::vector<JsonSpan> values_;  // One for each column of the table.
   std::string unknown_member_;
+  std::string_view needed_type_;
 };
 
 Status empty_row_error();

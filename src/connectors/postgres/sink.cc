@@ -34,6 +34,7 @@ PostgresSink::PostgresSink(const ExternalSinkContext& context, StatusOr<std::uni
       url_(context.end.url.text()),
       key_(decode_table_shape(context.content.table_shape).value_or(TableShape()).key),
       tables_(table_lines_of(context)),
+      note_(context.note),
       clock_(*context.clock),
       last_token_(context.last_token),
       backoff_(context.clock, context.waits),
@@ -92,12 +93,14 @@ void PostgresSink::call(Phase phase, std::function<Reply(Database&)> function, i
       [function = std::move(function)](Database& database) {
         Reply reply = function(database);
         if (!reply.status.ok()) database.disconnect();
+        reply.notes = database.take_notes();
         return reply;
       },
       pause_ns);
 }
 
 void PostgresSink::take(Reply reply) {
+  if (note_) std::ranges::for_each(reply.notes, note_);
   if (is_outage(reply.status)) return connect(backoff_.failed(reply.status));
   // Constraints stay deferred in the first search, because a row may need a later one. If that search finds nothing
   // and its commit fails, they are the cause. After the second search, no cause is left to look for.

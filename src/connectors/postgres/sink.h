@@ -40,6 +40,7 @@ class PostgresSink final : public Sink {
     Progress progress = {};                  // Of kFence.
     bool matched = true;                     // Of kBegin.
     std::vector<RejectedRow> rejected = {};  // Of kWrite in a search.
+    std::vector<std::string> notes = {};
   };
   struct Append {
     std::vector<StoredPtr> pieces;  // Those of a long epoch are on disk.
@@ -67,6 +68,7 @@ class PostgresSink final : public Sink {
   const std::string url_;
   const std::vector<std::string> key_;
   const std::shared_ptr<const TableLines> tables_;  // Shared with calls that outlive the sink.
+  const std::function<void(const std::string&)> note_;
   io::Clock& clock_;
   std::string* last_token_;  // Null once it has been filled in.
   Backoff backoff_;

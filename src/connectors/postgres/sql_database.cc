@@ -11,6 +11,7 @@
 #include "connectors/external/backoff.h"
 #include "connectors/postgres/advice.h"
 #include "connectors/postgres/catalog.h"
+#include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/preflight.h"
 #include "connectors/postgres/statements.h"
 
@@ -33,10 +34,14 @@ std::string session_name(const Session& session) {
 
 SqlDatabase::SqlDatabase(Target target, std::unique_ptr<SqlConnection> connection)
     : target_(std::move(target)), current_(target_), sql_(&current_, std::move(connection)) {
+  if (takes_described_rows(target_.shape)) {
+    described_.emplace(&sql_, &target_, &current_, &notes_);
+    return;
+  }
   TableWriter::NoteCreation note;
   if (!target_.other_tables.empty()) note = [this](const TableName& table) { return note_creation(table); };
-  for (const Target& other : target_.other_tables) writers_.emplace_back(&sql_, &other, note);
-  writers_.emplace_back(&sql_, &target_, note);
+  for (const Target& other : target_.other_tables) writers_.emplace_back(&sql_, other, note, &notes_);
+  writers_.emplace_back(&sql_, target_, note, &notes_);
 }
 
 StatusOr<Placement> SqlDatabase::prepare(bool only_checks) {
@@ -93,6 +98,7 @@ StatusOr<bool> SqlDatabase::begin(uint64_t appends, const Progress& next) {
                                          absl::StrCat(next.appends), absl::BytesToHexString(next.token)}));
   sql_.begin_rows();
   for (TableWriter& writer : writers_) writer.begin(appends > 0);
+  if (described_) described_->begin();
   writes_rows_ = true;
   return rows == 1;
 }
@@ -111,8 +117,9 @@ StatusOr<bool> SqlDatabase::note_creation(const TableName& table) {
 
 Status SqlDatabase::write(size_t table, std::string_view lines, WriteMode mode) {
   RS_CHECK(writes_rows_, "a transaction has begun");
-  RS_RETURN_IF_ERROR(turn_to(table));
+  if (!described_) RS_RETURN_IF_ERROR(turn_to(table));
   if (mode == WriteMode::kImmediateTrial) RS_RETURN_IF_ERROR(sql_.run("SET CONSTRAINTS ALL IMMEDIATE"));
+  if (described_) return described_->write(lines, mode);
   return mode == WriteMode::kBulk ? writers_[table].write(lines) : writers_[table].try_write(lines);
 }
 

@@ -2,10 +2,13 @@
 #pragma once
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "connectors/postgres/database.h"
+#include "connectors/postgres/described_writer.h"
 #include "connectors/postgres/sql_session.h"
 #include "connectors/postgres/table_writer.h"
 
@@ -27,6 +30,7 @@ class SqlDatabase final : public Database {
   Status write(size_t table, std::string_view lines, WriteMode mode) override;
   Status commit() override;
   void disconnect() override;
+  std::vector<std::string> take_notes() override { return std::exchange(notes_, {}); }
 
  private:
   Status turn_to(size_t table);
@@ -36,8 +40,10 @@ class SqlDatabase final : public Database {
   Target current_;  // That of the session, whose errors name the table that is being written.
   SqlSession sql_;
   Session session_;
-  std::deque<TableWriter> writers_;  // By place.
-  size_t place_ = 0;                 // Only this writer may have an unfinished statement.
-  bool writes_rows_ = false;         // A transaction has begun with begin().
+  std::vector<std::string> notes_;
+  std::optional<DescribedWriter> described_;  // If it is set, there are no other writers.
+  std::deque<TableWriter> writers_;           // By place.
+  size_t place_ = 0;                          // Only this writer may have an unfinished statement.
+  bool writes_rows_ = false;                  // A transaction has begun with begin().
 };
 }  // namespace rs::postgres

@@ -16,11 +16,6 @@ constexpr const char* kOlderTransactions = R"(FROM pg_stat_activity
   AND state <> 'idle' AND query <> 'COMMIT')";
 constexpr const char* kStuckSeconds = "0.25";
 
-std::string name_list(Names names) {
-  RS_CHECK(!names.empty(), "SQL has no empty lists of columns");
-  return absl::StrJoin(names, ", ", [](std::string* out, const std::string& name) { *out += quote_name(name); });
-}
-
 std::string column_definitions(const TableColumns& columns, const char* prefix = "") {
   return absl::StrJoin(columns, ", ", [&](std::string* out, const TableColumn& column) {
     absl::StrAppend(out, prefix, quote_name(column.name), " ", column.type);
@@ -49,6 +44,11 @@ std::string quote_name(std::string_view name) {
 
 std::string quote_table(const TableName& table) {
   return table.schema.empty() ? quote_name(table.name) : quote_name(table.schema) + "." + quote_name(table.name);
+}
+
+std::string name_list(Names names) {
+  RS_CHECK(!names.empty(), "SQL has no empty lists of columns");
+  return absl::StrJoin(names, ", ", [](std::string* out, const std::string& name) { *out += quote_name(name); });
 }
 
 std::string create_progress_table(const std::string& schema) {

@@ -15,6 +15,7 @@ using Names = std::span<const std::string>;
 bool is_valid_name(std::string_view name);
 std::string quote_name(std::string_view name);  // REQUIRES: is_valid_name(name).
 std::string quote_table(const TableName& table);
+std::string name_list(Names names);  // They are quoted, with commas between them.
 
 std::string create_progress_table(const std::string& schema);
 std::string fence_writer(const std::string& schema);    // Parameters: writer, incarnation, table.

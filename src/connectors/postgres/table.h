@@ -1,5 +1,6 @@
 // The table that a job writes to, as the database describes it.
 #pragma once
+#include <compare>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -10,6 +11,7 @@ namespace rs::postgres {
 struct TableName {
   std::string schema, name;
   std::string text() const { return schema.empty() ? name : schema + "." + name; }  // For messages.
+  auto operator<=>(const TableName&) const = default;
 };
 
 // How values are converted for a column. The server parses all of them from text. kBlob applies to a bytea column that
@@ -61,10 +63,12 @@ struct TableMapping {
     bool is_window_bound = false;  // The job spells each of its values in one way.
   };
   Table table;
-  std::vector<KeyColumn> key = {};  // It is empty if rows are appended.
-  bool is_own = false;              // The job has created the table, so names are exact and types are guesses.
-  bool fills_columns = false;       // COPY may write null for an absent member, if the column has no default.
-  bool keeps_values = false;        // Values are checked as if the types were guesses.
-  bool resets_columns = false;      // An upsert gives a column its default if the row lacks the member.
+  std::vector<KeyColumn> key = {};        // It is empty if rows are appended.
+  bool is_own = false;                    // The job has created the table, so names are exact and types are guesses.
+  bool fills_columns = false;             // COPY may write null for an absent member, if the column has no default.
+  bool keeps_values = false;              // Values are checked as if the types were guesses.
+  bool resets_columns = false;            // An upsert gives a column its default if the row lacks the member.
+  bool widens_columns = false;            // A number that does not fit its column shows that the source has widened it.
+  std::vector<std::string> ignored = {};  // Members that are left out.
 };
 }  // namespace rs::postgres

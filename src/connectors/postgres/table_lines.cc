@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "connectors/external/row_search.h"
+#include "connectors/postgres/described_rows.h"
 #include "engine/row_framing.h"
 #include "format/text/scan.h"
 
@@ -20,6 +21,7 @@ TableLines::TableLines(std::vector<TableShape> shapes)
     : shapes_(std::move(shapes)), place_bytes_(place_prefix(0, shapes_.size()).size()) {
   for (size_t table = shapes_.size(); table-- > 0;)
     if (shapes_[table].has_signs) passes_.push_back({table, true});
+  if (takes_described_rows(shapes_.at(0))) passes_.push_back({.has_marks = true});
   for (size_t table = 0; table < shapes_.size(); ++table) passes_.push_back({table, false});
 }
 
@@ -30,7 +32,7 @@ TableLines::Pass TableLines::pass_of(std::string_view line) const {
   if (!shapes_[table].has_signs) return {table, false};
   line.remove_prefix(place_bytes_);
   RS_CHECK(line.starts_with('+') || line.starts_with('-') || line == kClearTableLine, "a change has a sign");
-  return {table, line[0] != '+'};
+  return {table, line[0] != '+', line[0] == '+' && passes_[1].has_marks && is_table_mark(line.substr(1))};
 }
 
 Status TableLines::write(size_t pass, std::string_view lines, WriteMode mode, Database* database) const {
@@ -38,9 +40,7 @@ Status TableLines::write(size_t pass, std::string_view lines, WriteMode mode, Da
   if (passes_.size() == 1) return database->write(wanted.table, lines, mode);
   std::string selected;
   for_each_line(lines, [&](std::string_view line) {
-    const Pass found = pass_of(line);
-    if (found.table == wanted.table && found.deletes == wanted.deletes)
-      selected.append(line.substr(place_bytes_)).push_back('\n');
+    if (pass_of(line) == wanted) selected.append(line.substr(place_bytes_)).push_back('\n');
   });
   Status status = selected.empty() ? Ok() : database->write(wanted.table, selected, mode);
   if (!is_rejection(status)) return status;

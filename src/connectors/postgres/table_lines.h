@@ -27,6 +27,8 @@ class TableLines {
   struct Pass {
     size_t table = 0;
     bool deletes = false;
+    bool has_marks = false;  // The marks of described rows come between the deletions and the other rows.
+    bool operator==(const Pass&) const = default;
   };
   Pass pass_of(std::string_view line) const;
 

@@ -1,7 +1,9 @@
 #include "connectors/postgres/table_writer.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/advice.h"
@@ -9,6 +11,8 @@
 #include "connectors/postgres/batch_writer.h"
 #include "connectors/postgres/catalog.h"
 #include "connectors/postgres/column_types.h"
+#include "connectors/postgres/described_rows.h"
+#include "connectors/postgres/source/row_lines.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {
@@ -79,10 +83,14 @@ void TableWriter::forget_table() {
 
 Status TableWriter::write_lines(std::string_view lines) {
   RS_CHECK(lines.empty() || lines.back() == '\n', "the lines are complete");
-  if (!reader_ && !lines.empty()) RS_RETURN_IF_ERROR(adapt_to(lines));
   for (bool has_adapted = false; !lines.empty();) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
-    if (target_.shape.has_signs && line.starts_with('-')) {
+    const bool is_deletion = target_.shape.has_signs && line.starts_with('-');
+    if ((!is_deletion && take_description(line.substr(target_.shape.has_signs ? 1 : 0))) || !reader_) {
+      RS_RETURN_IF_ERROR(end_statement());
+      RS_RETURN_IF_ERROR(adapt_to(lines));
+    }
+    if (is_deletion) {
       RS_RETURN_IF_ERROR(delete_row(line.substr(1)));
       lines.remove_prefix(line.size() + 1);
       continue;
@@ -91,6 +99,9 @@ Status TableWriter::write_lines(std::string_view lines) {
     if (fits) {
       RS_RETURN_IF_ERROR(write_row());
       lines.remove_prefix(line.size() + 1);
+    } else if (!reader_->needed_type().empty()) {
+      RS_RETURN_IF_ERROR(widen_column());
+      continue;
     } else if (has_adapted) {
       if (target_.creates_table) return no_room_for_column(reader_->unknown_member());
       return no_such_column(ErrorId::kRowRejected, reader_->mapping().table, reader_->unknown_member());
@@ -102,6 +113,59 @@ Status TableWriter::write_lines(std::string_view lines) {
   }
   RS_RETURN_IF_ERROR(send_buffer());
   return copied_bytes_ >= kCopyStatementBytes ? end_statement() : Ok();
+}
+
+// Returns true if the row describes other columns than the last one that described any.
+bool TableWriter::take_description(std::string_view row) {
+  const std::string_view description = target_.follows_source ? description_in(row) : "";
+  if (description.empty() || description == description_) return false;
+  description_ = description;
+  described_.clear();
+  DataType all = parse_schema(target_.shape.schema).value_or(DataType{DataType::Kind::kStruct});
+  for (const DataType& column : row_type_of(decode_description(description).value_or(SourceTable())).children) {
+    const auto known = std::ranges::find(all.children, column.name, &DataType::name);
+    (known != all.children.end() ? *known : all.children.emplace_back()) = column;
+    described_.push_back(column.name);
+  }
+  target_.shape.schema = schema_text(all);
+  return true;
+}
+
+Status TableWriter::widen_column() {
+  const std::string change =
+      absl::StrCat(" ALTER ", quote_name(reader_->unknown_member()), " TYPE ", std::string(reader_->needed_type()));
+  RS_RETURN_IF_ERROR(end_statement());
+  forget_table();
+  return session_.run("ALTER TABLE " + quote_table(target_.table) + change);
+}
+
+// A table that the job has not created also follows its source, if the user may alter it.
+Status TableWriter::add_described_columns(Table* table) {
+  if (described_.empty()) return Ok();
+  RS_ASSIGN_OR_RETURN(missing, missing_columns(table->columns, target_.shape, ""));
+  std::erase_if(missing, [&](const TableColumn& column) {
+    return std::ranges::count(described_, column.name) == 0 || find_column(table->columns, column.name, true);
+  });
+  if (missing.empty()) return Ok();
+  RS_ASSIGN_OR_RETURN(is_owner,
+                      session_.query("SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = to_regclass($1)",
+                                     {quote_table(table->name)}, 1));
+  if (is_owner == SqlRows{{"t"}}) {
+    RS_RETURN_IF_ERROR(session_.create(add_columns(table->name, missing)));
+    RS_ASSIGN_OR_RETURN(extended, read_table(&session_, table->name, !target_.shape.key.empty()));
+    if (!extended) return session_.unexpected_response();
+    *table = *std::move(extended);
+    return Ok();
+  }
+  for (const TableColumn& column : missing) {
+    if (std::ranges::count(ignored_, column.name) > 0) continue;
+    ignored_.push_back(column.name);
+    notes_.push_back(
+        absl::StrCat("table ", table->name.text(), " lacks the column ", column.name,
+                     " of its source, and this user may not add it, so the job leaves it out; once you add it as ",
+                     column.type, ", the rows that change get their values"));
+  }
+  return Ok();
 }
 
 Status TableWriter::write_row() {
@@ -120,10 +184,10 @@ Status TableWriter::write_row() {
 
 Status TableWriter::delete_row(std::string_view line) {
   if (!deletions_) return delete_only_row();
-  RS_CHECK(batch_.has_value(), "rows with a key are not copied");
-  if (batch_->size() > 0) RS_RETURN_IF_ERROR(end_statement());
+  if (batch_ ? batch_->size() > 0 : copied_bytes_ > 0 || !buffer_.empty()) RS_RETURN_IF_ERROR(end_statement());
   RS_RETURN_IF_ERROR(reader_->read_key(line));
-  deletions_->add_key();
+  // A row that the table would reject is not in it.
+  target_.counts_copies ? deletions_->add().IgnoreError() : deletions_->add_key();
   return deletions_->is_full() ? send_deletions() : Ok();
 }
 
@@ -153,6 +217,9 @@ Status TableWriter::adapt_to(std::string_view lines) {
   if (target_.creates_table && (!target_.shape.key.empty() || target_.shape.has_signs) && table.lacks_replica_identity)
     RS_RETURN_IF_ERROR(session_.run(identify_by_whole_rows(table.name)));
   RS_ASSIGN_OR_RETURN(mapping, match_table(&session_, target_, std::move(table)));
+  mapping.ignored = ignored_;
+  if (!description_.empty()) mapping.ignored.emplace_back(kTableMember);
+  mapping.widens_columns = target_.follows_source && target_.creates_table;
   forget_table();
   const bool can_copy = mapping.key.empty() && !mapping.table.has_row_security;
   reader_.emplace(std::move(mapping));
@@ -161,7 +228,7 @@ Status TableWriter::adapt_to(std::string_view lines) {
   } else {
     batch_.emplace(&*reader_);
   }
-  if (target_.shape.has_signs && !target_.shape.key.empty()) deletions_.emplace(&*reader_);
+  if (target_.shape.has_signs && (!target_.shape.key.empty() || target_.counts_copies)) deletions_.emplace(&*reader_);
   return Ok();
 }
 
@@ -180,11 +247,16 @@ StatusOr<Table> TableWriter::table_for(std::string_view lines) {
   RS_ASSIGN_OR_RETURN(existing, read_table(&session_, name, !key.empty()));
   if (!existing) RS_RETURN_IF_ERROR(check_may_be_missing());
   has_found_table_ = true;
-  if (!target_.creates_table) return *std::move(existing);
+  if (!target_.creates_table) {
+    RS_RETURN_IF_ERROR(add_described_columns(&*existing));
+    return *std::move(existing);
+  }
   // The sample is read only once a row has shown that it is needed.
   const bool is_sampled = !existing || reader_.has_value();
   RS_ASSIGN_OR_RETURN(missing, missing_columns(existing ? existing->columns : TableColumns(), target_.shape,
                                                is_sampled ? lines : std::string_view()));
+  if (target_.follows_source)
+    std::erase_if(missing, [](const TableColumn& column) { return column.name == kTableMember; });
   if (existing && missing.empty()) return *std::move(existing);
   for (TableColumn& column : missing) column.type = chosen_types_.try_emplace(column.name, column.type).first->second;
   const bool allows_null_keys = session_.server_version() >= kFirstVersionWithNullKeys;

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "connectors/postgres/copy_encoder.h"
 #include "connectors/postgres/key_spellings.h"
@@ -21,8 +22,9 @@ class TableWriter {
   // A table that shares its transactions may get its first rows after many commits, so its creation is recorded. This
   // does so within the transaction, and returns false if it has been recorded before. It is null for other tables.
   using NoteCreation = std::function<StatusOr<bool>(const TableName&)>;
-  TableWriter(SqlSession* session, const Target* target, NoteCreation note_creation)
-      : session_(*session), target_(*target), note_creation_(std::move(note_creation)) {}
+  // It appends to *notes what the user should know.
+  TableWriter(SqlSession* session, Target target, NoteCreation note_creation, std::vector<std::string>* notes)
+      : session_(*session), target_(std::move(target)), note_creation_(std::move(note_creation)), notes_(*notes) {}
   const TableName& table() const { return target_.table; }
 
   // Starts a transaction's rows. With `has_commits`, the job has committed before, so a missing table is data loss.
@@ -36,6 +38,9 @@ class TableWriter {
   void forget_table();
   Status take_clear_line(std::string_view* lines);
   Status write_lines(std::string_view lines);
+  bool take_description(std::string_view row);
+  Status widen_column();
+  Status add_described_columns(Table* table);
   Status write_row();
   Status delete_row(std::string_view line);
   Status delete_only_row();
@@ -46,8 +51,11 @@ class TableWriter {
   Status send_deletions();
 
   SqlSession& session_;
-  const Target& target_;
+  Target target_;  // Its shape gains the columns that rows describe.
   const NoteCreation note_creation_;
+  std::vector<std::string>& notes_;
+  std::string description_;                       // The last one that a row has had (described_rows.h).
+  std::vector<std::string> described_, ignored_;  // Its columns, and those of them that the table cannot get.
   bool has_commits_ = false;
   bool has_found_table_ = false;  // If the table vanishes after that, its owner may be about to put it back.
   // A column that is created again after a rollback gets the same type, so the table rejects the same rows.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "connectors/external/external.h"
+#include "connectors/postgres/source/source_table.h"
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
 #include "operators/weighted/gate.h"
@@ -43,6 +45,11 @@ bool has_schema_settings(const JobSpec& job) {
          job.any_sink([](const SinkSpec& sink) { return sink.settings.contains("expect"); });
 }
 
+bool needs_capture_level(const SourceBinding& source) {
+  const StatusOr<ExternalEnd> end = decode_end(source.connector == "postgres" ? source.config : "");
+  return end.ok() && postgres::decode_source_table(end->config).value_or(postgres::SourceTable()).needs_capture_level();
+}
+
 uint32_t revision_number(const JobSpec& job, uint32_t level) {
   if (level >= kLevel050 || has_schema_settings(job)) return kCurrentRevision;
   if (level >= kLevel040 || uses_changes(job)) return kRevision040;
@@ -51,6 +58,8 @@ uint32_t revision_number(const JobSpec& job, uint32_t level) {
 }  // namespace
 
 uint32_t required_level(const SubmittedJob& job) {
+  for (size_t input = 0; input < job.graph.inputs(); ++input)
+    if (needs_capture_level(job.graph.source_of(input))) return kCaptureLevel;
   for (size_t input = 0; input < job.graph.inputs(); ++input)
     if (job.graph.source_of(input).connector == kViewScheme) return kViewsLevel;
   if (serves_views(job.graph) || weighted::has_gate(job.graph) || !job.graph.input_slots.empty() || !job.filled.empty())

@@ -192,8 +192,11 @@ void merge_own_records(const KnownJobs& jobs, const std::string& job, bool older
     const KnownJob* own = jobs.find(info.id);
     if (own == nullptr) continue;
     // If both know the same end, this node also knows whether the job was resumed since.
-    if (info.ended_wall_ns != 0 && info.ended_wall_ns == own->record.ended_wall_ns)
+    if (info.ended_wall_ns != 0 && info.ended_wall_ns == own->record.ended_wall_ns) {
+      const std::optional<uint64_t> wal_bytes = info.wal_bytes;
       info = job_info(own->record, wall_ns);
+      info.wal_bytes = wal_bytes;
+    }
     info.changing |= own->record.next.has_value();
     info.failed_update = own->record.failed_update;
   }

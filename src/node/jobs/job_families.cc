@@ -125,13 +125,15 @@ void measure_jobs(const std::vector<JobInfo>& jobs, const MetricsOfJob& metrics_
     const JobMetrics* const metrics = metrics_of(job.id);
     const bool ended = job.ended_wall_ns != 0;
     const bool is_recent_failure = job.state == "FAILED" && ++failures <= kMaxExportedFailures;
-    if (ended && metrics == nullptr && !is_recent_failure) continue;
+    if (ended && metrics == nullptr && !is_recent_failure && !job.wal_bytes) continue;
     // Prometheus sets the label `job` itself.
     const Series series(sheet, {{"job_id", job.id}, {"job_name", job.name}});
     for (const char* state : kJobStates)
       series.with("state", absl::AsciiStrToLower(state))
           .gauge("job_state", "1 for the state that the job is in, and 0 for the others.", job.state == state);
     series.counter("job_restarts", "Tasks of the job that were replaced.", job.restarts);
+    if (job.wal_bytes)
+      series.gauge("job_wal_bytes", "WAL that PostgreSQL keeps for the job, also while it is stopped.", *job.wal_bytes);
     if (metrics == nullptr || metrics->stages.empty()) continue;
     measure_totals(*metrics, series);
     if (!ended) measure_running(job, *metrics, series);

@@ -18,6 +18,7 @@
 #include "node/jobs/job_scaling.h"
 #include "node/jobs/plan_sweep.h"
 #include "node/jobs/snapshot_orders.h"
+#include "node/jobs/wal_watch.h"
 
 namespace rs {
 namespace {
@@ -352,6 +353,7 @@ void JobHost::measure(MetricSheet* sheet) const {
   sheet->gauge("jobs_leader", "1 if this node leads the jobs. Only that node exports their metrics.", leader_ ? 1 : 0);
   if (!leader_) return;
   std::vector<JobInfo> jobs = jobs_answer({known_, *leader_, nodes_, deps_.clock.wall_ns(), obstacles()}, "").jobs;
+  wal_->add_to(&jobs);
   std::map<std::string, std::string> names = known_.names();
   for (JobInfo& job : jobs) job.name = names[job.id];
   const auto metrics_of = [this](const std::string& job) {
@@ -397,6 +399,7 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
     cleanup_.stop();
     scaling_.reset();
     sweep_.reset();
+    wal_.reset();
     if (leader_) monitors_ = {};
     return leader_.reset();
   }
@@ -405,12 +408,14 @@ void JobHost::lead(const std::vector<ClusterNode>& nodes, int64_t now_ns) {
     leader_.emplace(term);
     scaling_ = std::make_unique<JobScaling>(this, &monitors_);
     sweep_ = std::make_unique<PlanSweep>(this);
+    wal_ = std::make_unique<WalWatch>(this);
     lead_ns_ = 0;
     leader_->hear(options_.node, worker_.report(known_), now_ns);
     log_event(LogLevel::kInfo, "node leads", {{"term", term.value}});
   }
   next_ns_ = std::min(next_ns_, monitors_.step(known_, *leader_, now_ns, deps_.clock.wall_ns(), now_ns >= lead_ns_));
   sweep_->step();
+  next_ns_ = std::min(next_ns_, wal_->step());
   if (now_ns < lead_ns_) {
     next_ns_ = std::min(next_ns_, lead_ns_);
     return;
@@ -729,6 +734,7 @@ NodeAnswer JobHost::answer(const NodeQuestion& question) {
     const AnswerFacts facts{known_, *leader_, nodes_, deps_.clock.wall_ns(), obstacles()};
     answer.answer = question.kind == NodeQuestion::Kind::kTasks ? tasks_answer(facts, question.job)
                                                                 : jobs_answer(facts, question.job);
+    if (cluster_level() >= kCaptureLevel) wal_->add_to(&answer.answer.jobs);
     const JobMonitor* const monitor = monitors_.find(question.job);
     if (question.kind == NodeQuestion::Kind::kMetrics && monitor != nullptr)
       answer.answer.metrics = monitor->metrics(question.after_second);

@@ -34,6 +34,7 @@ namespace rs {
 class JobScaling;
 class MetricSheet;
 class PlanSweep;
+class WalWatch;
 
 struct JobHostOptions {
   Uuid node;
@@ -212,6 +213,7 @@ class JobHost {
   // These exist while this node leads. They are destroyed first, because their requests use the other members.
   std::unique_ptr<JobScaling> scaling_;
   std::unique_ptr<PlanSweep> sweep_;
+  std::unique_ptr<WalWatch> wal_;
 };
 
 // True if a transaction was refused because a key had changed. Errors of other origins have an ErrorId.

@@ -9,6 +9,7 @@ namespace {
 constexpr char kQuestionFormat = 1;
 constexpr char kLongAnswerFormat = 2, kLiveAnswerFormat = 3, kResumeAnswerFormat = 4;  // Each adds fields.
 constexpr char kTimeAnswerFormat = 5, kMetricsAnswerFormat = 6, kCommittedAnswerFormat = 7, kKeysAnswerFormat = 8;
+constexpr char kWalAnswerFormat = 9;
 
 bool needs_metrics_format(const JobAnswer& answer) {
   return answer.metrics || std::ranges::any_of(answer.jobs, [](const JobInfo& job) { return job.why.has_value(); }) ||
@@ -17,6 +18,8 @@ bool needs_metrics_format(const JobAnswer& answer) {
 
 // An answer is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char answer_format(const NodeAnswer& answer) {
+  if (std::ranges::any_of(answer.answer.jobs, [](const JobInfo& job) { return job.wal_bytes.has_value(); }))
+    return kWalAnswerFormat;
   if (!answer.answer.state_keys.empty()) return kKeysAnswerFormat;
   if (answer.answer.committed) return kCommittedAnswerFormat;
   if (needs_metrics_format(answer.answer)) return kMetricsAnswerFormat;
@@ -40,6 +43,7 @@ void later_fields(char format, JobAnswer* answer, Fields& f) {
     if (format >= kResumeAnswerFormat) f(job.partial, job.resumable_until_wall_ns, job.changing);
     if (format >= kTimeAnswerFormat) f(job.event_time);
     if (format >= kMetricsAnswerFormat) f(job.why);
+    if (format >= kWalAnswerFormat) f(job.wal_bytes);
   }
   if (format < kMetricsAnswerFormat) return;
   for (JobTask& task : answer->tasks) f(task.address);

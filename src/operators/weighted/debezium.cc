@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "operators/weighted/upsert_values.h"
 #include "rows/value/convert.h"
 #include "rows/value/times.h"
 
@@ -20,23 +21,6 @@ constexpr std::string_view kOmitted = "__debezium_unavailable_value",
                            kOmittedBytes = "X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ";
 constexpr size_t kLongestDecimalBytes = 1024;
 constexpr int64_t kLargestScale = 16383;
-
-// The elements of an array, or the keys and values of an object in turn. Any other text has none.
-std::vector<std::string_view> children_of(std::string_view json) {
-  std::vector<JsonSpan> spans;
-  std::vector<std::string_view> children;
-  if (!JsonScanner({}).scan_children(json, &spans)) return children;
-  children.reserve(spans.size());
-  for (const JsonSpan& span : spans) children.push_back(span.in(json));
-  return children;
-}
-
-// `key` has its quotes. The result is empty if there is no such member.
-std::string_view member_in(const std::vector<std::string_view>& members, std::string_view key) {
-  for (size_t i = 0; i + 1 < members.size(); i += 2)
-    if (members[i] == key) return members[i + 1];
-  return "";
-}
 
 std::string_view unquoted(std::string_view json) {
   return json.size() >= 2 && json[0] == '"' ? json.substr(1, json.size() - 2) : json;
@@ -80,10 +64,6 @@ bool put_base64_decimal(std::string_view base64, int64_t scale, std::string* out
 
 bool is_omitted(std::string_view text) {
   return text.find(kOmitted) != text.npos || text.find(kOmittedBytes) != text.npos;
-}
-
-std::string_view json_in_line(std::string_view line, rows::Arena* arena) {
-  return rows::read_typed(line.substr(0, line.find('\t')), arena).value_or(rows::Value()).text();
 }
 }  // namespace
 
@@ -181,9 +161,7 @@ Status replace_debezium_row(std::string_view next, std::string* line) {
                         {{"next", "read the topic from its first snapshot, or give the table REPLICA IDENTITY FULL"}});
     row.append(i == 0 ? "" : ",").append(members[i]).append(":").append(kept);
   }
-  line->clear();
-  rows::put_typed(rows::Value::of_text(row.append("}")), line);
-  line->push_back('\t');
+  *line = line_of_json(row.append("}"));
   return Ok();
 }
 }  // namespace rs::weighted

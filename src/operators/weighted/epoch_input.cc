@@ -32,6 +32,7 @@ uint64_t leading_bytes(std::string_view row) {
 
 void EpochInput::clear() {
   controls_ = 0;
+  cleared_parts_.clear();
   arrivals_ = next_item_ = next_sorted_ = announced_items_ = 0;
   front_ = next_ = {};
   chunks_.clear();
@@ -72,6 +73,7 @@ Status EpochInput::add_entries(std::string_view payload) {
     const std::string_view row = body.raw(body.remaining());
     if (is_control) {
       controls_ |= row.empty() ? 0 : static_cast<uint8_t>(row[0]);
+      if (row.starts_with(static_cast<char>(kClearPart))) cleared_parts_.emplace(row.substr(1));
     } else if (!sorter_) {
       const uint64_t rank = order_ == Order::kAny    ? hash64(row)
                             : order_ == Order::kRows ? leading_bytes(row)
@@ -85,6 +87,11 @@ Status EpochInput::add_entries(std::string_view payload) {
     }
   }
   return Ok();
+}
+
+bool EpochInput::is_cleared(std::string_view key) const {
+  const auto after = cleared_parts_.upper_bound(key);
+  return after != cleared_parts_.begin() && key.starts_with(*std::prev(after));
 }
 
 // Two keys with one hash are rare, so the first sort leaves their rows mixed.

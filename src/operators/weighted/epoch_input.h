@@ -2,7 +2,9 @@
 // that comes in several parts is sorted on disk.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,8 +17,8 @@
 
 namespace rs::weighted {
 // The bits of an entry with the weight zero, which a source of messages sends to all tasks (connectors/changes.h).
-// A fill sends kHold and kAwaitInput to a gate.
-enum Control : uint8_t { kDiscard = 1, kClear = 2, kHold = 4, kRelease = 8, kAwaitInput = 16 };
+// A fill sends kHold and kAwaitInput to a gate. After kClearPart, the entry has the beginning of the keys to delete.
+enum Control : uint8_t { kDiscard = 1, kClear = 2, kHold = 4, kRelease = 8, kAwaitInput = 16, kClearPart = 32 };
 
 struct Change {
   StateStore::Key group;
@@ -34,6 +36,7 @@ class EpochInput {
   void clear();
   Status add(std::vector<Chunk> chunks, bool is_last_part);
   uint8_t controls() const { return controls_; }
+  bool is_cleared(std::string_view key) const;  // True if a kClearPart of this epoch concerns the key.
 
   // These may be used after the last part. A change is valid until pop(). An error ends the changes early.
   bool empty() const { return front_.weight == 0; }
@@ -60,6 +63,7 @@ class EpochInput {
   const Order order_;
   Scratch* const scratch_;
   uint8_t controls_ = 0;
+  std::set<std::string, std::less<>> cleared_parts_;  // None begins with another.
   uint64_t arrivals_ = 0;
   Status status_;
   Change front_, next_;  // The weight of next_ is zero at the end.

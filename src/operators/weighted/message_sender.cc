@@ -13,6 +13,7 @@
 #include "operators/weighted/debezium.h"
 #include "operators/weighted/epoch_input.h"
 #include "operators/weighted/operators.h"
+#include "operators/weighted/upsert_values.h"
 #include "rows/value/convert.h"
 
 namespace rs::weighted {
@@ -41,6 +42,8 @@ class MessagePaths {
       key = add({}, "key");
       control = add({}, "control");
       value = add({}, "value");
+      kept = add({}, "kept");
+      copies = add({}, "copies");
     }
     if (!format.is_debezium()) return;
     schema = add(root, "schema");
@@ -48,7 +51,7 @@ class MessagePaths {
   }
 
   std::vector<JsonPath> all;
-  size_t key = 0, control = 0, value = 0, schema = 0;
+  size_t key = 0, control = 0, value = 0, kept = 0, copies = 0, schema = 0;
   std::array<Payload, 2> payloads;  // Without and with a schema beside it.
 
  private:
@@ -84,11 +87,12 @@ class MessageSender final : public joins::RowSender {
 
   void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override {
     RowSender::flush(owner, payloads);
-    if (controls_ == 0) return;
-    const std::string body = {'\0', static_cast<char>(std::exchange(controls_, 0))};
-    for (std::string& payload : *payloads) {
-      put_string(&payload, "");
-      put_string(&payload, body);
+    if (controls_ != 0) control_bodies_.push_back({'\0', static_cast<char>(std::exchange(controls_, 0))});
+    for (const std::string& body : std::exchange(control_bodies_, {})) {
+      for (std::string& payload : *payloads) {
+        put_string(&payload, "");
+        put_string(&payload, body);
+      }
     }
   }
 
@@ -108,9 +112,7 @@ class MessageSender final : public joins::RowSender {
   Status read_message() {
     if (!scanner_.scan(line_)) return bad_change("a change is not JSON: " + scanner_.fault(), "correct the source");
     if (format_.has_envelope && kind_at(paths_.control) == SpanKind::kString) {
-      const std::string_view word = text_at(paths_.control);
-      controls_ |= word == R"("hold")" ? kHold : word == R"("release")" ? kRelease : 0;
-      controls_ |= word == R"("discard")" ? kDiscard : word == R"("clear")" ? kClear : 0;
+      read_control();
       return Ok();
     }
     const JsonSpan value = format_.has_envelope ? scanner_.found(paths_.value) : scanner_.whole();
@@ -120,8 +122,28 @@ class MessageSender final : public joins::RowSender {
     if (is_tombstone && format_.is_debezium()) return Ok();  // The deletion has come before it.
     if (format_.is_debezium()) return read_debezium();
     RS_RETURN_IF_ERROR(take_message_key());
-    send_change(is_tombstone ? "" : value.in(line_));
+    if (is_tombstone) {
+      send_change("");
+    } else if (kind_at(paths_.kept) == SpanKind::kArray) {
+      send_row(kPatchWeight, value.in(line_));
+    } else if (kind_at(paths_.copies) == SpanKind::kInteger) {
+      send_row(text_at(paths_.copies).starts_with('-') ? -kCopyWeight : kCopyWeight, value.in(line_));
+    } else {
+      send_change(value.in(line_));
+    }
     return Ok();
+  }
+
+  // A key includes its quotes, so the beginning of one lacks the second quote.
+  void read_control() {
+    const std::string_view word = text_at(paths_.control);
+    if (kind_at(paths_.key) != SpanKind::kAbsent) {
+      std::string& body = control_bodies_.emplace_back(std::string{'\0', static_cast<char>(kClearPart)});
+      body.append(text_at(paths_.key)).pop_back();
+      return;
+    }
+    controls_ |= word == R"("hold")" ? kHold : word == R"("release")" ? kRelease : 0;
+    controls_ |= word == R"("discard")" ? kDiscard : word == R"("clear")" ? kClear : 0;
   }
 
   Status take_message_key() {
@@ -171,9 +193,11 @@ class MessageSender final : public joins::RowSender {
   }
 
   // An empty row deletes the key.
-  void send_change(std::string_view row) {
-    if (row.empty()) return send(key_, kDeletionBody);
-    body_.assign(1, static_cast<char>(stats::zigzag(1)));
+  void send_change(std::string_view row) { row.empty() ? send(key_, kDeletionBody) : send_row(1, row); }
+
+  void send_row(int64_t weight, std::string_view row) {
+    body_.assign(1, static_cast<char>(stats::zigzag(weight)));
+    if (weight == kPatchWeight) put_string(&body_, text_at(paths_.kept));
     rows::put_typed(rows::Value::of_text(row), &body_);
     send(key_, body_.append(1, '\t'));
   }
@@ -184,7 +208,8 @@ class MessageSender final : public joins::RowSender {
   const MessagePaths paths_;
   JsonScanner scanner_;
   DebeziumTypes types_;
-  uint8_t controls_ = 0;  // Since the last flush.
+  uint8_t controls_ = 0;                     // Since the last flush.
+  std::vector<std::string> control_bodies_;  // The same.
   std::string_view line_;
   std::string key_, old_key_, body_, decoded_;
 };

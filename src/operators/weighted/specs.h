@@ -81,6 +81,9 @@ struct UpsertsToWeights {
   // when the watermark reaches it.
   std::optional<rows::Slot> window_end = {};
   int64_t update_micros = 0;
+  // Only a sink follows, which replaces rows by the same key. So a row that is replaced is not emitted as deleted, and
+  // all weights are 1 or -1.
+  bool emits_upserts = false;
 };
 
 // For each key that an epoch has changed, it emits the new row, or else the old one with a negative weight (R8).
@@ -148,6 +151,7 @@ void fields_of(KeyedRows& input, Fields& f) {
 template <class Fields>
 void fields_of(UpsertsToWeights& spec, Fields& f) {
   f(spec.input, spec.emits_at_end, spec.first_row, spec.expiry_micros, spec.window_end, spec.update_micros);
+  f.tail(spec, &UpsertsToWeights::emits_upserts);
 }
 template <class Fields>
 void fields_of(WeightsToUpserts& spec, Fields& f) {

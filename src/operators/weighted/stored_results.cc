@@ -4,6 +4,7 @@
 #include "operators/weighted/sender.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/state.h"
+#include "operators/weighted/upsert_values.h"
 
 namespace rs::weighted {
 namespace {
@@ -44,7 +45,8 @@ StatusOr<bool> read_lines_step(const TaskSpec& task, AggregateState* state, std:
     return values.scan_step([lines](const StateStore::Entry& entry) { put_passing_row(entry, lines); });
   const bool has_groups = options_of<WeightedStats>(*task.fold) != nullptr;  // A group's value begins with its line.
   return values.scan_step([=](const StateStore::Entry& entry) {
-    put_weighted_line(has_groups ? ByteReader(entry.value).string() : entry.value, 1, lines);
+    const RowCopies row = has_groups ? RowCopies{ByteReader(entry.value).string(), 1} : copies_in(entry.value);
+    put_weighted_line(row.line, row.count, lines);
   });
 }
 

@@ -1,8 +1,9 @@
 // Turns rows that replace those with the same key into weighted rows. It is the only operator on weighted rows that
 // depends on the order of its input, and it never trusts the old row that a source reports (R3).
 //
-// The value of a key is its line. A held value waits for the end of its transaction (R7) or of its window, and is
-// empty if it deletes the key.
+// The value of a key is its line (upsert_values.h). A held value waits for the end of its transaction (R7) or of its
+// window, and is empty if it deletes the key.
+#include <cstdlib>
 #include <utility>
 
 #include "base/check.h"
@@ -10,6 +11,7 @@
 #include "operators/weighted/debezium.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"
+#include "operators/weighted/upsert_values.h"
 #include "operators/weighted/weighted_operator.h"
 
 namespace rs::weighted {
@@ -36,16 +38,18 @@ class UpsertsOperator final : public WeightedOperator {
         spec_(spec),
         is_debezium_(spec.input.messages && spec.input.messages->is_debezium()),
         current_(state_.values(Values::kCurrent)),
-        held_(state_.values(Values::kHeld)) {}
+        held_(state_.values(Values::kHeld)),
+        cleared_(scratch_) {}
 
  private:
   using Entry = StateStore::Entry;
 
   Steps apply_epoch() override {
     const uint8_t controls = input_.controls();
-    holds_ = (controls & (kHold | kClear)) != 0 && !broken(Variant::kHeldChangesApplied);
+    holds_ = (controls & (kHold | kClear | kClearPart)) != 0 && !broken(Variant::kHeldChangesApplied);
     if ((controls & (kDiscard | kClear)) != 0) co_await end_holding(false);
     if ((controls & kClear) != 0) co_await scan(&current_, &UpsertsOperator::hold_deletion);
+    if ((controls & kClearPart) != 0) co_await clear_parts();
     if (!spec_.first_row.empty() && input_.empty() && !current_.get({""})) replace({{""}, spec_.first_row});
     co_await update_groups();
     if ((controls & kRelease) != 0) co_await end_holding(true);
@@ -55,9 +59,14 @@ class UpsertsOperator final : public WeightedOperator {
 
   Steps update(Group key) override {
     if (is_debezium_) line_.assign(current_.get(key).value_or(Entry()).value);
+    if (std::abs(input_.front().weight) > 1) line_.assign(latest_value(key));
     for (; input_.is_in(key); input_.pop()) {
       const Change& change = input_.front();
-      if (change.weight < 0)
+      if (change.weight == kPatchWeight)
+        apply_patch(change.row, &line_);
+      else if (std::abs(change.weight) == kCopyWeight)
+        add_copy(change.row, change.weight / kCopyWeight, &line_);
+      else if (change.weight < 0)
         line_.clear();
       else if (is_debezium_)
         fail(replace_debezium_row(change.row, &line_));
@@ -74,15 +83,29 @@ class UpsertsOperator final : public WeightedOperator {
       replace({key, line_, spec_.expiry_micros > 0 ? now_micros() + spec_.expiry_micros : StateStore::kNeverDue});
   }
 
+  std::string_view latest_value(const Group& key) {
+    if (const std::optional<Entry> held = held_.get(key)) return held->value;
+    return current_.get(key).value_or(Entry()).value;
+  }
+
+  void emit_change(const RowCopies& old, const RowCopies& next) {
+    if (old.line == next.line) return emit_copies(next.line, next.count - old.count);
+    const bool trusts_change = broken(Variant::kDeletionRespelled) && next.count > 0;
+    const bool is_replaced = spec_.emits_upserts && next.count > 0 && !old.is_counted;
+    if (!is_replaced) emit_copies(trusts_change ? next.line : old.line, -old.count);
+    emit_copies(next.line, next.count);
+  }
+
+  void emit_copies(std::string_view line, int64_t weight) {
+    const int64_t lines = spec_.emits_upserts || weight == 0 ? std::abs(weight) : 1;
+    for (int64_t i = 0; i < lines; ++i) emit(line, weight / lines);
+  }
+
   void replace(const Entry& next) {
     RS_CHECK(next.value.empty() || next.value.ends_with('\t'), "a line leaves room for its weight");
     const Entry old = current_.get(next.key).value_or(Entry());
     if (old.value == next.value && (old.due == next.due || next.value.empty())) return;
-    if (old.value != next.value && !spec_.emits_at_end) {
-      const bool trusts_change = broken(Variant::kDeletionRespelled) && !next.value.empty();
-      if (!old.value.empty()) emit(trusts_change ? next.value : old.value, -1);
-      if (!next.value.empty()) emit(next.value, 1);
-    }
+    if (old.value != next.value && !spec_.emits_at_end) emit_change(copies_in(old.value), copies_in(next.value));
     next.value.empty() ? erase_value(Values::kCurrent, next.key) : put_value(Values::kCurrent, next);
   }
 
@@ -101,6 +124,20 @@ class UpsertsOperator final : public WeightedOperator {
   void apply_held(const Entry& entry) {
     replace(entry);
     forget_held(entry);
+  }
+
+  // A store cannot change during its scan, so the held keys pass through another one.
+  Steps clear_parts() {
+    co_await scan(&held_, &UpsertsOperator::note_if_cleared);
+    co_await scan(&cleared_, &UpsertsOperator::hold_deletion);
+    cleared_.clear();
+    co_await scan(&current_, &UpsertsOperator::hold_deletion_if_cleared);
+  }
+  void note_if_cleared(const Entry& entry) {
+    if (input_.is_cleared(entry.key.bytes)) cleared_.put(entry.key, "");
+  }
+  void hold_deletion_if_cleared(const Entry& entry) {
+    if (input_.is_cleared(entry.key.bytes)) hold_deletion(entry);
   }
 
   Steps end_holding(bool applies) {
@@ -130,6 +167,7 @@ class UpsertsOperator final : public WeightedOperator {
   const UpsertsToWeights& spec_;
   const bool is_debezium_;
   StateStore &current_, &held_;
+  StateStore cleared_;  // It is empty outside clear_parts().
   bool holds_ = false;  // In the present epoch.
   std::string line_;
 };

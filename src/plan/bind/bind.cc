@@ -10,6 +10,7 @@
 #include "base/rules.h"
 #include "operators/registry.h"
 #include "plan/bind/bind_rows.h"
+#include "plan/bind/capture.h"
 #include "plan/bind/early_windows.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/released/bind_tables.h"
@@ -134,6 +135,7 @@ LogicalPlan connect_nodes(const JobSpec& job) {
 StatusOr<LogicalPlan> bind_job(const JobSpec& job, const BindOptions& options) {
   RS_RETURN_IF_ERROR(check_log_tables(job));
   RS_RETURN_IF_ERROR(check_also(job));
+  RS_RETURN_IF_ERROR(check_capture(job));
   LogicalPlan plan = connect_nodes(job);
   if (job.unbounded() && !options.emit_changes && job.rules().ends_built_ins_early) mark_early_ends(job, &plan);
   RS_RETURN_IF_ERROR(job.rules().binds_rows ? bind_rows(job, options, &plan) : bind_released_tables(job, &plan));

@@ -134,7 +134,8 @@ class RowBinder {
   Status begin_changes() {
     LogicalNode& read = plan_.nodes[pipeline_];
     pipeline().is_live = source().unbounded();
-    RS_RETURN_IF_ERROR(bind_source_changes(source(), options_.emit_changes || job_.unbounded(), &builder(), &read));
+    RS_RETURN_IF_ERROR(
+        bind_source_changes(job_, source(), options_.emit_changes || job_.unbounded(), &builder(), &read));
     if (read.output.has_weights && !read.converter && job_.any_sink(&SinkSpec::is_view))
       read.converter = weighted::plan_kept_rows(&builder());
     if (read.converter) note_first_reader(has_change_messages(source()) || builder().parsed_input());

@@ -6,8 +6,11 @@
 #include "base/error.h"
 #include "base/rules.h"
 #include "connectors/changes.h"
+#include "connectors/postgres/described_rows.h"
 #include "operators/flatten/flatten.h"
+#include "operators/reshape/reshape.h"
 #include "operators/rows/rows.h"
+#include "plan/bind/capture.h"
 #include "plan/bind/changes.h"
 #include "plan/bind/declared_table_types.h"
 #include "plan/bind/flat_records.h"
@@ -39,7 +42,12 @@ class SinkBinder {
       RS_ASSIGN_OR_RETURN(partition, plan_partition(job_, &builder()));
       partition_ = std::move(partition);
       layout_.partitioning = partitioning_of(job_, "");
+      if (rows_for(job_) == postgres::RowsFor::kDirectories)
+        RS_RETURN_IF_ERROR(
+            reshape::plan_drop({.argv = {}, .arguments = std::string("`") + postgres::kTableMember + "`"}, &builder())
+                .status());
     }
+    if (rows_.has_signs && writes_described_rows(job_)) return finish_described();
     if (job_.sink.scheme == "stream" && !job_.sink.csv && !rows_.unknown) {
       SinkSpec sink = job_.sink;
       // The totals of plain lines have no columns, but begin with their key.
@@ -78,6 +86,13 @@ class SinkBinder {
 
   // Ends the last program. The line of a partitioned sink begins with its partition.
   void flush_result(rows::Slot line) { rows_.flush(partition_ ? with_partition(*partition_, line, &builder()) : line); }
+
+  Status finish_described() {
+    layout_.table_shape =
+        encode_table_shape({.key = {postgres::kTableMember}, .has_signs = true, .has_final_types = true});
+    flush_result(with_sign(builder().json(keeps_nan(job_)), &builder()));
+    return Ok();
+  }
 
   Status finish_json() {
     if (copies_flat_columns(job_)) RS_RETURN_IF_ERROR(select_parquet_columns(job_, &builder()));

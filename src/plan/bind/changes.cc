@@ -15,6 +15,7 @@
 #include "operators/stats/plan.h"
 #include "operators/weighted/plan.h"
 #include "operators/weighted/temporal_filter.h"
+#include "plan/bind/capture.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/lexer.h"
 
@@ -22,7 +23,6 @@ namespace rs {
 namespace {
 constexpr const char* kWeightColumn = "weight";
 
-bool has_changes(const SourceSpec& source) { return source.settings.contains("changes"); }
 bool upserts_by_default(const SinkSpec& sink) { return sink.connector().takes_rows && !sink.settings.contains("mode"); }
 
 // Earlier releases gave such a stage each change as a new row, and that may be just what the job means.
@@ -47,7 +47,8 @@ Status bind_weight_column(RowBuilder* rows) {
   return reshape::plan_drop({.argv = {}, .arguments = kWeightColumn}, rows).status();
 }
 
-StatusOr<VerbPtr> plan_source_upserts(const SourceSpec& source, bool emits_changes, RowBuilder* rows) {
+StatusOr<VerbPtr> plan_source_upserts(const JobSpec& job, const SourceSpec& source, bool emits_changes,
+                                      RowBuilder* rows) {
   RS_CHECK(source.settings.contains("changes"), "the source has changes");
   const bool has_envelope = has_change_messages(source);
   const bool is_debezium = change_format_of(source.settings) == ChangeFormat::kDebezium;
@@ -57,7 +58,8 @@ StatusOr<VerbPtr> plan_source_upserts(const SourceSpec& source, bool emits_chang
                       {{"next", "add key=COLUMN,... after the source"}});
   if ((has_envelope || is_debezium) && source.format != TableFormat::kJson)
     return make_error(ErrorId::kBadSource, "these changes are not CSV", {{"next", "write json: before the source"}});
-  weighted::UpsertsToWeights spec{.input = {}, .emits_at_end = !emits_changes};
+  weighted::UpsertsToWeights spec{
+      .input = {}, .emits_at_end = !emits_changes, .emits_upserts = writes_described_rows(job)};
   for (const std::string& name : key) {
     RS_ASSIGN_OR_RETURN(column, rows->find(name));
     if (!has_envelope && !is_debezium) spec.input.keys.push_back(column.slot);
@@ -112,7 +114,7 @@ Status check_zones_are_constant(const StageSpec& stage) {
 
 bool is_followed_by_need_for_weights(const JobSpec& job, const LogicalPlan& plan, const LogicalNode& node,
                                      bool follows_expiry) {
-  const bool has_changing_source = has_changes(job.source) || std::ranges::any_of(job.joined, has_changes);
+  const bool has_changing_source = has_changing_rows(job.source) || std::ranges::any_of(job.joined, has_changing_rows);
   // The flag says that a result can have passed a stage which its replacement does not pass.
   return plan.on_any_path(node, [&](const LogicalNode& later, size_t, bool* can_vanish) -> std::optional<bool> {
     using enum VerbType;
@@ -138,7 +140,8 @@ bool reaches_replacing_rows(const LogicalPlan& plan, const LogicalNode& node) {
   });
 }
 
-Status bind_source_changes(const SourceSpec& source, bool emits_changes, RowBuilder* rows, LogicalNode* node) {
+Status bind_source_changes(const JobSpec& job, const SourceSpec& source, bool emits_changes, RowBuilder* rows,
+                           LogicalNode* node) {
   const ChangeFormat format = change_format_of(source.settings);
   if (format == ChangeFormat::kNone && source.settings.contains("key"))
     return make_error(ErrorId::kBadSource,
@@ -150,6 +153,7 @@ Status bind_source_changes(const SourceSpec& source, bool emits_changes, RowBuil
   if (source.format == TableFormat::kNone)
     return make_error(ErrorId::kBadSource, "changes= needs rows, not plain lines",
                       {{"next", "write json: or csv: before the source"}});
+  if (format == ChangeFormat::kEvents) return Ok();
   if (source.connector().gives_rows && format != ChangeFormat::kNone && format != ChangeFormat::kUpserts)
     return make_error(ErrorId::kBadSource, source.scheme + ": reports its own changes", {{"next", "write changes=on"}});
   if (format == ChangeFormat::kNone) {
@@ -158,7 +162,7 @@ Status bind_source_changes(const SourceSpec& source, bool emits_changes, RowBuil
     RS_RETURN_IF_ERROR(bind_weight_column(rows));
     if (!emits_changes) node->converter = weighted::plan_final_rows({}, rows);
   } else {
-    RS_ASSIGN_OR_RETURN(converter, plan_source_upserts(source, emits_changes, rows));
+    RS_ASSIGN_OR_RETURN(converter, plan_source_upserts(job, source, emits_changes, rows));
     node->converter = std::move(converter);
   }
   Edge& edge = node->output;
@@ -222,8 +226,6 @@ StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot
                      edge.key_lost_at.empty() ? "" : ", which `" + edge.key_lost_at + "` drops or changes"),
         {{"next", "add key=COLUMN,... after the sink, or changes=weights"}});
   RS_CHECK(sink->is_sink() && !sink->converter, "the rows of a sink are converted once");
-  const auto text = [](std::string_view sign) { return rows::constant_expression(rows::Value::of_text(sign)); };
-  rows::Expression sign = text("+");
   if (edge.has_weights) {
     std::vector<rows::Slot> slots;
     for (const std::string& name : key) {
@@ -232,6 +234,14 @@ StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot
     }
     sink->converter = weighted::plan_sink_rows(std::move(slots), json, rows);
     json = rows->columns().at(0).slot;
+  }
+  return with_sign(json, rows);
+}
+
+rows::Slot with_sign(rows::Slot json, RowBuilder* rows) {
+  const auto text = [](std::string_view sign) { return rows::constant_expression(rows::Value::of_text(sign)); };
+  rows::Expression sign = text("+");
+  if (rows->weight()) {
     sign = rows::call_expression("", {weighted::compare_weight(">", *rows), text("+"), text("-")});
     sign.nodes.back().kind = rows::Node::Kind::kCase;
   }

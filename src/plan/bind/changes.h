@@ -20,7 +20,8 @@ bool reaches_replacing_rows(const LogicalPlan& plan, const LogicalNode& node);
 
 // If the source has changes=, or its lines are messages, turns them into weighted rows, or into final rows unless the
 // job `emits_changes`. Sets the converter of the node, and the key and the weights of its edge.
-Status bind_source_changes(const SourceSpec& source, bool emits_changes, RowBuilder* rows, LogicalNode* node);
+Status bind_source_changes(const JobSpec& job, const SourceSpec& source, bool emits_changes, RowBuilder* rows,
+                           LogicalNode* node);
 
 // Drops the deletions and the weights, which leaves rows that replace earlier ones. If a row of the edge can vanish
 // without a replacement, it fails with kNeedsRetractions instead. `subject` is what would take the rows.
@@ -31,6 +32,7 @@ StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuil
 // Returns the slot of the JSON line with its sign. Sets the converter of the sink if the rows have weights.
 StatusOr<rows::Slot> signed_line(const std::vector<std::string>& key, rows::Slot json, const Edge& edge,
                                  RowBuilder* rows, LogicalNode* sink);
+rows::Slot with_sign(rows::Slot json, RowBuilder* rows);  // The same for rows that are upserts already.
 
 // Sets the unique key of the weighted rows of a join. `rows` describes them.
 void follow_join_key(const Edge& left, const Edge& right, const RowBuilder& rows, Edge* edge);

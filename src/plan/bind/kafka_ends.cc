@@ -12,6 +12,7 @@
 #include "format/packer.h"
 #include "operators/program_traits.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/capture.h"
 #include "plan/bind/output_names.h"
 #include "plan/table/columns.h"
 
@@ -117,6 +118,10 @@ SinkAddress sink_to_resolve(const JobSpec& job, uint32_t branch) {
   if (has_message_schema(job.sink_of(branch))) add_sink_rules(job, &sink);
   if (const Packing packing = output_packing(job.sink_of(branch), job.rules()); packing != Packing::kNone)
     sink.settings.emplace("compress", program_of(packing));
+  // The events of one row must share a partition in order to stay in order.
+  if (sink.scheme == "kafka" && job.sink_of(branch).json && !sink.settings.contains("format") &&
+      has_events(job.source) && job.inputs() == 1 && std::ranges::all_of(job.stages, only_selects_lines))
+    sink.settings.try_emplace("key", "table,key");
   if (sink.scheme == "stream")
     if (const StatusOr<SinkLayout> layout = bind_sink(job, branch); layout.ok() && !layout->stream_key.empty())
       sink.settings[kStreamKeySetting] = layout->stream_key;

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/hash.h"
 #include "connectors/changes.h"
+#include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/table_lines.h"
 #include "connectors/table_shape.h"
 #include "operators/flatten/flatten.h"
@@ -57,6 +58,9 @@ bool deletes_stale_rows(const PlannedSink& sink) { return sink.node->sink.settin
 // The task that waits for the header of a csv: sink cannot take an error back.
 bool needs_gate(const PlannedSink& sink, const PlanOptions& options, const Graph& graph) {
   if (sink.node == nullptr || sink.node->sink.is_view()) return false;
+  // No stage comes before such a sink, and it deletes stale rows itself.
+  if (postgres::takes_described_rows(decode_table_shape(sink.node->layout.table_shape).value_or(TableShape())))
+    return false;
   if (deletes_stale_rows(sink)) return true;
   if (!sink.node->output.has_weights || (sink.node->verb && sink.node->verb->traits().stateful)) return false;
   const auto can_fail_at = [&graph](const PipelineEnd& end) { return can_fail_before(end, graph); };

@@ -10,6 +10,7 @@
 #include "connectors/external/connection.h"
 #include "connectors/kafka/schemas/settings.h"
 #include "io/local_path.h"
+#include "plan/bind/capture.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/table/parquet_ends.h"
@@ -388,7 +389,8 @@ Status JobParser::sink(TokenSpan words, size_t into) {
   }
   if (is_external) RS_RETURN_IF_ERROR(at_word(word, parse_url(connector->scheme, path).status()));
   if (connector->location == Location::kLocal) RS_RETURN_IF_ERROR(at_word(word, check_not_url("file:", path)));
-  if (word.glob && !is_external)
+  name_directories_after_tables(own_source(), &path);
+  if (word.glob && !is_external && path == word.text.substr(scheme.size() + 1))
     return fail(ErrorId::kBadSink, word, "a pattern cannot be a sink", "quote the name if it is meant literally");
   if (path.empty())
     return fail(ErrorId::kBadSink, word, std::string(scheme) + ": has no path",

@@ -9,6 +9,7 @@
 #include "connectors/external/table_inspector.h"
 #include "connectors/postgres/source/nested_tables.h"
 #include "connectors/postgres/source/planned_settings.h"
+#include "plan/bind/capture.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/table/select_files.h"
@@ -21,7 +22,8 @@ Status external_table_is_empty(const SourceSpec& source) {
                     {{"next", "name them: csv:" + name + " columns=a,b,c"}});
 }
 
-// True if the rows of the input reach a sink with types, and no stage on their way has a say in their columns.
+// True if the rows of the input reach a sink that takes any columns, and no stage on their way has a say in their
+// columns.
 bool copies_whole_rows(const JobSpec& job, size_t input) {
   for (const StageSpec& stage : job.stages) {
     if (stage.has_second_input() && stage.other_input == input) return false;
@@ -31,8 +33,7 @@ bool copies_whole_rows(const JobSpec& job, size_t input) {
   }
   return std::ranges::any_of(job.sinks(), [&](uint32_t branch) {
     const SinkSpec& sink = job.sink_of(branch);
-    return (branch == 0 ? 0 : job.branches[branch - 1].input) == input &&
-           (sink.codec != nullptr || sink.connector().takes_rows);
+    return (branch == 0 ? 0 : job.branches[branch - 1].input) == input && sink.json && !sink.is_view();
   });
 }
 
@@ -58,7 +59,7 @@ class ExternalRecognizer final : public TableInspector {
     if (table.ok() && source.connector().gives_rows) {
       table->schema = found.schema;
       table->unique = found.key;
-      table->has_all_names = true;
+      table->has_all_names = !is_table_pattern(source) && !has_events(source);
     }
     return table;
   }
@@ -107,6 +108,7 @@ StatusOr<ExternalTable> resolve_external_table(const JobSpec& job, size_t input,
   if (source.connector().gives_rows && job.rules().has_postgres_types) {
     source.settings[postgres::kWithTypes] = "";
     if (copies_whole_rows(job, input)) source.settings[postgres::kCopiedWhole] = "";
+    source.settings[postgres::kRowsFor] = std::to_string(static_cast<int>(rows_for(job)));
   }
   const bool is_table = source.format != TableFormat::kNone, is_revised = job.rules().has_message_formats;
   ExternalRecognizer recognizer(job, input);

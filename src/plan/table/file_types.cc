@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "codecs/infer_types.h"
+#include "connectors/table_shape.h"
 #include "operators/program_traits.h"
 #include "operators/rows/check_final_types.h"
 #include "plan/table/parquet_ends.h"
@@ -102,6 +103,8 @@ DataType planned_file_types(const JobSpec& job, const RowBuilder& rows) {
       type = {.kind = DataType::Kind::kDuration, .name = type.name, .is_inferred = true};
   }
   if (has_sampled_schema(job)) mark_all_inferred(&all);
+  for (size_t input = 0; input < job.inputs(); ++input)
+    if (job.source_of(input).scheme == "postgres" && job.source_of(input).unbounded()) let_numbers_widen(&all);
   if (!writes_avro(job)) let_durations_widen(&all);
   // A live job cannot wait for the values that choose a scale, so it refuses those that need another.
   if (job.unbounded() && !writes_avro(job)) fix_numeric_scales(&all);

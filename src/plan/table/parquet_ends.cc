@@ -12,6 +12,7 @@
 #include "base/rules.h"
 #include "codecs/xlsx/xlsx.h"
 #include "format/data_type.h"
+#include "plan/bind/capture.h"
 #include "plan/bind/flat_records.h"
 #include "plan/released/sampling.h"
 #include "plan/syntax/job_text.h"
@@ -215,6 +216,7 @@ bool keeps_nan(const JobSpec& job) {
   };
   // With `submit`, the rows for a local file go to a json: sink that has types=.
   const bool is_typed = job.sink.codec != nullptr || job.sink.options.contains("types");
+  if (writes_debezium(job.sink)) return true;
   if (job.rules().has_final_types) return is_typed || job.sink.connector().takes_rows;
   return job.rules().keeps_declared_types && is_typed &&
          (is_binary(job.source) || std::ranges::any_of(job.joined, is_binary));

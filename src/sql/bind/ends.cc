@@ -11,6 +11,7 @@
 #include "base/quote.h"
 #include "base/rules.h"
 #include "codecs/codec.h"
+#include "connectors/changes.h"
 #include "format/data_type.h"
 #include "format/text/scan.h"
 #include "io/local_path.h"
@@ -323,7 +324,6 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
   const SourceSize& size = *inspected;
   job.sink.csv = false;
   RS_ASSIGN_OR_RETURN(plan, bind_job(job));
-  const auto has_changes = [](const SourceSpec& each) { return each.settings.contains("changes"); };
   if (!plan.sink().output.group_key.empty() || (!job.stages.empty() && job.stages.back().type() == VerbType::kKey))
     return make_error(ErrorId::kIgnoredStage, "the key of a `by` does not pass into a query",
                       {{"next", "write GROUP BY"}});
@@ -331,8 +331,8 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
   describe_types(job, access, rules, &source);
   source.exceeds_sample = size.bytes > kSampleBytes || source.is_live;
   source.has_windows = plan.sink().output.windowed;
-  source.has_changes =
-      !plan.sink().output.only_appends() || has_changes(job.source) || std::ranges::any_of(job.joined, has_changes);
+  source.has_changes = !plan.sink().output.only_appends() || has_changing_rows(job.source) ||
+                       std::ranges::any_of(job.joined, has_changing_rows);
   if (plan.sink().output.has_unique_rows()) source.key = plan.sink().output.unique_key;
   source.is_reread =
       job.source.is_container() && job.stages.empty() && !source.is_live && !source.has_changes && !job.reads_stdin();

@@ -35,6 +35,7 @@ export interface Job {
   bytes_in: number;
   bytes_total: number;
   lag_bytes?: number;
+  wal_bytes?: number;
   rate: number;
   tasks: number;
   retries: number;

@@ -9,7 +9,7 @@ import { StateBadge } from "../components/display";
 import { JobText } from "../components/job_text";
 import { Loaded, Notice, Warnings } from "../components/notice";
 import { takeSubmissionNotes } from "../editor/submit";
-import { compact, count, duration, moment, percent } from "../format";
+import { bytes, compact, count, duration, moment, percent } from "../format";
 import { href, useTitle } from "../router";
 import { useSession } from "../session";
 import { type Action, Actions } from "./actions";
@@ -95,6 +95,7 @@ function summaryOf(job: Job): string[] {
   return [
     job.name && job.job,
     job.delivery,
+    job.wal_bytes !== undefined && `holds ${bytes(job.wal_bytes)} of WAL in PostgreSQL`,
     job.submitted_by && `submitted by ${job.submitted_by}`,
     hasEnded(job) ? `ran for ${duration(job.seconds)}, until ${moment(job.ended)}` : `started ${duration(job.seconds)} ago`,
     !job.endless && job.bytes_total > 0 && `${percent(Math.min(job.bytes_in / job.bytes_total, 1))} read`,

@@ -70,7 +70,10 @@ class RdProducer final : public KafkaProducer {
   }
 
   Status produce(const std::string& name, std::span<const KafkaMessage> messages) override {
-    rd_kafka_topic_t* const topic = topics_.at(name).get();
+    RdTopic& opened = topics_[name];
+    if (!opened) opened.reset(rd_kafka_topic_new(handle_.get(), name.c_str(), nullptr));
+    if (!opened) return handle_.error(rd_kafka_last_error(), "open topic " + name);
+    rd_kafka_topic_t* const topic = opened.get();
     if (!began_) {
       if (const RdError error{rd_kafka_begin_transaction(handle_.get())})
         return failure(rd_kafka_error_code(error.get()), "begin a transaction", rd_kafka_error_string(error.get()));

@@ -156,6 +156,7 @@ Status ValueEncoder::read_columns(const SinkContent& content) {
   RS_ASSIGN_OR_RETURN(planned, parse_schema(shape.schema));
   RS_ASSIGN_OR_RETURN(declared, parse_schema(setting_of(settings_, "types")));
   hints_.fixed = std::move(declared);
+  if (settings_.contains(kKafkaWidens)) let_numbers_widen(&planned);
   DataType& known = settings_.contains(kHasFinalTypes) ? hints_.planned : hints_.preferred;
   if (setting_of(settings_, "format") != "envelope") {
     shape_ = std::move(shape);

@@ -1,7 +1,9 @@
-// Collects the rows of a copy and the changes of the stream as the lines of a batch.
+// Collects the lines of a batch, and adds the controls by which the job holds them back (format/change_lines.h).
 #pragma once
 #include <cstdint>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "connectors/postgres/source/fetcher.h"
@@ -9,13 +11,12 @@
 namespace rs::postgres {
 class BatchBuilder {
  public:
-  // The tables must outlive it. `is_holding`: the job holds back lines of earlier batches.
-  BatchBuilder(const std::vector<SourceTable>* tables, bool is_holding);
+  // `is_holding`: the job holds back lines of earlier batches.
+  BatchBuilder(const std::vector<SourceInput>& inputs, bool is_holding);
 
-  void add_row(size_t table, const Cells& row);
-  // Takes a relation, a change or a truncation. Errors: kTableChanged, kServerRefused.
-  Status add_message(const StreamMessage& message);
-  void clear(size_t table);  // Deletes all rows that the table has had so far.
+  void add(size_t place, std::string_view lines);
+  // Deletes all rows that the input has had so far, if their keys begin with `prefix`.
+  void clear(size_t place, const std::string& prefix);
 
   size_t bytes() const { return bytes_; }
   bool is_holding() const { return is_holding_; }
@@ -24,20 +25,13 @@ class BatchBuilder {
 
  private:
   struct Part {
+    bool is_dropped = false;
     std::string lines = {};
-    bool clears = false;
-    size_t width = 0;                 // The number of columns in the stream's rows.
-    std::vector<size_t> places = {};  // Of the job's columns among those.
+    std::set<std::string> controls = {};  // Those that clear.
   };
-  Status map_columns(size_t table, const StreamMessage& relation);
-  Status add_change(size_t table, const StreamMessage& change);
 
-  const std::vector<SourceTable>& tables_;
   std::vector<Part> parts_;
   size_t bytes_ = 0;
   bool is_holding_;
-  Cells old_row_, new_row_;
 };
-
-Status malformed_stream();  // kServerRefused
 }  // namespace rs::postgres

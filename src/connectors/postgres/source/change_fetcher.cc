@@ -1,22 +1,25 @@
-// Copies the tables from a snapshot, and then follows the slot. The job replaces rows by their key, so it is harmless
-// to send a change twice, or one that the copy has seen, provided that the job holds all of it back until the stream
-// has caught up (ReadPosition::held_until).
+// Follows the slot, and copies a table whenever the stream cannot tell its rows. With changes=on, the job holds all
+// lines back until they are a consistent state (ReadPosition::is_consistent). Events are not held, so a copy waits
+// until the stream has reached its snapshot. See docs/internals/design/0099-change-capture.md.
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "connectors/postgres/advice.h"
-#include "connectors/postgres/source/batch_builder.h"
 #include "connectors/postgres/source/fetcher.h"
 #include "connectors/postgres/source/partitions.h"
+#include "connectors/postgres/source/slot_checks.h"
+#include "connectors/postgres/source/table_copier.h"
 
 namespace rs::postgres {
 namespace {
+using MessageKind = StreamMessage::Kind;
 constexpr size_t kMostMessagesAtOnce = 100'000;  // Messages without rows do not fill a batch.
-constexpr const char* kLostTransactions = "belongs to a server that has lost transactions";
+constexpr size_t kMostDeferredBatches = 4;       // After so many bytes, the stream waits for the end of a copy.
 
 class ChangeFetcher final : public Fetcher {
  public:
@@ -25,272 +28,330 @@ class ChangeFetcher final : public Fetcher {
         subscription_(std::move(subscription)),
         batch_bytes_(batch_bytes),
         position_(std::move(position)),
-        builder_(&subscription_.tables, holds()) {
+        tables_(&subscription_, &position_),
+        builder_(subscription_.inputs, holds()),
+        writer_(subscription_.has_events()
+                    ? make_event_writer(&subscription_, &tables_, &builder_,
+                                        [this](auto columns) { return upstream_->describe_types(columns); })
+                    : make_row_writer(&tables_, &builder_)),
+        copier_(&tables_, writer_.get(), &position_) {
     RS_CHECK(!subscription_.slot.empty() && batch_bytes > 0, "the tables are followed");
-    position_.versions.resize(subscription_.tables.size());
   }
+  ~ChangeFetcher() override { disconnect(); }
 
   StatusOr<Fetched> fetch(const FetchRequest& request) override {
     Fetched fetched;
-    Status status = advance(request, &fetched);
-    if (status.ok()) return fetched;
-    // Some versions of the server end the stream if the publication is gone. The catalog tells why.
-    if (error_id(status) == ErrorId::kTableNotFollowed && phase_ == Phase::kStreaming)
-      if (const Status cause = inspect(); !cause.ok()) status = cause;
-    phase_ = Phase::kBeforeSnapshot;
-    upstream_.reset();
-    return status;
+    const Status status = advance(request, &fetched);
+    if (!status.ok()) {
+      disconnect();
+      return status;
+    }
+    fetched.held_bytes = slot_.held_bytes;
+    fetched.is_standby = is_standby_;
+    fetched.is_caught_up = is_silent_ && !overlap_ && position_.lsn >= slot_.log_end;
+    fetched.notes = tables_.take_notes();
+    return fetched;
   }
 
  private:
-  enum class Phase { kBeforeSnapshot, kBeforeCopy, kCopying, kBeforeStream, kStreaming };
+  bool holds() const { return !subscription_.has_events() && !position_.is_consistent(); }
+  bool needs_snapshot() const { return copier_.lsn() == 0 && (position_.lsn == 0 || position_.has_pending_table()); }
 
-  bool is_copied() const { return position_.copied_tables == subscription_.tables.size(); }
-  bool has_copied_rows() const { return position_.copied_tables > 0 || !position_.last_key.empty(); }
-  bool holds() const { return !is_copied() || position_.lsn < position_.held_until; }
+  void disconnect() {
+    opening_.reset();
+    copier_.end();
+    upstream_.reset();
+    overlap_.reset();
+    parent_.reset();
+    is_streaming_ = is_in_transaction_ = false;
+  }
 
   Status advance(const FetchRequest& request, Fetched* fetched) {
-    if (upstream_ == nullptr) RS_RETURN_IF_ERROR(connect());
-    if (request.inspects) RS_RETURN_IF_ERROR(inspect());
+    if (upstream_ == nullptr) {
+      RS_RETURN_IF_ERROR(connect());
+    } else if (request.inspects) {
+      RS_RETURN_IF_ERROR(copier_.yield_locks());
+      RS_RETURN_IF_ERROR(inspect());
+    }
     // A slot that has moved past the overlap could no longer show that the logs have diverged.
-    if (request.inspects && phase_ == Phase::kStreaming)
-      RS_RETURN_IF_ERROR(upstream_->confirm(overlap_ ? 0 : request.durable));
-    if (request.reads && phase_ == Phase::kBeforeSnapshot) RS_RETURN_IF_ERROR(open_snapshot(fetched));
-    fetched->held_bytes = slot_.held_bytes;
-    if (!request.reads || phase_ == Phase::kBeforeSnapshot) return Ok();
-    RS_ASSIGN_OR_RETURN(has_batch, is_copied() ? read_stream() : read_copy());
-    if (has_batch) fetched->batch = builder_.take(holds(), position_);
+    if (request.inspects && is_streaming_)
+      RS_RETURN_IF_ERROR(
+          upstream_->confirm(overlap_ || request.start != position_.history.start ? 0 : request.durable));
+    if (!request.reads) return Ok();
+    if (needs_snapshot()) {
+      RS_ASSIGN_OR_RETURN(is_open, open_snapshot());
+      fetched->awaits_transactions = !is_open;
+      if (!is_open) return Ok();
+    }
+    RS_ASSIGN_OR_RETURN(has_batch, read());
+    if (!has_batch) return Ok();
+    fetched->batch = builder_.take(holds(), position_);
+    if (!copier_.can_continue()) fetched->batch->position.last_key.clear();
+    tables_.share();
     return Ok();
   }
 
-  // A slot that exists is never dropped here, since a later incarnation may depend on it.
   Status connect() {
-    if (subscription_.is_temporary) position_.lsn = 0;  // The slot has ended with its connection.
-    copies_all_ |= position_.lsn == 0 || !has_copied_rows();
-    upstream_ = library_.open(subscription_);
-    const bool sets_tables = subscription_.has_other_tables && !has_set_tables_;
-    RS_RETURN_IF_ERROR(upstream_->connect(sets_tables ? &position_.history.publication : nullptr));
-    has_set_tables_ = true;
+    if (subscription_.is_temporary && position_.lsn != 0) {  // The slot has ended with its connection.
+      if (subscription_.has_events()) return missed_events(position_);
+      forget_position();
+    }
+    upstream_ = library_.follow(subscription_);
     RS_RETURN_IF_ERROR(inspect());
-    if (slot_.exists && (subscription_.is_temporary || slot_.confirmed == 0))
-      return make_error(ErrorId::kServerAway,
-                        "an earlier session still uses the replication slot " + subscription_.slot);
-    if (position_.lsn == 0) position_.lsn = slot_.confirmed;
-    phase_ = is_copied() && !copies_all_ ? Phase::kBeforeStream : Phase::kBeforeSnapshot;
-    is_in_transaction_ = false;
-    parent_.reset();
-    return check_snapshot();
+    if (slot_.exists && !slot_.is_lost && (subscription_.is_temporary || slot_.confirmed == 0)) return slot_in_use();
+    // Neither the slot nor a later transaction may be able to show that the server still has what a snapshot saw.
+    const Lsn proven = std::max(slot_.confirmed, position_.history.last.value_or(CommitMark()).lsn);
+    for (size_t index = 0; index < tables_.all().size() && position_.history.server_start != server_start_; ++index)
+      if (tables_[index].snapshot > proven) tables_.copy_again(index, "was copied just before PostgreSQL restarted");
+    return Ok();
   }
 
-  // Neither the slot nor a later transaction may be able to show that the server still has what the last snapshot saw.
-  Status check_snapshot() {
-    const History& history = position_.history;
-    const Lsn proven = std::max(slot_.confirmed, history.last.value_or(CommitMark()).lsn);
-    if (copies_all_ || proven >= history.snapshot || history.server_start == server_start_) return Ok();
-    return copy_again("PostgreSQL was restarted during a copy");
+  Status slot_in_use() const {
+    return make_error(ErrorId::kServerAway, "another session still uses the replication slot " + subscription_.slot);
   }
 
-  // The position stays as it is until the next snapshot, so after a crash the job finds the same cause again.
-  Status copy_again(const std::string& cause) {
-    RS_CHECK(!copies_all_, "nothing is compared before a complete copy");
-    copies_all_ = true;
-    return deliberate_outage(cause + ", so the job copies its tables again");
+  // No batch has this position, so after a crash the job finds the same cause again.
+  void forget_position() {
+    for (size_t index = 0; index < tables_.all().size(); ++index)
+      if (tables_[index].stage != FollowedTable::Stage::kLeftOut) tables_.copy_again(index, "");
+    position_ = {.tables = position_.tables};
+    starts_anew_ = true;
+  }
+
+  // The option stays with a job, but only a loss that the job finds as it starts is one that the user has accepted.
+  Status lose_changes(const Status& loss) {
+    if (!subscription_.skips_missing || has_continued_) return loss;
+    forget_position();
+    return deliberate_outage(report_of(loss).message + "; the job continues with the tables as they are now");
+  }
+
+  StatusOr<Inspection> look() {
+    RS_ASSIGN_OR_RETURN(seen, upstream_->inspect([this](const TableState& state, uint32_t oid) {
+      return tables_.knows_file(state, oid);
+    }));
+    slot_ = seen.slot;
+    server_start_ = seen.server_start;
+    is_standby_ = seen.is_standby;
+    const Status checked = check_slot(subscription_, position_, seen);
+    if (error_id(checked) == ErrorId::kSourceVanished) return lose_changes(checked);
+    RS_RETURN_IF_ERROR(checked);
+    return std::move(seen);
   }
 
   Status inspect() {
-    RS_ASSIGN_OR_RETURN(seen, upstream_->inspect(position_.versions));
-    RS_CHECK(seen.tables.size() == position_.versions.size(), "each table has a version");
-    slot_ = seen.slot;
-    server_start_ = seen.server_start;
-    RS_RETURN_IF_ERROR(check_slot());
-    std::vector<TableVersion> versions;
-    for (size_t i = 0; i < seen.tables.size(); ++i) {
-      // Whatever has happened to the rows before a complete copy is harmless.
-      const TableVersion before = copies_all_ ? TableVersion() : position_.versions[i];
-      RS_ASSIGN_OR_RETURN(version, check_unchanged(subscription_.tables[i], before, seen.tables[i]));
-      versions.push_back(std::move(version));
+    RS_ASSIGN_OR_RETURN(seen, look());
+    const FollowedTables::Publishing publishing = tables_.publishing_for(seen);
+    if (!seen.publication.exists || !publishing.added.empty() || !publishing.removed.empty()) {
+      // A successor may have the slot, and other tables.
+      if (slot_.is_active && !is_streaming_ && !subscription_.is_temporary && opening_ == nullptr) return slot_in_use();
+      starts_anew_ |= !seen.publication.exists;
+      RS_ASSIGN_OR_RETURN(is_done, upstream_->publish(publishing.added, publishing.removed));
+      if (!is_done) return make_error(ErrorId::kServerAway, "a lock keeps the job from altering its publication");
+      RS_ASSIGN_OR_RETURN(again, look());
+      seen = std::move(again);
     }
-    RS_RETURN_IF_ERROR(check_not_nested(subscription_.tables, seen.tables));
-    RS_RETURN_IF_ERROR(check_publication(seen.publication));
-    if (copies_all_) return Ok();
-    RS_RETURN_IF_ERROR(check_partitions(seen.tables));
-    position_.versions = std::move(versions);
-    position_.history.links = links_of(position_.versions, seen.tables);
-    position_.history.publication = seen.publication.version;
+    RS_RETURN_IF_ERROR(tables_.review(seen));
+    copier_.end_if_disturbed();
     return Ok();
   }
 
-  Status check_publication(const PublicationState& now) {
-    const int64_t before = copies_all_ ? 0 : position_.history.publication;
-    if (!slot_.exists || (now.is_complete && (before == 0 || before == now.version))) return Ok();
-    // It may have withheld changes for a time.
-    if (now.is_complete) return copy_again("the publication " + subscription_.slot + " was altered");
-    return table_changed(subscription_.tables[0],
-                         "may have changes that the server has not sent, because the publication " +
-                             subscription_.slot + " was altered or dropped");
+  // Returns false while the server waits. The stream rests meanwhile, so it does not pass the snapshot unnoticed.
+  StatusOr<bool> open_snapshot() {
+    if (opening_ == nullptr) {
+      RS_RETURN_IF_ERROR(inspect());
+      const auto is_unpublished = [](const FollowedTable& each) {
+        return each.is_pending() && each.table.oid != 0 && each.membership == 0;
+      };
+      if (std::ranges::any_of(tables_.all(), is_unpublished)) return false;
+      RS_ASSIGN_OR_RETURN(snapshot, upstream_->snapshot(!slot_.exists || slot_.is_lost));
+      opening_ = std::move(snapshot);
+    }
+    RS_ASSIGN_OR_RETURN(lsn, opening_->open());
+    if (!lsn) return false;
+    const std::vector<TableName> locked = tables_to_copy(tables_);
+    RS_ASSIGN_OR_RETURN(seen, opening_->lock(locked));
+    RS_RETURN_IF_ERROR(inspect());
+    RS_RETURN_IF_ERROR(copier_.begin(std::move(opening_), *lsn, locked, seen));
+    if (position_.lsn == 0) {
+      // A slot that an interrupted first start has left may have events already.
+      const bool has_events = subscription_.has_events() && !std::exchange(starts_anew_, false) && slot_.confirmed != 0;
+      position_.lsn = has_events ? slot_.confirmed : *lsn;
+      position_.history = {.last = CommitMark(), .start = position_.lsn};
+    }
+    position_.held_until = broken(Variant::kPostgresReleasesEarly) ? position_.lsn : *lsn;
+    position_.history.server_start = server_start_;
+    // A copy that continues after its last key could not do so again if changes of its table waited in memory.
+    streams_during_copy_ = position_.last_key.empty() && !subscription_.has_events() &&
+                           std::ranges::count(tables_.all(), FollowedTable::Stage::kCopied, &FollowedTable::stage) > 0;
+    return true;
   }
 
-  Status check_partitions(const std::vector<TableState>& states) {
-    const bool knows_links = position_.history.publication != 0;
-    const std::vector<int64_t> links = knows_links ? position_.history.links : links_of(position_.versions, states);
-    for (size_t i = 0; i < states.size(); ++i) {
-      const SourceTable& table = subscription_.tables[i];
-      if (!table.is_partitioned || position_.versions[i].columns.empty()) continue;
-      const std::string change = unreported_change(position_.versions[i], links, states[i]);
-      if (!change.empty()) return copy_again(table.text() + " " + change);
+  // These return true if a batch is complete.
+  StatusOr<bool> read() {
+    if (copier_.lsn() == 0 || awaits_stream()) return read_stream(true);
+    if (streams_during_copy_) RS_RETURN_IF_ERROR(read_stream(false).status());
+    for (const size_t enough = builder_.bytes() + batch_bytes_; copier_.lsn() != 0 && builder_.bytes() < enough;) {
+      RS_ASSIGN_OR_RETURN(has_row, copier_.step());
+      if (!has_row) break;
     }
+    return true;
+  }
+
+  bool awaits_stream() const {
+    return subscription_.has_events() && position_.lsn < copier_.lsn() && !broken(Variant::kPostgresCopiesEarly);
+  }
+
+  StatusOr<bool> read_stream(bool waits) {
+    if (!is_streaming_) RS_RETURN_IF_ERROR(start_stream());
+    const bool is_catching_up = awaits_stream();
+    uint64_t generation = 0;
+    for (size_t count = 0; count < kMostMessagesAtOnce; ++count) {
+      if (generation != tables_.generation()) {
+        generation = tables_.generation();
+        copier_.end_if_disturbed();
+        if (needs_snapshot()) return true;
+      }
+      if (writer_->deferred_bytes() >= kMostDeferredBatches * batch_bytes_) return true;
+      RS_ASSIGN_OR_RETURN(bytes, receive(waits && (count == 0 || is_in_transaction_)));
+      is_silent_ = !bytes;
+      if (is_silent_) break;
+      if (!decode_stream_message(*bytes, &message_)) return malformed_stream();
+      RS_RETURN_IF_ERROR(take_message());
+      if (builder_.bytes() >= (is_in_transaction_ ? 2 : 1) * batch_bytes_ || (is_catching_up && !awaits_stream()) ||
+          (builder_.is_holding() && !is_in_transaction_ && !holds()))
+        break;
+    }
+    copier_.end_if_disturbed();
+    return !is_in_transaction_ || builder_.bytes() >= 2 * batch_bytes_;
+  }
+
+  // Some versions of the server end the stream at a change for which the publication did not exist.
+  StatusOr<std::optional<std::string_view>> receive(bool waits) {
+    StatusOr<std::optional<std::string_view>> bytes = upstream_->receive(waits);
+    if (error_id(bytes.status()) != ErrorId::kTableNotFollowed) return bytes;
+    RS_RETURN_IF_ERROR(inspect());
+    has_continued_ = false;
+    return lose_changes(lost_changes(subscription_, position_, "has changes for which its publication did not exist"));
+  }
+
+  Status start_stream() {
+    RS_CHECK(position_.lsn != 0, "the stream follows a snapshot");
+    const auto start = [this] { return std::max(slot_.confirmed, position_.history.start); };
+    RS_RETURN_IF_ERROR(upstream_->start_stream(start()));
+    is_streaming_ = true;
+    RS_RETURN_IF_ERROR(inspect());  // From now on, nobody else can move the slot.
+    // The slot may fall back when the server restarts, and nothing is known about the transactions before this place.
+    if (!position_.history.last) position_.history.start = start();
+    overlap_.emplace(start(), position_.lsn, position_.history.last);
+    return Ok();
+  }
+
+  Status take_message() {
+    RS_RETURN_IF_ERROR(check_streamed_partition());
+    // The server describes a table only once in a session.
+    if (message_.kind == MessageKind::kRelation)
+      relations_[message_.tables.at(0)] = relation_of(message_, ++described_);
+    if (overlap_) {
+      const Overlap::Verdict verdict = overlap_->take(message_);
+      if (verdict == Overlap::Verdict::kOpen) return Ok();
+      if (verdict == Overlap::Verdict::kDiverged)
+        return lose_changes(lost_changes(subscription_, position_, kLostTransactions));
+      position_.history.last = overlap_->last();
+      overlap_.reset();
+      has_continued_ = true;
+    }
+    if (message_.kind == MessageKind::kRelation || message_.kind == MessageKind::kOther) return Ok();
+    if (!is_in_transaction_ && message_.kind != MessageKind::kBegin) return take_outside_transaction();
+    if (message_.kind == MessageKind::kKeepalive) return Ok();
+    if (message_.kind == MessageKind::kBegin) return begin_transaction();
+    if (message_.kind != MessageKind::kCommit) return take_change();
+    position_.lsn = std::max(position_.lsn, message_.lsn);
+    is_in_transaction_ = false;
+    return Ok();
+  }
+
+  Status take_outside_transaction() {
+    if (message_.kind != MessageKind::kKeepalive && message_.kind != MessageKind::kMessage) return malformed_stream();
+    if (message_.kind == MessageKind::kMessage && message_.lsn > position_.lsn)
+      writer_->add_message(message_, {.commit = message_.lsn, .time = tables_.time()});
+    position_.lsn = std::max(position_.lsn, message_.lsn);
+    return Ok();
+  }
+
+  // After a lost connection, the server sends a transaction from its start again.
+  Status begin_transaction() {
+    if (std::exchange(is_in_transaction_, true)) return malformed_stream();
+    const CommitMark mark{message_.lsn, message_.time};
+    if (position_.history.last != mark || broken(Variant::kPostgresRepeatsChanges)) position_.taken_changes = 0;
+    position_.history.last = mark;
+    position_.held_until = std::max(position_.held_until, message_.lsn + 1);
+    if (awaits_stream() && message_.lsn >= copier_.lsn()) position_.lsn = copier_.lsn();
+    place_ = {.commit = message_.lsn, .transaction = message_.transaction, .time = message_.time};
+    return Ok();
+  }
+
+  Status take_change() {
+    if (++place_.number <= position_.taken_changes) return Ok();
+    if (message_.kind == MessageKind::kMessage) writer_->add_message(message_, place_);
+    for (const uint32_t oid : message_.tables) {
+      const auto relation = relations_.find(oid);
+      if (relation == relations_.end() || !has_width(message_, relation->second.columns.size()))
+        return malformed_stream();
+      RS_RETURN_IF_ERROR(writer_->add_change(relation->second, message_, place_));
+    }
+    position_.taken_changes = place_.number;
     return Ok();
   }
 
   // Before the first change in a partition, the stream describes the followed table and then the partition. This alone
   // shows a partition that has come and gone between two looks at the catalog.
   Status check_streamed_partition() {
-    if (message_.kind == StreamMessage::Kind::kOther) return Ok();
-    const std::optional<size_t> parent = std::exchange(parent_, std::nullopt);
-    if (message_.kind != StreamMessage::Kind::kRelation) return Ok();
+    if (message_.kind == MessageKind::kOther || message_.kind == MessageKind::kKeepalive) return Ok();
+    const std::optional<uint32_t> parent = std::exchange(parent_, std::nullopt);
+    if (message_.kind == MessageKind::kBegin) streamed_commit_ = message_.lsn;
+    if (message_.kind != MessageKind::kRelation) return Ok();
     const uint32_t oid = message_.tables.at(0);
-    const auto table = std::ranges::find(subscription_.tables, oid, &SourceTable::oid);
-    if (table != subscription_.tables.end()) {
-      if (table->is_partitioned) parent_ = static_cast<size_t>(table - subscription_.tables.begin());
+    if (const std::vector<size_t>& followed = tables_.with_oid(oid); !followed.empty() && !parent) {
+      if (tables_[followed[0]].table.is_partitioned) parent_ = oid;
       return Ok();
     }
-    if (!parent || has_file(position_.versions[*parent], oid)) return Ok();
+    const auto lacks_it = [&](size_t index) {
+      const FollowedTable& table = tables_[index];
+      return table.copied_at != 0 && table.copied_at <= streamed_commit_ && table.files && !has_file(*table.files, oid);
+    };
+    if (!parent || std::ranges::none_of(tables_.with_oid(*parent), lacks_it)) return Ok();
     RS_RETURN_IF_ERROR(inspect());
-    if (has_file(position_.versions[*parent], oid)) return Ok();
-    return copy_again(subscription_.tables[*parent].text() + " has lost a partition");
-  }
-
-  Status check_slot() const {
-    if (position_.lsn == 0 && !slot_.is_lost) return Ok();
-    std::string how;
-    if (!slot_.exists) how = "no longer exists";
-    if (slot_.is_lost) how = "has lost changes, because the server has removed their WAL";
-    if (slot_.confirmed > position_.lsn && how.empty() && !broken(Variant::kPostgresSlotUnchecked))
-      how = "is beyond the job's position: it was created again, or used by a copy of the job";
-    const Lsn last = position_.history.last.value_or(CommitMark()).lsn;
-    if (slot_.log_end < std::max(position_.lsn, last) && how.empty()) how = kLostTransactions;
-    return how.empty() ? Ok() : data_loss(how);
-  }
-
-  Status data_loss(const std::string& how) const {
-    return make_error(ErrorId::kSourceVanished, "DATA_LOSS: the replication slot " + subscription_.slot + " " + how,
-                      {{"next", kStartOver}});
-  }
-
-  Status open_snapshot(Fetched* fetched) {
-    const bool creates = position_.lsn == 0;
-    RS_ASSIGN_OR_RETURN(
-        lsn, upstream_->open_snapshot(creates ? Upstream::Snapshot::kOfNewSlot : Upstream::Snapshot::kOfNow));
-    fetched->awaits_transactions = !lsn;
-    if (!lsn) return Ok();
-    if (std::exchange(copies_all_, false)) start_over(*lsn);
-    position_.held_until = broken(Variant::kPostgresReleasesEarly) ? position_.lsn : *lsn;
-    position_.history.snapshot = *lsn;
-    position_.history.server_start = server_start_;
-    phase_ = Phase::kBeforeCopy;
-    return inspect();
-  }
-
-  // The new copy replaces all rows, and the job sees the difference. Earlier transactions are skipped, because they may
-  // have written to partitions that are gone.
-  void start_over(Lsn snapshot) {
-    RS_CHECK(snapshot != 0 && phase_ == Phase::kBeforeSnapshot, "a snapshot has just been opened");
-    for (size_t table = 0; table < subscription_.tables.size() && has_copied_rows(); ++table) builder_.clear(table);
-    position_ = {.lsn = snapshot,
-                 .versions = std::vector<TableVersion>(subscription_.tables.size()),
-                 .history = {.last = CommitMark(), .copied_at = snapshot}};
-  }
-
-  // Both return true if a batch is complete.
-  StatusOr<bool> read_copy() {
-    while (!is_copied() && builder_.bytes() < batch_bytes_) {
-      const size_t table = position_.copied_tables;
-      if (phase_ == Phase::kBeforeCopy) RS_RETURN_IF_ERROR(upstream_->start_copy(table, position_.last_key));
-      phase_ = Phase::kCopying;
-      RS_ASSIGN_OR_RETURN(row, upstream_->receive(true));
-      if (!row) return false;
-      position_.last_key.clear();
-      if (row->empty()) {
-        ++position_.copied_tables;
-        phase_ = is_copied() ? Phase::kBeforeStream : Phase::kBeforeCopy;
-        continue;
-      }
-      RS_RETURN_IF_ERROR(take_copied_row(subscription_.tables[table], *row, &buffer_, &cells_));
-      builder_.add_row(table, cells_);
-      for (const uint32_t column : subscription_.tables[table].key)
-        position_.last_key.emplace_back(cells_[column].text);
-    }
-    return true;
-  }
-
-  StatusOr<bool> read_stream() {
-    if (phase_ == Phase::kBeforeStream) RS_RETURN_IF_ERROR(start_stream());
-    RS_CHECK(phase_ == Phase::kStreaming && position_.lsn != 0, "the stream follows the copy");
-    for (size_t count = 0; count < kMostMessagesAtOnce; ++count) {
-      RS_ASSIGN_OR_RETURN(bytes, upstream_->receive(count == 0 || is_in_transaction_));
-      if (!bytes) break;
-      if (!decode_stream_message(*bytes, &message_)) return malformed_stream();
-      RS_RETURN_IF_ERROR(take_message());
-      if (builder_.bytes() >= (is_in_transaction_ ? 2 : 1) * batch_bytes_) return true;
-      if (builder_.is_holding() && !holds()) return true;
-    }
-    return !is_in_transaction_;
-  }
-
-  Status start_stream() {
-    RS_CHECK(is_copied() && !copies_all_, "the stream follows a complete copy");
-    const auto start = [this] { return std::max(slot_.confirmed, position_.history.copied_at); };
-    RS_RETURN_IF_ERROR(upstream_->start_stream(start()));
-    phase_ = Phase::kStreaming;
-    RS_RETURN_IF_ERROR(inspect());  // From now on, nobody else can move the slot.
-    // The slot may fall back when the server restarts, and nothing is known about the transactions before this place.
-    if (!position_.history.last) position_.history.copied_at = start();
-    overlap_.emplace(start(), position_.lsn, position_.history.last);
+    for (const size_t index : std::vector(tables_.with_oid(*parent)))
+      if (lacks_it(index)) tables_.copy_again(index, "has lost a partition");
     return Ok();
-  }
-
-  Status take_message() {
-    using Kind = StreamMessage::Kind;
-    RS_RETURN_IF_ERROR(check_streamed_partition());
-    if (overlap_) {
-      const Overlap::Verdict verdict = overlap_->take(message_);
-      if (verdict == Overlap::Verdict::kDiverged) return data_loss(kLostTransactions);
-      // The server describes a table only once in a session.
-      if (verdict == Overlap::Verdict::kOpen)
-        return message_.kind == Kind::kRelation ? builder_.add_message(message_) : Ok();
-      position_.history.last = overlap_->last();
-      overlap_.reset();
-    }
-    if (message_.kind == Kind::kKeepalive) {
-      if (!is_in_transaction_) position_.lsn = std::max(position_.lsn, message_.lsn);
-      return Ok();
-    }
-    if (is_in_transaction_ == (message_.kind == Kind::kBegin)) return malformed_stream();
-    if (message_.kind == Kind::kBegin) {
-      position_.held_until = std::max(position_.held_until, message_.lsn + 1);
-      position_.history.last = CommitMark{message_.lsn, message_.time};
-    }
-    if (message_.kind == Kind::kCommit) position_.lsn = std::max(position_.lsn, message_.lsn);
-    is_in_transaction_ = message_.kind != Kind::kCommit;
-    return builder_.add_message(message_);
   }
 
   SourceLibrary& library_;
   const Subscription subscription_;
   const size_t batch_bytes_;
   ReadPosition position_;  // It includes the lines in builder_, which an outage therefore does not drop.
+  FollowedTables tables_;
   BatchBuilder builder_;
+  const std::unique_ptr<ChangeWriter> writer_;
+  TableCopier copier_;
+
   std::unique_ptr<Upstream> upstream_;
-  Phase phase_ = Phase::kBeforeSnapshot;
-  bool is_in_transaction_ = false, has_set_tables_ = false;
-  bool copies_all_ = false;         // The next snapshot begins a complete copy.
-  std::optional<Overlap> overlap_;  // It is set while the stream repeats what the job has read.
-  std::optional<size_t> parent_;    // The partitioned table that the previous message has described.
+  std::unique_ptr<Snapshot> opening_;  // The server has not taken it yet.
   SlotState slot_;
   int64_t server_start_ = 0;
+  bool is_standby_ = false;
+  bool starts_anew_ = false;  // A slot that exists may have changes which cannot be read, or which belong to the past.
+  bool has_continued_ = false;  // The stream has been seen to continue where the job was.
+  bool streams_during_copy_ = false;
+
+  bool is_streaming_ = false, is_in_transaction_ = false, is_silent_ = false;
+  std::optional<Overlap> overlap_;  // It is set while the stream repeats what the job has read.
+  std::optional<uint32_t> parent_;  // The partitioned table that the previous message has described.
+  Lsn streamed_commit_ = 0;         // Of the transaction that is being sent, also within the overlap.
+  std::map<uint32_t, Relation> relations_;
+  uint64_t described_ = 0;
+  ChangePlace place_;
   StreamMessage message_;
-  std::string buffer_;
-  Cells cells_;
 };
 }  // namespace
 

@@ -17,41 +17,42 @@ class CopyFetcher final : public Fetcher {
  public:
   CopyFetcher(SourceLibrary* library, Subscription subscription, size_t batch_bytes)
       : library_(*library), subscription_(std::move(subscription)), batch_bytes_(batch_bytes) {
-    RS_CHECK(subscription_.tables.size() == 1 && subscription_.slot.empty(), "one table is read, and not followed");
+    RS_CHECK(subscription_.inputs.size() == 1 && subscription_.slot.empty(), "one table is read, and not followed");
   }
 
   StatusOr<Fetched> fetch(const FetchRequest& request) override {
     StatusOr<Fetched> fetched = advance(request);
-    if (!fetched.ok()) upstream_.reset();
+    if (!fetched.ok()) snapshot_.reset();
     return fetched;
   }
 
  private:
+  const SourceTable& table() const { return subscription_.inputs[0].table; }
+
   Status start() {
     lines_ = broken(Variant::kPostgresKeepsHalf) ? "" : kDiscardLine;
-    upstream_ = library_.open(subscription_);
-    RS_RETURN_IF_ERROR(upstream_->connect(nullptr));
-    RS_RETURN_IF_ERROR(upstream_->open_snapshot(Upstream::Snapshot::kPlain).status());
-    return upstream_->start_copy(0, {});
+    snapshot_ = library_.read(subscription_);
+    RS_RETURN_IF_ERROR(snapshot_->open().status());
+    return snapshot_->start_copy(table(), {});
   }
 
   StatusOr<Fetched> advance(const FetchRequest& request) {
-    if (request.inspects && upstream_ != nullptr) RS_RETURN_IF_ERROR(upstream_->inspect({}).status());
+    if (request.inspects && snapshot_ != nullptr) RS_RETURN_IF_ERROR(snapshot_->yield_locks());
     if (!request.reads) return Fetched();
-    if (upstream_ == nullptr) RS_RETURN_IF_ERROR(start());
+    if (snapshot_ == nullptr) RS_RETURN_IF_ERROR(start());
     do {
-      RS_ASSIGN_OR_RETURN(row, upstream_->receive(true));
+      RS_ASSIGN_OR_RETURN(row, snapshot_->next_row());
       if (!row) return Fetched();
       if (row->empty()) return end_batch(true);
-      RS_RETURN_IF_ERROR(take_copied_row(subscription_.tables[0], *row, &buffer_, &cells_));
-      put_row_line(subscription_.tables[0], cells_, &lines_);
+      RS_RETURN_IF_ERROR(take_copied_row(table(), *row, &buffer_, &cells_));
+      put_row_line(table(), cells_, &lines_);
     } while (lines_.size() < batch_bytes_);
     return end_batch(false);
   }
 
   Fetched end_batch(bool is_last) {
-    if (is_last) upstream_.reset();
-    LineBatch batch{.has_controls = true, .position = {.copied_tables = is_last ? 1U : 0U}};
+    if (is_last) snapshot_.reset();
+    LineBatch batch{.has_controls = true, .position = {.is_complete = is_last}};
     batch.lines.push_back(std::exchange(lines_, {}));
     batch.lines[0].append(kHoldLine).append(is_last ? kReleaseLine : "");
     return {std::move(batch)};
@@ -60,7 +61,7 @@ class CopyFetcher final : public Fetcher {
   SourceLibrary& library_;
   const Subscription subscription_;
   const size_t batch_bytes_;
-  std::unique_ptr<Upstream> upstream_;
+  std::unique_ptr<Snapshot> snapshot_;
   std::string lines_, buffer_;
   Cells cells_;
 };

@@ -1,14 +1,18 @@
 // The descriptor of the source postgres://.
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
 #include "connectors/postgres/address.h"
+#include "connectors/postgres/described_rows.h"
+#include "connectors/postgres/source/event_lines.h"
 #include "connectors/postgres/source/row_lines.h"
 #include "connectors/postgres/source/subscription.h"
 #include "connectors/postgres/source/table_source.h"
+#include "connectors/postgres/statements.h"
 #include "connectors/registry.h"
 
 namespace rs::postgres {
@@ -28,6 +32,23 @@ constexpr Setting kSourceSettings[] = {
        return make_error(ErrorId::kBadValue, "truncate=" + std::string(value) + ": invalid value",
                          {{"next", "use truncate=delete, or omit it to stop the job when the table is truncated"}});
      }},
+    {"publication", "NAME", "follow through this publication, instead of creating one",
+     [](std::string_view value) {
+       if (is_valid_name(value)) return Ok();
+       return make_error(ErrorId::kBadValue, "publication= expects a name of 1 to 63 bytes");
+     }},
+    {"except", "TABLE,...", "tables or patterns that a pattern leaves out",
+     [](std::string_view value) {
+       if (!value.empty() && value.find('.') == std::string_view::npos) return Ok();
+       return make_error(ErrorId::kBadValue, "except= expects names of tables, without their schema",
+                         {{"next", "write it like except=audit,tmp_*"}});
+     }},
+    {"copy", "none", "with changes=events, existing rows give no events",
+     [](std::string_view value) {
+       if (value == "none") return Ok();
+       return make_error(ErrorId::kBadValue, "copy=" + std::string(value) + ": invalid value",
+                         {{"next", "use copy=none, or omit it to begin with the rows that exist"}});
+     }},
 };
 
 // The path of a query is empty or names a database, which looks like a table.
@@ -37,7 +58,9 @@ Status check_source_url(std::string_view rest) {
 }
 
 Status check_given_key(const Settings& settings, const std::vector<std::string>& key) {
-  if (!settings.contains("key") || key.empty()) return Ok();
+  if (!settings.contains("key") || !settings.contains("changes")) return Ok();
+  if (key.empty())
+    return make_error(ErrorId::kBadValue, "the server knows no key of these rows", {{"next", "remove key="}});
   const std::vector<std::string> given = absl::StrSplit(settings.at("key"), ',');
   if (std::ranges::is_permutation(given, key)) return Ok();
   return make_error(ErrorId::kBadValue, "the server identifies these rows by " + absl::StrJoin(key, ","),
@@ -46,11 +69,12 @@ Status check_given_key(const Settings& settings, const std::vector<std::string>&
 
 StatusOr<ExternalInput> resolve_source(const ExternalRequest& request) {
   RS_ASSIGN_OR_RETURN(found, describe_source(request.end, request.access));
+  const Capture& capture = found.table.capture;
   ExternalInput input{.config = encode_source_table(found.table),
                       .partitions = 1,
                       .sample = std::move(found.sample),
-                      .schema = source_schema(found.table)};
-  for (const uint32_t column : found.table.key) input.key.push_back(found.table.columns[column].name);
+                      .schema = capture.has_events ? event_schema(found.table) : source_schema(found.table)};
+  if (!capture.has_events) input.key = found.table.key_names();
   RS_RETURN_IF_ERROR(check_given_key(request.end.settings, input.key));
   return input;
 }
@@ -67,10 +91,35 @@ Status remove_subscription(const ExternalEnd& end, const ExternalAccess& access)
                                         subscription.slot + "'); DROP PUBLICATION IF EXISTS " + subscription.slot);
 }
 
+StatusOr<uint64_t> bytes_held_by_slots(std::span<const ExternalEnd> ends, const ExternalAccess& access) {
+  std::set<std::string> slots;
+  uint64_t sum = 0;
+  for (const ExternalEnd& end : ends) {
+    RS_ASSIGN_OR_RETURN(subscription, subscription_of(end, access));
+    if (subscription.slot.empty() || !slots.insert(subscription.slot).second) continue;
+    RS_ASSIGN_OR_RETURN(bytes, source_library(access).held_bytes(subscription));
+    sum += bytes;
+  }
+  return sum;
+}
+
 bool follows_table(const SourceAddress& source) { return source.settings.contains("changes"); }
 
 bool follows_own_sink(const SourceAddress& source, const SinkAddress& sink) {
-  return follows_table(source) && sink.scheme == source.scheme && sink.path == source.paths.at(0).text;
+  if (!follows_table(source) || sink.scheme != source.scheme) return false;
+  const std::string& pattern = source.paths.at(0).text;
+  if (pattern.find('*') == std::string::npos) return sink.path == pattern;
+  const StatusOr<Url> from = parse_url("postgres", pattern), to = parse_url("postgres", sink.path);
+  if (!from.ok() || !to.ok() || from->host != to->host) return false;
+  TablePath read = parse_table_path(from->path).value_or(TablePath());
+  TablePath written = parse_table_path(to->path).value_or(TablePath());
+  for (TablePath* each : {&read, &written})
+    if (each->table.schema.empty()) each->table.schema = "public";
+  written.table.name = with_table_name(written.table.name, read.table.name);
+  const std::string exceptions = source.settings.contains("except") ? source.settings.at("except") : "";
+  const SourceTable input{.name = read.table,
+                          .capture = {.is_pattern = true, .exceptions = absl::StrSplit(exceptions, ',')}};
+  return read.database == written.database && input.matches(written.table);
 }
 
 constexpr ExternalSource kSourceFunctions = {
@@ -78,6 +127,7 @@ constexpr ExternalSource kSourceFunctions = {
     .resolve = resolve_source,
     .open = open_table_source,
     .remove = remove_subscription,
+    .held_bytes = bytes_held_by_slots,
 };
 }  // namespace
 }  // namespace rs::postgres
@@ -86,7 +136,7 @@ namespace rs {
 const SourceConnector kPostgresSource = {
     .scheme = "postgres",
     .argument = "//HOST/TABLE",
-    .summary = "a table or a query; changes=on follows the table",
+    .summary = "a table or a query; changes=on or changes=events follows tables",
     .location = Location::kExternal,
     .names = SourceConnector::Names::kOne,
     .parallel = false,

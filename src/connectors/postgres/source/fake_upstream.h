@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "connectors/postgres/database.h"
+#include "connectors/postgres/source/table_review.h"
 #include "connectors/postgres/source/upstream.h"
 #include "io/sim/random.h"
 
@@ -21,7 +22,7 @@ inline std::string encode_stream_message(const StreamMessage& message) {
   using Kind = StreamMessage::Kind;
   std::string out;
   const auto put = [&out](uint64_t number, int bytes) {
-    while (bytes-- > 0) out.push_back(static_cast<char>(number >> (8 * bytes)));
+    while (bytes-- > 0) out.push_back(static_cast<char>(bytes < 8 ? number >> (8 * bytes) : 0));
   };
   const auto put_row = [&](char tag, const Cells& row) {
     if (row.empty()) return;
@@ -33,25 +34,36 @@ inline std::string encode_stream_message(const StreamMessage& message) {
       out.append(cell.text);
     }
   };
-  if (message.kind != Kind::kKeepalive) out.append("w").append(24, '\0');
-  out.push_back("kBCRIUDTO"[static_cast<int>(message.kind)]);
+  if (message.kind != Kind::kKeepalive) {
+    out.push_back('w');
+    put(message.lsn, 8);
+    out.append(16, '\0');
+  }
+  out.push_back("kBCRIUDTMO"[static_cast<int>(message.kind)]);
   if (message.kind == Kind::kCommit || message.kind == Kind::kOther) out.append(9, '\0');
   if (message.kind <= Kind::kCommit) {
     put(message.lsn, 8);
     put(message.time, 8);
-    out.append(message.kind == Kind::kKeepalive ? 1 : message.kind == Kind::kBegin ? 4 : 0, '\0');
+    put(message.transaction, message.kind == Kind::kKeepalive ? 1 : message.kind == Kind::kBegin ? 4 : 0);
+  }
+  if (message.kind == Kind::kMessage) {
+    put(message.lsn, 8 + 1);
+    out.append(message.prefix).push_back('\0');
+    put(message.content.size(), 4);
+    out.append(message.content);
   }
   if (message.kind == Kind::kTruncate) put(message.tables.size() << 8, 5);
   for (const uint32_t oid : message.tables) put(oid, 4);
   if (message.kind == Kind::kRelation) {
-    out.append("s\0t\0d", 5);
+    out.append(message.schema).append(1, '\0').append(message.name).append(1, '\0');
+    out.push_back(message.has_full_identity ? 'f' : 'd');
     put(message.columns.size(), 2);
   }
   for (const StreamMessage::Column& column : message.columns) {
-    out.append(1, '\0').append(column.name).push_back('\0');
-    put(uint64_t{column.type} << 32, 8);
+    out.append(1, column.is_identity ? '\1' : '\0').append(column.name).push_back('\0');
+    put(uint64_t{column.type} << 32 | static_cast<uint32_t>(column.modifier), 8);
   }
-  put_row('O', message.old_row);
+  put_row(message.has_full_identity ? 'O' : 'K', message.old_row);
   put_row('N', message.new_row);
   return out;
 }
@@ -98,11 +110,19 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
     ++partition_;
   }
 
+  size_t changes_from(Lsn lsn) const {
+    size_t changes = 0;
+    for (size_t i = lsn / 10 - 1; i < log_.size(); ++i) changes += log_[i].size() - 2;
+    return changes;
+  }
+  Lsn slot_created() const { return slot_created_; }
   Lsn log_end() const { return 10 * (log_.size() + 1); }
 
   std::vector<Tables> states = {{}};  // After each transaction.
   Lsn confirmed = 0;                  // Of the slot. Zero if there is none.
   bool is_partitioned = false;        // Of t0.
+  std::array<int, 2> copies = {};     // How often a copy of each table has begun or continued.
+  bool is_keyless = false;            // Of t1, which then has the full replica identity.
   double break_chance = 0;            // That a call loses its connection.
 
   StatusOr<Placement> prepare(const Target&, bool) override { return Placement(); }
@@ -110,20 +130,35 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
   SourceLibrary* sources() override { return this; }
 
   StatusOr<Description> describe(const Subscription& wanted) override {
-    SourceTable table = wanted.tables.at(0);
-    table.name.schema = "public";
-    table.columns = {{"k", kIntegerOid, -1, kIntegerOid, 1}, {"v", kIntegerOid, -1, kIntegerOid, 2}};
-    table.oid = kFirstOid + (table.name.name == "t1" ? 1 : 0);
-    if (!wanted.slot.empty()) table.key = {0};
-    table.is_partitioned = is_partitioned && table.oid == kFirstOid;
+    const SourceTable& given = wanted.inputs.at(0).table;
+    SourceTable table = whole_table(given, state_of(given.name.name == "t1" ? 1 : 0));
+    table.follows_truncate = given.follows_truncate;
+    table.capture = given.capture;
+    table.has_types = true;
+    if (wanted.slot.empty()) table = {.name = table.name, .columns = table.columns};
     return Description{table};
   }
-  std::unique_ptr<Upstream> open(const Subscription& subscription) override {
-    return std::make_unique<Client>(this, subscription);
+  std::unique_ptr<Snapshot> read(const Subscription&) override { return std::make_unique<Copy>(this, false); }
+  std::unique_ptr<Upstream> follow(const Subscription& subscription) override {
+    return std::make_unique<Client>(this, subscription.is_temporary);
   }
   Status unsubscribe(const Subscription&) override { return Ok(); }
+  StatusOr<uint64_t> held_bytes(const Subscription&) override { return log_end() - confirmed; }
 
  private:
+  bool has_key(size_t table) const { return table == 0 || !is_keyless; }
+  Status survive() { return random_.chance(break_chance) ? make_error(ErrorId::kServerAway, "connection lost") : Ok(); }
+
+  TableState state_of(uint32_t table) const {
+    TableState state{.name = {"public", "t" + std::to_string(table)}, .oid = kFirstOid + table, .membership = 1};
+    state.columns = {{{"k", kIntegerOid, -1, kIntegerOid, 1}, has_key(table) ? 1U : 0U},
+                     {{"v", kIntegerOid, -1, kIntegerOid, 2}}};
+    state.is_partitioned = is_partitioned && table == 0;
+    state.files = {{.oid = state.oid, .node = state.oid, .identity = has_key(table) ? 'd' : 'f'}};
+    if (state.is_partitioned) state.files = {{.oid = partition_, .node = partition_, .link = partition_}};
+    return state;
+  }
+
   std::string change(uint32_t oid, Rows* rows) {
     using Kind = StreamMessage::Kind;
     if (random_.chance(0.005)) {
@@ -131,98 +166,129 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
       return encode_stream_message({Kind::kTruncate, 0, {oid}});
     }
     const auto key = static_cast<int>(random_.below(30)), other = static_cast<int>(random_.below(30));
+    const bool is_full = !has_key(oid - kFirstOid);
+    const std::string old_value = std::to_string(rows->contains(key) ? rows->at(key) : 0);
     const bool exists = rows->erase(key) > 0, moves = exists && !rows->contains(other) && random_.coin();
     const std::string old_key = std::to_string(key), new_key = std::to_string(moves ? other : key);
-    const Cells old_row = {{Cell::Kind::kText, old_key}, {}};
-    if (exists && random_.chance(0.2)) return encode_stream_message({Kind::kDelete, 0, {oid}, {}, old_row});
+    const Cells old_row = {{Cell::Kind::kText, old_key}, is_full ? Cell{Cell::Kind::kText, old_value} : Cell()};
+    if (exists && random_.chance(0.2))
+      return encode_stream_message(
+          {.kind = Kind::kDelete, .tables = {oid}, .old_row = old_row, .has_full_identity = is_full});
     (*rows)[moves ? other : key] = ++last_value_;
     const std::string value = std::to_string(last_value_);
     const Cells new_row = {{Cell::Kind::kText, new_key}, {Cell::Kind::kText, value}};
-    return encode_stream_message(
-        {exists ? Kind::kUpdate : Kind::kInsert, 0, {oid}, {}, moves ? old_row : Cells(), new_row});
+    return encode_stream_message({.kind = exists ? Kind::kUpdate : Kind::kInsert,
+                                  .tables = {oid},
+                                  .old_row = moves || (exists && is_full) ? old_row : Cells(),
+                                  .new_row = new_row,
+                                  .has_full_identity = is_full});
   }
+
+  // Texts that the server has yet to send. Sometimes it is silent.
+  struct Queue {
+    StatusOr<std::optional<std::string_view>> next(FakeUpstream* server) {
+      RS_RETURN_IF_ERROR(server->survive());
+      if (server->random_.chance(0.2)) return std::nullopt;
+      last = std::move(unsent.at(0));
+      unsent.pop_front();
+      return std::optional<std::string_view>(last);
+    }
+    std::deque<std::string> unsent;
+    std::string last;
+  };
+
+  class Copy final : public Snapshot {
+   public:
+    Copy(FakeUpstream* server, bool creates_slot) : server_(*server), creates_slot_(creates_slot) {}
+
+    StatusOr<std::optional<Lsn>> open() override {
+      if (server_.confirmed + (creates_slot_ ? 1 : 0) != 0 && server_.random_.chance(0.2)) return std::nullopt;
+      RS_CHECK(!creates_slot_ || server_.confirmed == 0, "a slot is not replaced");
+      if (creates_slot_) server_.slot_created_ = server_.confirmed = server_.log_end();
+      RS_RETURN_IF_ERROR(server_.survive());
+      tables_ = server_.states.back();
+      states_ = {server_.state_of(0), server_.state_of(1)};
+      return std::optional(server_.log_end());
+    }
+    StatusOr<std::vector<TableState>> lock(std::span<const TableName>) override { return states_; }
+    Status start_copy(const SourceTable& table, const std::vector<std::string>& after) override {
+      ++server_.copies.at(table.name.name == "t1" ? 1 : 0);
+      for (const auto& [key, value] : tables_.at(table.name.name == "t1" ? 1 : 0))
+        if (after.empty() || key > std::stoi(after[0]))
+          rows_.unsent.push_back(std::to_string(key) + "\t" + std::to_string(value) + "\n");
+      rows_.unsent.emplace_back();
+      return server_.survive();
+    }
+    StatusOr<std::optional<std::string_view>> next_row() override { return rows_.next(&server_); }
+    Status yield_locks() override { return server_.survive(); }
+
+   private:
+    FakeUpstream& server_;
+    const bool creates_slot_;
+    Tables tables_;
+    std::vector<TableState> states_;
+    Queue rows_;
+  };
 
   class Client final : public Upstream {
    public:
-    Client(FakeUpstream* server, Subscription subscription)
-        : server_(*server), subscription_(std::move(subscription)) {}
+    Client(FakeUpstream* server, bool is_temporary) : server_(*server), is_temporary_(is_temporary) {}
     ~Client() override {
-      if (subscription_.is_temporary) server_.confirmed = 0;
+      if (is_temporary_) server_.confirmed = 0;
     }
 
-    Status connect(int64_t*) override { return survive(); }
-
-    StatusOr<Inspection> inspect(std::span<const TableVersion>) override {
-      RS_RETURN_IF_ERROR(survive());
-      Inspection seen{{.exists = server_.confirmed != 0, .confirmed = server_.confirmed, .log_end = server_.log_end()}};
-      seen.publication = {.is_complete = true, .version = 1};
-      seen.server_start = server_.starts_;
-      for (const SourceTable& table : subscription_.tables) {
-        seen.tables.push_back({table.oid, {{"k", kIntegerOid, 1, 1, 1}, {"v", kIntegerOid, 2, 1}}});
-        const uint32_t file = server_.partition_;
-        if (table.is_partitioned) seen.tables.back().files = {{.oid = file, .node = file, .link = file}};
-      }
-      return seen;
+    StatusOr<Inspection> inspect(const KnowsFile&) override {
+      RS_RETURN_IF_ERROR(server_.survive());
+      return Inspection{
+          .slot = {.exists = server_.confirmed != 0, .confirmed = server_.confirmed, .log_end = server_.log_end()},
+          .publication = {.exists = true},
+          .tables = {server_.state_of(0), server_.state_of(1)},
+          .server_start = server_.starts_};
     }
-
-    StatusOr<std::optional<Lsn>> open_snapshot(Snapshot kind) override {
-      if (kind != Snapshot::kPlain && server_.random_.chance(0.2)) return std::nullopt;
-      RS_CHECK(kind != Snapshot::kOfNewSlot || server_.confirmed == 0, "a slot is not replaced");
-      if (kind == Snapshot::kOfNewSlot) server_.slot_created_ = server_.confirmed = server_.log_end();
-      RS_RETURN_IF_ERROR(survive());
-      snapshot_ = server_.states.back();
-      return std::optional(server_.log_end());
+    StatusOr<bool> publish(std::span<const TableName>, std::span<const TableName>) override {
+      return absl::InternalError("the publication has both tables");
     }
-
-    Status start_copy(size_t table, const std::vector<std::string>& after) override {
-      for (const auto& [key, value] : snapshot_.at(subscription_.tables.at(table).oid - kFirstOid))
-        if (after.empty() || key > std::stoi(after[0]))
-          unsent_.push_back(std::to_string(key) + "\t" + std::to_string(value) + "\n");
-      unsent_.emplace_back();
-      return survive();
+    StatusOr<std::unique_ptr<Snapshot>> snapshot(bool creates_slot) override {
+      return std::make_unique<Copy>(&server_, creates_slot);
     }
-
+    Status describe_types(std::span<SourceColumn> columns) override {
+      for (SourceColumn& column : columns) column.base_type = column.type;
+      return server_.survive();
+    }
     Status start_stream(Lsn from) override {
       next_ = std::max(from, server_.confirmed) / 10 - 1;
-      return survive();
+      return server_.survive();
     }
-
     StatusOr<std::optional<std::string_view>> receive(bool) override {
-      RS_RETURN_IF_ERROR(survive());
-      if (server_.random_.chance(0.2)) return std::nullopt;
-      if (unsent_.empty()) decode_next();
-      last_ = std::move(unsent_.front());
-      unsent_.pop_front();
-      return std::optional<std::string_view>(last_);
+      if (messages_.unsent.empty()) decode_next();
+      return messages_.next(&server_);
     }
-
     Status confirm(Lsn durable) override {
       server_.confirmed = std::max(server_.confirmed, durable);
-      return survive();
+      return server_.survive();
     }
 
    private:
-    Status survive() {
-      return server_.random_.chance(server_.break_chance) ? make_error(ErrorId::kServerAway, "connection lost") : Ok();
-    }
-
     // A keepalive comes before each transaction, even before one that the client has partly seen.
     void decode_next() {
-      unsent_.push_back(encode_stream_message({StreamMessage::Kind::kKeepalive, 10 * (next_ + 1)}));
+      std::deque<std::string>& unsent = messages_.unsent;
+      unsent.push_back(encode_stream_message({StreamMessage::Kind::kKeepalive, 10 * (next_ + 1)}));
       if (next_ == server_.log_.size()) return;
       const std::vector<std::string>& messages = server_.log_.at(next_++);
-      unsent_.push_back(messages.front());
-      for (const uint32_t oid : {kFirstOid, kFirstOid + 1})
-        unsent_.push_back(encode_stream_message(
-            {StreamMessage::Kind::kRelation, 0, {oid}, {{"k", kIntegerOid}, {"v", kIntegerOid}}}));
-      unsent_.insert(unsent_.end(), messages.begin() + 1, messages.end());
+      unsent.push_back(messages.front());
+      for (const uint32_t table : {1, 0})
+        unsent.push_back(encode_stream_message({.kind = StreamMessage::Kind::kRelation,
+                                                .tables = {kFirstOid + table},
+                                                .columns = {{"k", kIntegerOid, -1, true}, {"v", kIntegerOid}},
+                                                .has_full_identity = !server_.has_key(table),
+                                                .schema = "public",
+                                                .name = table == 0 ? "t0" : "t1"}));
+      unsent.insert(unsent.end(), messages.begin() + 1, messages.end());
     }
 
     FakeUpstream& server_;
-    const Subscription subscription_;
-    Tables snapshot_;
-    std::deque<std::string> unsent_;
-    std::string last_;
+    const bool is_temporary_;
+    Queue messages_;
     size_t next_ = 0;  // The transaction that the stream sends next.
   };
 

@@ -13,6 +13,8 @@ namespace {
 constexpr uint64_t kLargestBatchBytes = 1u << 20;
 constexpr int64_t kInspectNs = kSecond;
 constexpr int64_t kIdleRecordNs = 2 * kSecond;  // So often, an idle job records how far the server's log has grown.
+constexpr int64_t kInspectNsPerTable = 4 * kMillisecond;  // A look at many tables costs the server more.
+constexpr size_t kMostRepeatedTables = 8, kMostEpochsWithoutTables = 64;
 
 // Drops the slot when the job follows no table through it any more.
 class SlotRemover final : public Fetcher {
@@ -30,42 +32,28 @@ class SlotRemover final : public Fetcher {
 };
 }  // namespace
 
-Feed::Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary* library, Subscription subscription,
-           TablePlaces places)
+Feed::Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary* library, Subscription subscription)
     : context_(context),
       threads_(*threads),
       library_(*library),
-      places_(std::move(places)),
-      whole_(subscription),
       subscription_(std::move(subscription)),
+      has_inputs_(!std::ranges::all_of(subscription_.inputs, &SourceInput::is_dropped)),
       batch_bytes_(std::clamp<uint64_t>(context.graph.policy.live_epoch_bytes, 1, kLargestBatchBytes)),
-      backoff_(context.clock, context.waits) {
-  subscription_.tables.clear();
-  for (size_t place = 0; place < whole_.tables.size(); ++place)
-    if (!places_.is_dropped.at(place)) subscription_.tables.push_back(whole_.tables[place]);
-}
+      backoff_(context.clock, context.waits) {}
 
-bool Feed::start(const ReadPosition& stored) {
+bool Feed::start(std::span<const StoredPosition> stored) {
   RS_CHECK(!queue_, "a feed starts once");
-  const std::optional<TablePlaces::Restored> restored = places_.restore(stored);
-  if (!restored) return false;
-  const ReadPosition& position = restored->position;
-  subscription_.has_other_tables = follows() && restored->has_other_tables;
-  if (subscription_.has_other_tables && stored.lsn != 0) former_ = stored;
-  const std::vector<SourceTable>& tables = subscription_.tables;
-  if (position.copied_tables > tables.size() || (follows() && position.copied_tables > 0 && position.lsn == 0))
-    return false;
-  if (!position.last_key.empty() && (position.copied_tables == tables.size() ||
-                                     position.last_key.size() != tables[position.copied_tables].key.size()))
-    return false;
-  taken_ = position;
-  recorded_ = position.lsn;
+  std::optional<ReadPosition> position = restore_position(stored, subscription_);
+  if (!position) return false;
+  taken_ = *std::move(position);
+  had_slot_ = !stored.empty() && stored.back().lsn != 0;
+  recorded_ = {.durable = taken_.lsn, .start = taken_.history.start};
   recorded_ns_ = context_.clock->now_ns();
   if (!follows()) inspect_ns_ = recorded_ns_ + kInspectNs;  // A short read needs no second connection.
   queue_.emplace(&threads_, "postgres-fetch",
-                 tables.empty() ? std::make_unique<SlotRemover>(&library_, whole_)
-                 : follows()    ? make_change_fetcher(&library_, subscription_, position, batch_bytes_)
-                                : make_copy_fetcher(&library_, subscription_, batch_bytes_),
+                 !has_inputs_ ? std::make_unique<SlotRemover>(&library_, subscription_)
+                 : follows()  ? make_change_fetcher(&library_, subscription_, taken_, batch_bytes_)
+                              : make_copy_fetcher(&library_, subscription_, batch_bytes_),
                  context_.woken);
   return true;
 }
@@ -83,32 +71,37 @@ StatusOr<int64_t> Feed::advance() {
   const int64_t now_ns = context_.clock->now_ns();
   const FetchRequest request{.reads = !ready_,
                              .inspects = now_ns >= inspect_ns_,
-                             .durable = broken(Variant::kPostgresConfirmsEarly) ? taken_.lsn : durable_};
+                             .durable = broken(Variant::kPostgresConfirmsEarly) ? taken_.lsn : durable_.durable,
+                             .start = durable_.start};
   if (!request.reads && !request.inspects) return inspect_ns_;
-  if (request.inspects) inspect_ns_ = now_ns + kInspectNs;
+  if (request.inspects)
+    inspect_ns_ = now_ns + kInspectNs + (taken_.tables ? std::ssize(*taken_.tables) * kInspectNsPerTable : 0);
   fetching_ = queue_->call([request](Fetcher& fetcher) { return fetcher.fetch(request); }, pause_ns);
   return kNever;
 }
 
 StatusOr<int64_t> Feed::take_result(StatusOr<Fetched> fetched) {
-  if (subscription_.tables.empty()) {
+  if (!has_inputs_) {
     has_unsubscribed_ = true;
-    if (!fetched.ok() && former_ && context_.note)
-      context_.note("could not drop the replication slot " + whole_.slot +
+    if (!fetched.ok() && had_slot_ && context_.note)
+      context_.note("could not drop the replication slot " + subscription_.slot +
                     ", which keeps its WAL: " + report_of(fetched.status()).message);
-    has_new_places_ = std::exchange(former_, std::nullopt).has_value();
     return 0;
   }
+  if (!fetched.ok() || fetched->batch) is_caught_up_ = fetched.ok() && fetched->is_caught_up;
   if (is_deliberate(fetched.status()) && context_.note) context_.note(report_of(fetched.status()).message);
   if (is_outage(fetched.status())) return backoff_.failed(fetched.status());
   RS_RETURN_IF_ERROR(fetched.status());
   if (fetched->held_bytes) context_.counters->lag_bytes.set(*fetched->held_bytes);
+  for (const std::string& note : context_.note ? fetched->notes : std::vector<std::string>()) context_.note(note);
   if (fetched->awaits_transactions)
-    backoff_.failed(make_error(ErrorId::kServerAway, "PostgreSQL cannot take the snapshot of " +
-                                                         subscription_.tables[0].text() +
-                                                         " until its open transactions have ended"));
+    backoff_.failed(make_error(
+        ErrorId::kServerAway,
+        "PostgreSQL cannot take the snapshot of " + subscription_.inputs[0].table.text() +
+            " until its open transactions have ended" +
+            (fetched->is_standby ? "; if the primary is idle, run SELECT pg_log_standby_snapshot() there" : "")));
   if (!fetched->batch) return 0;
-  RS_CHECK(!ready_ && fetched->batch->lines.size() == subscription_.tables.size(), "this batch was asked for");
+  RS_CHECK(!ready_ && fetched->batch->lines.size() == subscription_.inputs.size(), "this batch was asked for");
   backoff_.succeeded();
   ready_ = std::move(fetched->batch);
   drop_empty_batch();
@@ -119,19 +112,18 @@ void Feed::drop_empty_batch() {
   if (!std::ranges::all_of(ready_->lines, &std::string::empty)) return;
   taken_ = std::move(ready_->position);
   ready_.reset();
-  has_new_places_ |= std::exchange(former_, std::nullopt).has_value();
   is_within_batch_ = false;
 }
 
 bool Feed::has_lines(size_t place) const {
-  if (!ready_ || places_.is_dropped[place] || ready_->lines.at(places_.table_at(place)).empty()) return false;
+  if (!ready_ || ready_->lines.at(place).empty()) return false;
   if (is_within_batch_ || epoch_bytes_ == 0) return true;
   return !epoch_has_controls_ && !ready_->has_controls && epoch_bytes_ < batch_bytes_;
 }
 
 std::string Feed::take_lines(size_t place) {
   RS_CHECK(has_lines(place), "the epoch can take these lines");
-  std::string lines = std::exchange(ready_->lines[places_.table_at(place)], {});
+  std::string lines = std::exchange(ready_->lines[place], {});
   epoch_bytes_ += lines.size();
   epoch_has_controls_ |= ready_->has_controls;
   is_within_batch_ = true;
@@ -141,15 +133,21 @@ std::string Feed::take_lines(size_t place) {
 
 // The last record is known to be durable only when another one follows it.
 bool Feed::has_moved() const {
-  return has_new_places_ || (taken_.lsn > durable_ && context_.clock->now_ns() >= recorded_ns_ + kIdleRecordNs);
+  if (has_unsubscribed_) return had_slot_;
+  return taken_.lsn != durable_.durable && context_.clock->now_ns() >= recorded_ns_ + kIdleRecordNs;
 }
 
-ReadPosition Feed::close_epoch() {
-  durable_ = std::exchange(recorded_, taken_.lsn);
+StoredPosition Feed::close_epoch(bool* is_complete) {
+  durable_ = std::exchange(recorded_, {.durable = taken_.lsn, .start = taken_.history.start});
   recorded_ns_ = context_.clock->now_ns();
   epoch_bytes_ = 0;
   epoch_has_controls_ = false;
-  has_new_places_ = false;
-  return former_ ? *former_ : places_.to_store(taken_);
+  had_slot_ &= !has_unsubscribed_;
+  *is_complete = taken_.tables != stored_tables_ || taken_.lsn == 0 || taken_.tables->size() <= kMostRepeatedTables ||
+                 !subscription_.inputs[0].table.needs_capture_level() ||
+                 ++epochs_without_tables_ == kMostEpochsWithoutTables;
+  if (*is_complete) epochs_without_tables_ = 0;
+  stored_tables_ = taken_.tables;
+  return store_position(taken_, subscription_, *is_complete);
 }
 }  // namespace rs::postgres

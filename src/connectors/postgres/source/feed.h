@@ -8,30 +8,29 @@
 #include "connectors/external/backoff.h"
 #include "connectors/external/client_queue.h"
 #include "connectors/postgres/source/fetcher.h"
-#include "connectors/postgres/source/table_places.h"
 #include "engine/source.h"
 
 namespace rs::postgres {
 class Feed {
  public:
-  // The subscription has a table for each place.
-  Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary* library, Subscription subscription,
-       TablePlaces places);
+  Feed(const SourceContext& context, io::CallThreads* threads, SourceLibrary* library, Subscription subscription);
 
-  bool start(const ReadPosition& stored);  // Returns false if the position does not fit the subscription.
-  StatusOr<int64_t> advance();             // See SplitEnumerator::discover().
+  // Takes the positions of the logged epochs, oldest first. Returns false if they do not fit the subscription.
+  bool start(std::span<const StoredPosition> stored);
+  StatusOr<int64_t> advance();  // See SplitEnumerator::discover().
 
   bool has_lines(size_t place) const;  // True if the open epoch can take lines of this table now.
   bool is_within_batch() const { return is_within_batch_; }
   std::string take_lines(size_t place);  // REQUIRES: has_lines(place).
-  bool is_done() const { return follows() ? has_unsubscribed_ : taken_.copied_tables > 0; }
-  // True if the lines so far are a consistent state of all tables.
-  bool is_filled() const {
-    return follows() && taken_.copied_tables == subscription_.tables.size() && taken_.lsn >= taken_.held_until;
-  }
+  bool is_done() const { return follows() ? has_unsubscribed_ : taken_.is_complete; }
+  bool is_filled() const { return follows() && taken_.is_consistent(); }  // The lines so far are a state of all tables.
+  bool has_events() const { return subscription_.has_events(); }
+  bool is_caught_up() const { return is_caught_up_ && !ready_ && is_filled(); }  // The server has no more for now.
   bool has_moved() const;
-  // Returns the position for the record of the open epoch. REQUIRES: the record before it is durable.
-  ReadPosition close_epoch();
+  // Returns the position for the record of the open epoch. REQUIRES: the record before it is durable. A long list of
+  // tables is not repeated in each position, and *is_complete is then false.
+  StoredPosition close_epoch(bool* is_complete);
+  void require_complete_position() { stored_tables_ = nullptr; }
 
  private:
   bool follows() const { return !subscription_.slot.empty(); }
@@ -41,9 +40,8 @@ class Feed {
   const SourceContext context_;
   io::CallThreads& threads_;
   SourceLibrary& library_;
-  const TablePlaces places_;
-  const Subscription whole_;  // With the tables that were dropped.
-  Subscription subscription_;
+  const Subscription subscription_;
+  const bool has_inputs_;  // Not all of them have been dropped.
   const size_t batch_bytes_;
   Backoff backoff_;
   std::optional<ClientQueue<Fetcher>> queue_;
@@ -52,16 +50,17 @@ class Feed {
 
   std::optional<LineBatch> ready_;
   bool is_within_batch_ = false;  // Some of its lines have been taken.
+  bool is_caught_up_ = false;
   size_t epoch_bytes_ = 0;
   bool epoch_has_controls_ = false;
 
   ReadPosition taken_;  // After the last batch that has been handed out.
-  // The position with which the job has started, until the server has been told of the other tables of an update.
-  std::optional<ReadPosition> former_;
-  // A feed without tables drops the slot at each start, because the slot may be older than the first position.
+  // A feed without inputs drops the slot at each start, because the slot may be older than the first position.
   bool has_unsubscribed_ = false;
-  bool has_new_places_ = false;  // That has happened, and no epoch has recorded it yet.
-  Lsn recorded_ = 0, durable_ = 0;
+  bool had_slot_ = false;                                   // The last stored position is that of a slot.
+  std::shared_ptr<const FollowedTableList> stored_tables_;  // Those of the last complete position.
+  size_t epochs_without_tables_ = 0;                        // Since that one.
+  FetchRequest recorded_, durable_;                         // Only their places in the log are used.
   int64_t recorded_ns_ = 0;
 };
 }  // namespace rs::postgres

@@ -7,27 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "connectors/postgres/source/history.h"
-#include "connectors/postgres/source/upstream.h"
+#include "connectors/postgres/source/position.h"
 
 namespace rs::postgres {
-// Where a fetcher continues after a batch.
-struct ReadPosition {
-  uint32_t copied_tables = 0;
-  std::vector<std::string> last_key = {};  // Of the rows that were copied from the next table, if any.
-  Lsn lsn = 0;         // The transactions that commit before it have been read. Zero until the slot is known.
-  Lsn held_until = 0;  // The lines so far are no consistent state of the tables until `lsn` reaches it.
-  std::vector<TableVersion> versions = {};
-  History history = {};  // Feed stores it among the versions.
-};
-template <class Fields>
-void fields_of(ReadPosition& position, Fields& f) {
-  f(position.copied_tables, position.last_key, position.lsn, position.held_until, position.versions);
-}
-
 // All lines of a batch must go into one epoch (R7).
 struct LineBatch {
-  std::vector<std::string> lines = {};  // For each table.
+  std::vector<std::string> lines = {};  // For each input of the subscription.
   bool has_controls = false;            // They apply to a whole epoch, so it cannot share one with another batch.
   ReadPosition position = {};
 };
@@ -36,12 +21,16 @@ struct FetchRequest {
   bool reads = true;      // There is room for a batch.
   bool inspects = false;  // It is time to look at the server, and to confirm `durable`.
   Lsn durable = 0;
+  Lsn start = 0;  // History::start of that position. A place from before the job started anew must not be confirmed.
 };
 
 struct Fetched {
   std::optional<LineBatch> batch = {};
   std::optional<uint64_t> held_bytes = {};  // The log that the slot keeps on the server.
   bool awaits_transactions = false;         // The server cannot take a snapshot yet.
+  bool is_standby = false;
+  bool is_caught_up = false;            // The batch has ended because the server has sent all that it had.
+  std::vector<std::string> notes = {};  // For the user.
 };
 
 class Fetcher {

@@ -2,10 +2,8 @@
 #pragma once
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "connectors/postgres/source/pgoutput.h"
-#include "connectors/postgres/source/source_table.h"
 
 namespace rs::postgres {
 // It identifies a transaction even among servers whose logs have diverged. Zeros stand for none.
@@ -21,22 +19,10 @@ void fields_of(CommitMark& mark, Fields& f) {
 
 // The defaults mean that nothing is known, as in a position that release 0.4.0 has stored.
 struct History {
-  std::optional<CommitMark> last = {};  // The last transaction after `copied_at` that the job has begun to read.
-  Lsn copied_at = 0;                    // The snapshot in which the copy began. Earlier transactions are not read.
-  Lsn snapshot = 0;                     // The last snapshot from which rows were copied.
-  int64_t server_start = 0;             // Inspection::server_start at that snapshot.
-  int64_t publication = 0;              // PublicationState::version
-  std::vector<int64_t> links = {};      // The values of TableState::File::link other than zero, in ascending order.
+  std::optional<CommitMark> last = {};  // The last transaction from `start` on that the job has begun to read.
+  Lsn start = 0;                        // Earlier transactions are not read.
+  int64_t server_start = 0;             // Inspection::server_start at the last snapshot.
 };
-template <class Fields>
-void fields_of(History& history, Fields& f) {
-  f(history.last, history.copied_at, history.snapshot, history.server_start, history.publication, history.links);
-}
-
-// A history is stored like the version of one more table. Release 0.4.0 drops that, so a job can move between the nodes
-// of a cluster that is being upgraded.
-TableVersion pack_history(const History& history);
-bool unpack_history(const TableVersion& packed, History* history);  // Returns false if it is damaged.
 
 // Compares the beginning of a stream, which the job has read before, with the job's last transaction. A server that
 // was restored has kept the slot as it was then, so the logs cannot have diverged before the stream begins.

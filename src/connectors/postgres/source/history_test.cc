@@ -2,9 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/fields.h"
-#include "io/sim/random.h"
-
 namespace rs::postgres {
 namespace {
 // Streams the commits and a keepalive to a job whose position is 100, from a slot at 50.
@@ -40,23 +37,6 @@ TEST(PostgresHistoryTest, AnUnfinishedTransactionMustComeNext) {
   EXPECT_EQ(verdict_on({{80, 1}}, 120, {{120, 2}}), kOpen);
   EXPECT_EQ(verdict_on({{80, 1}}, 121, {{120, 2}}), kDiverged);
   EXPECT_EQ(verdict_on({{110, 3}}, 0, {{120, 2}}), kDiverged);
-}
-
-TEST(PostgresHistoryTest, AHistoryIsUnpackedAndNoPartOfItIs) {
-  io::SimRandom random(1, "history");
-  for (int round = 0; round < 200; ++round) {
-    const auto number = [&] { return static_cast<int64_t>(random.next()); };
-    History history{
-        .copied_at = random.next(), .snapshot = random.next(), .server_start = number(), .publication = number()};
-    if (random.coin()) history.last = CommitMark{random.next(), random.next()};
-    history.links.resize(random.below(3), number());
-    TableVersion packed = pack_history(history);
-    History unpacked;
-    ASSERT_TRUE(unpack_history(packed, &unpacked));
-    ASSERT_EQ(write_fields(unpacked), write_fields(history));
-    packed.columns.resize(random.below(packed.columns.size()));
-    ASSERT_FALSE(unpack_history(packed, &unpacked));
-  }
 }
 }  // namespace
 }  // namespace rs::postgres

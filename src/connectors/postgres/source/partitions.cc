@@ -8,14 +8,14 @@
 #include "base/error.h"
 
 namespace rs::postgres {
-bool has_file(const TableVersion& version, uint32_t oid) {
-  const auto file = std::ranges::lower_bound(version.files, std::pair(oid, 0U));
-  return file != version.files.end() && file->first == oid;
+bool has_file(const TableFiles& files, uint32_t oid) {
+  const auto file = std::ranges::lower_bound(files, std::pair(oid, 0U));
+  return file != files.end() && file->first == oid;
 }
 
-std::string unreported_change(const TableVersion& before, std::span<const int64_t> links, const TableState& now) {
+std::string unreported_change(const TableFiles& before, std::span<const int64_t> links, const TableState& now) {
   RS_CHECK(std::ranges::is_sorted(now.files, {}, &TableState::File::oid), "the files can be searched");
-  for (const auto& [oid, node] : before.files) {
+  for (const auto& [oid, node] : before) {
     const auto file = std::ranges::lower_bound(now.files, oid, {}, &TableState::File::oid);
     if (file == now.files.end() || file->oid != oid) return "has lost a partition";
     if (file->node != node) return "has a partition that was truncated or rewritten";
@@ -31,28 +31,35 @@ std::string unreported_change(const TableVersion& before, std::span<const int64_
   return "";
 }
 
-std::vector<int64_t> links_of(std::span<const TableVersion> versions, std::span<const TableState> states) {
-  RS_CHECK(versions.size() == states.size(), "each table has a version");
+std::vector<int64_t> links_of(const TableState& state) {
   std::set<int64_t> links;
-  for (size_t i = 0; i < states.size(); ++i)
-    for (const TableState::File& file : states[i].files)
-      if (file.link != 0 && has_file(versions[i], file.oid)) links.insert(file.link);
+  for (const TableState::File& file : state.files)
+    if (file.link != 0) links.insert(file.link);
   return {links.begin(), links.end()};
 }
 
-Status check_not_nested(std::span<const SourceTable> tables, std::span<const TableState> states) {
-  RS_CHECK(tables.size() == states.size(), "each table has a state");
-  std::map<uint32_t, size_t> places;
-  for (size_t i = 0; i < tables.size(); ++i) places.emplace(tables[i].oid, i);
-  for (size_t i = 0; i < tables.size(); ++i) {
-    for (const uint32_t ancestor : states[i].ancestors) {
-      if (!places.contains(ancestor)) continue;
-      const SourceTable& whole = tables[places.at(ancestor)];
-      return make_error(
-          ErrorId::kTableNotFollowed,
-          tables[i].text() + " cannot be followed: it is a partition of " + whole.text() +
-              ", which the job follows too",
-          {{"next", "follow " + whole.text() + " in its place, and choose the partition's rows with `where`"}});
+bool is_matched(const SourceTable& input, const TableState& state, std::span<const TableState> all) {
+  if (!input.matches(state.name)) return false;
+  return !input.capture.is_pattern || state.ancestors.empty() ||
+         std::ranges::none_of(all, [&](const TableState& other) {
+           return std::ranges::count(state.ancestors, other.oid) > 0 &&
+                  matches_pattern(input.name.name, other.name.name);
+         });
+}
+
+Status check_not_nested(std::span<const SourceInput> inputs, std::span<const TableState> states) {
+  std::map<uint32_t, const TableState*> followed;
+  for (const TableState& state : states)
+    for (const SourceInput& input : inputs)
+      if (!input.is_dropped && is_matched(input.table, state, states)) followed.emplace(state.oid, &state);
+  for (const auto& [oid, state] : followed) {
+    for (const uint32_t ancestor : state->ancestors) {
+      if (!followed.contains(ancestor)) continue;
+      const std::string whole = "table " + followed.at(ancestor)->name.text();
+      return make_error(ErrorId::kTableNotFollowed,
+                        "table " + state->name.text() + " cannot be followed: it is a partition of " + whole +
+                            ", which the job follows too",
+                        {{"next", "follow " + whole + " in its place, and choose the partition's rows with `where`"}});
     }
   }
   return Ok();

@@ -6,18 +6,17 @@
 #include <string>
 #include <vector>
 
-#include "connectors/postgres/source/source_table.h"
+#include "connectors/postgres/source/position.h"
 
 namespace rs::postgres {
-// Says why the table must be copied again, or returns an empty text. `links` has the values of TableState::File::link
-// from the time of `before`, in ascending order.
-std::string unreported_change(const TableVersion& before, std::span<const int64_t> links, const TableState& now);
+// Says why the table must be copied again, or returns an empty text. `links` are those from the time of `before`.
+std::string unreported_change(const TableFiles& before, std::span<const int64_t> links, const TableState& now);
+std::vector<int64_t> links_of(const TableState& state);  // Those other than zero, in ascending order.
+bool has_file(const TableFiles& files, uint32_t oid);
 
-// The sorted links other than zero of those partitions that `versions` know. Both have an entry for each table.
-std::vector<int64_t> links_of(std::span<const TableVersion> versions, std::span<const TableState> states);
-bool has_file(const TableVersion& version, uint32_t oid);
-
+// A pattern does not match a partition if it matches the partitioned table, which is among `all`.
+bool is_matched(const SourceTable& input, const TableState& state, std::span<const TableState> all);
 // The server reports a change only under the name of the topmost table that is published, so a job cannot follow both a
-// table and one of its partitions. Both lists have an entry for each table. Errors: kTableNotFollowed.
-Status check_not_nested(std::span<const SourceTable> tables, std::span<const TableState> states);
+// table and one of its partitions. Errors: kTableNotFollowed.
+Status check_not_nested(std::span<const SourceInput> inputs, std::span<const TableState> states);
 }  // namespace rs::postgres

@@ -54,6 +54,7 @@ bool read_change(WireReader* in, StreamMessage::Kind kind, StreamMessage* messag
   message->tables.push_back(in->oid());
   char tag = in->tag();
   if (kind != StreamMessage::Kind::kInsert && (tag == 'K' || tag == 'O')) {
+    message->has_full_identity = tag == 'O';
     if (!read_tuple(in, &message->old_row)) return false;
     if (kind == StreamMessage::Kind::kDelete) return true;
     tag = in->tag();
@@ -64,14 +65,15 @@ bool read_change(WireReader* in, StreamMessage::Kind kind, StreamMessage* messag
 void read_relation(WireReader* in, StreamMessage* message) {
   message->kind = StreamMessage::Kind::kRelation;
   message->tables.push_back(in->oid());
-  in->name();  // The schema.
-  in->name();  // The table.
-  in->tag();   // Its replica identity.
+  message->schema = in->name();
+  message->name = in->name();
+  message->has_full_identity = in->tag() == 'f';
   for (uint64_t left = in->number(2); left > 0 && in->ok(); --left) {
-    in->tag();  // Flags.
-    const std::string_view name = in->name();
-    message->columns.push_back({name, in->oid()});
-    in->bytes(4);  // The type's modifier.
+    StreamMessage::Column& column = message->columns.emplace_back();
+    column.is_identity = (in->tag() & 1) != 0;
+    column.name = in->name();
+    column.type = in->oid();
+    column.modifier = static_cast<int32_t>(in->number(4));
   }
 }
 
@@ -88,7 +90,7 @@ bool read_logical_message(WireReader* in, StreamMessage* message) {
       message->kind = StreamMessage::Kind::kBegin;
       message->lsn = in->number(8);
       message->time = in->number(8);
-      in->bytes(4);  // The transaction's id.
+      message->transaction = static_cast<uint32_t>(in->number(4));
       return true;
     case 'C':
       message->kind = StreamMessage::Kind::kCommit;
@@ -107,6 +109,13 @@ bool read_logical_message(WireReader* in, StreamMessage* message) {
       return read_change(in, StreamMessage::Kind::kDelete, message);
     case 'T':
       read_truncate(in, message);
+      return true;
+    case 'M':
+      message->kind = StreamMessage::Kind::kMessage;
+      in->tag();  // Whether it belongs to a transaction.
+      message->lsn = in->number(8);
+      message->prefix = in->name();
+      message->content = in->bytes(in->number(4));
       return true;
     case 'O':  // The origin of a transaction.
       in->bytes(8);
@@ -130,7 +139,9 @@ char unescaped_copy_byte(char letter) {
 
 bool decode_stream_message(std::string_view bytes, StreamMessage* message) {
   message->kind = StreamMessage::Kind::kOther;
-  message->lsn = message->time = 0;
+  message->time = message->transaction = 0;
+  message->has_full_identity = false;
+  message->schema = message->name = message->prefix = message->content = {};
   message->tables.clear();
   message->columns.clear();
   message->old_row.clear();
@@ -143,7 +154,8 @@ bool decode_stream_message(std::string_view bytes, StreamMessage* message) {
     in.bytes(8 + 1);  // The time, and whether the server wants a reply.
     return in.is_done();
   }
-  in.bytes(8 + 8 + 8);  // Two places in the log, and the time.
+  message->lsn = in.number(8);
+  in.bytes(8 + 8);  // The end of the log, and the time.
   return tag == 'w' && read_logical_message(&in, message) && in.is_done();
 }
 

@@ -23,17 +23,20 @@ TEST(PgoutputTest, AMessageIsDecodedAndNoPartOfItIs) {
   constexpr std::string_view kBytes("ab\0\xff\ntnuNK", 10);
   io::SimRandom random(1, "pgoutput");
   for (int round = 0; round < 2000; ++round) {
-    StreamMessage message{static_cast<Kind>(random.below(9))}, decoded;
+    StreamMessage message{static_cast<Kind>(random.below(10))}, decoded;
     const Kind kind = message.kind;
-    if (kind <= Kind::kCommit) message.lsn = random.next();
-    if (kind == Kind::kBegin) message.time = random.next();
-    if (kind > Kind::kCommit && kind != Kind::kOther)
+    message.lsn = random.next();
+    if (kind == Kind::kMessage) std::tie(message.prefix, message.content) = std::pair("p", kBytes);
+    if (kind == Kind::kRelation) std::tie(message.schema, message.name) = std::pair("s", "t");
+    if (kind == Kind::kBegin) message.transaction = static_cast<uint32_t>(message.time = random.next());
+    if (kind > Kind::kCommit && kind < Kind::kMessage)
       message.tables.resize(kind == Kind::kTruncate ? random.below(4) : 1, static_cast<uint32_t>(random.next()));
     if (kind == Kind::kRelation)
-      message.columns.resize(random.below(4), {"name", static_cast<uint32_t>(random.next())});
+      message.columns.resize(random.below(4), {"name", static_cast<uint32_t>(random.next()), -7, random.coin()});
     if (kind == Kind::kDelete || (kind == Kind::kUpdate && random.coin()))
       message.old_row = random_cells(&random, kBytes, 3);
     if (kind == Kind::kInsert || kind == Kind::kUpdate) message.new_row = random_cells(&random, kBytes, 3);
+    message.has_full_identity = (kind == Kind::kRelation || !message.old_row.empty()) && random.coin();
     const std::string bytes = encode_stream_message(message);
     ASSERT_TRUE(decode_stream_message(bytes, &decoded) && decoded == message) << "round " << round;
     ASSERT_FALSE(decode_stream_message(bytes + "x", &decoded)) << "round " << round;
@@ -68,8 +71,8 @@ TEST(PgoutputTest, TheSpellingOfLinesNeverChanges) {
     row.push_back({Cell::Kind::kText, text});
   row.emplace_back();
   std::string lines;
-  put_row_line(table, row, &lines);
-  put_deletion_line(table, row, &lines);
+  RowLines(table, "", false).put_row(row, &lines);
+  RowLines(table, "", false).put_deletion(row, &lines);
   EXPECT_EQ(lines, R"({"key":"1.50,x\\,\"","value":{"a":"x,\"","b":1.50,"c":true,"d":[1, 2],)"
                    R"("e":"2026-03-01T10:00:00.5Z","f":"AP8=","g":null}})"
                    "\n"

@@ -1,7 +1,12 @@
 // The settings by which the planner tells a PostgreSQL source how its job reads it. Users cannot write them.
 #pragma once
+#include <cstdint>
 
 namespace rs::postgres {
 constexpr char kWithTypes[] = "with types";      // See SourceTable::has_types.
 constexpr char kCopiedWhole[] = "copied whole";  // See SourceTable::is_copied_whole.
+constexpr char kRowsFor[] = "rows for";          // Its value is the digit of a RowsFor.
+
+// Except for the first, each row names its table (described_rows.h). The numbers are stored.
+enum class RowsFor : uint8_t { kAnySink, kTables, kTopics, kDirectories, kDebezium };
 }  // namespace rs::postgres

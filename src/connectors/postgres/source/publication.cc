@@ -1,13 +1,9 @@
 #include "connectors/postgres/source/publication.h"
 
-#include <algorithm>
-#include <set>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/substitute.h"
 #include "base/check.h"
 #include "connectors/postgres/source/source_catalog.h"
 #include "connectors/postgres/statements.h"
@@ -26,70 +22,76 @@ WHERE CASE WHEN obj_description(oid, 'pg_publication') = $1 AND pg_has_role(pubo
   AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = pubname)
   THEN pg_try_advisory_xact_lock(hashtextextended(pubname, 0)) END)";
 
-// The arguments are the name, the sorted OIDs of the tables, and whether one of them is partitioned. Old servers lack
-// some of the columns. A table that is removed and added again gets a new row in pg_publication_rel.
-constexpr const char* kPublicationState = R"(SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate
-  AND (NOT $2 OR to_jsonb(p) ->> 'pubviaroot' = 'true')
-  AND '{$1}' = ARRAY(SELECT prrelid FROM pg_publication_rel r WHERE prpubid = p.oid
-                     AND to_jsonb(r) ->> 'prqual' IS NULL AND to_jsonb(r) ->> 'prattrs' IS NULL ORDER BY 1),
-  hashtextextended(concat(p.xmin, ARRAY(SELECT oid FROM pg_publication_rel WHERE prpubid = p.oid ORDER BY 1)), 0) | 1
-FROM pg_publication p WHERE pubname = $0)";
+constexpr int kFirstVersionWithRoots = 130000;
+constexpr const char* kWithRoots = "publish_via_partition_root = true";
 
-bool has_partitioned_table(const Subscription& subscription) {
-  return std::ranges::any_of(subscription.tables, &SourceTable::is_partitioned);
+std::string table_list(std::span<const TableName> tables) {
+  return absl::StrJoin(tables, ", ",
+                       [](std::string* out, const TableName& name) { *out += "ONLY " + quote_table(name); });
 }
 
-std::string published_tables(const Subscription& subscription) {
-  std::set<std::string> tables;
-  for (const SourceTable& table : subscription.tables) tables.insert("ONLY " + quote_table(table.name));
-  return absl::StrJoin(tables, ", ");
-}
-
-std::string create_publication(const Subscription& subscription, int server_version) {
-  std::vector<std::string> options;
-  if (has_partitioned_table(subscription)) options.emplace_back("publish_via_partition_root = true");
-  if (server_version >= kFirstVersionWithGeneratedColumns) options.emplace_back(kWithGeneratedColumns);
-  return absl::StrCat("CREATE PUBLICATION ", subscription.slot, " FOR TABLE ", published_tables(subscription),
-                      options.empty() ? "" : " WITH (" + absl::StrJoin(options, ", ") + ")");
-}
-}  // namespace
-
-Status publish(SqlSession* sql, const Subscription& subscription) {
+Status create_publication(SqlSession* sql, const Subscription& subscription, std::span<const TableName> tables) {
   const std::string& name = subscription.slot;
-  RS_CHECK(!name.empty() && !subscription.tables.empty(), "tables are followed");
   RS_RETURN_IF_ERROR(sql->change("SELECT pg_advisory_lock_shared(hashtextextended($1, 0))", {name}).status());
   RS_RETURN_IF_ERROR(sql->run("BEGIN"));
   RS_ASSIGN_OR_RETURN(abandoned, sql->query(kAbandonedPublications, {kRunComment, name}, 1));
   for (const std::vector<std::string>& row : abandoned)
     if (is_valid_name(row[0])) RS_RETURN_IF_ERROR(drop_publication(sql, row[0]));
-  RS_ASSIGN_OR_RETURN(existing, sql->query("SELECT 1 FROM pg_publication WHERE pubname = $1", {name}, 1));
-  if (existing.empty()) RS_RETURN_IF_ERROR(sql->create(create_publication(subscription, sql->server_version())));
+  std::vector<std::string> options;
+  if (sql->server_version() >= kFirstVersionWithRoots) options.emplace_back(kWithRoots);
+  if (sql->server_version() >= kFirstVersionWithGeneratedColumns) options.emplace_back(kWithGeneratedColumns);
+  RS_RETURN_IF_ERROR(
+      sql->create(absl::StrCat("CREATE PUBLICATION ", name, tables.empty() ? "" : " FOR TABLE ", table_list(tables),
+                               options.empty() ? "" : " WITH (" + absl::StrJoin(options, ", ") + ")")));
   if (subscription.is_temporary)
     RS_RETURN_IF_ERROR(sql->run(absl::StrCat("COMMENT ON PUBLICATION ", name, " IS ", quote_text(kRunComment))));
   return sql->run("COMMIT");
 }
 
-// Servers before 15.13 lose later changes of a table that a transaction is writing while it is published. The lock
-// prevents that, and is given up soon, because it makes writers wait.
-StatusOr<int64_t> publish_other_tables(SqlSession* sql, const Subscription& subscription, int64_t known) {
-  RS_ASSIGN_OR_RETURN(before, read_publication(sql, subscription));
-  if (before.is_complete) return before.version;
-  if (before.version == 0) return known;
-  const std::string alter = "ALTER PUBLICATION " + subscription.slot;
+// Returns false if a table is locked, or has just been dropped.
+StatusOr<bool> try_transaction(SqlConnection* wire, SqlSession* sql, const std::vector<std::string>& statements) {
+  constexpr std::string_view kLockNotAvailable = "55P03", kUndefinedTable = "42P01";
   RS_RETURN_IF_ERROR(sql->run("BEGIN"));
   RS_RETURN_IF_ERROR(sql->run("SET LOCAL lock_timeout = '200ms'"));
-  for (const SourceTable& table : subscription.tables) {
-    RS_ASSIGN_OR_RETURN(published, sql->query("SELECT 1 FROM pg_publication_rel r JOIN pg_publication p ON p.oid = "
-                                              "prpubid WHERE pubname = $1 AND prrelid = $2::oid",
-                                              {subscription.slot, std::to_string(table.oid)}, 1));
-    if (published.empty()) RS_RETURN_IF_ERROR(sql->run("LOCK TABLE " + quote_table(table.name) + " IN SHARE MODE"));
+  for (const std::string& statement : statements) {
+    const std::optional<SqlError> error = wire->execute(statement, {}).error;
+    if (!error) continue;
+    if (error->state != kLockNotAvailable && error->state != kUndefinedTable) return sql->status_of(error);
+    RS_RETURN_IF_ERROR(sql->run("ROLLBACK"));
+    return false;
   }
-  if (has_partitioned_table(subscription))
-    RS_RETURN_IF_ERROR(sql->run(alter + " SET (publish_via_partition_root = true)"));
-  RS_RETURN_IF_ERROR(sql->run(alter + " SET TABLE " + published_tables(subscription)));
   RS_RETURN_IF_ERROR(sql->run("COMMIT"));
-  RS_ASSIGN_OR_RETURN(after, read_publication(sql, subscription));
-  return known == before.version ? after.version : known;
+  return true;
+}
+}  // namespace
+
+// Servers before 15.13 lose later changes of a table that a transaction is writing while it is published. The lock
+// prevents that, and is given up soon, because it makes writers wait.
+StatusOr<bool> publish(SqlConnection* wire, SqlSession* sql, const Subscription& subscription,
+                       std::span<const TableName> added, std::span<const TableName> removed) {
+  RS_CHECK(subscription.owns_publication(), "another publication is never altered");
+  const std::string alter = "ALTER PUBLICATION " + subscription.slot;
+  RS_ASSIGN_OR_RETURN(existing,
+                      sql->query("SELECT to_jsonb(p) ->> 'pubviaroot' FROM pg_publication p WHERE pubname = $1",
+                                 {subscription.slot}, 1));
+  if (existing.empty()) {
+    RS_RETURN_IF_ERROR(create_publication(sql, subscription, added));
+    return true;
+  }
+  if (!removed.empty()) {
+    RS_ASSIGN_OR_RETURN(is_done, try_transaction(wire, sql, {alter + " DROP TABLE " + table_list(removed)}));
+    if (!is_done) return false;
+  }
+  for (const TableName& table : added) {
+    RS_ASSIGN_OR_RETURN(
+        kind, sql->query("SELECT relkind FROM pg_class WHERE oid = to_regclass($1)", {quote_table(table)}, 1));
+    std::vector<std::string> statements = {"LOCK TABLE " + quote_table(table) + " IN SHARE MODE",
+                                           alter + " ADD TABLE " + table_list({&table, 1})};
+    // Earlier releases set this option only if they needed it.
+    if (existing[0][0] == "false" && kind == SqlRows{{"p"}}) statements.push_back(alter + " SET (" + kWithRoots + ")");
+    RS_RETURN_IF_ERROR(try_transaction(wire, sql, statements).status());
+  }
+  return true;
 }
 
 Status upgrade_publication(SqlSession* sql, const std::string& name) {
@@ -97,17 +99,6 @@ Status upgrade_publication(SqlSession* sql, const std::string& name) {
   RS_ASSIGN_OR_RETURN(old,
                       sql->query("SELECT 1 FROM pg_publication WHERE pubname = $1 AND pubgencols = 'n'", {name}, 1));
   return old.empty() ? Ok() : sql->run(absl::StrCat("ALTER PUBLICATION ", name, " SET (", kWithGeneratedColumns, ")"));
-}
-
-StatusOr<PublicationState> read_publication(SqlSession* sql, const Subscription& subscription) {
-  std::set<uint32_t> tables;
-  for (const SourceTable& table : subscription.tables) tables.insert(table.oid);
-  const std::string statement = absl::Substitute(kPublicationState, quote_text(subscription.slot),
-                                                 absl::StrJoin(tables, ","), has_partitioned_table(subscription));
-  RS_ASSIGN_OR_RETURN(rows, sql->query(statement, {}, 2));
-  PublicationState state{.is_complete = !rows.empty() && rows[0][0] == "t"};
-  if (!rows.empty() && !absl::SimpleAtoi(rows[0][1], &state.version)) return sql->unexpected_response();
-  return state;
 }
 
 Status drop_publication(SqlSession* sql, const std::string& name) {

@@ -1,19 +1,17 @@
-// The publication of a job's tables. It has the name of the job's slot, which needs no quotes.
+// The publication that a job creates for its tables. It has the name of the job's slot, which needs no quotes.
 #pragma once
+#include <span>
 #include <string>
 
 #include "connectors/postgres/source/upstream.h"
 #include "connectors/postgres/sql_session.h"
 
 namespace rs::postgres {
-// Creates it unless it exists, and drops those that killed runs have left. It must be older than the slot, because the
-// server reads it as it was at each change.
-Status publish(SqlSession* sql, const Subscription& subscription);
+// See Upstream. It also drops the publications that killed runs have left. A new one must be older than the slot,
+// because the server reads it as it was at each change.
+StatusOr<bool> publish(SqlConnection* wire, SqlSession* sql, const Subscription& subscription,
+                       std::span<const TableName> added, std::span<const TableName> removed);
 // Lets an existing publication include stored generated columns, if the server needs that in order to accept updates.
 Status upgrade_publication(SqlSession* sql, const std::string& name);
-StatusOr<int64_t> publish_other_tables(SqlSession* sql, const Subscription& subscription,
-                                       int64_t known);  // See Upstream.
-// These two also work in a replication session.
-StatusOr<PublicationState> read_publication(SqlSession* sql, const Subscription& subscription);
 Status drop_publication(SqlSession* sql, const std::string& name);
 }  // namespace rs::postgres

@@ -1,6 +1,7 @@
 #include "connectors/postgres/source/row_lines.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -30,22 +31,6 @@ DataType::Kind kind_of_type(uint32_t oid) {
   for (const auto& [known, kind] : kKinds)
     if (known == oid) return kind;
   return Kind::kText;
-}
-
-// A numeric without a precision, or with one that a decimal cannot have, is `numeric`. Earlier jobs take it for `any`.
-DataType type_of_source_column(const SourceColumn& column, bool has_types) {
-  constexpr int32_t kModifierBase = 4;
-  const uint32_t oid = column.element_type != 0 ? column.element_type : column.base_type;
-  DataType type{kind_of_type(oid)};
-  if (has_types && oid == kIntervalOid) type.kind = DataType::Kind::kInterval;
-  if (has_types && oid == kTimeWithZoneOid) type.kind = DataType::Kind::kTimeUtc;
-  if (oid == kNumericOid) {
-    const int32_t packed = std::max(column.modifier, kModifierBase) - kModifierBase;
-    const int32_t precision = packed >> 16, scale = packed & 0xffff;
-    const bool is_decimal = precision > 0 && precision <= kDecimalTypeDigits && scale <= precision;
-    type = is_decimal ? DataType::decimal(precision, scale) : has_types ? type : DataType();
-  }
-  return column.element_type != 0 ? DataType::list(std::move(type)) : type;
 }
 
 bool is_spelled_as_number(std::string_view text) {
@@ -144,56 +129,115 @@ void put_array_cell(const SourceColumn& column, std::string_view text, std::stri
   }
 }
 
-void put_key_member(const SourceTable& table, const Cells& row, std::string* out) {
-  RS_CHECK(!table.key.empty() && row.size() == table.columns.size(), "the row has a key");
-  std::string key;
-  for (const uint32_t column : table.key) {
-    if (column != table.key.front()) key.push_back(',');
-    for (const char c : row[column].text) key.append(c == ',' || c == '\\' ? "\\" : "").push_back(c);
+void put_key_part(std::string_view text, std::string* key) {
+  for (const char c : text) {
+    if (c == ',' || c == '\\') key->push_back('\\');
+    key->push_back(c);
   }
-  out->append("\"key\":");
-  rows::put_json_string(key, out);
-  out->push_back(',');
 }
 }  // namespace
+
+// A numeric without a precision, or with one that a decimal cannot have, is `numeric`. Earlier jobs take it for `any`.
+DataType type_of_column(const SourceColumn& column, bool has_types) {
+  constexpr int32_t kModifierBase = 4;
+  const uint32_t oid = column.element_type != 0 ? column.element_type : column.base_type;
+  DataType type{kind_of_type(oid)};
+  if (has_types && oid == kIntervalOid) type.kind = DataType::Kind::kInterval;
+  if (has_types && oid == kTimeWithZoneOid) type.kind = DataType::Kind::kTimeUtc;
+  if (oid == kNumericOid) {
+    const int32_t packed = std::max(column.modifier, kModifierBase) - kModifierBase;
+    const int32_t precision = packed >> 16, scale = packed & 0xffff;
+    const bool is_decimal = precision > 0 && precision <= kDecimalTypeDigits && scale <= precision;
+    type = is_decimal ? DataType::decimal(precision, scale) : has_types ? type : DataType();
+  }
+  return column.element_type != 0 ? DataType::list(std::move(type)) : type;
+}
+
+DataType row_type_of(const SourceTable& table) {
+  DataType columns{.kind = DataType::Kind::kStruct};
+  for (const SourceColumn& column : table.columns)
+    columns.children.push_back(type_of_column(column, table.has_types).named(column.name));
+  return columns;
+}
+
+void put_cell(const SourceTable& table, size_t column, const Cell& cell, std::string* out) {
+  const SourceColumn& definition = table.columns[column];
+  if (cell.kind != Cell::Kind::kText)
+    out->append("null");
+  else if (definition.element_type != 0)
+    put_array_cell(definition, cell.text, out);
+  else if (table.has_types)
+    put_typed_cell(kind_of_type(definition.base_type), cell.text, out);
+  else
+    put_cell_value(kind_of_type(definition.base_type), cell.text, out);
+}
 
 void put_row_object(const SourceTable& table, const Cells& row, std::string* out) {
   RS_CHECK(row.size() == table.columns.size() && !row.empty(), "the row has a cell for each column");
   for (size_t i = 0; i < row.size(); ++i) {
-    RS_CHECK(row[i].kind != Cell::Kind::kUnchanged, "an omitted value has been taken from the old row");
     out->push_back(i == 0 ? '{' : ',');
     rows::put_json_string(table.columns[i].name, out);
     out->push_back(':');
-    if (row[i].kind == Cell::Kind::kNull)
-      out->append("null");
-    else if (table.columns[i].element_type != 0)
-      put_array_cell(table.columns[i], row[i].text, out);
-    else if (table.has_types)
-      put_typed_cell(kind_of_type(table.columns[i].base_type), row[i].text, out);
-    else
-      put_cell_value(kind_of_type(table.columns[i].base_type), row[i].text, out);
+    put_cell(table, i, row[i], out);
   }
   out->push_back('}');
 }
 
 void put_row_line(const SourceTable& table, const Cells& row, std::string* out) {
-  out->push_back('{');
-  if (!table.key.empty()) put_key_member(table, row, out);
-  out->append("\"value\":");
-  put_row_object(table, row, out);
+  put_row_object(table, row, &out->append("{\"value\":"));
   out->append("}\n");
 }
 
-void put_deletion_line(const SourceTable& table, const Cells& row, std::string* out) {
-  out->push_back('{');
-  put_key_member(table, row, out);
-  out->append("\"value\":null}\n");
+RowLines::RowLines(SourceTable table, std::string member, bool shares_input)
+    : table_(std::move(table)), member_(std::move(member)) {
+  if (shares_input) put_key_part(table_.name.name, &key_prefix_);
+  if (shares_input) key_prefix_.push_back(',');
+  for (const SourceColumn& column : table_.columns) {
+    std::string& name = names_.emplace_back(names_.empty() && member_.empty() ? "" : ",");
+    rows::put_json_string(column.name, &name);
+    name.push_back(':');
+  }
 }
 
-std::string source_schema(const SourceTable& table) {
-  DataType columns{.kind = DataType::Kind::kStruct};
-  for (const SourceColumn& column : table.columns)
-    columns.children.push_back(type_of_source_column(column, table.has_types).named(column.name));
-  return schema_text(columns);
+// A row without a key is identified by all its values.
+void RowLines::put_key(const Cells& row, std::string* out) {
+  RS_CHECK(row.size() == table_.columns.size(), "the row has a cell for each column");
+  key_.assign(key_prefix_);
+  const size_t parts = table_.key.empty() ? row.size() : table_.key.size();
+  for (size_t part = 0; part < parts; ++part) {
+    const Cell& cell = row[table_.key.empty() ? part : table_.key[part]];
+    if (part > 0) key_.push_back(',');
+    cell.kind == Cell::Kind::kText ? put_key_part(cell.text, &key_) : void(key_.append("\\N"));
+  }
+  rows::put_json_string(key_, &out->append("{\"key\":"));
+}
+
+void RowLines::put_value(const Cells& row, std::string* out) const {
+  out->append(",\"value\":{").append(member_);
+  for (size_t i = 0; i < row.size(); ++i) put_cell(table_, i, row[i], &out->append(names_[i]));
+  out->push_back('}');
+}
+
+void RowLines::put_row(const Cells& row, std::string* out) {
+  put_key(row, out);
+  put_value(row, out);
+  bool keeps_value = false;
+  for (size_t i = 0; i < row.size(); ++i)
+    if (row[i].kind == Cell::Kind::kUnchanged)
+      rows::put_json_string(table_.columns[i].name,
+                            &out->append(std::exchange(keeps_value, true) ? "," : ",\"kept\":["));
+  out->append(keeps_value ? "]}\n" : table_.key.empty() ? ",\"copies\":1}\n" : "}\n");
+}
+
+void RowLines::put_deletion(const Cells& row, std::string* out) {
+  put_key(row, out);
+  if (table_.key.empty()) put_value(row, out);
+  out->append(table_.key.empty() ? ",\"copies\":-1}\n" : ",\"value\":null}\n");
+}
+
+// No key of a row ends with a single backslash.
+void RowLines::put_table_mark(std::string* out) const {
+  rows::put_json_string(key_prefix_ + "\\", &out->append("{\"key\":"));
+  out->append(",\"value\":{").append(member_).append("}}\n");
 }
 }  // namespace rs::postgres

@@ -2,9 +2,11 @@
 // stream, because kValueSettings fix its format. States hold these lines, so their spelling never changes.
 #pragma once
 #include <string>
+#include <vector>
 
 #include "connectors/postgres/source/pgoutput.h"
 #include "connectors/postgres/source/source_table.h"
+#include "format/data_type.h"
 
 namespace rs::postgres {
 // The names and values of the settings that every session of a source needs.
@@ -14,9 +16,32 @@ constexpr const char* kValueSettings[][2] = {
 };
 
 // Each of these appends to `out`. REQUIRES: the row has a cell for each column.
+void put_cell(const SourceTable& table, size_t column, const Cell& cell, std::string* out);  // If omitted, it is null.
 void put_row_object(const SourceTable& table, const Cells& row, std::string* out);
-void put_row_line(const SourceTable& table, const Cells& row, std::string* out);  // With its key, if the table has one.
-void put_deletion_line(const SourceTable& table, const Cells& row, std::string* out);
+void put_row_line(const SourceTable& table, const Cells& row, std::string* out);  // Of a table that is read once.
 
-std::string source_schema(const SourceTable& table);  // See format/data_type.h.
+// Writes the changes of one followed table.
+class RowLines {
+ public:
+  // `member` precedes the columns of each row, unless it is empty. With `shares_input`, keys begin with key_prefix().
+  RowLines(SourceTable table, std::string member, bool shares_input);
+  const SourceTable& table() const { return table_; }
+  const std::string& key_prefix() const { return key_prefix_; }
+
+  void put_row(const Cells& row, std::string* out);  // A value that the server has omitted stays as it was.
+  void put_deletion(const Cells& row, std::string* out);
+  void put_table_mark(std::string* out) const;  // See described_rows.h.
+
+ private:
+  void put_key(const Cells& row, std::string* out);
+  void put_value(const Cells& row, std::string* out) const;
+
+  SourceTable table_;
+  std::string member_, key_prefix_, key_;
+  std::vector<std::string> names_;  // Of the columns, as JSON with a colon.
+};
+
+DataType type_of_column(const SourceColumn& column, bool has_types);
+DataType row_type_of(const SourceTable& table);
+inline std::string source_schema(const SourceTable& table) { return schema_text(row_type_of(table)); }
 }  // namespace rs::postgres

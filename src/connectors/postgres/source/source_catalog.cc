@@ -1,250 +1,232 @@
 #include "connectors/postgres/source/source_catalog.h"
 
 #include <algorithm>
-#include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/substitute.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
-#include "base/error.h"
 #include "connectors/postgres/statements.h"
+#include "connectors/postgres/value_converter.h"
 
 namespace rs::postgres {
 namespace {
-// The key is the one by which the server identifies old rows. A deferrable one may be violated within a transaction.
-constexpr const char* kSourceColumns = R"(SELECT a.attrelid, a.attname, a.atttypid, a.attnum, a.xmin,
-  (SELECT array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum) FROM pg_index i
-   WHERE i.indrelid = c.oid AND i.indimmediate AND i.indisvalid
-     AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END),
-  a.attgenerated <> '', a.attgenerated = 'v', c.relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid)
-FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
-WHERE c.oid = to_regclass($0) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum)";
+constexpr int kFirstVersionWithFilters = 150000;
 
-// It defines `files`: the table $0 itself, or its partitions. pg_partition_tree() would wait for their locks. ATTACH
-// and DETACH update all columns of a table in pg_attribute, except the system columns. So a table was created as a
+// Servers before version 15 lack row filters, column lists and the publications of schemas.
+constexpr const char* kPublished = R"(WITH RECURSIVE published AS (SELECT oid, prpubid, prrelid, prqual, prattrs
+  FROM pg_publication_rel), schemas AS (SELECT oid, pnpubid, pnnspid FROM pg_publication_namespace) )";
+constexpr const char* kPublishedWithoutFilters = R"(WITH RECURSIVE published AS (SELECT oid, prpubid, prrelid,
+  NULL::text AS prqual, NULL::int2vector AS prattrs FROM pg_publication_rel),
+schemas AS (SELECT 0::oid AS oid, 0::oid AS pnpubid, 0::oid AS pnnspid) )";
+
+// The parameters are the publication, and the schemas and the names of tables and of patterns. A table that is removed
+// from the publication and added again gets a new row there.
+constexpr const char* kTables = R"(, found AS (
+  SELECT c.oid FROM unnest($2::name[], $3::name[]) AS w (schema, name)
+  JOIN pg_namespace n ON n.nspname = w.schema JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = w.name
+  UNION SELECT c.oid FROM unnest($4::name[], $5::text[]) AS w (schema, pattern)
+  JOIN pg_namespace n ON n.nspname = w.schema JOIN pg_class c ON c.relnamespace = n.oid AND c.relname LIKE w.pattern)
+SELECT c.oid, n.nspname, c.relname, c.relkind = 'p', array_to_string(above.oids, ' '),
+  c.relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid),
+  row_security_active(c.oid), pg_has_role(c.relowner, 'USAGE'),
+  CASE WHEN NOT (p.puballtables OR r.oid IS NOT NULL OR s.oid IS NOT NULL) THEN 0
+    WHEN c.relispartition AND to_jsonb(p) ->> 'pubviaroot' = 'true' AND (p.puballtables OR EXISTS (
+      SELECT FROM pg_class a WHERE a.oid = ANY (above.oids) AND (
+        a.oid IN (SELECT prrelid FROM published WHERE prpubid = p.oid) OR
+        a.relnamespace IN (SELECT pnnspid FROM schemas WHERE pnpubid = p.oid)))) THEN 0
+    WHEN p.oid IS NOT NULL THEN hashtextextended(concat_ws(' ', p.oid, p.xmin, r.oid, s.oid), 0) | 1 END,
+  r.prqual IS NOT NULL AND s.oid IS NULL
+FROM found JOIN pg_class c ON c.oid = found.oid AND c.relkind IN ('r', 'p')
+JOIN pg_namespace n ON n.oid = c.relnamespace
+CROSS JOIN LATERAL (SELECT CASE WHEN c.relispartition THEN
+  ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid) WHERE relid <> c.oid) END) AS above (oids)
+LEFT JOIN pg_publication p ON p.pubname = $1
+LEFT JOIN published r ON r.prpubid = p.oid AND r.prrelid = c.oid
+LEFT JOIN schemas s ON s.pnpubid = p.oid AND s.pnnspid = c.relnamespace)";
+
+// The key is the one by which the server identifies old rows. A deferrable one may be violated within a transaction.
+constexpr const char* kColumns = R"(SELECT a.attrelid, a.attname, a.atttypid, a.atttypmod, a.attnum, a.xmin,
+  array_position((i.indkey::int2[])[0:i.indnkeyatts - 1], a.attnum), a.attgenerated, a.attnotnull,
+  r.prattrs IS NULL OR a.attnum = ANY (r.prattrs::int2[]),
+  has_schema_privilege(c.relnamespace, 'USAGE') AND has_column_privilege(c.oid, a.attnum, 'SELECT'),
+  a.atthasdef OR a.atthasmissing OR a.attidentity <> ''
+FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
+LEFT JOIN pg_index i ON i.indrelid = c.oid AND i.indimmediate AND i.indisvalid
+  AND CASE c.relreplident WHEN 'i' THEN i.indisreplident WHEN 'n' THEN false ELSE i.indisprimary END
+LEFT JOIN published r ON r.prrelid = c.oid AND r.prpubid = (SELECT oid FROM pg_publication WHERE pubname = $1)
+WHERE c.oid = ANY ($2::oid[]) ORDER BY a.attrelid, a.attnum)";
+
+// Lists each of the tables $1 itself, or its partitions. pg_partition_tree() would wait for their locks. ATTACH and
+// DETACH update all columns of a table in pg_attribute, except the system columns. So a table was created as a
 // partition, and has stayed one, if one of its columns was written by the same command as those.
-constexpr const char* kWithFiles = R"(WITH RECURSIVE tree AS (
-  SELECT $0::oid AS id, 0::bigint AS link UNION ALL
-  SELECT c.oid, CASE WHEN EXISTS (SELECT FROM pg_attribute a, pg_attribute s WHERE a.attrelid = c.oid AND a.attnum > 0
-      AND a.attinhcount > 0 AND s.attrelid = c.oid AND s.attnum = -1 AND a.xmin = s.xmin AND a.cmin = s.cmin)
+constexpr const char* kFiles = R"(WITH RECURSIVE tree AS (
+  SELECT root, root AS id, 0::bigint AS link FROM unnest($1::oid[]) AS root UNION ALL
+  SELECT root, c.oid, CASE WHEN EXISTS (SELECT FROM pg_attribute a, pg_attribute s WHERE a.attrelid = c.oid
+      AND a.attnum > 0 AND a.attinhcount > 0 AND s.attrelid = c.oid AND s.attnum = -1 AND a.xmin = s.xmin
+      AND a.cmin = s.cmin)
     THEN tree.link ELSE hashtextextended(concat_ws(' ', tree.link, c.oid, i.xmin), 0) | 1 END
   FROM tree JOIN pg_inherits i ON i.inhparent = tree.id JOIN pg_class c ON c.oid = i.inhrelid AND c.relispartition
-  WHERE to_jsonb(i) ->> 'inhdetachpending' IS DISTINCT FROM 'true'),
-files AS (SELECT c.*, tree.link FROM tree JOIN pg_class c ON c.oid = tree.id WHERE c.relkind <> 'p') )";
+  WHERE to_jsonb(i) ->> 'inhdetachpending' IS DISTINCT FROM 'true')
+SELECT root, c.oid, relfilenode, link, relpersistence = 'p' AND relkind = 'r',
+  CASE WHEN relreplident = 'f' OR EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate AND indisvalid
+    AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END) THEN relreplident ELSE 'n' END,
+  reltoastrelid <> 0
+FROM tree JOIN pg_class c ON c.oid = tree.id WHERE c.relkind <> 'p' ORDER BY 1, 2)";
 
-constexpr const char* kFileStates = R"(SELECT oid, relfilenode, link, relpersistence = 'p', relreplident = 'f',
-  EXISTS (SELECT FROM pg_index WHERE indrelid = files.oid AND indimmediate AND indisvalid
-          AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END)
-FROM files ORDER BY 1)";
-
-constexpr const char* kAncestors = "SELECT relid::oid FROM pg_partition_ancestors($0::oid) WHERE relid <> $0::oid";
-
-// Returns the tables and partitions that can have large values, and whether they have the full replica identity.
-constexpr const char* kLargeValues = R"(SELECT oid::regclass, relreplident = 'f' FROM files WHERE reltoastrelid <> 0
-ORDER BY 2, oid)";
-
-// Returns the publications with which the server would reject updates if the table had the full replica identity.
-constexpr const char* kPartialPublications = R"(SELECT pubname FROM pg_publication p
-LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid AND r.prrelid = $1 WHERE (pubupdate OR pubdelete)
-AND (to_jsonb(r) ->> 'prattrs' IS NOT NULL OR to_jsonb(p) ->> 'pubgencols' = 'n'
-  AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = $1 AND attgenerated <> '' AND NOT attisdropped)
-  AND (r.oid IS NOT NULL OR EXISTS (SELECT FROM pg_publication_tables t WHERE t.pubname = p.pubname
-                                    AND to_regclass(format('%I.%I', schemaname, tablename)) = $1))))";
-
-std::string with_files(uint32_t table, const std::string& query) { return absl::Substitute(kWithFiles, table) + query; }
-
-constexpr const char* kSourceRelation = R"(SELECT n.nspname, c.relkind FROM pg_class c
-JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = to_regclass($1) AND c.relkind IN ('r', 'p', 'v', 'm', 'f'))";
-
-// For each array type among $1: the delimiter, type and modifier of its elements, and then of each type below a domain.
-constexpr const char* kElementTypes = R"(WITH RECURSIVE chain (array_type, delimiter, type, modifier, depth) AS (
-    SELECT a.oid, e.typdelim::text, e.oid, -1, 0 FROM pg_type a JOIN pg_type e ON e.oid = a.typelem
-    WHERE a.oid = ANY ($1::oid[]) AND a.typinput = 'array_in'::regproc
+// The recursion passes through domains and through one array, to the type of the values.
+constexpr const char* kTypes = R"(WITH RECURSIVE chain (declared, depth, type, modifier, array_type, delimiter) AS (
+    SELECT oid, 0, oid, -1, NULL::oid, NULL::"char" FROM pg_type WHERE oid = ANY ($1::oid[])
     UNION ALL
-    SELECT array_type, delimiter, typbasetype, typtypmod, depth + 1
-    FROM chain JOIN pg_type t ON t.oid = type WHERE typtype = 'd')
-  SELECT array_type, delimiter, type, modifier FROM chain ORDER BY depth)";
+    SELECT declared, depth + 1, CASE WHEN typtype = 'd' THEN typbasetype ELSE typelem END, greatest(modifier, typtypmod),
+      CASE WHEN typtype = 'd' THEN array_type ELSE type END,
+      CASE WHEN typtype = 'd' THEN delimiter ELSE (SELECT typdelim FROM pg_type e WHERE e.oid = t.typelem) END
+    FROM chain JOIN pg_type t ON t.oid = type
+    WHERE typtype = 'd' OR (typinput = 'array_in'::regproc AND array_type IS NULL))
+  SELECT DISTINCT ON (declared) declared, type, modifier, array_type, delimiter FROM chain ORDER BY declared, depth DESC)";
 
-struct Obstacle {
-  const char *condition, *why, *next;  // The condition is SQL, in which `c` is the table.
-};
-constexpr Obstacle kObstacles[] = {
-    {"current_setting('wal_level') <> 'logical'", "the server's wal_level is not logical",
-     "set wal_level=logical, and restart the server; untested: on Amazon RDS, set rds.logical_replication=1 instead, "
-     "and on Cloud SQL, cloudsql.logical_decoding=on"},
-    {"pg_is_in_recovery()", "the server is a standby", "connect to the primary"},
-    {kHasStandbyWildcard, kStandbyWildcardHarm, kStandbyWildcardAdvice},
-    {"c.relkind NOT IN ('r', 'p') OR EXISTS (SELECT FROM files WHERE relkind <> 'r')",
-     "it is a view or a foreign table", "follow the tables that it is made of, or remove changes="},
-    {"EXISTS (SELECT FROM files WHERE relpersistence <> 'p')", "it is unlogged, or has such a partition",
-     "change that with ALTER TABLE ... SET LOGGED, or remove changes="},
-    {"c.relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid)", "other tables inherit from it",
-     "follow each of them, and combine them with `union`"},
-    {"c.relkind = 'p' AND current_setting('server_version_num')::int < 130000",
-     "it is partitioned, which needs PostgreSQL 13", "follow each partition, and combine them with `union`"},
-    {"c.relkind = 'p' AND (c.relreplident = 'i' OR EXISTS (SELECT FROM files WHERE relreplident NOT IN ('d', 'f')))",
-     "its partitions are not identified by the primary key", "set their REPLICA IDENTITY to DEFAULT or FULL"},
-    {"NOT pg_has_role(c.relowner, 'USAGE') OR NOT has_database_privilege(current_database(), 'CREATE')",
-     "this user cannot publish it", "grant the user the role that owns the table, and CREATE on the database"},
-    {"row_security_active(c.oid)", "row-level security would hide rows from the copy, but not from the stream",
-     "use a user with BYPASSRLS"},
-    {"(SELECT count(*) FROM pg_replication_slots) >= current_setting('max_replication_slots')::int",
-     "the server has no free replication slot", "raise max_replication_slots, or drop a slot that is not used"},
-};
+// It has a row for each table that the publication names, or else one.
+constexpr const char* kPublication = R"(SELECT pubinsert AND pubupdate AND pubdelete AND pubtruncate,
+  to_jsonb(p) ->> 'pubviaroot' = 'true', n.nspname, c.relname
+FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid AND $2
+LEFT JOIN pg_class c ON c.oid = r.prrelid LEFT JOIN pg_namespace n ON n.oid = c.relnamespace WHERE pubname = $1)";
 
-uint32_t catalog_number(const std::string& text) {
-  uint32_t number = 0;
+template <class Number = uint32_t>
+Number catalog_number(const std::string& text) {
+  Number number = 0;
   return absl::SimpleAtoi(text, &number) ? number : 0;
 }
 
-Status not_readable(const SourceTable& table, const std::string& why, const std::string& next) {
-  return make_error(ErrorId::kTableNotFollowed, table.text() + " " + why, {{"next", next}});
+std::string text_array(const std::vector<std::string>& texts) {
+  return "{" +
+         absl::StrJoin(texts, ",", [](std::string* out, const std::string& text) { put_array_element(text, out); }) +
+         "}";
 }
 
-Status check_obstacles(SqlSession* sql, const SourceTable& table) {
-  const std::string conditions =
-      absl::StrJoin(kObstacles, ", ", [](std::string* out, const Obstacle& each) { *out += each.condition; });
-  const std::string statement = with_files(table.oid, "SELECT " + conditions + " FROM pg_class c WHERE c.oid = $1");
-  RS_ASSIGN_OR_RETURN(rows, sql->query(statement, {absl::StrCat(table.oid)}, std::size(kObstacles)));
-  if (rows.size() != 1) return sql->unexpected_response();
-  for (size_t i = 0; i < std::size(kObstacles); ++i)
-    if (rows[0][i] == "t") return not_followed(table, kObstacles[i].why, kObstacles[i].next);
-  return Ok();
+std::string with_published(const SqlSession& sql, const char* query) {
+  return std::string(sql.server_version() >= kFirstVersionWithFilters ? kPublished : kPublishedWithoutFilters) + query;
 }
 
-// Only a table with a TOAST relation can have values that the stream omits.
-Status check_replica_identity(SqlSession* sql, const SourceTable& table, const TableState& state) {
-  RS_ASSIGN_OR_RETURN(large, sql->query(with_files(table.oid, kLargeValues), {}, 2));
-  const auto column = std::ranges::find_if(state.columns, &TableState::Column::is_virtual);
-  if (!large.empty() && column != state.columns.end())
-    return not_followed(table,
-                        "its large values need REPLICA IDENTITY FULL, and the server would then reject its updates "
-                        "because of the virtual generated column " +
-                            column->name,
-                        "drop that column, or replace it with one that is STORED");
-  if (const std::string why = why_updates_fail(state); !why.empty())
-    return not_followed(table, "it " + why + ", so the server would reject its updates once it is published",
-                        "run ALTER TABLE " + quote_table(table.name) + " REPLICA IDENTITY DEFAULT" +
-                            (table.is_partitioned ? ", and the same for its partitions" : ""));
-  if (large.empty() || large[0][1] == "t") return Ok();
-  RS_ASSIGN_OR_RETURN(partial, sql->query(kPartialPublications, {absl::StrCat(table.oid)}, 1));
-  const std::string first =
-      partial.empty() ? ""
-                      : "let the publication " + partial[0][0] +
-                            " include all columns of the table, also generated ones, or its updates will fail; then ";
-  return not_followed(table, "it can have large values, which the server omits from updates that keep them",
-                      first + "run ALTER TABLE " + large[0][0] + " REPLICA IDENTITY FULL" +
-                          (large.size() > 1 && large[1][1] != "t" ? ", and the same for the other partitions" : ""));
-}
-
-// Most servers cannot stream generated columns, so the job leaves them out.
-Status take_followed_columns(SqlSession* sql, const TableState& state, SourceTable* table) {
-  table->oid = state.oid;
-  RS_RETURN_IF_ERROR(check_obstacles(sql, *table));
-  std::map<uint32_t, uint32_t> key;
-  for (const TableState::Column& column : state.columns) {
-    if (column.is_generated && column.place_in_key > 0)
-      return not_followed(*table, "its key has the generated column " + column.name, "choose another key");
-    if (column.is_generated) continue;
-    if (column.place_in_key > 0) key[column.place_in_key] = static_cast<uint32_t>(table->columns.size());
-    table->columns.push_back({.name = column.name, .type = column.type, .number = column.number});
-  }
-  for (const auto& [place, column] : key) table->key.push_back(column);
-  if (key.empty())
-    return not_followed(*table, "it has no primary key that identifies its rows",
-                        "add a primary key that is not deferrable, with REPLICA IDENTITY DEFAULT or FULL");
-  return check_replica_identity(sql, *table, state);
-}
-
-Status take_element_types(SqlSession* sql, SourceTable* table) {
-  const std::string types = absl::StrJoin(
-      table->columns, ",", [](std::string* out, const SourceColumn& each) { absl::StrAppend(out, each.base_type); });
-  RS_ASSIGN_OR_RETURN(rows, sql->query(kElementTypes, {"{" + types + "}"}, 4));
-  for (const std::vector<std::string>& row : rows) {
-    int32_t modifier = -1;
-    if (row[1].size() != 1 || !absl::SimpleAtoi(row[3], &modifier)) return sql->unexpected_response();
-    for (SourceColumn& column : table->columns) {
-      if (column.base_type != catalog_number(row[0])) continue;
-      column.delimiter = row[1][0];
-      column.element_type = catalog_number(row[2]);
-      column.modifier = std::max(column.modifier, modifier);
-    }
-  }
-  return Ok();
-}
-
-Status take_result_columns(SqlSession* sql, SourceTable* table) {
-  RS_ASSIGN_OR_RETURN(fields, sql->describe(select_rows(*table, {}) + " LIMIT 0"));
-  if (fields.empty()) return not_readable(*table, "has no columns", "select a column");
-  if (!table->columns.empty() && table->columns.size() != fields.size()) return sql->unexpected_response();
-  table->columns.resize(fields.size());
-  for (size_t i = 0; i < fields.size(); ++i) {
-    if (!is_valid_name(fields[i].name) || std::ranges::count(fields, fields[i].name, &SqlField::name) > 1)
-      return not_readable(*table, "has an invalid or repeated column " + fields[i].name, "rename it with AS");
-    table->columns[i].name = fields[i].name;
-    table->columns[i].base_type = fields[i].type;
-    table->columns[i].modifier = fields[i].modifier;
-  }
-  return table->has_types ? take_element_types(sql, table) : Ok();
+TableState table_from(const std::vector<std::string>& row) {
+  TableState state{.name = {row[1], row[2]},
+                   .oid = catalog_number(row[0]),
+                   .is_partitioned = row[3] == "t",
+                   .has_heirs = row[5] == "t",
+                   .has_row_security = row[6] == "t",
+                   .is_owned = row[7] == "t",
+                   .membership = catalog_number<int64_t>(row[8]),
+                   .has_row_filter = row[9] == "t"};
+  for (const absl::string_view oid : absl::StrSplit(row[4], ' ', absl::SkipEmpty()))
+    state.ancestors.push_back(catalog_number(std::string(oid)));
+  return state;
 }
 }  // namespace
 
-Status not_followed(const SourceTable& table, const std::string& why, const std::string& next) {
-  return not_readable(table, "cannot be followed: " + why, next);
+StatusOr<std::vector<TableState>> SourceCatalog::read_tables(const Subscription& subscription) {
+  std::vector<std::string> wanted[2][2];  // The schemas and the names, of tables and of patterns.
+  for (const SourceInput& input : subscription.inputs) {
+    if (input.is_dropped) continue;
+    const TableName& name = input.table.name;
+    const bool is_pattern = input.table.capture.is_pattern;
+    wanted[is_pattern ? 1 : 0][0].push_back(name.schema);
+    wanted[is_pattern ? 1 : 0][1].push_back(
+        is_pattern ? absl::StrReplaceAll(name.name, {{"\\", "\\\\"}, {"%", "\\%"}, {"_", "\\_"}, {"*", "%"}})
+                   : name.name);
+  }
+  RS_ASSIGN_OR_RETURN(rows, sql_.query(with_published(sql_, kTables),
+                                       {subscription.publication(), text_array(wanted[0][0]), text_array(wanted[0][1]),
+                                        text_array(wanted[1][0]), text_array(wanted[1][1])},
+                                       10));
+  std::vector<TableState> states;
+  for (const std::vector<std::string>& row : rows)
+    if (is_valid_name(row[1]) && is_valid_name(row[2])) states.push_back(table_from(row));
+  std::ranges::sort(states, {}, &TableState::name);
+  TablesByOid tables;
+  std::vector<std::string> oids;
+  for (TableState& state : states) {
+    tables[state.oid] = &state;
+    oids.push_back(std::to_string(state.oid));
+  }
+  RS_RETURN_IF_ERROR(read_columns(subscription, text_array(oids), tables));
+  RS_RETURN_IF_ERROR(read_files(text_array(oids), tables));
+  return states;
 }
 
-StatusOr<TableState> read_table_state(SqlSession* sql, const TableName& name) {
-  RS_ASSIGN_OR_RETURN(columns, sql->query(absl::Substitute(kSourceColumns, quote_text(quote_table(name))), {}, 9));
-  TableState state;
-  for (const std::vector<std::string>& row : columns) {
-    state.oid = catalog_number(row[0]);
-    state.columns.push_back({row[1], catalog_number(row[2]), catalog_number(row[3]), catalog_number(row[4]),
-                             catalog_number(row[5]), row[6] == "t", row[7] == "t"});
-    state.has_heirs = row[8] == "t";
+Status SourceCatalog::read_columns(const Subscription& subscription, const std::string& oids,
+                                   const TablesByOid& tables) {
+  RS_ASSIGN_OR_RETURN(rows, sql_.query(with_published(sql_, kColumns), {subscription.publication(), oids}, 12));
+  for (const std::vector<std::string>& row : rows) {
+    const auto table = tables.find(catalog_number(row[0]));
+    if (table == tables.end() || !is_valid_name(row[1])) return sql_.unexpected_response();
+    table->second->columns.push_back({{.name = row[1],
+                                       .modifier = catalog_number<int32_t>(row[3]),
+                                       .type = catalog_number(row[2]),
+                                       .number = catalog_number(row[4]),
+                                       .is_not_null = row[8] == "t",
+                                       .version = catalog_number(row[5])},
+                                      catalog_number(row[6]),
+                                      !row[7].empty(),
+                                      row[7] == "v",
+                                      row[9] == "t",
+                                      row[10] != "f",
+                                      row[11] == "t"});
   }
-  RS_ASSIGN_OR_RETURN(files, sql->query(with_files(state.oid, kFileStates), {}, 6));
-  for (const std::vector<std::string>& row : files) {
-    TableState::File file{.oid = catalog_number(row[0]),
-                          .node = catalog_number(row[1]),
-                          .is_logged = row[3] == "t",
-                          .has_identity = row[4] == "t" || row[5] == "t",
-                          .has_full_identity = row[4] == "t"};
-    if (!absl::SimpleAtoi(row[2], &file.link)) return sql->unexpected_response();
-    state.files.push_back(file);
+  std::vector<SourceColumn*> columns;
+  for (const auto& [oid, table] : tables)
+    for (SourceColumn& column : table->columns) columns.push_back(&column);
+  return describe_types(columns);
+}
+
+Status SourceCatalog::read_files(const std::string& oids, const TablesByOid& tables) {
+  RS_ASSIGN_OR_RETURN(rows, sql_.query(kFiles, {oids}, 7));
+  for (const std::vector<std::string>& row : rows) {
+    const auto table = tables.find(catalog_number(row[0]));
+    if (table == tables.end() || row[5].size() != 1) return sql_.unexpected_response();
+    table->second->files.push_back({.oid = catalog_number(row[1]),
+                                    .node = catalog_number(row[2]),
+                                    .link = catalog_number<int64_t>(row[3]),
+                                    .is_logged = row[4] == "t",
+                                    .identity = row[5][0],
+                                    .has_large_values = row[6] == "t"});
   }
-  RS_ASSIGN_OR_RETURN(ancestors, sql->query(absl::Substitute(kAncestors, state.oid), {}, 1));
-  for (const std::vector<std::string>& row : ancestors) state.ancestors.push_back(catalog_number(row[0]));
+  return Ok();
+}
+
+Status SourceCatalog::describe_types(std::span<SourceColumn* const> columns) {
+  std::set<uint32_t> unknown;
+  for (const SourceColumn* column : columns)
+    if (!types_.contains(column->type)) unknown.insert(column->type);
+  RS_ASSIGN_OR_RETURN(rows,
+                      unknown.empty() ? SqlRows() : sql_.query(kTypes, {"{" + absl::StrJoin(unknown, ",") + "}"}, 5));
+  for (const std::vector<std::string>& row : rows) {
+    const bool is_array = row[4].size() == 1;
+    types_[catalog_number(row[0])] = {.base_type = catalog_number(row[is_array ? 3 : 1]),
+                                      .modifier = catalog_number<int32_t>(row[2]),
+                                      .element_type = is_array ? catalog_number(row[1]) : 0,
+                                      .delimiter = is_array ? row[4][0] : ','};
+  }
+  for (SourceColumn* column : columns) {
+    const SourceColumn& type = types_[column->type];
+    column->base_type = type.base_type;
+    column->modifier = std::max(column->modifier, type.modifier);
+    column->element_type = type.element_type;
+    column->delimiter = type.delimiter;
+  }
+  return Ok();
+}
+
+StatusOr<PublicationState> SourceCatalog::read_publication(const Subscription& subscription) {
+  RS_ASSIGN_OR_RETURN(
+      rows, sql_.query(kPublication, {subscription.publication(), subscription.owns_publication() ? "t" : "f"}, 4));
+  if (rows.empty()) return PublicationState();
+  PublicationState state{.exists = true, .has_all_operations = rows[0][0] == "t", .reports_roots = rows[0][1] == "t"};
+  for (const std::vector<std::string>& row : rows)
+    if (is_valid_name(row[2]) && is_valid_name(row[3])) state.tables.push_back({row[2], row[3]});
   return state;
-}
-
-StatusOr<bool> is_rewritten(SqlSession* sql, const SourceTable& table) {
-  constexpr const char* kMoved = "SELECT 1 FROM files WHERE relfilenode IS DISTINCT FROM pg_relation_filenode(oid)";
-  RS_ASSIGN_OR_RETURN(rows, sql->query(with_files(table.oid, kMoved), {}, 1));
-  return !rows.empty();
-}
-
-Status complete_source_table(SqlSession* sql, bool follows, SourceTable* table, TableState* state) {
-  RS_CHECK(table->columns.empty() && (table->query.empty() || !follows), "only a table can be followed");
-  RS_ASSIGN_OR_RETURN(database, sql->query("SELECT current_database()", {}, 1));
-  if (database.size() != 1) return sql->unexpected_response();
-  table->database = database[0][0];
-  if (table->query.empty()) {
-    RS_ASSIGN_OR_RETURN(found, sql->query(kSourceRelation, {quote_table(table->name)}, 2));
-    if (found.empty() || !is_valid_name(found[0][0]))
-      return not_readable(*table, "does not exist in the database " + table->database,
-                          "write postgres://HOST/DATABASE/SCHEMA.TABLE, with capital letters as in the catalog");
-    table->name.schema = found[0][0];
-    table->is_partitioned = follows && found[0][1] == "p";
-  }
-  if (follows) {
-    RS_ASSIGN_OR_RETURN(found, read_table_state(sql, table->name));
-    *state = std::move(found);
-    RS_RETURN_IF_ERROR(take_followed_columns(sql, *state, table));
-  }
-  return take_result_columns(sql, table);
 }
 
 std::string quote_text(std::string_view text) {
@@ -253,18 +235,29 @@ std::string quote_text(std::string_view text) {
   return quoted + '\'';
 }
 
+// The server writes the two halves in hexadecimal, with a slash between them.
+Lsn parse_lsn(const std::string& text) {
+  const size_t slash = text.find('/');
+  uint32_t high = 0, low = 0;
+  const bool is_valid = slash != std::string::npos && absl::SimpleHexAtoi(text.substr(0, slash), &high) &&
+                        absl::SimpleHexAtoi(text.substr(slash + 1), &low);
+  return is_valid ? Lsn{high} << 32 | low : 0;
+}
+
 // The server compares the keys, in the collation of their columns. A line feed ends a comment at the end of a query.
-std::string select_rows(const SourceTable& table, const std::vector<std::string>& after) {
+std::string select_rows(const SourceTable& table, const std::vector<std::string>& after, const std::string& filter) {
   RS_CHECK(after.empty() || after.size() == table.key.size(), "a key has a value for each of its columns");
-  std::vector<std::string> columns, key, values;
+  std::vector<std::string> columns, key, values, conditions;
   for (const SourceColumn& column : table.columns) columns.push_back(quote_name(column.name));
   for (const uint32_t column : table.key) key.push_back(columns.at(column));
   for (const std::string& value : after) values.push_back(quote_text(value));
   std::string statement = absl::StrCat("SELECT ", columns.empty() ? "*" : absl::StrJoin(columns, ", "), " FROM ");
   if (!table.query.empty()) return absl::StrCat(statement, "(", table.query, "\n) AS query");
-  absl::StrAppend(&statement, key.empty() || table.is_partitioned ? "" : "ONLY ", quote_table(table.name));
+  absl::StrAppend(&statement, table.oid == 0 || table.is_partitioned ? "" : "ONLY ", quote_table(table.name));
+  if (!filter.empty()) conditions.push_back("(" + filter + ")");
   if (!after.empty())
-    absl::StrAppend(&statement, " WHERE (", absl::StrJoin(key, ", "), ") > (", absl::StrJoin(values, ", "), ")");
+    conditions.push_back(absl::StrCat("(", absl::StrJoin(key, ", "), ") > (", absl::StrJoin(values, ", "), ")"));
+  if (!conditions.empty()) absl::StrAppend(&statement, " WHERE ", absl::StrJoin(conditions, " AND "));
   return key.empty() ? statement : absl::StrCat(statement, " ORDER BY ", absl::StrJoin(key, ", "));
 }
 }  // namespace rs::postgres

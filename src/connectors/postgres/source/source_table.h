@@ -1,13 +1,12 @@
-// What a job knows of a table or query that it reads, and how it notices that a followed table has changed in a way
-// that logical replication does not report.
+// What a job knows of a table or query that it reads, and what the catalog says of a table.
 #pragma once
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "base/status.h"
+#include "connectors/postgres/source/planned_settings.h"
 #include "connectors/postgres/table.h"
 
 namespace rs::postgres {
@@ -20,6 +19,21 @@ struct SourceColumn {
   // Of an array, if the table `has_types`: the OID of the base type of its elements, to which `modifier` then belongs.
   uint32_t element_type = 0;
   char delimiter = ',';
+  bool is_not_null = false;
+  uint32_t version = 0;  // The transaction that last altered it, or zero if that is not known.
+  bool operator==(const SourceColumn&) const = default;
+};
+
+// How a table is followed. The defaults are those of changes=on without further settings.
+struct Capture {
+  std::string publication = {};              // If it is empty, the job has its own, which is named like its slot.
+  bool has_events = false;                   // changes=events
+  bool skips_copy = false;                   // copy=none
+  bool is_pattern = false;                   // The name of the table has a *, and the job has no columns for it.
+  std::vector<std::string> exceptions = {};  // The patterns of except=.
+  RowsFor rows_for = RowsFor::kAnySink;
+  bool fills_values = false;  // The table was known to omit large values when the job first started.
+  bool operator==(const Capture&) const = default;
 };
 
 // What a job finds out when it first starts. It is stored as ExternalEnd::config.
@@ -30,26 +44,33 @@ struct SourceTable {
   std::vector<SourceColumn> columns = {};
   // The members below are set only if the table is followed.
   uint32_t oid = 0;
-  std::vector<uint32_t> key = {};  // Indexes into `columns`, in the order of the key.
+  std::vector<uint32_t> key = {};  // Indexes into `columns`, in the order of the key. A table may have none.
   bool is_partitioned = false;
   bool follows_truncate = false;
-  bool is_copied_whole = false;  // A sink with types gets all its columns, so it must not gain one.
+  bool is_copied_whole = false;  // A sink gets all its columns, and therefore those that it gains.
+  Capture capture = {};
 
   bool has_types = false;  // See Rules::has_postgres_types.
 
+  bool operator==(const SourceTable&) const = default;
+  bool is_followed() const { return oid != 0 || capture.is_pattern; }
+  bool needs_capture_level() const { return capture != Capture() || (oid != 0 && key.empty()); }
+  bool matches(const TableName& table) const;
+  std::vector<std::string> key_names() const;
   std::string text() const { return query.empty() ? "table " + name.text() : "the query"; }  // For messages.
 };
 std::string encode_source_table(const SourceTable& table);
 StatusOr<SourceTable> decode_source_table(std::string_view bytes);  // Errors: kStateDamaged.
+bool has_valid_columns(const SourceTable& table);                   // Their names, and the indexes of the key.
 
 // A table as the catalog describes it now.
 struct TableState {
-  struct Column {
-    std::string name = {};
-    uint32_t type = 0, number = 0;
-    uint32_t version = 0;       // The transaction that last altered it.
+  struct Column : SourceColumn {
     uint32_t place_in_key = 0;  // It counts from 1, and is zero outside the key.
     bool is_generated = false, is_virtual = false;
+    bool is_published = true;  // No column list leaves it out.
+    bool is_readable = true, has_default = false;
+    bool operator==(const Column&) const = default;
   };
   struct File {  // Of the table, or of one of its partitions.
     uint32_t oid = 0, node = 0;
@@ -57,31 +78,25 @@ struct TableState {
     // commands by which it or its ancestors have joined the table.
     int64_t link = 0;
     bool is_empty = false;  // True only if it is known to have no rows, not even deleted ones.
-    bool is_logged = true;
-    bool has_identity = true, has_full_identity = false;  // Of its replica identity.
+    bool is_logged = true;  // This is false for a foreign table too.
+    char identity = 'd';    // Its relreplident, or 'n' if it lacks the index for that.
+    bool has_large_values = false;
   };
-  uint32_t oid = 0;  // Zero if no table has the name.
+  TableName name = {};
+  uint32_t oid = 0;
   std::vector<Column> columns = {};
   std::vector<File> files = {};          // In the order of their OIDs.
   std::vector<uint32_t> ancestors = {};  // The OIDs of the tables of which it is a partition, at any depth.
-  bool has_heirs = false;                // Tables other than partitions inherit from it.
+  bool is_partitioned = false;
+  bool has_heirs = false;  // Tables other than partitions inherit from it.
+  bool has_row_security = false, is_owned = true;
+  // It is zero unless the publication sends the changes under the name of this table. Any ALTER PUBLICATION that
+  // concerns the table changes it.
+  int64_t membership = 0;
+  bool has_row_filter = false;
+
+  bool has_full_identity() const;
 };
 
-// What is compared between one look at the catalog and the next. It is empty before the first.
-struct TableVersion {
-  std::vector<uint32_t> columns = {};                     // Column::version of those that the job reads.
-  std::vector<std::pair<uint32_t, uint32_t>> files = {};  // The OID and the file node of each.
-};
-template <class Fields>
-void fields_of(TableVersion& version, Fields& f) {
-  f(version.columns, version.files);
-}
-
-// Says why the server rejects the table's updates and deletes while it is published, or returns an empty text.
-std::string why_updates_fail(const TableState& state);
-
-// Returns the next version. Errors: kTableChanged, if rows may have changed without a message. Changes of partitions
-// are left to partitions.h.
-StatusOr<TableVersion> check_unchanged(const SourceTable& table, const TableVersion& before, const TableState& now);
-Status table_changed(const SourceTable& table, const std::string& how);  // kTableChanged
+bool matches_pattern(std::string_view pattern, std::string_view name);  // A * stands for any text.
 }  // namespace rs::postgres

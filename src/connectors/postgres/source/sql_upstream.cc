@@ -2,184 +2,137 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/substitute.h"
+#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "connectors/external/backoff.h"
-#include "connectors/external/external.h"
-#include "connectors/postgres/source/fetcher.h"
-#include "connectors/postgres/source/partitions.h"
+#include "connectors/postgres/source/describe_source.h"
 #include "connectors/postgres/source/publication.h"
-#include "connectors/postgres/source/row_lines.h"
-#include "connectors/postgres/source/source_catalog.h"
+#include "connectors/postgres/source/slot_checks.h"
+#include "connectors/postgres/source/sql_snapshot.h"
 #include "connectors/postgres/statements.h"
 
 namespace rs::postgres {
 namespace {
-constexpr int64_t kReceiveNs = 500 * kMillisecond;
-constexpr size_t kSourceSampleBytes = 64u << 10;
+constexpr int kFirstVersionWithMessages = 140000, kFirstVersionWithFailover = 170000;
 
-// A copy waits for the job as long as it must. A wait for a lock becomes an outage, which the job shows. A commit does
-// not keep its locks while it waits for a standby.
-constexpr const char* kSessionLimits[][2] = {
-    {"statement_timeout", "0"},      {"idle_in_transaction_session_timeout", "0"},
-    {"idle_session_timeout", "0"},   {"transaction_timeout", "0"},
-    {"lock_timeout", "2s"},          {"jit", "off"},
-    {"synchronous_commit", "local"}, {"default_transaction_read_only", "off"}};
-
-// The arguments are the name of a setting, which old servers may lack, its value, and whether it is local.
-constexpr const char* kSetSetting = "CASE WHEN current_setting('$0', true) <> '' THEN set_config('$0', '$1', $2) END";
-
-// The arguments are the name of the slot and a condition. The result has one row, with nulls if there is no such slot.
-constexpr const char* kServerState = R"(SELECT slot_name, confirmed_flush_lsn, restart_lsn, pg_current_wal_lsn(),
-  to_jsonb(s) ->> 'wal_status', (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint, $1
-FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON slot_name = $0)";
-
-// Cancels the statement of process $0 if another one waits for its lock on a table.
-constexpr const char* kCancelIfAwaited = R"(SELECT pg_cancel_backend($0) FROM pg_locks
-WHERE CASE WHEN locktype = 'relation' AND NOT granted THEN $0 = ANY (pg_blocking_pids(pid)) END LIMIT 1)";
+// The result has one row, with nulls if there is no slot $1. Old servers lack some of the columns.
+constexpr const char* kServerState = R"(SELECT slot_name, confirmed_flush_lsn, restart_lsn,
+  CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END,
+  facts ->> 'wal_status' = 'lost' OR facts ->> 'invalidation_reason' IS NOT NULL OR facts ->> 'conflicting' = 'true',
+  active, facts ->> 'failover', facts ->> 'synced', pg_is_in_recovery(),
+  (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint,
+  (extract(epoch FROM now() - '2000-01-01 00:00+00') * 1000000)::bigint, )";
+constexpr const char* kFromSlots =
+    " FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON slot_name = $1, to_jsonb(s) AS facts";
 
 constexpr const char* kEndSlotSession = R"(SELECT pg_terminate_backend(a.pid) FROM pg_replication_slots s
 JOIN pg_stat_activity a ON a.pid = s.active_pid
 WHERE starts_with(s.slot_name, $1) AND a.application_name COLLATE "C" BETWEEN 'rainstorm ' AND $2)";
 
-std::string reader_name(uint64_t incarnation) {
-  return absl::StrCat("rainstorm ", absl::Hex(incarnation, absl::kZeroPad16));
-}
+constexpr const char* kDropSlot =
+    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND NOT temporary";
 
-std::string set_source_settings(bool is_local) {
-  std::vector<std::string> calls;
-  const auto add = [&](const char* const* setting) {
-    calls.push_back(absl::Substitute(kSetSetting, setting[0], setting[1], is_local));
-  };
-  for (const auto& setting : kValueSettings) add(setting);
-  for (const auto& setting : kSessionLimits) add(setting);
-  return "SELECT " + absl::StrJoin(calls, ", ");
-}
-
-// Returns zero for null. The server writes the two halves in hexadecimal, with a slash between them.
-Lsn parse_lsn(const std::string& text) {
-  const size_t slash = text.find('/');
-  uint32_t high = 0, low = 0;
-  const bool is_valid = slash != std::string::npos && absl::SimpleHexAtoi(text.substr(0, slash), &high) &&
-                        absl::SimpleHexAtoi(text.substr(slash + 1), &low);
-  return is_valid ? Lsn{high} << 32 | low : 0;
-}
-
-StatusOr<uint32_t> process_of(SqlSession* sql) {
-  RS_ASSIGN_OR_RETURN(rows, sql->query("SELECT pg_backend_pid()", {}, 1));
-  uint32_t pid = 0;
-  if (rows.size() != 1 || !absl::SimpleAtoi(rows[0][0], &pid)) return sql->unexpected_response();
-  return pid;
-}
-
-// One connection, with the means that only a source needs.
-struct Link {
-  Link(const Target* target, std::unique_ptr<ReadingConnection> owned, const Keywords& keywords)
-      : wire(*owned), sql(target, std::move(owned)) {
-    sql.read_with(keywords);
-  }
-  ReadingConnection& wire;
-  SqlSession sql;
+struct ServerState {
+  Inspection seen;               // It has no tables and no publication.
+  bool lacks_failover = false;   // The slot could be kept on standbys, but is not.
+  bool is_copy_of_slot = false;  // The server is a standby, which keeps the slot for its primary.
+  bool has_wildcard = false;
 };
+
+StatusOr<ServerState> read_server_state(SqlSession* sql, const std::string& slot) {
+  RS_ASSIGN_OR_RETURN(rows, sql->query(absl::StrCat(kServerState, kHasStandbyWildcard, kFromSlots), {slot}, 12));
+  ServerState state;
+  if (rows.size() != 1 || !absl::SimpleAtoi(rows[0][9], &state.seen.server_start) ||
+      !absl::SimpleAtoi(rows[0][10], &state.seen.time))
+    return sql->unexpected_response();
+  const std::vector<std::string>& row = rows[0];
+  const Lsn confirmed = parse_lsn(row[1]), oldest = parse_lsn(row[2]), end = parse_lsn(row[3]);
+  state.seen.slot = {.exists = !row[0].empty(),
+                     .is_lost = row[4] == "t" || (confirmed != 0 && oldest == 0),
+                     .confirmed = confirmed,
+                     .log_end = end,
+                     .held_bytes = oldest == 0 || oldest > end ? 0 : end - oldest,
+                     .is_active = row[5] == "t"};
+  state.seen.is_standby = row[8] == "t";
+  state.lacks_failover = row[6] == "false" && !state.seen.is_standby;
+  state.is_copy_of_slot = row[7] == "true" && state.seen.is_standby;
+  state.has_wildcard = row[11] == "t";
+  return state;
+}
 
 class SqlUpstream final : public Upstream {
  public:
-  SqlUpstream(const Subscription& subscription, const SqlSourceLibrary::Connect& connect)
-      : subscription_(subscription),
-        slot_(subscription.slot),
-        target_{.url = subscription.url,
-                .connections = subscription.connections,
-                .database = subscription.tables.at(0).database},
-        plain_(&target_, connect(), {}),
-        replication_(&target_, connect(),
-                     slot_.empty() ? Keywords()
-                                   : Keywords{{"replication", "database"},
-                                              {"application_name", reader_name(subscription.incarnation)}}) {}
+  SqlUpstream(Subscription subscription, const NewConnection& connection)
+      : subscription_(std::move(subscription)),
+        slot_(subscription_.slot),
+        connection_(connection),
+        plain_(subscription_, connection, false),
+        replication_(subscription_, connection, true),
+        catalog_(&plain_.sql) {}
 
-  Status connect(int64_t* publication) override {
-    RS_RETURN_IF_ERROR(plain_.sql.connect());
-    if (slot_.empty()) return Ok();
-    RS_RETURN_IF_ERROR(plain_.sql.run(set_source_settings(false)));
-    RS_RETURN_IF_ERROR(upgrade_publication(&plain_.sql, slot_));
-    RS_RETURN_IF_ERROR(plain_.sql.change(kEndSlotSession, {slot_, reader_name(subscription_.incarnation)}).status());
-    if (publication != nullptr) {
-      RS_ASSIGN_OR_RETURN(version, publish_other_tables(&plain_.sql, subscription_, *publication));
-      *publication = version;
-    }
-    RS_RETURN_IF_ERROR(replication_.sql.connect());
-    return replication_.sql.run(set_source_settings(false) + ", set_config('wal_sender_timeout', '60s', false)");
-  }
-
-  StatusOr<Inspection> inspect(std::span<const TableVersion> known) override {
-    Inspection seen;
-    if (slot_.empty()) {
-      RS_RETURN_IF_ERROR(watch_single_read());
-      return seen;
-    }
-    RS_CHECK(known.size() == subscription_.tables.size(), "each table has a version");
-    RS_CHECK(!is_snapshot_new_ || !is_copying_, "a snapshot is inspected before it is copied");
-    SqlSession& catalog = std::exchange(is_snapshot_new_, false) ? plain_.sql : idle();
-    RS_ASSIGN_OR_RETURN(publication, read_publication(&catalog, subscription_));
-    seen.publication = publication;
-    for (const SourceTable& table : subscription_.tables) {
-      RS_ASSIGN_OR_RETURN(state, read_table_state(&catalog, table.name));
-      if (state.oid == table.oid) RS_RETURN_IF_ERROR(keep_updatable(table, state));
-      RS_RETURN_IF_ERROR(measure_attached(known[seen.tables.size()], &state));
-      seen.tables.push_back(std::move(state));
-    }
-    RS_RETURN_IF_ERROR(read_server_state(&seen));
-    if (has_snapshot_) RS_RETURN_IF_ERROR(yield_locks());
+  StatusOr<Inspection> inspect(const KnowsFile& knows) override {
+    if (!std::exchange(is_connected_, true)) RS_RETURN_IF_ERROR(connect());
+    RS_ASSIGN_OR_RETURN(server, read_server_state(&plain_.sql, slot_));
+    server_ = std::move(server);
+    // The server would take a confirmation of the job for that of a standby. Tools for failover set * only for a time.
+    if (server_.has_wildcard)
+      return make_error(ErrorId::kServerAway,
+                        absl::StrCat("PostgreSQL's ", kStandbyWildcardHarm, "; ", kStandbyWildcardAdvice));
+    if (server_.is_copy_of_slot)
+      return make_error(ErrorId::kServerAway,
+                        "PostgreSQL is a standby, and can use the job's slot once it is promoted");
+    Inspection seen = server_.seen;
+    RS_RETURN_IF_ERROR(plain_.sql.run("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
+    RS_ASSIGN_OR_RETURN(publication, catalog_.read_publication(subscription_));
+    RS_ASSIGN_OR_RETURN(tables, catalog_.read_tables(subscription_));
+    RS_RETURN_IF_ERROR(plain_.sql.run("COMMIT"));
+    seen.publication = std::move(publication);
+    seen.tables = std::move(tables);
+    for (TableState& table : seen.tables) RS_RETURN_IF_ERROR(measure_attached(knows, &table));
     return seen;
   }
 
-  StatusOr<std::optional<Lsn>> open_snapshot(Snapshot kind) override {
-    if (kind == Snapshot::kPlain) {
-      RS_RETURN_IF_ERROR(begin(""));
-      return std::optional<Lsn>(0);
-    }
-    if (created_slot_.empty()) RS_RETURN_IF_ERROR(begin_slot(kind));
-    const std::optional<SqlResult> result = replication_.wire.await(kReceiveNs);
-    if (!result) return std::nullopt;
-    RS_RETURN_IF_ERROR(replication_.sql.status_of(result->error));
-    if (result->rows.size() != 1 || result->rows[0].size() < 3 || parse_lsn(result->rows[0][1]) == 0)
-      return replication_.sql.unexpected_response();
-    RS_RETURN_IF_ERROR(begin(result->rows[0][2]));
-    // Any command ends the transaction that has exported the snapshot.
-    RS_RETURN_IF_ERROR(
-        replication_.sql.run(created_slot_ == slot_ ? "IDENTIFY_SYSTEM" : "DROP_REPLICATION_SLOT " + created_slot_));
-    RS_RETURN_IF_ERROR(lock_tables());
-    is_snapshot_new_ = true;
-    return std::optional(parse_lsn(result->rows[0][1]));
+  StatusOr<bool> publish(std::span<const TableName> added, std::span<const TableName> removed) override {
+    return postgres::publish(&plain_.wire, &plain_.sql, subscription_, added, removed);
   }
 
-  Status start_copy(size_t table, const std::vector<std::string>& after) override {
-    return copy(select_rows(subscription_.tables.at(table), after));
+  // A slot that is not lost is never dropped here, since a later incarnation may depend on it.
+  StatusOr<std::unique_ptr<Snapshot>> snapshot(bool creates_slot) override {
+    SqlSnapshot::Links links{.watcher = &plain_};
+    if (creates_slot) {
+      if (server_.seen.slot.is_lost) RS_RETURN_IF_ERROR(plain_.sql.change(kDropSlot, {slot_}).status());
+      const bool fails_over = plain_.sql.server_version() >= kFirstVersionWithFailover && !subscription_.is_temporary &&
+                              !server_.seen.is_standby;
+      links.creator = &replication_;
+      links.command =
+          absl::StrCat("CREATE_REPLICATION_SLOT ", slot_, subscription_.is_temporary ? " TEMPORARY" : "",
+                       " LOGICAL pgoutput ", fails_over ? "(SNAPSHOT 'export', FAILOVER)" : "EXPORT_SNAPSHOT");
+    }
+    return std::make_unique<SqlSnapshot>(subscription_, connection_, std::move(links));
+  }
+
+  Status describe_types(std::span<SourceColumn> columns) override {
+    std::vector<SourceColumn*> each;
+    for (SourceColumn& column : columns) each.push_back(&column);
+    return catalog_.describe_types(each);
   }
 
   Status start_stream(Lsn from) override {
-    RS_CHECK(!is_copying_ && from != 0, "the copy has ended, and the slot is known");
-    if (std::exchange(has_snapshot_, false)) RS_RETURN_IF_ERROR(plain_.sql.run("COMMIT"));
-    return replication_.sql.run(absl::StrCat("START_REPLICATION SLOT ", slot_, " LOGICAL ", absl::Hex(from >> 32), "/",
-                                             absl::Hex(from & UINT32_MAX), " (proto_version '1', publication_names '",
-                                             slot_, "')"));
+    RS_CHECK(from != 0, "the slot is known");
+    if (server_.lacks_failover && !subscription_.is_temporary)
+      RS_RETURN_IF_ERROR(replication_.sql.run("ALTER_REPLICATION_SLOT " + slot_ + " (FAILOVER)"));
+    const bool has_messages = subscription_.has_events() && plain_.sql.server_version() >= kFirstVersionWithMessages;
+    return replication_.sql.run(absl::StrCat(
+        "START_REPLICATION SLOT ", slot_, " LOGICAL ", lsn_text(from), " (proto_version '1', publication_names '",
+        absl::StrReplaceAll(quote_name(subscription_.publication()), {{"'", "''"}}),
+        has_messages ? "', messages 'true')" : "')"));
   }
 
   StatusOr<std::optional<std::string_view>> receive(bool waits) override {
-    Link& link = is_copying_ ? plain_ : replication_;
-    // A query may take any time until its first row. TCP's keepalives notice a server that has vanished meanwhile.
-    if (awaits_first_row_) {
-      const std::optional<SqlResult> started = link.wire.await(waits ? kReceiveNs : 0);
-      if (!started) return std::nullopt;
-      RS_RETURN_IF_ERROR(link.sql.status_of(started->error));
-      awaits_first_row_ = false;
-    }
-    const CopyData data = link.wire.receive_copy(waits ? kReceiveNs : 0);
-    RS_RETURN_IF_ERROR(link.sql.status_of(data.error));
-    if (!data.has_ended) return data.bytes.empty() ? std::nullopt : std::optional(data.bytes);
-    if (!std::exchange(is_copying_, false)) return link.sql.status_of(SqlError{.message = "replication has ended"});
-    return std::optional(std::string_view());
+    const CopyData data = replication_.wire.receive_copy(waits ? kReceiveNs : 0);
+    RS_RETURN_IF_ERROR(replication_.sql.status_of(data.error));
+    if (data.has_ended) return replication_.sql.status_of(SqlError{.message = "replication has ended"});
+    return data.bytes.empty() ? std::nullopt : std::optional(data.bytes);
   }
 
   // The slot keeps the first place. The second message leaves the session without one, and the server never chooses
@@ -189,173 +142,65 @@ class SqlUpstream final : public Upstream {
     return replication_.sql.send_copy(encode_status_update(0));
   }
 
-  StatusOr<Description> describe() {
-    Description found{subscription_.tables.at(0)};
-    RS_RETURN_IF_ERROR(plain_.sql.connect());
-    RS_RETURN_IF_ERROR(begin(""));
-    RS_RETURN_IF_ERROR(complete_source_table(&plain_.sql, !slot_.empty(), &found.table, &found.state));
-    const Status connected = slot_.empty() ? Ok() : replication_.sql.connect();
-    if (error_id(connected) == ErrorId::kServerDenied)
-      return not_followed(found.table, report_of(connected).message,
-                          "give the user the REPLICATION attribute; untested: on Amazon RDS, grant it the role "
-                          "rds_replication instead");
-    RS_RETURN_IF_ERROR(connected);
-    if (found.table.query.empty()) RS_RETURN_IF_ERROR(take_sample(&found));  // A query may be expensive.
-    if (found.sample.empty()) put_row_line(found.table, Cells(found.table.columns.size()), &found.sample);
-    return found;
-  }
-
-  // The session that has the slot needs a moment to end.
-  Status unsubscribe() {
-    constexpr int kAttempts = 40;
-    constexpr const char* kDrop =
-        "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND NOT temporary";
-    RS_RETURN_IF_ERROR(plain_.sql.connect());
-    RS_RETURN_IF_ERROR(plain_.sql.run(set_source_settings(false)));
-    for (int attempt = 1;; ++attempt) {
-      RS_RETURN_IF_ERROR(plain_.sql.change(kEndSlotSession, {slot_, reader_name(UINT64_MAX)}).status());
-      const std::optional<SqlError> error = plain_.wire.execute(kDrop, {slot_}).error;
-      if (!error) return drop_publication(&plain_.sql, slot_);
-      if (error->state != kObjectInUse || attempt == kAttempts) return plain_.sql.status_of(error);
-      RS_RETURN_IF_ERROR(plain_.sql.run("SELECT pg_sleep(0.05)"));
-    }
-  }
-
  private:
-  // The session that is neither in a snapshot nor streaming.
-  SqlSession& idle() { return has_snapshot_ ? replication_.sql : plain_.sql; }
-
-  Status read_server_state(Inspection* seen) {
-    RS_ASSIGN_OR_RETURN(rows,
-                        idle().query(absl::Substitute(kServerState, quote_text(slot_), kHasStandbyWildcard), {}, 7));
-    if (rows.size() != 1 || !absl::SimpleAtoi(rows[0][5], &seen->server_start)) return idle().unexpected_response();
-    const std::vector<std::string>& row = rows[0];
-    // The server would take a confirmation of the job for that of a standby. Tools for failover set * only for a time.
-    if (row[6] == "t")
-      return make_error(ErrorId::kServerAway,
-                        absl::StrCat("PostgreSQL's ", kStandbyWildcardHarm, "; ", kStandbyWildcardAdvice));
-    const Lsn confirmed = parse_lsn(row[1]), oldest = parse_lsn(row[2]), end = parse_lsn(row[3]);
-    seen->slot = {.exists = !row[0].empty(),
-                  .is_lost = row[4] == "lost" || (confirmed != 0 && oldest == 0),
-                  .confirmed = confirmed,
-                  .log_end = end,
-                  .held_bytes = oldest == 0 || oldest > end ? 0 : end - oldest};
-    return Ok();
+  Status connect() {
+    RS_RETURN_IF_ERROR(plain_.connect());
+    if (subscription_.owns_publication()) RS_RETURN_IF_ERROR(upgrade_publication(&plain_.sql, slot_));
+    RS_RETURN_IF_ERROR(plain_.sql.change(kEndSlotSession, {slot_, reader_name(subscription_.incarnation)}).status());
+    return replication_.connect();
   }
 
   // This takes a lock on each of them for a moment, unlike the queries of the catalog.
-  Status measure_attached(const TableVersion& known, TableState* state) {
+  Status measure_attached(const KnowsFile& knows, TableState* state) {
     for (TableState::File& file : state->files) {
-      if (known.columns.empty() || file.link == 0 || has_file(known, file.oid)) continue;
-      RS_ASSIGN_OR_RETURN(size, idle().query(absl::Substitute("SELECT pg_relation_size($0::oid)", file.oid), {}, 1));
+      if (file.link == 0 || knows(*state, file.oid)) continue;
+      RS_ASSIGN_OR_RETURN(size, plain_.sql.query("SELECT pg_relation_size($1::oid)", {absl::StrCat(file.oid)}, 1));
       file.is_empty = size == SqlRows{{"0"}};
     }
     return Ok();
   }
 
-  // The application's writes matter more than the job, which cannot continue without its publication.
-  Status keep_updatable(const SourceTable& table, const TableState& state) {
-    const std::string why = why_updates_fail(state);
-    if (why.empty()) return Ok();
-    RS_RETURN_IF_ERROR(drop_publication(&idle(), slot_));
-    return table_changed(table, why + ", so the job has dropped its publication, with which updates would fail");
-  }
-
-  // While a command such as ALTER TABLE waits for the lock of a copy, all writers of the table wait behind it. Closing
-  // the connection alone would not end a statement that is still sorting.
-  Status yield_locks() {
-    RS_CHECK(has_snapshot_ && reader_pid_ != 0, "only a snapshot holds locks");
-    RS_ASSIGN_OR_RETURN(awaited, replication_.sql.query(absl::Substitute(kCancelIfAwaited, reader_pid_), {}, 1));
-    if (awaited.empty()) return Ok();
-    return deliberate_outage(
-        "the job has interrupted its read from PostgreSQL, because another session needs its lock");
-  }
-
-  // A single read can do without a second connection, if the server or a pooler has none to spare.
-  Status watch_single_read() {
-    if (!can_watch_) can_watch_ = replication_.sql.connect().ok();
-    const Status watched = *can_watch_ ? yield_locks() : Ok();
-    if (is_deliberate(watched)) return watched;
-    if (!watched.ok()) can_watch_ = false;
-    return Ok();
-  }
-
-  // The settings are local, so that a pooler can stand between a finite source and its server.
-  Status begin(const std::string& snapshot) {
-    RS_CHECK(!has_snapshot_, "a connection takes one snapshot");
-    has_snapshot_ = true;
-    RS_RETURN_IF_ERROR(plain_.sql.run("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"));
-    if (!snapshot.empty()) RS_RETURN_IF_ERROR(plain_.sql.run("SET TRANSACTION SNAPSHOT " + quote_text(snapshot)));
-    RS_RETURN_IF_ERROR(plain_.sql.run(set_source_settings(true)));
-    RS_ASSIGN_OR_RETURN(pid, process_of(&plain_.sql));
-    reader_pid_ = pid;
-    return Ok();
-  }
-
-  Status begin_slot(Snapshot kind) {
-    const bool is_own = kind == Snapshot::kOfNewSlot;
-    if (is_own) RS_RETURN_IF_ERROR(publish(&plain_.sql, subscription_));
-    RS_ASSIGN_OR_RETURN(pid, process_of(&replication_.sql));
-    created_slot_ = is_own ? slot_ : absl::StrCat(slot_, "_", pid);
-    const char* const lifetime = is_own && !subscription_.is_temporary ? "" : " TEMPORARY";
-    return replication_.sql.status_of(replication_.wire.send(
-        absl::StrCat("CREATE_REPLICATION_SLOT ", created_slot_, lifetime, " LOGICAL pgoutput EXPORT_SNAPSHOT")));
-  }
-
-  // A table that was rewritten after the snapshot was taken looks empty in it.
-  Status lock_tables() {
-    for (const SourceTable& table : subscription_.tables) {
-      RS_RETURN_IF_ERROR(plain_.sql.run("LOCK TABLE " + quote_table(table.name) + " IN ACCESS SHARE MODE"));
-      RS_ASSIGN_OR_RETURN(is_stale, is_rewritten(&plain_.sql, table));
-      if (is_stale) return make_error(ErrorId::kServerAway, table.text() + " was rewritten before it could be copied");
-    }
-    return Ok();
-  }
-
-  Status copy(const std::string& query) {
-    RS_CHECK(has_snapshot_ && !is_copying_, "one table of the snapshot is copied at a time");
-    is_copying_ = awaits_first_row_ = true;
-    return plain_.sql.status_of(plain_.wire.send("COPY (" + query + ") TO STDOUT"));
-  }
-
-  Status take_sample(Description* found) {
-    RS_RETURN_IF_ERROR(copy(select_rows(found->table, {}) + " LIMIT 100"));
-    std::string buffer, line;
-    Cells cells;
-    while (true) {
-      RS_ASSIGN_OR_RETURN(row, receive(true));
-      if (!row) continue;
-      if (row->empty()) return Ok();
-      RS_RETURN_IF_ERROR(take_copied_row(found->table, *row, &buffer, &cells));
-      line.clear();
-      put_row_line(found->table, cells, &line);
-      if (found->sample.size() + line.size() > kSourceSampleBytes) return Ok();
-      found->sample += line;
-    }
-  }
-
   const Subscription subscription_;
   const std::string slot_;  // It needs no quotes.
-  const Target target_;
-  Link plain_, replication_;  // Without a slot, the second is an ordinary session.
-  std::string created_slot_;  // The one whose snapshot was asked for.
-  uint32_t reader_pid_ = 0;   // The server process that has the snapshot.
-  bool has_snapshot_ = false, is_snapshot_new_ = false, is_copying_ = false, awaits_first_row_ = false;
-  std::optional<bool>
-      can_watch_;  // Whether a single read has its second session. It is empty before the first attempt.
+  const NewConnection connection_;
+  SourceLink plain_, replication_;
+  SourceCatalog catalog_;
+  bool is_connected_ = false;
+  ServerState server_;  // As of the last inspection.
 };
 }  // namespace
 
 StatusOr<Description> SqlSourceLibrary::describe(const Subscription& wanted) {
-  return SqlUpstream(wanted, connect_).describe();
+  return describe_on_server(wanted, connection_);
 }
 
-std::unique_ptr<Upstream> SqlSourceLibrary::open(const Subscription& subscription) {
-  return std::make_unique<SqlUpstream>(subscription, connect_);
+std::unique_ptr<Snapshot> SqlSourceLibrary::read(const Subscription& subscription) {
+  return std::make_unique<SqlSnapshot>(subscription, connection_, SqlSnapshot::Links());
 }
 
+std::unique_ptr<Upstream> SqlSourceLibrary::follow(const Subscription& subscription) {
+  return std::make_unique<SqlUpstream>(subscription, connection_);
+}
+
+// The session that has the slot needs a moment to end.
 Status SqlSourceLibrary::unsubscribe(const Subscription& subscription) {
+  constexpr int kAttempts = 40;
   RS_CHECK(!subscription.slot.empty(), "the tables were followed");
-  return SqlUpstream(subscription, connect_).unsubscribe();
+  SourceLink link(subscription, connection_, false);
+  RS_RETURN_IF_ERROR(link.connect());
+  for (int attempt = 1;; ++attempt) {
+    RS_RETURN_IF_ERROR(link.sql.change(kEndSlotSession, {subscription.slot, reader_name(UINT64_MAX)}).status());
+    const std::optional<SqlError> error = link.wire.execute(kDropSlot, {subscription.slot}).error;
+    if (!error) return subscription.owns_publication() ? drop_publication(&link.sql, subscription.slot) : Ok();
+    if (error->state != kObjectInUse || attempt == kAttempts) return link.sql.status_of(error);
+    RS_RETURN_IF_ERROR(link.sql.run("SELECT pg_sleep(0.05)"));
+  }
+}
+
+StatusOr<uint64_t> SqlSourceLibrary::held_bytes(const Subscription& subscription) {
+  SourceLink link(subscription, connection_, false);
+  RS_RETURN_IF_ERROR(link.sql.connect());
+  RS_ASSIGN_OR_RETURN(state, read_server_state(&link.sql, subscription.slot));
+  return state.seen.slot.held_bytes;
 }
 }  // namespace rs::postgres

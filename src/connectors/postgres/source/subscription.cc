@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
@@ -14,9 +15,12 @@
 
 namespace rs::postgres {
 namespace {
-// The names of slots are shared by all databases of a server.
-std::string slot_name(const ExternalEnd& end, const std::string& database) {
-  const auto place = static_cast<uint32_t>(hash64(absl::StrCat(end.url.user, "@", end.url.host, "/", database)));
+// The names of slots are shared by all databases of a server. Events, and each given publication, need their own.
+std::string slot_name(const ExternalEnd& end, const SourceTable& table) {
+  const Capture& capture = table.capture;
+  const auto place = static_cast<uint32_t>(
+      hash64(absl::StrCat(end.url.user, "@", end.url.host, "/", table.database, capture.has_events ? " events" : "",
+                          capture.publication.empty() ? "" : "/" + capture.publication)));
   return absl::StrCat("rainstorm_", absl::Hex(end.job.high, absl::kZeroPad16), absl::Hex(end.job.low, absl::kZeroPad16),
                       "_", absl::Hex(place, absl::kZeroPad8));
 }
@@ -26,22 +30,41 @@ Status check_source_settings(const Settings& settings) {
     return make_error(ErrorId::kBadValue, message, {{"next", next}});
   };
   const ChangeFormat changes = change_format_of(settings);
-  if (changes != ChangeFormat::kNone && changes != ChangeFormat::kUpserts)
-    return refuse("PostgreSQL reports its changes in its own format", "use changes=on");
+  if (changes != ChangeFormat::kNone && changes != ChangeFormat::kUpserts && changes != ChangeFormat::kEvents)
+    return refuse("PostgreSQL reports its changes in its own format", "use changes=on or changes=events");
   if (changes != ChangeFormat::kNone && settings.contains("query"))
     return refuse("a query cannot be followed", "follow its tables with changes=on, and do the rest in the job");
-  if (changes == ChangeFormat::kNone && settings.contains("truncate"))
-    return refuse("truncate= applies only to a table that is followed", "add changes=on");
+  if (changes != ChangeFormat::kUpserts && settings.contains("truncate"))
+    return refuse("truncate= applies only to a table that is followed with changes=on", "use changes=on, or remove it");
+  if (changes == ChangeFormat::kNone && settings.contains("publication"))
+    return refuse("publication= applies only to a table that is followed", "add changes=on");
+  if (changes != ChangeFormat::kEvents && settings.contains("copy"))
+    return refuse("copy=none applies only to events", "use changes=events, or remove it");
   return Ok();
+}
+
+StatusOr<Capture> capture_of(const Settings& settings, const TableName& table) {
+  const auto value_of = [&](const char* name) { return settings.contains(name) ? settings.at(name) : ""; };
+  Capture capture{.publication = value_of("publication"),
+                  .has_events = change_format_of(settings) == ChangeFormat::kEvents,
+                  .skips_copy = settings.contains("copy"),
+                  .is_pattern = settings.contains("changes") && table.name.find('*') != std::string::npos,
+                  .exceptions = absl::StrSplit(value_of("except"), ',', absl::SkipEmpty())};
+  if (settings.contains(kRowsFor)) capture.rows_for = static_cast<RowsFor>(settings.at(kRowsFor).at(0) - '0');
+  if (capture.is_pattern || capture.exceptions.empty()) return capture;
+  return make_error(ErrorId::kBadValue, "except= applies only to a pattern of tables",
+                    {{"next", "write it like postgres://shop/public.* changes=on except=audit,tmp_*"}});
 }
 
 StatusOr<SourceTable> wanted_table(const ExternalEnd& end) {
   const auto query = end.settings.find("query");
   if (query == end.settings.end()) {
     RS_ASSIGN_OR_RETURN(path, parse_table_path(end.url.path));
+    RS_ASSIGN_OR_RETURN(capture, capture_of(end.settings, path.table));
     return SourceTable{.database = std::move(path.database),
                        .name = std::move(path.table),
-                       .follows_truncate = end.settings.contains("truncate")};
+                       .follows_truncate = end.settings.contains("truncate"),
+                       .capture = std::move(capture)};
   }
   const std::string& database = end.url.path;
   if (!database.empty() && (!is_valid_name(database) || database.find('/') != std::string::npos))
@@ -63,13 +86,13 @@ StatusOr<Description> describe_source(const ExternalEnd& end, const ExternalAcce
   RS_ASSIGN_OR_RETURN(table, wanted_table(end));
   table.has_types = end.settings.contains(kWithTypes);
   table.is_copied_whole = end.settings.contains(kCopiedWhole);
-  const std::string slot = end.settings.contains("changes") ? slot_name(end, table.database) : "";
-  return source_library(access).describe({end.url, access.connections, {std::move(table)}, slot});
+  const std::string slot = end.settings.contains("changes") ? slot_name(end, table) : "";
+  return source_library(access).describe({end.url, access.connections, {{std::move(table)}}, slot});
 }
 
 StatusOr<Subscription> subscription_of(const ExternalEnd& end, const ExternalAccess& access) {
   RS_ASSIGN_OR_RETURN(table, decode_source_table(end.config));
-  const std::string slot = table.key.empty() ? "" : slot_name(end, table.database);
-  return Subscription{end.url, access.connections, {std::move(table)}, slot};
+  const std::string slot = table.is_followed() ? slot_name(end, table) : "";
+  return Subscription{end.url, access.connections, {{std::move(table)}}, slot};
 }
 }  // namespace rs::postgres

@@ -18,15 +18,14 @@ StatusOr<std::string> read_table_rows(const SourceAddress& source, const Externa
                       {{"next", "use `join` to follow the table, or remove changes="}});
   RS_ASSIGN_OR_RETURN(url, parse_url("postgres", source.paths[0].text));
   RS_ASSIGN_OR_RETURN(found, describe_source({.url = url, .settings = source.settings}, access));
-  const std::unique_ptr<Upstream> upstream = source_library(access).open({url, access.connections, {found.table}});
-  RS_RETURN_IF_ERROR(upstream->connect(nullptr));
-  RS_RETURN_IF_ERROR(upstream->open_snapshot(Upstream::Snapshot::kPlain).status());
-  RS_RETURN_IF_ERROR(upstream->start_copy(0, {}));
+  const std::unique_ptr<Snapshot> snapshot = source_library(access).read({url, access.connections, {{found.table}}});
+  RS_RETURN_IF_ERROR(snapshot->open().status());
+  RS_RETURN_IF_ERROR(snapshot->start_copy(found.table, {}));
   std::string lines, buffer;
   if (found.table.has_types) put_string(&lines, source_schema(found.table));
   Cells cells;
   while (lines.size() <= most_bytes) {
-    RS_ASSIGN_OR_RETURN(row, upstream->receive(true));
+    RS_ASSIGN_OR_RETURN(row, snapshot->next_row());
     if (!row) continue;
     if (row->empty()) return lines;
     RS_RETURN_IF_ERROR(take_copied_row(found.table, *row, &buffer, &cells));

@@ -7,15 +7,17 @@
 #include "base/fields.h"
 #include "connectors/external/source_ends.h"
 #include "connectors/logged_lines.h"
+#include "connectors/postgres/source/column_use.h"
 #include "connectors/postgres/source/feed.h"
 #include "connectors/postgres/source/subscription.h"
 
 namespace rs::postgres {
 namespace {
-constexpr std::string_view kInputPositionTag = "PGS1";
+// A position with the second tag leaves out the tables, which are those of the one before it.
+constexpr std::string_view kInputPositionTag = "PGS1", kShortPositionTag = "PGS2";
 
 struct InputPosition {
-  ReadPosition feed = {};  // Only the first input of a feed stores it.
+  StoredPosition feed = {};  // Only the first input of a feed stores it.
   LoggedLines::Epoch lines = {};
 };
 template <class Fields>
@@ -36,20 +38,27 @@ class TableSource final : public Source {
   Status restore(std::span<const LoggedSource> records) override {
     RS_RETURN_IF_ERROR(status_);
     const Status damaged = make_error(ErrorId::kStateDamaged, "could not read the job's position in " + name_);
-    InputPosition position;
+    std::vector<StoredPosition> positions;
     for (const LoggedSource& logged : records) {
       const std::string_view bytes = logged.record.position;
-      if (!bytes.starts_with(kInputPositionTag) || !read_fields(bytes.substr(kInputPositionTag.size()), &position) ||
-          !lines_.restore(std::move(position.lines)))
+      InputPosition position;
+      if ((!bytes.starts_with(kInputPositionTag) && !bytes.starts_with(kShortPositionTag)) ||
+          !read_fields(bytes.substr(kInputPositionTag.size()), &position) || !lines_.restore(std::move(position.lines)))
         return damaged;
+      if (is_complete(bytes)) positions.clear();
+      positions.push_back(std::move(position.feed));
     }
-    return table_ > 0 || feed_->start(position.feed) ? Ok() : damaged;
+    return table_ > 0 || feed_->start(positions) ? Ok() : damaged;
   }
 
   StatusOr<int64_t> discover() override { return table_ == 0 ? feed_->advance() : kNever; }
   bool has_moved() const override { return feed_->has_moved(); }
   bool is_within_batch() const override { return feed_->is_within_batch() && feed_->has_lines(table_); }
   bool is_filled() override { return feed_->is_filled(); }
+  void partitions(const std::function<void(const PartitionInfo&)>& each) override {
+    if (!feed_->has_events() || feed_->is_done()) return;
+    each({.state = feed_->is_caught_up() ? PartitionState::kCaughtUp : PartitionState::kBehind, .name = name_});
+  }
   bool is_input_done(size_t) const override { return feed_->is_done(); }
 
   StatusOr<Offer> poll(const Demand&) override {
@@ -61,9 +70,13 @@ class TableSource final : public Source {
   }
 
   std::string position() override {
-    const ReadPosition feed = table_ == 0 ? feed_->close_epoch() : ReadPosition();
-    return std::string(kInputPositionTag) + write_fields(InputPosition{feed, lines_.close_epoch()});
+    bool has_tables = true;
+    StoredPosition feed = table_ == 0 ? feed_->close_epoch(&has_tables) : StoredPosition();
+    return std::string(has_tables ? kInputPositionTag : kShortPositionTag) +
+           write_fields(InputPosition{std::move(feed), lines_.close_epoch()});
   }
+  bool is_complete(std::string_view position) const override { return !position.starts_with(kShortPositionTag); }
+  void require_complete_position() override { feed_->require_complete_position(); }
 
   void acknowledge(const Split& split) override { lines_.acknowledge(split); }
   Status read(const Split& split, Purpose, const Lines& lines) override { return lines_.read(split, name_, lines); }
@@ -75,18 +88,19 @@ class TableSource final : public Source {
     subscription.is_temporary = end.settings.contains(kWithoutState);
     subscription.incarnation = context.incarnation.value;
     const bool may_share = context.job != nullptr && !subscription.slot.empty();
-    TablePlaces places{{context.graph.source.is_dropped}, !context.graph.input_slots.empty()};
+    subscription.skips_missing = context.graph.source.skip_missing;
+    subscription.inputs[0].is_dropped = context.graph.source.is_dropped;
+    subscription.inputs[0].use = column_use(context.job != nullptr ? *context.job : context.graph, context.input);
     for (size_t input = 0; may_share && input < context.job->inputs(); ++input) {
       const SourceBinding& other = context.job->source_of(input);
       if (input == context.input || other.connector != context.graph.source.connector) continue;
       RS_ASSIGN_OR_RETURN(other_end, decode_end(other.config));
       RS_ASSIGN_OR_RETURN(others, subscription_of(other_end, access));
       if (others.slot != subscription.slot) continue;
-      subscription.tables.push_back(std::move(others.tables[0]));
-      places.is_dropped.push_back(other.is_dropped);
+      subscription.inputs.push_back({others.inputs[0].table, column_use(*context.job, input), other.is_dropped});
       table_ += input < context.input ? 1 : 0;
     }
-    feed_ = table_ == 0 ? std::make_shared<Feed>(context, access.threads, &source_library(access), subscription, places)
+    feed_ = table_ == 0 ? std::make_shared<Feed>(context, access.threads, &source_library(access), subscription)
                         : std::static_pointer_cast<Feed>((*context.shared)[subscription.slot]);
     if (may_share) (*context.shared)[subscription.slot] = feed_;
     return feed_ != nullptr ? Ok() : make_error(ErrorId::kStateDamaged, "could not open the inputs beside " + name_);

@@ -2,7 +2,7 @@
 // applies the lines, and must show a state that the database has had after every epoch.
 #include <gtest/gtest.h>
 
-#include <cstdio>
+#include <cstdlib>
 
 #include "base/variants.h"
 #include "connectors/changes.h"
@@ -16,46 +16,87 @@ namespace rs::postgres {
 namespace {
 // What docs/internals/formats/changes.md says of the lines of one source.
 struct AppliedTable {
-  using Changes = std::vector<std::pair<int, int>>;  // A value of zero stands for a deletion.
+  using Values = std::map<std::string, std::multimap<int, int>>;  // The copies of the row that each key has.
 
   void apply(const std::string& epoch) {
     const auto has = [&](std::string_view control) { return epoch.find(control) != std::string::npos; };
     if (has(kDiscardLine)) held.clear();
-    for (const auto& [key, value] : has(kClearLine) ? rows : FakeUpstream::Rows()) held.emplace_back(key, 0);
-    Changes unheld;
-    Changes& changes = has(kHoldLine) || has(kClearLine) ? held : unheld;
-    for_each_line(epoch, [&changes](std::string_view text) {
+    for (const auto& [key, copies] : has(kClearLine) ? current : Values()) held[key] = {};
+    Values& changed = has(kHoldLine) || has(kClearLine) ? held : current;
+    for_each_line(epoch, [&](std::string_view text) {
       const std::string line(text);
-      int key = 0, value = 0;
-      if (const size_t row = line.find("{\"k\":"); row != std::string::npos) {
-        EXPECT_EQ(std::sscanf(line.c_str() + row, "{\"k\":%d,\"v\":%d}}", &key, &value), 2) << line;
-        changes.emplace_back(key, value);
-      } else if (std::sscanf(line.c_str(), "{\"key\":\"%d\",\"value\":null}", &key) == 1) {
-        changes.emplace_back(key, 0);
-      }
+      if (line.starts_with("{\"control")) return;
+      const std::string key =
+          line.starts_with("{\"key") ? line.substr(0, line.find(",\"value")) : std::to_string(++read);
+      std::multimap<int, int>& copies = changed.try_emplace(key, current[key]).first->second;
+      if (line.find("\"copies\":") == std::string::npos) copies.clear();
+      if (line.ends_with("-1}") && !copies.empty()) copies.erase(copies.begin());
+      if (!line.ends_with("-1}") && !line.ends_with("null}")) copies.insert(row_after("\"value\":", line));
     });
-    replace(unheld);
-    if (has(kReleaseLine)) replace(std::exchange(held, {}));
+    for (auto& [key, copies] : has(kReleaseLine) ? std::exchange(held, {}) : Values()) current[key] = copies;
   }
 
-  void replace(const Changes& changes) {
-    for (const auto& [key, value] : changes) rows[key] = value;
-    std::erase_if(rows, [](const auto& row) { return row.second == 0; });
-    applied += changes.size();
+  // Returns false unless the events are in the order of the log, with each change once.
+  bool replay(const std::string& epoch) {
+    bool is_in_order = true;
+    for_each_line(epoch, [&](std::string_view text) {
+      const std::string line(text);
+      const auto is = [&line](const char* operation) { return line.substr(7).starts_with(operation); };
+      const auto number = [&line](const std::string& name) {
+        return std::stoul(line.substr(line.find(name) + name.size()));
+      };
+      const std::pair place(number("\"position\":"), number("\"number\":"));
+      is_in_order &= place.second == 0 ? place >= last_event : place > last_event;
+      last_event = place;
+      read += place.second == 0 ? 0 : 1;
+      if (is("reset") || is("truncate")) current.clear();
+      if (is("update") || is("delete")) current.erase(std::to_string(row_after("\"old\":", line).first));
+      if (line.find("\"new\":null") != std::string::npos) return;
+      const std::pair<int, int> row = row_after("\"new\":", line);
+      std::multimap<int, int>& copies = current[std::to_string(row.first)];
+      if (line.find("\"key\":null") == std::string::npos) copies.clear();
+      copies.insert(row);
+    });
+    return is_in_order;
   }
 
-  FakeUpstream::Rows rows;
-  Changes held;
-  size_t applied = 0;
+  static std::pair<int, int> row_after(const std::string& member, const std::string& line) {
+    const size_t key = line.find(member + "{\"k\":") + member.size() + 5, value = line.find_first_of(",}", key);
+    return {std::stoi(line.substr(key)), line[value] == ',' ? std::stoi(line.substr(value + 5)) : 0};
+  }
+
+  // A second row with the same k shows as a negative one.
+  FakeUpstream::Rows rows() const {
+    FakeUpstream::Rows all;
+    for (const auto& [key, copies] : current)
+      for (const auto& [k, v] : copies)
+        if (!all.emplace(k, v).second) all[-1] = v;
+    return all;
+  }
+
+  Values current, held;
+  size_t read = 0;  // The rows without a key, or the events that are changes.
+  std::pair<uint64_t, uint64_t> last_event;
 };
 
-enum class SourceStory { kFollowed, kWithoutState, kSlotRecreated, kFinite, kRestored, kPartitionsExchanged };
+// In all but the first three, t1 has no key.
+enum class SourceStory {
+  kFinite,
+  kSlotRecreated,
+  kRestored,
+  kFollowed,
+  kWithoutState,
+  kPartitionsExchanged,
+  kEvents,
+  kRestoredAndAccepted,
+};
 
 class SourceRun : public ConnectorRig {
  public:
   SourceRun(SourceStory story, uint64_t seed) : story_(story), random_(seed, "story"), server_(seed) {
     connectors_ = &all_;
-    server_.is_partitioned = story == SourceStory::kPartitionsExchanged;
+    server_.is_partitioned = story == SourceStory::kPartitionsExchanged || story == SourceStory::kEvents;
+    server_.is_keyless = story >= SourceStory::kFollowed;
     graph_.policy.live_epoch_bytes = 200;
     graph_.policy.first_epoch_bytes = graph_.policy.epoch_bytes = 100;  // An epoch is often due within a batch.
     graph_.tasks = {{.name = "source", .kind = TaskKind::kSource}, {.name = "receiver"}};
@@ -64,8 +105,12 @@ class SourceRun : public ConnectorRig {
     for (uint32_t input = 0; input < kInputs; ++input) {
       SourceAddress address{"postgres", {{"//db/t" + std::to_string(input % 2)}}};
       if (story != SourceStory::kFinite) address.settings = {{"changes", "on"}, {"truncate", "delete"}};
+      if (story == SourceStory::kEvents) address.settings = {{"changes", "events"}};
       const ExternalInput found = resolve_external(address, {}, {derived_uuid("job"), "", access()}).value();
-      const SourceBinding source{.connector = "postgres", .config = found.config, .endless = address.unbounded()};
+      const SourceBinding source{.connector = "postgres",
+                                 .config = found.config,
+                                 .endless = address.unbounded(),
+                                 .skip_missing = story == SourceStory::kRestoredAndAccepted};
       (input == 0 ? graph_.source : graph_.joined.emplace_back().source) = source;
       graph_.tasks[0].outputs.push_back({.channels = {ChannelId(input)}, .input = input});
       graph_.channels.push_back({TaskId(0), TaskId(1)});
@@ -104,12 +149,13 @@ class SourceRun : public ConnectorRig {
       server_.confirmed = server_.log_end();
       may_have_lost_ = true;
     }
-    if (story_ == SourceStory::kRestored && epoch_ > 0 && random_.coin()) {
+    const bool restores = story_ == SourceStory::kRestored || story_ == SourceStory::kRestoredAndAccepted;
+    if (restores && epoch_ > 0 && random_.coin()) {
       server_.restore(random_.below(8));
       for (int i = 0; i < 8; ++i) server_.commit(3);  // The log passes the job's position.
-      may_have_lost_ = true;
+      may_have_lost_ = story_ == SourceStory::kRestored;
     }
-    if (story_ == SourceStory::kPartitionsExchanged && random_.coin()) server_.exchange_partition();
+    if (server_.is_partitioned && random_.coin()) server_.exchange_partition();
     start(TaskId(0));
     for (uint32_t input = 0; input < kInputs; ++input) dial(input, epoch_);
   }
@@ -127,23 +173,29 @@ class SourceRun : public ConnectorRig {
       std::string lines;
       for (const Data& data : sent<Data>(input))
         if (data.chunk.epoch == Epoch(epoch)) lines += *data.chunk.payload;
-      tables_[input].apply(lines);
+      if (story_ != SourceStory::kEvents) tables_[input].apply(lines);
+      if (story_ == SourceStory::kEvents && !tables_[input].replay(lines))
+        problem_ = "events repeat, or are out of order";
       acknowledge(input, epoch);
     }
-    const FakeUpstream::Tables shown = {tables_[0].rows, tables_[1].rows};
+    if (story_ == SourceStory::kEvents) return;
+    const FakeUpstream::Tables shown = {tables_[0].rows(), tables_[1].rows()};
     if (story_ == SourceStory::kFinite) {
       for (uint32_t input = 0; input < kInputs; ++input)
-        if (tables_[input].applied != 0 && tables_[input].applied != server_.states.back()[input % 2].size())
+        if (!tables_[input].rows().empty() && tables_[input].rows() != server_.states.back()[input % 2])
           problem_ = "a copy is incomplete, or repeats rows";
       return;
     }
     while (state_ < server_.states.size() && server_.states[state_] != shown) ++state_;
-    if (state_ == server_.states.size() || tables_[0].rows != tables_[2].rows)
+    if (state_ == server_.states.size() || shown[0] != tables_[2].rows())
       problem_ = "the tables show a state that the database never had, or an earlier one";
   }
 
   bool has_settled() const {
-    const bool is_current = FakeUpstream::Tables{tables_[0].rows, tables_[1].rows} == server_.states.back();
+    const bool is_current = FakeUpstream::Tables{tables_[0].rows(), tables_[1].rows()} == server_.states.back();
+    if (story_ == SourceStory::kEvents && is_current &&
+        tables_[0].read + tables_[1].read != server_.changes_from(server_.slot_created()))
+      return false;
     return is_current && (story_ == SourceStory::kFinite ? finished_ : server_.confirmed == server_.log_end());
   }
 
@@ -159,13 +211,49 @@ class SourceRun : public ConnectorRig {
   std::string problem_;
 };
 
-constexpr uint64_t kSourceSeeds = 60;
+const uint64_t kSourceSeeds =
+    std::getenv("RS_SOURCE_SEEDS") != nullptr ? std::stoul(std::getenv("RS_SOURCE_SEEDS")) : 60;
+
+Subscription subscription_to(FakeUpstream* server, const std::vector<std::string>& tables) {
+  Subscription subscription{.slot = "slot"};
+  for (const std::string& name : tables) {
+    const Subscription wanted{.inputs = {{{.name = {"", name}, .follows_truncate = true}}}, .slot = "slot"};
+    subscription.inputs.push_back({server->describe(wanted).value().table});
+  }
+  return subscription;
+}
 
 TEST(PostgresSourceTest, EveryEpochShowsAStateOfTheDatabase) {
-  for (const SourceStory story : {SourceStory::kFollowed, SourceStory::kWithoutState, SourceStory::kSlotRecreated,
-                                  SourceStory::kFinite, SourceStory::kPartitionsExchanged})
+  for (const SourceStory story :
+       {SourceStory::kFollowed, SourceStory::kWithoutState, SourceStory::kSlotRecreated, SourceStory::kFinite,
+        SourceStory::kPartitionsExchanged, SourceStory::kRestoredAndAccepted})
     for (uint64_t seed = 1; seed <= kSourceSeeds; ++seed)
       ASSERT_EQ(SourceRun(story, seed).play(), "") << "story " << static_cast<int>(story) << ", seed " << seed;
+}
+
+TEST(PostgresSourceTest, EachChangeIsOneEventAndTheEventsReplayToTheTables) {
+  for (uint64_t seed = 1; seed <= kSourceSeeds; ++seed)
+    ASSERT_EQ(SourceRun(SourceStory::kEvents, seed).play(), "") << "seed " << seed;
+}
+
+TEST(PostgresSourceTest, OneTableIsCopiedAgainWhileTheOtherIsRead) {
+  FakeUpstream server(1);
+  server.is_partitioned = true;
+  server.commit(80);
+  const Subscription subscription = subscription_to(&server, {"t0", "t1"});
+  const auto fetcher = make_change_fetcher(&server, subscription, restore_position({}, subscription).value(), 100);
+  for (int call = 0; call < 50; ++call) ASSERT_TRUE(fetcher->fetch({}).ok());
+  server.exchange_partition();
+  bool has_read_meanwhile = false;
+  for (int call = 0; call < 200; ++call) {
+    if (call < 20) server.commit(2);
+    const std::optional<LineBatch> batch = fetcher->fetch({.inspects = true}).value().batch;
+    if (!batch || !batch->position.has_pending_table() || batch->lines[1].empty()) continue;
+    EXPECT_TRUE(batch->lines[1].ends_with(kHoldLine));
+    has_read_meanwhile = true;
+  }
+  EXPECT_TRUE(has_read_meanwhile);
+  EXPECT_EQ(server.copies, (std::array{2, 1}));
 }
 
 TEST(PostgresSourceTest, ARestoredServerStopsTheJobUnlessTheResultIsRight) {
@@ -181,10 +269,10 @@ TEST(PostgresSourceTest, ARestoredServerStopsTheJobUnlessTheResultIsRight) {
 
 TEST(PostgresSourceTest, APositionWithoutAHistorySurvivesASlotThatFallsBack) {
   FakeUpstream server(1);
-  Subscription subscription{.tables = {{.name = {"", "t0"}}}, .slot = "slot"};
-  subscription.tables[0] = server.describe(subscription).value().table;
+  const Subscription subscription = subscription_to(&server, {"t0"});
   for (int i = 0; i < 3; ++i) server.commit(1);
-  ReadPosition position{.copied_tables = 1, .lsn = server.log_end(), .held_until = 10};
+  const StoredPosition released{.copied_tables = 1, .lsn = server.log_end(), .held_until = 10, .versions = {{}}};
+  ReadPosition position = restore_position({&released, 1}, subscription).value();
   for (const Lsn confirmed : {server.log_end(), Lsn{10}}) {
     server.confirmed = confirmed;
     const std::unique_ptr<Fetcher> fetcher = make_change_fetcher(&server, subscription, position, 200);
@@ -195,6 +283,33 @@ TEST(PostgresSourceTest, APositionWithoutAHistorySurvivesASlotThatFallsBack) {
     }
     EXPECT_TRUE(position.history.last.has_value());
   }
+  EXPECT_EQ(server.copies[0], 0);
+}
+
+// Such a release drops the entries of `versions` that follow those of its tables.
+TEST(PostgresSourceTest, AnEarlierReleaseContinuesOnlyFromAPositionThatItUnderstands) {
+  FakeUpstream server(1);
+  server.is_partitioned = true;
+  server.commit(80);
+  const Subscription subscription = subscription_to(&server, {"t0", "t1"});
+  const auto fetcher = make_change_fetcher(&server, subscription, restore_position({}, subscription).value(), 100);
+  std::set<uint32_t> seen;
+  for (int call = 0; call < 100; ++call) {
+    if (call == 50) server.commit(3);
+    if (call == 70) server.exchange_partition();
+    const std::optional<LineBatch> batch = fetcher->fetch({.inspects = true}).value().batch;
+    if (!batch) continue;
+    StoredPosition stored = store_position(batch->position, subscription, true);
+    EXPECT_EQ(*restore_position({&stored, 1}, subscription).value().tables, *batch->position.tables);
+    seen.insert(stored.copied_tables);
+    stored.versions.resize(2);
+    const std::optional<ReadPosition> former = restore_position({&stored, 1}, subscription);
+    ASSERT_EQ(former.has_value(), stored.copied_tables <= 2);
+    if (former) {
+      EXPECT_EQ(former->is_consistent(), batch->position.is_consistent());
+    }
+  }
+  EXPECT_EQ(seen, (std::set<uint32_t>{0, 1, 2, UINT32_MAX}));
 }
 
 TEST(PostgresSourceTest, BrokenVariantsAreCaught) {
@@ -203,6 +318,11 @@ TEST(PostgresSourceTest, BrokenVariantsAreCaught) {
       {Variant::kPostgresReleasesEarly, SourceStory::kFollowed, "never had"},
       {Variant::kBatchDivided, SourceStory::kFollowed, "never had"},
       {Variant::kPostgresSlotUnchecked, SourceStory::kSlotRecreated, "never had"},
+      {Variant::kPostgresRepeatsChanges, SourceStory::kFollowed, "never had"},
+      {Variant::kPostgresRepeatsChanges, SourceStory::kEvents, "events repeat"},
+      {Variant::kPostgresKeepsOldChanges, SourceStory::kFollowed, "never had"},
+      {Variant::kPostgresChangesBeforeCopy, SourceStory::kPartitionsExchanged, "never had"},
+      {Variant::kPostgresCopiesEarly, SourceStory::kEvents, "out of order"},
       {Variant::kPostgresKeepsHalf, SourceStory::kFinite, "repeats rows"}};
   for (const auto& [variant, story, words] : cases) {
     broken_variant = variant;

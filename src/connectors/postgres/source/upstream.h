@@ -1,9 +1,11 @@
 // What a source does in a PostgreSQL database. sql_upstream.h implements it in SQL, and fake_upstream.h simulates it.
-// All calls block. After any error, the Upstream is destroyed, which closes its connections.
+// All calls block. After any error, the object is destroyed, which closes its connections.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,15 +16,34 @@
 #include "connectors/postgres/source/source_table.h"
 
 namespace rs::postgres {
-// The tables that a job follows in one database, or one table or query that it reads once.
+// What the present plan of a job does with the rows of an input.
+struct ColumnUse {
+  std::set<std::string> names = {};  // The columns that it refers to.
+  bool is_whole = false;             // It also passes whole rows on, so all columns show in its result.
+  bool writes_only_tables = false;   // All its sinks are tables of PostgreSQL.
+};
+
+struct SourceInput {
+  SourceTable table;
+  ColumnUse use = {};
+  bool is_dropped = false;  // An update has removed it from the job.
+};
+
+// The inputs that a job follows through one slot, or one table or query that it reads once. An input keeps its place
+// for the life of the job.
 struct Subscription {
   Url url;
   std::shared_ptr<const Connections> connections;
-  std::vector<SourceTable> tables = {};
-  std::string slot = {};      // Also the name of the publication. It is empty unless the tables are followed.
+  std::vector<SourceInput> inputs = {};
+  std::string slot = {};      // It is empty unless the tables are followed.
   bool is_temporary = false;  // The slot ends with the connection.
   uint64_t incarnation = 0;
-  bool has_other_tables = false;  // An update has changed them, so the publication may still have the former ones.
+  bool skips_missing = false;  // See SourceBinding::skip_missing.
+
+  // All inputs agree in these.
+  bool has_events() const { return inputs.at(0).table.capture.has_events; }
+  bool owns_publication() const { return inputs.at(0).table.capture.publication.empty(); }
+  const std::string& publication() const { return owns_publication() ? slot : inputs[0].table.capture.publication; }
 };
 
 struct SlotState {
@@ -31,47 +52,63 @@ struct SlotState {
   Lsn confirmed = 0;     // Zero while the slot is being created.
   Lsn log_end = 0;
   uint64_t held_bytes = 0;
+  bool is_active = false;  // A session uses it.
 };
 
 struct PublicationState {
-  bool is_complete = false;  // It exists, and has all changes of exactly the job's tables.
-  int64_t version = 0;       // It changes with every ALTER PUBLICATION, and is not zero if the publication exists.
+  bool exists = false;
+  bool has_all_operations = true;
+  bool reports_roots = true;           // It has publish_via_partition_root.
+  std::vector<TableName> tables = {};  // Those that it names, if it is the job's own.
 };
 
 struct Inspection {
   SlotState slot = {};
   PublicationState publication = {};
-  std::vector<TableState> tables = {};
-  int64_t server_start = 0;  // When the server was last started, in microseconds.
+  std::vector<TableState> tables = {};  // All that an input matches, in the order of their names.
+  int64_t server_start = 0;             // When the server was last started, in microseconds.
+  uint64_t time = 0;                    // Its clock, like ChangePlace::time.
+  bool is_standby = false;
+};
+
+// A read-only transaction on a connection of its own.
+class Snapshot {
+ public:
+  virtual ~Snapshot() = default;
+  // Begins it. For followed tables, it sees exactly the commits before the returned place. Returns nothing while the
+  // server waits for other transactions to end, and is then called again.
+  virtual StatusOr<std::optional<Lsn>> open() = 0;
+  // Keeps others from altering these tables, and returns Inspection::tables as the snapshot sees them.
+  virtual StatusOr<std::vector<TableState>> lock(std::span<const TableName> tables) = 0;
+  // Begins to send the rows, in the order of their key. If `after` is not empty, it is a key to skip to.
+  virtual Status start_copy(const SourceTable& table, const std::vector<std::string>& after) = 0;
+  // Returns the next row, or an empty text after the last. The text is valid until the next call. Returns nothing after
+  // about half a second of silence.
+  virtual StatusOr<std::optional<std::string_view>> next_row() = 0;
+  virtual Status yield_locks() = 0;  // Fails with a deliberate outage if another session waits for one of them.
 };
 
 class Upstream {
  public:
-  enum class Snapshot {
-    kPlain,
-    kOfNewSlot,  // Creates the publication and the slot.
-    kOfNow,      // The slot exists already, and is not changed.
-  };
+  // Says whether the job knows a partition of a table. File::is_empty is set only for the attached ones that it does
+  // not.
+  using KnowsFile = std::function<bool(const TableState&, uint32_t oid)>;
   virtual ~Upstream() = default;
-  // Also ends a session that uses the slot, unless it is of a later incarnation. Unless `publication` is null, it gives
-  // the publication the tables of the subscription. That argument is its version as the job last saw it, and becomes
-  // the version to expect from now on. It stays the same if somebody else has altered the publication.
-  virtual Status connect(int64_t* publication) = 0;
-  // Directly after a snapshot has been opened, the publication and the tables are those of the snapshot. It fails,
-  // after undoing the cause, if the job hinders the writers of the server. Without a slot, the result is empty.
-  // File::is_empty is set only for attached partitions that are new since `known`, which has an entry for each table.
-  virtual StatusOr<Inspection> inspect(std::span<const TableVersion> known) = 0;
-  // Begins a read-only transaction. Unless it is kPlain, it sees exactly the commits before the returned place.
-  // Returns nothing while the server waits for other transactions to end, and is then called again.
-  virtual StatusOr<std::optional<Lsn>> open_snapshot(Snapshot kind) = 0;
-  // Begins to send the rows of the snapshot, in the order of their key. If `after` is not empty, it is a key to skip
-  // to.
-  virtual Status start_copy(size_t table, const std::vector<std::string>& after) = 0;
-  // Ends the snapshot, and begins to send the transactions that commit at or after `from`. The server silently starts
-  // at the slot's confirmed place instead if that is later.
+  // The first call connects, and ends a session that uses the slot, unless it is of a later incarnation.
+  virtual StatusOr<Inspection> inspect(const KnowsFile& knows) = 0;
+  // Creates or alters the job's own publication. A table is not added while that would keep its writers waiting.
+  // Returns false if a lock has prevented the removal.
+  virtual StatusOr<bool> publish(std::span<const TableName> added, std::span<const TableName> removed) = 0;
+  // With `creates_slot`, it is the snapshot of the subscription's slot, which replaces one that is lost. The result
+  // must not outlive this object.
+  virtual StatusOr<std::unique_ptr<Snapshot>> snapshot(bool creates_slot) = 0;
+  // Completes columns that have only `type` and `modifier`. A type that no longer exists is taken for text.
+  virtual Status describe_types(std::span<SourceColumn> columns) = 0;
+  // Begins to send the transactions that commit at or after `from`. The server silently starts at the slot's confirmed
+  // place instead if that is later.
   virtual Status start_stream(Lsn from) = 0;
-  // Returns the next row of the copy, an empty text at its end, or the next message of the stream. The text is valid
-  // until the next call. With `waits`, it returns nothing only after about half a second of silence.
+  // Returns the next message, which is valid until the next call. With `waits`, it returns nothing only after about
+  // half a second of silence.
   virtual StatusOr<std::optional<std::string_view>> receive(bool waits) = 0;
   virtual Status confirm(Lsn durable) = 0;  // The server may forget the transactions before it.
 };
@@ -79,16 +116,18 @@ class Upstream {
 struct Description {
   SourceTable table;
   std::string sample = {};  // See ExternalInput.
-  TableState state = {};    // Of a table that is to be followed.
+  TableState state = {};    // Of a single table that is to be followed.
 };
 
 class SourceLibrary {
  public:
   virtual ~SourceLibrary() = default;
-  // Completes the one table of `wanted`, and checks that it can be read, and followed if there is a slot. It changes
+  // Completes the one input of `wanted`, and checks that it can be read, and followed if there is a slot. It changes
   // nothing on the server.
   virtual StatusOr<Description> describe(const Subscription& wanted) = 0;
-  virtual std::unique_ptr<Upstream> open(const Subscription& subscription) = 0;  // Does not connect yet.
-  virtual Status unsubscribe(const Subscription& subscription) = 0;              // Drops the slot and the publication.
+  virtual std::unique_ptr<Snapshot> read(const Subscription& subscription) = 0;    // For an input that is read once.
+  virtual std::unique_ptr<Upstream> follow(const Subscription& subscription) = 0;  // Neither connects yet.
+  virtual Status unsubscribe(const Subscription& subscription) = 0;  // Drops the slot and the job's own publication.
+  virtual StatusOr<uint64_t> held_bytes(const Subscription& subscription) = 0;  // See SlotState.
 };
 }  // namespace rs::postgres

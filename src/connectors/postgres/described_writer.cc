@@ -1,0 +1,145 @@
+#include "connectors/postgres/described_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "base/error.h"
+#include "connectors/postgres/catalog.h"
+#include "connectors/postgres/column_types.h"
+#include "connectors/postgres/described_rows.h"
+#include "connectors/postgres/statements.h"
+#include "format/text/scan.h"
+
+namespace rs::postgres {
+namespace {
+// A table with this comment was created by such a writer. The UUID of the job that keeps it follows.
+constexpr const char* kCopyComment = "RainStorm: a copy of a followed table, kept by the job ";
+
+constexpr const char* kPrimaryKey = R"(SELECT conname, attname FROM pg_constraint
+JOIN pg_attribute ON attrelid = conrelid AND attnum = ANY (conkey) WHERE conrelid = to_regclass($1) AND contype = 'p')";
+
+StatusOr<SourceTable> described_table(std::string_view description) {
+  if (std::optional<SourceTable> table = decode_description(description)) return *std::move(table);
+  return make_error(ErrorId::kRowRejected, "a row does not say to which table it belongs");
+}
+
+// The server spells some types differently from column_types.h.
+bool has_type(const TableColumn& existing, const std::string& type) {
+  return absl::StrReplaceAll(existing.type, {{" with time zone", "tz"}, {" without time zone", ""}}) == type;
+}
+}  // namespace
+
+void DescribedWriter::begin() {
+  for (const auto& [description, writer] : writers_) writer->begin(true);
+}
+
+Status DescribedWriter::write(std::string_view lines, WriteMode mode) {
+  if (mode == WriteMode::kBulk) return write_tables(lines);
+  RS_RETURN_IF_ERROR(session_.run("SAVEPOINT rainstorm_try"));
+  Status written = write_tables(lines);
+  if (!written.ok()) {
+    if (error_id(written) != ErrorId::kRowRejected) return written;
+    begin();
+    RS_RETURN_IF_ERROR(session_.run("ROLLBACK TO rainstorm_try"));
+  }
+  RS_RETURN_IF_ERROR(session_.run("RELEASE rainstorm_try"));
+  return written;
+}
+
+// When a table is gone from the source, its rows are deleted one by one, and the empty copy stays.
+Status DescribedWriter::write_tables(std::string_view lines) {
+  std::map<std::string_view, std::string> tables;
+  std::vector<std::string_view> marks;
+  for_each_line(lines, [&](std::string_view line) {
+    const std::string_view row = line.substr(1);
+    if (!is_table_mark(row)) tables[description_in(row)].append(line).push_back('\n');
+    if (is_table_mark(row) && line[0] == '+') marks.push_back(description_in(row));
+  });
+  for (const std::string_view description : marks) RS_RETURN_IF_ERROR(prepare(description));
+  for (const auto& [description, rows] : tables) {
+    RS_ASSIGN_OR_RETURN(writer, writer_of(description));
+    current_.table = writer->table();
+    RS_RETURN_IF_ERROR(writer->write(rows));
+    RS_RETURN_IF_ERROR(writer->end_statement());
+  }
+  return Ok();
+}
+
+StatusOr<Target> DescribedWriter::target_of(const SourceTable& source) const {
+  Target target = pattern_;
+  target.table.name = with_table_name(pattern_.table.name, source.name.name);
+  target.shape = shape_of_table(source);
+  target.creates_table = false;
+  target.follows_source = true;
+  target.counts_copies = source.key.empty();
+  if (is_valid_name(target.table.name) && target.table.name != kProgressTable) return target;
+  return unfit_table(target.table, "has a name that is reserved, or longer than 63 bytes",
+                     "start over with a shorter pattern after the >, or with except=" + source.name.name);
+}
+
+StatusOr<TableWriter*> DescribedWriter::writer_of(std::string_view description) {
+  if (const auto known = writers_.find(description); known != writers_.end()) return known->second.get();
+  RS_ASSIGN_OR_RETURN(source, described_table(description));
+  RS_ASSIGN_OR_RETURN(target, target_of(source));
+  auto writer = std::make_unique<TableWriter>(&session_, std::move(target), nullptr, &notes_);
+  writer->begin(true);
+  return writers_.emplace(description, std::move(writer)).first->second.get();
+}
+
+// All rows of the table follow in this epoch, so a copy that the job keeps alone can be emptied and then altered
+// freely. Any other table only gains columns, which its TableWriter adds.
+Status DescribedWriter::prepare(std::string_view description) {
+  RS_ASSIGN_OR_RETURN(source, described_table(description));
+  RS_ASSIGN_OR_RETURN(target, target_of(source));
+  const TableName& name = current_.table = target.table;
+  const std::vector<std::string>& key = target.shape.key;
+  std::erase_if(writers_, [&name](const auto& writer) { return writer.second->table() == name; });
+  RS_ASSIGN_OR_RETURN(columns, missing_columns({}, target.shape, ""));
+  RS_ASSIGN_OR_RETURN(existing, read_table(&session_, name, true));
+  const std::string comment = kCopyComment + pattern_.job;
+  if (existing) {
+    RS_ASSIGN_OR_RETURN(found,
+                        session_.query("SELECT obj_description(to_regclass($1), 'pg_class')", {quote_table(name)}, 1));
+    if (found.size() != 1) return session_.unexpected_response();
+    if (found[0][0] != comment && !pattern_.deletes_stale_rows) return Ok();
+    RS_RETURN_IF_ERROR(session_.run("DELETE FROM " + quote_table(name)));
+    if (!found[0][0].starts_with(kCopyComment)) return Ok();
+    RS_RETURN_IF_ERROR(reshape(*existing, columns, key));
+  } else {
+    RS_RETURN_IF_ERROR(session_.create(create_table(name, columns, key, false)));
+  }
+  if (key.empty()) RS_RETURN_IF_ERROR(session_.run(identify_by_whole_rows(name)));
+  return session_.run(absl::StrCat("COMMENT ON TABLE ", quote_table(name), " IS '", comment, "'"));
+}
+
+Status DescribedWriter::reshape(const Table& existing, const TableColumns& wanted,
+                                const std::vector<std::string>& key) {
+  RS_ASSIGN_OR_RETURN(key_rows, session_.query(kPrimaryKey, {quote_table(existing.name)}, 2));
+  std::vector<std::string> old_key, changes;
+  for (const std::vector<std::string>& row : key_rows) old_key.push_back(row[1]);
+  const bool has_other_key = !std::ranges::is_permutation(old_key, key);
+  if (has_other_key && !key_rows.empty()) changes.push_back("DROP CONSTRAINT " + quote_name(key_rows[0][0]));
+  for (const TableColumn& column : existing.columns) {
+    const auto kept = std::ranges::find(wanted, column.name, &TableColumn::name);
+    const std::string name = quote_name(column.name);
+    if (kept == wanted.end()) {
+      changes.push_back("DROP COLUMN " + name);
+      continue;
+    }
+    if (!has_type(column, kept->type))
+      changes.push_back(absl::StrCat("ALTER ", name, " TYPE ", kept->type, " USING NULL"));
+    if (has_other_key && std::ranges::count(old_key, column.name) > 0)
+      changes.push_back("ALTER " + name + " DROP NOT NULL");
+  }
+  for (const TableColumn& column : wanted)
+    if (std::ranges::count(existing.columns, column.name, &TableColumn::name) == 0)
+      changes.push_back(absl::StrCat("ADD COLUMN ", quote_name(column.name), " ", column.type));
+  if (has_other_key && !key.empty()) changes.push_back("ADD PRIMARY KEY (" + name_list(key) + ")");
+  for (const std::string& change : changes)
+    RS_RETURN_IF_ERROR(session_.run(absl::StrCat("ALTER TABLE ", quote_table(existing.name), " ", change)));
+  return Ok();
+}
+}  // namespace rs::postgres

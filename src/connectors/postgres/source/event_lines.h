@@ -1,0 +1,43 @@
+// Writes the rows of changes=events (docs/connectors/postgres-source.md).
+#pragma once
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "connectors/postgres/source/change_writer.h"
+
+namespace rs::postgres {
+// With RowsFor::kDebezium, an event ends with this member. It is the place of the change's own record.
+constexpr char kRecordMember[] = "#record";
+
+struct Event {
+  std::string_view operation;
+  ChangePlace place = {};
+  Lsn record = 0;
+  const Cells *old_row = nullptr, *new_row = nullptr;  // Each has a cell for each column. An omitted one is absent.
+};
+
+// Appends the events of one table to a text. Without a table, it writes logical messages.
+class EventLines {
+ public:
+  EventLines(SourceTable table, RowsFor rows_for);
+  const SourceTable& table() const { return table_; }
+  void put(const Event& event, std::string* out);
+  void put_message(const StreamMessage& message, const ChangePlace& place, std::string* out);
+
+ private:
+  void put_row(const Cells* row, std::string* out) const;
+  void put_key(const Cells* row, std::string* out) const;
+  void put_absent(const Event& event, std::string* out) const;
+  void put_place(const Event& event, std::string* out);
+
+  SourceTable table_;
+  bool is_for_debezium_;
+  std::string start_, names_of_table_;
+  std::vector<std::string> names_;  // Of the columns, as JSON with a colon.
+  uint64_t time_ = 0;
+  std::string time_text_ = "null";  // It spells time_.
+};
+
+std::string event_schema(const SourceTable& input);  // See format/data_type.h.
+}  // namespace rs::postgres

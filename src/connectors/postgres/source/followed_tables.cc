@@ -1,0 +1,157 @@
+#include "connectors/postgres/source/followed_tables.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/error.h"
+#include "connectors/postgres/source/partitions.h"
+#include "connectors/postgres/source/table_review.h"
+
+namespace rs::postgres {
+namespace {
+using Stage = FollowedTable::Stage;
+}  // namespace
+
+// Batches keep the list that they were made with, so it is copied after one of them has got it.
+FollowedTableList& FollowedTables::edit_all() {
+  if (edited_ != position_.tables || is_shared_)
+    position_.tables = edited_ = std::make_shared<FollowedTableList>(all());
+  is_shared_ = false;
+  ++generation_;
+  return *edited_;
+}
+
+FollowedTable& FollowedTables::edit(size_t index) { return edit_all().at(index); }
+
+const std::vector<size_t>& FollowedTables::with_oid(uint32_t oid) {
+  static const std::vector<size_t> kNone;
+  if (std::exchange(indexed_, generation_) != generation_) {
+    by_oid_.clear();
+    for (size_t i = 0; i < all().size(); ++i) by_oid_[all()[i].table.oid].push_back(i);
+  }
+  const auto found = by_oid_.find(oid);
+  return found == by_oid_.end() ? kNone : found->second;
+}
+
+const TableState* FollowedTables::state_of(const TableName& name) const { return find_table(states_, name); }
+
+bool FollowedTables::knows_file(const TableState& state, uint32_t oid) {
+  return std::ranges::all_of(with_oid(state.oid),
+                             [&](size_t index) { return !all()[index].files || has_file(*all()[index].files, oid); });
+}
+
+bool FollowedTables::is_wanted(const SourceInput& input, const TableState& state, const Inspection& seen) const {
+  // A publication that is given chooses among the tables of a pattern.
+  if (input.table.capture.is_pattern && !subscription_.owns_publication() && state.membership == 0) return false;
+  return !input.is_dropped && is_matched(input.table, state, seen.tables);
+}
+
+FollowedTables::Publishing FollowedTables::publishing_for(const Inspection& seen) const {
+  Publishing publishing;
+  if (!subscription_.owns_publication()) return publishing;
+  std::set<TableName> kept;
+  for (const TableState& state : seen.tables) {
+    bool is_needed = false, is_fit = false;
+    for (const SourceInput& input : subscription_.inputs) {
+      if (!is_wanted(input, state, seen)) continue;
+      is_needed = true;
+      is_fit |= state.membership == 0 && !obstacle_to(subscription_, input, state, seen.publication, true);
+    }
+    // The application's writes matter more than the job.
+    if (is_needed && why_updates_fail(state).empty()) kept.insert(state.name);
+    if (is_fit && std::ranges::count(seen.publication.tables, state.name) == 0) publishing.added.push_back(state.name);
+  }
+  std::ranges::remove_copy_if(seen.publication.tables, std::back_inserter(publishing.removed),
+                              [&kept](const TableName& name) { return kept.contains(name); });
+  return publishing;
+}
+
+Status FollowedTables::review(const Inspection& seen) {
+  states_ = seen.tables;
+  time_ = seen.time;
+  RS_RETURN_IF_ERROR(check_not_nested(subscription_.inputs, seen.tables));
+  add_new_tables(seen);
+  for (size_t index = 0; index < all().size(); ++index) RS_RETURN_IF_ERROR(review_one(index, seen));
+  return Ok();
+}
+
+void FollowedTables::add_new_tables(const Inspection& seen) {
+  for (uint32_t place = 0; place < subscription_.inputs.size(); ++place) {
+    const SourceInput& input = subscription_.inputs[place];
+    if (!input.table.capture.is_pattern) continue;
+    std::set<std::string> known;
+    for (const FollowedTable& followed : all())
+      if (followed.place == place) known.insert(followed.table.name.name);
+    for (const TableState& state : seen.tables)
+      if (!known.contains(state.name.name) && is_wanted(input, state, seen))
+        edit_all().push_back({.place = place, .table = whole_table(input.table, state)});
+  }
+}
+
+Status FollowedTables::review_one(size_t index, const Inspection& seen) {
+  const SourceInput& input = input_of(index);
+  FollowedTable followed = all()[index];
+  const TableState* const state = find_table(seen.tables, followed.table.name);
+  if (state == nullptr || !is_wanted(input, *state, seen)) {
+    if (!input.table.capture.is_pattern)
+      return table_changed(input.table, "was dropped or renamed", "resume the job once a table has that name again");
+    if (followed.table.oid == 0) return Ok();
+    if (followed.has_rows)
+      note(followed.table.text() + (state == nullptr ? " is gone" : " no longer belongs to the job") +
+           ", so the job removes its rows");
+    copy_again(index, "");
+    edit(index).table.oid = 0;
+    edit(index).stage = followed.has_rows ? Stage::kPending : Stage::kLeftOut;
+    return Ok();
+  }
+  const bool is_to_be_copied = followed.stage != Stage::kCopied;
+  if (const auto obstacle = obstacle_to(subscription_, input, *state, seen.publication, is_to_be_copied)) {
+    if (!input.table.capture.is_pattern)
+      return table_changed(input.table, "can no longer be followed: " + obstacle->why,
+                           obstacle->next + "; then resume the job");
+    if (followed.stage != Stage::kLeftOut || followed.table.oid != state->oid) {
+      edit(index).table.oid = state->oid;
+      leave_out(index, obstacle->why, obstacle->next);
+    }
+    return Ok();
+  }
+  RS_ASSIGN_OR_RETURN(why, review_table(input, *state, &followed));
+  // A copy that has begun has the columns that the table had then.
+  const bool disturbs_copy =
+      followed.is_pending() && followed.table.columns.size() != all()[index].table.columns.size();
+  if (followed != all()[index]) edit(index) = followed;
+  if (followed.stage == Stage::kLeftOut) why = "can be followed now";
+  if (!why.empty() || disturbs_copy) copy_again(index, why);
+  return Ok();
+}
+
+void FollowedTables::leave_out(size_t index, const std::string& why, const std::string& next) {
+  const FollowedTable& followed = all()[index];
+  note(followed.table.text() + (followed.has_rows ? " is no longer followed, and keeps its rows: " : " is left out: ") +
+       why + "; " + next);
+  copy_again(index, "");
+  edit(index).stage = Stage::kLeftOut;
+}
+
+void FollowedTables::copy_again(size_t index, const std::string& why) {
+  const FollowedTable& followed = all()[index];
+  if (followed.is_pending() && followed.copied_at == 0) return;
+  if (!why.empty() && (followed.has_rows || followed.stage == Stage::kLeftOut))
+    note(followed.table.text() + " " + why +
+         (input_of(index).table.capture.skips_copy ? "; with copy=none, no event shows what that did to its rows"
+          : followed.has_rows                      ? ", so the job copies it again"
+                                                   : ", so the job copies it"));
+  if (position_.partial == index) position_.last_key.clear();
+  restarted_.insert(index);
+  FollowedTable& edited = edit(index);
+  edited.stage = Stage::kPending;
+  edited.copied_at = edited.snapshot = 0;
+}
+
+void FollowedTables::remove_vanished() {
+  RS_CHECK(position_.last_key.empty(), "no copy depends on an index");
+  const auto has_vanished = [](const FollowedTable& each) { return each.table.oid == 0 && !each.is_pending(); };
+  if (std::ranges::any_of(all(), has_vanished)) std::erase_if(edit_all(), has_vanished);
+}
+}  // namespace rs::postgres

@@ -1,0 +1,63 @@
+// Keeps the tables of a position in step with the catalog: which of them the inputs match, which columns the job reads,
+// and which have to be copied. Pure.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "connectors/postgres/source/position.h"
+
+namespace rs::postgres {
+class FollowedTables {
+ public:
+  // Both must outlive it.
+  FollowedTables(const Subscription* subscription, ReadPosition* position)
+      : subscription_(*subscription), position_(*position) {}
+
+  const FollowedTableList& all() const { return *position_.tables; }
+  const FollowedTable& operator[](size_t index) const { return all()[index]; }  // Any change ends the reference.
+  const SourceInput& input_of(size_t index) const { return subscription_.inputs[all()[index].place]; }
+  const std::vector<size_t>& with_oid(uint32_t oid);        // The indexes, which are valid until the next change.
+  const TableState* state_of(const TableName& name) const;  // As of the last review. Null if there is no such table.
+  uint64_t time() const { return time_; }                   // The server's clock at the last review.
+  uint64_t generation() const { return generation_; }       // It grows with every change.
+  FollowedTable& edit(size_t index);
+  void share() { is_shared_ = true; }  // A copy of the position has been handed out.
+
+  // The tables that the job's own publication lacks, and those that it must not have.
+  struct Publishing {
+    std::vector<TableName> added, removed;
+  };
+  Publishing publishing_for(const Inspection& seen) const;
+  Status review(const Inspection& seen);  // Errors: kTableChanged, kTableNotFollowed.
+  bool knows_file(const TableState& state, uint32_t oid);
+
+  // `why` follows the name of the table in a note. If it is empty, there is no note.
+  void copy_again(size_t index, const std::string& why);
+  std::set<size_t> take_restarted() { return std::exchange(restarted_, {}); }  // Those since the last call.
+  void remove_vanished();  // It changes the indexes. REQUIRES: no table is being copied.
+
+  void note(std::string text) { notes_.push_back(std::move(text)); }
+  std::vector<std::string> take_notes() { return std::exchange(notes_, {}); }
+
+ private:
+  FollowedTableList& edit_all();
+  bool is_wanted(const SourceInput& input, const TableState& state, const Inspection& seen) const;
+  void add_new_tables(const Inspection& seen);
+  Status review_one(size_t index, const Inspection& seen);
+  void leave_out(size_t index, const std::string& why, const std::string& next);
+
+  const Subscription& subscription_;
+  ReadPosition& position_;
+  std::shared_ptr<FollowedTableList> edited_;  // That of the position, once this has copied it.
+  bool is_shared_ = false;
+  std::vector<TableState> states_;
+  uint64_t generation_ = 1, indexed_ = 0, time_ = 0;
+  std::map<uint32_t, std::vector<size_t>> by_oid_;
+  std::set<size_t> restarted_;
+  std::vector<std::string> notes_;
+};
+}  // namespace rs::postgres

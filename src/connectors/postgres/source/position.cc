@@ -1,0 +1,201 @@
+#include "connectors/postgres/source/position.h"
+
+#include <algorithm>
+
+#include "base/fields.h"
+#include "connectors/postgres/statements.h"
+
+namespace rs::postgres {
+template <class Fields>
+void fields_of(SourceColumn& column, Fields& f) {
+  f(column.name, column.base_type, column.modifier, column.type, column.number, column.element_type, column.delimiter);
+  f(column.is_not_null, column.version);
+}
+template <class Fields>
+void fields_of(FollowedTable& followed, Fields& f) {
+  SourceTable& table = followed.table;
+  f(followed.place, table.name.schema, table.name.name, table.oid, table.columns, table.key, table.is_partitioned);
+  f(choice(followed.stage, FollowedTable::Stage::kLeftOut), followed.has_rows, followed.copied_at, followed.snapshot);
+  f(followed.files, followed.links, followed.membership);
+}
+
+namespace {
+using Version = StoredPosition::Version;
+constexpr uint32_t kUnreadable = UINT32_MAX;               // As `copied_tables`, it makes earlier releases stop.
+const TableFiles kMarkOfWholePosition = {{0, 0}, {0, 0}};  // No table has these files.
+
+struct WholePosition {
+  ReadPosition position = {};
+  std::optional<FollowedTableList> tables = {};
+  uint32_t places = 0;  // The number of inputs that the subscription had.
+};
+template <class Fields>
+void fields_of(WholePosition& whole, Fields& f) {
+  ReadPosition& position = whole.position;
+  f(whole.tables, whole.places, position.partial, position.last_key, position.lsn, position.held_until);
+  f(position.taken_changes, position.history.last, position.history.start, position.history.server_start);
+}
+
+// Releases of the levels 11 and 12 keep this in the last entry of `versions`.
+struct FormerHistory {
+  History history = {};
+  Lsn snapshot = 0;
+  int64_t publication = 0;  // Unless it is zero, `links` are known.
+  std::vector<int64_t> links = {};
+};
+template <class Fields>
+void fields_of(FormerHistory& former, Fields& f) {
+  f(former.history.last, former.history.start, former.snapshot, former.history.server_start);
+  f(former.publication, former.links);
+}
+
+template <class Value>
+std::vector<uint32_t> packed(Value value) {
+  std::vector<uint32_t> numbers;
+  for (const char byte : write_fields(std::move(value))) numbers.push_back(static_cast<unsigned char>(byte));
+  return numbers;
+}
+
+template <class Value>
+std::optional<Value> unpacked(const Version& version) {
+  if (std::ranges::any_of(version.columns, [](uint32_t byte) { return byte > UINT8_MAX; })) return std::nullopt;
+  Value value;
+  if (!read_fields(std::string(version.columns.begin(), version.columns.end()), &value)) return std::nullopt;
+  return value;
+}
+
+bool is_as_planned(const SourceTable& now, const SourceTable& planned) {
+  const auto identity = [](const SourceColumn& column) { return std::pair(column.number, column.type); };
+  return now.oid == planned.oid && std::ranges::equal(now.columns, planned.columns, {}, identity, identity);
+}
+
+// An earlier release copies the tables once, in order, before it reads the stream.
+void describe_to_earlier_releases(const ReadPosition& position, const Subscription& subscription,
+                                  StoredPosition* stored) {
+  const bool has_streamed = position.history.last != CommitMark();
+  bool is_readable = true;
+  stored->copied_tables = static_cast<uint32_t>(subscription.inputs.size());
+  stored->versions.resize(subscription.inputs.size());
+  for (size_t i = 0; i < position.tables->size(); ++i) {
+    const FollowedTable& followed = (*position.tables)[i];
+    const SourceTable& planned = subscription.inputs[followed.place].table;
+    is_readable &= !planned.needs_capture_level() && is_as_planned(followed.table, planned);
+    if (followed.is_pending()) {
+      const bool continues = !position.last_key.empty() && position.partial == i;
+      is_readable &= !has_streamed && (!followed.has_rows || (continues && followed.place < stored->copied_tables));
+      stored->copied_tables = std::min(stored->copied_tables, followed.place);
+    } else {
+      is_readable &= followed.place < stored->copied_tables && (followed.copied_at <= position.lsn || !has_streamed);
+    }
+    if (!is_readable) break;
+    Version& version = stored->versions[followed.place];
+    for (const SourceColumn& column : followed.table.columns) version.columns.push_back(column.version);
+    version.files = followed.files.value_or(TableFiles());
+  }
+  if (!is_readable) stored->copied_tables = kUnreadable;
+}
+
+FollowedTable former_table(const StoredPosition& stored, const FormerHistory& former, uint32_t place,
+                           const SourceTable& planned) {
+  FollowedTable followed{.place = place, .table = planned, .snapshot = former.snapshot};
+  followed.has_rows = place < stored.copied_tables || (place == stored.copied_tables && !stored.last_key.empty());
+  if (place < stored.copied_tables) followed.stage = FollowedTable::Stage::kCopied;
+  if (followed.has_rows) followed.copied_at = 1;
+  const Version& version = stored.versions[place];
+  if (version.columns.size() != planned.columns.size()) return followed;
+  for (size_t i = 0; i < version.columns.size(); ++i) followed.table.columns[i].version = version.columns[i];
+  followed.files = version.files;
+  if (former.publication != 0) followed.links = former.links;
+  return followed;
+}
+
+std::optional<WholePosition> from_earlier_release(const StoredPosition& stored, const Subscription& subscription) {
+  const std::optional<FormerHistory> former = stored.versions.empty() || !stored.versions.back().files.empty()
+                                                  ? std::nullopt
+                                                  : unpacked<FormerHistory>(stored.versions.back());
+  WholePosition whole{.position = {.last_key = stored.last_key, .lsn = stored.lsn, .held_until = stored.held_until},
+                      .tables = FollowedTableList(),
+                      .places = static_cast<uint32_t>(stored.versions.size() - (former ? 1 : 0))};
+  if (whole.places > subscription.inputs.size() || stored.copied_tables > subscription.inputs.size())
+    return std::nullopt;
+  if (former) whole.position.history = former->history;
+  whole.position.partial = stored.copied_tables;
+  for (uint32_t place = 0; place < whole.places; ++place)
+    whole.tables->push_back(
+        former_table(stored, former.value_or(FormerHistory()), place, subscription.inputs[place].table));
+  return whole;
+}
+
+std::optional<WholePosition> read_position(const StoredPosition& stored, const Subscription& subscription) {
+  const auto whole = std::ranges::find(stored.versions, kMarkOfWholePosition, &Version::files);
+  return whole != stored.versions.end() ? unpacked<WholePosition>(*whole) : from_earlier_release(stored, subscription);
+}
+
+bool is_sound(const WholePosition& whole, const Subscription& subscription) {
+  if (!whole.tables || whole.places > subscription.inputs.size()) return false;
+  const ReadPosition& position = whole.position;
+  const auto fits = [&](const FollowedTable& followed) {
+    const TableName& name = followed.table.name;
+    return followed.place < whole.places && is_valid_name(name.schema) && is_valid_name(name.name) &&
+           has_valid_columns(followed.table) && (position.lsn != 0 || !followed.has_rows);
+  };
+  return std::ranges::all_of(*whole.tables, fits) &&
+         (position.last_key.empty() ||
+          (position.partial < whole.tables->size() &&
+           position.last_key.size() == (*whole.tables)[position.partial].table.key.size()));
+}
+
+// The job drops its slot with its last table, so a table that an update adds after that begins anew.
+ReadPosition for_present_inputs(WholePosition whole, const Subscription& subscription) {
+  const std::vector<SourceInput>& inputs = subscription.inputs;
+  if (std::ranges::all_of(std::span(inputs).first(whole.places), &SourceInput::is_dropped))
+    whole = {.tables = FollowedTableList()};
+  ReadPosition position = whole.position;
+  FollowedTableList tables;
+  for (size_t i = 0; i < whole.tables.value().size(); ++i) {
+    FollowedTable& followed = (*whole.tables)[i];
+    const SourceInput& input = inputs[followed.place];
+    if (i == whole.position.partial) position.partial = static_cast<uint32_t>(tables.size());
+    if (i == whole.position.partial && input.is_dropped) position.last_key.clear();
+    followed.table.database = input.table.database;
+    followed.table.has_types = input.table.has_types;
+    if (!input.is_dropped) tables.push_back(std::move(followed));
+  }
+  for (uint32_t place = whole.places; place < inputs.size(); ++place)
+    if (!inputs[place].is_dropped && !inputs[place].table.capture.is_pattern)
+      tables.push_back({.place = place, .table = inputs[place].table});
+  position.tables = std::make_shared<const FollowedTableList>(std::move(tables));
+  return position;
+}
+}  // namespace
+
+bool ReadPosition::has_pending_table() const {
+  return tables != nullptr && std::ranges::any_of(*tables, &FollowedTable::is_pending);
+}
+
+StoredPosition store_position(const ReadPosition& position, const Subscription& subscription, bool has_tables) {
+  if (position.lsn == 0) return {.copied_tables = position.is_complete ? 1U : 0U};
+  StoredPosition stored{.last_key = position.last_key, .lsn = position.lsn, .held_until = position.held_until};
+  describe_to_earlier_releases(position, subscription, &stored);
+  WholePosition whole{.position = position, .places = static_cast<uint32_t>(subscription.inputs.size())};
+  if (has_tables) whole.tables = *position.tables;
+  stored.versions.push_back({packed(std::move(whole)), kMarkOfWholePosition});
+  FormerHistory former{position.history};
+  for (const FollowedTable& followed : *position.tables) former.snapshot = std::max(former.snapshot, followed.snapshot);
+  stored.versions.push_back({packed(std::move(former))});
+  return stored;
+}
+
+std::optional<ReadPosition> restore_position(std::span<const StoredPosition> stored, const Subscription& subscription) {
+  if (subscription.slot.empty()) return ReadPosition{.is_complete = !stored.empty() && stored.back().copied_tables > 0};
+  WholePosition last{.tables = FollowedTableList()};
+  if (!stored.empty()) {
+    std::optional<WholePosition> whole = read_position(stored.back(), subscription);
+    for (size_t i = stored.size() - 1; whole && !whole->tables && i-- > 0;)
+      whole->tables = read_position(stored[i], subscription).value_or(WholePosition()).tables;
+    if (!whole || !is_sound(*whole, subscription)) return std::nullopt;
+    last = *std::move(whole);
+  }
+  return for_present_inputs(std::move(last), subscription);
+}
+}  // namespace rs::postgres

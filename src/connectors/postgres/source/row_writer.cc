@@ -1,0 +1,203 @@
+// Writes the lines of changes=on. A change that does not say enough makes its table pending, and a copy repairs it.
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "base/error.h"
+#include "base/variants.h"
+#include "connectors/postgres/advice.h"
+#include "connectors/postgres/described_rows.h"
+#include "connectors/postgres/source/change_writer.h"
+#include "connectors/postgres/source/row_lines.h"
+#include "connectors/postgres/source/table_review.h"
+#include "rows/value/convert.h"
+
+namespace rs::postgres {
+namespace {
+using ChangeKind = StreamMessage::Kind;
+
+// ALTER TABLE changes between varchar and text without rewriting the table.
+bool has_same_values(uint32_t type, uint32_t other) {
+  const auto is_text = [](uint32_t oid) { return oid == 25 || oid == 1043; };
+  return type == other || (is_text(type) && is_text(other));
+}
+
+bool is_omitted(const Cell& cell) { return cell.kind == Cell::Kind::kUnchanged; }
+
+std::string first_member(const SourceInput& input, const SourceTable& table) {
+  const RowsFor rows_for = input.table.capture.rows_for;
+  if (rows_for == RowsFor::kDirectories) {
+    std::string member = std::string("\"") + kTableMember + "\":";
+    rows::put_json_string(table.name.name, &member);
+    return member;
+  }
+  if (rows_for != RowsFor::kAnySink) return table_member(table);
+  // A sink that is a table learns the types of added columns in the same way.
+  SourceTable added{.name = table.name};
+  std::ranges::copy_if(table.columns, std::back_inserter(added.columns), [&](const SourceColumn& column) {
+    return std::ranges::count(input.table.columns, column.name, &SourceColumn::name) == 0;
+  });
+  return input.use.writes_only_tables && !added.columns.empty() ? table_member(added) : "";
+}
+
+class RowWriter final : public ChangeWriter {
+ public:
+  RowWriter(FollowedTables* tables, BatchBuilder* builder) : tables_(*tables), builder_(*builder) {}
+
+  void begin_copy(size_t table, Lsn, bool) override { replace_rows(table, tables_[table].has_rows); }
+
+  void add_copied(size_t table, const Cells& row) override {
+    lines_.clear();
+    format_of(table).lines.put_row(row, &lines_);
+    builder_.add(tables_[table].place, lines_);
+  }
+
+  void end_copy(size_t table) override {
+    const auto waiting = deferred_.extract(table);
+    if (waiting.empty()) return;
+    builder_.add(tables_[table].place, waiting.mapped());
+    deferred_bytes_ -= waiting.mapped().size();
+  }
+
+  Status add_change(const Relation& relation, const StreamMessage& change, const ChangePlace& place) override {
+    indexes_ = tables_.with_oid(relation.oid);
+    for (const size_t table : indexes_) {
+      const Lsn copied_at = tables_[table].copied_at;
+      if (copied_at == 0 || (place.commit < copied_at && !broken(Variant::kPostgresKeepsOldChanges))) continue;
+      if (change.kind == ChangeKind::kTruncate) {
+        RS_RETURN_IF_ERROR(truncate(table));
+        continue;
+      }
+      std::string why = map_columns(table, relation);
+      if (why.empty()) why = add_rows(table, change);
+      if (!why.empty()) tables_.copy_again(table, why);
+    }
+    return Ok();
+  }
+
+  size_t deferred_bytes() const override { return deferred_bytes_; }
+  bool has_deferred(size_t table) const override { return deferred_.contains(table); }
+  void drop_deferred() override {
+    deferred_.clear();
+    deferred_bytes_ = 0;
+  }
+
+ private:
+  struct Format {
+    RowLines lines;
+    uint64_t checked = 0;             // The generation of the tables in which `lines` was known to be right.
+    uint64_t relation = 0;            // The generation of the relation to which `places` belong.
+    std::vector<size_t> places = {};  // Of the job's columns among those of the stream.
+  };
+
+  Format& format_of(size_t index) {
+    if (formats_.size() <= index) formats_.resize(index + 1);
+    std::optional<Format>& format = formats_[index];
+    if (format && format->checked == tables_.generation()) return *format;
+    const SourceTable& table = tables_[index].table;
+    const SourceInput& input = tables_.input_of(index);
+    if (!format || format->lines.table() != table)
+      format = Format{RowLines(table, first_member(input, table), input.table.capture.is_pattern)};
+    format->checked = tables_.generation();
+    return *format;
+  }
+
+  void replace_rows(size_t table, bool has_rows) {
+    const RowLines& format = format_of(table).lines;
+    if (has_rows) builder_.clear(tables_[table].place, format.key_prefix());
+    if (tables_.input_of(table).table.capture.rows_for != RowsFor::kTables || format.table().oid == 0) return;
+    lines_.clear();
+    format.put_table_mark(&lines_);
+    builder_.add(tables_[table].place, lines_);
+  }
+
+  Status truncate(size_t table) {
+    const SourceTable& planned = tables_.input_of(table).table;
+    if (tables_[table].is_pending()) {
+      tables_.copy_again(table, "was truncated");
+    } else if (planned.follows_truncate || planned.capture.is_pattern || tables_[table].table.is_partitioned) {
+      replace_rows(table, true);
+    } else {
+      return make_error(
+          ErrorId::kTableChanged, planned.text() + " was truncated",
+          {{"note", "with truncate=delete after the URL, a truncation deletes all rows"}, {"next", kStartOver}});
+    }
+    return Ok();
+  }
+
+  // This and the next function return why the table must be copied again, or an empty text.
+  std::string map_columns(size_t index, const Relation& relation) {
+    if (format_of(index).relation == relation.generation) return "";
+    const SourceInput& input = tables_.input_of(index);
+    std::vector<size_t> places;
+    while (places.size() < tables_[index].table.columns.size()) {
+      const SourceTable& table = tables_[index].table;
+      const SourceColumn& column = table.columns[places.size()];
+      const auto found = std::ranges::find(relation.columns, column.name, &SourceColumn::name);
+      if (found != relation.columns.end() && has_same_values(found->type, column.type))
+        places.push_back(static_cast<size_t>(found - relation.columns.begin()));
+      else if (is_unused(input, table, column.name) && !tables_[index].is_pending())
+        remove_column(places.size(), &tables_.edit(index).table);
+      else
+        return "has changed in its column " + column.name;
+    }
+    const SourceTable& table = tables_[index].table;
+    if (!relation.has_full_identity && !std::ranges::is_permutation(relation.identity, table.key_names()))
+      return "has had another key";
+    const TableState* const state = tables_.state_of(table.name);
+    for (const SourceColumn& column : relation.columns)
+      if (gains_columns(input) && state != nullptr &&
+          std::ranges::count(state->columns, column.name, &SourceColumn::name) == 0)
+        return "has gained the column " + column.name;
+    format_of(index).places = std::move(places);
+    format_of(index).relation = relation.generation;
+    return "";
+  }
+
+  std::string add_rows(size_t index, const StreamMessage& change) {
+    Format& format = format_of(index);
+    const std::vector<uint32_t>& key = format.lines.table().key;
+    const bool has_old = !change.old_row.empty(), has_new = change.kind != ChangeKind::kDelete;
+    old_row_.clear();
+    new_row_.clear();
+    for (const size_t place : format.places) {
+      old_row_.push_back(has_old ? change.old_row[place] : Cell());
+      new_row_.push_back(has_new ? change.new_row[place] : Cell());
+      if (is_omitted(new_row_.back()) && old_row_.back().kind == Cell::Kind::kText) new_row_.back() = old_row_.back();
+    }
+    const auto is_lacking = [&](uint32_t column) {
+      return (has_old && old_row_[column].kind != Cell::Kind::kText) ||
+             (has_new && new_row_[column].kind != Cell::Kind::kText);
+    };
+    if (std::ranges::any_of(key, is_lacking) || (key.empty() && change.kind != ChangeKind::kInsert && !has_old))
+      return "has sent a change without its key";
+    const auto differs = [this](uint32_t column) { return old_row_[column] != new_row_[column]; };
+    const bool leaves_key = has_old && (key.empty() || std::ranges::any_of(key, differs));
+    // The old value is kept under the old key, which may belong to another task.
+    if ((leaves_key || change.kind == ChangeKind::kInsert) && std::ranges::any_of(new_row_, is_omitted))
+      return "has moved a row without sending its large value, which REPLICA IDENTITY FULL would prevent";
+    const bool is_deferred = tables_[index].is_pending() && !broken(Variant::kPostgresChangesBeforeCopy);
+    lines_.clear();
+    if (leaves_key) format.lines.put_deletion(old_row_, &lines_);
+    if (has_new) format.lines.put_row(new_row_, &lines_);
+    if (is_deferred) deferred_bytes_ += lines_.size();
+    is_deferred ? void(deferred_[index].append(lines_)) : builder_.add(tables_[index].place, lines_);
+    return "";
+  }
+
+  FollowedTables& tables_;
+  BatchBuilder& builder_;
+  std::vector<std::optional<Format>> formats_;
+  std::map<size_t, std::string> deferred_;
+  size_t deferred_bytes_ = 0;
+  std::vector<size_t> indexes_;
+  std::string lines_;
+  Cells old_row_, new_row_;
+};
+}  // namespace
+
+std::unique_ptr<ChangeWriter> make_row_writer(FollowedTables* tables, BatchBuilder* builder) {
+  return std::make_unique<RowWriter>(tables, builder);
+}
+}  // namespace rs::postgres

@@ -1,0 +1,65 @@
+#include "connectors/postgres/source/source_link.h"
+
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/substitute.h"
+#include "connectors/postgres/source/row_lines.h"
+
+namespace rs::postgres {
+namespace {
+// A copy waits for the job as long as it must. A wait for a lock becomes an outage, which the job shows. A commit does
+// not keep its locks while it waits for a standby.
+constexpr const char* kSessionLimits[][2] = {
+    {"statement_timeout", "0"},      {"idle_in_transaction_session_timeout", "0"},
+    {"idle_session_timeout", "0"},   {"transaction_timeout", "0"},
+    {"lock_timeout", "2s"},          {"jit", "off"},
+    {"synchronous_commit", "local"}, {"default_transaction_read_only", "off"}};
+
+// The arguments are the name of a setting, which old servers may lack, its value, and whether it is local.
+constexpr const char* kSetSetting = "CASE WHEN current_setting('$0', true) <> '' THEN set_config('$0', '$1', $2) END";
+
+std::string set_source_settings(bool is_local) {
+  std::vector<std::string> calls;
+  const auto add = [&](const char* const* setting) {
+    calls.push_back(absl::Substitute(kSetSetting, setting[0], setting[1], is_local));
+  };
+  for (const auto& setting : kValueSettings) add(setting);
+  for (const auto& setting : kSessionLimits) add(setting);
+  return "SELECT " + absl::StrJoin(calls, ", ");
+}
+}  // namespace
+
+std::string reader_name(uint64_t incarnation) {
+  return absl::StrCat("rainstorm ", absl::Hex(incarnation, absl::kZeroPad16));
+}
+
+SourceLink::SourceLink(const Subscription& subscription, const NewConnection& connection, bool replicates)
+    : target_{.url = subscription.url,
+              .connections = subscription.connections,
+              .database = subscription.inputs.at(0).table.database},
+      replicates_(replicates),
+      unowned_(connection()),
+      wire(*unowned_),
+      sql(&target_, std::move(unowned_)) {
+  sql.read_with(replicates
+                    ? Keywords{{"replication", "database"}, {"application_name", reader_name(subscription.incarnation)}}
+                    : Keywords());
+}
+
+Status SourceLink::connect() {
+  RS_RETURN_IF_ERROR(sql.connect());
+  return sql.run(set_source_settings(false) + (replicates_ ? ", set_config('wal_sender_timeout', '60s', false)" : ""));
+}
+
+Status SourceLink::set_for_transaction() { return sql.run(set_source_settings(true)); }
+
+StatusOr<uint32_t> SourceLink::process_id() {
+  RS_ASSIGN_OR_RETURN(rows, sql.query("SELECT pg_backend_pid()", {}, 1));
+  uint32_t pid = 0;
+  if (rows.size() != 1 || !absl::SimpleAtoi(rows[0][0], &pid)) return sql.unexpected_response();
+  return pid;
+}
+}  // namespace rs::postgres

@@ -1,0 +1,38 @@
+// Compares what a job knows of a table with the catalog, in order to notice the changes that logical replication does
+// not report. Pure.
+#pragma once
+#include <optional>
+#include <span>
+#include <string>
+
+#include "connectors/postgres/source/position.h"
+
+namespace rs::postgres {
+// Why a table cannot be followed, and what to do about it.
+struct Obstacle {
+  std::string why, next;
+};
+// `is_to_be_copied`: the user must also be able to read its rows.
+std::optional<Obstacle> obstacle_to(const Subscription& subscription, const SourceInput& input, const TableState& state,
+                                    const PublicationState& publication, bool is_to_be_copied);
+// Says why the server rejects the table's updates and deletes while it is published, or returns an empty text.
+std::string why_updates_fail(const TableState& state);
+
+// The table with all columns that the server sends. `input` gives it its database and its kind of types.
+SourceTable whole_table(const SourceTable& input, const TableState& state);
+bool gains_columns(const SourceInput& input);  // True if the job reads the columns that are added to its table.
+// True if the job can do without the column, and need not copy the table again when it goes.
+bool is_unused(const SourceInput& input, const SourceTable& table, const std::string& column);
+void remove_column(size_t column, SourceTable* table);  // REQUIRES: it is not in the key.
+
+// Brings *followed up to date. Returns why the table must be copied again, as words that follow its name, or an empty
+// text. Errors: kTableChanged, if the job needs what the table no longer has.
+StatusOr<std::string> review_table(const SourceInput& input, const TableState& now, FollowedTable* followed);
+
+// True if no command has altered the table between these two states.
+bool is_same_table(const TableState& before, const TableState& after);
+const TableState* find_table(std::span<const TableState> sorted, const TableName& name);  // Null if it is not there.
+
+Status table_changed(const SourceTable& table, const std::string& how, const std::string& next);  // kTableChanged
+Status not_followed(const SourceTable& table, const Obstacle& obstacle);                          // kTableNotFollowed
+}  // namespace rs::postgres
