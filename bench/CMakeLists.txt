@@ -45,6 +45,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND RS_SANITIZE STREQUAL "")
   if(RS_CONNECTORS)
     rs_test(bench_views_short TIMEOUT 300 LABEL bench LONG ALONE
             COMMAND ${CMAKE_SOURCE_DIR}/bench/views.py --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
+    rs_test(bench_capture_short TIMEOUT 300 LABEL bench LONG ALONE
+            COMMAND ${CMAKE_SOURCE_DIR}/bench/capture.py --short --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
     rs_test(bench_connectors_short TIMEOUT 900 LABEL bench LONG ALONE
             COMMAND ${CMAKE_SOURCE_DIR}/bench/connectors.py --short --binary $<TARGET_FILE:rainstorm>
             --folder ${CMAKE_BINARY_DIR}/bench)
