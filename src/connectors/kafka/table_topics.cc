@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "base/error.h"
 #include "connectors/kafka/debezium/envelope.h"
@@ -36,11 +37,15 @@ class PlainMessages final : public TableMessages {
   const std::unique_ptr<KafkaMessageMaker> maker_;
 };
 
-// As in Debezium, a character that a topic's name cannot have becomes an underscore.
-std::string topic_for(const std::string& pattern, std::string table) {
-  for (char& c : table)
-    if (!is_topic_name(std::string{'a', c})) c = '_';
-  return postgres::with_table_name(pattern, table);
+// In Debezium, a character that a topic's name cannot have becomes an underscore. Tables could then share a topic and
+// replace each other's rows, so it is otherwise a hyphen and the hexadecimal digits of each byte.
+std::string topic_for(const std::string& pattern, const std::string& table, bool is_debezium) {
+  std::string name;
+  for (const char c : table)
+    name += is_topic_name(std::string{'a', c}) ? std::string{c}
+            : is_debezium                      ? "_"
+                                               : "-" + absl::BytesToHexString({&c, 1});
+  return postgres::with_table_name(pattern, name);
 }
 }  // namespace
 
@@ -109,12 +114,12 @@ StatusOr<TableTopics::Table> TableTopics::open_table(std::string_view descriptio
   if (!table)
     return make_error(ErrorId::kKafkaRejected, "a result does not say to which table it belongs",
                       {{"next", "keep the column `table` of the events, or name one topic"}});
-  const std::string prefix = topic_for(end_.url.path, "").substr(0, end_.url.path.find('.'));
+  const std::string prefix = topic_for(end_.url.path, "", is_debezium_).substr(0, end_.url.path.find('.'));
   ExternalEnd end = end_;
   end.config.clear();
-  end.url.path = !table->name.name.empty() ? topic_for(end_.url.path, table->name.name)
+  end.url.path = !table->name.name.empty() ? topic_for(end_.url.path, table->name.name, is_debezium_)
                  : is_debezium_            ? prefix + "." + kMessageTopic
-                                           : topic_for(end_.url.path, kMessageTopic);
+                                           : topic_for(end_.url.path, kMessageTopic, false);
   if (!is_topic_name(end.url.path))
     return make_error(ErrorId::kKafkaRejected, "a topic cannot have the name " + end.url.path);
   if (is_debezium_) {

@@ -21,6 +21,9 @@ constexpr const char* kCopyComment = "RainStorm: a copy of a followed table, kep
 constexpr const char* kPrimaryKey = R"(SELECT conname, attname FROM pg_constraint
 JOIN pg_attribute ON attrelid = conrelid AND attnum = ANY (conkey) WHERE conrelid = to_regclass($1) AND contype = 'p')";
 
+constexpr const char* kCascadingKey = R"(SELECT conname, conrelid::regclass FROM pg_constraint
+WHERE confrelid = to_regclass($1) AND conrelid <> confrelid AND confdeltype NOT IN ('a', 'r'))";
+
 StatusOr<SourceTable> described_table(std::string_view description) {
   if (std::optional<SourceTable> table = decode_description(description)) return *std::move(table);
   return make_error(ErrorId::kRowRejected, "a row does not say to which table it belongs");
@@ -105,6 +108,12 @@ Status DescribedWriter::prepare(std::string_view description) {
                         session_.query("SELECT obj_description(to_regclass($1), 'pg_class')", {quote_table(name)}, 1));
     if (found.size() != 1) return session_.unexpected_response();
     if (found[0][0] != comment && !pattern_.deletes_stale_rows) return Ok();
+    RS_ASSIGN_OR_RETURN(cascading, session_.query(kCascadingKey, {quote_table(name)}, 2));
+    if (!cascading.empty())
+      return unfit_table(name,
+                         "cannot be filled again, because a foreign key would change the rows of " + cascading[0][1],
+                         absl::StrCat("run ALTER TABLE ", cascading[0][1], " DROP CONSTRAINT ",
+                                      quote_name(cascading[0][0]), "; then resume the job"));
     RS_RETURN_IF_ERROR(session_.run("DELETE FROM " + quote_table(name)));
     if (!found[0][0].starts_with(kCopyComment)) return Ok();
     RS_RETURN_IF_ERROR(reshape(*existing, columns, key));

@@ -98,7 +98,10 @@ StatusOr<bool> SqlDatabase::begin(uint64_t appends, const Progress& next) {
                                          absl::StrCat(next.appends), absl::BytesToHexString(next.token)}));
   sql_.begin_rows();
   for (TableWriter& writer : writers_) writer.begin(appends > 0);
-  if (described_) described_->begin();
+  if (described_) {
+    described_->begin();
+    RS_RETURN_IF_ERROR(sql_.run("SET CONSTRAINTS ALL DEFERRED"));  // An epoch writes its tables in any order.
+  }
   writes_rows_ = true;
   return rows == 1;
 }

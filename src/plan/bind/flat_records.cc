@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/rules.h"
 #include "plan/bind/bind.h"
+#include "plan/bind/capture.h"
 
 namespace rs {
 namespace {
@@ -43,17 +44,19 @@ Status flatten_records(const JobSpec& job, RowBuilder* rows) {
   if (!job.rules().flattens_records || !rows->is_open() || !has_sampled_paths(job, *rows)) return Ok();
   const std::vector<std::string> names = rows->known_names();
   const std::set<std::string> sorted(names.begin(), names.end());
+  const bool keeps_objects = has_events(job.source);  // The members of their rows differ from one event to the next.
   std::vector<RowColumn> columns;
   std::vector<rows::Expression> checked = {rows::column_expression(rows->json(), "record")};
   for (const std::string& name : names) {
     const auto member = sorted.lower_bound(name + ".");
-    if (member != sorted.end() && member->starts_with(name + ".")) continue;
+    const bool has_members = member != sorted.end() && member->starts_with(name + ".");
+    if (keeps_objects ? name.find('.') != std::string::npos : has_members) continue;
     RS_ASSIGN_OR_RETURN(column, rows->find(name));
     columns.push_back(std::move(column));
     checked.push_back(rows::constant_expression(rows::Value::of_text(name)));
   }
   RS_CHECK(!columns.empty(), "the longest path is a leaf");
-  rows->add_step(rows::Filter{rows::call_expression("fits_columns", checked)});
+  if (!keeps_objects) rows->add_step(rows::Filter{rows::call_expression("fits_columns", checked)});
   rows->select(std::move(columns));
   return Ok();
 }

@@ -89,7 +89,7 @@ class TypedParser final : public FormatStep {
   }
 
   [[gnu::noinline]] static std::string_view padded_copy(std::string_view text, Arena* arena) {
-    char* const end = std::ranges::copy(text, arena->reserve(text.size() + kBytesAhead)).out;
+    char* const end = std::copy_n(text.data(), text.size(), arena->reserve(text.size() + kBytesAhead));
     std::fill_n(end, kBytesAhead, '\n');
     return arena->commit(end + kBytesAhead).substr(0, text.size());
   }

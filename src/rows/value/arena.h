@@ -23,7 +23,10 @@ class Arena {
     next_ += text.size();
     return text;
   }
-  std::string_view copy(std::string_view text) { return commit(std::ranges::copy(text, reserve(text.size())).out); }
+  // With g++ 12, std::ranges::copy would move one byte at a time.
+  std::string_view copy(std::string_view text) {
+    return commit(std::copy_n(text.data(), text.size(), reserve(text.size())));
+  }
 
   // Keeps the newest block, so that a steady input allocates nothing.
   void clear() {

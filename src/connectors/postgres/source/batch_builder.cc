@@ -46,6 +46,7 @@ LineBatch BatchBuilder::take(bool holds, ReadPosition position) {
   }
   bytes_ = 0;
   is_holding_ = holds;
+  releases_ += holds ? 0 : 1;
   return batch;
 }
 }  // namespace rs::postgres

@@ -20,6 +20,7 @@ class BatchBuilder {
 
   size_t bytes() const { return bytes_; }
   bool is_holding() const { return is_holding_; }
+  uint64_t releases() const { return releases_; }  // The number of batches that were not held.
   // With `holds`, the job holds these lines back. Otherwise it applies them, together with all that it holds.
   LineBatch take(bool holds, ReadPosition position);
 
@@ -33,5 +34,6 @@ class BatchBuilder {
   std::vector<Part> parts_;
   size_t bytes_ = 0;
   bool is_holding_;
+  uint64_t releases_ = 0;
 };
 }  // namespace rs::postgres

@@ -29,7 +29,7 @@ class ChangeFetcher final : public Fetcher {
         batch_bytes_(batch_bytes),
         position_(std::move(position)),
         tables_(&subscription_, &position_),
-        builder_(subscription_.inputs, holds()),
+        builder_(subscription_.inputs, !subscription_.has_events()),  // A dropped input may have made the others hold.
         writer_(subscription_.has_events()
                     ? make_event_writer(&subscription_, &tables_, &builder_,
                                         [this](auto columns) { return upstream_->describe_types(columns); })
@@ -78,6 +78,7 @@ class ChangeFetcher final : public Fetcher {
       RS_RETURN_IF_ERROR(
           upstream_->confirm(overlap_ || request.start != position_.history.start ? 0 : request.durable));
     if (!request.reads) return Ok();
+    if (!needs_snapshot()) opening_.reset();  // The stream is about to pass it.
     if (needs_snapshot()) {
       RS_ASSIGN_OR_RETURN(is_open, open_snapshot());
       fetched->awaits_transactions = !is_open;
@@ -145,6 +146,7 @@ class ChangeFetcher final : public Fetcher {
       // A successor may have the slot, and other tables.
       if (slot_.is_active && !is_streaming_ && !subscription_.is_temporary && opening_ == nullptr) return slot_in_use();
       starts_anew_ |= !seen.publication.exists;
+      tables_.copy_unpublished(seen);
       RS_ASSIGN_OR_RETURN(is_done, upstream_->publish(publishing.added, publishing.removed));
       if (!is_done) return make_error(ErrorId::kServerAway, "a lock keeps the job from altering its publication");
       RS_ASSIGN_OR_RETURN(again, look());
@@ -181,7 +183,7 @@ class ChangeFetcher final : public Fetcher {
     position_.held_until = broken(Variant::kPostgresReleasesEarly) ? position_.lsn : *lsn;
     position_.history.server_start = server_start_;
     // A copy that continues after its last key could not do so again if changes of its table waited in memory.
-    streams_during_copy_ = position_.last_key.empty() && !subscription_.has_events() &&
+    streams_during_copy_ = !has_disturbed_copy_ && position_.last_key.empty() && !subscription_.has_events() &&
                            std::ranges::count(tables_.all(), FollowedTable::Stage::kCopied, &FollowedTable::stage) > 0;
     return true;
   }
@@ -190,6 +192,7 @@ class ChangeFetcher final : public Fetcher {
   StatusOr<bool> read() {
     if (copier_.lsn() == 0 || awaits_stream()) return read_stream(true);
     if (streams_during_copy_) RS_RETURN_IF_ERROR(read_stream(false).status());
+    has_disturbed_copy_ = copier_.lsn() == 0;
     for (const size_t enough = builder_.bytes() + batch_bytes_; copier_.lsn() != 0 && builder_.bytes() < enough;) {
       RS_ASSIGN_OR_RETURN(has_row, copier_.step());
       if (!has_row) break;
@@ -273,7 +276,7 @@ class ChangeFetcher final : public Fetcher {
   Status take_outside_transaction() {
     if (message_.kind != MessageKind::kKeepalive && message_.kind != MessageKind::kMessage) return malformed_stream();
     if (message_.kind == MessageKind::kMessage && message_.lsn > position_.lsn)
-      writer_->add_message(message_, {.commit = message_.lsn, .time = tables_.time()});
+      writer_->add_message(message_, {.commit = message_.lsn, .time = std::max(tables_.time(), place_.time)});
     position_.lsn = std::max(position_.lsn, message_.lsn);
     return Ok();
   }
@@ -343,6 +346,7 @@ class ChangeFetcher final : public Fetcher {
   bool starts_anew_ = false;  // A slot that exists may have changes which cannot be read, or which belong to the past.
   bool has_continued_ = false;  // The stream has been seen to continue where the job was.
   bool streams_during_copy_ = false;
+  bool has_disturbed_copy_ = false;  // The stream has ended the last copy, so it rests during the next.
 
   bool is_streaming_ = false, is_in_transaction_ = false, is_silent_ = false;
   std::optional<Overlap> overlap_;  // It is set while the stream repeats what the job has read.

@@ -67,6 +67,14 @@ FollowedTables::Publishing FollowedTables::publishing_for(const Inspection& seen
   return publishing;
 }
 
+void FollowedTables::copy_unpublished(const Inspection& seen) {
+  for (size_t index = 0; index < all().size(); ++index) {
+    const TableState* const state = find_table(seen.tables, all()[index].table.name);
+    if (all()[index].stage == Stage::kCopied && state != nullptr && state->membership == 0)
+      copy_again(index, "was missing from the publication");
+  }
+}
+
 Status FollowedTables::review(const Inspection& seen) {
   states_ = seen.tables;
   time_ = seen.time;
@@ -83,9 +91,12 @@ void FollowedTables::add_new_tables(const Inspection& seen) {
     std::set<std::string> known;
     for (const FollowedTable& followed : all())
       if (followed.place == place) known.insert(followed.table.name.name);
-    for (const TableState& state : seen.tables)
-      if (!known.contains(state.name.name) && is_wanted(input, state, seen))
-        edit_all().push_back({.place = place, .table = whole_table(input.table, state)});
+    for (const TableState& state : seen.tables) {
+      if (known.contains(state.name.name) || !is_wanted(input, state, seen)) continue;
+      edit_all().push_back({.place = place, .table = whole_table(input.table, state)});
+      if (input.table.capture.skips_copy && subscription_.owns_publication() && position_.lsn != 0)
+        note(all().back().table.text() + " is new; with copy=none, no event shows the rows that it has had so far");
+    }
   }
 }
 
@@ -107,8 +118,9 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
   }
   const bool is_to_be_copied = followed.stage != Stage::kCopied;
   if (const auto obstacle = obstacle_to(subscription_, input, *state, seen.publication, is_to_be_copied)) {
-    if (!input.table.capture.is_pattern)
-      return table_changed(input.table, "can no longer be followed: " + obstacle->why,
+    // A table whose old rows have been replaced by some of the new ones cannot be left as it is.
+    if (!input.table.capture.is_pattern || (followed.is_partial && !input.table.capture.has_events))
+      return table_changed(followed.table, "can no longer be followed: " + obstacle->why,
                            obstacle->next + "; then resume the job");
     if (followed.stage != Stage::kLeftOut || followed.table.oid != state->oid) {
       edit(index).table.oid = state->oid;
@@ -123,7 +135,23 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
   if (followed != all()[index]) edit(index) = followed;
   if (followed.stage == Stage::kLeftOut) why = "can be followed now";
   if (!why.empty() || disturbs_copy) copy_again(index, why);
+  note_unread_columns(index, *state);
   return Ok();
+}
+
+// A job that names all columns, as `SELECT *` does, is meant to copy whole rows.
+void FollowedTables::note_unread_columns(size_t index, const TableState& state) {
+  const SourceInput& input = input_of(index);
+  const auto is_used = [&input](const SourceColumn& column) {
+    return input.use.is_whole || input.use.names.contains(column.name);
+  };
+  if (gains_columns(input) || !std::ranges::all_of(input.table.columns, is_used)) return;
+  const SourceTable& table = all()[index].table;
+  for (const TableState::Column& column : state.columns)
+    if (column.is_published && !column.is_generated &&
+        std::ranges::count(table.columns, column.name, &SourceColumn::name) == 0 &&
+        unread_.emplace(state.oid, column.name).second)
+      note(table.text() + " has gained the column " + column.name + ", which the job does not read");
 }
 
 void FollowedTables::leave_out(size_t index, const std::string& why, const std::string& next) {

@@ -32,7 +32,8 @@ class FollowedTables {
     std::vector<TableName> added, removed;
   };
   Publishing publishing_for(const Inspection& seen) const;
-  Status review(const Inspection& seen);  // Errors: kTableChanged, kTableNotFollowed.
+  void copy_unpublished(const Inspection& seen);  // The stream has lacked their changes.
+  Status review(const Inspection& seen);          // Errors: kTableChanged, kTableNotFollowed.
   bool knows_file(const TableState& state, uint32_t oid);
 
   // `why` follows the name of the table in a note. If it is empty, there is no note.
@@ -49,6 +50,7 @@ class FollowedTables {
   void add_new_tables(const Inspection& seen);
   Status review_one(size_t index, const Inspection& seen);
   void leave_out(size_t index, const std::string& why, const std::string& next);
+  void note_unread_columns(size_t index, const TableState& state);
 
   const Subscription& subscription_;
   ReadPosition& position_;
@@ -58,6 +60,7 @@ class FollowedTables {
   uint64_t generation_ = 1, indexed_ = 0, time_ = 0;
   std::map<uint32_t, std::vector<size_t>> by_oid_;
   std::set<size_t> restarted_;
+  std::set<std::pair<uint32_t, std::string>> unread_;  // The tables and columns that have had their note.
   std::vector<std::string> notes_;
 };
 }  // namespace rs::postgres

@@ -16,7 +16,7 @@ void fields_of(FollowedTable& followed, Fields& f) {
   SourceTable& table = followed.table;
   f(followed.place, table.name.schema, table.name.name, table.oid, table.columns, table.key, table.is_partitioned);
   f(choice(followed.stage, FollowedTable::Stage::kLeftOut), followed.has_rows, followed.copied_at, followed.snapshot);
-  f(followed.files, followed.links, followed.membership);
+  f(followed.files, followed.links, followed.membership, followed.is_partial);
 }
 
 namespace {

@@ -24,7 +24,8 @@ struct FollowedTable {
   uint32_t place = 0;      // Of its input in the subscription.
   SourceTable table = {};  // It has the columns that the job reads now.
   Stage stage = Stage::kPending;
-  bool has_rows = false;  // The job may have been given some.
+  bool has_rows = false;    // The job may have been given some.
+  bool is_partial = false;  // A copy of it has begun, and none has ended since.
   // Its copy has seen the transactions that commit before `copied_at`. That is zero until a snapshot is open for it.
   Lsn copied_at = 0;
   Lsn snapshot = 0;  // The last one from which rows were copied.

@@ -11,11 +11,15 @@
 #include "connectors/postgres/source/change_writer.h"
 #include "connectors/postgres/source/row_lines.h"
 #include "connectors/postgres/source/table_review.h"
+#include "connectors/postgres/statements.h"
 #include "rows/value/convert.h"
 
 namespace rs::postgres {
 namespace {
 using ChangeKind = StreamMessage::Kind;
+
+constexpr const char* kMovedRow = "has moved a row without sending its large value";
+constexpr int kMostMovesWhileHeld = 8;  // A table whose rows move faster than it is copied would hold the job for good.
 
 // ALTER TABLE changes between varchar and text without rewriting the table.
 bool has_same_values(uint32_t type, uint32_t other) {
@@ -71,7 +75,9 @@ class RowWriter final : public ChangeWriter {
       }
       std::string why = map_columns(table, relation);
       if (why.empty()) why = add_rows(table, change);
-      if (!why.empty()) tables_.copy_again(table, why);
+      if (why.empty()) continue;
+      if (why == kMovedRow) RS_RETURN_IF_ERROR(count_move(tables_[table].table));
+      tables_.copy_again(table, why == kMovedRow ? why + ", which REPLICA IDENTITY FULL would prevent" : why);
     }
     return Ok();
   }
@@ -121,9 +127,19 @@ class RowWriter final : public ChangeWriter {
     } else {
       return make_error(
           ErrorId::kTableChanged, planned.text() + " was truncated",
-          {{"note", "with truncate=delete after the URL, a truncation deletes all rows"}, {"next", kStartOver}});
+          {{"note", "an update that adds truncate=delete after the URL lets the job delete all rows, and continue"},
+           {"next", kStartOver}});
     }
     return Ok();
+  }
+
+  Status count_move(const SourceTable& table) {
+    moves_ = builder_.releases() == std::exchange(releases_, builder_.releases()) ? moves_ + 1 : 1;
+    if (moves_ <= kMostMovesWhileHeld) return Ok();
+    return table_changed(table, "changes the keys of rows with large values faster than the job can copy it",
+                         "run ALTER TABLE " + quote_table(table.name) + " REPLICA IDENTITY FULL" +
+                             (table.is_partitioned ? ", and the same for its partitions" : "") +
+                             "; then resume the job");
   }
 
   // This and the next function return why the table must be copied again, or an empty text.
@@ -176,7 +192,7 @@ class RowWriter final : public ChangeWriter {
     const bool leaves_key = has_old && (key.empty() || std::ranges::any_of(key, differs));
     // The old value is kept under the old key, which may belong to another task.
     if ((leaves_key || change.kind == ChangeKind::kInsert) && std::ranges::any_of(new_row_, is_omitted))
-      return "has moved a row without sending its large value, which REPLICA IDENTITY FULL would prevent";
+      return kMovedRow;
     const bool is_deferred = tables_[index].is_pending() && !broken(Variant::kPostgresChangesBeforeCopy);
     lines_.clear();
     if (leaves_key) format.lines.put_deletion(old_row_, &lines_);
@@ -191,6 +207,8 @@ class RowWriter final : public ChangeWriter {
   std::vector<std::optional<Format>> formats_;
   std::map<size_t, std::string> deferred_;
   size_t deferred_bytes_ = 0;
+  int moves_ = 0;  // Those since the builder has made `releases_` releases.
+  uint64_t releases_ = 0;
   std::vector<size_t> indexes_;
   std::string lines_;
   Cells old_row_, new_row_;

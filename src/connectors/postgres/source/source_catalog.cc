@@ -25,7 +25,7 @@ constexpr const char* kPublishedWithoutFilters = R"(WITH RECURSIVE published AS 
 schemas AS (SELECT 0::oid AS oid, 0::oid AS pnpubid, 0::oid AS pnnspid) )";
 
 // The parameters are the publication, and the schemas and the names of tables and of patterns. A table that is removed
-// from the publication and added again gets a new row there.
+// from the publication and added again gets a new row there, and one that changes its schema gets one in pg_depend.
 constexpr const char* kTables = R"(, found AS (
   SELECT c.oid FROM unnest($2::name[], $3::name[]) AS w (schema, name)
   JOIN pg_namespace n ON n.nspname = w.schema JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = w.name
@@ -39,8 +39,10 @@ SELECT c.oid, n.nspname, c.relname, c.relkind = 'p', array_to_string(above.oids,
       SELECT FROM pg_class a WHERE a.oid = ANY (above.oids) AND (
         a.oid IN (SELECT prrelid FROM published WHERE prpubid = p.oid) OR
         a.relnamespace IN (SELECT pnnspid FROM schemas WHERE pnpubid = p.oid)))) THEN 0
-    WHEN p.oid IS NOT NULL THEN hashtextextended(concat_ws(' ', p.oid, p.xmin, r.oid, s.oid), 0) | 1 END,
-  r.prqual IS NOT NULL AND s.oid IS NULL
+    WHEN p.oid IS NOT NULL THEN hashtextextended(concat_ws(' ', p.oid, p.xmin, r.oid, s.oid, (
+      SELECT min(d.xmin::text) FROM pg_depend d WHERE r.oid IS NULL AND d.classid = 'pg_class'::regclass
+        AND d.objid = c.oid AND d.refclassid = 'pg_namespace'::regclass)), 0) | 1 END,
+  r.prqual IS NOT NULL AND s.oid IS NULL, r.oid IS NOT NULL
 FROM found JOIN pg_class c ON c.oid = found.oid AND c.relkind IN ('r', 'p')
 JOIN pg_namespace n ON n.oid = c.relnamespace
 CROSS JOIN LATERAL (SELECT CASE WHEN c.relispartition THEN
@@ -119,7 +121,8 @@ TableState table_from(const std::vector<std::string>& row) {
                    .has_row_security = row[6] == "t",
                    .is_owned = row[7] == "t",
                    .membership = catalog_number<int64_t>(row[8]),
-                   .has_row_filter = row[9] == "t"};
+                   .has_row_filter = row[9] == "t",
+                   .is_listed = row[10] == "t"};
   for (const absl::string_view oid : absl::StrSplit(row[4], ' ', absl::SkipEmpty()))
     state.ancestors.push_back(catalog_number(std::string(oid)));
   return state;
@@ -140,7 +143,7 @@ StatusOr<std::vector<TableState>> SourceCatalog::read_tables(const Subscription&
   RS_ASSIGN_OR_RETURN(rows, sql_.query(with_published(sql_, kTables),
                                        {subscription.publication(), text_array(wanted[0][0]), text_array(wanted[0][1]),
                                         text_array(wanted[1][0]), text_array(wanted[1][1])},
-                                       10));
+                                       11));
   std::vector<TableState> states;
   for (const std::vector<std::string>& row : rows)
     if (is_valid_name(row[1]) && is_valid_name(row[2])) states.push_back(table_from(row));

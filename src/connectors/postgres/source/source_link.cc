@@ -51,7 +51,9 @@ SourceLink::SourceLink(const Subscription& subscription, const NewConnection& co
 
 Status SourceLink::connect() {
   RS_RETURN_IF_ERROR(sql.connect());
-  return sql.run(set_source_settings(false) + (replicates_ ? ", set_config('wal_sender_timeout', '60s', false)" : ""));
+  RS_RETURN_IF_ERROR(sql.run(set_source_settings(false)));
+  // A new slot waits for open transactions as for locks. With a limit, a busy server might never give it a snapshot.
+  return replicates_ ? sql.run("SET wal_sender_timeout = '60s'; SET lock_timeout = 0") : Ok();
 }
 
 Status SourceLink::set_for_transaction() { return sql.run(set_source_settings(true)); }

@@ -94,6 +94,7 @@ struct TableState {
   // concerns the table changes it.
   int64_t membership = 0;
   bool has_row_filter = false;
+  bool is_listed = true;  // The publication names it, so the server does not let it become unlogged.
 
   bool has_full_identity() const;
 };

@@ -71,7 +71,7 @@ Status TableCopier::begin_table(size_t index) {
   const bool skips_copy = tables_.input_of(index).table.capture.skips_copy;
   if (position_.last_key.empty() && !skips_copy) writer_.begin_copy(index, lsn_, lsn_ == position_.history.start);
   FollowedTable& followed = tables_.edit(index);
-  followed.has_rows = true;
+  followed.has_rows = followed.is_partial = true;
   if (!skips_copy) followed.snapshot = lsn_;
   is_copying_ = followed.table.oid != 0 && !skips_copy;
   if (is_copying_) return snapshot_->start_copy(followed.table, position_.last_key);
@@ -82,6 +82,7 @@ Status TableCopier::begin_table(size_t index) {
 void TableCopier::end_table(size_t index) {
   writer_.end_copy(index);
   tables_.edit(index).stage = FollowedTable::Stage::kCopied;
+  tables_.edit(index).is_partial = false;
   position_.last_key.clear();
   is_copying_ = false;
   waiting_.pop_front();

@@ -39,8 +39,10 @@ std::optional<Obstacle> obstacle_in_table(const SourceTable& input, const TableS
     if (column.place_in_key > 0 && (column.is_generated || !column.is_published))
       return Obstacle{"the server does not send the column " + column.name + " of its key",
                       column.is_generated ? "choose a key without generated columns" : "add it to the column list"};
-    if (column.name == kTableMember && input.capture.rows_for != RowsFor::kAnySink)
-      return Obstacle{"the name of its column " + column.name + " is reserved", "rename that column"};
+    if ((column.name == kTableMember && input.capture.rows_for != RowsFor::kAnySink) ||
+        (column.name == "weight" && input.capture.rows_for == RowsFor::kDirectories))
+      return Obstacle{"the name of its column " + column.name + " is reserved",
+                      "rename that column, or leave the table out with except="};
   }
   if (whole_table(input, state).columns.empty()) return Obstacle{"it has no columns", "add one"};
   if (input.capture.rows_for == RowsFor::kTopics && !input.capture.has_events && !has_key(state))
@@ -107,9 +109,11 @@ StatusOr<SourceTable> columns_to_read(const SourceInput& input, const SourceTabl
   next.columns.clear();
   next.key.clear();
   std::vector<SourceColumn> wanted = planned.columns;
-  for (const SourceColumn& column : gains_columns(input) ? whole.columns : std::vector<SourceColumn>()) {
+  for (const SourceColumn& column : whole.columns) {
     const SourceColumn* const known = column_named(before, column.name);
-    if (column_named(planned, column.name) == nullptr) wanted.push_back(known != nullptr ? *known : column);
+    if (column_named(planned, column.name) == nullptr &&
+        (gains_columns(input) || input.use.names.contains(column.name)))
+      wanted.push_back(known != nullptr ? *known : column);
   }
   for (const SourceColumn& column : wanted) {
     const SourceColumn *const now = column_named(whole, column.name), *const known = column_named(before, column.name);
@@ -248,6 +252,7 @@ StatusOr<std::string> review_table(const SourceInput& input, const TableState& n
   // It may have withheld changes for a time.
   if (why.empty() && (now.membership == 0 || (followed->membership != 0 && followed->membership != now.membership)))
     why = "is in a publication that was altered";
+  if (why.empty() && is_rewritten && !now.is_listed) why = "was rewritten, and may have been unlogged for a time";
   if (why.empty() && now.is_partitioned && followed->files)
     why = unreported_change(*followed->files, followed->links.value_or(links_of(now)), now);
   followed->table = std::move(next);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/fields.h"
@@ -10,6 +11,7 @@
 #include "connectors/postgres/source/column_use.h"
 #include "connectors/postgres/source/feed.h"
 #include "connectors/postgres/source/subscription.h"
+#include "format/text/scan.h"
 
 namespace rs::postgres {
 namespace {
@@ -64,7 +66,9 @@ class TableSource final : public Source {
   StatusOr<Offer> poll(const Demand&) override {
     if (feed_->is_done()) return Offer{.kind = Offer::Kind::kEnd};
     if (!feed_->has_lines(table_)) return Offer{.kind = Offer::Kind::kWait};
-    Offer offer = lines_.offer(feed_->take_lines(table_));
+    std::string lines = feed_->take_lines(table_);
+    RS_RETURN_IF_ERROR(check_row_sizes(lines));
+    Offer offer = lines_.offer(std::move(lines));
     offer.last = feed_->is_done();
     return offer;
   }
@@ -82,12 +86,28 @@ class TableSource final : public Source {
   Status read(const Split& split, Purpose, const Lines& lines) override { return lines_.read(split, name_, lines); }
 
  private:
+  // Later changes of a row may depend on this one, so it cannot be set aside.
+  Status check_row_sizes(std::string_view lines) const {
+    std::string_view row;
+    if (lines.size() > most_row_bytes_)
+      for_each_line(lines, [&](std::string_view line) { row = line.size() > most_row_bytes_ ? line : row; });
+    if (row.empty()) return Ok();
+    constexpr size_t kKeyStart = 7, kMostKeyBytes = 200;
+    return make_error(
+        ErrorId::kLineTooLong, absl::StrCat(name_, ": a row of more than ", most_row_bytes_, " bytes"),
+        {{"key", std::string(row.substr(kKeyStart, std::min(row.find(",\"value\":") - kKeyStart, kMostKeyBytes)))},
+         {"next", row.size() <= kLargestLineLimitBytes
+                      ? "update the job with --max-line 16MiB"
+                      : "start over with a publication= whose column list or row filter leaves the large value out"}});
+  }
+
   // The inputs whose slots have the same name share a feed, which the first of them creates and drives.
   Status join_feed(const SourceContext& context, const ExternalEnd& end, const ExternalAccess& access) {
     RS_ASSIGN_OR_RETURN(subscription, subscription_of(end, access));
     subscription.is_temporary = end.settings.contains(kWithoutState);
     subscription.incarnation = context.incarnation.value;
     const bool may_share = context.job != nullptr && !subscription.slot.empty();
+    if (!subscription.slot.empty() && !subscription.has_events()) most_row_bytes_ = context.graph.max_line_bytes;
     subscription.skips_missing = context.graph.source.skip_missing;
     subscription.inputs[0].is_dropped = context.graph.source.is_dropped;
     subscription.inputs[0].use = column_use(context.job != nullptr ? *context.job : context.graph, context.input);
@@ -109,6 +129,7 @@ class TableSource final : public Source {
   const std::string name_;
   std::shared_ptr<Feed> feed_;
   size_t table_ = 0;  // Its place among the tables of the feed.
+  size_t most_row_bytes_ = SIZE_MAX;
   const Status status_;
   LoggedLines lines_;
 };
