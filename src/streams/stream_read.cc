@@ -108,7 +108,8 @@ void Stream::read(const storage::Read& request, const Responder& to) {
   if (request.offset < first)
     return to.answer(make_error(
         ErrorId::kStreamExpired,
-        absl::StrCat("retention has deleted bytes ", request.offset, " to ", first, " of the stream ", identity_.name),
+        absl::StrCat("retention has deleted the bytes from offset ", request.offset, " to ", first, " of the stream ",
+                     identity_.name),
         {{"name", identity_.name}, {"retention", storage::retention_text(committed_.retention)}}));
   if (request.offset >= end && !to.confirmed) return to.ask_for_confirmation();
   if (request.offset > end)
