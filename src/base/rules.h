@@ -163,6 +163,8 @@ struct Rules {
   bool uses_statistics = true;
   // In SQL, distinct counts and exact quantiles of finite input are accumulators of `stats`.
   bool accumulates_values = true;
+  // In live SQL, ASOF JOIN is a temporal join, and every kind of join within a span of time appends and forgets.
+  bool bounds_live_joins = true;
 
   // Epochs and states.
 

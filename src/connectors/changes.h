@@ -19,6 +19,9 @@ enum class ChangeFormat : uint8_t {
 ChangeFormat change_format_of(const Settings& settings);
 bool has_changing_rows(const SourceAddress& source);  // True if it replaces or deletes rows.
 
+// With history=on, this column is 1 in a row that was inserted or updated, and -1 in one that was deleted.
+constexpr const char* kHistoryColumn = "__change";
+
 // Every source and every sink takes these settings, besides those of its connector.
 std::span<const Setting> change_settings(bool of_sink);
 

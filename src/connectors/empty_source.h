@@ -17,6 +17,7 @@ class EmptySource : public Source {
     return Offer{.kind = is_endless_ ? Offer::Kind::kWait : Offer::Kind::kEnd};
   }
   bool is_filled() override { return true; }
+  bool is_current(size_t) override { return true; }
   bool is_input_done(size_t) const override { return !is_endless_; }
   std::string position() override { return "empty"; }
   Status read(const Split&, Purpose, const Lines&) override { return Ok(); }

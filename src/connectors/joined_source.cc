@@ -92,6 +92,7 @@ JoinedSource::JoinedSource(const SourceContext& context, const Open& open) : con
     if (!input.has_clocks) input.size = known_size(input.graph);
     if (!has_join && input.size != UINT64_MAX) input.size = i;
     input.levels.assign(graph.sources.size(), kNoWatermark);
+    input.tables = tables_before(graph, i);
     open_input(i);
     const SourceTraits own = input.source->traits();
     if (graph.source_of(i).is_dropped) continue;
@@ -195,10 +196,17 @@ std::vector<size_t> JoinedSource::reading_order(size_t reader) {
     if (!is_input_done(i)) order.push_back(i);
   std::ranges::sort(order, {}, [&](size_t i) {
     const Input& input = *inputs_[i];
-    return std::tuple(input.size, input.has_clocks != clocks_first_, input.levels[reader], input.offered_bytes, i);
+    return std::tuple(awaits_tables(i), input.size, input.has_clocks != clocks_first_, input.levels[reader],
+                      input.offered_bytes, i);
   });
   if (!order.empty() && inputs_[order[0]]->size != UINT64_MAX) order.resize(1);
   return order;
+}
+
+// Events that were read before their table would only wait in the state of the temporal join.
+bool JoinedSource::awaits_tables(size_t input) const {
+  return std::ranges::any_of(inputs_[input]->tables,
+                             [this](size_t table) { return !inputs_[table]->was_current && !is_input_done(table); });
 }
 
 StatusOr<Offer> JoinedSource::poll_input(size_t index, const Demand& demand) {
@@ -233,7 +241,9 @@ StatusOr<Offer> JoinedSource::poll(const Demand& demand) {
     if (inputs_[input]->source->is_within_batch()) return poll_input(input, demand);
   Offer nothing{.kind = Offer::Kind::kEnd};
   for (const size_t input : reading_order(demand.reader)) {
+    if (awaits_tables(input)) continue;
     RS_ASSIGN_OR_RETURN(offer, poll_input(input, demand));
+    inputs_[input]->was_current = inputs_[input]->was_current || is_current(input);
     if (offer.kind == Offer::Kind::kSplit) return offer;
     if (offer.kind == Offer::Kind::kEnd) return poll(demand);
     if (nothing.kind != Offer::Kind::kRetry) nothing.kind = offer.kind;

@@ -21,6 +21,7 @@ class JoinedSource final : public Source {
   StatusOr<Offer> poll(const Demand& demand) override;
   bool is_caught_up() const override;
   bool is_filled() override;
+  bool is_current(size_t input) override { return is_input_done(input) || inputs_[input]->source->is_current(0); }
   bool has_moved() const override;
   bool is_within_batch() const override;
   bool is_acknowledging() const override;
@@ -57,12 +58,15 @@ class JoinedSource final : public Source {
     bool has_clocks = false;
     uint64_t size = UINT64_MAX;  // Orders the finite inputs of known size without clocks, which are read first.
     bool ended = false, is_filled = false;
+    bool was_current = false;
+    std::vector<size_t> tables;  // The inputs that must have been current once before this one is read.
     uint64_t offered_bytes = 0;
     std::vector<int64_t> levels;  // For each reader: the watermark of the last partition that it was offered.
   };
   static Split within_input(Split split);
   Source& source_of(uint32_t file) const;
   std::vector<size_t> reading_order(size_t reader);
+  bool awaits_tables(size_t input) const;
   StatusOr<Offer> poll_input(size_t input, const Demand& demand);
   void add_up_counters();
 

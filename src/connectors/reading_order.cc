@@ -54,4 +54,22 @@ std::vector<uint64_t> ranks_of_inputs(const Graph& graph, const std::vector<uint
     ranks.push_back(static_cast<uint64_t>(std::ranges::find(order, input) - order.begin()));
   return ranks;
 }
+
+std::vector<size_t> tables_before(const Graph& graph, size_t input) {
+  // The tables of one database share a connection, which stalls unless all of them are read.
+  if (!reports_caught_up(graph) || graph.source_of(input).connector == "postgres") return {};
+  std::vector<Inputs> of_tasks(graph.tasks.size());
+  Inputs events, tables;
+  for (size_t index = 0; index < graph.tasks.size(); ++index) {
+    const TaskSpec& task = graph.tasks[index];
+    of_tasks[index] = inputs_behind(task.in, graph, of_tasks);
+    if (!awaits_table(task)) continue;
+    const Inputs left = inputs_behind(std::span(task.in).first(task.right_from), graph, of_tasks);
+    append_inputs(left, &events);
+    if (std::ranges::count(left, input) > 0)
+      append_inputs(inputs_behind(std::span(task.in).subspan(task.right_from), graph, of_tasks), &tables);
+  }
+  std::erase_if(tables, [&events](size_t table) { return std::ranges::count(events, table) > 0; });
+  return tables;
+}
 }  // namespace rs

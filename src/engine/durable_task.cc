@@ -24,6 +24,7 @@ constexpr uint64_t kSnapshotBytes = 8u << 20;       // of log since the last sna
 constexpr uint64_t kSnapshotEpochs = 2048;          // Or so many records, however small: each costs the store memory.
 constexpr uint64_t kLeastCombinerBytes = 1u << 20;  // An empty combiner may hold nearly as much.
 constexpr uint32_t kFlushPieces = 4096;             // The origins of two flushes of a combiner are this far apart.
+constexpr int64_t kLatestEventMicros = int64_t{1} << 58;  // It lies after the year 9999.
 
 // True for a task that emits its final values when its own input has ended, as all do in a live job (T4).
 bool ends_before_its_job(const Graph& graph, const TaskSpec& task) {
@@ -142,6 +143,8 @@ void DurableTask::close_epoch() {
   closing_ = Closing{.epoch = inbox_.close(), .input = std::move(input)};
   commit_timer_.begin(closing_->epoch.epoch, closing_->epoch.time_ns);
   if (closing_->epoch.final) unwritten_.reset();
+  if (TimeProgress& own = closing_->epoch.progress; awaits_table(spec()) && own.right != kEndOfTime)
+    own.right = std::min(own.left, kLatestEventMicros);  // Only the events and their watermark are passed on (T9).
   closing_->epoch.progress = time_.after(closing_->epoch.progress);
   uint64_t bytes = 0;
   for (const auto& [in, chunk] : closing_->input) bytes += chunk.bytes();
@@ -153,11 +156,11 @@ void DurableTask::close_epoch() {
     std::ranges::stable_sort(closing_->input, {}, [&](const auto& entry) { return ranks.at(entry.second.partition); });
   }
   const TimeProgress& progress = closing_->epoch.progress;
-  if (by_partition_ && spec().right_from > 0 && std::max(progress.left, progress.right) == kEndOfTime) {
-    // The input that has ended comes first, so that the pairs leave with the partitions of the other one.
-    std::ranges::stable_partition(closing_->input, [&](const auto& entry) {
-      return (entry.first >= spec().right_from) == (progress.right == kEndOfTime);
-    });
+  const bool is_right_first = progress.right == kEndOfTime || awaits_table(spec());
+  if (by_partition_ && spec().right_from > 0 && (is_right_first || progress.left == kEndOfTime)) {
+    // A table or an input that has ended comes first, so that the pairs leave with the partitions of the other one.
+    std::ranges::stable_partition(
+        closing_->input, [&](const auto& entry) { return (entry.first >= spec().right_from) == is_right_first; });
   }
   router_.begin(closing_->epoch.epoch, Origin{id_});
 }
@@ -194,9 +197,11 @@ Status DurableTask::advance_epoch(io::Wake* wake) {
 
 // Gives the operator the next part of the epoch. A part has one partition, and that of a built-in operator fits in
 // memory. The timers of an operator with keys belong to no partition, so they get an empty part before its lines.
+// So do the events that a temporal join has kept.
 Status DurableTask::feed() {
   Closing& closing = *closing_;
-  const bool is_for_timers = closing.parts++ == 0 && by_partition_ && is_operator() && work_->state() != nullptr;
+  const bool is_for_timers =
+      closing.parts++ == 0 && by_partition_ && ((is_operator() && work_->state() != nullptr) || awaits_table(spec()));
   std::optional<ChunkPartition> partition;
   if (!closing.input.empty() && !is_for_timers) partition = closing.input.front().second.partition;
   const auto continues = [&] { return !closing.input.empty() && closing.input.front().second.partition == partition; };
@@ -231,6 +236,7 @@ void DurableTask::describe_part(bool continues_partition) {
   closing.part = {
       .epoch = epoch.epoch, .time_ns = epoch.time_ns, .progress = time_.progress(), .partial = continues_partition};
   closing.part.progress.epoch_micros = epoch.progress.epoch_micros;
+  closing.part.right_caught_up_micros = epoch.right_caught_up_micros;
   const auto is_right = [this](const auto& entry) { return entry.first >= spec().right_from; };
   if (by_partition_ && epoch.progress.right == kEndOfTime && closing.part.progress.right != kEndOfTime &&
       std::ranges::none_of(closing.input, is_right))
@@ -327,6 +333,7 @@ void DurableTask::commit() {
   logged_bytes_ += writer.written_bytes();
   positions_.emplace_back(closed.epoch, writer.first_position());
   for (auto& [out, chunk] : closing_->outputs) outbox_.put(out, std::move(chunk));
+  pass_caught_up(closed);
   TimeRecord time = std::move(record.time).value_or(TimeRecord());
   outbox_.close(closed.epoch, closed.final, closed.time_ns, std::move(time.watermarks), std::move(time.statuses));
   if (closing_->part.final && ends_before_its_job(graph_, spec())) work_ = make_work();  // Its results are logged.

@@ -273,10 +273,17 @@ inline bool awaits_input(const Graph& graph) {
                              [](const auto& task) { return task.fold && task.fold->traits().awaits_input; });
 }
 
+inline bool awaits_table(const TaskSpec& task) { return task.fold && task.fold->traits().awaits_table; }
+
 inline bool has_endless_input(const Graph& graph) {
   for (size_t input = 0; input < graph.inputs(); ++input)
     if (graph.source_of(input).endless) return true;
   return false;
+}
+
+// True if END says when the inputs were last read to their end (T9). In a finite job, a join awaits the end itself.
+inline bool reports_caught_up(const Graph& graph) {
+  return has_endless_input(graph) && std::ranges::any_of(graph.tasks, awaits_table);
 }
 
 // Returns the first task of each group.

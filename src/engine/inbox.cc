@@ -249,6 +249,7 @@ void Inbox::end(size_t in, const End& end) {
   channel.watermark = end.watermark;
   channel.status = end.status;
   channel.is_filling = end.is_filling;
+  channel.caught_up_micros = end.caught_up_micros;
   if (broken(Variant::kAckBeforeProcessing)) {
     owner_->inbox_send(in, channel.peer, channel.connection, Ack{end.epoch});
   }
@@ -319,10 +320,15 @@ ClosedEpoch Inbox::close() {
     channel.final_now = false;
   }
   closed.progress = progress_of(finals, closed.time_ns);
+  closed.caught_up_micros = closed.right_caught_up_micros = kEndOfTime;
   std::vector<InputStatus> statuses;
   for (size_t in = 0; in < channels_.size(); ++in) {
     InputStatus status = std::exchange(channels_[in].status, {});
-    if (!finals[in] && channels_[in].watermark != kEndOfTime) statuses.push_back(std::move(status));
+    const int64_t caught_up = std::exchange(channels_[in].caught_up_micros, 0);
+    if (finals[in] || channels_[in].watermark == kEndOfTime) continue;
+    statuses.push_back(std::move(status));
+    closed.caught_up_micros = std::min(closed.caught_up_micros, caught_up);
+    if (in >= options_.right_from) closed.right_caught_up_micros = std::min(closed.right_caught_up_micros, caught_up);
   }
   closed.status = merge_statuses(statuses);
   for (Channel& channel : channels_) channel.watermark = kNoWatermark;

@@ -44,6 +44,9 @@ struct ClosedEpoch {
   bool partial = false;
   InputStatus status = {};  // Of the channels whose input has not ended.
   bool is_filling = false;  // The END of some channel has said so.
+  // The lowest End::caught_up_micros of all channels, and of those of a join's right input. A channel whose input has
+  // ended counts as kEndOfTime.
+  int64_t caught_up_micros = 0, right_caught_up_micros = 0;
 };
 
 class Inbox {
@@ -106,6 +109,7 @@ class Inbox {
     int64_t watermark = kNoWatermark;       // From the END of the open epoch.
     InputStatus status;                     // The same.
     bool is_filling = false;                // The same.
+    int64_t caught_up_micros = 0;           // The same.
     Deadline announced = kUnknownDeadline;  // On this connection.
     std::deque<Message> early;              // of later epochs
   };

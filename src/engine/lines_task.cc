@@ -56,6 +56,7 @@ StatusOr<io::Wake> LinesTask::work() {
     commit_timer_.begin(closed.epoch, closed.time_ns);
     commit_timer_.end(closed.epoch);  // It has no log to wait for.
     if (!closed.is_filling) outbox_.note_filled(closed.epoch);
+    pass_caught_up(closed);
     std::vector<InputStatus> statuses;
     for (const OutputSpec& output : spec().outputs)
       statuses.push_back(output.carries_partitions ? closed.status : InputStatus{closed.status.pause_time});

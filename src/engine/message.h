@@ -56,6 +56,9 @@ struct End {
   int64_t watermark = kNoWatermark;  // The sender's lowest after this epoch (T4). Only jobs with watermarks set it.
   InputStatus status = {};
   bool is_filling = false;  // Only in a job with views: its first copy of the input may not be complete yet (V3).
+  // Only in a job with a temporal join: the time of the last epoch that has read the input behind this channel to its
+  // end (T9). Zero if none has. It is neither recorded nor compared, so a replay may say less.
+  int64_t caught_up_micros = 0;
 };
 
 // Either way.

@@ -36,6 +36,9 @@ struct OperatorTraits {
   bool one_task_by_default = false;  // It keeps the order of its input only as one task, but the user may ask for more.
   bool passes_rows = false;          // It is stateful, yet emits in every epoch, and no row replaces an earlier one.
   bool awaits_input = false;         // It uses ClosedEpoch::is_filling.
+  // It is a temporal join (T9). Its right input has no watermark, and it uses ClosedEpoch::right_caught_up_micros.
+  bool awaits_table = false;
+  bool has_timers = false;  // It has work at certain times, so even an idle job must close epochs.
 };
 
 // When a stage emits what it makes of a row (T5, T7).

@@ -338,7 +338,8 @@ void Outbox::send_end(size_t o, Kept& kept, bool replayed) {
   owner_->outbox_send(o, out.receiver, out.connection,
                       End{out.cursor, kept.counts[o], replayed, kept.final, kept.digests[o], kept.time_ns, watermark,
                           output < kept.statuses.size() ? kept.statuses[output] : InputStatus(),
-                          options_.reports_fill && out.cursor < filled_from_});
+                          options_.reports_fill && out.cursor < filled_from_,
+                          output < kept.caught_up_micros.size() ? kept.caught_up_micros[output] : 0});
   out.cursor = out.cursor.next();
   out.sent_chunks = 0;
   bool passed = std::all_of(outs_.begin(), outs_.end(), [&](const Out& other) { return other.cursor >= out.cursor; });

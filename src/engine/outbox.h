@@ -52,6 +52,8 @@ class Outbox {
              std::vector<InputStatus> statuses = {});
   // The first copy of the input ends in this epoch or before it (V3). Call it before the epoch is released.
   void note_filled(Epoch epoch) { filled_from_ = std::min(filled_from_, epoch); }
+  // Sets End::caught_up_micros for an epoch that is about to be closed. There is one value for each OutputSpec.
+  void note_caught_up(Epoch epoch, std::vector<int64_t> micros) { open(epoch).caught_up_micros = std::move(micros); }
   void release(Epoch epoch);        // its record is durable (E4); TRANSPARENT: with close
   void ended(Epoch final);          // E18: closed in an earlier life, and all receivers have it
   void discard_above(Epoch epoch);  // E8: drops all later epochs and reconnects every channel
@@ -80,7 +82,7 @@ class Outbox {
     bool digested = true;  // false: recorded in an earlier life, digests not known yet
     bool closed = false, released = false, final = false;
     int64_t time_ns = 0;
-    std::vector<int64_t> watermarks;
+    std::vector<int64_t> watermarks, caught_up_micros;
     std::vector<InputStatus> statuses;
   };
   struct Out {

@@ -113,6 +113,8 @@ class SplitEnumerator {
   // True once the splits so far hold all the input that this task found when it started, and a consistent state of it.
   // Views are shown from then on (V3). A finite input is filled only at its end.
   virtual bool is_filled() { return is_caught_up(); }
+  // True if the splits so far hold a consistent state of this input, and it has no further rows at present (T9).
+  virtual bool is_current(size_t input) { return is_input_done(input) || (is_filled() && is_caught_up()); }
 
   // The position after all splits so far, for the record of the epoch that closes. The engine does not look into it.
   // It is empty, or has at least kMinPositionBytes.

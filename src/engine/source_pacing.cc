@@ -53,9 +53,23 @@ Status SourceTask::pace(io::Wake* wake) {
 
 // Each incarnation finds out anew, and then needs an epoch to say so (V3).
 void SourceTask::note_fill(Epoch open) {
+  for (size_t input = 0; reports_caught_up_ && input < graph_.inputs(); ++input)
+    if (source_->is_current(input)) current_inputs_[open] |= uint64_t{1} << input;
   if (filled_in_ || !source_->is_filled()) return;
   filled_in_ = open;
   outbox_.note_filled(open);
+}
+
+// The pacer speaks for the sources to which it deals.
+void SourceTask::report_caught_up(const SourceRecord& record) {
+  if (!reports_caught_up_) return;
+  const auto noted = current_inputs_.extract(record.epoch);
+  const uint64_t current = !is_pacer() && !traits_.partitioned ? UINT64_MAX : noted ? noted.mapped() : 0;
+  for (size_t input = 0; input < graph_.inputs(); ++input)
+    if ((current >> input & 1) != 0) caught_up_micros_[input] = record.time_ns / 1000;
+  std::vector<int64_t> micros;
+  for (const OutputSpec& output : spec().outputs) micros.push_back(caught_up_micros_[output.input]);
+  outbox_.note_caught_up(record.epoch, std::move(micros));
 }
 
 void SourceTask::report_symptoms(IntakeLimit limit, int64_t now_ns) {

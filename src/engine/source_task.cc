@@ -145,6 +145,7 @@ void SourceTask::outbox_base(Epoch base) {
 }
 
 void SourceTask::close_outbox(const SourceRecord& record) {
+  report_caught_up(record);
   outbox_.close(record.epoch, record.shares[0].final, record.time_ns, time_.output_watermarks(record),
                 SourceTime::output_statuses(record));
   outbox_.release(record.epoch);

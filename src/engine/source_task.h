@@ -70,6 +70,7 @@ class SourceTask : public Task, ChunkSink {
 
   // Pacer's side.
   Status pace(io::Wake* wake);
+  void report_caught_up(const SourceRecord& record);
   void note_fill(Epoch open);
   void report_symptoms(IntakeLimit limit, int64_t now_ns);
   Status take_lines(int64_t now_ns, io::Wake* wake);
@@ -160,6 +161,11 @@ class SourceTask : public Task, ChunkSink {
   bool drain_ = false, drained_ = false;
   // The epoch in which the first copy of the input ends (V3). It is zero if this task has no say in that.
   std::optional<Epoch> filled_in_;
+  // T9: for each epoch that the outbox has not closed, a bit for each input that was current during it; and for each
+  // input, the time of the last closed epoch with that bit.
+  const bool reports_caught_up_ = reports_caught_up(graph_);
+  std::map<Epoch, uint64_t> current_inputs_;
+  std::vector<int64_t> caught_up_micros_ = std::vector<int64_t>(graph_.inputs());
   size_t next_reader_ = 0;  // While the job keeps up with its input, the source tasks get splits in turn.
 
   // With a partitioned source.

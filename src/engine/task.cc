@@ -152,6 +152,11 @@ std::vector<int64_t> Task::watermarks_after(const TimeProgress& progress, bool f
   return watermarks;
 }
 
+void Task::pass_caught_up(const ClosedEpoch& closed) {
+  if (closed.caught_up_micros != 0 && reports_caught_up(graph_))
+    outbox_.note_caught_up(closed.epoch, std::vector(spec().outputs.size(), closed.caught_up_micros));
+}
+
 void Task::count_in(const Chunk& chunk) {
   counters_.tuples_in.add(chunk.tuples);
   counters_.bytes_in.add(chunk.bytes());

@@ -14,6 +14,15 @@ enum class JoinType : uint8_t {
   kAnti,  // It emits each left row that has none.
 };
 
+// Which right rows a temporal join gives to a left row. The numbers are stored.
+enum class AsOf : uint8_t {
+  kNo,
+  kTime,    // The last one whose time is not after that of the left row.
+  kBefore,  // The last one whose time is before that of the left row.
+  kNow,     // Those that exist at the end of the left row's epoch.
+};
+constexpr bool has_versions(AsOf as_of) { return as_of == AsOf::kTime || as_of == AsOf::kBefore; }
+
 // The words after `join`, by type. An inner join has none.
 constexpr std::array<std::string_view, 4> kJoinTypeWords = {"", "left", "semi", "anti"};
 constexpr std::string_view word_of(JoinType type) { return kJoinTypeWords.at(static_cast<size_t>(type)); }

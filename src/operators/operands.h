@@ -19,23 +19,27 @@ constexpr const char* kCompiledInputName = "other";
 
 struct Operands {
   // The list of the verb, or its only condition. `window` has its time here, unless that is the time of arrival. `join`
-  // has a column of each input for each key, and then for the time if it has `within_micros`. An odd last item is its
-  // condition. The offsets refer to the printed text, VerbCall::arguments.
+  // has a column of each input for each key, and then for the time if it has `within_micros` or versions. An odd last
+  // item is its condition, or with versions the column of ends=. The offsets refer to the printed text,
+  // VerbCall::arguments.
   std::vector<rows::ListItem> items = {};
 
   std::optional<uint64_t> limit = {};  // Of `top` and `limit`.
   uint64_t offset = 0;                 // Of `limit`.
   bool has_ties = false;               // Of `top`.
 
-  JoinType join_type = JoinType::kInner;  // Of `join`, as are the next two.
+  JoinType join_type = JoinType::kInner;  // Of `join`, as are the next four.
+  AsOf as_of = AsOf::kNo;
+  std::optional<int64_t> expiry_micros = {};
   bool stores_right = false;
   std::optional<int64_t> within_micros = {};
 
   std::optional<int64_t> delay_micros = {};  // Of `window`, `join` and window functions.
-  bool takes_any_order = false;              // Of window functions: late=update.
+  std::optional<int64_t> idle_micros = {};   // Of `join` and window functions. Zero stands for idle=off.
+  bool takes_any_order = false;              // Of the same: late=update.
 
   // The rest belongs to `window`. A length is a literal such as 5m or 3mo, and the options have the user's values.
-  bool is_session = false;
+  bool is_session = false, is_cumulative = false;
   std::string size = {}, step = {};  // The step is empty unless the windows overlap.
   std::map<std::string, std::string> options = {};
 };

@@ -131,9 +131,11 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
                                                                                     : kRows;
   Emitter emitter(bound, prefix, output, source, options.revision, &builder);
   const Pipeline job = emitter.job();
+  compiled.warnings.insert(compiled.warnings.end(), emitter.warnings().begin(), emitter.warnings().end());
   compiled.display_order = emitter.display_order();
   RS_RETURN_IF_ERROR(builder.error());
   compiled.explanation = emitter.explanation();
+  for (const std::string& warning : compiled.warnings) compiled.explanation += "warning: " + warning + "\n";
   return Compilation{std::move(compiled), job.tree(), std::move(query),
                      pipe != nullptr && emitter.reads(one_line(*pipe)), emitter.planner_error()};
 }

@@ -106,11 +106,11 @@ void Stream::read_index(uint64_t offset, bool with_details, const Responder& to)
 void Stream::read(const storage::Read& request, const Responder& to) {
   const uint64_t first = oldest_bounds().first, end = committed_.end;
   if (request.offset < first)
-    return to.answer(make_error(
-        ErrorId::kStreamExpired,
-        absl::StrCat("retention has deleted the bytes from offset ", request.offset, " to ", first, " of the stream ",
-                     identity_.name),
-        {{"name", identity_.name}, {"retention", storage::retention_text(committed_.retention)}}));
+    return to.answer(
+        make_error(ErrorId::kStreamExpired,
+                   absl::StrCat("retention has deleted the bytes from offset ", request.offset, " to ", first,
+                                " of the stream ", identity_.name),
+                   {{"name", identity_.name}, {"retention", storage::retention_text(committed_.retention)}}));
   if (request.offset >= end && !to.confirmed) return to.ask_for_confirmation();
   if (request.offset > end)
     return to.answer(make_error(ErrorId::kApiRequest, absl::StrCat("the stream ", identity_.name, " ends at offset ",

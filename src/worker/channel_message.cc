@@ -91,7 +91,7 @@ void fields_of(ChunkPartition& m, Fields& f) {
 template <class Fields>
 void fields_of(End& m, Fields& f) {
   f(m.epoch, m.chunks, m.replay, m.final, m.digest, m.time_ns);
-  f.tail(m, &End::watermark, &End::status, &End::is_filling);
+  f.tail(m, &End::watermark, &End::status, &End::is_filling, &End::caught_up_micros);
 }
 template <class Fields>
 void fields_of(Closed&, Fields&) {}

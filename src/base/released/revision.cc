@@ -8,6 +8,8 @@
 
 namespace rs {
 namespace {
+constexpr void before_revision_4(Rules& r) { r.bounds_live_joins = false; }
+
 constexpr void before_revision_3(Rules& r) {
   r.has_column_types = r.stores_definition = r.has_final_types = r.has_one_decimal_mark = false;
   r.has_all_parquet_types = r.has_postgres_types = false;
@@ -54,6 +56,7 @@ constexpr auto kRulesByRevision = [] {
   for (size_t number = 0; number < all.size(); ++number) {
     for (size_t flags = 0; flags < kFlagSets; ++flags) {
       Rules rules;
+      if (number < 4) before_revision_4(rules);
       if (number < 3) before_revision_3(rules);
       if (number < 2) before_revision_2(rules);
       if (number < 1) before_revision_1(rules);

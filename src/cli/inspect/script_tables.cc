@@ -70,7 +70,7 @@ class TableFinder {
     const bool is_call = word().kind == Kind::kName && word(1).keyword == "(";
     if (is_one_of(word(), {"lateral", "table"})) {
       expects_table_ = true;
-    } else if (word().keyword == "(" || (is_call && is_one_of(word(), {"tumble", "hop", "session"}))) {
+    } else if (word().keyword == "(" || (is_call && is_one_of(word(), {"tumble", "hop", "cumulate", "session"}))) {
       at_ += is_call ? 1 : 0;
       levels_.push_back({.is_in_from = !is_call, .first_table = tables_.size(), .is_window = is_call});
       expects_table_ = true;

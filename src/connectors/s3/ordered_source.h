@@ -27,6 +27,7 @@ class OrderedSource final : public Source {
   StatusOr<Offer> poll(const Demand& demand) override;
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   bool is_input_done(size_t) const override { return !follows_ && queue_.current() == queue_.end(); }
+  bool is_current(size_t input) override { return is_input_done(input) || is_filled(); }
   bool is_filled() override { return follows_ && listed_ns_ && queue_.current() == queue_.end(); }
   std::string position() override;
   bool is_complete(std::string_view position) const override { return ObjectQueue::is_complete(position); }

@@ -19,6 +19,7 @@ class PipeSource final : public Source {
   StatusOr<Offer> poll(const Demand& demand) override;
   void partitions(const std::function<void(const PartitionInfo&)>& each) override;
   bool is_filled() override;
+  bool is_current(size_t) override { return offset_ > 0 && last_offer_ == Offer::Kind::kRetry; }
   std::string position() override;
   void acknowledge(const Split& split) override;
   StatusOr<Offer::Kind> skip_recorded() override;

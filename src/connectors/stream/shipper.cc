@@ -77,6 +77,7 @@ class ShipperSource final : public Source {
   void partitions(const std::function<void(const PartitionInfo&)>& each) override { logs_->partitions(each); }
   bool is_caught_up() const override { return logs_->is_caught_up(); }
   bool is_filled() override { return logs_->is_filled(); }
+  bool is_current(size_t input) override { return logs_->is_current(input); }
   size_t splits_left(size_t most) const override { return logs_->splits_left(most); }
   bool is_within_batch() const override { return logs_->is_within_batch(); }
   bool has_moved() const override { return logs_->has_moved(); }

@@ -67,6 +67,7 @@ class TailSource final : public Source {
   }
 
   bool is_filled() override { return ending_ == nullptr && is_caught_up(); }
+  bool is_current(size_t) override { return is_caught_up(); }
 
   // A log keeps its name through rotation.
   void partitions(const std::function<void(const PartitionInfo&)>& each) override {

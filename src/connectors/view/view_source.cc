@@ -39,6 +39,7 @@ class ViewSource final : public Source {
   bool names_lines(const Split&) override { return true; }
   const std::string& name(uint32_t) override { return name_; }
   std::string place(const Split&, const Fault&) override { return name_; }
+  bool is_current(size_t) override { return is_current_; }
   bool is_filled() override { return is_current_ && context_.graph.source.endless; }
   bool is_input_done(size_t) const override { return is_current_ && !context_.graph.source.endless; }
   void acknowledge(const Split& split) override { lines_.acknowledge(split); }

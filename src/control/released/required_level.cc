@@ -8,6 +8,8 @@
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
 #include "operators/weighted/gate.h"
+#include "operators/weighted/specs.h"
+#include "operators/window/timed_spec.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/ends.h"
@@ -50,14 +52,27 @@ bool needs_capture_level(const SourceBinding& source) {
   return end.ok() && postgres::decode_source_table(end->config).value_or(postgres::SourceTable()).needs_capture_level();
 }
 
+// An update can bring these verbs into a job of an earlier revision.
+bool needs_temporal_level(const TaskSpec& task) {
+  if (!task.fold) return false;
+  if (const auto* join = dynamic_cast<const JoinVerb*>(task.fold.get())) return join->spec.version() >= 6;
+  if (const auto* timed = options_of<TimedSpec>(*task.fold)) return timed->timing.windows.is_cumulative;
+  if (const auto* top = options_of<weighted::WeightedTop>(*task.fold)) return top->expiry_micros > 0;
+  const auto* converter = options_of<weighted::UpsertsToWeights>(*task.fold);
+  return converter != nullptr && converter->emits_history;
+}
+
 uint32_t revision_number(const JobSpec& job, uint32_t level) {
-  if (level >= kLevel050 || has_schema_settings(job)) return kCurrentRevision;
+  if (level >= kTemporalLevel) return kCurrentRevision;
+  if (level >= kLevel050 || has_schema_settings(job)) return kTypesRevision;
   if (level >= kLevel040 || uses_changes(job)) return kRevision040;
   return has_revised_ends(job) || std::ranges::any_of(job.stages, is_revised_stage) ? 1 : kRevision030;
 }
 }  // namespace
 
 uint32_t required_level(const SubmittedJob& job) {
+  if (job.graph.revision > kTypesRevision || std::ranges::any_of(job.graph.tasks, needs_temporal_level))
+    return kTemporalLevel;
   for (size_t input = 0; input < job.graph.inputs(); ++input)
     if (needs_capture_level(job.graph.source_of(input))) return kCaptureLevel;
   for (size_t input = 0; input < job.graph.inputs(); ++input)

@@ -23,7 +23,7 @@ StatusOr<VerbPtr> plan_join(const VerbCall& call, SecondInputSpan second, RowBui
 struct JoinFacts {
   bool emits_unmatched = false;  // It is a left or an anti join.
   bool waits_for_right = false;  // See JoinSpec.
-  bool keeps_all_rows = false;   // It has neither `within` nor a window.
+  bool keeps_all_rows = false;   // It has neither `within` nor a window, and is no temporal join.
   bool stores_right = false;     // It has `store=right`.
   // Describes the keys and the columns that it stores. An update can keep the state only if this stays the same.
   std::string stored_form = {};

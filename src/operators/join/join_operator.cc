@@ -386,7 +386,12 @@ class JoinOperator final : public StatefulOperator {
 }  // namespace
 }  // namespace joins
 
-OperatorTraits JoinVerb::traits() const { return spec.has_weights ? weighted::kWeightedTraits : JoinSpec::kTraits; }
+OperatorTraits JoinVerb::traits() const {
+  OperatorTraits traits = spec.has_weights ? weighted::kWeightedTraits : JoinSpec::kTraits;
+  traits.awaits_table = spec.as_of != AsOf::kNo && !spec.has_weights;
+  traits.has_timers = traits.awaits_table || spec.expiry_micros > 0;
+  return traits;
+}
 
 VerbDecoder weighted_join_decoder() {
   return {JoinVerb::kWeightedForm, [](StructReader& in) {
@@ -404,10 +409,15 @@ Status JoinVerb::check() const {
   const bool needs_watermark = spec.windows || spec.follows_epoch_time;
   const bool has_valid_shift = spec.shift_micros >= -kMaxSpanMicros && spec.shift_micros <= kMaxSpanMicros;
   const size_t most_inequalities =
-      spec.marks_matches() || spec.is_timed() || spec.has_weights ? 0 : kMostJoinInequalities;
+      spec.marks_matches() || spec.is_timed() || spec.has_ordered_state() ? 0 : kMostJoinInequalities;
   const bool may_wait = spec.type != JoinType::kInner && !spec.is_timed() && !spec.has_weights;
+  const auto is_span = [](int64_t micros) { return micros >= 0 && micros <= kMaxSpanMicros; };
+  const bool has_valid_options = is_span(spec.table_delay_micros) && is_span(spec.table_idle_micros) &&
+                                 is_span(spec.expiry_micros) && !(spec.has_ordered_state() && spec.windows) &&
+                                 !(spec.as_of != AsOf::kNo && (spec.is_timed() || spec.tests_matches())) &&
+                                 !(spec.has_weights && (spec.tests_matches() || spec.as_of == AsOf::kNow));
   if (spec.condition) RS_RETURN_IF_ERROR(rows::check_program(*spec.condition, {}));
-  if (has_valid_windows && has_valid_shift && (may_wait || !spec.waits_for_right()) &&
+  if (has_valid_windows && has_valid_shift && has_valid_options && (may_wait || !spec.waits_for_right()) &&
       spec.inequalities.size() <= most_inequalities && !(spec.has_weights && needs_watermark) && within >= 0 &&
       within <= kMaxSpanMicros && spec.right_values > 0 && spec.right_values <= rows::kMaxSlots &&
       (spec.is_timed() || !spec.follows_epoch_time))
@@ -417,24 +427,26 @@ Status JoinVerb::check() const {
 
 ResultTiming JoinVerb::timing() const {
   if (spec.has_weights) return {};
+  if (has_versions(spec.as_of)) return {ResultTiming::Kind::kEventTime};
   if (!spec.is_timed()) return {ResultTiming::Kind::kAtOnce};
   if (spec.follows_epoch_time) return {};
   if (spec.windows) return window_timing(*spec.windows);
   const int64_t within = spec.within_micros.value_or(0), wait = within + spec.shift_micros;
   const int64_t reach = within + std::abs(spec.shift_micros);
   return {.kind = ResultTiming::Kind::kEventTime,
-          .completed_at = [this, wait](int64_t time) { return spec.marks_matches() ? time + wait + 1 : kNoWatermark; },
+          .completed_at = [this,
+                           wait](int64_t time) { return emits_unmatched(spec.type) ? time + wait + 1 : kNoWatermark; },
           .oldest_after = [reach](int64_t watermark) { return watermark - reach; }};
 }
 
 std::unique_ptr<AggregateState> JoinVerb::make_state() const {
-  if (spec.has_weights) return std::make_unique<weighted::WeightedState>(nullptr);
+  if (spec.has_ordered_state()) return std::make_unique<weighted::WeightedState>(nullptr);
   return std::make_unique<joins::JoinState>(spec, nullptr);
 }
 
 std::unique_ptr<StatefulOperator> JoinVerb::make_stateful(const StatefulContext& context) const {
   RS_CHECK(context.right_from != SIZE_MAX, "the task has a right input");
-  if (spec.has_weights) return weighted::make_operator(spec, context);
+  if (spec.has_ordered_state()) return weighted::make_operator(spec, context);
   return std::make_unique<joins::JoinOperator>(spec, context);
 }
 }  // namespace rs

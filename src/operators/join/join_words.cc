@@ -13,7 +13,8 @@ namespace rs::joins {
 namespace {
 using rows::expression_error;
 constexpr const char* kJoinUsage =
-    "write: join [left|semi|anti] SOURCE [as NAME] on a[=b][, c[=d]] [where (EXPR)] [within 10m of TIME[=TIME]]";
+    "write: join [left|semi|anti] SOURCE [as NAME] on a[=b][, c[=d]] [where (EXPR)] [within 10m of TIME[=TIME]], or "
+    "end it with asof TIME[=TIME] or asof now";
 
 // Splits a stage into names, and the signs and commas between them.
 class JoinTokens {
@@ -77,6 +78,27 @@ StatusOr<std::string> take_input_name(JoinTokens* tokens) {
     return expression_error(word.begin, "`left` is the name of the first input", "choose another name");
   return std::string(word.text);
 }
+
+// Reads the clause of a temporal join, and then the options that follow the keys or the times of any join.
+Status take_as_of_and_options(JoinTokens* tokens, JoinWords* words) {
+  words->as_of = tokens->take("asof") ? AsOf::kTime : tokens->take("before") ? AsOf::kBefore : AsOf::kNo;
+  if (words->as_of == AsOf::kTime && tokens->take("now")) words->as_of = AsOf::kNow;
+  if (has_versions(words->as_of)) {
+    RS_ASSIGN_OR_RETURN(time, take_pair(tokens, "the column that holds the time"));
+    words->time = time;
+  }
+  const auto take_option = [tokens](const char* name) { return tokens->take(name) && tokens->take("="); };
+  if (has_versions(words->as_of) && take_option("ends")) words->ends = tokens->take();
+  if (has_versions(words->as_of) && take_option("late")) {
+    words->takes_any_order = tokens->take("update");
+    if (!words->takes_any_order) return expression_error(tokens->peek().begin, "expected update", "write late=update");
+  }
+  if (take_option("expire")) {
+    RS_ASSIGN_OR_RETURN(micros, parse_span(tokens->take()));
+    words->expiry_micros = micros;
+  }
+  return Ok();
+}
 }  // namespace
 
 StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) {
@@ -119,25 +141,32 @@ StatusOr<JoinWords> parse_join_words(std::string* text, SecondInputSpan second) 
     RS_ASSIGN_OR_RETURN(time, take_pair(&tokens, "the column that holds the time"));
     words.time = time;
   }
+  RS_RETURN_IF_ERROR(take_as_of_and_options(&tokens, &words));
   if (!tokens.done())
-    return expression_error(tokens.peek().begin, "expected a comma, `where`, `within` or the end of the stage",
+    return expression_error(tokens.peek().begin, "expected a comma, `where`, `within`, `asof` or the end of the stage",
                             kJoinUsage);
   return words;
 }
 
 StatusOr<JoinWords> join_words_of(const Operands& operands) {
-  RS_RETURN_IF_ERROR(check_span(std::max(operands.within_micros, operands.delay_micros)));
+  RS_RETURN_IF_ERROR(check_span(
+      std::max({operands.within_micros, operands.delay_micros, operands.idle_micros, operands.expiry_micros})));
   JoinWords words{.type = operands.join_type,
                   .name = kCompiledInputName,
                   .within_micros = operands.within_micros,
-                  .options = {operands.delay_micros},
-                  .stores_right = operands.stores_right};
+                  .options = {operands.delay_micros, operands.idle_micros},
+                  .stores_right = operands.stores_right,
+                  .as_of = operands.as_of,
+                  .takes_any_order = operands.takes_any_order,
+                  .expiry_micros = operands.expiry_micros};
   const auto column = [&](size_t index) {
     return StageWord{operands.items.at(index).value.text, operands.items[index].begin};
   };
   for (size_t i = 0; i + 1 < operands.items.size(); i += 2) words.keys.push_back({column(i), column(i + 1)});
-  if (operands.items.size() % 2 == 1) words.condition = operands.items.back().value;
-  if (!words.within_micros) return words;
+  const bool has_odd_item = operands.items.size() % 2 == 1;
+  if (has_odd_item && has_versions(words.as_of)) words.ends = column(operands.items.size() - 1);
+  if (has_odd_item && !words.ends) words.condition = operands.items.back().value;
+  if (!words.within_micros && !has_versions(words.as_of)) return words;
   words.time = words.keys.back();
   words.keys.pop_back();
   return words;

@@ -25,6 +25,10 @@ struct JoinWords {
   std::optional<WordPair> time = {};
   TimeOptions options = {};
   bool stores_right = false;
+  AsOf as_of = AsOf::kNo;
+  std::optional<StageWord> ends = {};
+  bool takes_any_order = false;  // It has late=update.
+  std::optional<int64_t> expiry_micros = {};
   std::optional<rows::Syntax> condition = {};
 };
 

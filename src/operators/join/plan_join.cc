@@ -23,6 +23,7 @@ namespace rs {
 namespace joins {
 namespace {
 constexpr int64_t kMaxWindowsOfJoinedRow = 100;  // A row is stored and logged once for each of its windows.
+constexpr int64_t kDefaultTableIdleMicros = 5'000'000;
 
 // Appends the comparisons between the two inputs that are conjuncts of this node.
 void add_inequalities(std::span<const rows::Node> nodes, const rows::Node& node, const rows::Parse& line,
@@ -79,7 +80,7 @@ void take_condition(const rows::Program& after, size_t left_values, JoinSpec* sp
   std::vector<JoinInequality> found;
   add_inequalities(nodes, nodes[nodes.back().arguments.back()], std::get<rows::Parse>(after.steps[0]), left_values,
                    &found);
-  spec->inequalities = best_inequalities(std::move(found));
+  if (!spec->within_micros) spec->inequalities = best_inequalities(std::move(found));
 }
 
 // The result is true without a test if the flag is null.
@@ -100,23 +101,24 @@ class JoinPlanner {
         names_{kLeftInputName, words_.name.value_or(default_name(*left))} {}
 
   StatusOr<VerbPtr> plan() {
-    RS_RETURN_IF_ERROR(choose_bounds());
+    RS_RETURN_IF_ERROR(words_.as_of == AsOf::kNo ? choose_bounds() : choose_as_of());
     RS_RETURN_IF_ERROR(choose_weights());
+    RS_RETURN_IF_ERROR(choose_expiry());
     for (const WordPair& key : words_.keys) RS_RETURN_IF_ERROR(add_key(key));
     for (const size_t side : {kLeftSide, kRightSide}) RS_RETURN_IF_ERROR(add_time(side));
     inputs_[kLeftSide].keeps_null_keys = emits_unmatched(spec_.type);
     const Rules& rules = *rows_[kLeftSide]->rules;
-    for (JoinInputSpec& input : inputs_) input.packs_words = rules.packs_words && !spec_.has_weights;
-    const bool has_range =
-        rules.joins_ranges && spec_.type == JoinType::kInner && !spec_.is_timed() && !spec_.has_weights;
-    const bool may_filter = rules.uses_statistics && !spec_.is_timed() && !spec_.has_weights;
+    const bool has_buckets = !spec_.has_ordered_state() && !(tests_pairs() && spec_.within_micros);
+    for (JoinInputSpec& input : inputs_) input.packs_words = rules.packs_words && has_buckets;
+    const bool has_range = rules.joins_ranges && spec_.type == JoinType::kInner && !spec_.is_timed() && has_buckets;
+    const bool may_filter = rules.uses_statistics && !spec_.is_timed() && has_buckets;
     spec_.shift_micros = inputs_[kLeftSide].shift_micros = moves_[kLeftSide] - moves_[kRightSide];
     if (std::abs(spec_.shift_micros) > kMaxSpanMicros)
       return rows::expression_error(words_.within_at, "the two times are moved apart by more than ten years",
                                     "use at most 3660d");
 
     const auto verb = std::make_shared<JoinVerb>(spec_);
-    verb->stores_right = words_.stores_right;
+    verb->stores_right = words_.stores_right || verb->traits().awaits_table;
     RowJoin join{.inputs = {input_of(kLeftSide), input_of(kRightSide)},
                  .right_name = names_[kRightSide],
                  .is_named = words_.name.has_value(),
@@ -124,13 +126,12 @@ class JoinPlanner {
                  .windowed = window_.has_value(),
                  .has_weights = spec_.has_weights,
                  .has_flag = tests_pairs(),
-                 .complete = [verb, has_range, may_filter, tests = tests_pairs(), inputs = inputs_, keys = key_names_,
-                              weights = std::array{rows_[kLeftSide]->weight(), rows_[kRightSide]->weight()}](
-                                 std::array<JoinInputProgram, 2> programs, const rows::Program& after) {
+                 .complete = [verb, has_range, may_filter, tests = tests_pairs(), inputs = senders(),
+                              keys = key_names_](std::array<JoinInputProgram, 2> programs, const rows::Program& after) {
                    if (tests) take_condition(after, programs[kLeftSide].carried.size(), &verb->spec);
                    if (has_range)
                      verb->spec.inequalities = inequalities_after(after, programs[kLeftSide].carried.size());
-                   complete(inputs, weights, keys, std::move(programs), verb.get());
+                   complete(inputs, keys, std::move(programs), verb.get());
                    if (may_filter) add_filtering_inputs(after, verb.get());
                  }};
     RowBuilder& joined = *rows_[kLeftSide];
@@ -159,18 +160,24 @@ class JoinPlanner {
     return left.joins() == 0 ? "right" : absl::StrCat("right", left.joins() + 1);
   }
 
-  static void complete(std::array<JoinInputSpec, 2> inputs, std::array<weighted::WeightSlot, 2> weights,
-                       const std::string& keys, std::array<JoinInputProgram, 2> programs, JoinVerb* verb) {
+  std::array<weighted::WeightedJoinInput, 2> senders() const {
+    return {{{inputs_[kLeftSide], rows_[kLeftSide]->weight()},
+             {inputs_[kRightSide], rows_[kRightSide]->weight(), true, has_versions(spec_.as_of), ends_}}};
+  }
+
+  static void complete(std::array<weighted::WeightedJoinInput, 2> senders, const std::string& keys,
+                       std::array<JoinInputProgram, 2> programs, JoinVerb* verb) {
     verb->spec.right_values = static_cast<uint32_t>(std::max<size_t>(programs[kRightSide].carried.size(), 1));
     verb->spec.stored_form = absl::StrCat("keys", keys, "; left ", absl::StrJoin(programs[kLeftSide].labels, ", "),
                                           "; right ", absl::StrJoin(programs[kRightSide].labels, ", "));
-    if (verb->spec.waits_for_right()) verb->spec.stored_form += "; " + std::string(word_of(verb->spec.type));
+    if (verb->spec.tests_matches()) verb->spec.stored_form += "; " + std::string(word_of(verb->spec.type));
+    if (verb->spec.as_of != AsOf::kNo) verb->spec.stored_form += "; asof";
     for (const size_t side : {kLeftSide, kRightSide}) {
-      inputs[side].program = std::move(programs[side].program);
-      inputs[side].carried = std::move(programs[side].carried);
-      verb->inputs[side] = verb->spec.has_weights ? weighted::weighted_verb(weighted::WeightedJoinInput{
-                                                        std::move(inputs[side]), weights[side], side == kRightSide})
-                                                  : make_join_input_verb(std::move(inputs[side]));
+      JoinInputSpec& input = senders[side].input;
+      input.program = std::move(programs[side].program);
+      input.carried = std::move(programs[side].carried);
+      verb->inputs[side] = verb->spec.has_ordered_state() ? weighted::weighted_verb(std::move(senders[side]))
+                                                          : make_join_input_verb(std::move(input));
     }
   }
 
@@ -197,6 +204,8 @@ class JoinPlanner {
       return rows::expression_error(0, "a join cannot follow sessions", "use a fixed window, or `within`");
     if (window_ && window_->row_count > 0)
       return rows::expression_error(0, "a join cannot follow a window of rows", "use a window of time, or `within`");
+    if (window_ && window_->fixed.is_cumulative)
+      return rows::expression_error(0, "a join cannot follow cumulative windows", "aggregate them before the join");
     if (window_ && window_->update_micros > 0)
       return rows::expression_error(0, "a join cannot follow a window with late=update", "raise delay= instead");
     if (window_ && window_->fill.is_on())
@@ -211,9 +220,8 @@ class JoinPlanner {
       return error("`of` needs `within`, or a window in event time", "write: within 10m of TIME");
     if (window_ && words_.time && (*words_.time)[0].begin != (*words_.time)[1].begin)
       return error("the window already names the time of the left input", "name only that of the right: of TIME");
-    if (waits_for_right() && (window_ || words_.within_micros))
-      return rows::expression_error(words_.within_at, kind_of_join() + " takes neither a window nor `within`",
-                                    "compare the times in its condition, as in: where (right.time < left.time + 10m)");
+    if (waits_for_right() && window_)
+      return rows::expression_error(words_.within_at, kind_of_join() + " takes no window", "write: within 10m of TIME");
     if (waits_for_right() && !rows_[kLeftSide]->rules->joins_ranges)
       return rows::expression_error(0, "a job under the rules of an older version lacks " + kind_of_join(),
                                     "start a new job, on a cluster after upgrading all nodes");
@@ -227,8 +235,52 @@ class JoinPlanner {
     return Ok();
   }
 
+  Status choose_as_of() {
+    const auto error = [&](const char* message, const char* next) {
+      return rows::expression_error(words_.within_at, message, next);
+    };
+    if (window_ || words_.within_micros || words_.expiry_micros || words_.stores_right)
+      return error("a temporal join takes no window, `within`, expire= or store=", "remove that");
+    if (waits_for_right())
+      return error("a temporal join is an inner or a left join, and only an inner one takes `where`",
+                   "write `join left`, and test its result in the next stage");
+    const bool has_options = words_.options.delay_micros || words_.options.idle_micros;
+    if (has_options && words_.as_of == AsOf::kNow) return error("delay= and idle= need event time", "write: asof TIME");
+    if (words_.as_of == AsOf::kNow && rows_[kLeftSide]->weight())
+      return weighted::refuse_changes("a join with the table as it is now",
+                                      "a deletion could meet another row of the table than its insertion did",
+                                      "use an ordinary join, whose result follows the changes of both inputs");
+    spec_.type = words_.type;
+    spec_.as_of = words_.as_of;
+    spec_.table_delay_micros = words_.options.delay_micros.value_or(kDefaultDelayMicros);
+    spec_.table_idle_micros = words_.options.idle_micros.value_or(kDefaultTableIdleMicros);
+    return Ok();
+  }
+
+  // Without weights, two rows match if they arrive within the time to live, which is what `within` alone means.
+  Status choose_expiry() {
+    if (!words_.expiry_micros) return Ok();
+    if (spec_.is_timed() || (emits_unmatched(spec_.type) && waits_for_right()))
+      return rows::expression_error(words_.within_at, "this join takes no expire=", "bound it with `within` alone");
+    if (!spec_.has_weights) {
+      if (spec_.marks_matches()) return Ok();  // Its right input ends, and it then keeps no left rows.
+      spec_.within_micros = words_.expiry_micros;
+      spec_.follows_epoch_time = true;
+      return Ok();
+    }
+    spec_.expiry_micros = *words_.expiry_micros;
+    spec_.expires = {!rows_[kLeftSide]->weight(), !rows_[kRightSide]->weight()};
+    return Ok();
+  }
+
   // A left join needs weights even for appended rows, if a match can come after the row has been emitted without one.
   Status choose_weights() {
+    if (spec_.as_of != AsOf::kNo) {
+      const bool follows_changes = rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
+                                   (words_.takes_any_order && rows_[kLeftSide]->changes.are_emitted);
+      spec_.has_weights = has_versions(spec_.as_of) && follows_changes;
+      return Ok();
+    }
     spec_.has_weights =
         rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
         (spec_.marks_matches() && !tests_pairs() && !spec_.is_timed() && rows_[kRightSide]->changes.are_emitted);
@@ -296,14 +348,23 @@ class JoinPlanner {
   }
 
   Status add_time(size_t side) {
-    inputs_[side].is_timed = spec_.is_timed();
+    inputs_[side].is_timed = spec_.is_timed() || has_versions(spec_.as_of);
     if (spec_.follows_epoch_time) use_epoch_time(rows_[side]);
-    if (spec_.follows_epoch_time || !spec_.is_timed()) return Ok();
+    if (spec_.follows_epoch_time || !inputs_[side].is_timed) return Ok();
+    const bool is_table = spec_.as_of != AsOf::kNo && side == kRightSide;
+    if (is_table && words_.ends) {
+      RS_ASSIGN_OR_RETURN(ends, compile(side, *words_.ends));
+      ends_ =
+          rows_[side]->compute(rows::call_expression("cast_boolean", {rows::column_expression(ends.slot, ends.name)}));
+    }
     // A stage between the window and the join may have dropped or replaced the column.
     StatusOr<RowColumn> column =
         window_ && side == kLeftSide ? RowColumn{.name = window_->time_text, .slot = *window_->time} : time_of(side);
     if (!column.ok()) return column.status();
-    if (spec_.has_weights) {
+    if (is_table && !spec_.has_weights && lag_of_time(column->slot, *rows_[side]))
+      return rows::expression_error(words_.within_at, "the versions of a temporal join cannot wait for a watermark",
+                                    "add late=update, so that the result follows them whenever they come");
+    if (spec_.has_weights || is_table) {
       inputs_[side].time = rows_[side]->compute(
           rows::call_expression("cast_time", {rows::column_expression(column->slot, column->name)}));
       return Ok();
@@ -311,7 +372,11 @@ class JoinPlanner {
     TimeOptions options = words_.options;
     if (window_ && !options.delay_micros) options.delay_micros = window_->options.delay_micros;
     if (window_ && !options.idle_micros) options.idle_micros = window_->options.idle_micros;
-    if (!window_ && rows_[side]->rules->holds_watermarks) column = unmoved_time(side, *column);
+    if (spec_.as_of != AsOf::kNo) {
+      inputs_[side].passes_null_times = column->type == rows::Type::kTime || rows_[side]->joins() > 0;
+    } else if (!window_ && rows_[side]->rules->holds_watermarks) {
+      column = unmoved_time(side, *column);
+    }
     std::ranges::move(passed_times(column->slot, *rows_[side]), std::back_inserter(passed_[side]));
     const rows::EventTime step{.from = column->slot, .name = column->name, .windows = spec_.windows};
     inputs_[side].time = use_event_time(step, options, rows_[side]).slot;
@@ -337,6 +402,7 @@ class JoinPlanner {
 
   RowJoin::Input input_of(size_t side) const {
     RowJoin::Input input{.rows = *rows_[side], .results = inputs_[side].keys, .used = used_[side]};
+    if (side == kRightSide && ends_) input.results.push_back(*ends_);
     if (inputs_[side].time) input.results.push_back(*inputs_[side].time);
     if (const weighted::WeightSlot weight = rows_[side]->weight()) input.results.push_back(*weight);
     return input;
@@ -344,6 +410,12 @@ class JoinPlanner {
 
   // T7: a row is emitted no later than the watermark passes its time by the join's reach.
   void mark_times(RowBuilder* joined) const {
+    if (has_versions(spec_.as_of)) {  // The task holds its watermark back for the events that wait.
+      mark_passed_times(passed_[kLeftSide], kAmongTimes, names_[kLeftSide] + ".", joined);
+      if (const std::optional<std::string>& name = time_names_[kLeftSide])
+        mark_passed_times({{*name, true}}, kAmongTimes, names_[kLeftSide] + ".", joined);
+      return;
+    }
     const bool has_lags = spec_.is_timed() && !spec_.follows_epoch_time;
     int64_t reach = spec_.within_micros.value_or(0);
     if (window_) reach = joined->rules->has_times_within_windows ? kWithinWindow : window_->fixed.longest_micros();
@@ -356,6 +428,7 @@ class JoinPlanner {
       if (has_lags) joined->set_lag(end, 0);
     }
     for (const size_t side : {kLeftSide, kRightSide}) {
+      if (side == kRightSide && !emits_pairs(spec_.type)) break;
       // A stored row waits for the latest row of the other input that it can match.
       const int64_t shift = side == kLeftSide ? spec_.shift_micros : -spec_.shift_micros;
       const int64_t among = joined->rules->holds_watermarks ? kAmongTimes : reach;
@@ -379,6 +452,7 @@ class JoinPlanner {
   std::array<std::optional<std::string>, 2> time_names_;  // Of the times that are columns.
   std::array<int64_t, 2> moves_ = {};                     // What the user has added to each of the two times.
   std::array<std::vector<PassedTime>, 2> passed_;
+  std::optional<rows::Slot> ends_;
   std::string key_names_;
 };
 
@@ -401,11 +475,12 @@ JoinFacts join_facts(const Verb& join) {
   const auto* verb = dynamic_cast<const JoinVerb*>(&join);
   RS_CHECK(verb != nullptr, "the verb is a join");
   const JoinSpec& spec = verb->spec;
-  return {.emits_unmatched = emits_unmatched(spec.type),
-          .waits_for_right = spec.waits_for_right(),
-          .keeps_all_rows = !spec.is_timed(),
-          .stores_right = verb->stores_right,
-          .stored_form = spec.stored_form};
+  return {
+      .emits_unmatched = emits_unmatched(spec.type),
+      .waits_for_right = spec.waits_for_right(),
+      .keeps_all_rows = !spec.is_timed() && (spec.as_of == AsOf::kNo || spec.has_weights) && spec.expiry_micros == 0,
+      .stores_right = verb->stores_right,
+      .stored_form = spec.stored_form};
 }
 
 VerbPtr join_input_verb(const Verb& join, size_t side, bool filters) {

@@ -41,12 +41,25 @@ struct JoinSpec {
   // It selects the pairs that match, from lines like those that the join emits. These then end with a further cell, and
   // the condition is tested only if that is not null. An inner join has none.
   std::optional<rows::Program> condition = {};
+  AsOf as_of = AsOf::kNo;
+  // Of a temporal join (T9): how far the versions may be out of order, and how long a quiet table holds an event. With
+  // zero, that is forever.
+  int64_t table_delay_micros = 0, table_idle_micros = 0;
+  // With weights: if it is positive, the rows of each input that only appends are forgotten after so long.
+  int64_t expiry_micros = 0;
+  std::array<bool, 2> expires = {};  // By side.
 
   bool is_timed() const { return within_micros || windows; }
+  bool tests_matches() const { return !emits_pairs(type) || condition; }
   // It decides each left row when the right input is complete. Such a join has neither times nor weights.
-  bool waits_for_right() const { return !emits_pairs(type) || condition; }
+  bool waits_for_right() const { return tests_matches() && !within_micros; }
   bool marks_matches() const { return type == JoinType::kLeft && !condition; }
-  uint8_t version() const { return waits_for_right() ? 5 : !inequalities.empty() ? 4 : shift_micros != 0 ? 3 : 1; }
+  // Its state keeps the rows of each key in order, and its senders are those of a join with weights.
+  bool has_ordered_state() const { return has_weights || as_of != AsOf::kNo || (tests_matches() && within_micros); }
+  uint8_t version() const {
+    if (as_of != AsOf::kNo || expiry_micros != 0 || (tests_matches() && within_micros)) return 6;
+    return waits_for_right() ? 5 : !inequalities.empty() ? 4 : shift_micros != 0 ? 3 : 1;
+  }
 };
 
 // What the senders of one input of a join do.
@@ -118,10 +131,10 @@ VerbDecoder join_input_decoder();
 VerbDecoder weighted_join_decoder();
 VerbDecoder dedup_within_decoder();
 
-// Stores a flag, with 2, 4 or 6 added in versions 3, 4 and 5. Returns the version, or 1 for the first two.
+// Stores a flag, with 2, 4, 6 or 8 added in versions 3 to 6. Returns the version, or 1 for the first two.
 template <class Fields>
 uint8_t flag_and_version(bool& flag, uint8_t version, Fields& f) {
-  enum Byte : uint8_t { kFlag = 1, kThird = 2, kHighest = 7 };
+  enum Byte : uint8_t { kFlag = 1, kThird = 2, kHighest = 9 };
   auto byte = static_cast<Byte>((flag ? kFlag : 0) | (version >= 3 ? 2 * (version - 2) : 0));
   f(choice(byte, kHighest));
   flag = (byte & kFlag) != 0;
@@ -140,6 +153,9 @@ void fields_of(JoinSpec& spec, Fields& f) {
   if (version >= 3) f(spec.shift_micros);
   if (version >= 4) f(spec.inequalities);
   if (version >= 5) f(choice(spec.type, JoinType::kAnti), spec.condition);
+  if (version >= 6)
+    f(choice(spec.as_of, AsOf::kNow), spec.table_delay_micros, spec.table_idle_micros, spec.expiry_micros,
+      spec.expires[kLeftSide], spec.expires[kRightSide]);
 }
 template <class Fields>
 void fields_of(JoinInputSpec& spec, Fields& f) {

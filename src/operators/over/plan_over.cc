@@ -108,7 +108,7 @@ class OverPlanner {
 
   StatusOr<std::vector<rows::ListItem>> take_items(const Operands& operands) {
     RS_RETURN_IF_ERROR(check_span(operands.delay_micros));
-    options_.delay_micros = operands.delay_micros;
+    options_ = {operands.delay_micros, operands.idle_micros};
     takes_any_order_ = operands.takes_any_order;
     return operands.items;
   }

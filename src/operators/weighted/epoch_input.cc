@@ -49,7 +49,7 @@ Status EpochInput::add(std::vector<Chunk> chunks, bool is_last_part) {
     RS_CHECK(scratch_ != nullptr, "only a task with a budget divides an epoch");
     sorter_.emplace(scratch_, scratch_->buffer_bytes());
   }
-  if (order_ == Order::kArrival) sort_by_split(&chunks);
+  if (order_ >= Order::kArrival) sort_by_split(&chunks);
   for (const Chunk& chunk : chunks) RS_RETURN_IF_ERROR(add_entries(*chunk.payload));
   if (!is_last_part) return Ok();
   if (!sorter_) {
@@ -77,16 +77,22 @@ Status EpochInput::add_entries(std::string_view payload) {
     } else if (!sorter_) {
       const uint64_t rank = order_ == Order::kAny    ? hash64(row)
                             : order_ == Order::kRows ? leading_bytes(row)
-                                                     : ++arrivals_;
+                                                     : next_arrival(row);
       items_.push_back({hash64(key), rank, entry.data()});
     } else {
       key_.clear();
-      put_string(&key_, key);
-      order_ == Order::kArrival ? put_fixed(&key_, __builtin_bswap64(++arrivals_)) : void(key_.append(row));
-      sorter_->add(hash64(key), key_, entry);
+      const std::string_view group = order_ == Order::kRightFirst ? "" : key;
+      put_string(&key_, group);
+      order_ >= Order::kArrival ? put_fixed(&key_, __builtin_bswap64(next_arrival(row))) : void(key_.append(row));
+      sorter_->add(hash64(group), key_, entry);
     }
   }
   return Ok();
+}
+
+uint64_t EpochInput::next_arrival(std::string_view row) {
+  const bool is_postponed = order_ == Order::kRightFirst && !row.starts_with(kRightRow);
+  return ++arrivals_ | uint64_t{is_postponed} << 63;
 }
 
 bool EpochInput::is_cleared(std::string_view key) const {
@@ -97,6 +103,10 @@ bool EpochInput::is_cleared(std::string_view key) const {
 // Two keys with one hash are rare, so the first sort leaves their rows mixed.
 void EpochInput::sort_items() {
   RS_CHECK(next_item_ == 0 && !sorter_, "the items are sorted before any is read");
+  if (order_ == Order::kRightFirst) {
+    std::ranges::stable_partition(items_, [](const Item& item) { return item.rank >> 63 == 0; });
+    return;
+  }
   const auto place_of = [](const Item& item) { return std::pair(item.hash, item.rank); };
   std::ranges::sort(items_, {}, place_of);
   // The rows themselves are read only where the ranks are equal.
@@ -153,7 +163,7 @@ void EpochInput::pop() {
       front_.row = row_.assign(next_.row);
     }
     const auto repeats_front = [this] {
-      return order_ != Order::kArrival && next_.weight != 0 && next_.group.hash == front_.group.hash &&
+      return order_ < Order::kArrival && next_.weight != 0 && next_.group.hash == front_.group.hash &&
              next_.row == front_.row && next_.group.bytes == front_.group.bytes;
     };
     for (read_next(); repeats_front(); read_next())

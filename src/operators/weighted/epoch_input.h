@@ -20,6 +20,8 @@ namespace rs::weighted {
 // A fill sends kHold and kAwaitInput to a gate. After kClearPart, the entry has the beginning of the keys to delete.
 enum Control : uint8_t { kDiscard = 1, kClear = 2, kHold = 4, kRelease = 8, kAwaitInput = 16, kClearPart = 32 };
 
+constexpr char kLeftRow = 'L', kRightRow = 'R';  // The first byte of a row of a join.
+
 struct Change {
   StateStore::Key group;
   std::string_view row;
@@ -28,8 +30,9 @@ struct Change {
 
 class EpochInput {
  public:
-  // The order within a group. Except in kArrival, the weights of equal rows are summed, and rows with zero are omitted.
-  enum class Order : uint8_t { kAny, kRows, kArrival };
+  // The order within a group. In the first two, the weights of equal rows are summed, and rows with zero are omitted.
+  // kRightFirst is that of arrival too, but it forms no groups, and the right rows of a join precede all left ones.
+  enum class Order : uint8_t { kAny, kRows, kArrival, kRightFirst };
 
   EpochInput(Order order, Scratch* scratch) : order_(order), scratch_(scratch) {}
 
@@ -57,6 +60,7 @@ class EpochInput {
   };
 
   Status add_entries(std::string_view payload);
+  uint64_t next_arrival(std::string_view row);
   void sort_items();
   void read_next();
 

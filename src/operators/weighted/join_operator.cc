@@ -1,7 +1,8 @@
 // Inner and left joins of weighted rows.
 //
-// The rows of both inputs with one key are one group. A stored row is its side, its time if the join has `within`, and
-// its typed values. Each change is paired with the other side as that is at the moment, deletions first (R2).
+// The rows of both inputs with one key are one group. Each change is paired with the other side as that is at the
+// moment, deletions first (R2). A row that expires is stored a second time, after a further letter and the time of its
+// expiry.
 #include <algorithm>
 
 #include "base/bytes.h"
@@ -9,19 +10,23 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "operators/over/row_buffer.h"
+#include "operators/weighted/join_rows.h"
 #include "operators/weighted/operators.h"
-#include "operators/weighted/sender.h"
-#include "operators/weighted/weighted_operator.h"
 #include "rows/program/lookup_table.h"
+#include "rows/value/times.h"
 
 namespace rs::weighted {
 namespace {
-constexpr char kLeftRow = 'L', kRightRow = 'R';
+constexpr char kExpiringRow = 'T';
+
+bool is_true(const rows::Value& value) { return value.type == rows::Type::kBoolean && value.integer != 0; }
 
 class WeightedJoinSender final : public WeightedSender {
  public:
   explicit WeightedJoinSender(const WeightedJoinInput& spec)
-      : WeightedSender(spec.input.program, {}, spec.weight), spec_(spec.input), is_right_(spec.is_right) {}
+      : WeightedSender(spec.input.program, {}, spec.weight), spec_(spec.input), side_(spec) {
+    if (spec_.passes_null_times) pass_null_times();
+  }
 
  private:
   // A row that can match nothing gets the empty key.
@@ -29,33 +34,72 @@ class WeightedJoinSender final : public WeightedSender {
     key_.clear();
     const rows::Value time = spec_.time ? batch.slots[*spec_.time][row] : rows::Value::of_time(0);
     const auto put_key = [&](rows::Slot slot) { return rows::put_lookup_key(batch.slots[slot][row], &key_); };
-    const bool can_match = !time.is_null() && std::ranges::all_of(spec_.keys, put_key);
+    const bool can_match = !time.is_null() && rows::is_valid_time(time.integer + spec_.shift_micros) &&
+                           std::ranges::all_of(spec_.keys, put_key);
     if (!can_match && !spec_.keeps_null_keys) return false;
     *key = can_match ? std::string_view(key_) : "";
-    body->push_back(is_right_ ? kRightRow : kLeftRow);
-    if (spec_.is_timed) put_sortable(time.is_null() ? 0 : time.integer, body);
+    body->push_back(side_.is_right ? kRightRow : kLeftRow);
+    if (spec_.is_timed) put_sortable(time.is_null() ? 0 : time.integer + spec_.shift_micros, body);
+    if (side_.has_versions) body->push_back(side_.ends && is_true(batch.slots[*side_.ends][row]) ? '\1' : '\0');
     put_typed_values(batch, spec_.carried, row, body);
     return true;
   }
 
   const JoinInputSpec& spec_;
-  const bool is_right_;
+  const WeightedJoinInput& side_;
   std::string key_;
 };
 
-class WeightedJoinOperator final : public WeightedOperator {
+class WeightedJoinOperator final : public OrderedJoin {
  public:
   WeightedJoinOperator(const JoinSpec& spec, const StatefulContext& context)
-      : WeightedOperator(EpochInput::Order::kAny, context),
-        spec_(spec),
-        values_offset_(spec.within_micros ? 1 + sizeof(int64_t) : 1),
-        right_nulls_(spec.right_values - 1, '\t'),
+      : OrderedJoin(spec, EpochInput::Order::kAny, context),
         matches_(&state_.rows()),
         probe_(&state_.rows()),
         insertions_(context.scratch, 1) {}
 
+  Deadline deadline(const TimeProgress&) override { return {state_.values(Values::kCurrent).next_due()}; }
+
  private:
-  std::string_view typed_part(std::string_view row) const override { return row.substr(values_offset_); }
+  Steps apply_epoch() override {
+    while (const std::optional<Group> key = take_due(Values::kCurrent, now_micros())) {
+      co_await forget_expired_rows(*key);
+      co_await pause();
+    }
+    co_await update_groups();
+  }
+
+  void note_expiry(const Group& key, std::string_view row, int64_t copies) {
+    const int64_t expiry = now_micros() + spec_.expiry_micros;
+    add_row(key, start_of(kExpiringRow, expiry).append(row), copies);
+    lower_due(Values::kCurrent, key, expiry);
+  }
+
+  // The pairs of a forgotten row stay in the result.
+  Steps forget_expired_rows(Group key) {
+    for (matches_.seek(key, {&kExpiringRow, 1}); matches_.is_valid() && time_of(matches_.row()) <= now_micros();
+         matches_.next()) {
+      const std::string_view row = matches_.row().substr(kTimedBytes);
+      add_row(key, matches_.row(), -matches_.count());
+      add_row(key, row, -matches_.count());
+      if (row[0] == kRightRow && leaves_unmatched_rows(key)) {
+        add_row(key, row, matches_.count());
+        note_expiry(key, row, matches_.count());
+      }
+      co_await pause();
+    }
+    matches_.seek(key, {&kExpiringRow, 1});
+    set_due(Values::kCurrent, key, matches_.is_valid() ? std::optional(time_of(matches_.row())) : std::nullopt);
+  }
+
+  // Left rows without a right one would seem to have been emitted with nulls, so the last right row outlasts them.
+  bool leaves_unmatched_rows(const Group& key) {
+    if (!spec_.marks_matches()) return false;
+    probe_.seek(key, {&kRightRow, 1});
+    if (is_on(kRightRow, probe_)) return false;
+    probe_.seek(key, "");
+    return is_on(kLeftRow, probe_);
+  }
 
   Steps update(Group group) override {
     RS_CHECK(insertions_.first() == insertions_.end(), "the insertions of the previous key have been applied");
@@ -85,7 +129,7 @@ class WeightedJoinOperator final : public WeightedOperator {
 
   // Rows without a match are collected as differences, because one may lose its last match and gain another.
   Steps apply(Group group, std::string_view row, int64_t weight) {
-    RS_CHECK(row.size() >= values_offset_, "a row begins with its side and its time");
+    RS_CHECK(row.size() >= (spec_.within_micros ? kTimedBytes : 1), "a row begins with its side and its time");
     const bool is_left = row[0] == kLeftRow;
     if (weight < 0) add_row(group, row, weight);
     bool has_match = false, is_only_match = false;
@@ -106,6 +150,7 @@ class WeightedJoinOperator final : public WeightedOperator {
     }
     if (spec_.marks_matches() && is_left && !has_match) add_difference(pair_of(typed_part(row), right_nulls_), weight);
     if (weight > 0) add_row(group, row, weight);
+    if (spec_.expires[is_left ? kLeftSide : kRightSide]) note_expiry(group, row, weight);
   }
 
   void seek_matches(const Group& group, std::string_view row, Cursor* cursor) {
@@ -115,25 +160,14 @@ class WeightedJoinOperator final : public WeightedOperator {
   }
 
   bool is_match(std::string_view row, const Cursor& cursor) const {
-    if (!cursor.is_valid() || cursor.row()[0] == row[0]) return false;
+    if (!is_on(row[0] == kLeftRow ? kRightRow : kLeftRow, cursor)) return false;
     return !spec_.within_micros ||
            read_sortable(cursor.row().substr(1)) <= read_sortable(row.substr(1)) + *spec_.within_micros;
   }
 
-  std::string_view pair_of(std::string_view left, std::string_view right) {
-    line_.clear();
-    line_.append(left).push_back('\t');
-    line_.append(right).push_back('\t');
-    return line_.view();
-  }
-
-  const JoinSpec& spec_;
-  const size_t values_offset_;
-  const std::string right_nulls_;
   Cursor matches_, probe_;
   over::RowBuffer insertions_;  // Those of the present group, each after its weight.
   std::string row_, from_;
-  TextBuffer line_;
 };
 }  // namespace
 
@@ -142,7 +176,10 @@ std::unique_ptr<Combiner> make_sender(const WeightedJoinInput& spec) {
 }
 
 std::unique_ptr<StatefulOperator> make_operator(const JoinSpec& spec, const StatefulContext& context) {
-  RS_CHECK(spec.has_weights && !spec.windows && !spec.follows_epoch_time, "the join needs no watermark");
+  RS_CHECK(spec.has_ordered_state() && !spec.windows, "other joins have buckets");
+  if (spec.as_of != AsOf::kNo)
+    return spec.has_weights ? make_changing_asof_join(spec, context) : make_temporal_join(spec, context);
+  if (!spec.has_weights) return make_span_join(spec, context);
   return std::make_unique<WeightedJoinOperator>(spec, context);
 }
 }  // namespace rs::weighted

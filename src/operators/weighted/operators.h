@@ -24,6 +24,10 @@ std::unique_ptr<StatefulOperator> make_operator(const WeightedStats& spec, const
 std::unique_ptr<StatefulOperator> make_operator(const WeightedTop& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const WeightedOver& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const JoinSpec& spec, const StatefulContext& context);
+// The function above chooses among these for a join, or else makes one of weighted rows.
+std::unique_ptr<StatefulOperator> make_temporal_join(const JoinSpec& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_changing_asof_join(const JoinSpec& spec, const StatefulContext& context);
+std::unique_ptr<StatefulOperator> make_span_join(const JoinSpec& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const UpsertsToWeights& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const WeightsToUpserts& spec, const StatefulContext& context);
 std::unique_ptr<StatefulOperator> make_operator(const FinalRows& spec, const StatefulContext& context);

@@ -56,7 +56,7 @@ StatusOr<std::vector<RowColumn>> window_columns(RowBuilder* rows) {
   if (copies > 1) rows->add_step(rows::Filter{rows::call_expression("=", {end, end})});  // It drops the nulls.
   if (broken(Variant::kLateDeletionDropped)) rows->add_step(rows::Filter{compare_weight(">", *rows)});
   rows->set_window_bound(bounds[1].slot);
-  rows->set_window_bound(bounds[0].slot);
+  if (!fixed.is_cumulative) rows->set_window_bound(bounds[0].slot);
   rows->changes.has_deletions = true;
   return bounds;
 }
@@ -113,6 +113,7 @@ StatusOr<VerbPtr> plan_top(TopSpec top, uint64_t skipped, RowBuilder* rows) {
     rows->select(std::move(columns));
   }
   WeightedTop spec{std::move(top), take_weight(rows), skipped};
+  if (!spec.weight) spec.expiry_micros = rows->take_expiry().value_or(0);
   spec.top.row = rows->pack();
   spec.top.program = rows->take_program(used_slots(spec));
   return weighted_verb(std::move(spec));

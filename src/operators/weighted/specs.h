@@ -33,7 +33,8 @@ struct WeightedTop {
   static constexpr OperatorTraits kTraits = kWeightedTraits;
   TopSpec top;
   WeightSlot weight;
-  uint64_t skipped = 0;  // So many of the first `top.limit` rows are not emitted.
+  uint64_t skipped = 0;       // So many of the first `top.limit` rows are not emitted.
+  int64_t expiry_micros = 0;  // If it is positive, the rows of a key are deleted after so long without a new one.
 };
 
 struct WeightedOver {
@@ -49,6 +50,8 @@ struct WeightedJoinInput {
   JoinInputSpec input;
   WeightSlot weight;
   bool is_right = false;
+  bool has_versions = false;            // It is the right input of a join with AsOf::kTime or kBefore.
+  std::optional<rows::Slot> ends = {};  // A version in which this is true matches nothing.
 };
 
 // The lines of a source that are JSON messages instead of rows (docs/internals/formats/changes.md).
@@ -84,6 +87,7 @@ struct UpsertsToWeights {
   // Only a sink follows, which replaces rows by the same key. So a row that is replaced is not emitted as deleted, and
   // all weights are 1 or -1.
   bool emits_upserts = false;
+  bool emits_history = false;  // With `emits_upserts`: it emits every change of a key, and not only an epoch's last.
 };
 
 // For each key that an epoch has changed, it emits the new row, or else the old one with a negative weight (R8).
@@ -122,7 +126,8 @@ VerbPtr weighted_verb(Spec spec);
 // True for a total that has a result before any input, and therefore needs an epoch even if the job is idle.
 bool has_row_without_input(const Verb& verb);
 bool has_weighted_verb(const Graph& graph);
-bool takes_weights(const TaskSpec& task);  // True if it runs one of these verbs, or a join of weighted rows.
+bool takes_weights(const TaskSpec& task);        // True if it runs one of these verbs, or a join of weighted rows.
+bool enriches_from_table(const TaskSpec& task);  // True for a join with AsOf::kNow, whose results only append.
 
 template <class Fields>
 void fields_of(WeightedStats& spec, Fields& f) {
@@ -131,6 +136,7 @@ void fields_of(WeightedStats& spec, Fields& f) {
 template <class Fields>
 void fields_of(WeightedTop& spec, Fields& f) {
   f(spec.top, spec.weight, spec.skipped);
+  f.tail(spec, &WeightedTop::expiry_micros);
 }
 template <class Fields>
 void fields_of(WeightedOver& spec, Fields& f) {
@@ -139,6 +145,7 @@ void fields_of(WeightedOver& spec, Fields& f) {
 template <class Fields>
 void fields_of(WeightedJoinInput& spec, Fields& f) {
   f(spec.input, spec.weight, spec.is_right);
+  f.tail(spec, &WeightedJoinInput::has_versions, &WeightedJoinInput::ends);
 }
 template <class Fields>
 void fields_of(MessageFormat& format, Fields& f) {
@@ -151,7 +158,7 @@ void fields_of(KeyedRows& input, Fields& f) {
 template <class Fields>
 void fields_of(UpsertsToWeights& spec, Fields& f) {
   f(spec.input, spec.emits_at_end, spec.first_row, spec.expiry_micros, spec.window_end, spec.update_micros);
-  f.tail(spec, &UpsertsToWeights::emits_upserts);
+  f.tail(spec, &UpsertsToWeights::emits_upserts, &UpsertsToWeights::emits_history);
 }
 template <class Fields>
 void fields_of(WeightsToUpserts& spec, Fields& f) {

@@ -28,10 +28,10 @@ StoredResult stored_result_of(const TaskSpec& task) {
   if (!takes_weights(task)) return kNone;
   const OperatorSpec& verb = *task.fold;
   if (const auto* const upserts = options_of<UpsertsToWeights>(verb))
-    return upserts->window_end || upserts->emits_at_end ? kNone : kLines;
+    return upserts->window_end || upserts->emits_at_end || upserts->emits_history ? kNone : kLines;
   if (options_of<KeptRows>(verb) || options_of<WeightedStats>(verb) || options_of<TemporalFilter>(verb)) return kLines;
   if (const auto* const join = dynamic_cast<const JoinVerb*>(&verb))
-    return join->spec.type == JoinType::kInner ? kInput : kNone;
+    return join->spec.type == JoinType::kInner && join->spec.expiry_micros == 0 ? kInput : kNone;
   return options_of<WeightedTop>(verb) ? kInput : kNone;
 }
 

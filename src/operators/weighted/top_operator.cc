@@ -125,12 +125,32 @@ class Leaders {
 class TopOperator final : public WeightedOperator {
  public:
   TopOperator(const WeightedTop& spec, const StatefulContext& context)
-      : WeightedOperator(EpochInput::Order::kRows, context), spec_(spec), cursor_(&state_.rows()) {}
+      : WeightedOperator(EpochInput::Order::kRows, context),
+        spec_(spec),
+        cursor_(&state_.rows()),
+        expiries_(state_.values(Values::kCurrent)) {}
+
+  Deadline deadline(const TimeProgress&) override { return {expiries_.next_due()}; }
 
  private:
+  int64_t now_micros() const { return closed_.time_ns / 1000; }
+
+  Steps apply_epoch() override {
+    while (const std::optional<StateStore::Entry> due = expiries_.take_due(now_micros())) {
+      const Group key(expired_.assign(due->key.bytes), due->key.hash);
+      read_leaders(key, &before_);
+      for (size_t i = 0; i < before_.size(); ++i) emit(line_of(before_.row(i)), -before_.copies(i));
+      for (cursor_.seek(key, ""); cursor_.is_valid(); cursor_.next()) add_row(key, cursor_.row(), -cursor_.count());
+      erase_value(Values::kCurrent, key);
+      co_await pause();
+    }
+    co_await update_groups();
+  }
+
   std::string_view typed_part(std::string_view row) const override { return line_of(row); }
 
   Steps update(Group group) override {
+    if (spec_.expiry_micros > 0) put_value(Values::kCurrent, {group, "", now_micros() + spec_.expiry_micros});
     read_leaders(group, &before_);
     const bool only_appends = !spec_.weight;
     bool has_changed = false;
@@ -187,6 +207,8 @@ class TopOperator final : public WeightedOperator {
 
   const WeightedTop& spec_;
   Cursor cursor_;
+  StateStore& expiries_;  // Each key is due when its rows expire.
+  std::string expired_;
   Leaders before_, after_;
 };
 }  // namespace

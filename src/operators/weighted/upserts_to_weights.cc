@@ -72,6 +72,7 @@ class UpsertsOperator final : public WeightedOperator {
         fail(replace_debezium_row(change.row, &line_));
       else
         line_.assign(change.row);
+      if (spec_.emits_history) note_version(key);
       co_await pause();
     }
     if (spec_.window_end)
@@ -81,6 +82,27 @@ class UpsertsOperator final : public WeightedOperator {
       put_value(Values::kHeld, {key, line_});
     else
       replace({key, line_, spec_.expiry_micros > 0 ? now_micros() + spec_.expiry_micros : StateStore::kNeverDue});
+  }
+
+  // The versions that a held value replaces are rows of its key, in the order of their numbers.
+  void note_version(const Group& key) {
+    if (!holds_) return replace({key, line_});
+    if (const std::optional<Entry> held = held_.get(key); held && !held->value.empty()) {
+      std::string version;
+      put_sortable(static_cast<int64_t>(closed_.epoch.value), &version);
+      put_sortable(++held_versions_, &version);
+      add_row(key, version.append(held->value), 1);
+    }
+    put_value(Values::kHeld, {key, line_});
+  }
+
+  void end_held_versions(const Group& key, bool applies) {
+    if (!spec_.emits_history) return;
+    Cursor version(&state_.rows());
+    for (version.seek(key, ""); version.is_valid(); version.next()) {
+      if (applies) replace({key, version.row().substr(2 * sizeof(int64_t))});
+      add_row(key, version.row(), -1);
+    }
   }
 
   std::string_view latest_value(const Group& key) {
@@ -120,10 +142,14 @@ class UpsertsOperator final : public WeightedOperator {
   }
   void hold_deletion(const Entry& entry) { put_value(Values::kHeld, {entry.key, ""}); }
   void emit_final(const Entry& entry) { emit(entry.value, 1); }
-  void forget_held(const Entry& entry) { log_erasure(Values::kHeld, entry.key.bytes); }
+  void forget_held(const Entry& entry) {
+    end_held_versions(entry.key, false);
+    log_erasure(Values::kHeld, entry.key.bytes);
+  }
   void apply_held(const Entry& entry) {
+    end_held_versions(entry.key, true);
     replace(entry);
-    forget_held(entry);
+    log_erasure(Values::kHeld, entry.key.bytes);
   }
 
   // A store cannot change during its scan, so the held keys pass through another one.
@@ -169,6 +195,7 @@ class UpsertsOperator final : public WeightedOperator {
   StateStore &current_, &held_;
   StateStore cleared_;  // It is empty outside clear_parts().
   bool holds_ = false;  // In the present epoch.
+  int64_t held_versions_ = 0;
   std::string line_;
 };
 }  // namespace

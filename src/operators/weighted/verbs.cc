@@ -50,6 +50,8 @@ class WeightedVerb final : public VerbOf<Spec>, public TakesWeights {
   OperatorTraits traits() const override {
     OperatorTraits traits = Spec::kTraits;
     if (!has_key()) traits.one_task = "a stage without a key";
+    if constexpr (requires { options().expiry_micros; }) traits.has_timers = options().expiry_micros > 0;
+    traits.has_timers |= std::is_same_v<Spec, TemporalFilter>;
     return traits;
   }
   RowInput row_input() const override {
@@ -102,7 +104,7 @@ std::vector<rows::Slot> used_slots(const TemporalFilter& spec) {
 std::vector<rows::Slot> used_slots(const WeightedJoinInput& spec) {
   std::vector<rows::Slot> slots = spec.input.keys;
   slots.insert(slots.end(), spec.input.carried.begin(), spec.input.carried.end());
-  return with_slot(with_slot(std::move(slots), spec.input.time), spec.weight);
+  return with_slot(with_slot(with_slot(std::move(slots), spec.input.time), spec.weight), spec.ends);
 }
 
 template <class Spec>
@@ -128,6 +130,11 @@ bool has_row_without_input(const Verb& verb) {
 bool takes_weights(const TaskSpec& task) {
   const auto* const join = dynamic_cast<const JoinVerb*>(task.fold.get());
   return join != nullptr ? join->spec.has_weights : dynamic_cast<const TakesWeights*>(task.fold.get()) != nullptr;
+}
+
+bool enriches_from_table(const TaskSpec& task) {
+  const auto* const join = dynamic_cast<const JoinVerb*>(task.fold.get());
+  return join != nullptr && join->spec.as_of == AsOf::kNow;
 }
 
 bool has_weighted_verb(const Graph& graph) {

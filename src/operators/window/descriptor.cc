@@ -19,7 +19,8 @@
 namespace rs {
 namespace {
 constexpr const char* kWindowUsage =
-    "write: window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m] [zone=UTC], or window session GAP [on TIME]";
+    "write: window SIZE [every|cumulate STEP] [on TIME] [delay=5s] [idle=1m] [zone=UTC], or window session GAP [on "
+    "TIME]";
 // Besides delay= and idle=, which cut_time_options() reads.
 constexpr std::string_view kWindowOptions[] = {"zone=", "offset=", "fill=", "for=", "late="};
 
@@ -68,7 +69,7 @@ StatusOr<WindowLength> parse_window_length(const StageWord& word, const StageWor
 void simplify_zone(rows::FixedWindows* windows) {
   rows::Zone& zone = windows->zone;
   const auto moves_borders = [&](const rows::ZoneChange& change) {
-    return (change.offset_seconds - zone.first_offset_seconds) * rows::kSecondMicros % windows->step != 0;
+    return (change.offset_seconds - zone.first_offset_seconds) * rows::kSecondMicros % windows->period() != 0;
   };
   if (!windows->months && windows->size < rows::kDayMicros && std::ranges::none_of(zone.changes, moves_borders))
     zone.changes.clear();
@@ -91,7 +92,8 @@ class WindowParser {
     RS_RETURN_IF_ERROR(check_span(operands.delay_micros));
     window_.options.delay_micros = operands.delay_micros;
     RS_RETURN_IF_ERROR(set_size({operands.size}, operands.is_session));
-    if (!operands.step.empty()) RS_RETURN_IF_ERROR(option("every", {operands.step}, 0));
+    if (!operands.step.empty())
+      RS_RETURN_IF_ERROR(option(operands.is_cumulative ? "cumulate" : "every", {operands.step}, 0));
     if (!operands.items.empty()) RS_RETURN_IF_ERROR(set_time(compile_time(operands.items[0], typed_, &rows_)));
     for (const auto& [name, value] : operands.options) {
       const bool is_delay = name == "delay";
@@ -176,17 +178,18 @@ class WindowParser {
     if (lacks_sign && !word_.text.empty() && !word_.text.starts_with('='))
       return rows::expression_error(word.begin, "an option and its value are one word",
                                     "write " + std::string(name) + "=" + std::string(word_.text));
-    if (name != "every" && name != "on" && !is_window_option(name))
+    const bool is_step = name == "every" || name == "cumulate";
+    if (!is_step && name != "on" && !is_window_option(name))
       return rows::expression_error(
-          word.begin, "expected every, on, delay=, idle=, zone=, offset=, fill=, for= or late=",
+          word.begin, "expected every, cumulate, on, delay=, idle=, zone=, offset=, fill=, for= or late=",
           window_.time && name.find('=') == name.npos ? "if TIME is an expression, put it in parentheses"
                                                       : kWindowUsage);
-    if (std::ranges::count(clauses_, name) > 0)
+    if (std::ranges::count(clauses_, is_step ? "every" : name) > 0)
       return rows::expression_error(word.begin, "this option appears twice", "remove one of them");
-    clauses_.push_back(name);
+    clauses_.push_back(is_step ? "every" : name);
     if (name == "on") return set_time(compile_time(take_word(), &rows_));
     const StageWord value{word.text.substr(name.size()), word.begin + name.size()};
-    return option(name, name == "every" ? take_word() : value, word.begin);
+    return option(name, is_step ? take_word() : value, word.begin);
   }
 
   Status option(std::string_view name, const StageWord& value, size_t at) {
@@ -196,11 +199,12 @@ class WindowParser {
     if (window_.is_session())
       return rows::expression_error(
           at,
-          name == "every" || name == "zone="
+          name == "every" || name == "cumulate" || name == "zone="
               ? "sessions have neither a step nor a time zone"
               : absl::StrCat("sessions take no ", std::string(name), ", because their rows decide where they are"),
           "write: window session GAP [on TIME] [delay=5s] [idle=1m]");
-    if (name == "every") return step(value);
+    window_.fixed.is_cumulative |= name == "cumulate";
+    if (name == "every" || name == "cumulate") return step(value);
     if (name == "zone=") return zone(value);
     if (name == "fill=") return fill(value);
     if (name == "late=") return late(value);
@@ -286,6 +290,9 @@ class WindowParser {
                                     absl::StrCat("each row would be in ", (fixed.size - 1) / step.count + 1,
                                                  " windows; the limit is ", rows::kMaxWindowsPerRow),
                                     "use a longer step or a shorter window");
+    if (fixed.is_cumulative && fixed.size % step.count != 0)
+      return rows::expression_error(word.begin, "the size of cumulative windows must be a multiple of their step",
+                                    "choose a step that divides " + size_text_);
     fixed.step = step.count;
     return Ok();
   }

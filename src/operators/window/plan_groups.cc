@@ -85,7 +85,7 @@ void mark_bounds(const TimedSpec& spec, rows::Slot start, rows::Slot end, RowBui
   if (has_times) rows->set_lag(end, 0);
   if (spec.timing.kind == Timing::Kind::kFixed) {
     rows->set_window_bound(end);
-    rows->set_window_bound(start);
+    if (!spec.timing.windows.is_cumulative) rows->set_window_bound(start);
     if (has_times) rows->set_lag(start, spec.timing.windows.longest_micros());
   }
   if (has_times && rows->rules->has_times_within_windows) rows->set_lag(start, kWithinWindow);
@@ -194,7 +194,8 @@ StatusOr<VerbPtr> finish_stats(StatsSpec spec, std::vector<RowColumn> columns, R
 StatusOr<VerbPtr> finish_top(TopSpec spec, RowBuilder* rows) {
   RS_RETURN_IF_ERROR(check_window_without_aggregate("top", *rows));
   if (rows->weight() || (rows->changes.are_emitted && !rows->window() && !rows->inherited_window())) {
-    rows->changes.has_deletions = true;
+    // As after an aggregate, a row that only expires does not count as deleted.
+    rows->changes.has_deletions = !rows->expiry_micros() || spec.limit != 1 || spec.with_ties;
     return weighted::plan_top(std::move(spec), 0, rows);
   }
   spec.tie_breaker = rows->line();

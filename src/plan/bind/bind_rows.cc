@@ -146,7 +146,7 @@ class RowBinder {
     pipeline_ = job_.pipeline_of(node().stage);
     RS_RETURN_IF_ERROR(check_time_taken(nullptr));
     if (node().sink.connector().takes_rows && node().sink.json && !unknown_) restore_keys();
-    const Edge& input = plan_.input_of(node());
+    const Edge input = keep_expired_rows(plan_, node(), &builder());
     if (change_format_of(node().sink.settings) != ChangeFormat::kNone) restore_keys();
     RS_ASSIGN_OR_RETURN(has_signs, unknown_ ? false : bind_sink_changes(node().sink, input, &builder()));
     const SinkRows rows{&builder(),         unknown_,
@@ -500,6 +500,7 @@ class RowBinder {
     if (stage.is_join()) {
       Pipeline& right = pipelines_[job_.other_pipeline(stage)];
       right.rows.changes.are_emitted = allows_weights() && right.is_live;
+      builder().changes.are_emitted = emits_changes(node());
       return plan_join(call_of(stage), stage.second, &builder(), &right.rows);
     }
     builder().changes = {.are_emitted = emits_changes(node()),
@@ -553,7 +554,7 @@ class RowBinder {
     // Like a join, a live window function takes no updates, and must recall after a restart that its input has ended.
     const bool has_weights = builder().weight().has_value();
     if (builder().time_use || (!has_weights && (stage.is_join() || (verb.type == VerbType::kOver && lacks_end()))))
-      node().timed = {{std::exchange(builder().time_use, {})}, expires};
+      node().timed = {{std::exchange(builder().time_use, {})}, expires || planned->traits().awaits_table};
     if (!planned->traits().passes_rows && !has_weights) builder().forget_time_marks();
     node().verb = std::move(planned);
     return stage.is_join() ? end_joined_input(stage) : Ok();

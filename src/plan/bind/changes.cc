@@ -47,6 +47,12 @@ Status bind_weight_column(RowBuilder* rows) {
   return reshape::plan_drop({.argv = {}, .arguments = kWeightColumn}, rows).status();
 }
 
+Status weights_as_column(RowBuilder* rows) {
+  rows->set({.name = kHistoryColumn, .slot = rows->weight().value(), .type = rows::Type::kInteger});
+  rows->set_weight(std::nullopt);
+  return Ok();
+}
+
 StatusOr<VerbPtr> plan_source_upserts(const JobSpec& job, const SourceSpec& source, bool emits_changes,
                                       RowBuilder* rows) {
   RS_CHECK(source.settings.contains("changes"), "the source has changes");
@@ -58,8 +64,11 @@ StatusOr<VerbPtr> plan_source_upserts(const JobSpec& job, const SourceSpec& sour
                       {{"next", "add key=COLUMN,... after the source"}});
   if ((has_envelope || is_debezium) && source.format != TableFormat::kJson)
     return make_error(ErrorId::kBadSource, "these changes are not CSV", {{"next", "write json: before the source"}});
-  weighted::UpsertsToWeights spec{
-      .input = {}, .emits_at_end = !emits_changes, .emits_upserts = writes_described_rows(job)};
+  const bool has_history = source.settings.contains("history");
+  weighted::UpsertsToWeights spec{.input = {},
+                                  .emits_at_end = !emits_changes && !has_history,
+                                  .emits_upserts = has_history || writes_described_rows(job),
+                                  .emits_history = has_history};
   for (const std::string& name : key) {
     RS_ASSIGN_OR_RETURN(column, rows->find(name));
     if (!has_envelope && !is_debezium) spec.input.keys.push_back(column.slot);
@@ -146,6 +155,10 @@ Status bind_source_changes(const JobSpec& job, const SourceSpec& source, bool em
   if (format == ChangeFormat::kNone && source.settings.contains("key"))
     return make_error(ErrorId::kBadSource,
                       "key= after a source needs changes=", {{"next", "add changes=upserts, or remove key="}});
+  const bool has_history = source.settings.contains("history");
+  if (has_history && format != ChangeFormat::kUpserts && format != ChangeFormat::kDebezium)
+    return make_error(ErrorId::kBadSource, "history=on needs rows that replace others with the same key",
+                      {{"next", "write changes=on, changes=upserts or changes=debezium"}});
   if (format == ChangeFormat::kNone && !source.connector().gives_rows) return Ok();
   if (!rows->rules->has_weights)
     return make_error(ErrorId::kBadSource, "a job under the rules of an older version cannot read changes",
@@ -165,6 +178,7 @@ Status bind_source_changes(const JobSpec& job, const SourceSpec& source, bool em
     RS_ASSIGN_OR_RETURN(converter, plan_source_upserts(job, source, emits_changes, rows));
     node->converter = std::move(converter);
   }
+  if (has_history) return weights_as_column(rows);
   Edge& edge = node->output;
   edge.has_weights = emits_changes && format != ChangeFormat::kNone;
   if (!edge.has_weights) rows->set_weight(std::nullopt);
@@ -182,6 +196,22 @@ Status drop_weights(const Edge& edge, const std::string& subject, const std::str
         {{"next", next}});
   drop_deletions(rows);
   return Ok();
+}
+
+Edge keep_expired_rows(const LogicalPlan& plan, const LogicalNode& sink, RowBuilder* rows) {
+  Edge edge = plan.input_of(sink);
+  if (!edge.has_weights || !edge.deleted_at.empty() || sink.sink.takes_changes()) return edge;
+  const LogicalNode* before = &plan.nodes[sink.inputs.at(0)];
+  while (before->fused && before->stage.type() != VerbType::kFilter && before->inputs.size() == 1)
+    before = &plan.nodes[before->inputs[0]];
+  const auto* const top = before->verb ? options_of<weighted::WeightedTop>(*before->verb) : nullptr;
+  const auto* const upserts = before->converter ? options_of<weighted::UpsertsToWeights>(*before->converter) : nullptr;
+  const bool expires = (top != nullptr && top->expiry_micros > 0) ||
+                       (upserts != nullptr && upserts->expiry_micros > 0 && before->stage.origin);
+  if (!expires) return edge;
+  drop_deletions(rows);
+  edge.has_weights = false;
+  return edge;
 }
 
 StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuilder* rows) {

@@ -27,6 +27,10 @@ Status bind_source_changes(const JobSpec& job, const SourceSpec& source, bool em
 // without a replacement, it fails with kNeedsRetractions instead. `subject` is what would take the rows.
 Status drop_weights(const Edge& edge, const std::string& subject, const std::string& next, RowBuilder* rows);
 
+// Returns the input of a sink. If its rows are only replaced or expire, and the sink does not ask for changes, it drops
+// their deletions, so that the sink keeps the rows of expired keys.
+Edge keep_expired_rows(const LogicalPlan& plan, const LogicalNode& sink, RowBuilder* rows);
+
 // Prepares the rows for a sink: as a column, as lines with signs, or by drop_weights(). Returns true for the second.
 StatusOr<bool> bind_sink_changes(const SinkSpec& sink, const Edge& edge, RowBuilder* rows);
 // Returns the slot of the JSON line with its sign. Sets the converter of the sink if the rows have weights.

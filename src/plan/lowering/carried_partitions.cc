@@ -94,7 +94,10 @@ class PartitionPlanner {
     for (std::vector<const TaskSpec*> open = {&last}; !open.empty();) {
       const TaskSpec& receiver = *open.back();
       open.pop_back();
-      for (const GroupOutput output : outputs_into(graph_, receiver)) {
+      // The results of a temporal join belong to the partitions of its events.
+      const auto events = receiver.in.begin() + receiver.right_from;
+      for (const GroupOutput output :
+           outputs_into(graph_, awaits_table(receiver) ? TaskSpec{.in = {receiver.in.begin(), events}} : receiver)) {
         const TaskSpec& sender = graph_.tasks[output.first.value];
         const SourceBinding& source = graph_.source_of(output.in(graph_).input);
         const bool lists =
@@ -131,7 +134,7 @@ class PartitionPlanner {
       return "give the next window a delay= that covers the age of those times";
     if (timing.kind == ResultTiming::Kind::kOther)
       return "let it follow the same time with `on` or `of`, use dedup in place of distinct, or raise the next delay=";
-    if (timing.kind == ResultTiming::Kind::kEventTime || task.right_from == 0) return nullptr;
+    if (timing.kind == ResultTiming::Kind::kEventTime || task.right_from == 0 || awaits_table(task)) return nullptr;
     const auto has_live_input = [&](std::span<const ChannelId> side) {
       return std::ranges::any_of(outputs_into(graph_, {.in = {side.begin(), side.end()}}),
                                  [&](GroupOutput output) { return is_live(output); });

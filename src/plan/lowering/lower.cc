@@ -21,7 +21,7 @@
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/sort/sort.h"
-#include "operators/weighted/temporal_filter.h"
+#include "operators/weighted/specs.h"
 #include "operators/words/words.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/effects.h"
@@ -552,8 +552,7 @@ class Planner {
                         {{"next", absl::StrCat("remove ", name, ", or ", final_result_advice(job_), live)}});
     }
     if (ends_early) report_ends_of_inputs();
-    if (weighted::has_row_without_input(*spec) || options_of<weighted::TemporalFilter>(*spec) != nullptr)
-      tick_every(kTimerTickNs);
+    if (weighted::has_row_without_input(*spec) || (traits.has_timers && emits_changes())) tick_every(kTimerTickNs);
     const bool serves_join = !traits.passes_rows && may_end_for_join();
     const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0, !options_.state && !cluster_) : spec;
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 0,

@@ -45,6 +45,7 @@ void TimeSpread::pass(const LogicalNode& stage) {
 // A pair leaves as soon as its second row has come, which can be a delay ahead of the watermark.
 void TimeSpread::pass_join(const LogicalNode& stage) {
   const JoinSpec& spec = dynamic_cast<const JoinVerb&>(*stage.verb).spec;
+  if (spec.as_of != AsOf::kNo) return add(spec.table_delay_micros + spec.table_idle_micros, &disorder_micros_);
   if (spec.windows) {
     add(spec.windows->longest_micros(), &span_micros_);
     add(overlap_of(*spec.windows), &disorder_micros_);

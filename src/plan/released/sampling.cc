@@ -21,5 +21,8 @@ std::string schema_for_rules(const std::string& schema, const Rules& rules) {
   return schema_text(*columns);
 }
 
-std::string sample_request(uint32_t revision) { return absl::StrCat(kOnlySample, " ", revision); }
+// Later revisions sample as the first with types does, which more nodes know.
+std::string sample_request(uint32_t revision) {
+  return absl::StrCat(kOnlySample, " ", std::min(revision, kTypesRevision));
+}
 }  // namespace rs

@@ -229,7 +229,8 @@ void copy_fields(Copier& copier, Operands& operands, stored::StageOperands& mess
   std::vector<StoredNode> nodes;
   for (const rows::ListItem& item : operands.items) flatten_tree(item.value, &nodes);
   uint64_t limit = plus_one(operands.limit), within = plus_one(operands.within_micros),
-           delay = plus_one(operands.delay_micros);
+           delay = plus_one(operands.delay_micros), expiry = plus_one(operands.expiry_micros),
+           idle = plus_one(operands.idle_micros);
   RS_COPY_MESSAGES(operands.items, items);
   RS_COPY_MESSAGES(nodes, nodes);
   RS_COPY_VALUE(limit, limit);
@@ -245,12 +246,20 @@ void copy_fields(Copier& copier, Operands& operands, stored::StageOperands& mess
   RS_COPY_VALUE(operands.is_session, is_session);
   RS_COPY_VALUE(operands.size, size);
   RS_COPY_VALUE(operands.step, step);
+  auto as_of = static_cast<uint32_t>(operands.as_of);
+  RS_COPY_VALUE(as_of, as_of);
+  operands.as_of = static_cast<AsOf>(std::min<uint32_t>(as_of, UINT8_MAX));
+  RS_COPY_VALUE(expiry, expiry_micros);
+  RS_COPY_VALUE(idle, idle_micros);
+  RS_COPY_VALUE(operands.is_cumulative, is_cumulative);
   copy_words(copier, &operands.options, message.mutable_options());
   if (Copier::saves) return;
   copier.is_valid &= rebuild_trees(std::move(nodes), &operands.items);
   set_minus_one(limit, &operands.limit);
   set_minus_one(within, &operands.within_micros);
   set_minus_one(delay, &operands.delay_micros);
+  set_minus_one(expiry, &operands.expiry_micros);
+  set_minus_one(idle, &operands.idle_micros);
 }
 
 template <class Copier>

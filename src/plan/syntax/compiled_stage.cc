@@ -22,10 +22,6 @@ void print_items(std::span<rows::ListItem> items, const char* separator, std::st
   }
 }
 
-void print_delay(const Operands& operands, std::string* text) {
-  if (operands.delay_micros) absl::StrAppend(text, " delay=", rows::duration_literal(*operands.delay_micros));
-}
-
 // Without parentheses, a condition could be taken for the short form of `where`.
 void print_condition(rows::ListItem* condition, std::string* text) {
   const size_t begin = text->size();
@@ -38,10 +34,10 @@ void print_condition(rows::ListItem* condition, std::string* text) {
 
 std::string printed_window(Operands* window) {
   std::string text = (window->is_session ? "session " : "") + window->size;
-  if (!window->step.empty()) absl::StrAppend(&text, " every ", window->step);
+  if (!window->step.empty()) absl::StrAppend(&text, window->is_cumulative ? " cumulate " : " every ", window->step);
   if (!window->items.empty()) text += " on ";
   print_items(window->items, "", &text);
-  print_delay(*window, &text);
+  text += time_options(*window);
   for (const auto& [name, value] : window->options) absl::StrAppend(&text, " ", name, "=", value);
   return text;
 }
@@ -54,12 +50,20 @@ void print_join(Operands* join, StageSpec* stage) {
   for (size_t i = 0; i < columns.size(); i += 2) {
     if (join->within_micros && i + 2 == columns.size())
       absl::StrAppend(&text, " within ", rows::duration_literal(*join->within_micros), " of ");
+    else if (has_versions(join->as_of) && i + 2 == columns.size())
+      text += join->as_of == AsOf::kTime ? " asof " : " before ";
     else if (i > 0)
       text += ", ";
     print_items(columns.subspan(i, 2), "=", &text);
   }
-  if (columns.size() < join->items.size()) print_condition(&join->items.back(), &(text += " where "));
-  print_delay(*join, &text);
+  if (columns.size() < join->items.size() && has_versions(join->as_of))
+    rows::print_item(&join->items.back(), &(text += " ends="));
+  else if (columns.size() < join->items.size())
+    print_condition(&join->items.back(), &(text += " where "));
+  if (join->as_of == AsOf::kNow) text += " asof now";
+  if (join->takes_any_order) text += " late=update";
+  if (join->expiry_micros) absl::StrAppend(&text, " expire=", rows::duration_literal(*join->expiry_micros));
+  text += time_options(*join);
   if (join->stores_right) text += " store=right";
   stage->second = {kind.size(), kind.size() + 2};
   stage->argv.push_back(kind + text.substr(stage->second.end + 1));
@@ -78,20 +82,30 @@ std::string printed_arguments(VerbType type, Operands* operands) {
   if (operands->offset > 0) absl::StrAppend(&text, " offset ", operands->offset);
   print_items(operands->items, ", ", &text);
   absl::StrAppend(&text, operands->has_ties ? " ties" : "", operands->takes_any_order ? " late=update" : "");
-  print_delay(*operands, &text);
+  text += time_options(*operands);
   return text;
 }
 }  // namespace
+
+std::string time_options(const Operands& operands) {
+  std::string text;
+  if (operands.delay_micros) absl::StrAppend(&text, " delay=", rows::duration_literal(*operands.delay_micros));
+  if (const std::optional<int64_t> idle = operands.idle_micros)
+    absl::StrAppend(&text, " idle=", *idle == 0 ? "off" : rows::duration_literal(*idle));
+  return text;
+}
 
 bool fits_verb(const Operands& operands, const StageSpec& stage) {
   using enum VerbType;
   const VerbDescriptor* const verb = stage.kind == StageSpec::Kind::kVerb ? find_verb(stage.argv.at(0)) : nullptr;
   if (verb == nullptr || !verb->takes_operands || stage.is_join() != (verb->type == kJoin)) return false;
   const size_t count = operands.items.size();
-  if (operands.delay_micros.value_or(0) < 0 || operands.within_micros.value_or(0) < 0) return false;
+  if (operands.delay_micros.value_or(0) < 0 || operands.within_micros.value_or(0) < 0 ||
+      operands.idle_micros.value_or(0) < 0 || operands.expiry_micros.value_or(1) <= 0)
+    return false;
   if (verb->type == kJoin)
-    return (operands.within_micros ? count % 2 == 0 && count >= 4 : count >= 2) &&
-           operands.join_type <= JoinType::kAnti &&
+    return count >= (operands.within_micros || has_versions(operands.as_of) ? 4 : 2) &&
+           operands.join_type <= JoinType::kAnti && operands.as_of <= AsOf::kNow &&
            std::ranges::all_of(std::span(operands.items).first(count / 2 * 2), is_bare_column);
   if (verb->type == kLimit || verb->type == kDedup) return count == 0;
   if (verb->type == kWindow) return count <= 1 && !operands.size.empty();

@@ -13,4 +13,5 @@ bool fits_verb(const Operands& operands, const StageSpec& stage);
 // Gives the stage these operands, and prints its words. REQUIRES: fits_verb().
 void set_operands(Operands operands, StageSpec* stage);
 StageSpec compiled_stage(std::string verb, Operands operands);
+std::string time_options(const Operands& operands);  // Its delay= and idle=, each after a space.
 }  // namespace rs

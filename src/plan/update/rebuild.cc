@@ -362,10 +362,11 @@ class Rebuild {
   void plan_state(uint32_t group) {
     const TaskSpec& task = new_.task(group);
     if (change_->groups[group]) return;
-    if (weighted::takes_weights(task)) filled_.insert(group);
+    const bool is_filled = weighted::takes_weights(task) || weighted::enriches_from_table(task);
+    if (is_filled) filled_.insert(group);
     if (!keeps_state(new_, group)) return;
     const std::string name = task.stages.empty() ? "a table" : "`" + task.stages[0] + "`";
-    if (weighted::takes_weights(task)) return need(group, new_.edges_into(group), name);
+    if (is_filled) return need(group, new_.edges_into(group), name);
     note_gap(group, {old_slots_before(group)}, name);
   }
 

@@ -16,8 +16,9 @@ constexpr int64_t kBeyondAnyWindow = int64_t{1} << 59;  // About 18,000 years.
 bool FixedWindows::is_valid() const {
   if (step <= 0 || step > size || size > (months ? kMaxWindowMonths : kMaxWindowMicros)) return false;
   const auto is_below = [](int64_t offset, int64_t limit) { return offset > -limit && offset < limit; };
-  return is_below(offset_micros, months ? step * 28 * kDayMicros : step) &&
-         is_below(offset_months, months ? step : 1) && (size - 1) / step < kMaxWindowsPerRow && zone.is_valid();
+  return is_below(offset_micros, months ? period() * 28 * kDayMicros : period()) &&
+         (!is_cumulative || size % step == 0) && is_below(offset_months, months ? period() : 1) &&
+         (size - 1) / step < kMaxWindowsPerRow && zone.is_valid();
 }
 
 int64_t FixedWindows::longest_micros() const {
@@ -31,7 +32,7 @@ int64_t FixedWindows::longest_micros() const {
 
 WindowAssigner::WindowAssigner(const FixedWindows& windows)
     : windows_(windows),
-      origin_((!windows.months && windows.step % kWeekMicros == 0 ? kFirstMonday : 0) + windows.offset_micros),
+      origin_((!windows.months && windows.period() % kWeekMicros == 0 ? kFirstMonday : 0) + windows.offset_micros),
       remainder_(windows.size % windows.step),
       panes_per_step_(remainder_ == 0 ? 1 : 2),
       panes_per_window_(windows.size / windows.step * panes_per_step_ + (remainder_ == 0 ? 0 : 1)) {
@@ -61,21 +62,31 @@ int64_t WindowAssigner::pane_number(int64_t time) const {
 
 Pane WindowAssigner::pane(int64_t number) const {
   const auto begin_of = [this](int64_t pane) {
-    return time_at(last_window(pane) * windows_.step + (pane % 2 != 0 ? remainder_ : 0));
+    return time_at(floor_divide(pane, panes_per_step_) * windows_.step + (pane % 2 != 0 ? remainder_ : 0));
   };
   const int64_t first = first_window(number), last = last_window(number);
   RS_CHECK(first <= last, "every pane lies in a window");
   return {number, begin_of(number), begin_of(number + 1), first, last, window_end(first), window_end(last)};
 }
 
-int64_t WindowAssigner::window_start(int64_t window) const { return time_at(window * windows_.step); }
-int64_t WindowAssigner::window_end(int64_t window) const { return time_at(window * windows_.step + windows_.size); }
+int64_t WindowAssigner::window_start(int64_t window) const {
+  return time_at(windows_.is_cumulative ? floor_divide(window, panes_per_window_) * windows_.size
+                                        : window * windows_.step);
+}
 
-int64_t WindowAssigner::first_window(int64_t pane) const { return last_window(pane - panes_per_window_) + 1; }
-int64_t WindowAssigner::last_window(int64_t pane) const { return remainder_ == 0 ? pane : floor_divide(pane, 2); }
+int64_t WindowAssigner::window_end(int64_t window) const { return time_at(window * windows_.step + first_length()); }
+
+int64_t WindowAssigner::first_window(int64_t pane) const {
+  return windows_.is_cumulative ? pane : last_window(pane - panes_per_window_) + 1;
+}
+
+int64_t WindowAssigner::last_window(int64_t pane) const {
+  if (windows_.is_cumulative) return (floor_divide(pane, panes_per_window_) + 1) * panes_per_window_ - 1;
+  return remainder_ == 0 ? pane : floor_divide(pane, 2);
+}
 
 int64_t WindowAssigner::first_open_window(int64_t watermark) const {
   const int64_t position = position_of(std::clamp(watermark, -kBeyondAnyWindow, kBeyondAnyWindow));
-  return floor_divide(position - windows_.size, windows_.step) + 1;
+  return floor_divide(position - first_length(), windows_.step) + 1;
 }
 }  // namespace rs::rows

@@ -1,4 +1,5 @@
-// Tumbling and hopping windows. All times are microseconds since 1970 in UTC, and must satisfy is_valid_time().
+// Tumbling, hopping and cumulative windows. All times are microseconds since 1970 in UTC, and must satisfy
+// is_valid_time().
 //
 // Windows are numbered consecutively, and neither their starts nor their ends ever decrease with the number. The starts
 // and ends cut time into panes, which are numbered too. All times of a pane lie in the same windows, so rows are
@@ -19,11 +20,15 @@ struct FixedWindows {
   int64_t step = 1;     // At most `size`, and equal to it for tumbling windows.
   bool months = false;  // Both count months. Otherwise they count microseconds.
   Zone zone = {};       // Sizes and steps are measured on its wall clock.
-  // These move all borders to later readings of that clock. They may be negative, and are shorter than a step.
+  // These move all borders to later readings of that clock. They may be negative, and are shorter than period().
   int64_t offset_micros = 0, offset_months = 0;
+  // The windows of one period of `size` share its start, and each is a step longer than the one before. The size is a
+  // multiple of the step.
+  bool is_cumulative = false;
   bool operator==(const FixedWindows&) const = default;
 
   bool has_offset() const { return offset_micros != 0 || offset_months != 0; }
+  int64_t period() const { return is_cumulative ? size : step; }  // From one start to the next.
   bool is_valid() const;           // Must hold before a description from a stored plan is used.
   int64_t longest_micros() const;  // No window lasts longer, even across a change of the zone's offset.
 };
@@ -63,6 +68,7 @@ class WindowAssigner {
   // A position counts microseconds or months of the wall clock from the start of window 0.
   int64_t position_of(int64_t time) const;
   int64_t time_at(int64_t position) const;
+  int64_t first_length() const { return windows_.is_cumulative ? windows_.step : windows_.size; }  // Of window 0.
 
   const FixedWindows& windows_;
   const int64_t origin_;     // The wall time at which window 0 starts; for months, only the offset.
@@ -71,13 +77,15 @@ class WindowAssigner {
   Pane last_;
 };
 
-// Without an offset, the layout is the flag `months` of version 1. Only version 2 of a verb may hold the other two.
+// Without an offset, the layout is the flag `months` of version 1. Only version 2 of a verb may hold the other bits.
 template <class Fields>
 void fields_of(FixedWindows& windows, Fields& f) {
-  enum Layout : uint8_t { kMicros, kMonths, kMovedMicros, kMovedMonths };
-  auto layout = static_cast<Layout>((windows.has_offset() ? kMovedMicros : kMicros) + (windows.months ? 1 : 0));
-  f(windows.size, windows.step, choice(layout, kMovedMonths), windows.zone);
-  windows.months = layout == kMonths || layout == kMovedMonths;
-  if (layout >= kMovedMicros) f(windows.offset_micros, windows.offset_months);
+  enum Layout : uint8_t { kMonths = 1, kMoved = 2, kCumulative = 4, kAll = 7 };
+  auto layout = static_cast<Layout>((windows.months ? kMonths : 0) | (windows.has_offset() ? kMoved : 0) |
+                                    (windows.is_cumulative ? kCumulative : 0));
+  f(windows.size, windows.step, choice(layout, kAll), windows.zone);
+  windows.months = (layout & kMonths) != 0;
+  windows.is_cumulative = (layout & kCumulative) != 0;
+  if ((layout & kMoved) != 0) f(windows.offset_micros, windows.offset_months);
 }
 }  // namespace rs::rows

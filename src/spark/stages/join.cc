@@ -158,6 +158,8 @@ class JoinTranslator {
 }  // namespace
 
 Status translate_join(const JoinSpec& spec, const std::array<JoinInput, 2>& inputs, const std::string& zone) {
+  if (spec.has_ordered_state())
+    return cannot_translate("this kind of join has no translation", "use an inner or a left join, or `within` alone");
   return JoinTranslator(spec, inputs).translate(zone);
 }
 }  // namespace rs::spark

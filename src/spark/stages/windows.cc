@@ -83,6 +83,7 @@ StatusOr<std::string> window_column(const Value& time, const rows::FixedWindows&
         is_regular ? absl::StrCat("on live input, a row can be in at most ", kMostGeneratedWindows, " windows")
                    : "on live input, all windows must have the same length",
         is_regular ? "use a longer step after `every`" : "avoid months, and zones with summer time");
+  if (windows.is_cumulative) return cannot_translate("Spark has no cumulative windows", "use tumbling windows");
   if (is_regular)
     return absl::StrCat("hopping_windows(", time.argument(), ", ", windows.size, ", ", windows.step, ", ",
                         start_offset(windows), ")");

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/rules.h"
 #include "sql/algebra/keys.h"
+#include "sql/algebra/time_difference.h"
 
 namespace rs::sql {
 namespace {
@@ -109,6 +111,11 @@ class DomainPusher {
     using enum Relation::Kind;
     if (relation.kind == kJoin) return push_into_join(std::move(relation));
     if (relation.kind == kUnion) return push_into_union(relation);
+    if (relation.kind == kTemporalJoin) {
+      builder_.fail(relation.at, "a temporal join cannot use the columns of an enclosing query",
+                    "compare those columns in WHERE, after the join");
+      return push(relation.input());
+    }
     if (relation.kind == kLimit && relation.input()->kind == kSort) {
       const RelationPtr sort = relation.input();
       relation.order = sort->order;
@@ -199,6 +206,12 @@ Decorrelated decorrelate_for_semi_join(const RelationPtr& outer, const RelationP
   if (builder->may_wait_for_right(*outer) && builder->may_wait_for_right(*inner)) {
     std::optional<Decorrelated> simple = pull_up_conditions(inner, correlated_columns(*outer, *inner), true, builder);
     if (simple && (!simple->keys.empty() || simple->others.empty())) return *std::move(simple);
+  }
+  if (outer->is_live && inner->is_live && builder->rules->bounds_live_joins) {  // The verb can then forget its rows.
+    std::optional<Decorrelated> simple = pull_up_conditions(inner, correlated_columns(*outer, *inner), true, builder);
+    if (simple &&
+        (builder->settings_at(at).ttl_micros || !time_differences(simple->others, columns_of(*outer)).empty()))
+      return *std::move(simple);
   }
   return decorrelate(outer, inner, at, builder);
 }

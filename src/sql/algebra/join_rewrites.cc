@@ -17,12 +17,7 @@ struct UnionSides {
     return column;
   }
 };
-
-// The inequality of an as-of join, with the left input's time first.
-struct Inequality {
-  Expr left, right;
-  bool looks_back = true, is_strict = false;
-};
+}  // namespace
 
 std::optional<Inequality> inequality_of(const Expr& condition, const ColumnSet& left, const ColumnSet& right) {
   const bool is_less = condition.is_call("<") || condition.is_call("<=");
@@ -32,7 +27,6 @@ std::optional<Inequality> inequality_of(const Expr& condition, const ColumnSet& 
   if (uses_any(sides[first], right) || uses_any(sides[1 - first], left)) return std::nullopt;
   return Inequality{sides[first], sides[1 - first], is_less == (first == 1), condition.text.size() == 1};
 }
-}  // namespace
 
 RelationPtr full_join(const RelationPtr& left, const RelationPtr& right, const std::vector<Expr>& conditions,
                       uint32_t at, Substitution* columns, PlanBuilder* builder) {

@@ -69,9 +69,9 @@ void PlanBuilder::note_statistics(const Scan& scan) {
 
 RelationPtr PlanBuilder::make(Relation relation) {
   using enum Relation::Kind;
-  RS_CHECK(relation.inputs.size() == (relation.kind == kScan                              ? 0
-                                      : relation.kind == kJoin || relation.kind == kUnion ? 2
-                                                                                          : 1),
+  RS_CHECK(relation.inputs.size() == (relation.kind == kScan                          ? 0
+                                      : relation.is_join() || relation.kind == kUnion ? 2
+                                                                                      : 1),
            "a relation has the inputs of its kind");
   RS_CHECK((relation.kind == kScan) == (relation.scan != nullptr), "only a scan has a source");
   relation.outer.clear();
@@ -94,7 +94,7 @@ RelationPtr PlanBuilder::make(Relation relation) {
   for (const RelationPtr& input : relation.inputs) {
     relation.outer.insert(input->outer.begin(), input->outer.end());
     relation.is_live |= input->is_live;
-    relation.has_changes |= input->has_changes;
+    relation.has_changes |= input->has_changes && (relation.as_of != AsOf::kNow || &input == relation.inputs.data());
     relation.has_windows |= input->has_windows;
     relation.table_rows = std::max(relation.table_rows, input->table_rows);
     relation.height = std::max(relation.height, input->height + 1);

@@ -34,6 +34,13 @@ struct Domain {
   Substitution columns;
 };
 
+// What SET and the options of a view say about the stages of one statement.
+struct LiveSettings {
+  std::optional<int64_t> ttl_micros = {};
+  std::optional<int64_t> idle_micros = {};  // Zero stands for off.
+  bool operator==(const LiveSettings&) const = default;
+};
+
 class PlanBuilder {
  public:
   bool failed() const { return !error_.ok(); }
@@ -61,6 +68,11 @@ class PlanBuilder {
   bool has_cells = false;  // A source so far is CSV with sampled types.
   bool may_wait_for_right(const Relation& join) const {
     return has_join_types && !has_live_source && !join.is_live && !join.has_changes && !join.has_windows;
+  }
+  std::map<uint32_t, LiveSettings> settings = {{0, {}}};  // By the offset at which each statement begins.
+  const LiveSettings& settings_at(uint32_t at) const { return std::prev(settings.upper_bound(at))->second; }
+  bool is_processing_time(const Expr& time) const {
+    return time.is_call("proctime") || (time.is_column() && facts(time.column).is_processing_time);
   }
   Keys keys() const { return {*rules, has_cells}; }
 

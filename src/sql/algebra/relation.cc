@@ -42,7 +42,7 @@ ColumnSet columns_of(const Relation& relation) {
   } else if (relation.kind != kProject && relation.kind != kAggregate && relation.kind != kRecursion) {
     columns = columns_of(*relation.input());
   }
-  if (relation.kind == kJoin && relation.join <= JoinKind::kLeft) columns.merge(columns_of(*relation.inputs.at(1)));
+  if (relation.is_join() && relation.join <= JoinKind::kLeft) columns.merge(columns_of(*relation.inputs.at(1)));
   if (relation.kind == kTimeWindow) columns.insert({relation.window.start, relation.window.end});
   for (const Output& output : relation.outputs) columns.insert(output.id);
   for (const Call& call : relation.calls) columns.insert(call.id);

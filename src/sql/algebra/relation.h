@@ -111,7 +111,7 @@ struct Call {
 };
 
 struct TimeWindow {
-  enum class Kind : uint8_t { kTumble, kHop, kSession };
+  enum class Kind : uint8_t { kTumble, kHop, kSession, kCumulate };
   Kind kind = Kind::kTumble;
   std::string size = {}, step = {};          // As the verb spells them.
   int64_t size_micros = 0, step_micros = 0;  // Zero for months.
@@ -140,6 +140,11 @@ struct Relation {
     // round's rows with the other rows of the input, if `has_table`, keeps the pairs that meet the `conditions`, and
     // computes the next values of those columns as `outputs`. It has the rows of at most `limit` rounds, in those ids.
     kRecursion,
+    // An inner or left join whose `conditions` are equalities. Unless `as_of` is kNow, `order` has the time of each
+    // input, and a right row in which the one of `partition` is true matches nothing.
+    kTemporalJoin,
+    // Keeps the first row of each `partition`, by the event time in `order` or else by arrival.
+    kDedup,
   };
   Kind kind = Kind::kScan;
   uint32_t at = 0;  // The offset in the script, for errors.
@@ -156,6 +161,9 @@ struct Relation {
   bool has_ties = false;                        // A kTop also keeps the rows that equal its last one.
   bool has_table = false, is_distinct = false;  // Of a kRecursion. With the second, a repeated row is dropped.
   TimeWindow window = {};
+  AsOf as_of = AsOf::kNo;
+  bool must_append = false;  // A kTemporalJoin refuses inputs that would make its result change.
+  bool is_reversed = false;  // A kOver or a kDedup takes the rows in the opposite order of their arrival.
 
   // PlanBuilder::make() derives these.
   ColumnSet outer = {};  // The columns of enclosing queries that it or its inputs use.
@@ -165,6 +173,7 @@ struct Relation {
   double rows = 1, table_rows = 1;  // Estimates: of its rows, and of those of its largest table before any filter.
   uint32_t height = 1;
 
+  bool is_join() const { return kind == Kind::kJoin || kind == Kind::kTemporalJoin; }
   const RelationPtr& input() const { return inputs.at(0); }
 };
 

@@ -5,6 +5,14 @@
 #include "sql/algebra/plan_builder.h"
 
 namespace rs::sql {
+// The inequality of an as-of join, with the left input's time first.
+struct Inequality {
+  Expr left, right;
+  bool looks_back = true, is_strict = false;
+};
+
+std::optional<Inequality> inequality_of(const Expr& condition, const ColumnSet& left, const ColumnSet& right);
+
 // Each of these joins has the columns of both inputs, and *columns receives the new id of each.
 RelationPtr full_join(const RelationPtr& left, const RelationPtr& right, const std::vector<Expr>& conditions,
                       uint32_t at, Substitution* columns, PlanBuilder* builder);

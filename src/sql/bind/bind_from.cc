@@ -17,6 +17,7 @@
 #include "sql/bind/ends.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/result_types.h"
+#include "sql/bind/temporal_joins.h"
 
 namespace rs::sql {
 namespace {
@@ -201,7 +202,7 @@ Table Binder::join(const TableReference& reference, Block* outer) {
   // A subquery in ON is joined to the pairs, which only an inner join allows.
   Block both{.outer = outer, .table = {.columns = left.table.columns}, .clause = "ON"};
   both.table.columns.insert(both.table.columns.end(), right.columns.begin(), right.columns.end());
-  if (reference.join == JoinKind::kInner && !reference.is_asof && reference.condition) {
+  if (reference.join == JoinKind::kInner && !reference.is_asof && !second.system_time && reference.condition) {
     join_relations(reference, left.table, right, {}, &both.table);
     filter(*reference.condition, "ON", &both);
     return std::move(both.table);
@@ -246,14 +247,21 @@ void Binder::join_relations(const TableReference& reference, const Table& left, 
   const uint32_t at = reference.name.at;
   RelationPtr second = right.relation;
   if (is_lateral(*left.relation, *second)) {
-    if (reference.is_asof || reference.join == JoinKind::kRight || reference.join == JoinKind::kFull)
+    if (reference.is_asof || reference.right->system_time || reference.join == JoinKind::kRight ||
+        reference.join == JoinKind::kFull)
       builder_.fail(at, "the right side of this join cannot use columns of the left", "use an inner or a left join");
     const Decorrelated rows = decorrelate(left.relation, second, at, &builder_);
     second = rows.relation;
     for (Expr& condition : rows.conditions()) conditions.push_back(std::move(condition));
   }
   Substitution moved;
-  if (reference.is_asof)
+  const JoinedTables tables{reference.join, left.relation, right, conditions, at};
+  Block events{.table = left, .clause = "AS OF"};
+  if (reference.right->system_time && !builder_.failed())
+    joined->relation = system_time_join(tables, expression(*reference.right->system_time, &events), &moved, &builder_);
+  else if (const RelationPtr live = reference.is_asof ? live_asof_join(tables, &moved, &builder_) : nullptr)
+    joined->relation = live;
+  else if (reference.is_asof)
     joined->relation = asof_join(reference.join, left.relation, second, conditions, at, &moved, &builder_);
   else if (reference.join == JoinKind::kFull)
     joined->relation = full_join(left.relation, second, conditions, at, &moved, &builder_);

@@ -73,6 +73,9 @@ void Binder::window_functions(const Query& query, Block* block) {
     const rows::CallClauses clauses = with_named_window(*tree, *block);
     Relation over{.kind = Relation::Kind::kOver, .at = tree->at, .order = order_of(clauses.order, block)};
     for (const Syntax& key : clauses.partition) over.partition.push_back(builder_.keys().group_key(value(key, block)));
+    const Expr first = clauses.order.empty() ? Expr() : value(*clauses.order[0].value, block);
+    over.is_reversed = builder_.is_processing_time(first) && clauses.order[0].descending;
+    if (over.is_reversed || (first.is_column() && builder_.is_processing_time(first))) over.order.clear();
     Call call = call_with_arguments(clauses, block);
     if (!call.order.empty())
       builder_.fail(tree->at, "ORDER BY among the arguments of a window function is not supported", "put it in OVER");
@@ -81,8 +84,9 @@ void Binder::window_functions(const Query& query, Block* block) {
     if (clauses.frame) call.frame = bind_frame(*clauses.frame);
     const DataType type = window_type(&call, tree->at, &builder_);
     if (builder_.failed()) return;
-    auto stage = std::ranges::find_if(
-        stages, [&](const Relation& each) { return each.partition == over.partition && each.order == over.order; });
+    auto stage = std::ranges::find_if(stages, [&](const Relation& each) {
+      return each.partition == over.partition && each.order == over.order && each.is_reversed == over.is_reversed;
+    });
     if (stage == stages.end()) stage = stages.insert(stage, std::move(over));
     const std::string name = call.function;
     const Expr result = name == "list" || name == "string_agg" ? list_call(std::move(call), &stage->calls, tree->at)

@@ -61,13 +61,17 @@ std::string Sink::text() const { return is_stdout() && !spec.is_table() ? "" : s
 Binder::Binder(std::string_view text, const Script& script, SourceAccess access, const JobSpec* pipe,
                RunQuery run_query, PlanBuilder* builder)
     : text_(text), script_(script), access_(access), pipe_(pipe), run_query_(std::move(run_query)), builder_(*builder) {
+  size_t end = 0;
   for (rows::Lexeme token = next_lexeme(text, 0, rows::Dialect::kSql); token.kind != rows::Lexeme::Kind::kEnd;
        token = next_lexeme(text, token.end, rows::Dialect::kSql)) {
+    warn_of_hints(text.substr(end, token.begin - end));
+    end = token.end;
     std::vector<std::string> path;
     for (const JsonStep& step : token.path) path.push_back(step.name);
     if (path.size() > 1) typed_paths_.emplace(path.begin() + 1, path.end());  // The first may name a table.
     if (!path.empty()) typed_paths_.insert(std::move(path));
   }
+  warn_of_hints(text.substr(end));
 }
 
 BoundScript Binder::bind(bool prints_records, bool serves_views, bool stays_live) {
@@ -97,6 +101,8 @@ BoundScript Binder::bind(bool prints_records, bool serves_views, bool stays_live
 void Binder::statement(const Statement& statement) {
   result_.explains = statement.explains;
   result_.analyzes = statement.analyzes;
+  LiveSettings& settings = builder_.settings[statement.at] = live_settings_;
+  if (statement.kind == Statement::Kind::kView) apply_live_settings(statement.options, &settings);
   switch (statement.kind) {
     case Statement::Kind::kTable:
       return define(statement, declared_table(statement));
@@ -115,7 +121,9 @@ void Binder::statement(const Statement& statement) {
 
 void Binder::apply_setting(const Statement& statement) {
   const Name& name = statement.definition.name;
-  if (same_name(name.text, "integer_division")) {
+  if (!statement.options.empty()) {
+    apply_live_settings(statement.options, &live_settings_);
+  } else if (same_name(name.text, "integer_division")) {
     integer_division_ = boolean_setting(statement, &builder_);
   } else if (same_name(name.text, "enable_optimizer")) {
     builder_.optimizes = boolean_setting(statement, &builder_);
@@ -125,9 +133,9 @@ void Binder::apply_setting(const Statement& statement) {
   } else if (same_name(name.text, "timezone")) {
     set_time_zone(statement.text, &builder_);
   } else if (!same_name(name.text, "default_null_order")) {  // The parser has applied that one.
-    builder_.fail(
-        name.at, "the setting `" + name.text + "` is not supported",
-        "the settings are TimeZone, integer_division, default_null_order, max_recursion_rounds and enable_optimizer");
+    builder_.fail(name.at, "the setting `" + name.text + "` is not supported",
+                  "the settings are TimeZone, state_ttl, idle_timeout, integer_division, default_null_order, "
+                  "max_recursion_rounds and enable_optimizer");
   }
 }
 

@@ -19,7 +19,8 @@
 namespace rs::sql {
 namespace {
 constexpr std::string_view kWindowForms =
-    "write tumble(t, time, INTERVAL '1 minute'), hop(t, time, STEP, SIZE) or session(t, time, GAP)";
+    "write tumble(t, time, INTERVAL '1 minute'), hop(t, time, STEP, SIZE), cumulate(t, time, STEP, SIZE) or "
+    "session(t, time, GAP)";
 
 // The value of an option becomes a word of the verb `window`.
 bool is_option_word(const std::string& value) {
@@ -51,7 +52,7 @@ Table Binder::table_function(const TableReference& function, Block* outer) {
     builder_.fail(function.name.at, "the table function `" + name + "` is not supported",
                   name.starts_with("read_")
                       ? "there are read_csv, read_json, read_parquet and read_xlsx; FROM 'file:PATH' gives lines"
-                      : "there are unnest, range, generate_series, tumble, hop and session");
+                      : "there are unnest, range, generate_series, tumble, hop, cumulate and session");
     return std::move(block.table);
   }
   std::vector<NamedColumn> elements = unnest_columns(function, &block);
@@ -137,26 +138,30 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
   const std::string& name = function.name.text;
   Relation windows{.kind = Relation::Kind::kTimeWindow, .at = function.name.at};
   TimeWindow& window = windows.window;
-  window.kind = name == "tumble" ? kTumble : name == "hop" ? kHop : kSession;
+  window.kind = name == "tumble" ? kTumble : name == "hop" ? kHop : name == "cumulate" ? kCumulate : kSession;
+  const bool has_step = window.kind == kHop || window.kind == kCumulate;
   std::vector<Expr> bounds = {builder_.new_column("window_start", types::kTimestampUtc),
                               builder_.new_column("window_end", types::kTimestampUtc)};
   for (const Expr& bound : bounds) builder_.facts(bound.column).bounds = window.kind;
+  if (window.kind == kCumulate) builder_.facts(bounds[0].column).bounds.reset();  // Several windows share their start.
   window.start = bounds[0].column;
   window.end = bounds[1].column;
-  if (function.arguments.size() != (window.kind == kHop ? 3 : 2)) {
+  if (function.arguments.size() != (has_step ? 3 : 2)) {
     builder_.fail(function.name.at, "`" + name + "` has the wrong number of arguments", kWindowForms);
     return bounds;
   }
   const Syntax& first = function.arguments[0];
   const bool is_descriptor = first.text == "descriptor" && first.arguments.size() == 1;
   const Expr time = expression(is_descriptor ? first.arguments[0] : first, block);
-  if (!time.is_call("proctime") && !(time.is_column() && builder_.facts(time.column).is_processing_time))
-    windows.order = {{time}};
+  if (!builder_.is_processing_time(time)) windows.order = {{time}};
   window.size = window_length(function.arguments.back(), &window.size_micros);
   window.step = window_length(function.arguments[1], &window.step_micros);
-  if (window.kind == kHop && window.step_micros > window.size_micros && window.size_micros > 0)
+  if (has_step && window.step_micros > window.size_micros && window.size_micros > 0)
     builder_.fail(function.arguments[1].begin, "the step is longer than the size, so rows would be left out",
-                  "the step comes first: hop(t, time, STEP, SIZE)");
+                  "the step comes first: " + name + "(t, time, STEP, SIZE)");
+  if (window.kind == kCumulate && window.step_micros > 0 && window.size_micros % window.step_micros != 0)
+    builder_.fail(function.arguments[1].begin, "the size of cumulative windows must be a multiple of their step",
+                  "choose a step that divides " + window.size);
   for (const Syntax& key : function.partition)
     windows.partition.push_back(builder_.keys().group_key(expression(key, block)));
   for (const auto& [option, given] : function.options) {
@@ -171,7 +176,8 @@ std::vector<Expr> Binder::time_window(const TableReference& function, Block* blo
   }
   if (builder_.rules->has_column_types) {
     for (Expr& bound : bounds) bound.type = builder_.facts(bound.column).type = computed_timestamp(time.type);
-    const bool has_days = window.kind != kSession && window.step_micros % rows::kDayMicros == 0;
+    const bool has_days = window.kind != kSession &&
+                          (window.kind == kCumulate ? window.size_micros : window.step_micros) % rows::kDayMicros == 0;
     if (has_days && is_instant(time.type) && !builder_.time_zone.empty())
       window.options.try_emplace("zone", builder_.time_zone);
   }

@@ -95,6 +95,10 @@ class Binder {
   };
   using GroupingSet = std::set<size_t>;  // Indexes into Block::keys.
 
+  // These are defined in bind_live_settings.cc.
+  void apply_live_settings(const std::vector<NamedValue>& options, LiveSettings* settings);
+  void warn_of_hints(std::string_view gap);
+
   // These are defined in bind_statement.cc.
   void statement(const Statement& statement);
   void define(const Statement& statement, Table table);
@@ -243,7 +247,8 @@ class Binder {
   std::string recursive_name_;                    // Of the query whose start rows are being bound.
   uint64_t random_calls_ = 0, most_rounds_ = 10'000;
   bool integer_division_ = false, prints_records_ = false, serves_views_ = false;
-  size_t depth_ = 0;  // Of expression(), which aliases can make deeper than the syntax.
+  LiveSettings live_settings_;  // Those of SET so far.
+  size_t depth_ = 0;            // Of expression(), which aliases can make deeper than the syntax.
   BoundScript result_;
 };
 

@@ -48,6 +48,10 @@ Emitter::Emitter(const BoundScript& bound, std::string prefix, StandardOutput ou
     for (const RelationPtr& step :
          sink.columns.empty() ? in_dependency_order({sink.relation}) : std::vector<RelationPtr>())
       whole_.insert(step.get());
+    using enum Relation::Kind;
+    for (const Relation* step = sink.relation.get();
+         last_steps_.insert(step).second && (step->kind == kProject || step->kind == kFilter || step->kind == kLimit);)
+      step = step->input().get();
   }
   consumers_ = count_consumers(roots);
   find_needed_columns(roots);
@@ -67,6 +71,7 @@ void Emitter::find_needed_columns(const std::vector<RelationPtr>& roots) {
       if (!builder_.facts(id).is_processing_time) needed_[relation.get()].insert(id);  // That time has no value.
     const ColumnSet used = used_columns(*relation, needed_[relation.get()]);
     for (const RelationPtr& input : relation->inputs) {
+      if (relation->is_join() || joined_.contains(relation.get())) joined_.insert(input.get());
       ColumnSet& of_input = needed_[input.get()];
       std::ranges::set_intersection(used, columns_of(*input), std::inserter(of_input, of_input.end()));
     }
@@ -146,6 +151,8 @@ Pipeline Emitter::emit_once(const Relation& relation) {
   if (relation.kind == kAggregate) return aggregate(relation);
   if (relation.kind == kTop) return top(relation);
   if (relation.kind == kJoin) return join(relation);
+  if (relation.kind == kTemporalJoin) return temporal_join(relation);
+  if (relation.kind == kDedup) return dedup(relation);
   if (relation.kind == kUnion) return unite(relation);
   if (relation.kind == kRecursion) return recursion(relation);
   Pipeline rows = emit(relation.input());

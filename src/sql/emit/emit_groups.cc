@@ -24,21 +24,6 @@ std::vector<rows::ListItem> order_items(const std::vector<SortKey>& order, const
   return keys;
 }
 
-void add_key(const std::vector<size_t>& keys, const std::vector<Selected>& columns, const Relation& relation,
-             const Wording& wording, Pipeline* rows) {
-  std::vector<rows::ListItem> names;
-  std::vector<Expr> values;
-  std::set<size_t> seen;
-  for (const size_t key : keys) {
-    if (!seen.insert(key).second) continue;
-    names.push_back({columns[key].column()});
-    values.push_back(columns[key].value);
-  }
-  if (names.empty()) return;
-  rows->add("by", {.items = std::move(names)}, first_place(values, relation.at),
-            (relation.kind == Relation::Kind::kAggregate ? "GROUP BY " : "PARTITION BY ") + wording.of(values));
-}
-
 // The verbs take the first argument as a column, and refuse a constant there.
 struct PreparedCall {
   const Call* call = nullptr;
@@ -115,6 +100,18 @@ std::optional<std::string> bound_name(const Expr& key, const Relation* windows) 
   return key.column == windows->window.end ? std::optional<std::string>("window_end") : std::nullopt;
 }
 
+// The result refers to *values. Event time is never null.
+std::vector<rows::OrderKey> order_keys(const Relation& relation, const std::vector<size_t>& order,
+                                       const std::vector<Selected>& columns, bool has_event_time,
+                                       std::vector<rows::Syntax>* values) {
+  std::vector<rows::OrderKey> keys;
+  values->reserve(order.size());
+  for (size_t i = 0; i < order.size(); ++i)
+    keys.push_back({&values->emplace_back(columns[order[i]].column()), relation.order[i].descending,
+                    relation.order[i].nulls_first && !(i == 0 && has_event_time)});
+  return keys;
+}
+
 std::optional<size_t> include_time(const Relation* windows, std::vector<Selected>* columns) {
   if (windows == nullptr || windows->order.empty()) return std::nullopt;
   return Pipeline::include(windows->order[0].value, columns);
@@ -125,20 +122,41 @@ std::optional<int64_t> Emitter::declared_delay(const Expr& time) const {
   return time.is_column() ? builder_.facts(time.column).delay_micros : std::nullopt;
 }
 
+void Emitter::add_key(const std::vector<size_t>& keys, const std::vector<Selected>& columns, const Relation& relation,
+                      Pipeline* rows) const {
+  std::vector<rows::ListItem> names;
+  std::vector<Expr> values;
+  std::set<size_t> seen;
+  for (const size_t key : keys) {
+    if (!seen.insert(key).second) continue;
+    names.push_back({columns[key].column()});
+    values.push_back(columns[key].value);
+  }
+  if (names.empty()) return;
+  rows->add("by", {.items = std::move(names)}, first_place(values, relation.at),
+            (relation.kind == Relation::Kind::kAggregate ? "GROUP BY " : "PARTITION BY ") + wording_.of(values));
+}
+
 void Emitter::open_window(const Relation& windows, const Selected* time, Pipeline* rows) {
   const TimeWindow& window = windows.window;
+  const bool is_cumulative = window.kind == TimeWindow::Kind::kCumulate;
+  const bool has_step = is_cumulative || window.kind == TimeWindow::Kind::kHop;
   Operands operands{.is_session = window.kind == TimeWindow::Kind::kSession,
+                    .is_cumulative = is_cumulative,
                     .size = window.size,
-                    .step = window.kind == TimeWindow::Kind::kHop ? window.step : "",
+                    .step = has_step ? window.step : "",
                     .options = window.options};
   if (time != nullptr) operands.items = {{time->column()}};
   if (time != nullptr && !window.options.contains("delay"))
     operands.delay_micros = declared_delay(windows.order[0].value);
-  constexpr const char* kFunctions[] = {"tumble(", "hop(", "session("};
+  if (const std::optional<int64_t> idle = idle_timeout(windows);
+      idle && time != nullptr && !flows_.at(windows.input().get()).is_time(windows.order[0].value))
+    operands.options.try_emplace("idle", *idle == 0 ? "off" : rows::duration_literal(*idle));
+  constexpr const char* kFunctions[] = {"tumble(", "hop(", "session(", "cumulate("};
   rows->add("window", std::move(operands), windows.at,
             absl::StrCat(kFunctions[static_cast<size_t>(window.kind)],
                          time == nullptr ? "proctime()" : wording_.of(windows.order), ", ",
-                         window.kind == TimeWindow::Kind::kHop ? window.step + ", " : "", window.size, ")"));
+                         has_step ? window.step + ", " : "", window.size, ")"));
 }
 
 Pipeline Emitter::aggregate(const Relation& relation) {
@@ -161,10 +179,19 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   rows.select(&columns, relation.at);
   const auto is_bound = [&flow](const Output& key) { return flow.is_bound(key.value); };
   const bool ends = !flow.changes && (windows != nullptr || std::ranges::any_of(relation.outputs, is_bound));
-  const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows;
-  states_[&relation] = !relation.is_live ? "one row for each group" : ends ? kOpenWindows : "every key, WITHOUT BOUND";
+  const bool expires = time_to_live(relation) && !ends && !flow.changes && !keys.empty();
+  // A key that came again after its expiry would be joined twice, so its first row must be deleted.
+  const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows &&
+                               !(expires && joined_.contains(&relation));
+  if (!relation.is_live || ends)
+    states_[&relation] = relation.is_live ? kOpenWindows : "one row for each group";
+  else if (expires)
+    add_expiry(relation, &rows);
+  else
+    note_unbounded_state(relation, "every key",
+                         keys.empty() ? "an aggregate without GROUP BY" : "an aggregate of rows that change");
   if (windows != nullptr) open_window(*windows, time ? &columns[*time] : nullptr, &rows);
-  add_key(keys, columns, relation, wording_, &rows);
+  add_key(keys, columns, relation, &rows);
   std::vector<Selected> results;
   for (const size_t key : keys)
     results.push_back({builder_.column(*columns[key].id), columns[key].id, columns[key].name});
@@ -205,8 +232,19 @@ Pipeline Emitter::top(const Relation& relation) {
       keys.push_back(Pipeline::include(key, &columns));
   const std::optional<size_t> time = include_time(windows, &columns);
   if (!whole_.contains(&relation)) rows.select(&columns, relation.at);
+  const auto is_bound = [&flow](const Expr& key) { return flow.is_bound(key); };
+  if (!relation.is_live)
+    states_[&relation] = "the first rows of each key";
+  else if (flow.changes)
+    note_unbounded_state(relation, "all rows", "a ranking of rows that change");
+  else if (windows != nullptr || std::ranges::any_of(relation.partition, is_bound))
+    states_[&relation] = kOpenWindows;
+  else if (time_to_live(relation) && !keys.empty())
+    add_expiry(relation, &rows);
+  else
+    states_[&relation] = "the first rows of every key, WITHOUT BOUND";
   if (windows != nullptr) open_window(*windows, time ? &columns[*time] : nullptr, &rows);
-  add_key(keys, columns, relation, wording_, &rows);
+  add_key(keys, columns, relation, &rows);
   rows.add("top", {.items = order_items(relation.order, rows), .limit = relation.limit, .has_ties = relation.has_ties},
            relation.at, absl::StrCat("ORDER BY ", wording_.of(relation.order), " LIMIT ", *relation.limit));
   if (windows == nullptr) return rows;
@@ -219,14 +257,35 @@ Pipeline Emitter::top(const Relation& relation) {
 void Emitter::sort(const Relation& relation, Pipeline* rows) {
   if (flow_of(relation.input(), *rows).changes)
     return;  // They have no order. Lowering has replaced a sort that decides which rows remain.
-  if (relation.is_live && builder_.has_live_source)
-    builder_.fail(relation.at,
-                  needs_retractions("live input never ends, so it cannot be sorted",
-                                    "remove ORDER BY; the results of windows come in the order of their ends"));
+  if (relation.is_live && builder_.has_live_source) return sort_by_event_time(relation, rows);
   states_[&relation] = "all rows";
   narrow(*relation.input(), rows);
   rows->add("sort", {.items = order_items(relation.order, *rows)}, relation.at,
             "ORDER BY " + wording_.of(relation.order));
+}
+
+// A window function without a partition emits its rows in its order, as the watermark passes them.
+void Emitter::sort_by_event_time(const Relation& relation, Pipeline* rows) {
+  const Expr& time = relation.order.at(0).value;
+  if (!last_steps_.contains(&relation) || !(time.type.is_timestamp() || declared_delay(time)) ||
+      !follows_event_order({.kind = Relation::Kind::kOver, .inputs = relation.inputs, .order = relation.order},
+                           builder_))
+    return builder_.fail(relation.at,
+                         needs_retractions("live input never ends, so only its event time can order the result",
+                                           "begin the last ORDER BY with that timestamp, ascending; or add LIMIT"));
+  std::vector<Selected> columns = rows->keep(needed(*relation.input()));
+  std::vector<size_t> order;
+  for (const SortKey& key : relation.order) order.push_back(Pipeline::include(key.value, &columns));
+  rows->select(&columns, relation.at);
+  std::vector<rows::Syntax> ordered;
+  const Call number{.id = builder_.new_column("row_number", types::kBigint).column, .function = "row_number"};
+  Operands operands{
+      .items = {{PreparedCall{&number}.over(order_keys(relation, order, columns, true, &ordered), columns, *rows),
+                 rows->add_column(number.id)}},
+      .delay_micros = declared_delay(time)};
+  if (!flows_.at(relation.input().get()).is_time(time)) operands.idle_micros = idle_timeout(relation);
+  states_[&relation] = "the rows that wait for the watermark";
+  rows->add("set", std::move(operands), relation.at, "ORDER BY " + wording_.of(relation.order));
 }
 
 void Emitter::over(const Relation& relation, Pipeline* rows) {
@@ -240,28 +299,29 @@ void Emitter::over(const Relation& relation, Pipeline* rows) {
   if (takes_any_order && builder_.facts(calls[0].call->id).seeds_random_values)
     builder_.fail(relation.at, "random() and uuid() are not supported on rows that change",
                   "derive the value from the row's key, as in hash(id) % 100 < 5, or md5(id)");
-  states_[&relation] = !relation.is_live            ? "all rows"
-                       : takes_any_order            ? "all rows, WITHOUT BOUND"
-                       : !is_endless                ? kOpenWindows
-                       : relation.partition.empty() ? "the frame, and the rows that wait for the watermark"
-                                                    : "the frame of every key, WITHOUT BOUND";
+  if (relation.is_reversed)
+    builder_.fail(relation.at, "ORDER BY proctime() DESC can only keep the last row of each key",
+                  "write row_number() OVER (...) = 1 with the optimizer on, or order the rows by a column");
+  states_[&relation] = !relation.is_live ? "all rows"
+                       : !is_endless     ? kOpenWindows
+                                         : "the frame, and the rows that wait for the watermark";
+  if (relation.is_live && (takes_any_order || (is_endless && !relation.partition.empty())))
+    note_unbounded_state(relation, takes_any_order ? "all rows" : "the frame of every key", "window functions");
   std::vector<size_t> keys, order;
   for (const Expr& key : relation.partition) keys.push_back(Pipeline::include(key, &columns));
   for (const SortKey& key : relation.order) order.push_back(Pipeline::include(key.value, &columns));
   rows->select(&columns, relation.at);
-  add_key(keys, columns, relation, wording_, rows);
+  add_key(keys, columns, relation, rows);
   std::vector<rows::Syntax> ordered;
-  std::vector<rows::OrderKey> ordering;
-  ordered.reserve(order.size());
-  for (size_t i = 0; i < order.size(); ++i) {
-    const bool is_event_time = i == 0 && is_endless && !takes_any_order;  // It is never null.
-    ordering.push_back({&ordered.emplace_back(columns[order[i]].column()), relation.order[i].descending,
-                        relation.order[i].nulls_first && !is_event_time});
-  }
+  const std::vector<rows::OrderKey> ordering =
+      order_keys(relation, order, columns, is_endless && !takes_any_order, &ordered);
   Operands operands{.takes_any_order = takes_any_order};
   for (const PreparedCall& each : calls)
     operands.items.push_back({each.over(ordering, columns, *rows), rows->add_column(each.call->id)});
-  if (!takes_any_order && is_endless && !order.empty()) operands.delay_micros = declared_delay(relation.order[0].value);
+  if (!takes_any_order && is_endless && !order.empty()) {
+    operands.delay_micros = declared_delay(relation.order[0].value);
+    if (!flow.is_time(relation.order[0].value)) operands.idle_micros = idle_timeout(relation);
+  }
   rows->add("set", std::move(operands), relation.at,
             absl::StrCat(wording_.of(results_of(calls, builder_)), " OVER (", order.empty() ? "" : "ORDER BY ",
                          wording_.of(relation.order), ")"));

@@ -49,9 +49,10 @@ std::optional<Emitter::TimeBound> Emitter::bound_between(const Relation& join, c
     const std::optional<int64_t> delay = declared_delay(declared_delay(each.left) ? each.left : each.right);
     if (join.join == JoinKind::kInner)
       return TimeBound{each.left, each.right, std::max(std::abs(*each.least), std::abs(*each.most)), delay};
-    if ((*each.most - *each.least) % 2 != 0) continue;
-    const int64_t middle = (*each.least + *each.most) / 2;
-    for (const Expr& condition : each.conditions) std::erase(split->others, condition);
+    const bool is_exact = (*each.most - *each.least) % 2 == 0;  // Otherwise the conditions must still be tested.
+    if (!is_exact && !builder_.rules->bounds_live_joins) continue;
+    const int64_t middle = *each.least + (*each.most - *each.least) / 2;
+    for (const Expr& condition : is_exact ? each.conditions : std::vector<Expr>()) std::erase(split->others, condition);
     return TimeBound{later_by(each.left, -middle), later_by(each.right, middle), *each.most - middle, delay};
   }
   return std::nullopt;
@@ -124,6 +125,23 @@ std::string Emitter::join_words(const Relation& join) const {
   return absl::AsciiStrToUpper(join_name(join.join)) + " ON " + wording_.of(all_of(join.conditions));
 }
 
+// Describes the state for EXPLAIN, and applies the time to live to the inputs that only append.
+void Emitter::bound_state(const Relation& join, const std::optional<TimeBound>& bound, bool waits, Operands* operands) {
+  const Relation &left = *join.inputs[0], &right = *join.inputs[1];
+  if (bound && !changes(left) && !changes(right)) {
+    states_[&join] = "the rows of the last " + rows::duration_literal(bound->within_micros);
+  } else if (waits || !left.is_live || !right.is_live) {
+    states_[&join] = waits ? "the matches, and the rows of the first input until the second ends"
+                           : "the rows of each input until the other ends";
+  } else if (time_to_live(join) && !bound && (!changes(left) || !changes(right))) {
+    operands->expiry_micros = time_to_live(join);
+    states_[&join] = "appended rows for " + rows::duration_literal(*operands->expiry_micros) +
+                     (changes(left) || changes(right) ? ", and changing rows until they are deleted" : "");
+  } else {
+    note_unbounded_state(join, "all rows of both inputs", "a join of rows that change");
+  }
+}
+
 Pipeline Emitter::join(const Relation& relation) {
   if (std::optional<Pipeline> rows = lookup(relation)) return *std::move(rows);
   Pipeline left = emit(relation.inputs[0]), right = emit(relation.inputs[1]);
@@ -131,15 +149,13 @@ Pipeline Emitter::join(const Relation& relation) {
       split_conditions(relation.conditions, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1]));
   const Flow &left_flow = flow_of(relation.inputs[0], left), &right_flow = flow_of(relation.inputs[1], right);
   const JoinType type = type_of_verb(relation.join);
-  const bool is_inner = type == JoinType::kInner, may_grow = relation.inputs[0]->is_live && relation.inputs[1]->is_live;
+  const bool is_inner = type == JoinType::kInner;
   const bool waits = !is_inner && builder_.may_wait_for_right(relation) && !(emits_pairs(type) && split.others.empty());
   const std::optional<TimeBound> bound = waits ? std::nullopt : time_bound(relation, left_flow, right_flow, &split);
-  RS_CHECK(is_inner || waits || (emits_pairs(type) && split.others.empty()), "lowering has left what the verb can do");
-  states_[&relation] = bound && !left_flow.changes && !right_flow.changes
-                           ? "the rows of the last " + rows::duration_literal(bound->within_micros)
-                       : waits    ? "the matches, and the rows of the first input until the second ends"
-                       : may_grow ? "all rows of both inputs, WITHOUT BOUND"
-                                  : "the rows of each input until the other ends";
+  Operands operands{.join_type = type};
+  bound_state(relation, bound, waits, &operands);
+  RS_CHECK(is_inner || waits || bound || operands.expiry_micros || (emits_pairs(type) && split.others.empty()),
+           "lowering has left what the verb can do");
   const ColumnSet converted = convert_keys(relation, &split);
   // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.
   if (!emits_unmatched(type) && !bound &&
@@ -166,17 +182,17 @@ Pipeline Emitter::join(const Relation& relation) {
     places.emplace_back(Pipeline::include(a, &of_left), Pipeline::include(b, &of_right));
   left.select(&of_left, relation.at);
   right.select(&of_right, relation.at, left.names());
-  Operands operands{.join_type = type};
   for (const auto& [a, b] : places)
     operands.items.insert(operands.items.end(), {{of_left[a].column()}, {of_right[b].column()}});
   if (bound) {
     operands.within_micros = bound->within_micros;
     operands.delay_micros = bound->delay_micros;
+    operands.idle_micros = idle_timeout(relation);
   } else {
     operands.stores_right =
         builder_.optimizes && !relation.is_live && relation.inputs[1]->rows <= relation.inputs[0]->rows;
   }
-  if (waits && !split.others.empty()) operands.items.push_back({left.syntax_of_pair(all_of(split.others), right)});
+  if (!is_inner && !split.others.empty()) operands.items.push_back({left.syntax_of_pair(all_of(split.others), right)});
   left.link(compiled_stage("join", std::move(operands)), right, relation.at, join_words(relation));
   if (emits_pairs(type)) left.append_columns(right);
   if (is_inner && !split.others.empty()) left.filter(all_of(split.others), relation.at);

@@ -26,6 +26,7 @@ class Emitter {
   // The plan as a tree. Call it after job().
   std::string explanation() const;
   std::vector<DisplayKey> display_order() const;                                         // Call it after job().
+  const std::vector<std::string>& warnings() const { return warnings_; }                 // The same.
   bool reads(const std::string& source) const { return source_uses_.contains(source); }  // See Source::job.
 
  private:
@@ -51,6 +52,9 @@ class Emitter {
   Pipeline aggregate(const Relation& relation);
   Pipeline top(const Relation& relation);
   void open_window(const Relation& windows, const Selected* time, Pipeline* rows);
+  void add_key(const std::vector<size_t>& keys, const std::vector<Selected>& columns, const Relation& relation,
+               Pipeline* rows) const;
+  void sort_by_event_time(const Relation& relation, Pipeline* rows);
   void sort(const Relation& relation, Pipeline* rows);
   void over(const Relation& relation, Pipeline* rows);
   std::optional<int64_t> declared_delay(const Expr& time) const;
@@ -63,6 +67,7 @@ class Emitter {
   };
   using TimeTest = std::function<bool(const Expr& left, const Expr& right)>;
   Pipeline join(const Relation& relation);
+  void bound_state(const Relation& join, const std::optional<TimeBound>& bound, bool waits, Operands* operands);
   std::string join_words(const Relation& join) const;
   Expr join_key(const Expr& value) const;
   ColumnSet convert_keys(const Relation& join, JoinConditions* split) const;  // Returns the columns that it converts.
@@ -83,11 +88,21 @@ class Emitter {
   std::optional<std::vector<std::string>> lookup_options(const FilteredScan& table, const ColumnSet& added) const;
   std::optional<Pipeline> lookup(const Relation& join);  // Nothing if the join needs the verb `join`.
 
-  // This is defined in emit_changes.cc.
+  // These are defined in emit_bounded.cc.
+  Pipeline temporal_join(const Relation& relation);
+  Pipeline dedup(const Relation& relation);
+  std::optional<int64_t> time_to_live(const Relation& relation) const;
+  std::optional<int64_t> idle_timeout(const Relation& relation) const;
+  void add_expiry(const Relation& relation, Pipeline* rows);
+  bool is_expiring(const Relation& relation) const;
+  // Describes the state for EXPLAIN, and warns if a time to live is set. `reason` names the kind of stage.
+  void note_unbounded_state(const Relation& relation, const std::string& state, const char* reason);
+
+  // These are defined in emit_changes.cc.
+  bool only_replaces_and_expires(const Relation& relation) const;
   SinkSpec sink_of_changes(const Sink& sink);
 
-  // These are defined in explain.cc.
-  const char* state_of_top(const Relation& top) const;
+  // This is defined in explain.cc.
   void explain(const Relation& relation, size_t depth, std::map<const Relation*, size_t>* shown,
                std::string* text) const;
 
@@ -109,5 +124,9 @@ class Emitter {
   size_t results_ = 0, lookup_bytes_ = 0;
   const Relation* other_sinks_after_ = nullptr;
   std::map<const Relation*, std::string> states_;  // What each keeps, for EXPLAIN.
+  std::set<const Relation*> expiring_;             // Their keys have a time to live.
+  std::set<const Relation*> joined_;               // Their rows reach a join.
+  std::set<const Relation*> last_steps_;           // Their rows reach a sink in the same order.
+  std::vector<std::string> warnings_;
 };
 }  // namespace rs::sql

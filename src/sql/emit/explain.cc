@@ -26,6 +26,11 @@ class Describer {
         return "aggregate" + calls(relation) + list(values(relation.outputs), " by ");
       case kJoin:
         return join_name(relation.join) + list(relation.conditions, " on ");
+      case kTemporalJoin:
+        return join_name(relation.join) + list(relation.conditions, " on ") + " as of " +
+               (relation.order.empty() ? "proctime()" : spell(relation.order[0].value));
+      case kDedup:
+        return (relation.is_reversed ? "last row" : "first row") + order + partition;
       case kUnion:
         return "union";
       case kSort:
@@ -106,12 +111,6 @@ std::string Emitter::explanation() const {
   return text;
 }
 
-const char* Emitter::state_of_top(const Relation& top) const {
-  if (!changes(top)) return top.is_live ? "the open windows" : "the first rows of each key";
-  const Relation& input = top.input()->kind == Relation::Kind::kTimeWindow ? *top.input()->input() : *top.input();
-  return changes(input) ? "all rows, WITHOUT BOUND" : "the first rows of every key, WITHOUT BOUND";
-}
-
 void Emitter::explain(const Relation& relation, size_t depth, std::map<const Relation*, size_t>* shown,
                       std::string* text) const {
   const bool is_shared = shared_.contains(&relation);
@@ -128,9 +127,7 @@ void Emitter::explain(const Relation& relation, size_t depth, std::map<const Rel
                   changes(relation)  ? "changes"
                   : relation.is_live ? "live"
                                      : absl::StrCat("rows: about ", std::llround(relation.rows)));
-  if (relation.kind == Relation::Kind::kTop)
-    absl::StrAppend(text, "; keeps ", state_of_top(relation));
-  else if (const auto state = states_.find(&relation); state != states_.end())
+  if (const auto state = states_.find(&relation); state != states_.end())
     absl::StrAppend(text, "; keeps ", state->second);
   *text += "]\n";
   for (const RelationPtr& input : relation.inputs) explain(*input, depth + 1, shown, text);

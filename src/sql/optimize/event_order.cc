@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/rules.h"
+#include "sql/algebra/time_difference.h"
 #include "sql/bind/binder.h"
 #include "sql/optimize/conditions.h"
 
@@ -53,7 +54,7 @@ bool shares_nulls(const Expr& value, const ColumnSet& columns) {
 using NullColumns = std::set<ColumnSet>;
 
 NullColumns null_columns_after(const Relation& relation, NullColumns of_inputs) {
-  const bool is_left_join = relation.kind == Relation::Kind::kJoin && relation.join == JoinKind::kLeft;
+  const bool is_left_join = relation.is_join() && relation.join == JoinKind::kLeft;
   const bool filters = relation.kind == Relation::Kind::kFilter || relation.join == JoinKind::kInner;
   if (is_left_join) of_inputs.insert(columns_of(*relation.inputs[1]));
   NullColumns sets;
@@ -93,6 +94,44 @@ bool has_other_time(const Relation& windows, const PlanBuilder& builder) {
   RS_CHECK(windows.kind == Relation::Kind::kTimeWindow, "the relation adds the bounds of windows");
   return !windows.order.empty() && !declares_event_time(windows.window) &&
          is_other_time(windows.order[0].value, windows.input(), builder);
+}
+
+bool only_appends(const RelationPtr& rows, const PlanBuilder& builder) {
+  using enum Relation::Kind;
+  const Relation& relation = *rows;
+  if (!relation.is_live) return true;
+  if (relation.has_changes || relation.is_reversed || uses_now(all_of(relation.conditions))) return false;
+  if (relation.kind == kScan) return true;
+  const auto appends = [&builder](const RelationPtr& input) { return only_appends(input, builder); };
+  if (!(relation.as_of == AsOf::kNow ? appends(relation.input()) : std::ranges::all_of(relation.inputs, appends)))
+    return false;
+  const auto is_bound = [&builder](const Expr& key) { return key.is_column() && builder.facts(key.column).bounds; };
+  switch (relation.kind) {
+    case kAggregate:
+      return relation.calls.empty() || std::ranges::any_of(relation.outputs, is_bound, &Output::value);
+    case kTop:
+      return std::ranges::any_of(relation.partition, is_bound);
+    case kOver:
+      return follows_event_order(relation, builder);
+    case kTimeWindow:
+      return !relation.window.options.contains("late") && !has_other_time(relation, builder);
+    case kTemporalJoin:
+      return relation.order.empty() || !is_other_time(relation.order[0].value, relation.input(), builder);
+    case kJoin:
+      return !emits_unmatched(type_of_verb(relation.join)) || !relation.inputs[1]->is_live ||
+             has_span_of_time(relation, builder);
+    default:
+      return true;
+  }
+}
+
+bool has_span_of_time(const Relation& join, const PlanBuilder& builder) {
+  return join.inputs[0]->is_live && join.inputs[1]->is_live &&
+         std::ranges::any_of(time_differences(join.conditions, columns_of(*join.inputs[0])),
+                             [&](const TimeDifference& each) {
+                               return !is_other_time(each.left, join.inputs[0], builder) &&
+                                      !is_other_time(each.right, join.inputs[1], builder);
+                             });
 }
 
 bool follows_event_order(const Relation& over, const PlanBuilder& builder) {

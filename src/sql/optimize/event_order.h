@@ -11,4 +11,8 @@ bool has_other_time(const Relation& windows, const PlanBuilder& builder);
 
 // True if the order of a kOver may be that of event time, and none of its functions depends on all later rows.
 bool follows_event_order(const Relation& over, const PlanBuilder& builder);
+// True if both inputs are live, and the conditions bound the distance between their event times.
+bool has_span_of_time(const Relation& join, const PlanBuilder& builder);
+// True if no row is ever deleted. It may be false for further relations, of which only the planner knows that.
+bool only_appends(const RelationPtr& rows, const PlanBuilder& builder);
 }  // namespace rs::sql

@@ -22,6 +22,10 @@ bool takes_window(Relation relation) {
   const RelationPtr windows = relation.input();
   const ColumnSet bounds = {windows->window.start, windows->window.end};
   const auto is_bound = [&](const Expr& key) { return key.is_column() && bounds.contains(key.column); };
+  const auto is_end = [&](const Expr& key) { return key.is_column() && key.column == windows->window.end; };
+  if (windows->window.kind == TimeWindow::Kind::kCumulate && std::ranges::none_of(relation.partition, is_end) &&
+      std::ranges::none_of(relation.outputs, is_end, &Output::value))
+    return false;
   const size_t keys = std::erase_if(relation.partition, is_bound) +
                       std::erase_if(relation.outputs, [&](const Output& key) { return is_bound(key.value); });
   bool uses_bounds = false;
@@ -128,10 +132,19 @@ class Lowering {
     if (relation.join == JoinKind::kLeft && right->is_live &&
         (split.others.empty() || is_bounded_in_time(relation, split)))
       return builder_.make(relation);
+    if (tests_live_matches(relation)) return builder_.make(relation);
     if (builder_.may_wait_for_right(relation) && suits_verb(relation, split))
       return split.others.empty() ? builder_.make(relation) : with_fewer_pairs(builder_.make(relation));
     if (!uses_only(all_of(split.others), columns_of(*left))) return join_through_domain(relation);
     return join_on_keys(relation, split);
+  }
+
+  // True if the verb can decide each row of a semi, anti or left join of live inputs, and then forget it.
+  bool tests_live_matches(const Relation& join) const {
+    const bool expires = join.join == JoinKind::kSemi && builder_.settings_at(join.at).ttl_micros &&
+                         join.inputs[0]->is_live && join.inputs[1]->is_live;
+    return (expires || (builder_.rules->bounds_live_joins && has_span_of_time(join, builder_))) &&
+           only_appends(join.inputs[0], builder_) && only_appends(join.inputs[1], builder_);
   }
 
   // Where keys repeat often, it pays to remove the repetitions before the join.
@@ -202,6 +215,9 @@ class Lowering {
     }
     if (join.join == JoinKind::kLeft) return builder_.join(JoinKind::kLeft, left, right, conditions, join.at);
     if (keys.empty()) builder_.define(integer_expr(1), &keys);
+    // A distinct key that expires would bring back the left rows that it has matched.
+    if (join.join == JoinKind::kAnti && right->is_live && builder_.settings_at(join.at).ttl_micros)
+      return test_existence(join, builder_.project(right, std::move(keys)), std::move(conditions));
     return test_existence(join, builder_.aggregate(right, std::move(keys), {}, join.at), std::move(conditions));
   }
 
@@ -236,7 +252,7 @@ class Lowering {
     return conditions;
   }
 
-  // Each left row has at most one match in `distinct`.
+  // In a semi join, each left row has at most one match in `distinct`.
   RelationPtr test_existence(const Relation& join, const RelationPtr& distinct, std::vector<Expr> conditions) {
     if (builder_.may_wait_for_right(join))
       return builder_.join(join.join, join.inputs[0], distinct, std::move(conditions), join.at);
@@ -267,17 +283,22 @@ class Lowering {
       return call_expr(function, types::kTimestampUtc, std::move(arguments));
     };
     const Expr time = time_call("cast_time", {windows.order[0].value}), step = interval_expr(window.step_micros);
-    const char* const origin = window.step_micros % kWeekMicros == 0 ? "1970-01-05" : "1970-01-01";
-    Expr start = time_call("time_bucket", {step, time, time_call("cast_time", {text_expr(origin)})});
+    const bool is_cumulative = window.kind == TimeWindow::Kind::kCumulate;
+    const int64_t period = is_cumulative ? window.size_micros : window.step_micros;
+    const char* const origin = period % kWeekMicros == 0 ? "1970-01-05" : "1970-01-01";
+    Expr start = time_call("time_bucket", {interval_expr(period), time, time_call("cast_time", {text_expr(origin)})});
+    Expr length = interval_expr(window.size_micros);
     RelationPtr rows = windows.input();
     if (window.size_micros > window.step_micros) {
       const Expr hop = builder_.new_column("hop", types::kBigint);
       const Expr hops = numbers_below((window.size_micros - 1) / window.step_micros + 1);
       rows = builder_.make({.kind = Relation::Kind::kUnnest, .inputs = {rows}, .outputs = {{hop.column, hops}}});
-      start = time_call("-", {start, call_expr("*", types::kDuration, {hop, step})});
+      Expr& shortened = is_cumulative ? length : start;
+      shortened = call_expr("-", shortened.type, {shortened, call_expr("*", types::kDuration, {hop, step})});
     }
-    const Expr end = time_call("+", {start, interval_expr(window.size_micros)});
-    if (window.size_micros % window.step_micros != 0) rows = builder_.filter(rows, {test_expr("<", {time, end})});
+    const Expr end = time_call("+", {start, length});
+    if (is_cumulative || window.size_micros % window.step_micros != 0)
+      rows = builder_.filter(rows, {test_expr("<", {time, end})});
     return builder_.extend(rows, {{window.start, start}, {window.end, end}});
   }
 

@@ -125,6 +125,15 @@ class FilterPusher {
     if (relation.kind == kScan) return builder_.filter(builder_.make(relation), std::move(conditions));
     if (!builder_.optimizes) return as_written(relation);
     if (relation.kind == kJoin) return push_into_join(relation, std::move(conditions));
+    if (relation.kind == kTemporalJoin) {  // A filter of the table would let an older version take a newer one's place.
+      const Conditions of_events =
+          take_conditions(&conditions, [columns = columns_of(*relation.input())](const Expr& each) {
+            return uses_only(each, columns) && !uses_now(each);
+          });
+      return builder_.filter(
+          builder_.with_inputs(relation, {push(relation.input(), of_events), push(relation.inputs[1], {})}),
+          std::move(conditions));
+    }
     if (relation.kind == kFilter) {
       Conditions all = factored_conjuncts(all_of(relation.conditions));
       all.insert(all.end(), conditions.begin(), conditions.end());
@@ -248,7 +257,7 @@ class FilterPusher {
 
   // If only the first rows of each partition are wanted, the others need not be kept or numbered.
   void keep_top_rows(Relation* over, Conditions* conditions) {
-    if (over->calls.size() != 1 || over->order.empty()) return;
+    if (over->calls.size() != 1 || keep_first_rows(over, conditions) || over->order.empty()) return;
     const Call& call = over->calls[0];
     const bool ranks_windows = std::ranges::any_of(over->partition, [this](const Expr& key) {
       return key.is_column() &&
@@ -267,6 +276,25 @@ class FilterPusher {
                                    .limit = highest_number(*bound, call.id),
                                    .has_ties = call.function == "rank"})};
     conditions->erase(bound);
+    if (over->is_live && over->input()->limit == 1 && builder_.rules->bounds_live_joins)
+      *over = *builder_.extend(over->input(), {{call.id, integer_expr(1)}});
+  }
+
+  // Only a deduplication can forget its keys, or keep the row that came last.
+  bool keep_first_rows(Relation* over, Conditions* conditions) {
+    const ColumnId number = over->calls[0].id;
+    const auto bound = std::ranges::find_if(*conditions, [&](auto& each) { return highest_number(each, number) == 1; });
+    if (over->calls[0].function != "row_number" || bound == conditions->end()) return false;
+    const bool expires = over->is_live && builder_.settings_at(over->at).ttl_micros && !over->partition.empty() &&
+                         over->order.size() <= 1 &&
+                         std::ranges::none_of(over->partition, [this](auto& key) { return is_window_bound(key); }) &&
+                         only_appends(over->input(), builder_) && follows_event_order(*over, builder_);
+    if (!expires && !over->is_reversed) return false;
+    conditions->erase(bound);
+    over->kind = RelationKind::kDedup;
+    over->calls.clear();
+    *over = *builder_.extend(builder_.make(*over), {{number, integer_expr(1)}});
+    return true;
   }
 
   // A left join is an inner one if a later condition removes the rows without a match.
@@ -325,7 +353,8 @@ class FilterPusher {
       const bool is_join =
           input->kind == RelationKind::kJoin && (input->join == JoinKind::kSemi || is_inner(*input, graph->conditions));
       const bool postpones = may_postpone(*input, *graph);
-      if ((is_join || postpones || input->kind == RelationKind::kFilter) && !is_shared(*input))
+      const bool has_own_settings = builder_.settings_at(input->at) != builder_.settings_at(relation.at);
+      if ((is_join || postpones || input->kind == RelationKind::kFilter) && !is_shared(*input) && !has_own_settings)
         flatten(*input, graph, postpones);
       else
         graph->tables.push_back(input);

@@ -57,6 +57,7 @@ struct TableReference {
   std::string schema = {};  // Only a statement on a database can name one.
   Name alias = {};
   std::vector<Name> column_aliases = {};
+  std::optional<Syntax> system_time = {};  // After FOR SYSTEM_TIME AS OF. Only the right table of a join has it.
   QueryPtr query = nullptr;
 
   // A function. Those of time windows take `left` as their first argument.
@@ -143,8 +144,9 @@ struct Statement {
   std::vector<ColumnDefinition> columns = {};
   std::vector<std::string> primary_key = {};
   std::optional<NamedValue> watermark = {};
-  std::vector<NamedValue> options = {};  // Of COPY. A value is a text, or a list of texts.
-  std::set<std::string> tables = {};     // The tables and views that it reads by their names, in lower case.
+  // Those of COPY, where a value is a text or a list of texts; or the LiveSettings of a view or of SET.
+  std::vector<NamedValue> options = {};
+  std::set<std::string> tables = {};  // The tables and views that it reads by their names, in lower case.
 };
 
 struct Script {

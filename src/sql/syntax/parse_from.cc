@@ -4,7 +4,6 @@
 
 #include "absl/strings/ascii.h"
 #include "sql/syntax/parser.h"
-#include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
 namespace {
@@ -29,13 +28,17 @@ TablePtr ScriptParser::from_clause() {
 }
 
 TablePtr ScriptParser::joined_tables() {
+  constexpr std::string_view kTemporalForm = "write a [LEFT] JOIN b FOR SYSTEM_TIME AS OF a.ts ON a.id = b.id";
   TablePtr tables = table();
+  if (tables->system_time) fail(tables->name.at, "FOR SYSTEM_TIME belongs to the table after JOIN", kTemporalForm);
   while (true) {
     TableReference join{.kind = TableKind::kJoin, .name = {token_.text, token_.begin}, .left = tables};
     const bool is_cross = accept("cross");
     if (!is_cross && !join_type(&join)) return tables;
     expect("join", "write LEFT JOIN TABLE ON CONDITION");
     join.right = table();
+    if (join.right->system_time && (is_cross || join.is_asof || join.join > JoinKind::kLeft))
+      fail(join.name.at, "FOR SYSTEM_TIME needs an inner or a left join with ON or USING", kTemporalForm);
     if (!is_cross && !join.is_natural) {
       if (accept("using")) {
         join.using_columns = identifiers_if_enclosed();
@@ -77,11 +80,20 @@ TablePtr ScriptParser::table() {
     advance();
     advance();
   }
+  const auto take_system_time = [&] {
+    if (found.system_time || !at("for") || peek().keyword != "system_time") return;
+    advance();
+    advance();
+    for (const char* word : {"as", "of"}) expect(word, "write FOR SYSTEM_TIME AS OF a.ts, or AS OF proctime()");
+    found.system_time = expression();
+  };
   for (size_t reshapings = 0;; ++reshapings) {
+    take_system_time();
     if (Name name = alias(); !name.text.empty()) {
       found.alias = std::move(name);
       found.column_aliases = identifiers_if_enclosed();
     }
+    take_system_time();
     if (is_on_database_ && found.kind == TableKind::kFunction) as_postgres_function(&found);
     if (reshapings > rows::kMaxExpressionDepth) fail_too_deep(token_.begin);
     if (!at_any({"pivot", "unpivot"})) return shared_table(std::move(found));
@@ -151,8 +163,7 @@ void ScriptParser::function_arguments(TableReference* function) {
   absl::AsciiStrToLower(&name);
   const uint32_t opened = open("");
   bool has_more = !at(")");
-  if (name == "cumulate") fail(function->name.at, "CUMULATE is not supported", advice_for_function(name));
-  if (name == "tumble" || name == "hop" || name == "session") {
+  if (name == "tumble" || name == "hop" || name == "cumulate" || name == "session") {
     accept("table");
     function->left = shared_table(unaliased_table());
     if (accept("partition")) {

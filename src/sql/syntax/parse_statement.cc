@@ -94,6 +94,7 @@ void ScriptParser::create(Statement* statement) {
   if (!is_table || at("as")) {
     statement->kind = Statement::Kind::kView;
     statement->definition.columns = identifiers_if_enclosed();
+    if (accept("with")) view_options(statement);
     expect("as", kForms);
     statement->definition.query = query();
     return;
@@ -109,6 +110,18 @@ void ScriptParser::create(Statement* statement) {
            "name the source and its options: FROM 'json:kafka://prod/orders'");
   expect("from", "a table holds no rows of its own, so name their source: FROM 'orders.csv'");
   statement->text = quoted_text("a source", kForms);
+}
+
+void ScriptParser::view_options(Statement* view) {
+  constexpr std::string_view kForm = "write CREATE VIEW name WITH (state_ttl = '1 day') AS SELECT";
+  expect("(", kForm);
+  do {
+    Name option = identifier("an option");
+    absl::AsciiStrToLower(&option.text);
+    expect("=", kForm);
+    view->options.push_back({std::move(option), expression()});
+  } while (accept(","));
+  expect(")", kForm);
 }
 
 void ScriptParser::create_index(Statement* statement) {
@@ -209,6 +222,10 @@ void ScriptParser::setting(Statement* statement) {
     name.text = "TimeZone";
   } else if (!accept("to")) {
     expect("=", "write SET integer_division = true");
+  }
+  if (const std::string lower = absl::AsciiStrToLower(name.text); lower == "state_ttl" || lower == "idle_timeout") {
+    statement->options.push_back({{lower, name.at}, expression()});
+    return;
   }
   const bool keeps_case = absl::AsciiStrToLower(name.text) == "timezone";
   statement->text = {keeps_case ? token_.text : absl::AsciiStrToLower(token_.text), token_.begin};

@@ -41,6 +41,7 @@ class ScriptParser final : public rows::SyntaxParser {
   // These are defined in parse_statement.cc.
   Statement statement();
   void create(Statement* statement);
+  void view_options(Statement* view);
   void create_index(Statement* statement);
   void table_element(Statement* table);
   void copy(Statement* statement);

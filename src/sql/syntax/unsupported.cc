@@ -26,8 +26,7 @@ struct UnsupportedSyntax {
 
 constexpr UnsupportedSyntax kUnsupportedSyntax[] = {
     {"MATCH_RECOGNIZE", R"re(match_recognize\s*\(?\s*\w*\s*\w*)re",
-     "find the first event with a GROUP BY, and join the later ones to it"},
-    {"FOR SYSTEM_TIME", R"re(for\s+system_time)re", "join a finite table directly, or use ASOF JOIN"},
+     "write one join within a span of time for each step, as in docs/guides/funnels.md"},
     {"FOR UPDATE or FOR SHARE", R"re(for\s+(update|share|no|key)\b)re", "remove it; a job only reads its tables"},
     {"a sample", R"re(using\s+sample|tablesample)re", "write WHERE random() < 0.1, or ORDER BY random() LIMIT 100"},
     {"POSITIONAL JOIN", R"re(positional\s+join)re",
@@ -64,6 +63,8 @@ constexpr UnsupportedSyntax kUnsupportedSyntax[] = {
     {"a METADATA column", R"re(metadata\b)re",
      "select the column in the string of the source; see rainstorm help kafka"},
     {"SET VARIABLE", R"re(set\s+variable)re", "write CREATE MACRO name() AS VALUE"},
+    {"this setting of Flink", R"re(set\s+'table\.exec\.state\.ttl)re", "write SET state_ttl = '1 day'"},
+    {"this setting of Flink", R"re(set\s+'table\.exec\.source\.idle)re", "write SET idle_timeout = '10 seconds'"},
     {"a setting of Flink", R"re(set\s+')re",
      "see the settings in rainstorm help statements, and the options in rainstorm help run"},
     {"KEY ... VALUE in a call", R"re(key\s+'|value\b)re", "write json_object('a', 1, 'b', 2)"},
@@ -105,8 +106,6 @@ constexpr UnsupportedSyntax kUnsupportedSyntax[] = {
 
 // Each word is a function. A star at either end of one stands for any letters, and the first match counts.
 constexpr Unsupported kUnsupportedFunctions[] = {
-    {"cumulate",
-     "write tumble(t, time, STEP), and then sum(...) OVER (PARTITION BY date(window_start) ORDER BY window_start)"},
     {"dateadd timestampadd adddate add_days", "write TIME + n * INTERVAL 1 DAY"},
     {"timestampdiff", "write date_diff('day', from, to), or date_sub for whole units"},
     {"date_format from_unixtime", "write strftime(time, '%Y-%m-%d'), with to_timestamp(seconds) for a number"},

@@ -1,0 +1,44 @@
+// The settings of live jobs, and the hints with which other systems set them.
+#include <string_view>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "operators/table/event_time.h"
+#include "rows/expr/lexer.h"
+#include "sql/bind/binder.h"
+
+namespace rs::sql {
+void Binder::apply_live_settings(const std::vector<NamedValue>& options, LiveSettings* settings) {
+  for (const auto& [name, given] : options) {
+    const bool is_ttl = name.text == "state_ttl";
+    if (!is_ttl && name.text != "idle_timeout")
+      return builder_.fail(name.at, "this is not an option of a view", "the options are state_ttl and idle_timeout");
+    const Expr value = given.kind == Syntax::Kind::kColumn ? text_expr(given.text) : constant(given);
+    const bool is_off = value.is_literal() && absl::AsciiStrToLower(value.text) == "off";
+    const int64_t micros =
+        is_off ? 0 : constant_micros(call_expr("cast_duration", types::kDuration, {value})).value_or(0);
+    if (!is_off && (micros <= 0 || micros > kMaxSpanMicros))
+      builder_.fail(given.begin, "expected off, or a positive interval of at most ten years and without months",
+                    "write " + name.text + " = '1 hour'");
+    if (is_ttl) settings->ttl_micros = is_off ? std::nullopt : std::optional(micros);
+    if (!is_ttl) settings->idle_micros = micros;
+  }
+}
+
+// `gap` is the text between two tokens.
+void Binder::warn_of_hints(std::string_view gap) {
+  for (size_t at = gap.find_first_of("-/"); at != std::string_view::npos; at = gap.find_first_of("-/", at)) {
+    const bool is_line = gap[at] == '-';
+    const size_t end = std::min(gap.find(is_line ? "\n" : "*/", at + 2), gap.size());
+    if (gap.substr(at).starts_with("/*+")) {
+      const std::string hint(gap.substr(at + 3, end - std::min(end, at + 3)));
+      const std::string name(absl::StripAsciiWhitespace(hint.substr(0, hint.find('('))));
+      warn("the hint " + name + " has no effect" +
+           (absl::StrContains(absl::AsciiStrToLower(hint), "state_ttl")
+                ? "; write SET state_ttl = '1 day' before the query, or CREATE VIEW name WITH (state_ttl = '1 day') AS"
+                : "; options belong in the string of a source, and EXPLAIN shows the plan"));
+    }
+    at = end + (is_line ? 1 : 2);
+  }
+}
+}  // namespace rs::sql
