@@ -25,6 +25,7 @@ nav:
       - start/install.md
       - start/query-a-file.md
       - start/live-window.md
+      - start/serve-a-view.md
       - start/kafka-to-postgres.md
   - Concepts:
       - concepts/jobs.md
@@ -41,7 +42,10 @@ nav:
       - guides/top.md
       - guides/dedup.md
       - guides/joins.md
+      - guides/enrich.md
+      - guides/funnels.md
       - guides/windows.md
+      - guides/time-to-live.md
       - guides/window-functions.md
       - guides/reshape.md
       - guides/branches.md

@@ -30,7 +30,7 @@ class Tables:
                 self.rates.append({"cur": cur, "rate": pick.randint(1, 9), "t": t})
             for _ in range(pick.randint(0, 4)):
                 self.orders.append({"id": len(self.orders) if pick.random() < 0.97 else None, "amount": pick.randint(1, 9),
-                                    "cur": pick.choice(["EUR", "NOK", "PEN", "USD", "XXX", None]), "t": t})
+                                    "cur": pick.choice(["EUR", "NOK", "PEN", "USD", "ZAR", None]), "t": t})
             for _ in range(pick.randint(0, 3)):
                 self.parcels.append({"id": len(self.orders) - pick.randint(-3, 14), "kg": pick.randint(1, 9), "t": t})
 

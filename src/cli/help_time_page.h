@@ -4,8 +4,8 @@
 
 namespace rs {
 inline constexpr HelpPage kTimePage = {"time", "windows, joins, event time and late rows",
-                                       R"page(  window SIZE [every STEP] [on TIME] [delay=5s] [idle=1m|off] [zone=UTC]
-         [offset=5h] [fill=zero|null|previous [for=1h]]
+                                       R"page(  window SIZE [every|cumulate STEP] [on TIME] [delay=5s] [idle=1m|off]
+         [zone=UTC] [offset=5h] [fill=zero|null|previous [for=1h]]
   window session GAP [on TIME] [delay=5s] [idle=1m|off]
   window N rows [on TIME] [delay=5s] [idle=1m|off]
 
@@ -17,6 +17,7 @@ window_start`. Without `by`, count is the number of rows in the window.
 
 SIZE is a duration such as 10s, 5m, 1h, 1d or 1w, or months: 1mo, 1y. With
 `every`, windows overlap. With zone=Europe/Oslo, days begin at local midnight.
+With `cumulate`, the windows of a SIZE share its start, and grow by STEP.
 offset= moves the borders: the days of `window 1d offset=5h` begin at 05:00.
 A session ends when its key has had no row for GAP. TIME is a column, or an
 expression in parentheses; without `on`, rows have the time of their arrival.
@@ -33,6 +34,8 @@ hopping windows as they change, unless a later stage keeps state.
       pairs rows with those of a second input: after `window`, in each window.
       semi keeps the rows that have a match, and anti keeps the others.
       (SOURCE | STAGE ...) gives that input stages of its own
+  join [left] SOURCE [as NAME] on A[=B] asof TIME[=TIME] | now
+      gives each row the version of its key at its time, or the current one
   dedup A, B within D [of TIME]
       drops a row if one with its key was kept at most D earlier
   expire D

@@ -62,7 +62,7 @@ class EmbeddedJob::Segment : public Transport, public JobEvents {
       : connectors(graph, with_events(job->world_.cluster, this)), job_(job), index_(index), graph_(graph) {}
 
   void make_tasks(TaskWorld world, const ScratchOptions& scratch, Incarnation self, io::Runner* runner) {
-    runner_ = runner;
+    runner_ = world.runner = runner;
     state_bytes = scratch.state_bytes;
     tasks_.resize(graph_->tasks.size());
     const auto wake_sources = [this] {

@@ -54,7 +54,7 @@ void sort_by_split(std::vector<Chunk>* chunks) {
                    [](const Chunk& a, const Chunk& b) { return a.origin.split < b.origin.split; });
 }
 
-void encode_chunk(const Chunk& chunk, std::string* out) {
+void encode_chunk_head(const Chunk& chunk, std::string* out) {
   put_varint(out, chunk.epoch.value);
   put_varint(out, chunk.origin.task.value);
   put_varint(out, chunk.origin.split);
@@ -67,7 +67,7 @@ void encode_chunk(const Chunk& chunk, std::string* out) {
   }
   put_varint(out, chunk.tuples);
   put_fixed<uint64_t>(out, chunk.digest);
-  put_string(out, *chunk.payload);
+  put_varint(out, chunk.payload->size());
 }
 
 bool decode_chunk(ByteReader* in, Chunk* chunk) {

@@ -77,6 +77,6 @@ Chunk without_keys(Chunk chunk);
 void sort_by_split(std::vector<Chunk>* chunks);
 
 // For the task log, which relies on the payload being the last field.
-void encode_chunk(const Chunk& chunk, std::string* out);
+void encode_chunk_head(const Chunk& chunk, std::string* out);  // All that precedes the bytes of its payload.
 bool decode_chunk(class ByteReader* in, Chunk* chunk);  // false: malformed, or the digest is not that of the payload
 }  // namespace rs

@@ -29,7 +29,8 @@ std::vector<Chunk> chunks() {
 
 std::string encoded(const Chunk& chunk) {
   std::string bytes;
-  encode_chunk(chunk, &bytes);
+  encode_chunk_head(chunk, &bytes);
+  bytes += *chunk.payload;
   return bytes;
 }
 
@@ -109,7 +110,8 @@ TEST(Chunk, ItsPartitionIsStoredBeforeItsPayload) {
   Chunk chunk = make_chunk(Epoch(1), {}, PayloadKind::kLines, "line\n", 1), again;
   chunk.partition = {7, "a.log"};
   std::string bytes;
-  encode_chunk(chunk, &bytes);
+  encode_chunk_head(chunk, &bytes);
+  bytes += *chunk.payload;
   ByteReader in(bytes);
   ASSERT_TRUE(decode_chunk(&in, &again));
   EXPECT_EQ(again.partition, chunk.partition);

@@ -383,7 +383,7 @@ bool DurableTask::settle() {
 
 // E9: a snapshot is due when the log has grown by as much as the last one and by kSnapshotBytes or kSnapshotEpochs, or
 // when the log holds up the journal. Windows and joins log every row but keep few of them for long, so they let the log
-// grow twice as far.
+// grow twice as far. While most of the log is still live state, a snapshot would only repeat it.
 void DurableTask::snapshot() {
   RS_CHECK(!closing_, "a snapshot holds whole epochs");
   if (unwritten_ || snapshotting_ || !work_->state() || inbox_.all_final()) return;
@@ -391,7 +391,9 @@ void DurableTask::snapshot() {
   const uint64_t usual =
       many_records ? snapshot_bytes_ : std::max(kSnapshotBytes, snapshot_bytes_) * (graph_.has_watermarks ? 2 : 1);
   const uint64_t enough = std::max(usual, log_bytes_while_spilled());
-  const bool has_grown = logged_bytes_ >= enough && log_->live_bytes() >= enough + snapshot_bytes_;
+  const auto next_bytes = static_cast<uint64_t>(static_cast<double>(work_->state()->bytes()) * snapshot_share_);
+  const bool has_grown = logged_bytes_ >= enough && log_->live_bytes() >= enough + snapshot_bytes_ &&
+                         (many_records || log_->live_bytes() >= 2 * next_bytes);
   if (log_->keeps_records() && (has_grown || log_->wants_snapshot()))
     begin_snapshot(inbox_.state(), copy_of_spilled_state());
 }
@@ -434,6 +436,8 @@ void DurableTask::continue_snapshot() {
   snapshotting_ = Commit{inbox.last, writer.end()};
   snapshot_first_ = writer.first_position();
   snapshot_bytes_ = unwritten_->bytes;
+  if (state != nullptr && state->bytes() > 0)
+    snapshot_share_ = std::min(1.0, static_cast<double>(snapshot_bytes_) / static_cast<double>(state->bytes()));
   unwritten_.reset();
 }
 

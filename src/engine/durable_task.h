@@ -123,6 +123,7 @@ class DurableTask : public Task, ChunkSink {
   std::optional<Snapshotting> unwritten_;
   std::optional<Commit> snapshotting_;
   uint64_t snapshot_first_ = 0, snapshot_bytes_ = 0;
+  double snapshot_share_ = 1;  // The size of the last snapshot, divided by that of its state in memory.
   uint64_t logged_bytes_ = 0;  // Since the last snapshot.
   std::string row_error_;      // The one that has been reported.
 };

@@ -86,7 +86,7 @@ struct ProgramSpec {
 enum class SinkMode {
   kTemporary,   // all or nothing: temporary file, renamed at the end (no state)
   kAppend,      // E12a with the bytes in the record
-  kAppendLean,  // E12a without the bytes: all stages are built-in TRANSPARENT and order is kept
+  kAppendLean,  // E12a without the bytes: the senders repeat them exactly, from the input or from their logs
   kFinal,       // final values: temporary file, its name and inode in the state, rename (E12a)
   kStream,      // stdout, a pipe, a device: written as epochs commit, never again
   kToken,       // E12: an output that keeps a token beside the bytes (sink.h)

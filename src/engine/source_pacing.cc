@@ -166,6 +166,9 @@ Status SourceTask::take_split(const Offer& offer, int64_t now_ns) {
     hand_out(reader, {epoch, split});
     return Ok();
   }
+  if (lanes_.has_second_lane() && lanes_.is_large(split) && graph_.policy.rate == 0 && !offer.last &&
+      !time_.pins_files() && has_plain_text(split))
+    return take_pair(split, offer, now_ns);
   RS_RETURN_IF_ERROR(process(epoch, split, offer));
   if (const std::optional<ReadProgress> progress = time_.end_split(split)) skew_.report(0, *progress);
   return Ok();
@@ -335,7 +338,7 @@ void SourceTask::lose_pacer() {
     outbox_.discard_above(kept);
   }
   if (working_ > kept) {
-    pipeline_.discard();
+    lanes_.discard();
     working_ = Epoch(0);
   }
   if (const Status restored = time_.restore(recorded_, kept); !restored.ok()) return fail(restored);

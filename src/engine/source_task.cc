@@ -26,7 +26,6 @@ SourcePolicy pacing_of(const Graph& graph, const TaskWorld& world) {
 SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world,
                        std::function<void()> woken)
     : Task(graph, id, self, world, std::move(woken)),
-      pipeline_(graph, spec(), this),
       source_(world.connectors->open_source({
           .graph = graph,
           .task = id,
@@ -42,6 +41,9 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
           .schedule = world.rests ? &schedule_ : nullptr,
       })),
       traits_(source_->traits()),
+      lanes_(graph, spec(), this,
+             graph.rules().has_source_lanes && traits_.sequential && !traits_.partitioned &&
+                 graph.sources.size() == 1 && !world.on_cluster),
       time_(graph, id, source_.get(), world.clock),
       skew_(graph.sources.size()),
       reports_(graph.sources.size(), graph.inputs(), clock_sets_of(spec()).size()) {
@@ -247,8 +249,8 @@ void SourceTask::settle() {
 
 void SourceTask::enter(Epoch epoch) {
   if (working_ == epoch) return;
-  if (working_.value != 0) pipeline_.end_epoch();
-  if (pipeline_.held_bytes() > combiner_budget() / 2) pipeline_.discard();  // Empty combiners keep their tables.
+  if (working_.value != 0) lanes_.end_epoch();
+  if (lanes_.held_bytes() > combiner_budget() / 2) lanes_.discard();  // Empty combiners keep their tables.
   working_ = epoch;
 }
 
@@ -263,7 +265,7 @@ uint64_t SourceTask::combiner_budget() const {
 // pacer takes its own share of the epoch as typical.
 bool SourceTask::exceeds_memory(uint64_t made_bytes) const {
   const uint64_t budget = combiner_budget();
-  return budget != UINT64_MAX && (pipeline_.held_bytes() > budget || made_bytes > world_.scratch->buffer_bytes() / 2);
+  return budget != UINT64_MAX && (lanes_.held_bytes() > budget || made_bytes > world_.scratch->buffer_bytes() / 2);
 }
 
 Status SourceTask::work_split() {
@@ -286,25 +288,30 @@ Status SourceTask::process(Epoch epoch, const Split& split, const Offer& offer) 
   enter(epoch);
   const uint64_t before = counters_.tuples_in.get();
   const SetClocks clocks = time_.begin_split(epoch, split, offer.appended_ns);
-  RS_RETURN_IF_ERROR(
-      make(&pipeline_, {epoch, split}, clocks, choose_filters(epoch, split), offer.lines, &counters_.tuples_in));
+  RS_RETURN_IF_ERROR(make(&lanes_.pipeline(lanes_.lane_of(split)), {epoch, split}, clocks, choose_filters(epoch, split),
+                          offer.lines, &counters_.tuples_in));
+  count_processed({epoch, split}, counters_.tuples_in.get() - before);
+  return Ok();
+}
+
+void SourceTask::count_processed(const Dealt& dealt, uint64_t tuples) {
+  const auto& [epoch, split] = dealt;
   counters_.bytes_in.add(split.end - split.begin);
-  counters_.state_bytes.set(pipeline_.held_bytes());
+  counters_.state_bytes.set(lanes_.held_bytes());
   if (pacer_ && epoch == pacer_->open() && exceeds_memory(pacer_->made_bytes())) pacer_->close_soon();
   Draft& draft = drafts_[epoch];
-  draft.tuples += counters_.tuples_in.get() - before;
+  draft.tuples += tuples;
   draft.bytes += split.end - split.begin;
   draft.done.push_back(split);
-  if (!pacer_ || epoch != pacer_->open() || !pipeline_.carries_partitions()) return Ok();
+  if (!pacer_ || epoch != pacer_->open() || !lanes_.pipeline(lanes_.lane_of(split)).carries_partitions()) return;
   // A stream stores the name of the partition for each run of an epoch, and has limited room for them.
   constexpr uint64_t kEpochNameBytes = 128u << 10, kBytesBesideName = 24;
   draft.name_bytes += source_->partition_name(split).size() + kBytesBesideName;
   if (draft.name_bytes >= kEpochNameBytes) pacer_->close_soon();
-  return Ok();
 }
 
-Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks,
-                        std::span<const OutputFilter> filters, std::string_view text, Counter* tuples) {
+void SourceTask::begin_split(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks,
+                             std::span<const OutputFilter> filters) {
   const Split& split = dealt.split;
   // Tasks that read their own partitions number their splits separately, but origins must order all of them.
   const auto reader = static_cast<uint64_t>(std::ranges::find(graph_.sources, id_) - graph_.sources.begin());
@@ -316,6 +323,12 @@ Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetC
         {source_->partition_of(split), carried_name(time_.input_of(split), source_->partition_name(split))});
   if (source_->names_lines(split))
     pipeline->name_lines([this, split](uint64_t at) { return source_->place(split, {at}); });
+}
+
+Status SourceTask::make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks,
+                        std::span<const OutputFilter> filters, std::string_view text, Counter* tuples) {
+  const Split& split = dealt.split;
+  begin_split(pipeline, dealt, clocks, filters);
   const Status refusal = source_->refusal(split);
   Fault fault;
   const auto process_block = [&](uint64_t offset, std::string_view block) {
@@ -392,7 +405,7 @@ Status SourceTask::finish_epochs() {
     RS_RETURN_IF_ERROR(pacer_ ? source_->verify(done) : Ok());
     if (working_ <= epoch) {  // else the combiner holds a later epoch, and gave this one away
       enter(epoch);
-      pipeline_.end_epoch();
+      lanes_.end_epoch();
     }
     const SourceRecord& record = recorded_.at(epoch).record;
     RS_CHECK(done.size() == record.shares[0].splits.size(), "END speaks of the recorded splits, all worked off (E1)");
@@ -422,7 +435,7 @@ void SourceTask::log_count() {
 Status SourceTask::make_again(Epoch epoch) {
   auto logged = recorded_.find(epoch);
   RS_CHECK(logged != recorded_.end(), "what is not acknowledged by all is still recorded");
-  SourcePipeline again(graph_, spec(), this);
+  SourceLanes again(graph_, spec(), this, lanes_.has_second_lane() && !broken(Variant::kReplayInOneLane));
   Counter tuples;
   const std::vector<Split>& splits = logged->second.record.shares[0].splits;
   SourceTime time(graph_, id_, source_.get(), world_.clock);
@@ -433,7 +446,8 @@ Status SourceTask::make_again(Epoch epoch) {
   if (std::ranges::count(filters, nullptr, &OutputFilter::keys) > 0)
     return make_error(ErrorId::kDataLoss, "a key filter is missing from the log of source " + spec().name);
   for (size_t i = 0; i < splits.size(); ++i)
-    RS_RETURN_IF_ERROR(make(&again, {epoch, splits[i]}, time.replay_split(times, i, splits[i]), filters, {}, &tuples));
+    RS_RETURN_IF_ERROR(make(&again.pipeline(again.lane_of(splits[i])), {epoch, splits[i]},
+                            time.replay_split(times, i, splits[i]), filters, {}, &tuples));
   for (const Split& run : fetched_runs(splits)) source_->release(run);
   for (const Split& split : splits) source_->release(split);  // Reading one may have fetched more.
   again.end_epoch();

@@ -11,7 +11,7 @@
 #include "engine/live_input.h"
 #include "engine/pacer.h"
 #include "engine/source.h"
-#include "engine/source_pipeline.h"
+#include "engine/source_lanes.h"
 #include "engine/source_reports.h"
 #include "engine/task.h"
 #include "engine/task_log.h"
@@ -22,7 +22,7 @@ namespace rs {
 class SourceTask : public Task, ChunkSink {
  public:
   SourceTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
-  Chain* chain(size_t number) override { return pipeline_.chain(number); }
+  Chain* chain(size_t number) override { return lanes_.pipeline(0).chain(number); }
 
  private:
   struct Dealt {
@@ -119,9 +119,16 @@ class SourceTask : public Task, ChunkSink {
   void source_message(const Message& message);
   Status work_split();
   Status process(Epoch epoch, const Split& split, const Offer& offer = {});
+  void count_processed(const Dealt& dealt, uint64_t tuples);
   // `text` holds the lines that a sequential source offered; if it is empty, the split is read. `tuples` counts them.
   Status make(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks,
               std::span<const OutputFilter> filters, std::string_view text, Counter* tuples);
+  void begin_split(SourcePipeline* pipeline, const Dealt& dealt, const SetClocks& clocks,
+                   std::span<const OutputFilter> filters);
+  // These are defined in source_pairs.cc.
+  bool has_plain_text(const Split& split);
+  Status take_pair(const Split& first, const Offer& offer, int64_t now_ns);
+  Status process_pair(std::span<const Split, 2> splits, std::span<const Offer, 2> offers);
   void warn_if_binary(const Split& split, std::string_view beginning);
   void report_time();
   void write_record(SourceRecord record, uint64_t done_inputs);
@@ -143,7 +150,6 @@ class SourceTask : public Task, ChunkSink {
   void trim();
 
   bool has_warned_of_binary_ = false;
-  SourcePipeline pipeline_;
   Schedule schedule_;
   struct {
     double bytes = 0, ns = 0;  // Moving sums over the last few epochs.
@@ -152,6 +158,9 @@ class SourceTask : public Task, ChunkSink {
   int64_t looked_ahead_ns_ = 0;  // When the idle pacer last searched for its next deadline.
   const std::unique_ptr<Source> source_;
   const SourceTraits traits_;
+  SourceLanes lanes_;
+  std::string first_text_;         // The lines of the first of two splits that are processed together.
+  int64_t split_span_micros_ = 0;  // By how much the last such split has advanced its watermark.
   SourceTime time_;
   std::optional<Pacer> pacer_;
   std::optional<Closing> closing_;

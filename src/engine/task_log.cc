@@ -212,10 +212,14 @@ void SectionWriter::section(Section kind, std::string_view body) {
   put(Section::kRest, part.append(body));
 }
 
-void SectionWriter::put(Section kind, std::string_view body) {
-  if (record_.size() + body.size() + 16 > kRecordBytes && !record_.empty()) end();
+// Long sections seldom come alone, and a record that grew by doubling would copy them again.
+void SectionWriter::put(Section kind, std::string_view body, std::string_view head) {
+  constexpr size_t kLongSectionBytes = size_t{128} << 10;
+  if (record_.size() + head.size() + body.size() + 16 > kRecordBytes && !record_.empty()) end();
+  if (body.size() >= kLongSectionBytes) record_.reserve(kRecordBytes - 64);
   record_.push_back(static_cast<char>(kind));
-  put_string(&record_, body);
+  put_varint(&record_, head.size() + body.size());
+  record_.append(head).append(body);
   RS_CHECK(record_.size() <= kMaxRecordBytes, "a longer body goes in parts");
 }
 
@@ -243,8 +247,10 @@ void SectionWriter::state(std::string_view payload) { section(Section::kState, p
 void SectionWriter::output(size_t out, const Chunk& chunk) {
   std::string body;
   put_varint(&body, out);
-  encode_chunk(chunk, &body);
-  section(Section::kOutput, body);
+  encode_chunk_head(chunk, &body);
+  if (body.size() + chunk.payload->size() > kRecordBytes) return section(Section::kOutput, body.append(*chunk.payload));
+  ++sections_;
+  put(Section::kOutput, *chunk.payload, body);
 }
 void SectionWriter::bytes(std::string_view bytes) { section(Section::kBytes, bytes); }
 void SectionWriter::commit(EpochRecord record) {

@@ -171,7 +171,7 @@ class SectionWriter {
 
  private:
   void section(Section kind, std::string_view body);
-  void put(Section kind, std::string_view body);
+  void put(Section kind, std::string_view body, std::string_view head = {});  // The head precedes the body.
   Log* log_;
   std::string record_;
   uint64_t sections_ = 0, groups_ = 0, hash_ = 0, last_ = 0, first_ = 0, written_bytes_ = 0;

@@ -13,6 +13,7 @@
 #include "io/child.h"
 #include "io/clock.h"
 #include "io/file.h"
+#include "io/runner.h"
 
 namespace rs {
 // Delivers messages between tasks. Between two incarnations messages of one channel stay in order or are lost with
@@ -87,5 +88,6 @@ struct TaskWorld {
   // The tasks exchange deadlines, so that an idle job closes no epochs (E22). Earlier releases do not know them.
   bool rests = true;
   const KeyFilters* key_filters = nullptr;  // Null unless the job has joins and runs in one process.
+  io::Runner* runner = nullptr;             // For a second thread of a source (E25). Without it, one thread does all.
 };
 }  // namespace rs

@@ -2,6 +2,7 @@
 // the seed. A loop is a state machine that is stepped: it never blocks but in File calls.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <string>
 
 namespace rs::io {
@@ -28,5 +29,10 @@ class Runner {
   virtual void start(Loop* loop, const std::string& name) = 0;  // borrowed until it is done or the runner has joined
   virtual void wake(Loop* loop) = 0;  // any thread. A wake during a step, or before it, causes one more step
   virtual void join() = 0;            // returns when all loops are done (simulated: runs them)
+  // Returns when both functions have run, perhaps at the same time. The first runs on the caller's thread.
+  virtual void run_both(const std::function<void()>& first, const std::function<void()>& second) {
+    first();
+    second();
+  }
 };
 }  // namespace rs::io

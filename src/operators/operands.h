@@ -28,8 +28,9 @@ struct Operands {
   uint64_t offset = 0;                 // Of `limit`.
   bool has_ties = false;               // Of `top`.
 
-  JoinType join_type = JoinType::kInner;  // Of `join`, as are the next four.
+  JoinType join_type = JoinType::kInner;  // Of `join`, as are the next five.
   AsOf as_of = AsOf::kNo;
+  bool deletes = false;  // The last item is the column of deletes=, and not that of ends=.
   std::optional<int64_t> expiry_micros = {};
   bool stores_right = false;
   std::optional<int64_t> within_micros = {};

@@ -67,8 +67,11 @@ Settings::Settings() {
 StatusOr<Settings::Entry> Settings::find(std::string_view name) const {
   const auto found = entries_.find(lower_case(name));
   if (found != entries_.end()) return found->second;
+  const bool is_view_option = name == "state_ttl" || name == "idle_timeout";
   return pgwire::sql_error(ErrorId::kBadValue, "42704", "there is no setting " + std::string(name),
-                           "SHOW ALL lists the settings");
+                           is_view_option
+                               ? "write CREATE MATERIALIZED VIEW name WITH (" + std::string(name) + " = '1 hour') AS"
+                               : "SHOW ALL lists the settings");
 }
 
 Status Settings::set(std::string_view name, std::string value) {

@@ -8,7 +8,7 @@
 
 namespace rs {
 namespace {
-constexpr void before_revision_4(Rules& r) { r.bounds_live_joins = false; }
+constexpr void before_revision_4(Rules& r) { r.bounds_live_joins = r.has_source_lanes = r.logs_results_once = false; }
 
 constexpr void before_revision_3(Rules& r) {
   r.has_column_types = r.stores_definition = r.has_final_types = r.has_one_decimal_mark = false;

@@ -226,6 +226,8 @@ class LifecycleCommand {
     if (needs_new_node && error_id(answer.status()) == ErrorId::kApiRequest)
       return older_node_error(answer.status(), client_->node());
     if (!answer.ok()) return answer.status();
+    if (command_.json)  // A client of the views gets the warnings from this answer.
+      for (const std::string& warning : compiled.warnings) (*answer)["warnings"].push_back(warning);
     if (command_.plan) return show_update(*answer);
     record_for_replays(*answer, definition.line, definition.encoded);
     if (definition.query && has(before, "name"))  // If this fails, the next submission compiles the query again.

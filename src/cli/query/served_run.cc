@@ -1,5 +1,6 @@
 #include "cli/query/served_run.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/error.h"
@@ -22,7 +23,7 @@ class ServedRun {
         files_(backend.client.directory),
         watch_(watch) {
     watch_.stops = [this] { return stops(); };
-    watch_.planned = [this](const UpdateReport& update) { update_ = update; };
+    watch_.planned = [this](const UpdateReport& update) { update_ = with_new_notes(update); };
     watch_.serve = [this, serve = watch.serve] {
       if (!std::exchange(has_served_, true)) serve::forget_requested_change(run_.view_directory, files_);
       if (phase_ == Phase::kUpdating) answer(update_);
@@ -72,7 +73,15 @@ class ServedRun {
     RS_ASSIGN_OR_RETURN(edited, sql::edit_script(script, change.statements));
     RS_ASSIGN_OR_RETURN(next, options_for(edited));
     next_ = std::move(next);
-    return describe_update(next_, change.only_plans);
+    new_notes_ = next_.job.notes;
+    std::erase_if(new_notes_, [this](const std::string& note) { return std::ranges::count(run_.job.notes, note) > 0; });
+    RS_ASSIGN_OR_RETURN(update, describe_update(next_, change.only_plans));
+    return with_new_notes(std::move(update));
+  }
+
+  UpdateReport with_new_notes(UpdateReport update) const {
+    update.warnings.insert(update.warnings.end(), new_notes_.begin(), new_notes_.end());
+    return update;
   }
 
   StatusOr<RunOptions> options_for(const sql::EditedScript& script) const {
@@ -103,6 +112,7 @@ class ServedRun {
   uint64_t id_ = 0;  // Of the last request.
   RunOptions next_;
   UpdateReport update_;
+  std::vector<std::string> new_notes_;  // The compiler's warnings about the next script, less those about this one.
   bool has_served_ = false, is_cancelled_ = false;
 };
 

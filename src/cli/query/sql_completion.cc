@@ -12,7 +12,7 @@
 
 namespace rs {
 namespace {
-constexpr std::string_view kWindowTables[] = {"tumble", "hop", "session"};
+constexpr std::string_view kWindowTables[] = {"tumble", "hop", "cumulate", "session"};
 
 bool is_sql_letter(char c) { return absl::ascii_isalnum(c) || c == '_' || (c & 0x80) != 0; }
 

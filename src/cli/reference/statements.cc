@@ -64,6 +64,13 @@ ReferenceGroup script_statements() {
                "SELECT path FROM 'events.jsonl' ORDER BY msg, ts LIMIT 1"},
               {"SET max_recursion_rounds = N", "Lets WITH RECURSIVE take N rounds instead of 10,000.",
                "SET max_recursion_rounds = 50000; SELECT 1"},
+              {"SET state_ttl = 'DURATION' | off",
+               "Makes live joins, aggregates and DISTINCT forget a key or a row after this time. CREATE VIEW name WITH "
+               "(state_ttl = 'DURATION') AS sets it for one query.",
+               "SET state_ttl = '1 day'; SELECT count(DISTINCT city) FROM 'sales.csv'"},
+              {"SET idle_timeout = 'DURATION' | off",
+               "Sets how long live windows and joins wait for a quiet input. It is also an option of a view.",
+               "SET idle_timeout = '10 seconds'; SELECT 1"},
               {"SET enable_optimizer = false",
                "Runs the script as it is written: filters and joins stay in their places, and unused columns are "
                "computed. Use it to check whether a wrong answer comes from the optimizer.",
@@ -114,6 +121,10 @@ ReferenceGroup table_clauses() {
            "SELECT t, price FROM (VALUES (5)) AS a(t)\n"
            "ASOF JOIN (VALUES (1, 10), (4, 12), (9, 15)) AS b(since, price)\n"
            "ON t >= since"},
+          {"a [LEFT] JOIN b FOR SYSTEM_TIME AS OF a.time | proctime() ON keys",
+           "Pairs each row with the version of its key that was valid at its time, or with the current one.",
+           "SELECT count(team) FROM 'events.jsonl'\n"
+           "JOIN 'teams.csv' FOR SYSTEM_TIME AS OF proctime() USING (path)"},
       }};
 }
 
@@ -177,6 +188,11 @@ ReferenceGroup time_clauses() {
                    "Puts each row into all windows of this size that hold it. One starts at every step.",
                    "SELECT window_start, count(*)\n"
                    "FROM hop('events.jsonl', ts, INTERVAL '2 minutes', INTERVAL '4 minutes')\n"
+                   "GROUP BY ALL ORDER BY 1"},
+                  {"cumulate(table, time, STEP, SIZE)",
+                   "Makes windows that share the start of each period of this size, and grow by a step.",
+                   "SELECT window_end, count(*)\n"
+                   "FROM cumulate('events.jsonl', ts, INTERVAL '2 minutes', INTERVAL '4 minutes')\n"
                    "GROUP BY ALL ORDER BY 1"},
                   {"session(table, time, GAP)",
                    "Puts the rows of a key into one window until they pause for the gap. The key consists of the other "

@@ -182,6 +182,8 @@ Status SinkTask::publish_parquet() {
 Status SinkTask::close_epoch() {
   std::vector<Chunk> chunks = std::move(overlay_);
   overlay_.clear();  // before close() hands over chunks of the next epoch
+  // The chunks of several DURABLE tasks have the same split, and a replay must give them the same order.
+  if (lean()) std::ranges::stable_sort(chunks, {}, [](const Chunk& chunk) { return chunk.origin.task; });
   sort_by_split(&chunks);
   ClosedEpoch closed = inbox_.close();
   commit_timer_.begin(closed.epoch, closed.time_ns);

@@ -139,12 +139,11 @@ StatusOr<bool> Journal::advance() {
   journal::Turn turn = queue_.take();
   const bool frees = turn.free_before > first_;  // trims are durable before what they free is removed
   if (frees || !turn.batch.records.empty()) {
-    auto place = commit(std::move(turn.batch.group));
-    if (!place.ok()) return place.status();
-    queue_.committed(turn.batch, *place);
+    const bool has_records = !turn.batch.records.empty();
+    RS_RETURN_IF_ERROR(commit_waiting(std::move(turn.batch), turn.more));
     for (; first_ < turn.free_before; ++first_, ++counts_.removed) RS_RETURN_IF_ERROR(writer_.remove(first_));
     // Only a turn that brought records may carry: so what is carried never becomes the reason to carry it again.
-    if (!turn.batch.records.empty() && queue_.carry_due(first_)) RS_RETURN_IF_ERROR(carry());
+    if (has_records && queue_.carry_due(first_)) RS_RETURN_IF_ERROR(carry());
     return true;
   }
   if (turn.has_rows || !marked_) {
@@ -157,9 +156,31 @@ StatusOr<bool> Journal::advance() {
   return turn.more;
 }
 
+// Commits this group and some that wait behind it, with one sync. They all lie in one segment, because a new one gives
+// up what the old one has not synced.
+Status Journal::commit_waiting(journal::Batch first, bool has_more) {
+  constexpr size_t kMostGroups = 8;
+  RS_RETURN_IF_ERROR(make_room(first.group.size()));
+  std::vector<std::pair<journal::Batch, Place>> written;
+  for (journal::Batch batch = std::move(first);;) {
+    RS_ASSIGN_OR_RETURN(place, writer_.write(std::move(batch.group)));
+    written.emplace_back(journal::Batch{.group = {}, .records = std::move(batch.records)}, place);
+    if (!has_more || written.size() == kMostGroups || writer_.end() + journal::kMaxGroupBytes > options_.segment_bytes)
+      break;
+    journal::Turn next = queue_.take();
+    has_more = next.more;
+    batch = std::move(next.batch);
+  }
+  RS_RETURN_IF_ERROR(writer_.sync());
+  marked_ = false;
+  counts_.groups += written.size();
+  for (const auto& [batch, place] : written) queue_.committed(batch, place);
+  return Ok();
+}
+
 StatusOr<Place> Journal::commit(std::string group) {
   RS_RETURN_IF_ERROR(make_room(group.size()));
-  auto place = writer_.write(std::move(group));
+  auto place = writer_.write({std::move(group)});
   if (!place.ok()) return place.status();
   RS_RETURN_IF_ERROR(writer_.sync());
   marked_ = false;

@@ -62,6 +62,7 @@ class Journal final : public io::Loop, public LogStore {
   Journal(const JournalDeps& deps, const JournalOptions& options, uint64_t state);
   Status begin(journal::Recovered recovered);
   StatusOr<bool> advance();  // whether there is more to do
+  Status commit_waiting(journal::Batch first, bool has_more);
   StatusOr<journal::Place> commit(std::string group);
   Status make_room(uint64_t group_bytes);
   Status carry();

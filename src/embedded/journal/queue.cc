@@ -18,7 +18,7 @@ class CommitQueue::TaskLog final : public Log {
     std::lock_guard lock(queue_.mutex_);
     session_->woken = nullptr;
   }
-  uint64_t append(std::string record) override { return queue_.append(*session_, record); }
+  uint64_t append(std::string record) override { return queue_.append(*session_, std::move(record)); }
   uint64_t durable_end() override {
     if (broken(Variant::kNotFenced)) return queue_.view(session_->task).row.end - 1;
     return session_->durable.load(std::memory_order_acquire);
@@ -92,7 +92,8 @@ bool CommitQueue::is_fenced(const Session& session) const {
   return members_.at(session.task).index->row.writer != session.writer;
 }
 
-uint64_t CommitQueue::append(const Session& session, std::string_view record) {
+uint64_t CommitQueue::append(const Session& session, std::string record) {
+  constexpr size_t kLongRecordBytes = size_t{64} << 10;
   RS_CHECK(record.size() <= kMaxRecordBytes, "the task frames what is larger");
   const uint32_t crc = crc32c(record);
   std::unique_lock lock(mutex_);
@@ -106,11 +107,13 @@ uint64_t CommitQueue::append(const Session& session, std::string_view record) {
   }
   Batch& batch = batches_.back();
   const uint64_t position = m.next++;
-  // With room for the padding, a large group is not copied again when it is sealed.
-  if (const size_t needed = batch.group.size() + size + kAlign; needed > batch.group.capacity())
-    batch.group.reserve(needed);
-  put_record(&batch.group, session.task, position, session.writer, record);
-  batch.records.push_back({&m, {0, batch.group.size() - record.size(), record.size(), crc, session.writer}});
+  const size_t bytes = record.size();
+  put_record_head(batch.group.end(), session.task, position, session.writer, bytes);
+  batch.records.push_back({&m, {0, batch.group.size(), bytes, crc, session.writer}});
+  if (bytes >= kLongRecordBytes && batch.group.long_record.empty())
+    batch.group.long_record = std::move(record);
+  else
+    batch.group.end()->append(record);
   const bool wake = signal();
   lock.unlock();
   if (wake) runner_.wake(&loop_);
@@ -180,7 +183,7 @@ Turn CommitQueue::take() {
   }
   for (auto& [id, m] : members_) {
     if (!std::exchange(m.row_due, false)) continue;
-    put_task(&turn.batch.group, m.index->row);
+    put_task(turn.batch.group.end(), m.index->row);
     turn.has_rows = true;
   }
   turn.more = !batches_.empty();

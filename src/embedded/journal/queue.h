@@ -37,7 +37,7 @@ struct Batch {  // one group to be
     Member* member;
     Slot slot;  // its offset: in the group
   };
-  std::string group = empty_group();
+  GroupPieces group;
   std::vector<Record> records;
 };
 
@@ -84,7 +84,7 @@ class CommitQueue {
 
  private:
   class TaskLog;
-  uint64_t append(const Session& session, std::string_view record);
+  uint64_t append(const Session& session, std::string record);
   Status status_of(const Session& session) const;
   void trim(const Session& session, uint64_t before);
   bool is_fenced(const Session& session) const;

@@ -99,12 +99,17 @@ std::optional<uint64_t> segment_number(std::string_view name) {
 
 std::string empty_group() { return std::string(kGroupHeaderBytes, '\0'); }
 
-void put_record(std::string* group, TaskId task, uint64_t position, Incarnation writer, std::string_view bytes) {
+void put_record_head(std::string* group, TaskId task, uint64_t position, Incarnation writer, size_t bytes) {
   put_fixed(group, Entry::Kind::kRecord);
   put_varint(group, task.value);
   put_varint(group, position);
   put_varint(group, writer.value);
-  put_string(group, bytes);
+  put_varint(group, bytes);
+}
+
+void put_record(std::string* group, TaskId task, uint64_t position, Incarnation writer, std::string_view bytes) {
+  put_record_head(group, task, position, writer, bytes.size());
+  group->append(bytes);
 }
 
 void put_task(std::string* group, const TaskRow& row) {
@@ -119,13 +124,21 @@ void put_task(std::string* group, const TaskRow& row) {
 uint64_t padded(uint64_t size) { return (size + kAlign - 1) / kAlign * kAlign; }
 
 void seal_group(std::string* group, const Place& place, uint64_t synced) {
+  GroupPieces whole{std::move(*group)};
+  seal_group(&whole, place, synced);
+  *group = std::move(whole.head);
+}
+
+void seal_group(GroupPieces* group, const Place& place, uint64_t synced) {
   RS_CHECK(group->size() >= kGroupHeaderBytes && group->size() <= kMaxGroupBytes, "a group within its bounds");
   RS_CHECK(place.offset % kAlign == 0 && synced <= place.offset, "a mark speaks of what lies before it");
-  store(group, 0, kGroupMagic);
-  store(group, kGroupLengthAt, static_cast<uint32_t>(group->size() - kGroupHeaderBytes));
-  store(group, kGroupSyncedAt, synced);
-  store(group, kGroupCrcAt, group_crc(std::string_view(*group).substr(kGroupLengthAt), place));
-  group->resize(padded(group->size()));
+  std::string* const head = &group->head;
+  store(head, 0, kGroupMagic);
+  store(head, kGroupLengthAt, static_cast<uint32_t>(group->size() - kGroupHeaderBytes));
+  store(head, kGroupSyncedAt, synced);
+  const uint32_t of_head = group_crc(std::string_view(*head).substr(kGroupLengthAt), place);
+  store(head, kGroupCrcAt, crc32c(group->tail, crc32c(group->long_record, of_head)));
+  group->end()->append(padded(group->size()) - group->size(), '\0');
 }
 
 bool may_begin_group(std::string_view bytes) {

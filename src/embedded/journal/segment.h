@@ -49,6 +49,7 @@ struct Entry {
 
 // A group under construction begins with room for its header.
 std::string empty_group();
+void put_record_head(std::string* group, TaskId task, uint64_t position, Incarnation writer, size_t bytes);
 void put_record(std::string* group, TaskId task, uint64_t position, Incarnation writer, std::string_view bytes);
 void put_task(std::string* group, const TaskRow& row);
 
@@ -58,6 +59,15 @@ struct Place {
 uint64_t padded(uint64_t size);
 // Writes the header and pads. `synced`: all before this offset of the segment was durable when this was written.
 void seal_group(std::string* group, const Place& place, uint64_t synced);
+
+// A group in pieces. A long record is the second one, so that it is never copied. Without one, only `head` is used.
+struct GroupPieces {
+  std::string head = empty_group();
+  std::string long_record = {}, tail = {};
+  std::string* end() { return long_record.empty() ? &head : &tail; }  // Further entries are appended to this.
+  size_t size() const { return head.size() + long_record.size() + tail.size(); }
+};
+void seal_group(GroupPieces* group, const Place& place, uint64_t synced);
 
 struct Group {
   uint64_t synced = 0;

@@ -61,17 +61,20 @@ Status SegmentWriter::reserve(uint64_t end) {
   return Ok();
 }
 
-StatusOr<Place> SegmentWriter::write(std::string group) {
+StatusOr<Place> SegmentWriter::write(GroupPieces group) {
   RS_CHECK(file_ != nullptr, "a segment is begun first");
   const Place place{state_, number_, end_};
   seal_group(&group, place, synced_);
   RS_RETURN_IF_ERROR(reserve(end_ + group.size()));
-  if (failpoints_armed()) {  // a write is not atomic
-    RS_RETURN_IF_ERROR(named(file_->pwrite(end_, std::string_view(group).substr(0, group.size() / 2)), "write"));
-    failpoint("journal.mid-write");
+  for (const std::string_view piece : {std::string_view(group.head), {group.long_record}, {group.tail}}) {
+    if (piece.empty()) continue;
+    if (failpoints_armed()) {  // a write is not atomic
+      RS_RETURN_IF_ERROR(named(file_->pwrite(end_, piece.substr(0, piece.size() / 2)), "write"));
+      failpoint("journal.mid-write");
+    }
+    RS_RETURN_IF_ERROR(named(file_->pwrite(end_, piece), "write"));
+    end_ += piece.size();
   }
-  RS_RETURN_IF_ERROR(named(file_->pwrite(end_, group), "write"));
-  end_ += group.size();
   return place;
 }
 

@@ -19,7 +19,7 @@ class SegmentWriter {
   // leaves the former segment the last one; `previous_end` says where that one ends once this one is there.
   Status begin(uint64_t number, uint64_t previous_end, std::vector<std::string> groups);
 
-  StatusOr<Place> write(std::string group);  // seals it; not yet durable
+  StatusOr<Place> write(GroupPieces group);  // seals it; not yet durable
   Status sync();
   Status remove(uint64_t number);  // an older segment, durably
 

@@ -76,7 +76,7 @@ SourceTime::SourceTime(const Graph& graph, TaskId task, Source* source, io::Cloc
       pins_files_(!source->traits().sequential || (!source->traits().partitioned && can_share_files(graph, task_))),
       lists_partitions_(!pins_files_ && (task == graph.sources[0] || source->traits().partitioned)),
       clocks_(task_),
-      numbering_(clocks_.size()) {
+      numbering_(2 * clocks_.size()) {
   RS_CHECK(graph.has_watermarks || !has_clocks(), "a job with clocks has watermarks");
   if (source->traits().partitioned && graph.sources.size() > 1)
     idle_watermarks_.assign(watermark_count(), kNoWatermark);
@@ -156,8 +156,9 @@ SetClocks SourceTime::clocks_of(const Split& split, uint64_t read_time) {
   const uint32_t file = file_in_input(split.file);
   SetClocks clocks;
   for (size_t set = 0; set < clocks_.size(); ++set) {
-    numbering_[set] = {.rows = split.begin * kNumbersPerByte, .partition = partition, .runs = false};
-    clocks.push_back(clocks_[set].runs(input) ? clocks_[set].open(input, partition, latest) : &numbering_[set]);
+    PartitionClock& numbering = numbering_[2 * set + split.number % 2];
+    numbering = {.rows = split.begin * kNumbersPerByte, .partition = partition, .runs = false};
+    clocks.push_back(clocks_[set].runs(input) ? clocks_[set].open(input, partition, latest) : &numbering);
     if (graph_.rules().streams_carry_progress)
       clocks.back()->is_ordered = !names_results(source_.partition_name(split));
     clocks.back()->file_date = file < dates.size() ? dates[file] * 1'000'000 : 0;

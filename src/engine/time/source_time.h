@@ -92,9 +92,10 @@ class SourceTime {
   std::vector<PartitionInfo> files_;  // With clocks and dealt splits: the files that this task reads.
   std::vector<std::set<std::pair<int64_t, uint64_t>>> by_watermark_;  // For each input: the same files, lowest first.
   ClockSets clocks_;
-  std::vector<PartitionClock> numbering_;  // For the split at hand, in each set in which its input has no clocks.
-  std::vector<int64_t> idle_watermarks_;   // Empty unless other tasks read further partitions of the same inputs.
-  std::vector<HighestTimes> highest_;      // In that case: see SourceReport.
+  std::vector<PartitionClock>
+      numbering_;                         // For an even and an odd split, in each set in which its input has no clocks.
+  std::vector<int64_t> idle_watermarks_;  // Empty unless other tasks read further partitions of the same inputs.
+  std::vector<HighestTimes> highest_;     // In that case: see SourceReport.
   std::vector<std::optional<HighestTimes>> pauses_;  // See PacerIntake.
   bool advanced_ = false;                            // The clocks have been advanced since restore().
   uint64_t done_inputs_ = 0;

@@ -5,8 +5,10 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -79,6 +81,45 @@ class Seat {
   std::thread thread_;     // last: it uses all the others
 };
 
+// The thread of Runner::run_both(). The caller takes the work back unless this thread has begun it, so that it does not
+// wait for a core that others are using.
+class Assistant final : public Loop {
+ public:
+  explicit Assistant(Clock& clock) : seat_(this, "assistant", clock) {}
+  ~Assistant() override {
+    stops_ = true;
+    seat_.wake();
+    seat_.join();
+  }
+
+  void run_both(const std::function<void()>& first, const std::function<void()>& second) {
+    work_ = &second;
+    seat_.wake();
+    first();
+    if (work_.exchange(nullptr) != nullptr) return second();
+    std::unique_lock lock(mutex_);
+    ended_.wait(lock, [this] { return std::exchange(has_ended_, false); });
+  }
+
+ private:
+  Wake step() override {
+    if (const std::function<void()>* const work = work_.exchange(nullptr)) {
+      (*work)();
+      const std::lock_guard lock(mutex_);
+      has_ended_ = true;
+      ended_.notify_one();
+    }
+    return {stops_ ? Wake::Kind::kDone : Wake::Kind::kIdle};
+  }
+
+  std::atomic<const std::function<void()>*> work_ = nullptr;
+  std::atomic<bool> stops_ = false;
+  std::mutex mutex_;
+  std::condition_variable ended_;
+  bool has_ended_ = false;
+  Seat seat_;  // It starts the thread, so it comes last.
+};
+
 class ThreadRunner final : public Runner {
  public:
   explicit ThreadRunner(Clock& clock) : clock_(clock) {}
@@ -96,6 +137,13 @@ class ThreadRunner final : public Runner {
 
   void wake(Loop* loop) override {
     if (const std::shared_ptr<Seat> seat = find(loop)) seat->wake();
+  }
+
+  void run_both(const std::function<void()>& first, const std::function<void()>& second) override {
+    const std::unique_lock is_free(assistant_mutex_, std::try_to_lock);
+    if (!is_free) return Runner::run_both(first, second);
+    if (!assistant_) assistant_.emplace(clock_);
+    assistant_->run_both(first, second);
   }
 
   void join() override {
@@ -120,6 +168,8 @@ class ThreadRunner final : public Runner {
   }
 
   Clock& clock_;
+  std::mutex assistant_mutex_;
+  std::optional<Assistant> assistant_;
   std::mutex mutex_;                                        // guards seats_
   std::unordered_map<Loop*, std::shared_ptr<Seat>> seats_;  // shared: a late wake may still hold one that is done
 };

@@ -6,7 +6,9 @@
 
 namespace rs::joins {
 std::string* EpochOutput::entry() {
-  if (payloads_.empty() || payloads_.back().size() >= kChunkBytes) payloads_.emplace_back();
+  constexpr size_t kRoomForLastEntry = 4096;
+  if (payloads_.empty()) payloads_.emplace_back();
+  if (payloads_.back().size() >= kChunkBytes) payloads_.emplace_back().reserve(kChunkBytes + kRoomForLastEntry);
   return &payloads_.back();
 }
 

@@ -88,7 +88,8 @@ Status take_as_of_and_options(JoinTokens* tokens, JoinWords* words) {
     words->time = time;
   }
   const auto take_option = [tokens](const char* name) { return tokens->take(name) && tokens->take("="); };
-  if (has_versions(words->as_of) && take_option("ends")) words->ends = tokens->take();
+  words->deletes = has_versions(words->as_of) && take_option("deletes");
+  if (words->deletes || (has_versions(words->as_of) && take_option("ends"))) words->ends = tokens->take();
   if (has_versions(words->as_of) && take_option("late")) {
     words->takes_any_order = tokens->take("update");
     if (!words->takes_any_order) return expression_error(tokens->peek().begin, "expected update", "write late=update");
@@ -157,6 +158,7 @@ StatusOr<JoinWords> join_words_of(const Operands& operands) {
                   .options = {operands.delay_micros, operands.idle_micros},
                   .stores_right = operands.stores_right,
                   .as_of = operands.as_of,
+                  .deletes = operands.deletes,
                   .takes_any_order = operands.takes_any_order,
                   .expiry_micros = operands.expiry_micros};
   const auto column = [&](size_t index) {

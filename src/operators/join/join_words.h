@@ -26,7 +26,8 @@ struct JoinWords {
   TimeOptions options = {};
   bool stores_right = false;
   AsOf as_of = AsOf::kNo;
-  std::optional<StageWord> ends = {};
+  std::optional<StageWord> ends = {};  // The column of ends=, or of deletes=.
+  bool deletes = false;
   bool takes_any_order = false;  // It has late=update.
   std::optional<int64_t> expiry_micros = {};
   std::optional<rows::Syntax> condition = {};

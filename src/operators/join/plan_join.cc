@@ -161,8 +161,9 @@ class JoinPlanner {
   }
 
   std::array<weighted::WeightedJoinInput, 2> senders() const {
-    return {{{inputs_[kLeftSide], rows_[kLeftSide]->weight()},
-             {inputs_[kRightSide], rows_[kRightSide]->weight(), true, has_versions(spec_.as_of), ends_}}};
+    return {
+        {{inputs_[kLeftSide], rows_[kLeftSide]->weight()},
+         {inputs_[kRightSide], rows_[kRightSide]->weight(), true, has_versions(spec_.as_of), ends_, words_.deletes}}};
   }
 
   static void complete(std::array<weighted::WeightedJoinInput, 2> senders, const std::string& keys,
@@ -279,7 +280,8 @@ class JoinPlanner {
       const bool follows_changes = rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
                                    (words_.takes_any_order && rows_[kLeftSide]->changes.are_emitted);
       spec_.has_weights = has_versions(spec_.as_of) && follows_changes;
-      return Ok();
+      if (!spec_.has_weights || !words_.deletes) return Ok();
+      return weighted::refuse_changes("a join with deletes=", "it depends on the order of the versions", "write ends=");
     }
     spec_.has_weights =
         rows_[kLeftSide]->weight() || rows_[kRightSide]->weight() ||
@@ -373,7 +375,9 @@ class JoinPlanner {
     if (window_ && !options.delay_micros) options.delay_micros = window_->options.delay_micros;
     if (window_ && !options.idle_micros) options.idle_micros = window_->options.idle_micros;
     if (spec_.as_of != AsOf::kNo) {
-      inputs_[side].passes_null_times = column->type == rows::Type::kTime || rows_[side]->joins() > 0;
+      // Only in verbs can a wrong name go unnoticed.
+      inputs_[side].passes_null_times =
+          column->type == rows::Type::kTime || rows_[side]->joins() > 0 || rows_[side]->labels != nullptr;
     } else if (!window_ && rows_[side]->rules->holds_watermarks) {
       column = unmoved_time(side, *column);
     }

@@ -18,7 +18,7 @@ class ChangingAsOfJoin final : public OrderedJoin {
     for (; input_.is_in(key); input_.pop()) {
       const Change& change = input_.front();
       if (key.bytes.empty()) {
-        add_pair(change.row, "", change.weight);
+        if (change.row[0] == kLeftRow) add_pair(change.row, "", change.weight);
       } else if (change.row[0] == kLeftRow) {
         add_row(key, change.row, change.weight);
         add_pair(change.row, version_at(key, time_of(change.row) - least_age()), change.weight);

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "operators/over/row_buffer.h"
+#include "operators/stats/big_number.h"
 #include "operators/weighted/join_rows.h"
 #include "operators/weighted/operators.h"
 #include "rows/program/lookup_table.h"
@@ -28,25 +29,52 @@ class WeightedJoinSender final : public WeightedSender {
     if (spec_.passes_null_times) pass_null_times();
   }
 
+  void flush(const std::vector<uint32_t>& owner, std::vector<std::string>* payloads) override {
+    WeightedSender::flush(owner, payloads);
+    if (highest_version_ == kNoWatermark) return;
+    std::string body = {static_cast<char>(stats::zigzag(1)), kRightRow};
+    put_sortable(std::exchange(highest_version_, kNoWatermark), &body);
+    for (std::string& payload : *payloads) {
+      put_string(&payload, "");
+      put_string(&payload, body);
+    }
+  }
+
  private:
+  bool put_version(const rows::RowBatch& batch, uint32_t row, const rows::Value& time, std::string* body) {
+    const bool ends = side_.ends && is_true(batch.slots[*side_.ends][row]);
+    if (time.is_null() && !(ends && side_.deletes)) return false;
+    if (!time.is_null()) highest_version_ = std::max(highest_version_, time.integer);
+    body->push_back(kRightRow);
+    put_sortable(time.is_null() ? kEndOfTime : time.integer, body);
+    body->push_back(!ends ? kValidVersion : side_.deletes ? kDeletingVersion : kEndingVersion);
+    put_typed_values(batch, spec_.carried, row, body);
+    return true;
+  }
+
   // A row that can match nothing gets the empty key.
   bool put_row(const rows::RowBatch& batch, uint32_t row, std::string_view* key, std::string* body) override {
     key_.clear();
     const rows::Value time = spec_.time ? batch.slots[*spec_.time][row] : rows::Value::of_time(0);
     const auto put_key = [&](rows::Slot slot) { return rows::put_lookup_key(batch.slots[slot][row], &key_); };
+    if (side_.has_versions) {
+      const bool has_key = std::ranges::all_of(spec_.keys, put_key);
+      *key = key_;
+      return has_key && put_version(batch, row, time, body);
+    }
     const bool can_match = !time.is_null() && rows::is_valid_time(time.integer + spec_.shift_micros) &&
                            std::ranges::all_of(spec_.keys, put_key);
     if (!can_match && !spec_.keeps_null_keys) return false;
     *key = can_match ? std::string_view(key_) : "";
     body->push_back(side_.is_right ? kRightRow : kLeftRow);
     if (spec_.is_timed) put_sortable(time.is_null() ? 0 : time.integer + spec_.shift_micros, body);
-    if (side_.has_versions) body->push_back(side_.ends && is_true(batch.slots[*side_.ends][row]) ? '\1' : '\0');
     put_typed_values(batch, spec_.carried, row, body);
     return true;
   }
 
   const JoinInputSpec& spec_;
   const WeightedJoinInput& side_;
+  int64_t highest_version_ = kNoWatermark;  // Since the last flush.
   std::string key_;
 };
 

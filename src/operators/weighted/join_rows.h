@@ -1,5 +1,5 @@
 // The base of the joins that keep the rows of each key in order. A stored row is a letter for its side, its time if the
-// join has times, a byte that is 1 if it is a version that matches nothing, and its typed values. Only the right rows
+// join has times, a VersionKind, and its typed values. Only the right rows
 // of a join with versions have that byte.
 #pragma once
 #include <cstdint>
@@ -12,6 +12,10 @@
 #include "operators/weighted/weighted_operator.h"
 
 namespace rs::weighted {
+// The byte of a version. A deletion without a time has kEndOfTime. A right row with an empty key only tells the highest
+// time of the versions that its sender has sent to any task.
+enum VersionKind : char { kValidVersion, kEndingVersion, kDeletingVersion };
+
 class OrderedJoin : public WeightedOperator {
  protected:
   OrderedJoin(const JoinSpec& spec, EpochInput::Order order, const StatefulContext& context)
@@ -19,7 +23,7 @@ class OrderedJoin : public WeightedOperator {
 
   static int64_t time_of(std::string_view row) { return read_sortable(row.substr(1)); }
   static bool is_on(char side, const Cursor& cursor) { return cursor.is_valid() && cursor.row()[0] == side; }
-  static bool ends_key(std::string_view version) { return version.at(kTimedBytes) != 0; }
+  static bool ends_key(std::string_view version) { return version.at(kTimedBytes) != kValidVersion; }
   int64_t now_micros() const { return closed_.time_ns / 1000; }
 
   std::string_view typed_part(std::string_view row) const final {

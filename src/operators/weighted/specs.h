@@ -52,6 +52,7 @@ struct WeightedJoinInput {
   bool is_right = false;
   bool has_versions = false;            // It is the right input of a join with AsOf::kTime or kBefore.
   std::optional<rows::Slot> ends = {};  // A version in which this is true matches nothing.
+  bool deletes = false;                 // Such a version also deletes those with later times, and needs no time itself.
 };
 
 // The lines of a source that are JSON messages instead of rows (docs/internals/formats/changes.md).
@@ -145,7 +146,7 @@ void fields_of(WeightedOver& spec, Fields& f) {
 template <class Fields>
 void fields_of(WeightedJoinInput& spec, Fields& f) {
   f(spec.input, spec.weight, spec.is_right);
-  f.tail(spec, &WeightedJoinInput::has_versions, &WeightedJoinInput::ends);
+  f.tail(spec, &WeightedJoinInput::has_versions, &WeightedJoinInput::ends, &WeightedJoinInput::deletes);
 }
 template <class Fields>
 void fields_of(MessageFormat& format, Fields& f) {

@@ -6,11 +6,12 @@
 #include "base/variants.h"
 
 namespace rs::weighted {
-void TableProgress::add_versions(int64_t highest_time, int64_t now) {
+bool TableProgress::add_versions(int64_t highest_time, int64_t now) {
   recent_time_ = highest_time;
-  if (highest_time <= highest_time_) return;
+  if (highest_time <= highest_time_) return false;
   highest_time_ = highest_time;
   advanced_at_ = now;
+  return true;
 }
 
 void TableProgress::add_waiting(int64_t highest_time, int64_t now) {
@@ -32,7 +33,7 @@ int64_t TableProgress::release(int64_t caught_up, int64_t now) {
   caught_up_ = caught_up;
   int64_t limit = kEndOfTime;
   if (caught_up != kEndOfTime && !broken(Variant::kTableNotAwaited)) {
-    limit = held_back(recent_time_, delay_micros_);
+    limit = held_back(idle_micros_ == 0 ? highest_time_ : recent_time_, delay_micros_);
     if (caught_up < now) limit = std::min(limit, after_events_until(caught_up));
     if (const int64_t quiet_from = caught_up - idle_micros_; idle_micros_ > 0 && quiet_from >= advanced_at_)
       limit = std::max(limit, after_events_until(quiet_from));

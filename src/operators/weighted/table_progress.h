@@ -1,5 +1,5 @@
-// Decides which events a temporal join may enrich (T9). This is a pure state machine, and nothing of it is stored:
-// after a restart it only waits longer. Times of arrival are those of epochs, in microseconds.
+// Decides which events a temporal join may enrich (T9). This is a pure state machine, and it is not stored:
+// after a restart, it is given the highest times again. Times of arrival are those of epochs, in microseconds.
 #pragma once
 #include <cstdint>
 #include <vector>
@@ -12,7 +12,7 @@ class TableProgress {
   // The arguments are those of JoinSpec.
   TableProgress(int64_t delay_micros, int64_t idle_micros) : delay_micros_(delay_micros), idle_micros_(idle_micros) {}
 
-  void add_versions(int64_t highest_time, int64_t now);  // Those of one epoch.
+  bool add_versions(int64_t highest_time, int64_t now);  // Those of one epoch. True if no earlier one was as high.
   void add_waiting(int64_t highest_time, int64_t now);   // The same for the events that have to wait.
 
   // Returns the time before which events need not wait any longer, and forgets those. `caught_up` is

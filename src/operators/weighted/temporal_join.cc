@@ -2,7 +2,8 @@
 //
 // The rows of a key are its waiting events and the table's rows, in the form of join_rows.h. The key is due in
 // Values::kCurrent at the time of its first waiting event, and its value there is the time of the last one. It is due
-// in Values::kHeld when its first version has been replaced or has ended.
+// in Values::kHeld when its first version has been replaced or has ended. There, the empty key has the highest time
+// of any version.
 #include <algorithm>
 #include <functional>
 
@@ -74,6 +75,8 @@ class TemporalJoin final : public OrderedJoin {
       co_await pause_after_scan_step();
     }
     if (highest != kNoWatermark) table_.add_waiting(highest, now_micros());
+    if (const std::optional<StateStore::Entry> table = state_.values(Values::kHeld).get({""}))
+      table_.add_versions(read_sortable(table->value), now_micros());
   }
 
   // A count may be negative until all changes of the epoch have been applied (R1).
@@ -81,15 +84,19 @@ class TemporalJoin final : public OrderedJoin {
     int64_t highest = kNoWatermark;
     for (; !input_.empty() && input_.front().row[0] == kRightRow; input_.pop()) {
       const Change& change = input_.front();
-      if (is_timed_) {
+      if (is_timed_ && change.group.bytes.empty()) {
         highest = std::max(highest, time_of(change.row));
+      } else if (is_timed_) {
         add_version(change.group, change.row);
       } else {
         add_row_unchecked(change.group, change.row, change.weight);
       }
       co_await pause();
     }
-    if (highest != kNoWatermark) table_.add_versions(highest, now_micros());
+    if (highest == kNoWatermark || !table_.add_versions(highest, now_micros())) co_return;
+    std::string value;
+    put_sortable(highest, &value);
+    put_value(Values::kHeld, {{""}, value});
   }
 
   int64_t release_limit() {
@@ -98,10 +105,18 @@ class TemporalJoin final : public OrderedJoin {
     return caught_up != 0 || broken(Variant::kTableNotAwaited) ? kEndOfTime : kNoWatermark;
   }
 
-  // It replaces a version with the same time.
+  // It replaces a version with the same time. A deletion without a time takes that of the last version.
   void add_version(const Group& key, std::string_view version) {
-    rows_.seek(key, version.substr(0, kTimedBytes));
-    if (rows_.is_valid() && time_of(rows_.row()) == time_of(version)) add_row(key, rows_.row(), -rows_.count());
+    std::string dated;
+    if (time_of(version) == kEndOfTime) {
+      dated = version_at(key, kEndOfTime - 1).substr(0, kTimedBytes);
+      if (dated.empty()) return;
+      version = dated.append(version.substr(kTimedBytes));
+    }
+    const int64_t last = version[kTimedBytes] == kDeletingVersion ? kEndOfTime : time_of(version);
+    for (rows_.seek(key, version.substr(0, kTimedBytes)); rows_.is_valid() && time_of(rows_.row()) <= last;
+         rows_.next())
+      add_row(key, rows_.row(), -rows_.count());
     add_row(key, version, 1);
     if (const std::optional<int64_t> end = end_of_first_version(key)) lower_due(Values::kHeld, key, *end);
   }

@@ -137,7 +137,13 @@ class SegmentFinisher {
       sink.mode = SinkMode::kFinal;
     } else {
       const bool is_plain = output_packing(node.sink, job_.rules()) == Packing::kNone;  // E12e
-      sink.mode = planned.is_repeatable && is_plain ? SinkMode::kAppendLean : SinkMode::kAppend;
+      const auto logs_results = [this](const PipelineEnd& end) {
+        const TaskSpec& sender = graph_.tasks[end.tasks.at(0).value];
+        return job_.rules().logs_results_once && sender.kind == TaskKind::kDurable && sender.fold &&
+               (sender.emit_changes || sender.right_from > 0);
+      };
+      const bool is_repeatable = planned.is_repeatable || std::ranges::all_of(planned.ends, logs_results);
+      sink.mode = is_repeatable && is_plain ? SinkMode::kAppendLean : SinkMode::kAppend;
     }
     RS_CHECK(sink.mode == SinkMode::kStream || !sink.path.empty(), "a file has a name");
     return sink;

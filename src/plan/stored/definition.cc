@@ -252,6 +252,7 @@ void copy_fields(Copier& copier, Operands& operands, stored::StageOperands& mess
   RS_COPY_VALUE(expiry, expiry_micros);
   RS_COPY_VALUE(idle, idle_micros);
   RS_COPY_VALUE(operands.is_cumulative, is_cumulative);
+  RS_COPY_VALUE(operands.deletes, deletes);
   copy_words(copier, &operands.options, message.mutable_options());
   if (Copier::saves) return;
   copier.is_valid &= rebuild_trees(std::move(nodes), &operands.items);

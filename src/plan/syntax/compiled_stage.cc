@@ -47,7 +47,10 @@ void print_join(Operands* join, StageSpec* stage) {
   const std::string kind = join->join_type == JoinType::kInner ? "" : std::string(word_of(join->join_type)) + " ";
   std::string text = absl::StrCat(kind, "() as ", kCompiledInputName, " on ");
   const std::span<rows::ListItem> columns = std::span(join->items).first(join->items.size() / 2 * 2);
+  const bool has_condition = columns.size() < join->items.size() && !has_versions(join->as_of);
   for (size_t i = 0; i < columns.size(); i += 2) {
+    if (has_condition && join->within_micros && i + 2 == columns.size())
+      print_condition(&join->items.back(), &(text += " where "));
     if (join->within_micros && i + 2 == columns.size())
       absl::StrAppend(&text, " within ", rows::duration_literal(*join->within_micros), " of ");
     else if (has_versions(join->as_of) && i + 2 == columns.size())
@@ -57,8 +60,8 @@ void print_join(Operands* join, StageSpec* stage) {
     print_items(columns.subspan(i, 2), "=", &text);
   }
   if (columns.size() < join->items.size() && has_versions(join->as_of))
-    rows::print_item(&join->items.back(), &(text += " ends="));
-  else if (columns.size() < join->items.size())
+    rows::print_item(&join->items.back(), &(text += join->deletes ? " deletes=" : " ends="));
+  else if (has_condition && !join->within_micros)
     print_condition(&join->items.back(), &(text += " where "));
   if (join->as_of == AsOf::kNow) text += " asof now";
   if (join->takes_any_order) text += " late=update";

@@ -155,6 +155,11 @@ void abstract(Spec& spec, const SymbolicRun& run) {
   if constexpr (requires { spec.input; }) abstract(spec.input, run);
   if constexpr (requires { spec.weight; }) run.replace(spec.weight);
   if constexpr (requires { spec.window_end; }) run.replace(spec.window_end);
+  if constexpr (requires { spec.ends; }) run.replace(spec.ends);
+  // Another time to live applies to the rows that come later.
+  if constexpr (requires { spec.expiry_micros; }) spec.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
+  if constexpr (std::is_same_v<Spec, TimedSpec>)
+    if (spec.timing.kind == Timing::Kind::kExpiry) spec.timing.span_micros = 1;
   if constexpr (requires { spec.limits; })
     for (auto& limit : spec.limits) run.replace(limit.slot);
 }
@@ -175,6 +180,14 @@ std::string abstract_options(const OperatorSpecPtr& verb, const SymbolicRun& run
 
 SymbolicLines lines_after(const OperatorSpecPtr& verb, const SymbolicLines& input) {
   const RowInput row_input = verb->row_input();
+  if (const auto* const join = dynamic_cast<const JoinVerb*>(verb.get());
+      join != nullptr && join->spec.version() >= 6) {
+    JoinSpec spec = join->spec;  // How long it waits and keeps its rows does not change their form.
+    spec.table_delay_micros = spec.table_idle_micros = 0;
+    spec.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
+    const uint64_t hash = hash64(write_fields(spec), spec.has_weights ? 1 : 0);
+    return {hash, hash};
+  }
   if (row_input.program == nullptr) {
     const std::string form = reading_form(*verb);
     const uint64_t hash = hash64(form.empty() ? work_of(verb) : form, mixed(input.line, input.rows));

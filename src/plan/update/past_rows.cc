@@ -11,6 +11,7 @@ namespace rs {
 void PastRows::Gap::add(const Gap& other) {
   slots.insert(other.slots.begin(), other.slots.end());
   has_deletions |= other.has_deletions;
+  has_table |= other.has_table;
   missed.insert(other.missed.begin(), other.missed.end());
 }
 

@@ -22,6 +22,7 @@ class PastRows {
   struct Gap {
     std::set<uint32_t> slots = {};   // Of the inputs whose past rows are needed, but not kept.
     bool has_deletions = false;      // Later changes may delete those rows, so the receiver cannot do without them.
+    bool has_table = false;          // They are the table of a temporal join, which cannot do without them either.
     std::set<uint32_t> missed = {};  // Of the inputs whose past rows some of the kept states have never seen.
     void add(const Gap& other);
   };

@@ -366,6 +366,8 @@ class Rebuild {
     if (is_filled) filled_.insert(group);
     if (!keeps_state(new_, group)) return;
     const std::string name = task.stages.empty() ? "a table" : "`" + task.stages[0] + "`";
+    for (const GroupEdge* edge : awaits_table(task) ? new_.edges_into(group) : GroupEdges())
+      gap_.has_table |= edge->is_right && !past_->gap(GroupEdges{edge}).slots.empty();
     if (is_filled) return need(group, new_.edges_into(group), name);
     note_gap(group, {old_slots_before(group)}, name);
   }
@@ -387,14 +389,17 @@ class Rebuild {
 
 Status check_history(const ComparedJob& before, const Rebuild& rebuild, History history) {
   const PastRows::Gap& gap = rebuild.gap();
-  if (gap.slots.empty() || (history == History::kFromNow && !gap.has_deletions)) return Ok();
+  const bool needs_replay = gap.has_deletions || gap.has_table;
+  if (gap.slots.empty() || (history == History::kFromNow && !needs_replay)) return Ok();
   const char* const replay = "add --replay (in psql: WITH DATA) to read that input again, if it still has them";
   return make_error(
       ErrorId::kUpdateRefused,
       absl::StrCat(rebuild.first_in_need(), " needs the earlier rows of ", name_of_slot(before, *gap.slots.begin()),
                    ", which the job has not kept",
-                   gap.has_deletions ? "; it cannot start from now, because those rows may still be deleted" : ""),
-      {{"next", gap.has_deletions
+                   gap.has_deletions ? "; it cannot start from now, because those rows may still be deleted"
+                   : gap.has_table   ? "; it cannot start from now, because a temporal join would lack its table"
+                                     : ""),
+      {{"next", needs_replay
                     ? replay
                     : absl::StrCat("add --from-now (in psql: WITH NO DATA) to start without them, or ", replay)}});
 }

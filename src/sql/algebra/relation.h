@@ -54,7 +54,8 @@ struct Source {
   bool has_windows = false;  // Its verbs end in the results of windows.
   bool has_changes = false;  // It has changes=, or its verbs end in results that change while input arrives.
   std::optional<std::vector<std::string>> key = {};  // No two of its rows agree in these columns.
-  bool is_reread = false;  // It is a finite columnar source, so each use reads its own columns.
+  std::vector<std::string> declared_key = {};  // The PRIMARY KEY of a table without changes=, which nothing enforces.
+  bool is_reread = false;                      // It is a finite columnar source, so each use reads its own columns.
   double rows = 1;
   TableStatistics statistics = {};
   // It is set for a small CSV or Parquet file. It returns the table of a `lookup` with these options before `on`, or
@@ -162,8 +163,10 @@ struct Relation {
   bool has_table = false, is_distinct = false;  // Of a kRecursion. With the second, a repeated row is dropped.
   TimeWindow window = {};
   AsOf as_of = AsOf::kNo;
-  bool must_append = false;  // A kTemporalJoin refuses inputs that would make its result change.
-  bool is_reversed = false;  // A kOver or a kDedup takes the rows in the opposite order of their arrival.
+  bool must_append = false;     // A kTemporalJoin refuses inputs that would make its result change.
+  bool has_deletions = false;   // Such a row of a kTemporalJoin also deletes the versions with later times.
+  bool keeps_all_keys = false;  // A kDedup enforces a primary key, so no time to live applies to it.
+  bool is_reversed = false;     // A kOver or a kDedup takes the rows in the opposite order of their arrival.
 
   // PlanBuilder::make() derives these.
   ColumnSet outer = {};  // The columns of enclosing queries that it or its inputs use.

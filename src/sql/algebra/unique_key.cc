@@ -83,7 +83,9 @@ UniqueKey unique_key(const RelationPtr& root) {
     if (relation->kind == kProject && input) key = projected_key(*input, relation->outputs);
     if (relation->kind == kJoin || relation->as_of == AsOf::kNow)
       key = key_of_join(*relation, input, keys.at(relation->inputs[1]));
-    if (relation->kind == kTop || relation->kind == kDedup) key = key_of_first_rows(*relation, input);
+    // The first row of a key comes again after its time to live.
+    if (relation->kind == kTop || (relation->kind == kDedup && relation->is_reversed))
+      key = key_of_first_rows(*relation, input);
   }
   return keys.at(root);
 }

@@ -103,6 +103,8 @@ void Binder::statement(const Statement& statement) {
   result_.analyzes = statement.analyzes;
   LiveSettings& settings = builder_.settings[statement.at] = live_settings_;
   if (statement.kind == Statement::Kind::kView) apply_live_settings(statement.options, &settings);
+  if (settings.ttl_micros && settings.ttl_micros != live_settings_.ttl_micros)
+    builder_.views_with_ttl[statement.at] = statement.definition.name.text;
   switch (statement.kind) {
     case Statement::Kind::kTable:
       return define(statement, declared_table(statement));

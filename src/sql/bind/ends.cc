@@ -334,6 +334,7 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
   source.has_changes = !plan.sink().output.only_appends() || has_changing_rows(job.source) ||
                        std::ranges::any_of(job.joined, has_changing_rows);
   if (plan.sink().output.has_unique_rows()) source.key = plan.sink().output.unique_key;
+  if (!source.has_changes) source.declared_key = primary_key;
   source.is_reread =
       job.source.is_container() && job.stages.empty() && !source.is_live && !source.has_changes && !job.reads_stdin();
   source.rows = size.rows > 0    ? static_cast<double>(size.rows)

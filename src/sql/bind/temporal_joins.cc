@@ -29,13 +29,49 @@ bool is_prompt(const Relation& relation) {
 
 Expr is_not_true(Expr condition) { return test_expr("is_null", {only_if(std::move(condition), integer_expr(1))}); }
 
+// Returns the columns of the PRIMARY KEY that a log declares.
+std::vector<Expr> declared_key(const Relation& log, const PlanBuilder& builder) {
+  std::vector<Expr> key;
+  if (log.kind != RelationKind::kScan) return key;
+  for (const std::string& name : log.scan->source->declared_key)
+    for (const auto& [id, path] : log.scan->paths)
+      if (path.size() == 1 && same_name(path[0], name)) key.push_back(builder.column(id));
+  return key;
+}
+
+// Each row of a log with a primary key replaces the one before it.
+RelationPtr with_latest_rows(const RelationPtr& table, PlanBuilder* builder) {
+  if (table->kind == RelationKind::kProject || table->kind == RelationKind::kFilter) {
+    const RelationPtr input = with_latest_rows(table->input(), builder);
+    return input == table->input() ? table : builder->with_inputs(*table, {input});
+  }
+  const std::vector<Expr> key = declared_key(*table, *builder);
+  if (key.empty()) return table;
+  return builder->make(
+      {.kind = RelationKind::kDedup, .inputs = {table}, .partition = key, .keeps_all_keys = true, .is_reversed = true});
+}
+
+// An equality of a right value with a constant selects a key, as one with a left value does.
+void take_constant_keys(const ColumnSet& right, JoinConditions* split) {
+  std::erase_if(split->others, [&](const Expr& condition) {
+    if (!condition.is_call("=")) return false;
+    const size_t constant = uses_only(condition.arguments[0], {}) ? 0 : 1;
+    const Expr& other = condition.arguments[1 - constant];
+    if (!uses_only(condition.arguments[constant], {}) || !uses_any(other, right) || !uses_only(other, right))
+      return false;
+    split->keys.emplace_back(condition.arguments[constant], other);
+    return true;
+  });
+}
+
 // All versions of a table's rows.
 struct Versions {
   RelationPtr rows;
   std::optional<Expr> time = {};
   std::vector<Expr> validity = {};  // A version that fails one of these only ends the one before it.
-  bool has_key = false;             // Otherwise the equalities of the join say which versions replace each other.
-  UniqueKey key = {};               // It is unset if a view has dropped the key.
+  bool has_deletions = false;
+  bool has_key = false;  // Otherwise the equalities of the join say which versions replace each other.
+  UniqueKey key = {};    // It is unset if a view has dropped the key.
 };
 
 class VersionFinder {
@@ -53,6 +89,8 @@ class VersionFinder {
       read_history(*base);
     else if (keeps_latest_rows(*base, steps))
       read_ranked_rows(*base);
+    else if (const std::vector<Expr> key = declared_key(*base, builder_); !key.empty())
+      found_ = {base, {}, {}, false, true, key_of_values(key)};
     if (found_.rows->has_changes || !is_prompt(*found_.rows))
       builder_.fail(at_, "the versions of this table are not known",
                     "join a log, a table with changes=, or a view that keeps the latest row of each key of a log; "
@@ -75,7 +113,7 @@ class VersionFinder {
     const auto scan = std::make_shared<Scan>(Scan{std::make_shared<const Source>(source), table.scan->paths});
     const Expr change = builder_.new_column("change", types::kBigint);
     scan->paths[change.column] = {kHistoryColumn};
-    found_ = {builder_.make({.at = table.at, .scan = scan}), {}, {}, true, key_of(table)};
+    found_ = {builder_.make({.at = table.at, .scan = scan}), {}, {}, true, true, key_of(table)};
     add_validity(test_expr(">", {change, integer_expr(0)}));
   }
   UniqueKey key_of(const Relation& table) { return unique_key(builder_.make(table)); }
@@ -100,7 +138,7 @@ class VersionFinder {
   void read_ranked_rows(const Relation& over) {
     std::vector<Output> outputs = {{over.calls[0].id, integer_expr(1)}};
     const Expr time = builder_.define(over.order[0].value, &outputs);
-    found_ = {builder_.extend(over.input(), std::move(outputs)), time, {}, true, key_of_values(over.partition)};
+    found_ = {builder_.extend(over.input(), std::move(outputs)), time, {}, false, true, key_of_values(over.partition)};
   }
 
   void add_validity(Expr condition) {
@@ -178,7 +216,7 @@ RelationPtr finish_join(Relation relation, const JoinedTables& join, JoinConditi
 
 RelationPtr processing_time_join(const JoinedTables& join, JoinConditions split, Substitution* columns,
                                  PlanBuilder* builder) {
-  const RelationPtr& table = join.right.relation;
+  const RelationPtr table = with_latest_rows(join.right.relation, builder);
   if (!table->is_live && !table->has_changes)
     return builder->join(join.kind, join.left, table, join.conditions, join.at);
   const RelationPtr right = builder->filter(table, take_conditions_on(columns_of(*table), &split.others));
@@ -208,6 +246,10 @@ RelationPtr system_time_join(const JoinedTables& join, const Expr& time, Substit
   if (!versions.time)
     builder->fail(join.at, "the table does not say from when each of its rows is valid",
                   "declare that column in CREATE TABLE: (ts timestamp, WATERMARK FOR ts AS ts - INTERVAL '5 seconds')");
+  take_constant_keys(columns_of(*join.right.relation), &split);
+  if (!versions.has_key && split.keys.empty() && !uses_only(all_of(split.others), {}))
+    builder->fail(join.at, "without an equality, the join cannot tell which rows of the log replace each other",
+                  "compare the key of the log with =, as in ON r.currency = o.currency");
   if (versions.has_key && !(versions.key && keep_equalities_of_key(*versions.key, &split)))
     builder->fail(join.at, "a temporal join needs an equality for each column of the table's key",
                   "add those to ON; to join on other columns, write AS OF proctime()");
@@ -217,6 +259,7 @@ RelationPtr system_time_join(const JoinedTables& join, const Expr& time, Substit
   Relation relation{
       .inputs = {join.left, versions.rows}, .order = {{time}, {versions.time.value()}}, .as_of = AsOf::kTime};
   relation.must_append = true;
+  relation.has_deletions = versions.has_deletions;
   if (!versions.validity.empty()) relation.partition = {is_not_true(all_of(versions.validity))};
   return finish_join(std::move(relation), join, std::move(split), columns, builder);
 }

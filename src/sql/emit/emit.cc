@@ -48,6 +48,7 @@ Emitter::Emitter(const BoundScript& bound, std::string prefix, StandardOutput ou
     for (const RelationPtr& step :
          sink.columns.empty() ? in_dependency_order({sink.relation}) : std::vector<RelationPtr>())
       whole_.insert(step.get());
+    if (sink.spec.is_view()) joined_.insert(sink.relation.get());
     using enum Relation::Kind;
     for (const Relation* step = sink.relation.get();
          last_steps_.insert(step).second && (step->kind == kProject || step->kind == kFilter || step->kind == kLimit);)
@@ -78,7 +79,11 @@ void Emitter::find_needed_columns(const std::vector<RelationPtr>& roots) {
   }
 }
 
-Pipeline Emitter::job() { return result(sinks_.back()); }
+Pipeline Emitter::job() {
+  Pipeline rows = result(sinks_.back());
+  check_time_to_live_of_views();
+  return rows;
+}
 
 // A word such as NA among sampled numbers or times is null.
 Expr Emitter::result_value(Expr value, const Sink& sink) const {

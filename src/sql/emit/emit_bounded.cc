@@ -17,22 +17,35 @@ StageSpec typed_stage(const std::string& verb, const std::string& arguments) {
   StageSpec stage{.kind = StageSpec::Kind::kVerb, .argv = {verb, arguments}};
   stage.arguments = arguments;
   stage.as_typed = true;
-  stage.builtin = verb == "expire";
   return stage;
 }
 }  // namespace
 
 std::optional<int64_t> Emitter::time_to_live(const Relation& relation) const {
-  return relation.is_live ? builder_.settings_at(relation.at).ttl_micros : std::nullopt;
+  return relation.is_live && !relation.keeps_all_keys ? builder_.settings_at(relation.at).ttl_micros : std::nullopt;
 }
 
 std::optional<int64_t> Emitter::idle_timeout(const Relation& relation) const {
   return relation.is_live ? builder_.settings_at(relation.at).idle_micros : std::nullopt;
 }
 
+// A view's own time to live reaches neither the views that it reads nor those that read it.
+void Emitter::check_time_to_live_of_views() {
+  for (const auto& [begin, name] : builder_.views_with_ttl) {
+    const auto next = builder_.settings.upper_bound(begin);
+    const auto is_own = [&, begin = begin](const auto& each) {
+      return each.first->at >= begin && (next == builder_.settings.end() || each.first->at < next->first);
+    };
+    if (builder_.has_live_source && std::ranges::none_of(states_, is_own))
+      warnings_.push_back("state_ttl has no effect on `" + name + "`, because that view itself keeps no state");
+  }
+}
+
 void Emitter::add_expiry(const Relation& relation, Pipeline* rows) {
   const std::string span = rows::duration_literal(time_to_live(relation).value());
-  rows->add(typed_stage("expire", span), relation.at, "state_ttl = '" + span + "'");
+  StageSpec stage = typed_stage("expire", span);
+  stage.builtin = true;  // A program may have this name.
+  rows->add(std::move(stage), relation.at, "state_ttl = '" + span + "'");
   states_[&relation] = "each key until it has had no row for " + span;
   expiring_.insert(&relation);
 }
@@ -50,10 +63,13 @@ void Emitter::note_unbounded_state(const Relation& relation, const std::string& 
   }
   states_[&relation] = state + ", WITHOUT BOUND";
   if (!time_to_live(relation)) return;
-  const std::string warning =
-      absl::StrCat("state_ttl does not apply to ", reason, ", so that at ",
-                   wording_.script()->places_of({relation.at}).at(relation.at), " keeps ", state);
-  if (std::ranges::count(warnings_, warning) == 0) warnings_.push_back(warning);
+  const std::string place = wording_.script()->places_of({relation.at}).at(relation.at);
+  const auto has_place = [&place](const std::string& known) {
+    return known.ends_with(place + " can grow without bound");
+  };
+  if (std::ranges::none_of(warnings_, has_place))
+    warnings_.push_back(
+        absl::StrCat("state_ttl does not apply to ", reason, ", so the state at ", place, " can grow without bound"));
 }
 
 Pipeline Emitter::dedup(const Relation& relation) {
@@ -91,12 +107,15 @@ Pipeline Emitter::temporal_join(const Relation& relation) {
   Pipeline left = emit(relation.inputs[0]), right = emit(relation.inputs[1]);
   const bool has_changing_events = flow_of(relation.inputs[0], left).changes;
   const bool has_changing_table = flow_of(relation.inputs[1], right).changes;
-  JoinConditions split =
-      split_conditions(relation.conditions, columns_of(*relation.inputs[0]), columns_of(*relation.inputs[1]));
-  RS_CHECK(split.others.empty(), "the binder has left only equalities");
+  JoinConditions split;
+  for (const Expr& equality : relation.conditions) {
+    RS_CHECK(equality.is_call("="), "the binder has left only equalities, whose left values come first");
+    split.keys.emplace_back(equality.arguments[0], equality.arguments[1]);
+  }
   convert_keys(relation, &split);
   if (split.keys.empty()) split.keys.emplace_back(integer_expr(1), integer_expr(1));
-  Operands operands{.join_type = type_of_verb(relation.join), .as_of = relation.as_of};
+  Operands operands{
+      .join_type = type_of_verb(relation.join), .as_of = relation.as_of, .deletes = relation.has_deletions};
   states_[&relation] = has_changing_table ? "the rows of the table" : "all rows of the table, WITHOUT BOUND";
   if (relation.as_of == AsOf::kNow && has_changing_events)
     builder_.fail(relation.at, "AS OF proctime() cannot take rows that change on its left",
@@ -105,9 +124,13 @@ Pipeline Emitter::temporal_join(const Relation& relation) {
     const Expr &event_time = relation.order.at(0).value, &version_time = relation.order.at(1).value;
     split.keys.emplace_back(event_time, version_time);
     const bool has_other_time = is_other_time(event_time, relation.inputs[0], builder_);
-    if (relation.must_append && (has_changing_events || has_other_time))
-      builder_.fail(relation.at, "FOR SYSTEM_TIME AS OF needs rows that only append, and their event time",
-                    "name the column of WATERMARK, or write an ASOF JOIN, whose result follows all changes");
+    if (relation.must_append && has_changing_events)
+      builder_.fail(relation.at, "FOR SYSTEM_TIME AS OF cannot take rows that change on its left",
+                    "write an ASOF JOIN, whose result follows all changes");
+    if (relation.must_append && has_other_time)
+      builder_.fail(relation.at,
+                    "AS OF needs the event time of the rows, and their table declares another column as that",
+                    "name the column of WATERMARK, or write an ASOF JOIN, whose result can change");
     if (has_changing_events || has_changing_table || has_other_time) {
       operands.takes_any_order = has_other_time;
       note_unbounded_state(relation, "all rows of both inputs", "an ASOF JOIN whose result changes");

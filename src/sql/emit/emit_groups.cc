@@ -180,7 +180,7 @@ Pipeline Emitter::aggregate(const Relation& relation) {
   const auto is_bound = [&flow](const Output& key) { return flow.is_bound(key.value); };
   const bool ends = !flow.changes && (windows != nullptr || std::ranges::any_of(relation.outputs, is_bound));
   const bool expires = time_to_live(relation) && !ends && !flow.changes && !keys.empty();
-  // A key that came again after its expiry would be joined twice, so its first row must be deleted.
+  // A key that came again after its expiry would be joined or shown twice, so its first row must be deleted.
   const bool is_first_of_key = relation.calls.empty() && !relation.outputs.empty() && !relation.has_windows &&
                                !(expires && joined_.contains(&relation));
   if (!relation.is_live || ends)
@@ -270,9 +270,10 @@ void Emitter::sort_by_event_time(const Relation& relation, Pipeline* rows) {
   if (!last_steps_.contains(&relation) || !(time.type.is_timestamp() || declared_delay(time)) ||
       !follows_event_order({.kind = Relation::Kind::kOver, .inputs = relation.inputs, .order = relation.order},
                            builder_))
-    return builder_.fail(relation.at,
-                         needs_retractions("live input never ends, so only its event time can order the result",
-                                           "begin the last ORDER BY with that timestamp, ascending; or add LIMIT"));
+    return builder_.fail(
+        relation.at,
+        needs_retractions("live input never ends, so only its event time can order the result",
+                          "begin the last ORDER BY with the timestamp of the rows, ascending; or add LIMIT"));
   std::vector<Selected> columns = rows->keep(needed(*relation.input()));
   std::vector<size_t> order;
   for (const SortKey& key : relation.order) order.push_back(Pipeline::include(key.value, &columns));

@@ -93,6 +93,7 @@ class Emitter {
   Pipeline dedup(const Relation& relation);
   std::optional<int64_t> time_to_live(const Relation& relation) const;
   std::optional<int64_t> idle_timeout(const Relation& relation) const;
+  void check_time_to_live_of_views();
   void add_expiry(const Relation& relation, Pipeline* rows);
   bool is_expiring(const Relation& relation) const;
   // Describes the state for EXPLAIN, and warns if a time to live is set. `reason` names the kind of stage.
@@ -125,7 +126,7 @@ class Emitter {
   const Relation* other_sinks_after_ = nullptr;
   std::map<const Relation*, std::string> states_;  // What each keeps, for EXPLAIN.
   std::set<const Relation*> expiring_;             // Their keys have a time to live.
-  std::set<const Relation*> joined_;               // Their rows reach a join.
+  std::set<const Relation*> joined_;               // Their rows reach a join or a served view.
   std::set<const Relation*> last_steps_;           // Their rows reach a sink in the same order.
   std::vector<std::string> warnings_;
 };

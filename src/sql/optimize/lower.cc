@@ -56,9 +56,11 @@ class Lowering {
   RelationPtr with_window_last(const RelationPtr& relation) {
     const bool is_join = relation->kind == Relation::Kind::kJoin;
     const bool is_unnest = relation->kind == Relation::Kind::kUnnest;
-    if (!relation->has_windows || (!is_join && !is_unnest && relation->kind != Relation::Kind::kFilter))
+    if (!relation->has_windows || (!relation->is_join() && !is_unnest && relation->kind != Relation::Kind::kFilter))
       return relation;
-    const Expr used = is_unnest ? relation->outputs.at(0).value : all_of(relation->conditions);
+    std::vector<Expr> values = is_unnest ? std::vector{relation->outputs.at(0).value} : relation->conditions;
+    for (const SortKey& time : relation->order) values.push_back(time.value);
+    const Expr used = all_of(std::move(values));
     for (size_t side = 0; side < (is_join && relation->join == JoinKind::kInner ? 2 : 1) && !builder_.failed();
          ++side) {
       const RelationPtr windows = with_window_last(relation->inputs[side]);

@@ -264,7 +264,9 @@ class FilterPusher {
              builder_.facts(key.column).bounds.value_or(TimeWindow::Kind::kSession) != TimeWindow::Kind::kSession;
     });
     if (call.function != "row_number" && call.function != "rank") return;
-    if (!ranks_windows && (over->has_windows || (over->is_live && follows_event_order(*over, builder_)))) return;
+    const bool streams = over->is_live && follows_event_order(*over, builder_) &&
+                         (!builder_.settings_at(over->at).ttl_micros || has_certain_time(*over));
+    if (!ranks_windows && (over->has_windows || streams)) return;
     const auto bound =
         std::ranges::find_if(*conditions, [&](auto& each) { return highest_number(each, call.id).has_value(); });
     if (bound == conditions->end()) return;
@@ -280,13 +282,19 @@ class FilterPusher {
       *over = *builder_.extend(over->input(), {{call.id, integer_expr(1)}});
   }
 
+  // A sampled number may be a price as well as a time.
+  bool has_certain_time(const Relation& over) const {
+    const Expr& first = over.order.at(0).value;
+    return first.type.is_timestamp() || (first.is_column() && builder_.facts(first.column).delay_micros);
+  }
+
   // Only a deduplication can forget its keys, or keep the row that came last.
   bool keep_first_rows(Relation* over, Conditions* conditions) {
     const ColumnId number = over->calls[0].id;
     const auto bound = std::ranges::find_if(*conditions, [&](auto& each) { return highest_number(each, number) == 1; });
     if (over->calls[0].function != "row_number" || bound == conditions->end()) return false;
     const bool expires = over->is_live && builder_.settings_at(over->at).ttl_micros && !over->partition.empty() &&
-                         over->order.size() <= 1 &&
+                         (over->order.empty() || (over->order.size() == 1 && has_certain_time(*over))) &&
                          std::ranges::none_of(over->partition, [this](auto& key) { return is_window_bound(key); }) &&
                          only_appends(over->input(), builder_) && follows_event_order(*over, builder_);
     if (!expires && !over->is_reversed) return false;

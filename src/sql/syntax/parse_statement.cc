@@ -116,7 +116,7 @@ void ScriptParser::view_options(Statement* view) {
   constexpr std::string_view kForm = "write CREATE VIEW name WITH (state_ttl = '1 day') AS SELECT";
   expect("(", kForm);
   do {
-    Name option = identifier("an option");
+    Name option = token_.kind == rows::Lexeme::Kind::kText ? quoted_text("an option", kForm) : identifier("an option");
     absl::AsciiStrToLower(&option.text);
     expect("=", kForm);
     view->options.push_back({std::move(option), expression()});

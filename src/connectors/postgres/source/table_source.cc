@@ -57,6 +57,7 @@ class TableSource final : public Source {
   bool has_moved() const override { return feed_->has_moved(); }
   bool is_within_batch() const override { return feed_->is_within_batch() && feed_->has_lines(table_); }
   bool is_filled() override { return feed_->is_filled(); }
+  bool is_current(size_t) override { return feed_->is_done() || feed_->is_caught_up(); }
   void partitions(const std::function<void(const PartitionInfo&)>& each) override {
     if (!feed_->has_events() || feed_->is_done()) return;
     each({.state = feed_->is_caught_up() ? PartitionState::kCaughtUp : PartitionState::kBehind, .name = name_});
