@@ -28,7 +28,7 @@ from job_times import NODES, RunningCluster  # noqa: E402
 from nexmark_answers import Answers  # noqa: E402
 from nexmark_inputs import EVENTS_PER_SECOND, PARTITIONS, generated, read_into_cache  # noqa: E402
 from nexmark_queries import LIVE, QUERIES, SQL, Query  # noqa: E402
-from nexmark_report import Race, comparison, means, peak, plot, rates, ratios_of  # noqa: E402
+from nexmark_report import USAGE, Race, comparison, means, peak, plot, rates, ratios_of, usage  # noqa: E402
 from nexmark_runs import Run, run_in_process, run_on_cluster, upload  # noqa: E402
 from parts import Result, command_line, measure_parts  # noqa: E402
 from place import ROOT, Place, say  # noqa: E402
@@ -187,8 +187,8 @@ def alone(options: argparse.Namespace) -> Result:
     with workspace(options, CONTEST_EVENTS, CONTEST_RUN_OPTIONS) as bench:
         found = {query.name: bench.process_runs(query) for query in as_live(options.queries)}
     seconds = {name: [run.seconds for run in runs] for name, runs in found.items()}
-    return Result(table(["query", "s", "M events/s", "MB"],
-                        [[name, spread(seconds[name]), rates(runs, bench.options.events), number(peak(runs))]
+    return Result(table(["query", "s", "M events/s", "MB", *USAGE],
+                        [[name, spread(seconds[name]), rates(runs, bench.options.events), number(peak(runs)), *usage(runs)]
                          for name, runs in found.items()]), labeled("s", seconds))
 
 

@@ -11,6 +11,7 @@ from plots import paired_bars
 from report import number, spread, table
 
 Samples = dict[str, list[float]]
+USAGE = ["cores", "MB written", "written ÷ output"]
 
 
 @dataclass(frozen=True)
@@ -49,6 +50,17 @@ def peak(runs: list[Run]) -> float:
     return max(run.megabytes for run in runs)
 
 
+def usage(runs: list[Run]) -> list[str]:
+    """Returns the cells of the columns USAGE."""
+    written, output = median(run.written_bytes for run in runs), median(run.output_bytes for run in runs)
+    return [f"{median(run.cores for run in runs):.2f}", number(written / 1e6), number(written / output) if output else ""]
+
+
+def usage_samples(name: str, runs: list[Run]) -> Samples:
+    return {f"{name} [cores]": [run.cores for run in runs], f"{name} [MB written]": [run.written_bytes / 1e6 for run in runs],
+            f"{name} [MB of output]": [run.output_bytes / 1e6 for run in runs]}
+
+
 @dataclass
 class Race:
     """One query on both engines."""
@@ -68,6 +80,7 @@ class Race:
                  f"{self.name}: RainStorm [MB]": [run.megabytes for run in self.ours],
                  f"{self.name}: {flink} [s]": [run.seconds for run in self.flink],
                  f"{self.name}: {flink} [MB]": [run.megabytes for run in self.flink]}
+        found |= usage_samples(f"{self.name}: RainStorm", self.ours)
         return {name: values for name, values in found.items() if values}
 
 
@@ -84,10 +97,11 @@ def comparison(races: list[Race], events: int) -> str:
         lines = " and ".join(number(median(run.lines for run in runs) / 1e3) for runs in (race.ours, race.flink) if runs)
         return [f"{race.name} {query.title}", ours[0], flink[0],
                 ratio_of(race.samples(), race.name).text("> ") if race.flink else "", "" if query.is_stateless else race.backend,
-                ours[1], flink[1], lines if query.changes else ""]
+                ours[1], flink[1], lines if query.changes else "", *usage(race.ours)]
 
     return table(["query", "RainStorm, M events/s", "Flink, M events/s", "ratio", "Flink's state", "RainStorm, MB", "Flink, MB",
-                  "thousands of changes that they write"], [row(race) for race in races])
+                  "thousands of changes that they write", *(f"RainStorm, {name}" for name in USAGE)],
+                 [row(race) for race in races])
 
 
 def means(samples: Samples) -> str:

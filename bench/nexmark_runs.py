@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import os
 import re
+import resource
 import select
 import shutil
 import subprocess
@@ -11,7 +12,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from nexmark_answers import Answers, lines_in
+from nexmark_answers import Answers, lines_in, output_files
 from nexmark_queries import COLUMNS, Query
 from place import ROOT
 from job_faults import read_if_there
@@ -30,11 +31,18 @@ class Run:
     finished: bool = True  # If not, the job was cancelled after `seconds`.
     others: float = 0      # The share of the machine that other work used meanwhile; measured only for Flink.
     lines: int = 0         # Of the output.
+    output_bytes: int = 0
+    written_bytes: int = 0  # To disk, including the output; measured only for RainStorm in one process.
 
 
 def children_cpu_seconds() -> float:
     used = os.times()
     return used.children_user + used.children_system
+
+
+def children_written_bytes() -> int:
+    """Linux counts a page whenever it becomes dirty. Files that were deleted later are included, and pipes and tmpfs are not."""
+    return resource.getrusage(resource.RUSAGE_CHILDREN).ru_oublock * 512
 
 
 def run_in_process(binary: str, query: Query, answers: Answers, directory: Path, options: list[str]) -> Run:
@@ -45,16 +53,17 @@ def run_in_process(binary: str, query: Query, answers: Answers, directory: Path,
         (directory / name).symlink_to(answers.events / name)
     command = [sys.executable, "-S", os.path.join(ROOT, "bench", "greatest_rss.py"), *TIMEOUT,
                binary, "run", "-q", "--state", "./state", *options, *query.arguments]
-    start, cpu_at_start = time.monotonic(), children_cpu_seconds()
+    start, cpu_at_start, written_at_start = time.monotonic(), children_cpu_seconds(), children_written_bytes()
     done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     seconds, cpu = time.monotonic() - start, children_cpu_seconds() - cpu_at_start
+    written = children_written_bytes() - written_at_start
     check(done.returncode == 0, f"{query.name}: {done.stderr.partition('Traceback')[0]}")
     output = directory / query.name
     output = output if output.exists() else output.with_suffix(".jsonl")
     answers.check(query, output, "RainStorm")
-    lines = lines_in(output)
+    lines, size = lines_in(output), sum(path.stat().st_size for path in output_files(output))
     shutil.rmtree(directory)
-    return Run(seconds, int(done.stdout) * 1024 / 1e6, cpu / seconds, lines=lines)
+    return Run(seconds, int(done.stdout) * 1024 / 1e6, cpu / seconds, lines=lines, output_bytes=size, written_bytes=written)
 
 
 def resident_megabytes(pid: int) -> float:
