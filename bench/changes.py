@@ -19,7 +19,7 @@ from statistics import median
 sys.dont_write_bytecode = True
 import nexmark_flink  # noqa: E402
 from nexmark_answers import output_files  # noqa: E402
-from nexmark_inputs import PARTITIONS, write_labels  # noqa: E402
+from nexmark_inputs import PARTITIONS  # noqa: E402
 from nexmark_runs import TIMEOUT, Run  # noqa: E402
 from parts import Result, command_line, measure_parts  # noqa: E402
 from place import Place, say  # noqa: E402
@@ -75,7 +75,6 @@ def write_change_log(directory: Path, messages: int) -> None:
     for order in rows["orders"].values():
         if order["status"] != "cancelled":
             totals[rows["customers"][int(order["customer"])]["country"]].append(int(order["total"]))
-    write_labels(directory)
     (directory / "answer.json").write_text(json.dumps([[country, len(each), sum(each)] for country, each in totals.items()]))
 
 
@@ -125,16 +124,17 @@ def debezium(options: argparse.Namespace) -> Result:
     log, small, version = change_log(place, messages), change_log(place, WARM_UP_MESSAGES), nexmark_flink.install(place)
     samples = {"RainStorm": [our_seconds(options.binary, log, place.path("scratch")) for _ in range(options.runs)]}
     say(f"  RainStorm {spread(samples['RainStorm'])} s")
-    with contextlib.closing(nexmark_flink.Flink(place, log / "labels.csv")) as flink:
-        backend, runs = nexmark_flink.runs_with_better_backend(
+    with contextlib.closing(nexmark_flink.Flink(place)) as flink:
+        series = nexmark_flink.runs_with_better_backend(
             lambda backend, limit: flink_run(flink, log, backend, limit),
-            lambda backend: flink_run(flink, small, backend, LIMIT_S),
+            lambda backend: flink_run(flink, small, backend, nexmark_flink.WARM_UP_LIMIT_S),
             list(nexmark_flink.BACKENDS), options.runs, LIMIT_S)
-    check(all(run.finished for run in runs), "Flink did not finish")
-    samples["Flink"] = [run.seconds for run in runs]
+    check(all(run.finished for run in series.runs), "Flink did not finish")
+    samples["Flink"] = [run.seconds for run in series.runs]
     ratio = median(samples["Flink"]) / median(samples["RainStorm"])
     return Result(f"{messages:,} messages. RainStorm is {number(ratio)} times as fast as Flink {version}, whose better state "
-                  f"backend was {backend}.\n\n"
+                  f"backend was {series.backend}. Flink's times {'settled' if series.has_settled else 'had not settled'} after "
+                  f"{series.warm_ups} warm-ups on {WARM_UP_MESSAGES:,} messages and {series.discarded} on all.\n\n"
                   + table(["engine", "runs", "s"], [[name, str(options.runs), spread(each)] for name, each in samples.items()]),
                   labeled("s", samples))
 

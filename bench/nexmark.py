@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the 23 queries of Nexmark in SQL on RainStorm and on Flink, as live jobs, and compares every answer with DuckDB's.
 
-The contest takes 40 minutes. It needs Cargo, Maven, Java 17 and 25 GB of disk. The events are generated once, into data/ of the
-working directory. To tune a query without waiting for Flink:
+The part `process` takes up to 45 minutes, and `long` about an hour. They need Cargo, Maven, Java 17 and 40 GB of disk. The events
+are generated once, into data/ of the working directory. To tune a query without waiting for Flink:
 
   ./dev bench nexmark -k alone --queries q5,q8 --events 1000000
 """
@@ -26,16 +26,18 @@ import nexmark_flink  # noqa: E402
 import nexmark_latency  # noqa: E402
 from job_times import NODES, RunningCluster  # noqa: E402
 from nexmark_answers import Answers  # noqa: E402
-from nexmark_inputs import EVENTS_PER_SECOND, PARTITIONS, generated, read_into_cache  # noqa: E402
+from nexmark_inputs import EVENTS_PER_SECOND, PARTITIONS, generated, read_into_cache, without_events  # noqa: E402
 from nexmark_queries import LIVE, QUERIES, SQL, Query  # noqa: E402
-from nexmark_report import USAGE, Race, comparison, means, peak, plot, rates, ratios_of, usage  # noqa: E402
-from nexmark_runs import Run, run_in_process, run_on_cluster, upload  # noqa: E402
+from nexmark_report import EMPTY, USAGE, Race, comparison, means, peak, plot, rates, ratios_of, usage  # noqa: E402
+from nexmark_runs import Run, Series, empty_job_seconds, run_in_process, run_on_cluster, upload  # noqa: E402
 from parts import Result, command_line, measure_parts  # noqa: E402
 from place import ROOT, Place, say  # noqa: E402
 from report import flattened, labeled, number, percentile, spread, table  # noqa: E402
 
 EVENTS, WARM_UP_EVENTS = 10_000_000, 200_000
 CONTEST_EVENTS = 2_000_000  # For the parts `process` and `cluster`.
+LONG_EVENTS, LONG_QUERIES = 20_000_000, ("q0", "q4", "q5", "q19", "q20")
+EMPTY_RUNS = 5
 WINDOWED = ("q5", "q7", "q8", "q11")
 RUN_OPTIONS = "--memory 512MiB"
 CONTEST_RUN_OPTIONS = "--memory 3GiB"  # That is less than Flink's heap.
@@ -78,20 +80,31 @@ class Bench:
     @functools.cached_property
     def flink(self) -> nexmark_flink.Flink:
         nexmark_flink.install(self.place)
-        return self.stack.enter_context(contextlib.closing(nexmark_flink.Flink(self.place, self.answers.events / "labels.csv")))
+        settings = {"pipeline.global-job-parameters.labels": str(self.answers.events / "labels.csv")}
+        return self.stack.enter_context(contextlib.closing(nexmark_flink.Flink(self.place, settings)))
 
-    def flink_runs(self, query: Query) -> tuple[str, list[Run]]:
-        """Returns the better state backend and its runs."""
+    def flink_runs(self, query: Query, backends: list[str]) -> Series:
+        """Returns the runs with the better state backend."""
         if not query.has_peer:
-            return "", []
+            return Series([])
         options, small = self.options, Answers(generated(self.place, WARM_UP_EVENTS))
         read_into_cache(self.answers.events)
-        backend, runs = nexmark_flink.runs_with_better_backend(
+        series = nexmark_flink.runs_with_better_backend(
             lambda backend, limit: self.flink.run(query, self.answers, backend, limit, is_small=options.events <= WARM_UP_EVENTS),
-            lambda backend: self.flink.run(query, small, backend, options.limit, is_small=True),
-            list(nexmark_flink.BACKENDS)[:1 if query.is_stateless else None], options.runs, options.limit)
-        say(f"  {query.name:4}Flink      {progress(runs)}, {backend}; other work: {max(run.others for run in runs):.0%}")
-        return backend, runs
+            lambda backend: self.flink.run(query, small, backend, nexmark_flink.WARM_UP_LIMIT_S, is_small=True),
+            ["heap"] if query.is_stateless else backends, options.runs, options.limit)
+        say(f"  {query.name:4}Flink      {progress(series.runs)}, {series.backend}; warm-ups: {series.warming()}; "
+            f"other work: {max(run.others for run in series.runs):.0%}")
+        return series
+
+    def empty_job(self) -> dict[str, list[float]]:
+        """Returns each engine's seconds for q0 on empty files."""
+        options, events = self.options, without_events(self.place)
+        script = nexmark_flink.script(QUERIES["q0"], events, "'4' SECONDS", self.flink.output)
+        ours = [empty_job_seconds(options.binary, events, self.directory, options.run_options) for _ in range(EMPTY_RUNS)]
+        run = functools.partial(self.flink.execute, script, limit_s=nexmark_flink.WARM_UP_LIMIT_S)
+        nexmark_flink.warmed("heap", run)
+        return {"RainStorm": ours, "Flink": [run("heap").seconds for _ in ours]}
 
     def our_runs(self, query: Query, count: int, run: Callable[..., Run], answers: Answers | None = None) -> list[Run]:
         answers = answers or self.answers
@@ -104,16 +117,47 @@ class Bench:
         return self.our_runs(query, self.options.runs, functools.partial(run_in_process, self.options.binary), answers)
 
 
+def remarks(races: list[Race], limit_s: int) -> str:
+    """Describes Flink's warm-ups, and names the queries whose figures need care."""
+    unsettled = ", ".join(race.name for race in races if not race.series.has_settled)
+    text = (f"Flink repeated each query on {WARM_UP_EVENTS:,} events until two successive times agreed within "
+            f"{nexmark_flink.TOLERANCE:.0%}, at most {nexmark_flink.MOST_WARM_UPS} times. The table counts those warm-ups, "
+            "plus the first full runs that were discarded because the next was faster by more than that. "
+            + (f"Its times did not settle in {unsettled}." if unsettled else "Its times settled in every query."))
+    if cancelled := [race.name for race in races if race.is_bound]:
+        text += f" Flink was cancelled after {limit_s} s in {', '.join(cancelled)}, so those figures are bounds."
+    if exhausted := [f"{race.name} ({backend})" for race in races for backend in race.series.exhausted]:
+        text += f" It ran out of memory or stopped responding in {', '.join(exhausted)}."
+    return text
+
+
+def contest(bench: Bench, queries: list[Query], backends: list[str]) -> Result:
+    """Flink tries the backends in the given order. The empty job comes last, when the JVM is warmest."""
+    options = bench.options
+    races = [Race(query.name, bench.process_runs(query), bench.flink_runs(query, backends)) for query in as_live(queries)]
+    empty = bench.empty_job()
+    samples = {name: values for race in races for name, values in race.samples().items()} | flattened("s", {EMPTY: empty})
+    return Result(f"{options.events:,} events, with {PARTITIONS} partitions of each kind, against Flink "
+                  f"{nexmark_flink.install(bench.place)}. Each engine ran each query {times(options.runs)}. "
+                  f"{remarks(races, options.limit)}\n\n"
+                  f"An empty job, which is q0 on empty files, takes {spread(empty['RainStorm'])} s on RainStorm and "
+                  f"{spread(empty['Flink'])} s on Flink, in {EMPTY_RUNS} runs.\n\n"
+                  f"{means(samples)}\n\n{comparison(races, options.events)}", samples)
+
+
 def process(options: argparse.Namespace) -> Result:
     """One process against Flink"""
     with workspace(options, CONTEST_EVENTS, CONTEST_RUN_OPTIONS) as bench:
-        races = [Race(query.name, bench.process_runs(query), *bench.flink_runs(query)) for query in as_live(options.queries)]
-        method = (f"{bench.options.events:,} events, with {PARTITIONS} partitions of each kind, against Flink "
-                  f"{nexmark_flink.install(bench.place)}. Each engine ran each query {times(options.runs)}.")
-    if cancelled := [race.name for race in races if race.is_bound]:
-        method += f" Flink was cancelled after {options.limit} s in {', '.join(cancelled)}, so those figures are bounds."
-    samples = {name: values for race in races for name, values in race.samples().items()}
-    return Result(f"{method}\n\n{means(samples)}\n\n{comparison(races, bench.options.events)}", samples)
+        return contest(bench, options.queries, ["heap", "RocksDB"])
+
+
+def long(options: argparse.Namespace) -> Result:
+    """Five queries on ten times the events, against Flink"""
+    scaled = {"runs": options.long_runs, "limit": options.limit * LONG_EVENTS // CONTEST_EVENTS}
+    with workspace(argparse.Namespace(**vars(options) | scaled), LONG_EVENTS, CONTEST_RUN_OPTIONS) as bench:
+        # RocksDB comes first, so that its time limits how long Flink may struggle with a state that exceeds the heap.
+        result = contest(bench, [query for query in options.queries if query.name in LONG_QUERIES], ["RocksDB", "heap"])
+    return dataclasses.replace(result, min_runs=1)
 
 
 def cluster(options: argparse.Namespace) -> Result:
@@ -125,12 +169,13 @@ def cluster(options: argparse.Namespace) -> Result:
         found = {query.name: {place: [run.seconds for run in bench.our_runs(query, options.cluster_runs, runner)]
                               for place, runner in places.items()} for query in in_verbs(options.queries)}
     ratios = {name: median(runs["three nodes"]) / median(runs["one process"]) for name, runs in found.items()}
+    mean, ordered = geometric_mean(ratios.values()), sorted(ratios, key=ratios.__getitem__)
     return Result(f"The {len(found)} examples in verbs on {bench.options.events:,} finite events, each run "
                   f"{times(options.cluster_runs)} in each place. On {NODES} nodes, the time runs from `submit` to its end, and "
                   "input, state and output are in HyDFS with three replicas. In the geometric mean, that takes "
-                  f"{number(geometric_mean(ratios.values()))} times as long as one process. The range is from "
-                  + " to ".join(f"{number(ratios[name])} ({name})" for name in (min(ratios, key=ratios.__getitem__),
-                                                                                max(ratios, key=ratios.__getitem__))) + ".",
+                  f"{number(mean)} times as long as one process, which is {1 / mean:.0%} of its speed. The range is from "
+                  + " to ".join(f"{number(ratios[name])} ({name}, {1 / ratios[name]:.0%})" for name in (ordered[0], ordered[-1]))
+                  + ".",
                   flattened("s", found), min_runs=1)
 
 
@@ -208,13 +253,15 @@ def queries_of(text: str) -> list[Query]:
 
 
 def main() -> int:
-    parser = command_line("nexmark", __doc__, [process, cluster, memory, latency, sql, alone])
-    parser.set_defaults(parts=[process, cluster, memory, latency, sql])
-    parser.add_argument("--events", type=int, default=0, help=f"number of events ({CONTEST_EVENTS} or {EVENTS})")
+    parser = command_line("nexmark", __doc__, [process, long, cluster, memory, latency, sql, alone])
+    parser.set_defaults(parts=[process, long, cluster, memory, latency, sql])
+    parser.add_argument("--events", type=int, default=0, help=f"number of events ({CONTEST_EVENTS}, {EVENTS} or {LONG_EVENTS})")
     parser.add_argument("--queries", type=queries_of, default=list(QUERIES.values()), metavar="q0,q1")
     parser.add_argument("--runs", type=int, default=0, help="runs of each engine in one process, and of the latency (3)")
     parser.add_argument("--cluster-runs", type=int, default=1, help="runs of each query on the cluster (1)")
-    parser.add_argument("--limit", type=int, default=120, help="seconds after which a run of Flink is cancelled (120)")
+    parser.add_argument("--long-runs", type=int, default=1, help="runs of each engine in the part long (1)")
+    parser.add_argument("--limit", type=int, default=120,
+                        help="seconds after which a run of Flink is cancelled (120); the part long allows ten times as many")
     parser.add_argument("--run-options", type=shlex.split, help=f"for run and submit ({CONTEST_RUN_OPTIONS} or {RUN_OPTIONS})")
     options = parser.parse_args()
     options.events = options.events or (WARM_UP_EVENTS if options.short else 0)

@@ -3,8 +3,10 @@ from __future__ import annotations
 
 import math
 import os
+import select
 import shutil
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -14,14 +16,15 @@ from engines import OPENS
 from nexmark_answers import Answers, lines_in
 from nexmark_inputs import PARTITIONS
 from nexmark_queries import COLUMNS, GRADES, Query
-from nexmark_runs import Run
+from nexmark_runs import Run, Series
 from place import ROOT, Place, first_value, text_of
 from stream_usage import cpu_seconds
-from real_cluster import Failed
+from real_cluster import Failed, check
 
 # The settings of the Nexmark project (nexmark-flink, conf/config.yaml), by their names in Flink 2. The sizes are those that
 # Flink derives from its 8 GB for a TaskManager. The collector is the default of Java 8, for which the options were written.
-JVM_OPTIONS = ["-Xmx3430m", "-XX:+UseParallelGC", "-XX:NewRatio=3"]
+JVM_OPTIONS = ["-Xmx3430m", "-XX:+UseParallelGC", "-XX:NewRatio=3", "-XX:+ExitOnOutOfMemoryError"]
+OUT_OF_MEMORY = 3  # The exit code of that last option.
 RECOMMENDED = {
     "taskmanager.memory.managed.size": "2847m",
     "execution.checkpointing.mode": "EXACTLY_ONCE",
@@ -53,6 +56,14 @@ CHANGED = {
 OPEN_TIES = ("q9", "q18", "q19")  # Only the number of rows is certain.
 UNCHECKED = ("q12",)  # Its last window never closes in Flink.
 BACKENDS = {"heap": "hashmap", "RocksDB": "rocksdb"}
+GRACE_S = 90  # For planning and cancelling a job. A JVM whose heap is nearly full may never answer.
+TOLERANCE = 0.1  # Two times agree if the longer one exceeds the shorter by at most this share.
+MOST_WARM_UPS, MOST_DISCARDED = 8, 3
+WARM_UP_LIMIT_S = 30  # A small job can stall until the next periodic checkpoint, which would waste minutes.
+
+
+class JobFailed(Failed):
+    """Flink refused a statement, or its job failed. The JVM can run further scripts."""
 
 
 def install(place: Place) -> str:
@@ -85,23 +96,28 @@ def script(query: Query, events: Path, delay: str, output: Path) -> str:
 class Flink:
     """The JVM, which lives until close()."""
 
-    def __init__(self, place: Place, labels: Path) -> None:
-        self.directory, self.errors = Path(place.path("scratch", "flink")), place.path("flink.errors")
-        shutil.rmtree(self.directory, ignore_errors=True)
-        self.directory.mkdir(parents=True)
+    def __init__(self, place: Place, settings: dict[str, str] | None = None) -> None:
+        """`settings` add to those of the benchmark, or replace them."""
+        self.place, self.errors = place, place.path("flink.errors")
+        self.directory = Path(tempfile.mkdtemp(prefix="flink-", dir=place.path("scratch")))
         self.output = self.directory / "out"
-        settings = RECOMMENDED | CHANGED | {"execution.checkpointing.dir": (self.directory / "checkpoints").as_uri(),
-                                            "pipeline.global-job-parameters.labels": str(labels)}
+        self.settings = (RECOMMENDED | CHANGED | {"execution.checkpointing.dir": (self.directory / "checkpoints").as_uri()}
+                         | (settings or {}))
+        self.process = self.start()
+
+    def start(self) -> subprocess.Popen[str]:
+        self.directory.mkdir(exist_ok=True)
         with open(self.errors, "ab") as errors:
-            self.process = subprocess.Popen(
+            return subprocess.Popen(
                 ["java", *OPENS, *JVM_OPTIONS, f"-Djava.io.tmpdir={self.directory}", "-cp",
                  "peers/flink_sql/target/nexmark.jar:peers/flink_sql/lib/*", "rainstorm.Nexmark",
-                 *(f"{name}={value}" for name, value in settings.items())],
-                cwd=place.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
+                 *(f"{name}={value}" for name, value in self.settings.items())],
+                cwd=self.place.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
 
     def close(self) -> None:
         self.process.kill()
         self.process.communicate()
+        shutil.rmtree(self.directory, ignore_errors=True)
 
     def run(self, query: Query, answers: Answers, backend: str, limit_s: int, is_small: bool) -> Run:
         """In a small run, such as a warm-up, one reader may get two files before another has started. It therefore has a
@@ -112,7 +128,7 @@ class Flink:
         return run
 
     def execute(self, statements: str, backend: str, limit_s: int) -> Run:
-        """Runs a script that writes to `output`."""
+        """Runs a script that writes to `output`. If the heap is too small for it, the time is infinite, and a new JVM starts."""
         assert self.process.stdin and self.process.stdout
         shutil.rmtree(self.output, ignore_errors=True)
         path = self.directory / "query.sql"
@@ -120,9 +136,16 @@ class Flink:
         Path(f"/proc/{self.process.pid}/clear_refs").write_text("5")  # Resets the peak of resident memory.
         start, machine, own = time.monotonic(), text_of("/proc/stat"), cpu_seconds(self.process.pid)
         print(limit_s, BACKENDS[backend], path, file=self.process.stdin, flush=True)
-        reply = self.process.stdout.readline().split()
-        if not reply:
-            raise Failed(f"Flink ended with code {self.process.wait()}; see {self.errors}")
+        answers = bool(select.select([self.process.stdout], [], [], limit_s + GRACE_S)[0])
+        reply = self.process.stdout.readline().split() if answers else []
+        if reply[:1] == ["failed"]:
+            raise JobFailed(f"Flink: {' '.join(reply[1:])}")
+        if reply[:1] not in (["finished"], ["cancelled"]):
+            if answers and self.process.wait() != OUT_OF_MEMORY:
+                raise Failed(f"Flink ended with code {self.process.wait()}; see {self.errors}")
+            self.close()
+            self.process = self.start()
+            return Run(math.inf, 0, finished=False)
         own_share = (cpu_seconds(self.process.pid) - own) / (time.monotonic() - start) / (os.cpu_count() or 1)
         others = guard.busy_share(machine, text_of("/proc/stat")) - own_share
         kibibytes = int(first_value(text_of(f"/proc/{self.process.pid}/status"), "VmHWM").split()[0])
@@ -131,12 +154,43 @@ class Flink:
                    lines_in(self.output))
 
 
-def runs_with_better_backend(run: Callable[[str, int], Run], warm_up: Callable[[str], object], backends: list[str], count: int,
-                             limit_s: int) -> tuple[str, list[Run]]:
-    """Tries each backend once, for no longer than the best one so far has taken. Returns the best, and `count` of its runs."""
-    first: dict[str, Run] = {}
+def agree(first: Run, second: Run) -> bool:
+    shorter, longer = sorted((first.seconds, second.seconds))
+    return first.finished and second.finished and longer <= (1 + TOLERANCE) * shorter
+
+
+def warmed(backend: str, warm_up: Callable[[str], Run]) -> Series:
+    """Repeats the warm-up until two successive times agree. The result has no runs yet."""
+    runs = [warm_up(backend), warm_up(backend)]
+    while not agree(*runs[-2:]) and len(runs) < MOST_WARM_UPS:
+        runs.append(warm_up(backend))
+    return Series([], backend, warm_ups=len(runs), has_settled=agree(*runs[-2:]))
+
+
+def complete(series: Series, run: Callable[[], Run], count: int) -> None:
+    """Adds runs until there are `count`. A small input may not have warmed everything, such as the size of the heap. The first
+    run is therefore discarded as long as the second is clearly faster."""
+    runs = series.runs
+    while len(runs) < count:
+        runs.append(run())
+        if len(runs) == 2 and runs[1].finished and runs[1].seconds < runs[0].seconds and not agree(*runs):
+            if series.discarded == MOST_DISCARDED:
+                series.has_settled = False
+            else:
+                series.discarded += 1
+                del runs[0]
+
+
+def runs_with_better_backend(run: Callable[[str, int], Run], warm_up: Callable[[str], Run], backends: list[str], count: int,
+                             limit_s: int) -> Series:
+    """Tries each backend once, for no longer than the best one so far has taken. Returns `count` runs of the best."""
+    tried: list[Series] = []
     for backend in backends:
-        warm_up(backend)
-        first[backend] = run(backend, min([limit_s, *(math.ceil(each.seconds) for each in first.values())]))
-    best = min(first, key=lambda backend: (not first[backend].finished, first[backend].seconds))
-    return best, [first[best], *(run(best, limit_s) for _ in range(count - 1))]
+        limit = min([limit_s, *(math.ceil(each.runs[0].seconds) for each in tried if each.runs[0].finished)])
+        tried.append(warmed(backend, warm_up))
+        tried[-1].runs.append(run(backend, limit))
+    best = min(tried, key=lambda each: (not each.runs[0].finished, each.runs[0].seconds))
+    best.exhausted = [each.backend for each in tried if math.isinf(each.runs[0].seconds)]
+    complete(best, lambda: run(best.backend, limit_s), count)
+    check(all(math.isfinite(each.seconds) for each in best.runs), "Flink ran out of memory or stopped responding")
+    return best

@@ -32,6 +32,16 @@ def generated(place: Place, events: int) -> Path:
     return directory
 
 
+def without_events(place: Place) -> Path:
+    """Returns a directory with the same partitions, all of them empty."""
+    directory = Path(place.path("data", "nexmark-empty"))
+    for table in ("persons", "auctions", "bids"):
+        (directory / table).mkdir(parents=True, exist_ok=True)
+        for part in range(PARTITIONS):
+            (directory / table / f"part-{part}.jsonl").touch()
+    return directory
+
+
 def read_into_cache(directory: Path) -> None:
     subprocess.run(["cat", *directory.glob("*/*.jsonl")], stdout=subprocess.DEVNULL, check=True)
 

@@ -6,11 +6,12 @@ from dataclasses import dataclass
 from statistics import geometric_mean, median
 
 from nexmark_queries import QUERIES
-from nexmark_runs import Run
+from nexmark_runs import Run, Series
 from plots import paired_bars
 from report import number, spread, table
 
 Samples = dict[str, list[float]]
+EMPTY = "empty job"  # Its name in the samples.
 USAGE = ["cores", "MB written", "written ÷ output"]
 
 
@@ -42,6 +43,16 @@ def ratios_of(samples: Samples) -> dict[str, Ratio]:
             if query.has_peer and f"{name}: RainStorm [s]" in samples}
 
 
+def net_mean(samples: Samples, queries: list[str]) -> str:
+    """Returns the mean ratio after each engine's time for the empty job has been subtracted from its times."""
+    our_start, flink_start = median_seconds(samples, EMPTY)
+    times = [(ours - our_start, flink - flink_start) for name in queries for ours, flink in [median_seconds(samples, name)]]
+    if min(map(min, times)) <= 0:
+        return "too short to tell"
+    return Ratio(geometric_mean(flink / ours for ours, flink in times),
+                 any(ratio_of(samples, name).is_bound for name in queries)).text()
+
+
 def mean_of(ratios: list[Ratio]) -> Ratio:
     return Ratio(geometric_mean(ratio.value for ratio in ratios), any(ratio.is_bound for ratio in ratios))
 
@@ -66,8 +77,11 @@ class Race:
     """One query on both engines."""
     name: str
     ours: list[Run]
-    backend: str
-    flink: list[Run]  # It is empty if Flink cannot run the query.
+    series: Series  # It has no runs if Flink cannot run the query.
+
+    @property
+    def flink(self) -> list[Run]:
+        return self.series.runs
 
     @property
     def is_bound(self) -> bool:
@@ -96,17 +110,18 @@ def comparison(races: list[Race], events: int) -> str:
         flink = [rates(race.flink, events), number(peak(race.flink))] if race.flink else ["refused", ""]
         lines = " and ".join(number(median(run.lines for run in runs) / 1e3) for runs in (race.ours, race.flink) if runs)
         return [f"{race.name} {query.title}", ours[0], flink[0],
-                ratio_of(race.samples(), race.name).text("> ") if race.flink else "", "" if query.is_stateless else race.backend,
+                ratio_of(race.samples(), race.name).text("> ") if race.flink else "",
+                "" if query.is_stateless else race.series.backend, race.series.warming() if race.flink else "",
                 ours[1], flink[1], lines if query.changes else "", *usage(race.ours)]
 
-    return table(["query", "RainStorm, M events/s", "Flink, M events/s", "ratio", "Flink's state", "RainStorm, MB", "Flink, MB",
-                  "thousands of changes that they write", *(f"RainStorm, {name}" for name in USAGE)],
-                 [row(race) for race in races])
+    return table(["query", "RainStorm, M events/s", "Flink, M events/s", "ratio", "Flink's state", "Flink's warm-ups",
+                  "RainStorm, MB", "Flink, MB", "thousands of changes that they write",
+                  *(f"RainStorm, {name}" for name in USAGE)], [row(race) for race in races])
 
 
 def means(samples: Samples) -> str:
     """Returns the table of the geometric means."""
-    found = ratios_of(samples)
+    found, has_empty_job = ratios_of(samples), f"{EMPTY}: Flink [s]" in samples
     groups = {"all": found,
               "stateless": {name: ratio for name, ratio in found.items() if QUERIES[name].is_stateless},
               "with results that change": {name: ratio for name, ratio in found.items() if QUERIES[name].changes}}
@@ -114,8 +129,10 @@ def means(samples: Samples) -> str:
     for title, ratios in groups.items():
         if ordered := sorted(ratios, key=lambda name: ratios[name].value):
             rows.append([title, str(len(ratios)), mean_of(list(ratios.values())).text(),
+                         *([net_mean(samples, ordered)] if has_empty_job else []),
                          *(f"{ratios[name].text()} ({name})" for name in (ordered[0], ordered[-1]))])
-    return table(["queries", "number", "geometric mean of the ratios", "lowest", "highest"], rows)
+    return table(["queries", "number", "geometric mean of the ratios", *["with the empty job subtracted"] * has_empty_job,
+                  "lowest", "highest"], rows)
 
 
 def plot(samples: Samples, events: int) -> str:

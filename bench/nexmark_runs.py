@@ -9,17 +9,17 @@ import shutil
 import subprocess
 import sys
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from nexmark_answers import Answers, lines_in, output_files
-from nexmark_queries import COLUMNS, Query
+from nexmark_queries import COLUMNS, QUERIES, Query
 from place import ROOT
 from job_faults import read_if_there
 from real_cluster import Cluster, check
 from real_files import rows
 
-TIMEOUT = ["timeout", "--foreground", "600"]  # In the foreground, Ctrl-C reaches the job too.
+TIMEOUT = ["timeout", "--foreground", "1200"]  # In the foreground, Ctrl-C reaches the job too.
 SAMPLE_S = 0.2
 
 
@@ -35,6 +35,20 @@ class Run:
     written_bytes: int = 0  # To disk, including the output; measured only for RainStorm in one process.
 
 
+@dataclass
+class Series:
+    """Flink's runs of one job, and how it was warmed for them."""
+    runs: list[Run]
+    backend: str = ""
+    warm_ups: int = 0   # The runs on a small input.
+    discarded: int = 0  # The runs on the whole input that count as warm-ups too.
+    has_settled: bool = True
+    exhausted: list[str] = field(default_factory=list)  # The backends that ran out of memory or stopped responding.
+
+    def warming(self) -> str:
+        return f"{self.warm_ups} + {self.discarded}" + ", not settled" * (not self.has_settled)
+
+
 def children_cpu_seconds() -> float:
     used = os.times()
     return used.children_user + used.children_system
@@ -45,14 +59,18 @@ def children_written_bytes() -> int:
     return resource.getrusage(resource.RUSAGE_CHILDREN).ru_oublock * 512
 
 
+def command_of(binary: str, arguments: list[str]) -> list[str]:
+    return [sys.executable, "-S", os.path.join(ROOT, "bench", "greatest_rss.py"), *TIMEOUT,
+            binary, "run", "-q", "--state", "./state", *arguments]
+
+
 def run_in_process(binary: str, query: Query, answers: Answers, directory: Path, options: list[str]) -> Run:
     """Runs the example with a state, in a directory that it creates and removes."""
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir(parents=True)
     for name in (*COLUMNS, "labels.csv"):
         (directory / name).symlink_to(answers.events / name)
-    command = [sys.executable, "-S", os.path.join(ROOT, "bench", "greatest_rss.py"), *TIMEOUT,
-               binary, "run", "-q", "--state", "./state", *options, *query.arguments]
+    command = command_of(binary, [*options, *query.arguments])
     start, cpu_at_start, written_at_start = time.monotonic(), children_cpu_seconds(), children_written_bytes()
     done = subprocess.run(command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     seconds, cpu = time.monotonic() - start, children_cpu_seconds() - cpu_at_start
@@ -64,6 +82,18 @@ def run_in_process(binary: str, query: Query, answers: Answers, directory: Path,
     lines, size = lines_in(output), sum(path.stat().st_size for path in output_files(output))
     shutil.rmtree(directory)
     return Run(seconds, int(done.stdout) * 1024 / 1e6, cpu / seconds, lines=lines, output_bytes=size, written_bytes=written)
+
+
+def empty_job_seconds(binary: str, events: Path, directory: Path, options: list[str]) -> float:
+    """Times q0 as a live job on empty files, started like any other query. Its columns are declared, since no row shows them."""
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir(parents=True)
+    script = (f"CREATE TABLE bids ({COLUMNS['bids']}) FROM 'json:tail:{events}/bids/*.jsonl until=idle';"
+              f"COPY ({QUERIES['q0'].sql('duckdb')}) TO 'q0.jsonl'")
+    start = time.monotonic()
+    subprocess.run(command_of(binary, [*options, script]), cwd=directory, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                   check=True)
+    return time.monotonic() - start
 
 
 def resident_megabytes(pid: int) -> float:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Tests Nexmark's means, and that the README, the page of results and the plot state what the published samples give."""
+"""Tests Nexmark's means and warm-ups, and that the README, the results and the plot state what the published samples give."""
 import json
+import math
 import os
 import re
 import sys
@@ -11,7 +12,9 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import guard  # noqa: E402
 from nexmark import CONTEST_EVENTS, PLOT  # noqa: E402
+from nexmark_flink import MOST_DISCARDED, MOST_WARM_UPS, runs_with_better_backend  # noqa: E402
 from nexmark_report import Ratio, mean_of, means, plot, ratios_of  # noqa: E402
+from nexmark_runs import Run  # noqa: E402
 from parts import block_pattern  # noqa: E402
 from place import ROOT  # noqa: E402
 from scale_simulated import charts  # noqa: E402
@@ -40,6 +43,45 @@ class Means(unittest.TestCase):
 
     def test_a_bound_is_never_rounded_up(self):
         self.assertEqual([Ratio(7.49, is_bound).text() for is_bound in (True, False)], ["more than 7.4", "7.5"])
+
+    def test_each_engine_has_its_own_empty_job_subtracted(self):
+        samples = self.SAMPLES | {"empty job: RainStorm [s]": [0.5], "empty job: Flink [s]": [1]}
+        self.assertIn("| stateless | 1 | 2.0 | 2.0 |", means(samples))
+        self.assertIn("| with results that change | 1 | 4.0 | 6.0 |", means(samples))
+        self.assertIn("| all | 3 | 4.0 | too short to tell |", means(samples | {"empty job: Flink [s]": [2]}))
+
+
+class WarmUps(unittest.TestCase):
+    def series(self, small, full, backends=("heap",), count=3):
+        """The engine takes the given times in turn, and must use up all of them."""
+        small, full, self.limits = list(small), list(full), []
+
+        def run(_, limit):
+            self.limits.append(limit)
+            seconds = full.pop(0)
+            return Run(seconds, 0, finished=seconds < limit)
+        found = runs_with_better_backend(run, lambda _: Run(small.pop(0), 0), list(backends), count, 100)
+        self.assertEqual(small + full, [])
+        return found
+
+    def test_they_end_when_two_times_agree(self):
+        self.assertEqual(self.series([5, 3, 2, 1.9], [10, 9.5, 12]).warming(), "4 + 0")
+
+    def test_a_slow_first_run_is_discarded(self):
+        series = self.series([1, 1], [30, 20, 16, 15, 17])
+        self.assertEqual((series.warming(), [run.seconds for run in series.runs]), ("2 + 2", [16, 15, 17]))
+
+    def test_times_that_never_agree_are_reported(self):
+        self.assertEqual(self.series(([1, 2] * MOST_WARM_UPS)[:MOST_WARM_UPS], [9, 9, 9]).warming(),
+                         f"{MOST_WARM_UPS} + 0, not settled")
+        self.assertEqual(self.series([1, 1], [64 / 2 ** turn for turn in range(MOST_DISCARDED + 3)]).warming(),
+                         f"2 + {MOST_DISCARDED}, not settled")
+
+    def test_a_backend_without_enough_memory_loses(self):
+        series = self.series([1] * 4, [math.inf, 50], ("heap", "RocksDB"), 1)
+        self.assertEqual((series.backend, series.exhausted, self.limits), ("RocksDB", ["heap"], [100, 100]))
+        series = self.series([1] * 4, [50, math.inf], ("RocksDB", "heap"), 1)
+        self.assertEqual((series.backend, series.exhausted, self.limits), ("RocksDB", ["heap"], [100, 50]))
 
 
 class Pages(unittest.TestCase):

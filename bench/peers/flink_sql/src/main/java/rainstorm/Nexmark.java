@@ -23,7 +23,8 @@ import org.apache.flink.table.functions.ScalarFunction;
  *
  * <p>Each line of input has a time limit in seconds, a state backend, and the path of a script, whose last statement
  * starts a job. The answer is a line with "finished" or "cancelled", the job's seconds, and the CPU seconds of this
- * process in that time. Planning the query and starting the cluster are not counted.
+ * process in that time. Planning the query and starting the cluster are not counted. If a statement or the job
+ * fails, the answer is "failed" and the innermost cause.
  */
 public final class Nexmark {
   /** The number of times that a text has an ASCII letter (q14). */
@@ -82,6 +83,17 @@ public final class Nexmark {
     return (finished ? "finished " : "cancelled ") + times;
   }
 
+  private static String answer(Configuration settings, long limitSeconds, Path script) {
+    try {
+      return run(settings, limitSeconds, script);
+    } catch (Exception failure) {
+      failure.printStackTrace();
+      Throwable cause = failure;
+      while (cause.getCause() != null) cause = cause.getCause();
+      return "failed " + cause.toString().replaceAll("\\s+", " ");
+    }
+  }
+
   public static void main(String[] arguments) {
     try {
       var settings = new Configuration();
@@ -91,7 +103,7 @@ public final class Nexmark {
         String[] words = line.split(" ", 3);
         settings.setString("state.backend.type", words[1]);
         System.gc();  // A job does not pay for the garbage of the one before.
-        System.out.println(run(settings, Long.parseLong(words[0]), Path.of(words[2])));
+        System.out.println(answer(settings, Long.parseLong(words[0]), Path.of(words[2])));
       }
       System.exit(0);
     } catch (Exception failure) {
