@@ -98,6 +98,8 @@ if(NOT RS_SANITIZE STREQUAL "fuzzer")
     rs_test(sql_logic_long TIMEOUT 3600 LABEL job LONG PUBLIC_DATA COMMAND ${tests}/sql_logic --long --binary $<TARGET_FILE:rainstorm>)
     rs_test(lookup_reload TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/lookup_reload --binary $<TARGET_FILE:rainstorm>)
     rs_test(bounded_state TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/bounded_state --binary $<TARGET_FILE:rainstorm>)
+    rs_test(flink TIMEOUT 1800 LABEL job LONG SERVERS NEEDS "Java and Maven"
+            COMMAND ${tests}/flink --binary $<TARGET_FILE:rainstorm> --folder ${CMAKE_BINARY_DIR}/bench)
     rs_test(temporal_filter TIMEOUT 600 LABEL job CLUSTER COMMAND ${tests}/temporal_filter --binary $<TARGET_FILE:rainstorm>)
     rs_test(sql_changes TIMEOUT 600 LABEL job PUBLIC_DATA COMMAND ${tests}/sql_logic --changes --binary $<TARGET_FILE:rainstorm>)
     rs_test(sql_changes_long TIMEOUT 7200 LABEL job LONG PUBLIC_DATA COMMAND ${tests}/sql_logic --changes --long --binary $<TARGET_FILE:rainstorm>)
