@@ -47,7 +47,7 @@ def net_mean(samples: Samples, queries: list[str]) -> str:
     """Returns the mean ratio after each engine's time for the empty job has been subtracted from its times."""
     our_start, flink_start = median_seconds(samples, EMPTY)
     times = [(ours - our_start, flink - flink_start) for name in queries for ours, flink in [median_seconds(samples, name)]]
-    if min(map(min, times)) <= 0:
+    if any(ours <= 0 or flink <= 0 for ours, flink in times):
         return "too short to tell"
     return Ratio(geometric_mean(flink / ours for ours, flink in times),
                  any(ratio_of(samples, name).is_bound for name in queries)).text()
