@@ -63,8 +63,9 @@ class TemporalJoin final : public OrderedJoin {
   Steps update(Group) override { co_return; }
 
   Steps recall_waiting_events() {
-    int64_t highest = kNoWatermark;
-    const std::function<void(const StateStore::Entry&)> visit = [&highest](const StateStore::Entry& key) {
+    int64_t lowest = kEndOfTime, highest = kNoWatermark;
+    const std::function<void(const StateStore::Entry&)> visit = [&](const StateStore::Entry& key) {
+      lowest = std::min(lowest, key.due);
       highest = std::max(highest, read_sortable(key.value));
     };
     for (bool is_done = waiting_.keys() == 0; !is_done;) {
@@ -73,6 +74,9 @@ class TemporalJoin final : public OrderedJoin {
       is_done = step.value_or(true);
       co_await pause_after_scan_step();
     }
+    // Replaying the log leaves the timers of released events behind, which would hold back the watermark and the expiry
+    // of versions. No key is due before the lowest time, so this only removes those timers.
+    waiting_.take_due(lowest - 1);
     if (highest != kNoWatermark) table_.add_waiting(highest, now_micros());
   }
 
