@@ -1,6 +1,7 @@
 #include "sim/engine_host.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -58,6 +59,17 @@ uint64_t EngineHost::late_rows() const {
   for (const auto& [end, life] : lives_)
     if (current_.at(end.first) == end.second) rows += life->task->counters().time.get().late_rows;
   return rows;
+}
+
+std::optional<uint64_t> EngineHost::join_keys() {
+  uint64_t keys = 0;
+  for (uint32_t id = 0; id < job_.graph.tasks.size(); ++id) {
+    if (job_.graph.tasks[id].right_from == 0) continue;
+    const Task* const task = find({TaskId(id), current(TaskId(id))});
+    if (task == nullptr || !task->inbox().started()) return std::nullopt;
+    keys += task->counters().state_keys.get();
+  }
+  return keys;
 }
 
 Task* EngineHost::find(const Endpoint& end) {
@@ -126,8 +138,15 @@ Status EngineHost::open_logs() {
   LogStore* const store = job_.plan_again ? &layout_logs_.emplace(journal_.get(), layout_, job_.graph)
                                           : static_cast<LogStore*>(journal_.get());
   logs_ = std::make_unique<LogWatch>(store, &verdict_);
+  if (job_.pacer_records) logs_->on_append = std::bind_front(&EngineHost::show_pacer_record, this);
   process_->runner->start(journal_.get(), "journal");
   return layout_logs_ ? layout_logs_->forget_others(Incarnation(++minted_)) : Ok();
+}
+
+void EngineHost::show_pacer_record(TaskId task, const std::string& record) {
+  if (task != job_.graph.sources[0]) return;
+  const TaskHistory history = read_history({.records = {{1, record}}}).value();
+  for (const LoggedSource& source : history.sources) job_.pacer_records(source.record);
 }
 
 JournalDeps EngineHost::journal_deps() {
@@ -148,7 +167,9 @@ bool EngineHost::has_settled() {
   bool has_ended = false;
   for (const TaskId id : job_.mortal) {
     const Task* const task = find({id, current(id)});
-    if (task == nullptr || task->counters().settled.get() < settled.last.value) return false;
+    if (task == nullptr) return false;
+    const bool has_finished = lives_.at({id, current(id)})->finished;  // A source may have ended earlier (E18).
+    if (!has_finished && task->counters().settled.get() < settled.last.value) return false;
     const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[id.value].sink;
     if (sink) settled.sink_tuples[sink->branch_id] = task->counters().tuples_out.get();
     has_ended |= sink && task->inbox().all_final();
@@ -227,6 +248,7 @@ void EngineHost::bring_other_stream() {
 
 // E11: minted at once; up a little later, and others dial it in vain until then.
 void EngineHost::start_task(TaskId task, int64_t delay_ns) {
+  if (job_.task_restarts && current(task) != Incarnation()) job_.task_restarts(job_.graph.tasks[task.value]);
   const Endpoint end{task, mint(task)};
   auto life = std::make_unique<Life>();
   TaskWorld world{.clock = &world_.clock,

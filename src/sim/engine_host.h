@@ -71,7 +71,8 @@ class EngineHost : public Exchange, Incarnations {
   std::function<void()>& before_boot() { return before_boot_; }  // while nothing runs: damage at rest
   void check_held();                                             // at the end
   HostCounts counts() const;
-  uint64_t late_rows() const;  // As the current tasks report them.
+  uint64_t late_rows() const;           // As the current tasks report them.
+  std::optional<uint64_t> join_keys();  // In the states of all joins. It is unknown while one of their tasks is down.
 
   Task* find(const Endpoint& end) override;
   std::vector<Incarnation> lives(TaskId task) override;
@@ -89,6 +90,7 @@ class EngineHost : public Exchange, Incarnations {
   void boot();
   Status open_logs();
   Status open_streams();
+  void show_pacer_record(TaskId task, const std::string& record);
   JournalDeps journal_deps();
   bool has_settled();
   Status change_layout(const Settled& settled);

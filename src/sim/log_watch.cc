@@ -12,6 +12,7 @@ class LogWatch::Watched : public Log {
   Watched(LogWatch* watch, TaskId task, std::unique_ptr<Log> log) : watch_(*watch), task_(task), log_(std::move(log)) {}
   uint64_t append(std::string record) override {
     if (log_->status().ok()) watch_.commits_.at(task_).appended(record);
+    if (log_->status().ok() && watch_.on_append) watch_.on_append(task_, record);
     return log_->append(std::move(record));
   }
   uint64_t durable_end() override { return log_->durable_end(); }

@@ -1,5 +1,6 @@
 // Watches what tasks append to their logs: the commits of a task rise one by one, over all its lives (invariant 6).
 #pragma once
+#include <functional>
 #include <map>
 #include <memory>
 
@@ -12,6 +13,8 @@ class CommitWatch {  // of one writer of one log
   CommitWatch(TaskId task, Verdict* verdict) : task_(task), verdict_(*verdict) {}
   void opened(const LogContents& contents);
   void appended(const std::string& record);
+  // If the log is empty, its first commit must follow this epoch.
+  void begin_after(Epoch epoch) { last_ = last_.value == 0 ? epoch : last_; }
 
  private:
   const TaskId task_;
@@ -26,6 +29,8 @@ class LogWatch : public LogStore {
   LogWatch(LogStore* store, Verdict* verdict) : store_(*store), verdict_(*verdict) {}
   StatusOr<std::unique_ptr<Log>> open(TaskId task, Incarnation writer, LogContents* contents,
                                       std::function<void()> woken) override;
+  // If it is set, it is called for each record of a writer that has not been fenced.
+  std::function<void(TaskId task, const std::string& record)> on_append;
 
  private:
   class Watched;

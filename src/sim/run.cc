@@ -50,6 +50,9 @@ class JobRun {
       host_->settle();
       run_until(world_.clock.now_ns() + (ticks() ? kTickingLivenessNs : kLivenessNs));
       if (!over() && ticks()) outputs_->finished();  // This names the lines that differ.
+      if (!over() && !has_forgotten())
+        verdict_.breach(Invariant::kForgets, absl::StrCat("its joins hold ", host_->join_keys().value_or(0),
+                                                          " keys instead of ", job_.keys_at_rest.value_or(0)));
     }
     if (!over()) {
       verdict_.breach(Invariant::kEnds, absl::StrCat("not ended:", host_->unfinished()));
@@ -86,7 +89,7 @@ class JobRun {
       parquet_->look();
       outputs_->look();
       if (job_.changes && job_.changes->views() != nullptr) job_.changes->views()->look();
-      if (mended_ && job_.endless() && !job_.changes && is_whole()) host_->leave();
+      if (mended_ && job_.endless() && !job_.changes && is_whole() && has_forgotten()) host_->leave();
     }
   }
 
@@ -97,6 +100,8 @@ class JobRun {
     if (!ticks() || std::exchange(compared_, outputs_->changes()) != outputs_->changes()) whole_ = outputs_->whole();
     return whole_;
   }
+
+  bool has_forgotten() { return !job_.keys_at_rest || host_->join_keys().value_or(UINT64_MAX) <= *job_.keys_at_rest; }
 
   // E18: the output is there, whole and durable; then the power goes, and it still is.
   void check_end() {

@@ -111,6 +111,29 @@ fault server_break = 0 6
   EXPECT_LT(outcome.counts["dials in vain"], 1'000u);
 }
 
+// The restored state had the timer of an event that had been released, so the join kept old versions.
+TEST(Run, ARestartedTemporalJoinStillExpiresVersions) {
+  const Outcome outcome = run_seed(*parse_workload("versions", R"(
+query = left_asof left_before
+input = logs
+knob files = 1
+knob rows = 10 40
+knob horizon_ms = 50 300
+fault grow = 5 30
+fault task_crash = 0 6
+fault zombie = 0 1
+fault process_crash = 0 3
+fault crash_in_disk = 0 1
+fault power_loss = 0 1
+fault break = 0 3
+fault pause = 0 2
+fault drain = 0 1
+fault rescale = 0 2
+)"),
+                                   437);
+  EXPECT_FALSE(outcome.breach) << outcome.breach->detail;
+}
+
 TEST(Run, ABrokenRuleIsSeen) {
   Workload workload = chain("fault process_crash = 2\nfault task_crash = 3\n");
   broken_variant = Variant::kTrimBeforeAck;

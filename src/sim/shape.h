@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "engine/graph.h"
+#include "engine/task_log.h"
 #include "io/sim/world.h"
 #include "plan/update/job_change.h"
 #include "sim/reference.h"
@@ -62,6 +63,10 @@ struct Job {
   std::shared_ptr<ChangingEnds> changes;         // If it is set, it has all sources and sinks, and checks the results.
   std::function<StatusOr<NextLayout>(const ComparedJob&)> plan_again;  // With other numbers of tasks. It may be null.
   JobIdentity identity;                                                // Only a job with `plan_again` has one.
+  // If it is set, it is called for each record of an epoch that the pacer appends to its log.
+  std::function<void(const SourceRecord&)> pacer_records;
+  std::function<void(const TaskSpec&)> task_restarts;  // The same for each incarnation of a task but its first.
+  std::optional<uint64_t> keys_at_rest;  // An endless job ends only when its joins together hold at most so many keys.
   bool rejects(const std::string& output, std::string_view lines) const;
   bool endless() const { return graph.source.endless; }
 };

@@ -46,7 +46,8 @@ bool ReplicaReader::load(const ReplicaPlace& place, std::string* payload) {
     if (!read.ok() || read->kind != io::ReadResult::Kind::kData) return false;
     done += read->size;
   }
-  return hash64(*payload) == place.digest || broken(Variant::kDirectReadUnverified);
+  return hash64(*payload) == place.digest || broken(Variant::kDirectReadUnverified) ||
+         broken(Variant::kDirectReadUnchecked);
 }
 
 void ReplicaReader::recycle(std::string&& buffer) {

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/fields.h"
 #include "base/time.h"
+#include "base/variants.h"
 #include "connectors/partitions.h"
 #include "storage/partitions.h"
 
@@ -89,7 +90,8 @@ Status PartitionedStreamSource::restore(std::span<const LoggedSource> records) {
         for (const Split& split : record.shares[reader].splits)
           if (split.file >> kPartitionShift == own_[i]->number)
             shares[reader].splits.push_back(within_partition(split));
-      parts[i].push_back({{record.epoch, record.time_ns, std::move(shares), std::move(position.parts[i])}, place});
+      const std::string& own = position.parts[broken(Variant::kPartitionPositionShared) ? 0 : i];
+      parts[i].push_back({{record.epoch, record.time_ns, std::move(shares), own}, place});
     }
   }
   for (size_t i = 0; i < own_.size(); ++i) RS_RETURN_IF_ERROR(own_[i]->source->restore(parts[i]));

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "connectors/stream/stream_source.h"
 #include "control/layout.h"
 #include "sim/jobs/job_faults.h"
 
@@ -11,7 +12,8 @@ namespace rs::sim {
 namespace {
 std::vector<uint32_t> changeable_stages(const ChangeSteps::Job& job) {
   std::vector<uint32_t> stages;
-  for (uint32_t stage = 1; stage < group_sizes(job.spec.graph).size(); ++stage)
+  const bool has_partitions = !decode_extents(job.spec.graph.source.config).empty();
+  for (uint32_t stage = has_partitions ? 0 : 1; stage < group_sizes(job.spec.graph).size(); ++stage)
     if (with_tasks(job.spec, stage, 1, job.record.output).ok()) stages.push_back(stage);
   return stages;
 }

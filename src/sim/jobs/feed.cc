@@ -17,7 +17,7 @@ Feed::Feed(FeedPlan plan, io::SimWorld* world, StreamPort* port, Verdict* verdic
       verdict_(*verdict),
       random_(world->seed, "feed " + plan_.target.name),
       writer_{derived_uuid("feed " + plan_.target.name), 1} {
-  send(storage::Create{plan_.target, plan_.retention}, [this] {
+  send(plan_.whole.value_or(storage::Create{plan_.target, plan_.retention}), [this] {
     send(storage::OpenWriter{plan_.target, writer_, "feed"},
          [this] { append(plan_.before, [this] { prepared_ = true; }); });
   });

@@ -1,6 +1,7 @@
 // The input of a simulated job that never ends: a stream or a followed file, which one writer fills piece by piece.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "sim/invariants.h"
@@ -10,9 +11,10 @@ namespace rs::sim {
 struct FeedPlan {
   storage::Target target;
   storage::Retention retention = {};
-  std::string before = {};  // Appended before the job is submitted.
-  std::string text = {};    // Appended after begin().
-  int64_t duration_ns = 0;  // Roughly how long that takes without faults.
+  std::string before = {};                    // Appended before the job is submitted.
+  std::string text = {};                      // Appended after begin().
+  int64_t duration_ns = 0;                    // Roughly how long that takes without faults.
+  std::optional<storage::Create> whole = {};  // If it is set, the target is a partition of this stream.
 };
 
 class Feed {

@@ -63,6 +63,11 @@ void JobClients::request(JobOrder order) {
   wake(requests_.back().node);
 }
 
+void JobClients::remove(const std::string& file) {
+  removals_.push_back({some_node(), file});
+  wake(removals_.back().node);
+}
+
 bool JobClients::stop(bool drain) {
   const Reader* const reader = some_running();
   return reader != nullptr && stop(reader->id, drain);
@@ -72,7 +77,7 @@ bool JobClients::stop(const std::string& job, bool drain) {
   const auto reader = readers_.find(job);
   if (reader == readers_.end() || reader->second.ended) return false;
   reader->second.stopped = true;
-  reader->second.drained |= drain && reader->second.submitted->feed == nullptr;
+  reader->second.drained |= drain && reader->second.submitted->feeds.empty();
   request({.kind = JobOrder::Kind::kStop, .job = job, .drain = drain});
   return true;
 }
@@ -96,6 +101,13 @@ void JobClients::serve(size_t node, NodeCore& core) {
     }
     return request.operation->poll().has_value();  // refused: it has ended, or ends; or the stage can't change
   });
+  std::erase_if(removals_, [&](Removal& removal) {
+    if (removal.node != node) return false;
+    if (!removal.operation)
+      removal.operation =
+          files::make_operation(core.file_deps(), {.kind = FileOrder::Kind::kRemove, .name = removal.file});
+    return removal.operation->next().kind != FileStep::Kind::kNothing;
+  });
 }
 
 void JobClients::dies(size_t node) {
@@ -111,6 +123,7 @@ void JobClients::dies(size_t node) {
     reader.node = (node + 1) % cluster_.size();
   }
   std::erase_if(requests_, [node](const Request& request) { return request.node == node; });
+  std::erase_if(removals_, [node](const Removal& removal) { return removal.node == node; });
 }
 
 void JobClients::store(Input* input, NodeCore& core) {
@@ -130,23 +143,24 @@ void JobClients::submit(size_t number, NodeCore& core) {
   if (world_.clock.now_ns() < submission.at_ns) return;
   if (!submission.operation) {
     JobOrder order{.kind = JobOrder::Kind::kSubmit, .request = submission.job.request};
-    absl::StrAppend(&order.request.text, number, ".", ++submission.tries);
+    absl::StrAppend(&order.request.text, number, ".", ++submission.tries, submission.job.numbers_keys ? " key=1" : "");
     submission.operation = JobApi(core.jobs()).begin(order);
   }
   const std::optional<StatusOr<JobAnswer>> answer = submission.operation->poll();
   if (!answer) return;
   submission.operation.reset();
   submission.done = answer->ok();
-  if (submission.done && submission.job.feed != nullptr) submission.job.feed->begin();
+  if (submission.done) std::ranges::for_each(submission.job.feeds, &Feed::begin);
   submission.node = (submission.node + 1) % cluster_.size();
   submission.at_ns = world_.clock.now_ns() + kJobRetryNs;
 }
 
-// A job that never ends is drained once its output is complete. Its last input line changes the output, so it has
-// then read everything, unless its stages drop all lines.
+// A job that never ends is drained once its output is complete. The last line of each feed changes the output, so it
+// has then read everything, unless its stages drop all lines.
 void JobClients::drain_if_complete(Reader* reader) {
   const RandomJob& job = *reader->submitted;
-  if (reader->ended || job.feed == nullptr || !job.feed->is_done() || world_.clock.now_ns() < reader->drain_ns) return;
+  if (reader->ended || job.feeds.empty() || !std::ranges::all_of(job.feeds, &Feed::is_done)) return;
+  if (world_.clock.now_ns() < reader->drain_ns) return;
   reader->stopped |= job.expected.output.lines.empty();
   reader->drain_ns = world_.clock.now_ns() + kJobRetryNs;
   if (wrong_whole(job.expected.output, reader->content).empty())
@@ -187,9 +201,10 @@ void JobClients::see(const JobRecord& record) {
   } else if (record.state != JobState::kFinished && !(reader.stopped && record.state == JobState::kCanceled)) {
     verdict_.breach(Invariant::kReason, absl::StrCat(record.id, ": ", record.text, ": ", record.reason));
   }
-  reader.complete = record.state == JobState::kFinished && (!reader.stopped || reader.submitted->feed == nullptr);
+  reader.complete = record.state == JobState::kFinished && (!reader.stopped || reader.submitted->feeds.empty());
   if (reader.complete) check_input(record, reader);
   reader.seen = std::exchange(reader.content, {});
+  reader.seen_partitions = std::exchange(reader.partitions, {});
   reader.download.reset();
   reader.again_ns = 0;
   reader.node = some_node();
@@ -206,7 +221,9 @@ void JobClients::check_input(const JobRecord& record, const Reader& reader) {
   const uint64_t lines = expected_of(reader).input_lines;
   // A source that has lost its latest count reads those lines again, which it cannot once retention has deleted them.
   const bool has_restarted = record.minted > record.former_processes + record.processes.size();
-  const bool may_lack_lines = has_restarted && may_be_overtaken(record.text);
+  // The totals also lack the lines of source tasks that a rescale has removed, which is a known defect (note 78).
+  const bool may_lack_lines =
+      (has_restarted && may_be_overtaken(record.text)) || input_watch_.has_removed_sources(record.id);
   if (record.totals.tuples_in > lines || (record.totals.tuples_in < lines && !may_lack_lines))
     verdict_.breach(Invariant::kTuplesIn, absl::StrCat(reader.job, ": ", record.totals.tuples_in, " of ", lines));
   if (lines == reader.submitted->expected.input_lines) return;
@@ -220,8 +237,13 @@ void JobClients::read(Reader* reader, NodeCore& core) {
   if (!reader->download) {
     const DownloadOrder order{
         .name = reader->output, .from = reader->begin + reader->content.size(), .follow = !reader->ended};
-    reader->download = reader->in_stream ? std::make_unique<StreamDownload>(&core.storage(), order.name, order.from)
-                                         : files::make_download(core.file_deps(), order);
+    if (!reader->in_stream)
+      reader->download = files::make_download(core.file_deps(), order);
+    else if (reader->submitted->has_partitions)
+      reader->download = std::make_unique<PartitionsDownload>(&core.storage(), order.name, &reader->partitions);
+    else
+      reader->download =
+          std::make_unique<StreamDownload>(&core.storage(), storage::Target{.name = order.name}, order.from);
   }
   while (reader->download) {
     const DownloadPiece piece = reader->download->next(kPieceBytes);
@@ -245,8 +267,11 @@ void JobClients::end_of_file(Reader* reader, const Status& status) {
   if (reader->output == quarantine_name(reader->id)) return end_of_quarantine(reader);
   const std::string wrong = wrong_end(*reader);
   if (!wrong.empty()) verdict_.breach(Invariant::kResult, absl::StrCat(reader->job, ": ", wrong));
-  if (!reader->content.starts_with(reader->seen))
+  if (const std::string misplaced = wrong_partitions(*reader); !misplaced.empty())
+    verdict_.breach(Invariant::kPartitions, absl::StrCat(reader->job, ": ", misplaced));
+  if (reader->partitions.empty() && !reader->content.starts_with(reader->seen))
     verdict_.breach(Invariant::kSeen, absl::StrCat(reader->job, ": a reader saw ", shown(reader->seen)));
+  for (const std::string& text : reader->partitions) filled_partitions_ += text.empty() ? 0 : 1;
   reader->whole = !reader->submitted->request.quarantine && !reader->submitted->has_late_rows;
   reader->output = quarantine_name(reader->id);
   reader->in_stream = false;
@@ -272,6 +297,25 @@ std::string JobClients::wrong_end(const Reader& reader) const {
                : absl::StrCat(counted, " lines of ", lines, " are counted");
   }
   return (reader.complete ? wrong_whole : wrong_part)(expected, reader.content);
+}
+
+// Numbered lines and counts have their key before the last tab. Other results have no key, and go to one partition.
+std::string JobClients::wrong_partitions(const Reader& reader) {
+  const RandomJob& job = *reader.submitted;
+  std::map<std::string, size_t> homes;
+  for (size_t number = 0; number < reader.partitions.size(); ++number) {
+    const std::string& text = reader.partitions[number];
+    if (number < reader.seen_partitions.size() && !text.starts_with(reader.seen_partitions[number]))
+      return absl::StrCat("a reader saw ", shown(reader.seen_partitions[number]), " in partition ", number);
+    if (const std::string wrong = wrong_part({Compare::kRising}, text); job.numbers_keys && !wrong.empty())
+      return wrong;
+    for (const std::string& line : lines_of(text)) {
+      const bool has_key = job.numbers_keys || job.expected.output.compare == Compare::kRising;
+      const size_t home = homes.try_emplace(has_key ? line.substr(0, line.rfind('\t')) : "", number).first->second;
+      if (home != number) return absl::StrCat(shown(line), " is in partition ", number, " instead of ", home);
+    }
+  }
+  return "";
 }
 
 void JobClients::look_for_files(Reader* reader, NodeCore& core) {

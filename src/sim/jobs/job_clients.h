@@ -31,8 +31,9 @@ class JobClients {
   void submit(RandomJob job, int64_t in_ns);
   bool stop(bool drain);  // some job that runs; false: there is none
   bool stop(const std::string& job, bool drain);
-  void request(JobOrder order);   // at some node; it may be refused
-  std::string waits_for() const;  // empty: all jobs have ended, and their outputs were read
+  void request(JobOrder order);          // at some node; it may be refused
+  void remove(const std::string& file);  // At some node. It is not repeated if that fails.
+  std::string waits_for() const;         // empty: all jobs have ended, and their outputs were read
 
   void serve(size_t node, NodeCore& core);
   void dies(size_t node);
@@ -42,6 +43,9 @@ class JobClients {
   uint64_t overtaken() const { return overtaken_; }          // Jobs that rightly failed because of retention.
   uint64_t quarantined() const { return quarantined_; }      // lines, of all jobs
   uint64_t drained_early() const { return drained_early_; }  // Jobs that finished with a part of their input.
+  uint64_t filled_partitions() const {
+    return filled_partitions_;
+  }  // Of the outputs of jobs with RandomJob::has_partitions.
 
  private:
   struct Input {
@@ -71,6 +75,7 @@ class JobClients {
     bool complete = false;      // It has ended, and its output must be all of expected_of().
     bool resumable = false;     // The job keeps its state until it is removed.
     std::string seen, content;  // while the job ran; by the present download
+    std::vector<std::string> seen_partitions, partitions;  // The same for each partition, if the job has_partitions.
     int64_t again_ns = 0, drain_ns = 0;
   };
   struct Request {  // of somebody, about a job that runs
@@ -78,6 +83,11 @@ class JobClients {
     JobOrder order;
     std::unique_ptr<JobApi> api;
     std::unique_ptr<JobOperation> operation;
+  };
+  struct Removal {
+    size_t node = 0;
+    std::string file;
+    std::unique_ptr<FileOperation> operation = {};
   };
   void store(Input* input, NodeCore& core);
   void submit(size_t number, NodeCore& core);
@@ -88,6 +98,7 @@ class JobClients {
   JobResult expected_of(const Reader& reader) const;
   void check_input(const JobRecord& record, const Reader& reader);
   std::string wrong_end(const Reader& reader) const;
+  static std::string wrong_partitions(const Reader& reader);
   void look_for_files(Reader* reader, NodeCore& core);
   void see(const JobRecord& record);
   void drain_if_complete(Reader* reader);
@@ -104,7 +115,8 @@ class JobClients {
   std::deque<Submission> submissions_;     // readers point into it
   std::map<std::string, Reader> readers_;  // by job
   std::list<Request> requests_;
+  std::list<Removal> removals_;
   io::Revision looked_;
-  uint64_t lies_found_ = 0, overtaken_ = 0, quarantined_ = 0, drained_early_ = 0;
+  uint64_t lies_found_ = 0, overtaken_ = 0, quarantined_ = 0, drained_early_ = 0, filled_partitions_ = 0;
 };
 }  // namespace rs::sim

@@ -131,7 +131,11 @@ void JobWatch::hears(const TaskLife& life, const io::NetEvent& event) {
   if (records == nullptr) return;
   Log& log = process.logs.try_emplace(records->task, Log{{}, CommitWatch(records->task, &verdict_)}).first->second;
   for (std::string& record : records->records) log.found.records.push_back({records->first++, std::move(record)});
-  if (records->last) log.commits.opened(log.found);
+  if (!records->last) return;
+  log.commits.opened(log.found);
+  // A source task that a rescale has added has no records of the earlier layouts.
+  if (std::ranges::count(process.job->job.graph.sources, records->task) > 0)
+    log.commits.begin_after(life.begun_with().begins_behind);
 }
 
 // A process that was replaced may meet anything.

@@ -12,14 +12,18 @@
 #include "sim/jobs/job_faults.h"
 #include "sim/jobs/job_owner.h"
 #include "sim/jobs/job_watch.h"
+#include "sim/jobs/replica_faults.h"
 #include "sim/time/timed_query.h"
+#include "storage/partitions.h"
 
 namespace rs::sim {
 namespace {
 constexpr int64_t kFormsNs = 60 * kSecond;
 constexpr int64_t kEndsNs = 120 * kSecond;  // from the end of all faults on
 constexpr int64_t kLongestFaultsNs = 900 * kSecond;
+constexpr int64_t kAnnouncedNs = 500 * kMillisecond;
 constexpr int64_t kLookNs = 20 * kMillisecond;
+constexpr uint64_t kSmallDiskBytes = 32u << 20;  // Its segments have 1 MiB.
 
 // `read` holds the first lines of each partition of the query, in the order of its inputs.
 JobResult timed_result(TimedQuery query, const std::vector<InputText>& read) {
@@ -28,6 +32,24 @@ JobResult timed_result(TimedQuery query, const std::vector<InputText>& read) {
     for (TimedPartition& partition : input) partition.resize(lines_of(read.at(file++).content).size());
   const std::set<int64_t> late = query.late_ids();
   return {query.result(late), query.late_rows(late), query.rows()};
+}
+
+// Lengthens all lines alike until the text has at least `bytes`.
+std::string padded_text(const std::string& text, uint64_t bytes) {
+  const std::vector<std::string> lines = lines_of(text);
+  const std::string padding(bytes / lines.size() + 1, 'c');
+  std::string padded;
+  for (const std::string& line : lines) absl::StrAppend(&padded, padding, " ", line, "\n");
+  return padded;
+}
+
+storage::Create stream_with_partitions(const std::string& name, size_t partitions) {
+  return {.target = {.name = name, .id = derived_uuid(name)}, .partitions = static_cast<uint32_t>(partitions)};
+}
+
+FeedPlan feed_of_partition(const storage::Create& whole, size_t number) {
+  if (whole.partitions == 1) return {.target = whole.target};
+  return {.target = storage::partition_target(whole.target, static_cast<uint32_t>(number)), .whole = whole};
 }
 
 class JobsRun {
@@ -44,6 +66,7 @@ class JobsRun {
   }
 
   Outcome go() {
+    if (workload_.knob("direct_kb").high > 0) replica_faults_.emplace(workload_, &world_, &cluster_, &clients_);
     make_jobs();
     make_cluster();
     if (!run(kFormsNs, [this] { return formed() && clients_.stored(); }) && !over())
@@ -63,6 +86,7 @@ class JobsRun {
     run(kLongestFaultsNs, [this] { return world_.clock.now_ns() > faults_.lasts_until_ns() || all_ended(); });
     world_.trace.add("mend", 0);
     faults_.mend();
+    if (replica_faults_) replica_faults_->mend();
     if (!run(kFormsNs, [this] { return all_alive(); }) && !over())
       verdict_.breach(Invariant::kConverges, "a node does not list all as alive");
     if (!run(kEndsNs, [this] { return all_ended(); }) && !over())
@@ -79,10 +103,12 @@ class JobsRun {
     out.counts.insert(faults_.steps().counts().begin(), faults_.steps().counts().end());
     out.counts["jobs"] = clients_.submitted();
     out.counts["jobs that failed for a lying stage"] = clients_.lies_found();
-    out.counts["jobs that never end"] = feeds_.size();
+    out.counts["jobs that never end"] = endless_jobs_;
+    out.counts["partitions with results"] = clients_.filled_partitions();
     out.counts["jobs that retention overtook"] = clients_.overtaken();
     out.counts["jobs that were drained early"] = clients_.drained_early();
     out.counts["lines quarantined"] = clients_.quarantined();
+    if (replica_faults_) out.counts.insert(replica_faults_->counts().begin(), replica_faults_->counts().end());
     if (owner_) out.counts.insert(owner_->counts().begin(), owner_->counts().end());
     if (branching_) out.counts.insert(branching_->counts().begin(), branching_->counts().end());
     return out;
@@ -98,6 +124,11 @@ class JobsRun {
     cluster_.serve = [this](size_t node, NodeCore& core) { clients_.serve(node, core); };
     cluster_.dies = [this](size_t node) { clients_.dies(node); };
     cluster_.tasks().observers = {&watch_, &input_watch_, &faults_.steps(), &faults_};
+    if (replica_faults_) {
+      cluster_.tasks().observers.push_back(&*replica_faults_);
+      cluster_.tasks().have_disks = true;
+      cluster_.disk_bytes = kSmallDiskBytes;
+    }
     cluster_.tasks().most_signal_ns = static_cast<int64_t>(knob("signal_ms")) * kMillisecond;
     const uint64_t epoch_bytes = knob("epoch_bytes");
     const auto window_epochs = static_cast<uint32_t>(knob("window_epochs"));
@@ -153,6 +184,11 @@ class JobsRun {
         continue;
       }
       const bool endless = workload_.knob("live").high > 0 && knobs_.below(100) < knob("live");
+      endless_jobs_ += endless ? 1 : 0;
+      if (endless && workload_.knob("partitions").high > 0) {
+        jobs_.push_back(endless_partitioned_job(number));
+        continue;
+      }
       const uint64_t odd = knob("odd_jobs");
       const Oddity oddity = knobs_.below(100) < odd ? static_cast<Oddity>(knobs_.between(1, 4)) : Oddity::kNone;
       jobs_.push_back(endless ? endless_job(number, oddity == Oddity::kLying ? Oddity::kNone : oddity)
@@ -180,25 +216,55 @@ class JobsRun {
       inputs.insert(inputs.begin(), {absl::StrCat(folder, file), random_text(of_file, oddity, &knobs_)});
       lines += of_file;
     }
-    for (const InputText& input : inputs) clients_.store(input);
+    for (InputText& input : inputs) replica_faults_ ? store_in_pieces(&input) : clients_.store(input);
     if (knobs_.coin()) clients_.store({absl::StrCat("out/", jobs_.size(), ".1"), "what was there before\n"});
     const uint64_t seconds = knob("seconds");
     const double rate = seconds == 0 ? 0 : static_cast<double>(lines) / static_cast<double>(seconds);
     return random_job("hydfs:" + folder, inputs, draw_habits(oddity, rate), &knobs_);
   }
 
+  // The input becomes large enough for direct reads, and has many entries. Those of the filler lie between them.
+  void store_in_pieces(InputText* input) {
+    constexpr uint64_t kFillerBytes = 1'200'000;
+    const auto write = [this](const std::string& name, std::string text) {
+      stored_plans_.push_back({.target = {storage::Target::Kind::kFile, name, derived_uuid(name)},
+                               .text = std::move(text),
+                               .duration_ns = 200 * kMillisecond});
+    };
+    if (stored_plans_.empty() && replica_faults_->needs_filler()) write(kFillerFile, std::string(kFillerBytes, 'f'));
+    input->content = padded_text(input->content, knob("direct_kb") << 10);
+    write(input->name, input->content);
+  }
+
+  // Returns the source that reads the partitions to their end.
+  std::string store_as_stream(const std::string& name, const std::vector<TimedPartition>& partitions) {
+    const storage::Create whole = stream_with_partitions(name, partitions.size());
+    for (size_t number = 0; number < partitions.size(); ++number)
+      stored_plans_.emplace_back(feed_of_partition(whole, number)).text = text_of_partition(partitions[number]);
+    return absl::StrCat("stream:", name, " until=end");
+  }
+
   RandomJob timed_job(uint64_t number) {
-    const std::string name = knobs_.pick(timed_query_names());
-    const TimedQuery query = draw_timed_query(name, workload_.knob("inputs").high, knob("lines"), false, &knobs_);
+    std::vector<std::string> names =
+        workload_.knob("forgetting").high > 0 ? forgetting_query_names() : timed_query_names();
+    const bool reads_streams = workload_.knob("partitions").high > 0;
+    // Which of two rows with equal times it keeps depends on the ids of their partitions, which a stream derives from
+    // names.
+    if (reads_streams) std::erase(names, "dedup");
+    const std::string name = knobs_.pick(names);
+    const uint64_t partitions = workload_.knob(reads_streams ? "partitions" : "inputs").high;
+    const TimedQuery query = draw_timed_query(name, partitions, knob("lines"), false, &knobs_);
     RandomJob job{.has_late_rows = query.has_delay};
     std::vector<std::string> sources;
     for (const std::vector<TimedPartition>& input : query.inputs) {
       const std::string folder = absl::StrCat("in/", number, "/", sources.size(), "/");
       for (size_t i = 0; i < input.size(); ++i)
         job.inputs.push_back({absl::StrCat(folder, i), text_of_partition(input[i])});
-      sources.push_back("hydfs:" + folder);
+      sources.push_back(reads_streams ? store_as_stream(absl::StrCat("in-", number, "-", sources.size()), input)
+                                      : "hydfs:" + folder);
     }
-    for (const InputText& input : job.inputs) clients_.store(input);
+    for (const InputText& input : job.inputs)
+      if (!reads_streams) clients_.store(input);
     job.result_of = [query](const std::vector<InputText>& read) { return timed_result(query, read); };
     job.expected = job.result_of(job.inputs);
     job.request.text = query.text(sources, knobs_.between(1, 3)) + " > hydfs:out/";
@@ -228,13 +294,48 @@ class JobsRun {
     return random_job(source, {{name, read}}, habits, &knobs_);
   }
 
+  // Each partition has a writer of its own. The outputs of the first attempts to submit the job have partitions too.
+  RandomJob endless_partitioned_job(uint64_t number) {
+    constexpr int kAttempts = 2;
+    const storage::Create whole = stream_with_partitions(absl::StrCat("in-", number), knob("partitions"));
+    JobHabits habits = draw_habits(Oddity::kNone, knobs_.below(4) == 0 ? 100 : 0);
+    habits.endless = true;
+    habits.numbers_keys = knobs_.coin();
+    std::vector<InputText> inputs;
+    for (uint32_t partition = 0; partition < whole.partitions; ++partition) {
+      const std::string text = habits.numbers_keys
+                                   ? numbered_text(knob("lines"), absl::StrCat("p", partition, "."), &knobs_)
+                                   : random_text(knob("lines"), Oddity::kNone, &knobs_) + "a last\n";
+      FeedPlan plan = feed_of_partition(whole, partition);
+      plan.before = text.substr(0, text.rfind('\n', knobs_.below(text.size() / 2)) + 1);
+      plan.text = text.substr(plan.before.size());
+      plan.duration_ns = static_cast<int64_t>(knob("seconds")) * kSecond;
+      inputs.push_back({plan.target.name, text});
+      feed_plans_.emplace(jobs_.size(), std::move(plan));
+    }
+    RandomJob job = partitioned_job("stream:" + whole.target.name, inputs, habits, &knobs_);
+    for (int attempt = 1; attempt <= kAttempts && job.has_partitions; ++attempt)
+      stored_plans_.push_back(feed_of_partition(
+          stream_with_partitions(absl::StrCat("out-", jobs_.size(), ".", attempt), knob("partitions")), 0));
+    return job;
+  }
+
   void prepare_feeds() {
-    if (feed_plans_.empty()) return;
+    if (feed_plans_.empty() && stored_plans_.empty()) return;
+    // A stream with partitions is refused until all nodes have announced their release.
+    if (workload_.knob("partitions").high > 0) run(kAnnouncedNs, [] { return false; });
     port_.emplace(&world_, &cluster_);
     for (const auto& [job, plan] : feed_plans_)
-      jobs_[job].feed = &feeds_.emplace_back(plan, &world_, &*port_, &verdict_);
-    if (!run(kFormsNs, [this] { return std::ranges::all_of(feeds_, &Feed::is_prepared); }) && !over())
-      verdict_.breach(Invariant::kEnds, "the inputs can't be created");
+      jobs_[job].feeds.push_back(&feeds_.emplace_back(plan, &world_, &*port_, &verdict_));
+    std::vector<Feed*> stored;
+    for (const FeedPlan& plan : stored_plans_)
+      stored.push_back(&feeds_.emplace_back(plan, &world_, &*port_, &verdict_));
+    bool is_ready = run(kFormsNs, [this] { return std::ranges::all_of(feeds_, &Feed::is_prepared); });
+    if (is_ready && !stored.empty()) {
+      std::ranges::for_each(stored, &Feed::begin);
+      is_ready = run(kFormsNs, [&stored] { return std::ranges::all_of(stored, &Feed::is_done); });
+    }
+    if (!is_ready && !over()) verdict_.breach(Invariant::kEnds, "the inputs can't be created");
   }
 
   void prepare_owner() {
@@ -265,7 +366,10 @@ class JobsRun {
   JobClients clients_;
   JobFaults faults_;
   std::vector<RandomJob> jobs_;
-  std::map<size_t, FeedPlan> feed_plans_;  // By the job's index.
+  std::optional<ReplicaFaults> replica_faults_;
+  std::multimap<size_t, FeedPlan> feed_plans_;  // By the job's index.
+  std::vector<FeedPlan> stored_plans_;          // These are complete before any job is submitted.
+  uint64_t endless_jobs_ = 0;
   std::optional<StreamPort> port_;
   std::deque<Feed> feeds_;
   std::optional<JobOwner> owner_;

@@ -138,4 +138,34 @@ RandomJob random_job(const std::string& source, const std::vector<InputText>& in
   job.expected = job.result_of(inputs);
   return job;
 }
+
+std::string numbered_text(uint64_t lines, const std::string& prefix, io::SimRandom* random) {
+  std::string text;
+  for (uint64_t line = 1; line <= lines; ++line) absl::StrAppend(&text, prefix, random->below(4), "\t", line, "\n");
+  return text;
+}
+
+RandomJob partitioned_job(const std::string& source, const std::vector<InputText>& partitions, const JobHabits& habits,
+                          io::SimRandom* random) {
+  RandomJob job;
+  if (habits.numbers_keys) {
+    const uint64_t first = random->between(1, habits.size), second = random->between(1, habits.size);
+    job.request = {.text = absl::StrCat(source, " | ", first, "x identity | ", second, "x identity > stream:out-")};
+    job.request.exactly_once = true;
+    job.request.rate = habits.rate;
+    const Workload as_reference{.stages = {{.kind = Kind::kSource, .what = "identity"}}};
+    job.expected.output = reference_of(as_reference, partitions).front();
+    job.expected.input_lines = job.expected.output.lines.size();
+  } else {
+    job = random_job(source, partitions, habits, random);
+  }
+  job.result_of = nullptr;  // A job that never ends is not drained early.
+  job.numbers_keys = habits.numbers_keys;
+  job.has_partitions = job.request.text.ends_with("stream:out-");
+  if (Expected& output = job.expected.output; output.compare == Compare::kSequence) {
+    output.compare = Compare::kMultiset;
+    std::ranges::sort(output.lines);
+  }
+  return job;
+}
 }  // namespace rs::sim

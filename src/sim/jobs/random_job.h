@@ -36,8 +36,10 @@ struct RandomJob {
   std::function<JobResult(const std::vector<InputText>&)> result_of;
   JobResult expected;  // For the whole input.
   bool lies = false;
-  bool has_late_rows = false;  // They go to its quarantine, although it has not asked for one.
-  Feed* feed = nullptr;        // Of a job that never ends. It begins when the job has been submitted.
+  bool has_late_rows = false;   // They go to its quarantine, although it has not asked for one.
+  std::vector<Feed*> feeds;     // Of a job that never ends. They begin when the job has been submitted.
+  bool has_partitions = false;  // Its output may be a stream with several partitions.
+  bool numbers_keys = false;    // Each line is a key and a rising number, and the sink has key=1.
 };
 
 struct JobHabits {
@@ -48,7 +50,8 @@ struct JobHabits {
   uint64_t mark = 0;  // a classic job scales: each task gets at most so many tuples/s, and half of it at least
   Oddity oddity = Oddity::kNone;
   bool endless = false;
-  uint64_t size = 3;  // the most stages, and the most tasks of each; at least 2
+  bool numbers_keys = false;  // See RandomJob.
+  uint64_t size = 3;          // the most stages, and the most tasks of each; at least 2
 };
 
 std::string random_text(uint64_t lines, Oddity oddity, io::SimRandom* random);
@@ -60,4 +63,10 @@ constexpr std::string_view kBriefStream = "brief-";    // The names of such stre
 // `source` is as a person types it, and yields `inputs` in their order.
 RandomJob random_job(const std::string& source, const std::vector<InputText>& inputs, const JobHabits& habits,
                      io::SimRandom* random);
+// The same for the partitions of a stream, whose lines come in no order. The input of a job with
+// JobHabits::numbers_keys must be from numbered_text().
+RandomJob partitioned_job(const std::string& source, const std::vector<InputText>& partitions, const JobHabits& habits,
+                          io::SimRandom* random);
+// Each line has one of a few keys that begin with `prefix`, a tab, and its number.
+std::string numbered_text(uint64_t lines, const std::string& prefix, io::SimRandom* random);
 }  // namespace rs::sim

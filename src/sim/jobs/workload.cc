@@ -18,6 +18,8 @@ const WeatherTable& job_weather_table() {
           {"programs", {10, 10}},  // percent of the stages
           {"rows", {0, 0}},        // Percent of the finite jobs that end in stats, top or dedup.
           {"timed", {0, 0}},       // 1: every job has windows, a join or `dedup within`.
+          {"forgetting", {0, 0}},  // 1: those are temporal joins, or joins that decide their rows within a span.
+          {"partitions", {0, 0}},  // Unless it is 0, timed and endless jobs use streams with up to so many partitions.
           {"live", {0, 0}},        // Percent of the jobs that never end.
           {"mark", {0, 0}},  // tuples/s for each task, above which a classic job gets more of them; 0: it does not
           {"change_step", {0, 5}},   // of the fault in_change: a ChangeStep
@@ -34,6 +36,11 @@ const WeatherTable& job_weather_table() {
           {"breaks", {0, 3}},      // of 1,000 pieces of a stream
           {"delay_us", {100, 3000}},
           {"meta_late", {0, 5}},  // percent that arrive long after their time
+          // Unless `direct_kb` is 0, tasks read their node's files, and ReplicaFaults uses the knobs after it.
+          {"direct_kb", {0, 0}},  // The size of an input. Tasks ask for the places of reads of 256 KiB or more.
+          {"damages", {0, 0}},
+          {"cleanings", {0, 0}},  // At most 1.
+          {"new_nodes", {0, 0}},
           // With `owners` = 1, a JobOwner runs one more job. It also uses `lines`, `seconds`, `live` and `outage_ms`.
           {"owners", {0, 0}},
           {"branching",

@@ -30,7 +30,7 @@ void NodeCluster::boot(size_t number) {
   RS_CHECK(!node.life, "one life at a time");
   node.home.log_segment_bytes = log_segment_bytes;
   node.home.stream_limits = stream_limits;
-  world_.disk.set_capacity(UINT64_MAX, node.home.folder);
+  world_.disk.set_capacity(disk_bytes, node.home.folder);
   node.life = std::make_unique<NodeLife>(node.home, &wire_, &meta_, &tasks_);
   node.life->serve = [this, number](NodeCore& core) { serve(number, core); };
   std::vector<io::Endpoint> seeds;

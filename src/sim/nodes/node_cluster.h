@@ -39,8 +39,9 @@ class NodeCluster {
   io::SimWire& wire() { return wire_; }
   io::SimMeta& meta() { return meta_; }
   TaskChildren& tasks() { return tasks_; }
-  uint64_t log_segment_bytes = files::LogChainOptions().segment_bytes;      // of the nodes that boot from now on
-  streams::Limits stream_limits;                                            // the same
+  uint64_t log_segment_bytes = files::LogChainOptions().segment_bytes;  // of the nodes that boot from now on
+  streams::Limits stream_limits;                                        // the same
+  uint64_t disk_bytes = UINT64_MAX;                                     // The same. A small disk has small segments.
   std::function<void(size_t, NodeCore&)> serve = [](size_t, NodeCore&) {};  // at each step of each node
   std::function<void(size_t)> dies = [](size_t) {};                         // whoever uses its parts leaves now
 

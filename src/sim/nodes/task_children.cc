@@ -10,6 +10,7 @@ namespace rs::sim {
 namespace {
 constexpr int kSigkill = 9;
 constexpr int64_t kMostBootNs = 20 * kMillisecond;
+constexpr uint64_t kTaskMemoryBytes = 256u << 20;
 
 // The network of a process, under the eyes of an observer.
 class ObservedNetwork final : public io::Network {
@@ -23,7 +24,7 @@ class ObservedNetwork final : public io::Network {
   void send_datagram(const io::Endpoint& to, std::string_view bytes) override { network_->send_datagram(to, bytes); }
   io::ConnectionId connect(const io::Endpoint& to) override { return network_->connect(to); }
   Status send(io::ConnectionId connection, io::Frame frame) override {
-    const io::Frame said = frame;
+    const io::Frame said{frame.type, frame.body + std::string(*frame.tail)};  // As the receiver gets it.
     const Status sent = lives() ? network_->send(connection, std::move(frame)) : Ok();
     for (TaskObserver* observer : observers_)
       if (sent.ok() && lives()) observer->says(life_, connection, said);
@@ -78,9 +79,9 @@ class ChildrenWithFiles final : public io::Children {
 
 // ------------------------------------------------------------------------------------------------ a process
 
-TaskLife::TaskLife(io::SimWire* wire, io::HostId host, const SubmittedJob& job, const TaskStart& start,
+TaskLife::TaskLife(io::SimWire* wire, Place place, const SubmittedJob& job, const TaskStart& start,
                    const std::vector<TaskObserver*>& observers, std::function<void()> ended)
-    : host_(host),
+    : host_(place.host),
       job_(job.id),
       begun_with_(decode_record(start.record).value()),
       number_(start.process),
@@ -90,11 +91,16 @@ TaskLife::TaskLife(io::SimWire* wire, io::HostId host, const SubmittedJob& job, 
       children_(std::make_unique<ChildrenWithFiles>(process_.children.get(), &wire->world().disk)) {
   io::NetworkOptions options = task_network(job, start);
   options.wake = [this] { process_.runner->wake(this); };
-  network_ = std::make_unique<ObservedNetwork>(wire->attach(host, process_.id, std::move(options), &process_.random),
+  network_ = std::make_unique<ObservedNetwork>(wire->attach(host_, process_.id, std::move(options), &process_.random),
                                                wire->world().processes, *this, observers);
   RS_CHECK(network_->listen(start.listen).ok(), "each incarnation has an endpoint of its own");
-  StatusOr<std::unique_ptr<TaskProcess>> task = TaskProcess::make(
-      start, {&wire->world().clock, &process_.random, network_.get(), children_.get(), io::pid_of(process_.id)});
+  TaskProcessDeps deps{&wire->world().clock, &process_.random, network_.get(), children_.get(),
+                       io::pid_of(process_.id)};
+  if (place.has_disk) {
+    deps.directory = process_.directory.get();
+    deps.default_memory_bytes = kTaskMemoryBytes;
+  }
+  StatusOr<std::unique_ptr<TaskProcess>> task = TaskProcess::make(start, deps);
   RS_CHECK(task.ok(), "a node starts what the record names");
   task_ = *std::move(task);
   process_.runner->start(this, absl::StrCat("task ", job_, ".", incarnation_.value));
@@ -184,7 +190,8 @@ void TaskChildren::boot(uint64_t number) {
   RS_CHECK(job.ok(), "its node has read the job");
   scale(&job->graph, start->incarnation);
   start->job = encode_job(*job);
-  child.life = std::make_unique<TaskLife>(&wire_, child.host, *job, *start, observers, [this, number] {
+  const TaskLife::Place place{child.host, have_disks};
+  child.life = std::make_unique<TaskLife>(&wire_, place, *job, *start, observers, [this, number] {
     after(kMillisecond, [this, number] {  // a process is not destroyed inside its own step
       const auto ended = children_.find(number);
       if (ended == children_.end() || !ended->second.life) return;

@@ -28,8 +28,12 @@ class TaskObserver {
 
 class TaskLife final : public io::Loop {
  public:
+  struct Place {
+    io::HostId host;
+    bool has_disk = false;  // It can read the files of its node (H20).
+  };
   // `ended`: it has nothing more to do.
-  TaskLife(io::SimWire* wire, io::HostId host, const SubmittedJob& job, const TaskStart& start,
+  TaskLife(io::SimWire* wire, Place place, const SubmittedJob& job, const TaskStart& start,
            const std::vector<TaskObserver*>& observers, std::function<void()> ended);
   io::Wake step() override;
   io::ProcessId process() const { return process_.id; }
@@ -68,6 +72,7 @@ class TaskChildren {
   // Changes the graph that a process starts with: small epochs for small inputs, or a stage that differs in each life.
   std::function<void(Graph*, Incarnation)> scale = [](Graph*, Incarnation) {};
   std::vector<TaskObserver*> observers;  // borrowed
+  bool have_disks = false;               // See TaskLife::Place.
 
  private:
   struct Task {  // as long as it runs, or its node looks at it

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,10 +11,13 @@
 #include "connectors/tail/tail.h"
 #include "plan/plan.h"
 #include "plan/stored/stored_plan.h"
+#include "plan/update/rebuild.h"
+#include "sim/time/table_epochs.h"
 #include "sim/time/timed_query.h"
 
 namespace rs::sim {
 namespace {
+constexpr const char* kResultPath = "out/result";
 constexpr const char* kLateRowsPath = "out/late";
 
 LogFinder logs_in(const std::string& folder) {
@@ -24,6 +28,52 @@ LogFinder logs_in(const std::string& folder) {
     return paths;
   };
 }
+
+std::string folder_of_input(size_t input) { return absl::StrCat("/in/", input); }
+
+// Plans one query with any number of tasks.
+struct TimedPlanner {
+  StatusOr<NextLayout> plan(uint64_t tasks) const {
+    const std::string text = query.text(sources, tasks) + " > file:" + kResultPath;
+    world->trace.add("job", 0, text);
+    RS_ASSIGN_OR_RETURN(job, parse_job(text));
+    if (rescales) fix_parallelism(nullptr, options.cores, &job);
+    RS_ASSIGN_OR_RETURN(planned, plan_job(job, files, options));
+    RS_CHECK(planned.segments.size() == 1, "the job runs in one process");
+    NextLayout next{std::move(planned.segments[0])};
+    use_stored_tasks(decode_plan(encode_plan({next.graph})).value().graph, &next.graph);
+    if (rescales) next.identity = identity_of(job, "/");
+    if (tick_ns > 0) follow_logs(&next.graph);
+    return next;
+  }
+
+  StatusOr<NextLayout> plan_again(const ComparedJob& before) {
+    io::SimRandom random(world->seed, absl::StrCat("timed layout ", layouts));
+    RS_ASSIGN_OR_RETURN(next, plan(random.between(1, 3)));
+    RS_ASSIGN_OR_RETURN(change, continue_job(before, next.identity, {.layout = layouts++}, &next.graph));
+    next.origins = std::move(change.groups);
+    next.filled = std::move(change.filled);
+    return next;
+  }
+
+  void follow_logs(Graph* graph) const {
+    graph->find_logs = logs_in(folder_of_input(0));
+    for (JoinedInput& input : graph->joined) input.find_logs = logs_in(folder_of_input(1));
+    graph->policy.tick_ns = tick_ns;
+    for (TaskSpec& task : graph->tasks)
+      for (OutputSpec& output : task.outputs)
+        if (output.clock) output.clock->idle_micros = idle_micros;
+  }
+
+  io::SimWorld* world = nullptr;
+  TimedQuery query;
+  std::vector<std::string> sources;
+  std::vector<InputFile> files;  // Of the first input.
+  bool rescales = false;
+  PlanOptions options = {};
+  int64_t tick_ns = 0, idle_micros = 0;  // They are zero unless the input is live.
+  uint32_t layouts = 0;
+};
 
 class TimedJobBuilder {
  public:
@@ -46,25 +96,25 @@ class TimedJobBuilder {
       if (workload_.reads_kafka()) {
         sources.push_back(absl::StrCat("kafka://fake/in", input, live_ ? "" : " until=end"));
         std::ranges::transform(query.inputs[input], std::back_inserter(job_.topics.emplace_back()), text_of_partition);
-        inputs.push_back({put_partitions(folder_of(input), {})});
+        inputs.push_back({put_partitions(folder_of_input(input), {})});
         continue;
       }
-      sources.push_back(absl::StrCat(live_ ? "tail:" : "file:", folder_of(input), "/*.log"));
-      inputs.push_back({put_partitions(folder_of(input), query.inputs[input])});
+      sources.push_back(absl::StrCat(live_ ? "tail:" : "file:", folder_of_input(input), "/*.log"));
+      inputs.push_back({put_partitions(folder_of_input(input), query.inputs[input])});
     }
-    plan(query.text(sources, random_.between(1, 3)) + " > file:out/result", std::move(inputs));
-    if (live_) follow_logs();
+    plan(query, sources, std::move(inputs));
     add_outputs(query);
     job_.topic_partitions = workload_.knob("topic_partitions");
     job_.has_key_filters = workload_.knob("key_filters").high > 0;
     job_.total = query.rows();
     if (random_.coin()) job_.state_bytes = knob("state_bytes");
+    // A state that has spilled reports only an upper bound of its keys.
+    if (live_ && query.forgets() && job_.state_bytes == 0) job_.keys_at_rest = query.keys_at_rest();
     return std::move(job_);
   }
 
  private:
   uint64_t knob(const std::string& name) { return workload_.knob(name).draw(&random_); }
-  static std::string folder_of(size_t input) { return absl::StrCat("/in/", input); }
 
   // With several tasks `dedup` loses the order within an epoch, so fewer rows are late than the reference expects.
   std::string first_stages() const {
@@ -113,46 +163,54 @@ class TimedJobBuilder {
     return files;
   }
 
-  void plan(const std::string& text, std::vector<ResolvedInput> inputs) {
-    world_.trace.add("job", 0, text);
-    PlanOptions options{.cores = static_cast<uint32_t>(random_.between(1, 3)), .state = true};
+  void plan(const TimedQuery& query, const std::vector<std::string>& sources, std::vector<ResolvedInput> inputs) {
+    TimedPlanner planner{&world_, query, sources, inputs[0].files, workload_.fault("rescale").high > 0};
+    const uint64_t tasks = random_.between(1, 3);
+    PlanOptions& options = planner.options = {.cores = static_cast<uint32_t>(random_.between(1, 3)), .state = true};
     options.no_chain = random_.below(4) == 0;
     options.rate = !live_ && random_.below(5) == 0 ? 5000 : 0;
     options.sources = live_ ? 0 : options.cores;
     options.joined.assign(inputs.begin() + 1, inputs.end());
     options.late_rows = kLateRowsPath;
-    const StatusOr<JobSpec> job = parse_job(text);
-    StatusOr<JobPlan> plan = job.ok() ? plan_job(*job, inputs[0].files, options) : job.status();
-    if (!plan.ok()) world_.trace.add("refused", 0, plan.status().ToString());
-    RS_CHECK(plan.ok() && plan->segments.size() == 1, "the planner accepts the job");
-    job_.graph = std::move(plan->segments[0]);
-    use_stored_tasks(decode_plan(encode_plan({job_.graph})).value().graph, &job_.graph);
+    if (live_) {
+      planner.tick_ns = static_cast<int64_t>(random_.between(5, 20)) * kMillisecond;
+      planner.idle_micros = static_cast<int64_t>(knob("idle_ms")) * 1000;
+    }
+    StatusOr<NextLayout> first = planner.plan(tasks);
+    if (!first.ok()) world_.trace.add("refused", 0, first.status().ToString());
+    RS_CHECK(first.ok(), "the planner accepts the job");
+    job_.graph = std::move(first->graph);
+    job_.identity = std::move(first->identity);
+    if (planner.rescales)
+      job_.plan_again = [planner](const ComparedJob& before) mutable { return planner.plan_again(before); };
     for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) job_.mortal.emplace_back(task);
   }
 
-  void follow_logs() {
-    Graph& graph = job_.graph;
-    graph.find_logs = logs_in(folder_of(0));
-    for (JoinedInput& input : graph.joined) input.find_logs = logs_in(folder_of(1));
-    graph.policy.tick_ns = static_cast<int64_t>(random_.between(5, 20)) * kMillisecond;
-    const auto idle_micros = static_cast<int64_t>(knob("idle_ms")) * 1000;
-    for (TaskSpec& task : graph.tasks)
-      for (OutputSpec& output : task.outputs)
-        if (output.clock) output.clock->idle_micros = idle_micros;
+  // Returns null unless the result depends on the epochs.
+  std::shared_ptr<TableEpochs> watch_epochs(const TimedQuery& query) {
+    if (!live_ || !query.has_table()) return nullptr;
+    RS_CHECK(std::cmp_less(workload_.knob("horizon_ms").high, kTableIdleMs), "the table is complete before it is idle");
+    auto epochs = std::make_shared<TableEpochs>(query, world_.disk.contents(folder_of_input(1) + "/0.log").size());
+    job_.pacer_records = [epochs](const SourceRecord& record) { epochs->recorded(record); };
+    job_.task_restarts = [epochs](const TaskSpec& task) { epochs->restarted(task); };
+    return epochs;
   }
 
   void add_outputs(const TimedQuery& query) {
     const std::set<int64_t> late = ordered_ ? std::set<int64_t>() : query.late_ids();
+    const std::shared_ptr<const TableEpochs> epochs = watch_epochs(query);
     for (uint32_t task = 0; task < job_.graph.tasks.size(); ++task) {
       const std::optional<SinkSpecPhysical>& sink = job_.graph.tasks[task].sink;
       if (!sink) continue;
       Output output{TaskId(task), sink->mode, sink->path, sink->refused ? query.late_rows(late) : query.result(late)};
       // Which further rows idleness makes late depends on the schedule. The quarantine says which they were.
-      if (live_ && query.has_delay && !ordered_) {
-        output.expected_now = [query, late, refused = sink->refused](const io::SimDisk& disk) {
-          std::set<int64_t> ids = ids_in_quarantine(disk.exists(kLateRowsPath) ? disk.contents(kLateRowsPath) : "");
+      if (epochs || (live_ && query.has_delay && !ordered_)) {
+        output.expected_now = [query, late, epochs, refused = sink->refused](const io::SimDisk& disk) {
+          const auto text_of = [&disk](const char* path) { return disk.exists(path) ? disk.contents(path) : ""; };
+          std::set<int64_t> ids = ids_in_quarantine(text_of(kLateRowsPath));
           ids.insert(late.begin(), late.end());
-          return refused ? query.late_rows(ids) : query.result(ids);
+          if (refused) return query.late_rows(ids);
+          return epochs ? epochs->result(ids, text_of(kResultPath)) : query.result(ids);
         };
       }
       job_.outputs.push_back(std::move(output));

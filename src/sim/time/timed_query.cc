@@ -1,7 +1,9 @@
 #include "sim/time/timed_query.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <span>
 #include <tuple>
 #include <utility>
 
@@ -13,7 +15,7 @@
 namespace rs::sim {
 namespace {
 // In milliseconds. The texts of the queries repeat them.
-constexpr int64_t kFirstTime = 1'200'000'000'000, kSize = 12, kHop = 4, kGap = 5, kReach = 5, kDelay = 3;
+constexpr int64_t kFirstTime = 1'200'000'000'000, kSize = 12, kHop = 4, kGap = 5, kReach = 5, kDelay = kQueryDelayMs;
 
 using TimedRows = std::vector<TimedRow>;
 using ResultLines = std::vector<std::string>;
@@ -191,6 +193,64 @@ ResultLines lead_window_lines(const TimedRows& input) {
   return window_lines(rows, kHop, kHop);
 }
 
+// The rows within the span that also meet the condition SOME.
+TimedRows some_matches(const TimedRow& row, const TimedRows& right) {
+  TimedRows matches;
+  for (const TimedRow& other : right)
+    if (other.key == row.key && near_times(row.time, other.time) && (row.id + other.id) % 2 == 0)
+      matches.push_back(other);
+  return matches;
+}
+
+template <bool wanted>
+ResultLines ids_with_some_match(const TimedRows& left, const TimedRows& right) {
+  ResultLines lines;
+  for (const TimedRow& row : left)
+    if (some_matches(row, right).empty() != wanted) lines.push_back(absl::StrCat(row.id));
+  return lines;
+}
+
+ResultLines some_pair_lines(const TimedRows& left, const TimedRows& right) {
+  ResultLines lines;
+  for (const TimedRow& row : left)
+    std::ranges::move(join_lines<any_times, true>({row}, some_matches(row, right)), std::back_inserter(lines));
+  return lines;
+}
+
+// Returns the id of the last version that is at least so old at the time of the event, or zero. Of two versions with
+// the same time, the later row counts.
+int64_t version_for(const TimedRow& event, const TimedRows& table, int64_t least_age) {
+  TimedRow found;
+  for (const TimedRow& row : table)
+    if (row.key == event.key && row.time <= event.time - least_age && row.time >= found.time) found = row;
+  return found.id;
+}
+
+template <int64_t least_age, bool outer, bool has_ends = false>
+ResultLines version_lines(const TimedRows& events, const TimedRows& table) {
+  ResultLines lines;
+  for (const TimedRow& event : events) {
+    int64_t version = version_for(event, table, least_age);
+    if (has_ends && version % 3 == 0) version = 0;
+    if (outer || version != 0) lines.push_back(absl::StrCat(event.id, ",", version));
+  }
+  return lines;
+}
+
+ResultLines windows_of_versions(const TimedRows& events, const TimedRows& table) {
+  TimedRows rows = events;
+  for (TimedRow& row : rows) row.id = version_for(row, table, 0);
+  return window_lines(rows, kHop, kHop);
+}
+
+ResultLines latest_row_lines(const TimedRows& events, const TimedRows& table) {
+  std::map<int64_t, int64_t> latest;
+  for (const TimedRow& row : table) latest[row.key] = std::max(latest[row.key], row.id);
+  ResultLines lines;
+  for (const TimedRow& event : events) lines.push_back(absl::StrCat(event.id, ",", latest[event.key]));
+  return lines;
+}
+
 template <ResultLines (*answer)(const TimedRows&)>
 ResultLines of_one_input(const TimedRows& rows, const TimedRows&) {
   return answer(rows);
@@ -204,8 +264,34 @@ struct QueryForm {
   bool has(std::string_view word) const { return std::string_view(stages).find(word) != std::string_view::npos; }
 };
 
-const std::map<std::string, QueryForm>& query_forms() {
-  static const std::map<std::string, QueryForm> kForms = {
+using QueryForms = std::map<std::string, QueryForm>;
+
+const QueryForms& forgetting_forms() {
+  static const QueryForms kForms = {
+      {"semi_span", {"TASKS join semi RIGHT on k SPAN DELAY | select id", 1, ids_with_match<near_times, true>}},
+      {"anti_span", {"TASKS join anti RIGHT on k SPAN DELAY | select id", 1, ids_with_match<near_times, false>}},
+      {"semi_span_where", {"TASKS join semi RIGHT on k SOME SPAN DELAY | select id", 1, ids_with_some_match<true>}},
+      {"anti_span_where", {"TASKS join anti RIGHT on k SOME SPAN DELAY | select id", 1, ids_with_some_match<false>}},
+      {"left_span_where", {"TASKS join left RIGHT on k SOME SPAN DELAY | PAIRS", 1, some_pair_lines}},
+      {"asof", {"TASKS join RIGHT on k asof t=t DELAY QUIET | PAIRS", 1, version_lines<0, false>}},
+      {"left_asof", {"TASKS join left RIGHT on k asof t=t DELAY QUIET | PAIRS", 1, version_lines<0, true>}},
+      {"left_before", {"TASKS join left RIGHT on k before t=t DELAY QUIET | PAIRS", 1, version_lines<1, true>}},
+      {"asof_ends",
+       {"TASKS join left RIGHT on k asof t=t ends=(other % 3 = 0) DELAY QUIET | PAIRS", 1,
+        version_lines<0, true, true>}},
+      {"asof_window",
+       {"TASKS join left RIGHT on k asof t=t DELAY QUIET | set id = coalesce(other, 0) | window 4ms on t | SUMS | "
+        "WINDOWS",
+        1, windows_of_versions}},
+      {"now", {"TASKS join RIGHT on k asof now | PAIRS", 1, join_lines<any_times, false>}},
+      {"left_now", {"TASKS join left RIGHT on k asof now | PAIRS", 1, join_lines<any_times, true>}},
+      {"latest_now", {"TASKS join left LATEST_RIGHT on k asof now | PAIRS", 1, latest_row_lines}},
+  };
+  return kForms;
+}
+
+const QueryForms& other_forms() {
+  static const QueryForms kForms = {
       {"hop", {"window 12ms every 4ms on t DELAY | SUMS | WINDOWS", kHop, of_one_input<hop_lines>}},
       {"session", {"window session 5ms on t DELAY | SUMS | WINDOWS", 1, of_one_input<session_lines>}},
       {"stacked",
@@ -268,6 +354,25 @@ const std::map<std::string, QueryForm>& query_forms() {
   return kForms;
 }
 
+const QueryForms& query_forms() {
+  static const QueryForms kForms = [] {
+    QueryForms forms = other_forms();
+    forms.insert(forgetting_forms().begin(), forgetting_forms().end());
+    return forms;
+  }();
+  return kForms;
+}
+
+// Of two versions with one key and time in different partitions, either could be the later one.
+void separate_equal_versions(std::vector<TimedPartition>* table) {
+  std::set<std::pair<int64_t, int64_t>> earlier;
+  for (TimedPartition& rows : *table) {
+    for (TimedRow& row : rows)
+      while (earlier.contains({row.key, row.time})) ++row.time;
+    for (const TimedRow& row : rows) earlier.emplace(row.key, row.time);
+  }
+}
+
 TimedRows rows_where(const std::vector<TimedPartition>& input, const std::set<int64_t>& ids, bool among) {
   TimedRows rows;
   for (const TimedPartition& partition : input)
@@ -293,6 +398,10 @@ std::string TimedQuery::text(const std::vector<std::string>& sources, uint64_t t
        {"WINDOWS", "set a = epoch_ms(window_start), b = epoch_ms(window_end) | select a, b, k, n, s"},
        {"ORDER", "over (order by t, id)"},
        {"NEAR", absl::StrCat("where (abs(left.t - right.t) <= ", kReach, ")")},
+       {"SOME", "where ((id + other) % 2 = 0)"},
+       {"SPAN", "within 5ms of t"},
+       {" QUIET", absl::StrCat(" idle=", kTableIdleMs, "ms")},
+       {"LATEST_RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,id | by k | stats other=max(id))")},
        {"PAIRS", "set partner = coalesce(other, 0) | select id, partner"},
        {"RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other)")},
        {"GROUPED_RIGHT", absl::StrCat("(", sources.back(), " | parse csv k,t,other | by k, other | count)")},
@@ -304,7 +413,7 @@ std::string TimedQuery::text(const std::vector<std::string>& sources, uint64_t t
 std::set<int64_t> TimedQuery::late_ids() const {
   std::set<int64_t> late;
   const int64_t step = query_forms().at(name).step;
-  for (const std::vector<TimedPartition>& input : inputs) {
+  for (const std::vector<TimedPartition>& input : std::span(inputs).first(has_table() ? 1 : inputs.size())) {
     for (const TimedPartition& rows : input) {
       int64_t watermark = 0;
       for (size_t i = 0; i < rows.size() && has_delay; ++i) {
@@ -337,6 +446,39 @@ uint64_t TimedQuery::rows() const {
   return count;
 }
 
+bool TimedQuery::has_versions() const { return query_forms().at(name).has("QUIET"); }
+bool TimedQuery::has_table() const { return has_versions() || query_forms().at(name).has("asof now"); }
+bool TimedQuery::forgets() const { return forgetting_forms().contains(name); }
+
+std::vector<std::string> TimedQuery::enriched(const TimedRow& event, const TimedPartition& table) const {
+  RS_CHECK(has_table(), "the query is a temporal join");
+  ResultLines lines = query_forms().at(name).answer({event}, table);
+  std::ranges::sort(lines);
+  return lines;
+}
+
+// A pause advances time only until all results are complete (T5), so a semi join keeps its last rows. The state counts
+// a key once more if it has right rows that will expire.
+uint64_t TimedQuery::keys_at_rest() const {
+  RS_CHECK(forgets(), "other queries may keep all rows");
+  std::set<int64_t> keys;
+  TimedRows rows = rows_where(inputs.back(), {}, false);
+  if (!has_table()) {
+    if (!query_forms().at(name).has("semi")) return 0;
+    std::ranges::move(rows_where(inputs.front(), {}, false), std::back_inserter(rows));
+    const int64_t watermark = std::ranges::max(rows, {}, &TimedRow::time).time - kDelay;
+    std::erase_if(rows, [watermark](const TimedRow& row) { return row.time + kReach < watermark; });
+  }
+  for (const TimedRow& row : rows) keys.insert(row.key);
+  return has_table() ? keys.size() : 2 * keys.size();
+}
+
+std::vector<std::string> forgetting_query_names() {
+  std::vector<std::string> names;
+  for (const auto& [name, form] : forgetting_forms()) names.push_back(name);
+  return names;
+}
+
 const std::vector<std::string>& timed_query_names() {
   static const std::vector<std::string> kNames = [] {
     std::vector<std::string> names;
@@ -352,7 +494,7 @@ TimedQuery draw_timed_query(const std::string& name, uint64_t partitions, uint64
   TimedQuery query{.name = name, .has_delay = form.has("DELAY") && (live || random->below(5) > 0)};
   query.inputs.resize(form.has("RIGHT") ? 2 : 1);
   const uint64_t disorder = random->below(4) == 0 ? kDelay : 15;
-  const uint64_t keys = form.has("DELAY") ? random->between(2, 6) : rows;
+  const uint64_t keys = form.has("DELAY") || query.has_table() ? random->between(2, 6) : rows;
   int64_t id = 0;
   for (std::vector<TimedPartition>& input : query.inputs) {
     input.resize(random->between(1, partitions));
@@ -363,6 +505,7 @@ TimedQuery draw_timed_query(const std::string& name, uint64_t partitions, uint64
       }
     }
   }
+  if (query.has_versions()) separate_equal_versions(&query.inputs[1]);
   TimedPartition& first = query.inputs[0][0];
   const TimedRow from_wrong_clock{0, kFirstTime + 150 + 2 * static_cast<int64_t>(rows), ++id};
   first.insert(first.begin() + static_cast<ptrdiff_t>(random->below(first.size())), from_wrong_clock);

@@ -31,9 +31,20 @@ struct TimedQuery {
   Expected late_rows(const std::set<int64_t>& late) const;  // As the quarantine holds them.
   Expected result(const std::set<int64_t>& late) const;     // SQL's answer for all other rows.
   uint64_t rows() const;
+
+  bool has_table() const;     // The second input is the table of a temporal join, and has no clocks (T9).
+  bool has_versions() const;  // It joins by the time of the event, and not with `asof now`.
+  bool forgets() const;       // It is a temporal join, or a join that decides its left rows within a span.
+  // The lines that one event yields if it meets the table when that has these rows. REQUIRES: has_table().
+  std::vector<std::string> enriched(const TimedRow& event, const TimedPartition& table) const;
+  // The keys that the join may hold when time has passed all rows. REQUIRES: forgets().
+  uint64_t keys_at_rest() const;
 };
+constexpr int64_t kQueryDelayMs = 3;   // The `delay=` of all queries.
+constexpr int64_t kTableIdleMs = 500;  // The `idle=` of temporal joins.
 
 const std::vector<std::string>& timed_query_names();
+std::vector<std::string> forgetting_query_names();  // Those for which TimedQuery::forgets() is true.
 // Each input has up to `partitions` of up to `rows` rows. On live input the query always has a delay.
 TimedQuery draw_timed_query(const std::string& name, uint64_t partitions, uint64_t rows, bool live,
                             io::SimRandom* random);
