@@ -172,7 +172,7 @@ struct Rules {
   bool shortens_row_epochs = true;
   // On a cluster, the epochs of a finite job are sized by what the sources send, and not by what they read.
   bool sizes_epochs_by_output = true;
-  // In one process, the only task of a sequential source has two pipelines (engine/source_lanes.h).
+  // In one process, the only task of a live source has two pipelines (engine/source_lanes.h).
   bool has_source_lanes = true;
   // A local file's sink logs no bytes that the tasks before it have logged (E12a).
   bool logs_results_once = true;

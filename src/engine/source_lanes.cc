@@ -1,6 +1,9 @@
 #include "engine/source_lanes.h"
 
+#include <algorithm>
+
 #include "base/check.h"
+#include "engine/spill/budget.h"
 
 namespace rs {
 SourceLanes::SourceLanes(const Graph& graph, const TaskSpec& task, ChunkSink* sink, bool has_second_lane)
@@ -9,9 +12,9 @@ SourceLanes::SourceLanes(const Graph& graph, const TaskSpec& task, ChunkSink* si
       has_second_lane_(has_second_lane),
       lanes_{std::make_unique<Lane>(graph, task, sink)} {}
 
+// The limit of memory may differ at each start, and must not change the answer.
 bool SourceLanes::is_large(const Split& split) const {
-  constexpr uint64_t kSmallestShare = 8;
-  return split.end - split.begin >= graph_.policy.split_bytes / kSmallestShare;
+  return split.end - split.begin >= std::min(graph_.policy.split_bytes, kFewestSplitBytes) / 2;
 }
 
 size_t SourceLanes::lane_of(const Split& split) const {

@@ -1,4 +1,4 @@
-// The pipelines of a source task. A sequential source has two, called lanes, so that two threads can process its splits
+// The pipelines of a source task. A live source has two, called lanes, so that two threads can process its splits
 // (E25). The lane of a split follows from the split alone, so a replay combines the same rows.
 #pragma once
 #include <array>

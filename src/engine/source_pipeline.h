@@ -60,7 +60,7 @@ class SourcePipeline {
 
   // The block that is being worked on.
   size_t input_ = 0;
-  std::string_view name_;  // The name of its file or stream.
+  std::string name_;  // The name of its file or stream.
   std::function<std::string(uint64_t)> place_of_;
   std::string first_line_;  // What place_of_ calls the first line of the split.
   uint64_t offset_ = 0;

@@ -42,7 +42,7 @@ SourceTask::SourceTask(const Graph& graph, TaskId id, Incarnation self, const Ta
       })),
       traits_(source_->traits()),
       lanes_(graph, spec(), this,
-             graph.rules().has_source_lanes && traits_.sequential && !traits_.partitioned &&
+             graph.rules().has_source_lanes && has_endless_input(graph) && !traits_.partitioned &&
                  graph.sources.size() == 1 && !world.on_cluster),
       time_(graph, id, source_.get(), world.clock),
       skew_(graph.sources.size()),

@@ -12,6 +12,7 @@
 #include "engine/added_quarantine.h"
 #include "engine/lost_commits.h"
 #include "engine/spill/scratch.h"
+#include "operators/join/specs.h"
 #include "sim/changes/changing_ends.h"
 
 namespace rs::sim {
@@ -67,7 +68,10 @@ std::optional<uint64_t> EngineHost::join_keys() {
     if (job_.graph.tasks[id].right_from == 0) continue;
     const Task* const task = find({TaskId(id), current(TaskId(id))});
     if (task == nullptr || !task->inbox().started()) return std::nullopt;
-    keys += task->counters().state_keys.get();
+    // A join with versions has one more key, for the highest time of its table.
+    const auto* const join = dynamic_cast<const JoinVerb*>(job_.graph.tasks[id].fold.get());
+    const uint64_t held = task->counters().state_keys.get();
+    keys += held - (held > 0 && join != nullptr && has_versions(join->spec.as_of) ? 1 : 0);
   }
   return keys;
 }

@@ -216,6 +216,7 @@ class Builder {
   void make_policy() {
     Graph& graph = job_.graph;
     graph.job_id = random_.next();
+    graph.revision = static_cast<uint32_t>(workload_.knob("revision").low);
     graph.credit_bytes = knob("credit_bytes");
     graph.window_epochs = static_cast<uint32_t>(knob("window_epochs"));
     SourcePolicy& policy = graph.policy;

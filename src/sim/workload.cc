@@ -20,6 +20,7 @@ const std::map<std::string, Range>& knob_table() {
       {"split_bytes", {8, 90}},
       {"epoch_bytes", {16, 200}},
       {"combine_splits", {1, 4}},
+      {"revision", {0, 0}},  // The rules of a job that consists of stages and edges.
       {"credit_bytes", {16, 200}},
       {"window_epochs", {1, 8}},
       {"rate", {0, 0}},  // tuples a second

@@ -46,12 +46,11 @@ bool ReplicaReader::load(const ReplicaPlace& place, std::string* payload) {
     if (!read.ok() || read->kind != io::ReadResult::Kind::kData) return false;
     done += read->size;
   }
-  return hash64(*payload) == place.digest || broken(Variant::kDirectReadUnverified) ||
-         broken(Variant::kDirectReadUnchecked);
+  return hash64(*payload) == place.digest || broken(Variant::kDirectReadUnverified);
 }
 
 void ReplicaReader::recycle(std::string&& buffer) {
-  constexpr size_t kMostBuffers = 6;
+  constexpr size_t kMostBuffers = 18;  // The entries of the longest split.
   if (added_ > 0 && buffer.size() == storage::kMaxTextBytes && buffers_.size() < kMostBuffers)
     buffers_.push_back(std::move(buffer));
 }

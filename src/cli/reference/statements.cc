@@ -192,7 +192,8 @@ ReferenceGroup time_clauses() {
                   {"cumulate(table, time, STEP, SIZE)",
                    "Makes windows that share the start of each period of this size, and grow by a step.",
                    "SELECT window_end, count(*)\n"
-                   "FROM cumulate('events.jsonl', ts, INTERVAL '2 minutes', INTERVAL '4 minutes')\n"
+                   "FROM cumulate('events.jsonl', ts,\n"
+                   "  INTERVAL '2 minutes', INTERVAL '4 minutes')\n"
                    "GROUP BY ALL ORDER BY 1"},
                   {"session(table, time, GAP)",
                    "Puts the rows of a key into one window until they pause for the gap. The key consists of the other "

@@ -137,7 +137,7 @@ Status SinkTask::check_length(uint64_t size) const {
 void SinkTask::inbox_chunk(size_t in, Chunk chunk) {
   count_in(chunk);
   uint64_t bytes = chunk.bytes();
-  overlay_.push_back(spool_.keep(without_keys(std::move(chunk))));
+  overlay_.emplace_back(in, spool_.keep(without_keys(std::move(chunk))));
   inbox_.handled(in, bytes);
 }
 
@@ -180,10 +180,13 @@ Status SinkTask::publish_parquet() {
 }
 
 Status SinkTask::close_epoch() {
-  std::vector<Chunk> chunks = std::move(overlay_);
+  // The chunks of DURABLE tasks all have the same split, and a replay must give them the same order.
+  if (lean() && !broken(Variant::kLeanInArrivalOrder))
+    std::ranges::stable_sort(overlay_, {}, &std::pair<size_t, Chunk>::first);
+  std::vector<Chunk> chunks;
+  chunks.reserve(overlay_.size());
+  for (auto& [in, chunk] : overlay_) chunks.push_back(std::move(chunk));
   overlay_.clear();  // before close() hands over chunks of the next epoch
-  // The chunks of several DURABLE tasks have the same split, and a replay must give them the same order.
-  if (lean()) std::ranges::stable_sort(chunks, {}, [](const Chunk& chunk) { return chunk.origin.task; });
   sort_by_split(&chunks);
   ClosedEpoch closed = inbox_.close();
   commit_timer_.begin(closed.epoch, closed.time_ns);

@@ -55,9 +55,9 @@ class SinkTask : public Task {
   SinkMode mode_;
   FileWriter writer_;
   EpochPacker packer_;
-  std::vector<Chunk> overlay_;
-  std::deque<Pending> pending_;             // recorded or to be recorded; leaves when synced
-  std::optional<SectionWriter> recording_;  // Of the last pending epoch, until its COMMIT has been appended.
+  std::vector<std::pair<size_t, Chunk>> overlay_;  // Each with its channel.
+  std::deque<Pending> pending_;                    // recorded or to be recorded; leaves when synced
+  std::optional<SectionWriter> recording_;         // Of the last pending epoch, until its COMMIT has been appended.
   size_t recorded_chunks_ = 0;
   std::map<Epoch, LoggedEpoch> recorded_;  // lean: recorded in an earlier life, bytes must come again
   Epoch durable_;                          // acknowledged

@@ -46,10 +46,9 @@ TEST(Journal, GroupsAreBounded) {
   ASSERT_TRUE(rig.open(1).ok());
   for (int i = 0; i < 5; ++i) rig.append(1, std::string(300 << 10, 'x'));
   rig.append(1, std::string(kMaxRecordBytes, 'y'));
-  EXPECT_EQ(rig.journal->step().kind, io::Wake::Kind::kAgain);
-  EXPECT_EQ(rig.logs[1]->durable_end(), 3u) << "1 MiB holds three";
-  rig.run();
-  EXPECT_EQ(rig.journal->counts().groups, 3u);
+  rig.journal->step();
+  EXPECT_EQ(rig.logs[1]->durable_end(), 6u) << "waiting groups share a sync";
+  EXPECT_EQ(rig.journal->counts().groups, 3u) << "1 MiB holds three";
   rig.crash();
   ASSERT_TRUE(rig.boot().ok());
   ASSERT_TRUE(rig.open(1).ok());

@@ -10,7 +10,6 @@ namespace {
 constexpr uint64_t kStateShare = 2, kBufferShare = 8, kCombinerShare = 8;
 constexpr uint64_t kCombinerBytesPerInputByte = 10;  // If all keys are short and distinct.
 constexpr uint64_t kFewestStateBytes = 256u << 10, kFewestBufferBytes = 1u << 20, kFewestEpochBytes = 256u << 10;
-constexpr uint64_t kFewestSplitBytes = 64u << 10;
 constexpr uint64_t kSplitsAfterFull = 3;  // The one that fills a combiner, and those that its source has been dealt.
 constexpr uint64_t kBytesPerCore = 96u << 20;
 }  // namespace

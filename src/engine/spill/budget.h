@@ -10,6 +10,8 @@ namespace rs {
 // Returns the sizes for each of the tasks that share a process. The caller adds the directory.
 ScratchOptions divide_memory(uint64_t process_bytes, std::span<const TaskSpec* const> tasks);
 
+constexpr uint64_t kFewestSplitBytes = 64u << 10;  // No limit of memory makes splits shorter.
+
 // Shortens splits and epochs so that the combiners of `sources` tasks in one process stay within their share. Recorded
 // epochs keep their splits, so a job may be resumed with another limit.
 void fit_epochs_to_memory(uint64_t process_bytes, size_t sources, Graph* graph);

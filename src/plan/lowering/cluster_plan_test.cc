@@ -75,7 +75,7 @@ TEST(ClusterPlan, LongInputsHaveLongSplits) {
   EXPECT_EQ(split_bytes(0), kSplitBytes);
   EXPECT_EQ(split_bytes(24u << 20), kSplitBytes) << "eight for each of three sources";
   EXPECT_EQ(split_bytes(48u << 20), 2 * kSplitBytes);
-  EXPECT_EQ(split_bytes(uint64_t{1} << 40), 4 * kSplitBytes);
+  EXPECT_EQ(split_bytes(uint64_t{1} << 40), 16 * kSplitBytes);
 }
 
 TEST(ClusterPlan, TheClassicCommandSpreadsBetweenAllStages) {

@@ -39,7 +39,9 @@ constexpr int64_t kClusterBatchEpochNs = 2'000'000'000;
 // For each split a replica also reads the entries of the file around it, so long splits cost less; but it takes several
 // for each source to share the work out evenly.
 constexpr uint64_t kClusterSplitBytes = 4u << 20;  // at most
-constexpr uint64_t kClusterSplits = 8;             // for each source, if they are no shorter than kSplitBytes then
+// A split also needs the entry before it and the one after it, so a large finite input gets longer ones.
+constexpr uint64_t kClusterBatchSplitBytes = 16u << 20;
+constexpr uint64_t kClusterSplits = 8;  // for each source, if they are no shorter than kSplitBytes then
 constexpr int64_t kClusterLiveNs = 20'000'000, kClusterLiveMostNs = 50'000'000;
 // Every task of an operator commits every epoch. With an epoch for each watch, those commits queue up and add more
 // latency than this minimum age, which puts several watches into one epoch.
@@ -220,7 +222,8 @@ class SegmentFinisher {
     for (size_t i = 0; i < graph_.inputs(); ++i)
       for (const InputFile& file : graph_.files_of(i)) input += file.at_start.size;
     input = job_.unbounded() ? UINT64_MAX : std::max(input, cluster_->input_bytes);
-    policy.split_bytes = std::clamp(input / (kClusterSplits * graph_.sources.size()), kSplitBytes, kClusterSplitBytes);
+    policy.split_bytes = std::clamp(input / (kClusterSplits * graph_.sources.size()), kSplitBytes,
+                                    is_batch ? kClusterBatchSplitBytes : kClusterSplitBytes);
     policy.live_min_ns = std::max(policy.live_min_ns, kClusterLiveNs);
     policy.live_max_ns = std::max(policy.live_max_ns, kClusterLiveMostNs);
     if (policy.rate > 0) graph_.window_epochs = kClusterShortEpochs;

@@ -157,9 +157,10 @@ TEST(Plan, HowTheOutputIsWritten) {
   EXPECT_EQ(sink_mode("file:a | ./tok | grep x > file:o", kState), SinkMode::kAppend);
   EXPECT_EQ(sink_mode("file:a | count > file:o", kState), SinkMode::kFinal);
   EXPECT_EQ(sink_mode("file:a | count | ./tok | top 3 > file:o", kState), SinkMode::kFinal);
-  EXPECT_EQ(sink_mode("file:a | count > file:o", changes), SinkMode::kAppend);
+  EXPECT_EQ(sink_mode("file:a | count > file:o", changes), SinkMode::kAppendLean);
   EXPECT_EQ(sink_mode("file:a | grep x > file:o", changes), SinkMode::kAppendLean);
-  EXPECT_EQ(sink_mode("tail:a | count > file:o", kState), SinkMode::kAppend);
+  EXPECT_EQ(sink_mode("tail:a | count > file:o", kState), SinkMode::kAppendLean);
+  EXPECT_EQ(sink_mode("tail:a | grep x > file:o", kState), SinkMode::kAppend);
 }
 
 // What the engine relies on, in whatever graph.

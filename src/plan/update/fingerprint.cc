@@ -131,6 +131,7 @@ void abstract(DedupSpec& spec, const SymbolicRun& run) {
 void abstract(TimedSpec& spec, const SymbolicRun& run) {
   std::visit([&run](auto& inner) { abstract(inner, run); }, spec.inner);
   run.replace_all(spec.time, spec.order);
+  if (spec.timing.kind == Timing::Kind::kExpiry) spec.timing.span_micros = 1;  // A new span applies to later rows.
 }
 void abstract(JoinInputSpec& spec, const SymbolicRun& run) {
   spec.program = {};
@@ -158,8 +159,6 @@ void abstract(Spec& spec, const SymbolicRun& run) {
   if constexpr (requires { spec.ends; }) run.replace(spec.ends);
   // Another time to live applies to the rows that come later.
   if constexpr (requires { spec.expiry_micros; }) spec.expiry_micros = std::min<int64_t>(spec.expiry_micros, 1);
-  if constexpr (std::is_same_v<Spec, TimedSpec>)
-    if (spec.timing.kind == Timing::Kind::kExpiry) spec.timing.span_micros = 1;
   if constexpr (requires { spec.limits; })
     for (auto& limit : spec.limits) run.replace(limit.slot);
 }
