@@ -14,7 +14,8 @@ START = 1_772_359_200
 SPAN = "p.id = o.id AND p.ts BETWEEN o.ts AND o.ts + INTERVAL '4' SECOND"
 OPEN_SPAN = "p.id = o.id AND p.ts > o.ts AND p.ts <= o.ts + INTERVAL '4' SECOND"
 LATEST_RATES = "(SELECT * FROM (SELECT *, row_number() OVER (PARTITION BY cur ORDER BY ts DESC) AS n FROM rates) WHERE n = 1)"
-COLUMNS = {"orders": "id bigint, cur string, amount bigint", "rates": "cur string, rate bigint", "parcels": "id bigint, kg bigint"}
+COLUMNS = {"orders": "id bigint, cur string, amount bigint", "rates": "cur string, rate bigint",
+           "parcels": "id bigint, kg bigint"}
 
 
 class Tables:
@@ -35,7 +36,8 @@ class Tables:
                 self.parcels.append({"id": len(self.orders) - pick.randint(-3, 14), "kg": pick.randint(1, 9), "t": t})
 
     def text(self, table: str, begin: int = 0, end: int = 1 << 40) -> str:
-        return "".join(json.dumps(row | {"ts": START + row["t"]}) + "\n" for row in getattr(self, table) if begin <= row["t"] < end)
+        return "".join(json.dumps(row | {"ts": START + row["t"]}) + "\n"
+                       for row in getattr(self, table) if begin <= row["t"] < end)
 
     def rate(self, order: Row, age: int = 0) -> int | None:
         return next((each["rate"] for each in reversed(self.rates)
@@ -112,7 +114,8 @@ CASES = {
                       lambda d: enriched(d, True, holds=lambda order, rate: rate > order["amount"])),
     "asof": Case("SELECT o.id, r.rate FROM orders o ASOF LEFT JOIN rates r ON r.cur = o.cur AND r.ts < o.ts",
                  lambda d: enriched(d, True, age=1)),
-    "revenue": Case("SELECT epoch(window_start)::bigint, sum(worth) FROM tumble((SELECT o.ts, amount * rate AS worth FROM orders o "
+    "revenue": Case("SELECT epoch(window_start)::bigint, sum(worth) FROM "
+                    "tumble((SELECT o.ts, amount * rate AS worth FROM orders o "
                     "JOIN rates FOR SYSTEM_TIME AS OF o.ts USING (cur)), ts, INTERVAL '10' SECOND) GROUP BY window_start",
                     revenue_by_window),
     "exists": Case(f"SELECT id, t FROM orders o WHERE EXISTS (SELECT 1 FROM parcels p WHERE {OPEN_SPAN})",
@@ -128,11 +131,13 @@ CASES = {
     "cumulate": Case("SELECT epoch(window_start)::bigint AS a, epoch(window_end)::bigint AS b, cur, sum(amount) FROM "
                      "TABLE(CUMULATE(TABLE orders, DESCRIPTOR(ts), INTERVAL '15' SECOND, INTERVAL '1' MINUTE)) "
                      "GROUP BY window_start, window_end, cur", cumulated),
-    "cumulated_rows": Case("SELECT id, t, epoch(window_end)::bigint FROM cumulate(orders, ts, INTERVAL '15' SECOND, INTERVAL '1' MINUTE)",
+    "cumulated_rows": Case("SELECT id, t, epoch(window_end)::bigint "
+                           "FROM cumulate(orders, ts, INTERVAL '15' SECOND, INTERVAL '1' MINUTE)",
                            lambda d: [(order["id"], order["t"], START + end) for order in d.orders
                                       for end in range(order["t"] // 15 * 15 + 15, order["t"] // 60 * 60 + 61, 15)]),
     "ordered": Case("SELECT t, amount FROM orders ORDER BY ts, amount DESC",
-                    lambda d: sorted(((order["t"], order["amount"]) for order in d.orders), key=lambda row: (row[0], -row[1])), True),
+                    lambda d: sorted(((order["t"], order["amount"]) for order in d.orders),
+                                     key=lambda row: (row[0], -row[1])), True),
 }
 
 

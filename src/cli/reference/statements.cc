@@ -52,6 +52,13 @@ ReferenceGroup script_statements() {
                "Prints the plan, the state that it keeps, and the job in verbs. It runs nothing. "
                "EXPLAIN ANALYZE runs the statement, and prints the rows and the time of each step.",
                "EXPLAIN SELECT count(*) FROM 'sales.csv'"},
+          },
+      .text = "A script is one job. Its statements are separated by semicolons."};
+}
+
+ReferenceGroup script_settings() {
+  return {.title = "Settings",
+          .entries = {
               {"SET TimeZone = 'ZONE'", "Chooses the calendar of instants for the later statements.",
                "SET TimeZone = 'America/Lima';\n"
                "SELECT hour(min(ts)) FROM 'events.jsonl'"},
@@ -75,8 +82,7 @@ ReferenceGroup script_statements() {
                "Runs the script as it is written: filters and joins stay in their places, and unused columns are "
                "computed. Use it to check whether a wrong answer comes from the optimizer.",
                "SET enable_optimizer = false; SELECT count(*) FROM 'sales.csv'"},
-          },
-      .text = "A script is one job. Its statements are separated by semicolons."};
+          }};
 }
 
 ReferenceGroup table_clauses() {
@@ -217,6 +223,6 @@ ReferenceGroup time_clauses() {
 }  // namespace
 
 std::vector<ReferenceGroup> statement_reference() {
-  return {script_statements(), table_clauses(), query_clauses(), time_clauses()};
+  return {script_statements(), script_settings(), table_clauses(), query_clauses(), time_clauses()};
 }
 }  // namespace rs
