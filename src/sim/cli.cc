@@ -110,7 +110,8 @@ std::optional<uint64_t> catch_anew(const Scenario& workload) {
   return std::nullopt;
 }
 
-// Each line of the table names a seed that must fail, and the invariant that must see it.
+// Each line of the table names a seed that must fail, and the invariant that must see it. The seed proves nothing unless
+// it passes without the variant.
 int replay_caught(const std::vector<Scenario>& workloads, const std::string& table) {
   int wrong = 0;
   for (const CaughtSeed& row : parse_caught(table)) {
@@ -126,6 +127,11 @@ int replay_caught(const std::vector<Scenario>& workloads, const std::string& tab
     bool seen = outcome.breach && name_of(outcome.breach->invariant) == row.invariant;
     std::optional<uint64_t> anew = seen ? std::nullopt : catch_anew(*workload);
     broken_variant = Variant::kNone;
+    if (workload->run(anew.value_or(row.seed), nullptr).breach) {
+      say(absl::StrCat("FAILED  ", row.workload, ", seed ", anew.value_or(row.seed), ", also without ", row.variant));
+      ++wrong;
+      continue;
+    }
     std::string how = seen   ? absl::StrCat("seed ", row.seed, ", ", sentence_of(outcome.breach->invariant))
                       : anew ? absl::StrCat("no longer by seed ", row.seed, " but by ", *anew, ": write that down")
                              : "no seed catches it";

@@ -56,6 +56,7 @@ class Builder {
     std::vector<std::string> files = workload_.input == "logs" ? make_logs()
                                      : workload_.reads_kafka() ? make_topic()
                                                                : make_input();
+    job_.graph.revision = static_cast<uint32_t>(workload_.knob("revision").low);
     make_policy();
     bind_source();
     for (const StageSpec& stage : workload_.stages) add_tasks(stage);
@@ -216,7 +217,6 @@ class Builder {
   void make_policy() {
     Graph& graph = job_.graph;
     graph.job_id = random_.next();
-    graph.revision = static_cast<uint32_t>(workload_.knob("revision").low);
     graph.credit_bytes = knob("credit_bytes");
     graph.window_epochs = static_cast<uint32_t>(knob("window_epochs"));
     SourcePolicy& policy = graph.policy;
