@@ -34,6 +34,7 @@ class JoinedSource final : public Source {
   StatusOr<Offer::Kind> skip_recorded() override;
 
   bool fetch(const Split& split) override { return source_of(split.file).fetch(within_input(split)); }
+  void prefetch(const Split& split) override { source_of(split.file).prefetch(within_input(split)); }
   void release(const Split& split) override { source_of(split.file).release(within_input(split)); }
   Status read(const Split& split, Purpose purpose, const Lines& lines) override;
   Status refusal(const Split& split) override { return source_of(split.file).refusal(within_input(split)); }

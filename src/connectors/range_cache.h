@@ -29,6 +29,7 @@ class RangeCache {
   // The same for the byte at `offset` alone. Up to `ahead` bytes are requested, and those after the first need not
   // exist.
   bool fetch_some(uint64_t offset, uint64_t ahead);
+  bool reads_directly() const { return client_.reads_directly(target_); }
   const Status& status() const { return status_; }
   void clear_error();  // The failed requests are repeated if their bytes are fetched again.
 

@@ -37,6 +37,8 @@ class StorageClient {
     return send(std::move(request), std::move(woken));
   }
 
+  // True if large reads of the target are currently made on the caller's thread (H20), so that nothing overlaps them.
+  virtual bool reads_directly(const storage::Target& /*target*/) const { return false; }
   // Takes back the text of a reply that is no longer needed. Reading into it again saves clearing a new buffer.
   virtual void recycle(std::string&& /*text*/) {}
 };

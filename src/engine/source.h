@@ -145,6 +145,8 @@ class SplitReading {
   // True if read() can run without waiting. Otherwise the bytes are requested, and the task is woken when they arrive.
   // They are kept until the same range is released. The range may be several adjacent splits.
   virtual bool fetch(const Split&) { return true; }
+  // Announces a later fetch(). A source that gains nothing by reading early may ignore it.
+  virtual void prefetch(const Split& split) { fetch(split); }
   virtual void release(const Split&) {}
   // Passes the lines that start in the split to `lines`. The borders of the blocks depend on the split alone, so a
   // replay makes the same chunks (E3). A sequential source passes what it offered.

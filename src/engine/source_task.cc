@@ -216,7 +216,7 @@ StatusOr<io::Wake> SourceTask::work() {
 // All that was dealt is asked for, so the next split comes while this one is worked on.
 bool SourceTask::dealt_at_hand() {
   const bool ready = source_->fetch(queue_.front().split);  // asked for before the others
-  for (size_t i = 1; i < queue_.size(); ++i) source_->fetch(queue_[i].split);
+  for (size_t i = 1; i < queue_.size(); ++i) source_->prefetch(queue_[i].split);
   return ready;
 }
 

@@ -23,6 +23,7 @@ class NodeStorageClient final : public StorageClient {
   std::unique_ptr<PendingReply> send(storage::Request request, std::function<void()> woken) override;
   std::unique_ptr<PendingReply> send_repeatedly(storage::Request request, const Repetition& repetition,
                                                 std::function<void()> woken) override;
+  bool reads_directly(const storage::Target& target) const override { return replicas_ && replicas_->knows(target.id); }
   void recycle(std::string&& text) override {
     if (replicas_) replicas_->recycle(std::move(text));
   }

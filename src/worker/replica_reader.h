@@ -16,6 +16,7 @@ class ReplicaReader {
   explicit ReplicaReader(io::Directory* directory) : directory_(*directory) {}
 
   void add(const Uuid& target, std::vector<ReplicaPlace> places);
+  bool knows(const Uuid& target) const { return targets_.contains(target); }  // True if it has places of the target.
   bool covers(const storage::Read& read) const;
   // Returns nothing if the bytes cannot be read, and then forgets the places of that target.
   std::optional<std::string> read(const storage::Read& read);

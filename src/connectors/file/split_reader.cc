@@ -71,24 +71,35 @@ StatusOr<size_t> SplitReader::fill(uint64_t offset, size_t at, size_t most) {
   return got;
 }
 
+// Returns nothing unless the open file has all these bytes in one piece, and they need no line feed at their end.
+std::string_view SplitReader::resident(uint64_t offset, size_t bytes, bool is_last) const {
+  const auto* const file = dynamic_cast<const ResidentFile*>(open_.back().text.get());
+  const std::string_view text = file != nullptr ? file->bytes_at(offset).substr(0, bytes) : std::string_view();
+  return text.size() == bytes && (!is_last || text.ends_with('\n')) ? text : std::string_view();
+}
+
 Status SplitReader::read(const Split& split, const std::function<Status(std::string_view lines)>& lines) {
   RS_RETURN_IF_ERROR(open(split.file));
   // Of a compressed file all splits end with a line, or where a '\n' was missing.
   const bool packed = is_packed();
   const uint64_t limit = packed ? split.end : std::max((*files_)[split.file].at_start.size, split.end);
   bool skipping = split.begin > 0;                    // up to the end of the line that an earlier split has
-  uint64_t start = split.begin - (skipping ? 1 : 0);  // file offset of buffer_[0]
-  size_t held = 0;
+  uint64_t start = split.begin - (skipping ? 1 : 0);  // file offset of the text
+  size_t held = 0, buffered = 0;  // The bytes from `start` on that have been seen, and those of them in the buffer.
   while (true) {
-    size_t most = std::min<uint64_t>(kReadBytes, limit - start - held);
-    StatusOr<size_t> got = fill(start + held, held, most);
-    if (!got.ok()) return got.status();
-    held += *got;
-    const bool unended = packed && start + held + 1 == limit;
-    if (*got < most && !unended) return shorter(split.file);
-    bool at_limit = start + held == limit || unended;
-    if (at_limit && held > 0 && buffer_[held - 1] != '\n') buffer_[held++] = '\n';
-    std::string_view text(buffer_.data(), held);
+    const size_t wanted = std::min<uint64_t>(held + kReadBytes, limit - start);
+    std::string_view text = resident(start, wanted, start + wanted == limit);
+    const bool is_copied = text.empty();
+    if (is_copied) {
+      RS_ASSIGN_OR_RETURN(got, fill(start + buffered, buffered, wanted - buffered));
+      buffered += got;
+      const bool unended = packed && start + buffered + 1 == limit;
+      if (buffered < wanted && !unended) return shorter(split.file);
+      const bool at_limit = start + buffered == limit || unended;
+      if (at_limit && buffered > 0 && buffer_[buffered - 1] != '\n') buffer_[buffered++] = '\n';
+      text = {buffer_.data(), buffered};
+    }
+    held = text.size();
     size_t begin = 0;
     if (skipping) {
       begin = line_end(text, 0);
@@ -111,7 +122,8 @@ Status SplitReader::read(const Split& split, const std::function<Status(std::str
     size_t keep_from = skipping ? text.size() : std::max(begin, end);
     held -= keep_from;
     start += keep_from;
-    std::memmove(buffer_.data(), buffer_.data() + keep_from, held);
+    buffered = is_copied ? held : 0;
+    if (is_copied) std::memmove(buffer_.data(), buffer_.data() + keep_from, held);
   }
 }
 

@@ -14,6 +14,13 @@
 #include "io/file.h"
 
 namespace rs {
+// A file whose bytes are in memory already, so that a reader need not copy them.
+class ResidentFile : public io::File {
+ public:
+  // Returns some of the bytes from `offset` on, or none. They stay valid while a split is being read.
+  virtual std::string_view bytes_at(uint64_t offset) const = 0;
+};
+
 class SplitReader {
  public:
   enum class Kind {
@@ -49,6 +56,7 @@ class SplitReader {
   const std::string& name(uint32_t file) const { return (*files_)[file].path; }
   Status shorter(uint32_t file) const;
   StatusOr<size_t> fill(uint64_t offset, size_t at, size_t most);
+  std::string_view resident(uint64_t offset, size_t bytes, bool is_last) const;
   Status too_long(uint32_t file, uint64_t offset);
 
   const std::vector<InputFile>* files_;

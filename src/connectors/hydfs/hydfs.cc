@@ -46,6 +46,10 @@ class HydfsSource final : public FileSource {
   }
 
   bool fetch(const Split& split) override { return files_->ready(split.file, split.begin, split.end); }
+  // A direct read ahead of its turn would only push the current split out of the processor's cache.
+  void prefetch(const Split& split) override {
+    if (!files_->reads_directly(split.file)) fetch(split);
+  }
   void release(const Split& split) override { files_->release(split.file, split.begin, split.end); }
 
  private:

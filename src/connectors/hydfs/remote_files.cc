@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/packed_file.h"
+#include "connectors/file/split_reader.h"
 #include "engine/source.h"
 #include "format/packer.h"
 
@@ -28,7 +29,7 @@ Status check_plain_text(const std::string& name, std::string_view head) {
       {{"next", "submit a local copy, which is decompressed on upload: rainstorm submit 'file:logs.gz | ...'"}});
 }
 
-class RemoteFiles::InputView final : public io::File {
+class RemoteFiles::InputView final : public ResidentFile {
  public:
   explicit InputView(const Input* input) : input_(*input) {}
   StatusOr<io::ReadResult> read(uint64_t offset, std::span<char> to) override {
@@ -39,6 +40,9 @@ class RemoteFiles::InputView final : public io::File {
     if (bytes.empty()) return absl::InternalError(absl::StrCat("byte ", offset, " of an input was not requested"));
     std::memcpy(to.data(), bytes.data(), bytes.size());
     return io::ReadResult{io::ReadResult::Kind::kData, bytes.size()};
+  }
+  std::string_view bytes_at(uint64_t offset) const override {
+    return input_.cache.status().ok() && input_.not_text.ok() ? input_.cache.bytes_at(offset) : std::string_view();
   }
   StatusOr<uint64_t> size() override { return input_.size; }
   Status append(std::string_view) override { return read_only(); }

@@ -27,6 +27,7 @@ class RemoteFiles final : public io::Directory {
   // first line end at or after `end`, and another kReadBytes, as far as the file goes. Otherwise they are requested.
   // They stay until the same range is released.
   bool ready(uint32_t file, uint64_t begin, uint64_t end);
+  bool reads_directly(uint32_t file) const { return inputs_.at(graph_.files.at(file).path).cache.reads_directly(); }
   void release(uint32_t file, uint64_t begin, uint64_t end);
   uint64_t held_bytes() const;
 

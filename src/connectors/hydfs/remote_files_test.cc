@@ -61,6 +61,33 @@ TEST_F(RemoteFilesTest, SplitsHaveTheirLines) {
   EXPECT_EQ(inputs().held_bytes(), 0u);
 }
 
+// A replay may read from a replica what the first run has read in place, and must make the same chunks (E3).
+TEST_F(RemoteFilesTest, BlocksAreReadInPlaceAndEndAsInALocalFile) {
+  io::SimRandom random(3, "lines");
+  for (const size_t longest : {100, 600'000}) {
+    put(absl::StrCat("f", longest), some_lines(&random, 4'000'000, longest) + "unended");
+    inputs_.reset();
+    const auto file = static_cast<uint32_t>(contents_.size() - 1);
+    const Split split{0, file, 70'001, contents_[file].size()};
+    while (!inputs().ready(file, split.begin, split.end)) answer();
+    SplitReader reader(&graph_.files, &inputs());
+    const auto view = inputs().open(graph_.files[file].path, io::OpenMode::kRead).value();
+    std::string lines;
+    size_t in_place = 0;
+    const auto check_block = [&](std::string_view block) {
+      const uint64_t end = reader.block_offset() + block.size(), seen = end - (split.begin - 1);
+      const uint64_t border = split.begin - 1 + (seen + kReadBytes - 1) / kReadBytes * kReadBytes;
+      EXPECT_TRUE(end > split.end || contents_[file].find('\n', end) >= border) << "it ends with the last whole line";
+      in_place += dynamic_cast<const ResidentFile&>(*view).bytes_at(reader.block_offset()).data() == block.data();
+      lines += block;
+      return Ok();
+    };
+    ASSERT_TRUE(reader.read(split, check_block).ok());
+    EXPECT_TRUE(lines == contents_[file].substr(contents_[file].find('\n', split.begin - 1) + 1) + "\n");
+    EXPECT_GT(in_place, 0u);
+  }
+}
+
 TEST_F(RemoteFilesTest, WhatTwoSplitsNeedIsReadOnce) {
   io::SimRandom random(2, "lines");
   put("f", some_lines(&random, 8u << 20, 100));
