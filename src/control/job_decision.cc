@@ -39,6 +39,15 @@ std::optional<Epoch> drained_epoch(const JobFacts& facts) {
   return drained || broken(Variant::kDrainedByPacerAlone) ? std::optional(last) : std::nullopt;
 }
 
+// A source task counts its input through all layouts, so only the counts of removed ones move into the record.
+void count_removed_sources(const std::vector<const ProcessReport*>& reports, uint32_t remaining, JobRecord* record) {
+  for (const ProcessReport* report : reports) {
+    if (report == nullptr || report->stage != 0 || report->number <= remaining || report->tasks.empty()) continue;
+    record->former_tuples_in += report->tasks.front().tuples_in;
+    record->former_bytes_in += report->tasks.front().bytes_in;
+  }
+}
+
 // The sources get new incarnations too: the logs of the old ones refuse them, so nothing comes from there behind
 // `last`.
 JobRecord next_layout(const JobFacts& facts, Epoch last) {
@@ -47,7 +56,8 @@ JobRecord next_layout(const JobFacts& facts, Epoch last) {
   next.spec = next.next->spec;
   next.begins_behind = last;
   const JobTotals so_far = totals_of(next, facts.reports);
-  next.totals = {.tuples_out = so_far.tuples_out, .duplicates_rejected = so_far.duplicates_rejected};
+  if (next.next->remaining_sources > 0) count_removed_sources(facts.reports, next.next->remaining_sources, &next);
+  next.totals = {next.former_tuples_in, so_far.tuples_out, next.former_bytes_in, so_far.duplicates_rejected};
   ++next.layout;
   next.former_processes += next.processes.size();
   next.fills_behind.reset();

@@ -29,7 +29,8 @@ void resume_job(JobRecord* record, const std::optional<AmendedPlan>& amended, co
   RS_CHECK(is_resumable(*record) || is_retrying(*record), "only a job that has its state and is not healthy resumes");
   if (const std::optional<KeptState> kept = std::exchange(record->kept, std::nullopt)) {
     record->state = kept->draining && !broken(Variant::kResumeForgetsDrain) ? JobState::kDraining : JobState::kRunning;
-    record->totals = {.tuples_out = kept->former_tuples_out, .duplicates_rejected = record->totals.duplicates_rejected};
+    record->totals = {record->former_tuples_in, kept->former_tuples_out, record->former_bytes_in,
+                      record->totals.duplicates_rejected};
     record->minted = fence_incarnation(*record).value;
     ++record->former_processes;  // The fence is not a restart.
   }

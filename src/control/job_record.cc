@@ -10,10 +10,12 @@ namespace rs {
 namespace {
 // Each format has more fields than the one before.
 constexpr char kFirstFormat = 1, kLayoutFormat = 2, kLiveFormat = 3, kResumeFormat = 4, kLateRowsFormat = 5,
-               kSubmitterFormat = 6, kSqlFormat = 7, kFillFormat = 8;
+               kSubmitterFormat = 6, kSqlFormat = 7, kFillFormat = 8, kFormerSourcesFormat = 9;
 
 // A record is written in the oldest format that holds it, so that nodes of earlier versions can read it.
 char record_format(const JobRecord& record) {
+  if (record.former_tuples_in > 0 || record.former_bytes_in > 0 || (record.next && record.next->remaining_sources > 0))
+    return kFormerSourcesFormat;
   const PlanChange update = record.next ? record.next->update.value_or(PlanChange()) : PlanChange();
   if (record.fill_logs > 0 || !record.failed_update.empty() || update.fill_logs > 0 || update.staying_processes > 0)
     return kFillFormat;
@@ -104,6 +106,9 @@ void record_fields(char format, JobRecord& record, Fields& f) {
   if (format < kFillFormat) return;
   f(record.fills_behind, record.fill_logs, record.failed_update);
   if (record.next && record.next->update) f(record.next->update->fill_logs, record.next->update->staying_processes);
+  if (format < kFormerSourcesFormat) return;
+  f(record.former_tuples_in, record.former_bytes_in);
+  if (record.next) f(record.next->remaining_sources);
 }
 
 bool needs_current_release(const JobRecord& record) {

@@ -51,6 +51,7 @@ struct NextLayout {
   Uuid spec;
   uint32_t processes = 0;  // that it has; at least 1
   std::optional<PlanChange> update = {};
+  uint32_t remaining_sources = 0;  // If it removes source tasks, so many of the first ones remain. Otherwise it is 0.
   bool operator==(const NextLayout&) const = default;
 };
 
@@ -77,7 +78,7 @@ struct JobRecord {
   std::string output;  // the HyDFS file; what the job writes stands behind output_begin. Or a folder: "out/"
   uint64_t output_begin = 0;
   uint64_t input_bytes = 0;
-  JobTotals totals;  // once it has ended. Before that: what the sinks of former layouts have written and rejected
+  JobTotals totals;  // Complete once the job has ended. Before that, it has only what tasks no longer report.
   // The last epoch of the layout before this one: an empty log behind the sources stands for it. 0: there was none.
   Epoch begins_behind;
   Uuid loads_from;                 // spec of the layout before, until its logs are read and deleted; then Uuid()
@@ -96,8 +97,9 @@ struct JobRecord {
   std::string sql = {};           // The beginning of the query from which `text` was compiled, if its plan stores that.
   // While it is set, the job has drained up to this epoch, and its first process does the fill instead of its tasks.
   std::optional<Epoch> fills_behind = {};
-  uint32_t fill_logs = 0;          // The most that a fill has begun to write in this layout.
-  std::string failed_update = {};  // Why the last update was given up. The next one removes it.
+  uint32_t fill_logs = 0;                              // The most that a fill has begun to write in this layout.
+  std::string failed_update = {};                      // Why the last update was given up. The next one removes it.
+  uint64_t former_tuples_in = 0, former_bytes_in = 0;  // Read by source tasks that a rescale has removed.
   bool operator==(const JobRecord&) const = default;
 };
 constexpr size_t kMostRecordText = 4096;

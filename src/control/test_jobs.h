@@ -45,6 +45,8 @@ class RandomJobs {
     record.loads_from = {number(), number()};
     if (random_.coin()) record.next = {{number(), number()}, std::max(1u, small())};
     record.former_processes = number();
+    if (random_.below(4) == 0) record.former_tuples_in = record.former_bytes_in = number();
+    if (record.next && random_.below(4) == 0) record.next->remaining_sources = small();
     if (random_.coin())
       record.scaling = {Scaling::Policy::kMarks, 1, std::max<uint64_t>(1, number()), 2.5, random_.coin(),
                         {{small(), 1, 9}}};

@@ -110,8 +110,8 @@ std::optional<uint64_t> catch_anew(const Scenario& workload) {
   return std::nullopt;
 }
 
-// Each line of the table names a seed that must fail, and the invariant that must see it. The seed proves nothing unless
-// it passes without the variant.
+// Each line of the table names a seed that must fail, and the invariant that must see it. The seed proves nothing
+// unless it passes without the variant.
 int replay_caught(const std::vector<Scenario>& workloads, const std::string& table) {
   int wrong = 0;
   for (const CaughtSeed& row : parse_caught(table)) {

@@ -71,6 +71,8 @@ Status LayoutChange::plan(const SubmittedJob& job) {
 void LayoutChange::write() {
   io::Random& random = host_.deps().random;
   next_ = {random_uuid(random.next(), random.next()), static_cast<uint32_t>(planned_.processes.size())};
+  const auto sources = static_cast<uint32_t>(planned_.graph.sources.size());
+  if (sources < planned_.former.at(0) && host_.cluster_level() >= kTemporalLevel) next_.remaining_sources = sources;
   hydfs::WriterOptions options{
       .name = spec_name(seen_.id, seen_.layout + 1, next_.spec), .file = next_.spec, .creates = true};
   options.writer = random_uuid(random.next(), random.next());

@@ -11,13 +11,6 @@ namespace rs::sim {
 // All layouts of a finite job have the same inputs and source tasks.
 void InputWatch::boots(const TaskLife& life, const SubmittedJob& job) {
   if (!jobs_.contains(life.job())) jobs_[life.job()].graph = job.graph;
-  std::map<uint32_t, size_t>& sources = jobs_[life.job()].sources;
-  sources[life.begun_with().layout] = job.graph.sources.size();
-}
-
-bool InputWatch::has_removed_sources(const std::string& job) const {
-  if (!jobs_.contains(job)) return false;
-  return !std::ranges::is_sorted(jobs_.at(job).sources, {}, [](const auto& layout) { return layout.second; });
 }
 
 void InputWatch::says(const TaskLife& life, io::ConnectionId, const io::Frame& frame) {

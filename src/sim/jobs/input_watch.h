@@ -20,8 +20,6 @@ class InputWatch final : public TaskObserver {
   // it can include an epoch that never becomes durable.
   std::vector<InputText> read_by(const std::string& job, std::vector<InputText> inputs) const;
 
-  bool has_removed_sources(const std::string& job) const;  // True if a rescale has reduced its source tasks.
-
   using Epochs = std::map<Epoch, std::vector<Split>>;
   Epochs epochs_of(const std::string& job) const { return jobs_.contains(job) ? jobs_.at(job).epochs : Epochs(); }
 
@@ -30,7 +28,6 @@ class InputWatch final : public TaskObserver {
     Graph graph;
     Incarnation pacer;  // The newest one that has appended an epoch. It has fenced the older ones.
     Epochs epochs;
-    std::map<uint32_t, size_t> sources;  // The number of source tasks, by layout.
   };
   std::map<std::string, Job> jobs_;
 };

@@ -221,9 +221,7 @@ void JobClients::check_input(const JobRecord& record, const Reader& reader) {
   const uint64_t lines = expected_of(reader).input_lines;
   // A source that has lost its latest count reads those lines again, which it cannot once retention has deleted them.
   const bool has_restarted = record.minted > record.former_processes + record.processes.size();
-  // The totals also lack the lines of source tasks that a rescale has removed, which is a known defect (note 78).
-  const bool may_lack_lines =
-      (has_restarted && may_be_overtaken(record.text)) || input_watch_.has_removed_sources(record.id);
+  const bool may_lack_lines = has_restarted && may_be_overtaken(record.text);
   if (record.totals.tuples_in > lines || (record.totals.tuples_in < lines && !may_lack_lines))
     verdict_.breach(Invariant::kTuplesIn, absl::StrCat(reader.job, ": ", record.totals.tuples_in, " of ", lines));
   if (lines == reader.submitted->expected.input_lines) return;
