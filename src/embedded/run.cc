@@ -353,7 +353,7 @@ class EmbeddedRun {
     } else {
       Status same = rescales ? Ok() : check_same_job(recorded, now);
       if (!same.ok() && !record_.query.empty() && record_.query != options_.query)
-        same = with_query_message(same, options_.state_name);
+        same = with_query_message(same, options_.state_name, site_.job.any_sink(&SinkSpec::is_view));
       if (!same.ok()) return finished_ || is_stream ? without_update_advice(same) : same;
       keep_recorded_tasks(recorded, record_, &fixed_);
     }

@@ -40,7 +40,8 @@ Status with_append_warning(const Status& status, const RunFacts& run) {
   const bool starts_over = id == ErrorId::kJobChanged || id == ErrorId::kInputChanged ||
                            (run.has_weights && is_row_failure(status)) ||
                            ((is_tuple_error(id) || id == ErrorId::kMemory) && !run.options.state);
-  if (!starts_over || !run.site.job.any_sink(&SinkSpec::on_cluster)) return status;
+  const auto keeps_output = [](const SinkSpec& sink) { return sink.on_cluster() && !sink.is_view(); };
+  if (!starts_over || !run.site.job.any_sink(keeps_output)) return status;
   report.details.emplace_back("warning", std::string("lines already written") +
                                              (run.site.job.any_sink(&SinkSpec::is_external) ? "" : " to the cluster") +
                                              " remain, even with --fresh; to start over, use a new output");
@@ -152,7 +153,7 @@ Status without_update_advice(const Status& changed) {
   return make_error(report.row->id, report.message, report.details);
 }
 
-Status with_query_message(const Status& changed, const std::string& state) {
+Status with_query_message(const Status& changed, const std::string& state, bool serves_views) {
   ErrorReport report = report_of(changed);
   for (auto& [name, value] : report.details) {
     if (name != "changed") continue;
@@ -161,6 +162,10 @@ Status with_query_message(const Status& changed, const std::string& state) {
                   [](const std::string& line) { return line.starts_with("- stage") || line.starts_with("+ stage"); });
     value = lines.empty() ? "what the query computes" : absl::StrJoin(lines, "\n");
   }
+  if (serves_views)  // A client may have changed the script since this command first ran.
+    report.details.back().second = "to continue with the stored views, run rainstorm sql --state " + state +
+                                   " --listen PORT; to replace them by those of this query, add --update; or discard "
+                                   "the state with --fresh";
   report.details.insert(report.details.end() - 1, {"note", "rainstorm state show " + state + " prints its query"});
   return make_error(report.row->id, "this state belongs to another query", report.details);
 }

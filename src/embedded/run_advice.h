@@ -30,5 +30,5 @@ bool is_row_failure(const Status& failure);  // True if a verb or the sink has r
 // These two take the error of check_same_job().
 Status without_update_advice(const Status& changed);  // For a state that cannot be updated.
 // For a state that began with another query. The error keeps only the differences of sources and sinks.
-Status with_query_message(const Status& changed, const std::string& state);
+Status with_query_message(const Status& changed, const std::string& state, bool serves_views);
 }  // namespace rs

@@ -77,10 +77,10 @@ class PartitionPlanner {
       return;
     for (const GroupOutput clock : clocks)
       change(clock, [](OutputSpec& each) { each.clock.value().meets_other_clock = true; });
-    notes_.insert(
-        absl::StrCat("the inputs of `", task.stages.at(0),
-                     "` have separate clocks, so time keeps passing while one pauses, and rows that are written "
-                     "in batches can be late; raise idle= above the longest pause, or use idle=off"));
+    notes_.insert(absl::StrCat(
+        "the inputs of `", task.stages.at(0),
+        "` have separate clocks, so time keeps passing while one pauses, and rows that are written "
+        "in batches can be late; raise idle= (in SQL, idle_timeout) above the longest pause, or set it to off"));
   }
 
   bool is_live(GroupOutput output) const {

@@ -70,7 +70,6 @@ class PlanBuilder {
     return has_join_types && !has_live_source && !join.is_live && !join.has_changes && !join.has_windows;
   }
   std::map<uint32_t, LiveSettings> settings = {{0, {}}};  // By the offset at which each statement begins.
-  std::map<uint32_t, std::string> views_with_ttl;         // Their names, by the same offsets.
   const LiveSettings& settings_at(uint32_t at) const { return std::prev(settings.upper_bound(at))->second; }
   bool is_processing_time(const Expr& time) const {
     return time.is_call("proctime") || (time.is_column() && facts(time.column).is_processing_time);

@@ -1,4 +1,6 @@
 // The settings of live jobs, and the hints with which other systems set them.
+#include <algorithm>
+#include <array>
 #include <string_view>
 
 #include "absl/strings/ascii.h"
@@ -40,5 +42,18 @@ void Binder::warn_of_hints(std::string_view gap) {
     }
     at = end + (is_line ? 1 : 2);
   }
+}
+
+// A view's own time to live reaches neither the views that it reads nor those that read it.
+void Binder::check_time_to_live(const Statement& view, const RelationPtr& rows) {
+  const std::optional<int64_t> ttl_micros = builder_.settings_at(view.at).ttl_micros;
+  if (!ttl_micros || ttl_micros == live_settings_.ttl_micros || !rows->is_live) return;
+  const auto keeps_state = [&view](const RelationPtr& step) {
+    using enum Relation::Kind;
+    return step->at >= view.at && step->is_live &&
+           std::ranges::count(std::array{kScan, kProject, kFilter, kUnion, kUnnest}, step->kind) == 0;
+  };
+  if (std::ranges::none_of(in_dependency_order({rows}), keeps_state))
+    warn("state_ttl has no effect on `" + view.definition.name.text + "`, because that view itself keeps no state");
 }
 }  // namespace rs::sql

@@ -103,8 +103,6 @@ void Binder::statement(const Statement& statement) {
   result_.analyzes = statement.analyzes;
   LiveSettings& settings = builder_.settings[statement.at] = live_settings_;
   if (statement.kind == Statement::Kind::kView) apply_live_settings(statement.options, &settings);
-  if (settings.ttl_micros && settings.ttl_micros != live_settings_.ttl_micros)
-    builder_.views_with_ttl[statement.at] = statement.definition.name.text;
   switch (statement.kind) {
     case Statement::Kind::kTable:
       return define(statement, declared_table(statement));
@@ -146,6 +144,7 @@ void Binder::define(const Statement& statement, Table table) {
   const auto has_name = [&](const Definition& other) { return same_name(other.name, name.text); };
   if (!statement.replaces && std::ranges::any_of(definitions_, has_name))
     builder_.fail(name.at, "`" + name.text + "` already exists", "choose another name, or write CREATE OR REPLACE");
+  check_time_to_live(statement, table.relation);
   for (Definition& replaced : definitions_) replaced.is_served &= !has_name(replaced);
   const bool is_served =
       statement.kind == Statement::Kind::kTable ? table.relation->has_changes : statement.is_materialized;
@@ -176,8 +175,9 @@ Table Binder::declared_table(const Statement& statement) {
   const std::optional<int64_t> delay = subtracts ? constant_micros(constant(formula.arguments[1])) : 0;
   if (column == table.columns.end() || delay.value_or(-1) < 0 ||
       !same_name((subtracts ? formula.arguments[0] : formula).text, name.text))
-    builder_.fail(name.at, "a watermark is a declared column less an interval",
-                  "write (ts timestamp, WATERMARK FOR ts AS ts - INTERVAL '5 seconds')");
+    builder_.fail(
+        name.at, "a watermark is a declared column less an interval",
+        "declare all columns that you use, as in (id, ts timestamp, WATERMARK FOR ts AS ts - INTERVAL '5 seconds')");
   else
     builder_.facts(column->value.column).delay_micros = delay;
   return table;
@@ -231,10 +231,13 @@ std::vector<std::pair<std::string, ColumnId>> Binder::result_columns(const Table
   return distinct_columns(fixed_columns(table, at), builder_);
 }
 
-// A limit of live rows may have become a window function, which keeps only the columns that it is asked for.
+// A limit or a sort of live rows becomes a window function, which keeps only the columns that it is asked for.
 void Binder::take_optimized(const std::vector<RelationPtr>& roots, BoundScript* bound) {
   result_.warnings = std::move(bound->warnings);
-  const auto numbers_rows = [](const RelationPtr& step) { return step->kind == Relation::Kind::kOver; };
+  const auto numbers_rows = [this](const RelationPtr& step) {
+    const bool sorts_stream = step->kind == Relation::Kind::kSort && step->is_live && !step->has_changes;
+    return step->kind == Relation::Kind::kOver || (sorts_stream && builder_.has_live_source);
+  };
   for (size_t i = 0; i < roots.size(); ++i) {
     Sink& sink = bound->sinks[i];
     sink.relation = roots[i];

@@ -97,6 +97,7 @@ class Binder {
 
   // These are defined in bind_live_settings.cc.
   void apply_live_settings(const std::vector<NamedValue>& options, LiveSettings* settings);
+  void check_time_to_live(const Statement& view, const RelationPtr& rows);
   void warn_of_hints(std::string_view gap);
 
   // These are defined in bind_statement.cc.

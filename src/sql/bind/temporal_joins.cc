@@ -245,7 +245,8 @@ RelationPtr system_time_join(const JoinedTables& join, const Expr& time, Substit
   if (!versions.time) versions.time = only_timestamp(join.right);
   if (!versions.time)
     builder->fail(join.at, "the table does not say from when each of its rows is valid",
-                  "declare that column in CREATE TABLE: (ts timestamp, WATERMARK FOR ts AS ts - INTERVAL '5 seconds')");
+                  "list its columns in CREATE TABLE, and name that one: (id, ts timestamp, WATERMARK FOR ts AS ts - "
+                  "INTERVAL '5 seconds')");
   take_constant_keys(columns_of(*join.right.relation), &split);
   if (!versions.has_key && split.keys.empty() && !uses_only(all_of(split.others), {}))
     builder->fail(join.at, "without an equality, the join cannot tell which rows of the log replace each other",

@@ -79,11 +79,7 @@ void Emitter::find_needed_columns(const std::vector<RelationPtr>& roots) {
   }
 }
 
-Pipeline Emitter::job() {
-  Pipeline rows = result(sinks_.back());
-  check_time_to_live_of_views();
-  return rows;
-}
+Pipeline Emitter::job() { return result(sinks_.back()); }
 
 // A word such as NA among sampled numbers or times is null.
 Expr Emitter::result_value(Expr value, const Sink& sink) const {

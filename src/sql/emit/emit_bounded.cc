@@ -29,18 +29,6 @@ std::optional<int64_t> Emitter::idle_timeout(const Relation& relation) const {
   return relation.is_live ? builder_.settings_at(relation.at).idle_micros : std::nullopt;
 }
 
-// A view's own time to live reaches neither the views that it reads nor those that read it.
-void Emitter::check_time_to_live_of_views() {
-  for (const auto& [begin, name] : builder_.views_with_ttl) {
-    const auto next = builder_.settings.upper_bound(begin);
-    const auto is_own = [&, begin = begin](const auto& each) {
-      return each.first->at >= begin && (next == builder_.settings.end() || each.first->at < next->first);
-    };
-    if (builder_.has_live_source && std::ranges::none_of(states_, is_own))
-      warnings_.push_back("state_ttl has no effect on `" + name + "`, because that view itself keeps no state");
-  }
-}
-
 void Emitter::add_expiry(const Relation& relation, Pipeline* rows) {
   const std::string span = rows::duration_literal(time_to_live(relation).value());
   StageSpec stage = typed_stage("expire", span);

@@ -42,18 +42,21 @@ SinkSpec Emitter::sink_of_changes(const Sink& sink) {
     if (const std::string key = key_columns(sink); !key.empty()) spec.settings.try_emplace("key", key);
     return spec;
   }
-  if (sink.text().empty() && output_ == StandardOutput::kTerminal) {
+  if (sink.text().empty() && (output_ == StandardOutput::kTerminal || explains_)) {
     spec.settings["changes"] = "weights";
     return spec;
   }
   if (output_ != StandardOutput::kUpdates)
     builder_.fail(
         sink.at,
-        make_error(
-            ErrorId::kNeedsRetractions, "this result changes as input arrives, but its sink cannot take a row back",
-            {{"next", absl::StrCat("write COPY (...) TO '", sink.text().empty() ? "csv:-" : sink.text(),
-                                   " changes=weights', copy it to postgres: or kafka:, or group by a window on event "
-                                   "time (the WATERMARK column, or another one with delay => INTERVAL '...')")}}));
+        make_error(ErrorId::kNeedsRetractions,
+                   "this result changes as input arrives, but its sink cannot take a row back",
+                   {{"next",
+                     absl::StrCat(
+                         "write COPY (...) TO '", sink.text().empty() ? "csv:-" : sink.text(),
+                         " changes=weights', copy it to postgres: or kafka:, serve it with CREATE "
+                         "MATERIALIZED VIEW and --listen, or group by window_start and window_end of a window on event "
+                         "time (the WATERMARK column, or another one with delay => INTERVAL '...')")}}));
   return spec;
 }
 

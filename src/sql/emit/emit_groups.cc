@@ -271,9 +271,9 @@ void Emitter::sort_by_event_time(const Relation& relation, Pipeline* rows) {
       !follows_event_order({.kind = Relation::Kind::kOver, .inputs = relation.inputs, .order = relation.order},
                            builder_))
     return builder_.fail(
-        relation.at,
-        needs_retractions("live input never ends, so only its event time can order the result",
-                          "begin the last ORDER BY with the timestamp of the rows, ascending; or add LIMIT"));
+        relation.at, needs_retractions("live input never ends, so only its event time can order the result",
+                                       "begin the last ORDER BY with the timestamp of the rows, ascending; or omit it, "
+                                       "and serve a materialized view, which clients can sort"));
   std::vector<Selected> columns = rows->keep(needed(*relation.input()));
   std::vector<size_t> order;
   for (const SortKey& key : relation.order) order.push_back(Pipeline::include(key.value, &columns));

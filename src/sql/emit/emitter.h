@@ -93,7 +93,6 @@ class Emitter {
   Pipeline dedup(const Relation& relation);
   std::optional<int64_t> time_to_live(const Relation& relation) const;
   std::optional<int64_t> idle_timeout(const Relation& relation) const;
-  void check_time_to_live_of_views();
   void add_expiry(const Relation& relation, Pipeline* rows);
   bool is_expiring(const Relation& relation) const;
   // Describes the state for EXPLAIN, and warns if a time to live is set. `reason` names the kind of stage.
