@@ -226,6 +226,14 @@ bool SourceTask::recorded_at_hand(Epoch epoch) {
   return all;
 }
 
+Epoch SourceTask::reported_epoch() const {
+  const Epoch acknowledged = outbox_.acknowledged();
+  if (pacer_ || traits_.partitioned || acknowledged.value == 0) return acknowledged;
+  const auto has_input = [](const auto& draft) { return !draft.second.done.empty(); };
+  const bool is_exact = uncounted_.empty() && std::none_of(drafts_.upper_bound(ended_), drafts_.end(), has_input);
+  return is_exact ? acknowledged : Epoch(acknowledged.value - 1);
+}
+
 bool SourceTask::nothing_open() const {
   if (broken(Variant::kDrainLeavesOpen)) return true;
   return !recording_ && !pacer_->plan(pacer_->open()) && ended_.next() == pacer_->open() &&

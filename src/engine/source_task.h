@@ -23,6 +23,9 @@ class SourceTask : public Task, ChunkSink {
  public:
   SourceTask(const Graph& graph, TaskId id, Incarnation self, const TaskWorld& world, std::function<void()> woken);
   Chain* chain(size_t number) override { return lanes_.pipeline(0).chain(number); }
+  // The last epoch that all receivers have acknowledged. While the counters of a task to which the pacer deals have
+  // more or less than its ended epochs, it is the one before: a rescale may remove the task, and keeps its last counts.
+  Epoch reported_epoch() const;
 
  private:
   struct Dealt {

@@ -16,6 +16,7 @@
 #include "control/node_releases.h"
 #include "control/task_report.h"
 #include "engine/input_slots.h"
+#include "engine/source_task.h"
 #include "engine/spill/budget.h"
 #include "engine/task.h"
 #include "io/path.h"
@@ -490,7 +491,8 @@ Epoch TaskProcess::Parts::committed() const {
   Epoch least(fill_ ? 0 : UINT64_MAX);
   for (const Member& member : members_) {
     const TaskSpec& spec = job_.graph.tasks[member.task->id().value];
-    least = std::min(least, spec.in.empty() ? member.task->outbox().acknowledged() : member.committed);
+    const auto* const source = dynamic_cast<const SourceTask*>(member.task.get());
+    least = std::min(least, source != nullptr ? source->reported_epoch() : member.committed);
     // A sink's log is deleted after a layout change, so an epoch counts only once that log owes nothing (L6, E21).
     if (delivers_later(spec) || (spec.sink && !spec.outputs.empty()))
       least = std::min(least, Epoch(member.task->counters().settled.get()));
