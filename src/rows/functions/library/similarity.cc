@@ -1,10 +1,10 @@
-// How much two texts differ. As in DuckDB, levenshtein() compares characters, and the others bytes.
+// How much two texts differ. As in DuckDB, all these functions compare characters, and not bytes.
 #include <algorithm>
-#include <array>
 #include <bitset>
 #include <numeric>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "rows/functions/entries.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/characters.h"
@@ -20,8 +20,10 @@ bool refuses_long_texts(Operands& in) {
   return true;
 }
 
-std::vector<std::string_view> characters_of(std::string_view text) {
-  std::vector<std::string_view> characters;
+using Characters = std::vector<std::string_view>;
+
+Characters characters_of(std::string_view text) {
+  Characters characters;
   for (; !text.empty(); text.remove_prefix(characters.back().size())) characters.push_back(first_character(text));
   return characters;
 }
@@ -30,7 +32,7 @@ class EditDistance {
  public:
   Value operator()(Operands& in) {
     if (refuses_long_texts(in)) return {};
-    const std::vector<std::string_view> b = characters_of(in.text(1));
+    const Characters b = characters_of(in.text(1));
     row_.resize(b.size() + 1);
     std::iota(row_.begin(), row_.end(), 0);
     for (const std::string_view character : characters_of(in.text(0))) {
@@ -49,30 +51,30 @@ class EditDistance {
 };
 
 Value differing_places(Operands& in) {
-  if (in[0].size != in[1].size) return in.refuse(1, {"has another length than the first text", "use levenshtein"});
+  const Characters a = characters_of(in.text(0)), b = characters_of(in.text(1));
+  if (a.size() != b.size()) return in.refuse(1, {"has another length than the first text", "use levenshtein"});
   int64_t count = 0;
-  for (size_t i = 0; i < in[0].size; ++i) count += in.text(0)[i] != in.text(1)[i] ? 1 : 0;
+  for (size_t i = 0; i < a.size(); ++i) count += a[i] != b[i] ? 1 : 0;
   return Value::of_integer(count);
 }
 
-Value share_of_common_bytes(Operands& in) {
-  std::array<std::bitset<256>, 2> sets;
+Value share_of_common_characters(Operands& in) {
+  absl::flat_hash_map<std::string_view, std::bitset<2>> sides;
   for (const size_t side : {0, 1})
-    for (const char byte : in.text(side)) sets[side].set(static_cast<unsigned char>(byte));
-  const size_t all = (sets[0] | sets[1]).count();
-  return all == 0 ? Value()
-                  : Value::of_float(static_cast<double>((sets[0] & sets[1]).count()) / static_cast<double>(all));
+    for (const std::string_view character : characters_of(in.text(side))) sides[character].set(side);
+  const auto common = std::ranges::count_if(sides, [](const auto& each) { return each.second.all(); });
+  return sides.empty() ? Value() : Value::of_float(static_cast<double>(common) / static_cast<double>(sides.size()));
 }
 
-double jaro_similarity(std::string_view a, std::string_view b) {
+double jaro_similarity(const Characters& a, const Characters& b) {
   const size_t reach = std::max<size_t>(std::max(a.size(), b.size()) / 2, 1) - 1;
   std::vector<bool> is_taken(b.size());
-  std::string matched;  // In the order of `a`.
+  Characters matched;  // In the order of `a`.
   for (size_t i = 0; i < a.size(); ++i) {
     for (size_t j = i - std::min(i, reach); j < std::min(b.size(), i + reach + 1); ++j) {
       if (is_taken[j] || a[i] != b[j]) continue;
       is_taken[j] = true;
-      matched += a[i];
+      matched.push_back(a[i]);
       break;
     }
   }
@@ -87,13 +89,13 @@ double jaro_similarity(std::string_view a, std::string_view b) {
          3;
 }
 
-// Winkler's variant rewards a common beginning of up to four bytes, in texts that are similar anyway.
+// Winkler's variant rewards a common beginning of up to four characters, in texts that are similar anyway.
 template <bool kWinkler>
 Value jaro_of_texts(Operands& in) {
   if (refuses_long_texts(in)) return {};
-  const double jaro = jaro_similarity(in.text(0), in.text(1));
-  const std::string_view start = in.text(0).substr(0, 4);
-  const auto prefix = static_cast<double>(std::ranges::mismatch(start, in.text(1)).in1 - start.begin());
+  const Characters a = characters_of(in.text(0)), b = characters_of(in.text(1));
+  const double jaro = jaro_similarity(a, b);
+  const auto prefix = static_cast<double>(std::min<ptrdiff_t>(4, std::ranges::mismatch(a, b).in1 - a.begin()));
   return Value::of_float(kWinkler && jaro > 0.7 ? jaro + prefix * 0.1 * (1 - jaro) : jaro);
 }
 
@@ -106,8 +108,8 @@ constexpr Function kSimilarityFunctions[] = {
                "hamming('rain', 'ruin')", "mismatches"},
               by_row<differing_places, Need::kText>),
     described({Topic::kText, "jaccard(a, b)", "text, text -> double",
-               "the share of their distinct bytes that both have", "jaccard('rain', 'ruin')"},
-              by_row<share_of_common_bytes, Need::kText>),
+               "the share of their distinct characters that both have", "jaccard('rain', 'ruin')"},
+              by_row<share_of_common_characters, Need::kText>),
     described({Topic::kText, "jaro_similarity(a, b)", "text, text -> double", "from 0, for nothing in common, to 1",
                "round(jaro_similarity('Martha', 'Marhta'), 3)"},
               by_row<jaro_of_texts<false>, Need::kText>),
