@@ -64,13 +64,14 @@ std::string link_target(const std::string& link) {
   return {target.data(), static_cast<size_t>(std::max<ssize_t>(size, 0))};
 }
 
-// A writer maps as much as the limit on its address space allows, and a reader takes the size from the file.
+// A writer maps as much as the limit on its address space allows. So does a reader, if the writer's size does not fit.
 StatusOr<LmdbEnvironment> open_environment(const std::string& path, unsigned flags) {
   for (size_t bytes = kLargestMapBytes;; bytes /= 4) {
     MDB_env* created = nullptr;
     int code = mdb_env_create(&created);
     LmdbEnvironment environment(created);
-    if (code == 0 && (flags & MDB_RDONLY) == 0) code = mdb_env_set_mapsize(created, bytes);
+    if (code == 0 && ((flags & MDB_RDONLY) == 0 || bytes < kLargestMapBytes))
+      code = mdb_env_set_mapsize(created, bytes);
     if (code == 0) code = mdb_env_set_maxreaders(created, kMostLmdbReaders);
     if (code == 0) code = mdb_env_open(created, path.c_str(), flags | kLmdbFlags, 0600);
     if (code == 0) return environment;
