@@ -7,6 +7,7 @@ from __future__ import annotations
 import itertools
 import json
 import random
+import re
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -37,7 +38,6 @@ class Stage:
     gives_null: bool = False  # Its t can be null.
     takes_null: bool = False
     waits: bool = False       # A pause does not bring all of its results, or brings further ones.
-    changes: bool = False
 
 
 def verb_window(form: str, t: str, u: str, waits: bool = False) -> Stage:
@@ -95,7 +95,7 @@ def sql_join(kind: str, condition: str, t: str) -> Stage:
     return Stage(f"SELECT coalesce(a.id, '') || '/' || coalesce(b.id, '') AS id, coalesce(a.k, b.k) AS k, coalesce(a.n, 0) AS n, "
                  f"{t} AS t, OTHER:{'b.t' if t == 'a.t' else 'a.t'} AS u FROM INPUT a {kind} JOIN TABLE b "
                  f"ON a.k = b.k AND {condition}",
-                 gives_null=(kind, t) in [("LEFT", "b.t"), ("FULL", "a.t")], takes_null=True, changes=kind == "FULL")
+                 gives_null=(kind, t) in [("LEFT", "b.t"), ("FULL", "a.t")], takes_null=True)
 
 
 def sql_over(call: str, frame: str = "") -> Stage:
@@ -148,9 +148,11 @@ class Pair:
             self.last_time = "t"
         first, second = self.stages
         # Rows without a time come last in an order, so the results of that order change.
-        orders_nulls = first.gives_null and (" OVER " in second.text or "ASOF" in second.text) and second.takes_null
-        self.changes = first.changes or second.changes or orders_nulls
-        self.is_refused = first.changes and "session(" in second.text
+        self.changes = first.gives_null and (" OVER " in second.text or "ASOF" in second.text) and second.takes_null
+        # The rows that only the right table of a full join has lack t, so t cannot bound a later join.
+        # Few of those rows or none pass that join, so their logs must become idle.
+        self.lacks_times = self.language == "sql" and self.names[0] == "full" and " JOIN " in second.text
+        self.changes |= self.lacks_times and bool(re.search("LEFT|RIGHT|FULL", second.text))
         self.completes_in_pause = self.language == "verbs" and not (first.waits or second.waits)
 
     def write_input(self, directory: Path, phase: int = 0) -> None:
@@ -196,6 +198,7 @@ class Pair:
         watermark = f", WATERMARK FOR t AS t - {ms(100)}" * (is_live and self.declares)
         lines = [f"CREATE TABLE {name} (id text, k text, n bigint, t timestamp{watermark}) FROM '{source}'"
                  for name, source in zip("lrs", logs)]
+        lines += ["SET idle_timeout = '5 seconds'"] * self.lacks_times
         between = "FROM one"
         if self.hides_time:
             between = "SELECT id, k, n, to_timestamp(epoch(t)) AS t, u FROM one"

@@ -125,4 +125,11 @@ bool rejects_nulls(const Expr& condition, const ColumnSet& columns) {
   const bool tests_presence = condition.is_call("not") && condition.arguments[0].is_call("is_null");
   return is_null_with(tests_presence ? condition.arguments[0].arguments[0] : condition, columns);
 }
+
+ColumnSet null_outputs(const Relation& relation) {
+  ColumnSet columns;
+  for (const Output& output : relation.outputs)
+    if (relation.kind == Relation::Kind::kProject && output.value.has_type(TypeKind::kNull)) columns.insert(output.id);
+  return columns;
+}
 }  // namespace rs::sql

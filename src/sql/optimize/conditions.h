@@ -18,4 +18,6 @@ std::vector<Expr> carried_conditions(const std::vector<Expr>& known, const std::
 bool never_fails(const Expr& condition);
 // True if the condition cannot be true when all of `columns` are null.
 bool rejects_nulls(const Expr& condition, const ColumnSet& columns);
+// Returns the columns that a projection sets to null, as each half of a full join does with those of one table.
+ColumnSet null_outputs(const Relation& relation);
 }  // namespace rs::sql

@@ -50,13 +50,11 @@ bool shares_nulls(const Expr& value, const ColumnSet& columns) {
   return !value.is_call("case") && std::ranges::any_of(value.arguments, is_null);
 }
 
-// Each set holds the columns that one left join makes null together, unless a condition has removed those rows.
+// Each set holds the columns that one relation makes null together, unless a condition has removed those rows.
 using NullColumns = std::set<ColumnSet>;
 
 NullColumns null_columns_after(const Relation& relation, NullColumns of_inputs) {
-  const bool is_left_join = relation.is_join() && relation.join == JoinKind::kLeft;
   const bool filters = relation.kind == Relation::Kind::kFilter || relation.join == JoinKind::kInner;
-  if (is_left_join) of_inputs.insert(columns_of(*relation.inputs[1]));
   NullColumns sets;
   for (ColumnSet columns : of_inputs) {
     const auto rejects = [&columns](const Expr& condition) { return rejects_nulls(condition, columns); };
@@ -70,13 +68,18 @@ NullColumns null_columns_after(const Relation& relation, NullColumns of_inputs) 
   return sets;
 }
 
-// True if a left join leaves the value null in rows without a match.
-bool is_optional(const Expr& value, const RelationPtr& rows) {
+ColumnSet unmatched_columns(const Relation& relation) {
+  return relation.is_join() && relation.join == JoinKind::kLeft ? columns_of(*relation.inputs[1]) : ColumnSet();
+}
+
+// True if the value is null in the rows in which some relation makes its `null_columns` null.
+bool can_be_null(const Expr& value, const RelationPtr& rows, ColumnSet (*null_columns)(const Relation&)) {
   std::map<const Relation*, NullColumns> known;
   for (const RelationPtr& relation : in_dependency_order({rows})) {
     NullColumns sets;
     for (const RelationPtr& input : relation->inputs)
       sets.insert(known.at(input.get()).begin(), known.at(input.get()).end());
+    if (ColumnSet own = null_columns(*relation); !own.empty()) sets.insert(std::move(own));
     known.emplace(relation.get(), null_columns_after(*relation, std::move(sets)));
   }
   return std::ranges::any_of(known.at(rows.get()), [&](const ColumnSet& each) { return shares_nulls(value, each); });
@@ -85,6 +88,8 @@ bool is_optional(const Expr& value, const RelationPtr& rows) {
 
 bool is_other_time(const Expr& time, const RelationPtr& rows, const PlanBuilder& builder) {
   if (!builder.rules->has_one_event_time || !rows->is_live || !builder.has_live_source) return false;
+  // One half of a full join has no time in any row, so its partitions would never advance.
+  if (builder.rules->bounds_live_joins && can_be_null(time, rows, null_outputs)) return true;
   ColumnSet others;
   for (const RelationPtr& relation : in_dependency_order({rows})) add_other_times(*relation, builder, &others);
   return derives_from(time, others);
@@ -145,7 +150,7 @@ bool follows_event_order(const Relation& over, const PlanBuilder& builder) {
         (is_like_time && builder.has_live_source) || (first.is_column() && builder.facts(first.column).delay_micros);
     if (over.order[0].descending || !may_be_time) return false;
     if (is_other_time(first, over.input(), builder)) return false;
-    if (builder.rules->has_one_event_time && is_optional(first, over.input())) return false;
+    if (builder.rules->has_one_event_time && can_be_null(first, over.input(), unmatched_columns)) return false;
   }
   return std::ranges::none_of(over.calls, [&over](const Call& call) {
     const bool has_frame = !is_ranking_or_offset(call.function) || call.function.ends_with("_value");

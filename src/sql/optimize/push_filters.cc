@@ -139,9 +139,7 @@ class FilterPusher {
       all.insert(all.end(), conditions.begin(), conditions.end());
       return push(relation.input(), std::move(all));
     }
-    if (relation.kind == kUnion)
-      return builder_.with_inputs(relation,
-                                  {push(relation.inputs[0], conditions), push(relation.inputs[1], conditions)});
+    if (relation.kind == kUnion) return push_into_union(relation, conditions);
     Relation copy = relation;
     Conditions below;
     if (relation.kind == kProject || (relation.kind == kAggregate && !groups_by_window(relation)))
@@ -157,6 +155,18 @@ class FilterPusher {
     copy.is_live = copy.input()->is_live;
     if (relation.kind == kOver) keep_top_rows(&copy, &conditions);
     return builder_.filter(builder_.make(std::move(copy)), std::move(conditions));
+  }
+
+  // A live input of which no row can pass is dropped, because it would hold the watermark back until it is idle.
+  RelationPtr push_into_union(const Relation& both, const Conditions& conditions) {
+    for (const size_t side : {0, 1}) {
+      const ColumnSet nulls = null_outputs(*both.inputs[side]);
+      const auto rejects = [&nulls](const Expr& each) { return !nulls.empty() && rejects_nulls(each, nulls); };
+      const RelationPtr& other = both.inputs[1 - side];
+      if (builder_.rules->bounds_live_joins && other->is_live && std::ranges::any_of(conditions, rejects))
+        return push(other, conditions);
+    }
+    return builder_.with_inputs(both, {push(both.inputs[0], conditions), push(both.inputs[1], conditions)});
   }
 
   // Leaves each filter and join in its place. Time windows and limits of live rows cannot run without their rewrites.
