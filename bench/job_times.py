@@ -10,6 +10,7 @@ import os
 import re
 import time
 from collections.abc import Iterator
+from pathlib import Path
 from statistics import median
 
 from latency import KeyedInput
@@ -51,6 +52,13 @@ class RunningCluster(Cluster):  # type: ignore[misc]
             file.write(text)
         self.run("fs", "put", "-q", place.path("scratch/text"), name)
         return name
+
+    def cache_replicas(self) -> None:
+        """Reads the nodes' files into the page cache, which an upload bypasses. A job reads only a part of each replica."""
+        for path in Path(self.folder).rglob("*"):
+            with contextlib.suppress(FileNotFoundError):  # A node deletes segments meanwhile.
+                if path.is_file():
+                    path.read_bytes()
 
     def submit(self, *options: str) -> str:
         """The id of a job that runs on its own."""

@@ -164,6 +164,7 @@ def cluster(options: argparse.Namespace) -> Result:
     """Three nodes with three replicas against one process"""
     with workspace(options, CONTEST_EVENTS) as bench, RunningCluster(options.binary, NODES) as nodes:
         upload(nodes, bench.answers.events)
+        nodes.cache_replicas()
         places = {"one process": functools.partial(run_in_process, options.binary),
                   "three nodes": functools.partial(run_on_cluster, nodes)}
         found = {query.name: {place: [run.seconds for run in bench.our_runs(query, options.cluster_runs, runner)]
