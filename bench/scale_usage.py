@@ -54,6 +54,7 @@ def text(options: argparse.Namespace) -> Result:
         source = texts.copies(copies)
         cluster.run("fs", "put", "-q", place.path(source), "text")
         os.sync()
+        cluster.cache_replicas()
 
         def fetch() -> None:
             cluster.run("fs", "get", "-q", "output", place.path("scratch/cluster"))
