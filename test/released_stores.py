@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import fcntl
 import glob
 import io
@@ -13,6 +14,7 @@ import shutil
 import subprocess
 import tarfile
 import time
+import uuid
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -119,18 +121,39 @@ def unpack(commit: str, case: str) -> None:
             os.utime(path, (member.mtime, member.mtime))
 
 
-def clock_of_store(folder: Path) -> dict[str, str]:
-    """Returns the environment that sets the clock back to an hour after the folder was written.
+@contextlib.contextmanager
+def shared_state_of_faketime() -> Iterator[str]:
+    """Creates the semaphore and the shared memory of libfaketime, and yields their names for FAKETIME_SHARED.
+
+    Otherwise a process creates both under its pid and leaks them if it is killed, and a later process with that pid cannot start.
+    A constant offset needs no mutual exclusion, so the semaphore's count is high enough that a killed holder blocks nobody."""
+    libc, name = ctypes.CDLL(None), f"/rs-clock-{uuid.uuid4().hex}"
+    memory = Path(f"/dev/shm{name}")
+    memory.write_bytes(bytes(4096))
+    try:
+        libc.sem_open.restype = ctypes.c_void_p
+        check(bool(libc.sem_open(name.encode(), os.O_CREAT, 0o600, 1_000_000)), f"cannot create the semaphore {name}")
+        yield f"{name} {name}"
+    finally:
+        libc.sem_unlink(name.encode())
+        memory.unlink()
+
+
+@contextlib.contextmanager
+def clock_of_store(folder: Path) -> Iterator[dict[str, str]]:
+    """Yields the environment that sets the clock back to an hour after the folder was written.
 
     Nodes remove the records and the states of jobs a week after their end, so an archive would otherwise expire."""
     written = max((path.stat().st_mtime for path in folder.rglob("*") if path.is_file()), default=time.time())
     back_s = int(time.time() - written) - 3600
     if back_s <= 0:
-        return {}
+        yield {}
+        return
     libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
     check(bool(libraries), "faketime is missing: ./dev setup")
-    return {"LD_PRELOAD": libraries[0], "FAKETIME": f"-{back_s}", "DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1",
-            "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
+    with shared_state_of_faketime() as names:
+        yield {"LD_PRELOAD": libraries[0], "FAKETIME": f"-{back_s}", "DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1",
+               "FAKETIME_FORCE_MONOTONIC_FIX": "0", "FAKETIME_SHARED": names}
 
 
 @contextlib.contextmanager
@@ -141,17 +164,16 @@ def nodes(c: Cluster, count: int, shares_clock: bool = False) -> Iterator[JobFau
     own = Cluster(c.binary)
     os.rmdir(own.folder)
     own.folder = str(FOLDER / "cluster")
-    own.environment = c.environment | {"RAINSTORM_CLUSTER": own.folder}
-    own.environment |= {} if shares_clock else clock_of_store(Path(own.folder))
     own.names = [f"n{number}" for number in range(1, count + 1)]
-    try:
+    with contextlib.ExitStack() as stack:
+        clock = {} if shares_clock else stack.enter_context(clock_of_store(Path(own.folder)))
+        own.environment = c.environment | {"RAINSTORM_CLUSTER": own.folder} | clock
+        stack.callback(own.end, keep=True)
         own.run("dev", "cluster", str(count), "--meta", "embedded", "--detach")
         faults = JobFaults(own)
         faults.await_whole()
         yield faults
         kill([*map(own.pid, own.names), *faults.pids_of_tasks()])
-    finally:
-        own.end(keep=True)
 
 
 def check_no_damage(faults: JobFaults) -> None:
