@@ -44,6 +44,7 @@ def classic(options: argparse.Namespace) -> Result:
         os.makedirs(place.path("scratch/sales"))
         os.link(place.path(source), place.path("scratch/sales/sales.csv"))
         cluster.run("fs", "put", "-q", place.path(source), "sales.csv")
+        cluster.cache_replicas()
         for name, (stage, task) in APPLICATIONS.items():
             peers = engines.contestants(place, [task, PATTERN], source, "scratch/sales")
             races[name] = race(place, [on_cluster(place, cluster, stage), *peers], rounds, source)

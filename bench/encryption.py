@@ -58,8 +58,9 @@ def costs(options: argparse.Namespace) -> Result:
     finally:
         lab.end(keep=False)
         texts.clean()
-    return Result(f"{texts.base_mb} MB of {texts.kind} on three nodes, without a warm-up. The plain cluster uses Unix sockets "
-                  f"between tasks, so the difference includes the cost of TCP.\n\n{side_by_side(races)}", flattened("s", races))
+    return Result(f"{texts.base_mb} MB of {texts.kind} on three nodes, without a warm-up, so a first run may read from the disk. "
+                  "The plain cluster uses Unix sockets between tasks, so the difference includes the cost of TCP."
+                  f"\n\n{side_by_side(races)}", flattened("s", races))
 
 
 def main() -> int:

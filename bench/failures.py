@@ -198,6 +198,7 @@ def price(options: argparse.Namespace) -> Result:
         size, clusters = os.path.getsize(place.path(text)), {"without logs": unlogged, "exactly once": exact}
         for cluster in clusters.values():
             cluster.run("fs", "put", "-q", place.path(text), "text")
+            cluster.cache_replicas()
         pipelines = {name: [cluster.argv("submit", "-q", f"hydfs:text | {stages}")] for name, cluster in clusters.items()}
         pipelines["Unix tools"] = [["cat", text], ["sh", "-c", reference]]
         seconds = race(place, [Contestant(name, pipeline, "scratch/output", to_stdout=True)

@@ -112,12 +112,11 @@ def words(options: argparse.Namespace) -> Result:
     stages, copies = "words | count", 2 if options.short else COUNT_COPIES
     with workspace(options, ALL_PEERS) as (place, texts):
         text = texts.copies(copies)
-        with on_cluster(place, stages, text) as cluster:
-            contestants = [embedded(place, stages, text), embedded(place, stages, text, state=True), cluster,
-                           *engines.contestants(place, ["count"], text, texts.links(copies))]
-            if place.has_bound("count"):
-                contestants.append(Contestant("hand-written C++", [["bin/count", text, "scratch/bound"]], "scratch/bound"))
-            seconds = race(place, contestants, rounds_of(options, 3), text)
+        contestants = [embedded(place, stages, text), embedded(place, stages, text, state=True),
+                       *engines.contestants(place, ["count"], text, texts.links(copies))]
+        if place.has_bound("count"):
+            contestants.append(Contestant("hand-written C++", [["bin/count", text, "scratch/bound"]], "scratch/bound"))
+        seconds = race(place, contestants, rounds_of(options, 3), text)
         return compared(f"`{stages}` on {described(texts, text, copies)}. The Flink job does not aggregate before its shuffle.",
                         seconds, contestants, engines.missing(place, ALL_PEERS))
 
@@ -127,14 +126,13 @@ def selective(options: argparse.Namespace) -> Result:
     stages, copies = "grep -i science | replace the THE", 2 if options.short else FILTER_COPIES
     with workspace(options, ALL_PEERS) as (place, texts):
         text = texts.copies(copies)
-        with on_cluster(place, stages, text) as cluster:
-            contestants = [embedded(place, stages, text), embedded(place, stages, text, state=True), cluster,
-                           *ripgrep(text, "-i", "science"), pipe("grep | sed", ["grep", "-a", "-i", "science", text], REPLACE),
-                           *engines.contestants(place, ["filter", "science", "fold"], text, texts.links(copies))]
-            if place.has_bound("scan"):
-                contestants.append(Contestant("hand-written C++, search only", [["bin/scan", text, "science", "fold"]],
-                                              answer="lines"))
-            seconds = race(place, contestants, rounds_of(options, 3), text)
+        contestants = [embedded(place, stages, text), embedded(place, stages, text, state=True),
+                       *ripgrep(text, "-i", "science"), pipe("grep | sed", ["grep", "-a", "-i", "science", text], REPLACE),
+                       *engines.contestants(place, ["filter", "science", "fold"], text, texts.links(copies))]
+        if place.has_bound("scan"):
+            contestants.append(Contestant("hand-written C++, search only", [["bin/scan", text, "science", "fold"]],
+                                          answer="lines"))
+        seconds = race(place, contestants, rounds_of(options, 3), text)
         return compared(f"`{stages}` on {described(texts, text, copies)}. Fewer than 1 % of the lines match.", seconds,
                         contestants, missing_filters(place, ALL_PEERS))
 
