@@ -55,7 +55,8 @@ class Clicks:
         # Two markers in a row move every engine's watermark, and so close the windows before them.
         self.opening_ms = [FIRST_MS - 3 * MINUTE_MS, FIRST_MS - 2, FIRST_MS - 1]
         self.gate_ms = [FIRST_MS]
-        self.closing_ms = [FIRST_MS + count // CLICKS_PER_MS + 3 * MINUTE_MS] * 2
+        # RainStorm trusts so long a step only after 17 rows (T2). With fewer, the run would end with two seconds of waiting.
+        self.closing_ms = [FIRST_MS + count // CLICKS_PER_MS + 3 * MINUTE_MS] * 20
         self.answers: dict[str, list[Any]] = {}
 
     def markers(self) -> list[bytes]:
