@@ -6,7 +6,7 @@ import time
 
 from place import ROOT, output_of, text_of
 
-PAGE, SAMPLES = "bench/RESULTS.md", "bench/samples.json"
+PAGE, SAMPLES, PLOT = "bench/RESULTS.md", "bench/samples.json", "docs/nexmark.svg"
 QUIET = 0.15  # The largest share of all cores that other work may use.
 WINDOW_S, WINDOWS = 1.5, 4
 
@@ -24,7 +24,8 @@ def source_objections(binary: str, root: str) -> list[str]:
     head, built, reasons = head_commit(root), binary_commit(binary), []
     if not head:
         return ["this is not a Git checkout"]
-    if output_of("git", "status", "--porcelain", "--", ".", f":!{PAGE}", f":!{SAMPLES}", default="unknown", cwd=root):
+    without_results = [f":!{name}" for name in (PAGE, SAMPLES, PLOT)]
+    if output_of("git", "status", "--porcelain", "--", ".", *without_results, default="unknown", cwd=root):
         reasons.append("the checkout has uncommitted changes")
     if len(built) < 7 or not head.startswith(built):
         reasons.append(f"the binary was built from commit {built}, but HEAD is {head[:7]}")

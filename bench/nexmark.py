@@ -41,7 +41,6 @@ EMPTY_RUNS = 5
 WINDOWED = ("q5", "q7", "q8", "q11")
 RUN_OPTIONS = "--memory 512MiB"
 CONTEST_RUN_OPTIONS = "--memory 3GiB"  # That is less than Flink's heap.
-PLOT = "docs/nexmark.svg"
 
 
 def times(count: int) -> str:
@@ -239,12 +238,12 @@ def alone(options: argparse.Namespace) -> Result:
 
 
 def draw_plots(options: argparse.Namespace) -> None:
-    """Draws the result of this run, and the published one. It comes last, since a changed plot would stop the publishing."""
+    """Draws the result of this run, and the published one."""
     latest = Path(options.folder, "results", "nexmark.process.json")
     if latest.exists() and ratios_of(samples := json.loads(latest.read_text())["samples"]):
         latest.with_suffix(".svg").write_text(plot(samples, options.events or CONTEST_EVENTS), encoding="utf-8")
     if published := json.loads(Path(ROOT, guard.SAMPLES).read_text()).get("nexmark.process"):
-        Path(ROOT, PLOT).write_text(plot(published["samples"], CONTEST_EVENTS), encoding="utf-8")
+        Path(ROOT, guard.PLOT).write_text(plot(published["samples"], CONTEST_EVENTS), encoding="utf-8")
 
 
 def queries_of(text: str) -> list[Query]:

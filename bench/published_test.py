@@ -11,7 +11,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import guard  # noqa: E402
-from nexmark import CONTEST_EVENTS, PLOT  # noqa: E402
+from nexmark import CONTEST_EVENTS  # noqa: E402
 from nexmark_flink import MOST_DISCARDED, MOST_WARM_UPS, runs_with_better_backend  # noqa: E402
 from nexmark_report import Ratio, mean_of, means, plot, ratios_of  # noqa: E402
 from nexmark_runs import Run  # noqa: E402
@@ -89,7 +89,7 @@ class Pages(unittest.TestCase):
         self.assertIn(means(published("nexmark.process")), block_pattern("nexmark.process").findall(read(guard.PAGE))[0])
 
     def test_the_plot_shows_the_samples(self):
-        self.assertEqual(read(PLOT), plot(published("nexmark.process"), CONTEST_EVENTS))
+        self.assertEqual(read(guard.PLOT), plot(published("nexmark.process"), CONTEST_EVENTS))
 
     def test_the_plots_of_simulated_clusters_show_the_samples(self):
         for name, svg in charts(published("scale.simulated")).items():

@@ -111,6 +111,12 @@ class Publishing(InDirectory):
         records = json.loads(self.data.read_text())
         self.assertEqual([len(records[key]["samples"]["peer [s]"]) for key in ("run.first", "run.second")], [3, 4])
 
+    def test_a_redrawn_plot_does_not_stop_the_next_result(self) -> None:
+        (self.root / guard.PLOT).parent.mkdir()
+        (self.root / guard.PLOT).write_text("<svg/>")
+        self.measure()
+        self.assertIn("run.first", json.loads(self.data.read_text()))
+
     def test_a_changed_checkout_is_refused(self) -> None:
         (self.root / "new.cc").touch()
         self.measure()

@@ -7,8 +7,8 @@ if(EXISTS ${SOURCE}/.git)  # An unpacked archive may lie inside some other repos
 endif()
 if(commit)
   # The results of one benchmark must not keep the next one from being published.
-  execute_process(COMMAND git diff --quiet HEAD -- . :!bench/RESULTS.md :!bench/samples.json WORKING_DIRECTORY ${SOURCE}
-                  RESULT_VARIABLE changed)
+  execute_process(COMMAND git diff --quiet HEAD -- . :!bench/RESULTS.md :!bench/samples.json :!docs/nexmark.svg
+                  WORKING_DIRECTORY ${SOURCE} RESULT_VARIABLE changed)
   if(changed)
     string(APPEND commit -dirty)
   endif()
