@@ -151,9 +151,9 @@ void RunSet::begin_merge(size_t first, uint64_t step_bytes) {
     disk_bytes += input->disk_bytes();
     index_bytes += input->index_bytes();
   }
-  const uint64_t filter_keys = disk_bytes <= step_bytes ? records : std::min(records, index_bytes / 2 + 1);
+  const uint64_t most_filter_keys = disk_bytes <= step_bytes ? records : index_bytes / 2 + 1;
   merges_.push_back({first, inputs.size(),
-                     std::make_shared<SortedRun>(scratch_, use_ == Use::kLookups ? filter_keys : 0),
+                     std::make_shared<SortedRun>(scratch_, use_ == Use::kLookups ? records : 0, most_filter_keys),
                      Merger(inputs, combine_)});
 }
 
@@ -185,7 +185,7 @@ Status RunSet::advance_merges(uint64_t step_bytes) {
     merge = merges_.erase(merge);
   }
   count_indexes();
-  if (!merges_.empty() && index_bytes_ > scratch_->state_bytes() / 2) halve_indexes();
+  if (!merges_.empty() && index_bytes_ > scratch_->state_bytes() / 2) shrink_indexes();
   return Ok();
 }
 
@@ -232,9 +232,19 @@ StatusOr<bool> RunSet::find(uint64_t rank, std::string_view key, std::string* va
   return exists;
 }
 
-void RunSet::halve_indexes() {
-  for (const auto& run : runs_) run->halve_index();
+// Halving every run at each call would leave the oldest and largest one without an index, so that a lookup read all of
+// it. So would sparing the output of a merge, whose index alone can exceed the budget.
+void RunSet::shrink_indexes() {
+  Runs all = runs_;
+  for (const Merge& merge : merges_) all.push_back(merge.output);
   count_indexes();
+  const uint64_t target = index_bytes_ / 4 * 3;
+  while (index_bytes_ > target) {
+    SortedRun& best = **std::ranges::max_element(all, {}, &SortedRun::halving_gain);
+    if (best.halving_gain() == 0) return;
+    best.halve_index();
+    count_indexes();
+  }
 }
 
 void RunSet::count_indexes() {

@@ -74,7 +74,7 @@ class RunSet {
   void prefetch(uint64_t rank) const;
   // Returns whether the key has a value, which is then stored with its due time.
   StatusOr<bool> find(uint64_t rank, std::string_view key, std::string* value, int64_t* due);
-  void halve_indexes();
+  void shrink_indexes();  // Frees at least a quarter of index_bytes(), if that is possible.
 
   const Runs& runs() const { return runs_; }
   bool empty() const { return runs_.empty(); }

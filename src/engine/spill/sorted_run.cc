@@ -40,8 +40,10 @@ char* store_varint(uint64_t value, char* to) {
 }
 }  // namespace
 
-SortedRun::SortedRun(Scratch* scratch, uint64_t filter_keys) : file_(scratch) {
-  if (filter_keys == 0) return;
+SortedRun::SortedRun(Scratch* scratch, uint64_t expected_keys, uint64_t most_filter_keys)
+    : file_(scratch), expected_keys_(expected_keys) {
+  if (expected_keys == 0) return;
+  const uint64_t filter_keys = std::min(expected_keys, most_filter_keys);
   const uint64_t most_words = std::clamp<uint64_t>(scratch->state_bytes() / 4 / sizeof(uint64_t), 8, 1u << 30);
   filter_.resize(std::min(std::bit_ceil(filter_keys / kKeysPerFilterWord + 1), std::bit_floor(most_words)));
 }
@@ -55,7 +57,9 @@ void SortedRun::add(const Record& record) {
   if (used_ + kBlockHeaderBytes + most > buffer_.size())
     buffer_.resize(std::max(2 * buffer_.size(), used_ + kBlockHeaderBytes + most));
   if (used_ == block_begin_) {
-    if (!filter_.empty()) index_.push_back({record.rank, file_.size() + used_});
+    if (!filter_.empty() && (blocks_ & (blocks_per_entry_ - 1)) == 0)
+      index_.push_back({record.rank, file_.size() + used_});
+    ++blocks_;
     used_ += kBlockHeaderBytes;
   }
   if (!filter_.empty()) filter_[filter_word(record.rank) - filter_.data()] |= filter_bits(record.rank);
@@ -91,16 +95,34 @@ Status SortedRun::finish() {
   write_blocks();
   std::string().swap(buffer_);
   index_.shrink_to_fit();
+  expected_keys_ = records_;
   return status_;
+}
+
+double SortedRun::halvable_filter_bytes() const {
+  return filter_.size() > 1 ? static_cast<double>(filter_.size() * sizeof(uint64_t)) : 0;
+}
+
+double SortedRun::halvable_index_bytes() const {
+  if (index_.size() <= 1) return 0;
+  const double growth = static_cast<double>(expected_keys_) / static_cast<double>(records_);
+  return static_cast<double>(index_.size() * sizeof(Block)) * growth;
+}
+
+// The saving is proportional to the bytes, and the cost of a lookup to the keys for each byte.
+double SortedRun::halving_gain() const {
+  const double bytes = std::max(halvable_filter_bytes(), halvable_index_bytes());
+  return bytes * bytes / static_cast<double>(expected_keys_ + 1);
 }
 
 // Only the larger of the two shrinks. With long keys that is the index, and a weaker filter would save nothing but make
 // each absent key cost a read.
 void SortedRun::halve_index() {
-  if (index_.size() * sizeof(Block) > filter_.size() * sizeof(uint64_t)) {
+  if (halvable_index_bytes() > halvable_filter_bytes()) {
     std::vector<Block> half((index_.size() + 1) / 2);
     for (size_t i = 0; i < half.size(); ++i) half[i] = index_[2 * i];
     index_ = std::move(half);
+    blocks_per_entry_ *= 2;
   } else if (filter_.size() > 1) {
     std::vector<uint64_t> half(filter_.size() / 2);
     for (size_t i = 0; i < half.size(); ++i) half[i] = filter_[2 * i] | filter_[2 * i + 1];

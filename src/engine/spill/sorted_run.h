@@ -25,8 +25,8 @@ struct Record {
 
 class SortedRun {
  public:
-  // With `filter_keys` > 0 the run serves lookups, and its filter is sized for that many keys.
-  SortedRun(Scratch* scratch, uint64_t filter_keys);
+  // With `expected_keys` > 0 the run serves lookups. Its filter is sized for that many keys, up to `most_filter_keys`.
+  SortedRun(Scratch* scratch, uint64_t expected_keys, uint64_t most_filter_keys = UINT64_MAX);
 
   void add(const Record& record);  // In order. Errors are returned by finish().
   Status finish();
@@ -34,7 +34,11 @@ class SortedRun {
   // False proves that no record has this rank.
   bool may_contain(uint64_t rank) const { return (*filter_word(rank) & filter_bits(rank)) == filter_bits(rank); }
   void prefetch(uint64_t rank) const { __builtin_prefetch(filter_word(rank)); }
-  void halve_index();  // Halves the filter and the index. Lookups then read more.
+  // Halves the filter or the index, also before finish(). Lookups then read more.
+  void halve_index();
+  // The memory that halve_index() saves in the finished run, relative to what it adds to a lookup. It is 0 if nothing
+  // can shrink.
+  double halving_gain() const;
 
   void skip_to(uint64_t block_offset);  // Readers start at this block from now on.
   uint64_t records() const { return records_; }
@@ -54,11 +58,16 @@ class SortedRun {
     const auto bit = [rank](int shift) { return uint64_t{1} << ((rank >> shift) & 63); };
     return bit(0) | bit(6) | bit(12) | bit(18) | bit(24);
   }
+  // These return the bytes that each part will have in the finished run, or 0 if it cannot be halved.
+  double halvable_filter_bytes() const;
+  double halvable_index_bytes() const;
   void end_block();
   void write_blocks();
 
   ScratchFile file_;
   uint64_t start_ = 0, records_ = 0, last_rank_ = 0;
+  uint64_t expected_keys_;                      // finish() makes it exact.
+  uint64_t blocks_ = 0, blocks_per_entry_ = 1;  // The second is a power of two.
   std::vector<uint64_t> filter_;
   std::vector<Block> index_;
 

@@ -103,7 +103,7 @@ Status SpillingState::make_room() {
 }
 
 Status SpillingState::spill() {
-  if (runs_.index_bytes() > table_->bytes() + table_->next_growth_bytes()) runs_.halve_indexes();
+  if (runs_.index_bytes() > table_->bytes() + table_->next_growth_bytes()) runs_.shrink_indexes();
   return write_table();
 }
 

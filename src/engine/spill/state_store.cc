@@ -242,7 +242,7 @@ Status StateStore::Body::make_room() {
 
 Status StateStore::Body::spill() {
   if (scan_) return Ok();
-  if (runs_.index_bytes() > table_.bytes()) runs_.halve_indexes();
+  if (runs_.index_bytes() > table_.bytes()) runs_.shrink_indexes();
   return write_table();
 }
 

@@ -200,5 +200,43 @@ TEST(RunSet, RunsStayFewAndKeysOfEqualRankStayApart) {
   for (int i = 0; i < 200; ++i) ASSERT_TRUE(runs.find(7, "own " + std::to_string(1000 + i), &value, &due).value());
   EXPECT_FALSE(runs.find(7, "other", &value, &due).value());
 }
+
+// Returns how many records a lookup of this rank may have to read.
+uint64_t records_near(uint64_t rank, const spill::RunSet& runs) {
+  uint64_t records = 0;
+  spill::RunReader reader;
+  for (const auto& run : runs.runs()) {
+    if (!run->may_contain(rank)) continue;
+    reader.open_at(*run, rank);
+    while (reader.next()) ++records;
+  }
+  return records;
+}
+
+TEST(RunSet, LookupsStayShortWhenTheIndexesExceedTheBudget) {
+  constexpr uint64_t kBudget = 64'000;  // Whole indexes and filters would take about seven times as much.
+  constexpr size_t kAdds = 500, kKeysPerAdd = 100;
+  TestScratch space(kBudget);
+  spill::RunSet runs(&space.scratch, spill::RunSet::Use::kLookups);
+  const std::string key(200, 'k');
+  std::vector<uint64_t> ranks;
+  for (size_t add = 0; add < kAdds; ++add) {
+    SCOPED_TRACE(add);
+    for (size_t i = 0; i < kKeysPerAdd; ++i) ranks.push_back(hash64(std::to_string(ranks.size())));
+    const std::span<uint64_t> added = std::span(ranks).last(kKeysPerAdd);
+    std::ranges::sort(added);
+    const auto write = [&](spill::SortedRun& run) {
+      for (const uint64_t rank : added) run.add({.rank = rank, .key = key});
+    };
+    if (runs.index_bytes() > kBudget / 2) runs.shrink_indexes();
+    ASSERT_TRUE(runs.add(kKeysPerAdd, write).ok());
+    const uint64_t probe = ranks[added.front() % ranks.size()];
+    ASSERT_LE(records_near(probe, runs), 1000U);
+    ASSERT_LE(runs.index_bytes(), kBudget * 3 / 4);
+    std::string value;
+    int64_t due = 0;
+    ASSERT_TRUE(runs.find(probe, key, &value, &due).value());
+  }
+}
 }  // namespace
 }  // namespace rs
