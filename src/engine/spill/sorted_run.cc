@@ -109,10 +109,12 @@ double SortedRun::halvable_index_bytes() const {
   return static_cast<double>(index_.size() * sizeof(Block)) * growth;
 }
 
-// The saving is proportional to the bytes, and the cost of a lookup to the keys for each byte.
+// The saving is proportional to the bytes in memory, and the cost of a lookup to the bytes on disk for each of them.
 double SortedRun::halving_gain() const {
   const double bytes = std::max(halvable_filter_bytes(), halvable_index_bytes());
-  return bytes * bytes / static_cast<double>(expected_keys_ + 1);
+  if (bytes == 0 || records_ == 0) return 0;
+  const double record_bytes = static_cast<double>(file_.size() + used_) / static_cast<double>(records_);
+  return bytes * bytes / (record_bytes * static_cast<double>(expected_keys_));
 }
 
 // Only the larger of the two shrinks. With long keys that is the index, and a weaker filter would save nothing but make

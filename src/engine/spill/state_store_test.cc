@@ -233,10 +233,22 @@ TEST(RunSet, LookupsStayShortWhenTheIndexesExceedTheBudget) {
     const uint64_t probe = ranks[added.front() % ranks.size()];
     ASSERT_LE(records_near(probe, runs), 1000U);
     ASSERT_LE(runs.index_bytes(), kBudget * 3 / 4);
-    std::string value;
-    int64_t due = 0;
-    ASSERT_TRUE(runs.find(probe, key, &value, &due).value());
   }
+  std::string value;
+  int64_t due = 0;
+  for (const uint64_t rank : ranks) ASSERT_TRUE(runs.find(rank, key, &value, &due).value());
+}
+
+TEST(SortedRun, ARunOfLargeValuesKeepsItsIndexLonger) {
+  TestScratch space(1 << 20);
+  const auto gain_with = [&](size_t value_bytes) {
+    spill::SortedRun run(&space.scratch, 20);
+    const std::string value(value_bytes, 'v');
+    for (uint64_t rank = 0; rank < 20; ++rank) run.add({.rank = rank, .value = value});
+    EXPECT_TRUE(run.finish().ok());
+    return run.halving_gain();
+  };
+  EXPECT_GT(gain_with(1000), 10 * gain_with(20'000));
 }
 }  // namespace
 }  // namespace rs
