@@ -21,6 +21,10 @@ name: n1
 # default the API is served only on the socket DIR/NAME/api.sock.
 #api: 127.0.0.1:7080
 
+# The TCP address at which clients of PostgreSQL query views (example; see
+# `rainstorm help views`). By default there is none.
+#sql: 127.0.0.1:7432
+
 # A read-only file with the cluster's key, which is copied to DIR/key (example).
 #key-file: /run/secrets/rainstorm/key
 
