@@ -244,6 +244,16 @@ ClusterOptions Submission::cluster_options(uint32_t living) const {
   return options;
 }
 
+// The rules before 0.4.0 lack some functions, which SQL calls without the user's knowledge. If the rules of 0.4.0
+// accept the job, the older nodes are the cause of the error.
+Status Submission::explained_plan_error(const Status& error, uint32_t living) const {
+  const Status same = host_.check_releases("this job", kLevel040);
+  if (same.ok() || error_id(error) != ErrorId::kExpression) return error;
+  JobSpec later = parsed_;
+  later.revision = revision_for_level(later, kLevel040);
+  return plan_cluster_job(later, sources_[0].files, cluster_options(living)).ok() ? same : error;
+}
+
 void Submission::plan() {
   const auto living = static_cast<uint32_t>(host_.living().size());
   if (living == 0) return finish(no_member());
@@ -266,7 +276,7 @@ void Submission::plan() {
     for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
   parsed_.describes_outputs = has_small_tables(shipment_.tables);
   StatusOr<ClusterPlan> plan = plan_cluster_job(parsed_, sources_[0].files, cluster_options(living));
-  if (!plan.ok()) return finish(plan.status());
+  if (!plan.ok()) return finish(explained_plan_error(plan.status(), living));
   io::Random& random = host_.deps().random;
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job_.key, absl::Hex(random.next(), absl::kZeroPad16));
   if (parsed_.pipelines() > 1) job_.planned_text = request_.text;

@@ -44,6 +44,7 @@ class Submission {
   Resolver new_resolver();
   void look_up_shipment();
   ClusterOptions cluster_options(uint32_t living) const;
+  Status explained_plan_error(const Status& error, uint32_t living) const;
   void plan();
   Status scale(const std::vector<PlannedStage>& stages);
   void choose_rules();
