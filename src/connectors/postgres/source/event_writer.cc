@@ -38,7 +38,7 @@ class EventWriter final : public ChangeWriter {
   Status add_change(const Relation& relation, const StreamMessage& change, const ChangePlace& place) override {
     Formats& formats = formats_[relation.oid];
     if (formats.relation != relation.generation || formats.tables != tables_.generation()) {
-      RS_ASSIGN_OR_RETURN(inputs, formats_for(relation));
+      RS_ASSIGN_OR_RETURN(inputs, formats_for(relation, place.commit));
       formats = {relation.generation, tables_.generation(), std::move(inputs)};
     }
     for (Format& format : formats.inputs) add_event(change, place, &format);
@@ -78,14 +78,18 @@ class EventWriter final : public ChangeWriter {
     return *copied_;
   }
 
-  StatusOr<std::vector<Format>> formats_for(const Relation& relation) {
+  StatusOr<std::vector<Format>> formats_for(const Relation& relation, Lsn commit) {
     std::vector<Format> formats;
     std::vector<SourceColumn> columns = relation.columns;
     for (size_t place = 0; place < inputs_.size(); ++place) {
       const SourceTable& input = inputs_[place].table;
       const TableState* const state = tables_.state_of(input.capture.is_pattern ? relation.name : input.name);
       const bool is_renamed = !input.capture.is_pattern && state != nullptr && state->oid == relation.oid;
-      if (inputs_[place].is_dropped || !(input.matches(relation.name) || is_renamed)) continue;
+      if (inputs_[place].is_dropped) continue;
+      const SourceTable streamed{
+          .database = input.database, .name = relation.name, .columns = columns, .oid = relation.oid};
+      tables_.review_streamed(static_cast<uint32_t>(place), streamed, commit);
+      if (!input.matches(relation.name) && !is_renamed) continue;
       if (formats.empty()) RS_RETURN_IF_ERROR(describe_types_(columns));
       formats.push_back(format_for(place, relation, columns, state != nullptr ? *state : TableState()));
     }

@@ -139,6 +139,31 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
   return Ok();
 }
 
+void FollowedTables::review_streamed(uint32_t place, const SourceTable& streamed, Lsn commit) {
+  const SourceTable& input = subscription_.inputs[place].table;
+  if (!input.capture.is_pattern || input.capture.skips_copy) return;
+  size_t named = all().size();
+  for (size_t index = 0; index < all().size(); ++index) {
+    const FollowedTable& followed = all()[index];
+    if (followed.place != place) continue;
+    const bool has_name = followed.table.name == streamed.name, has_oid = followed.table.oid == streamed.oid;
+    if (has_name) named = index;
+    if (has_name != has_oid && followed.copied_at != 0 && followed.copied_at <= commit) copy_again(index, "");
+  }
+  if (!input.matches(streamed.name)) return;
+  if (named == all().size() || all()[named].table.oid == 0) {
+    // A partition that is published under its own name is never copied, and each of its events would cause a reset.
+    const TableState* const state = state_of(streamed.name);
+    if (state != nullptr && state->membership != 0) return;
+    if (named == all().size()) {
+      edit_all().push_back({.place = place, .table = streamed});
+      edit(named).table.oid = 0;  // The next review finds out whether a table has the name.
+    }
+    if (!all()[named].is_pending()) copy_again(named, "");
+  }
+  if (!all()[named].has_rows) edit(named).has_rows = true;
+}
+
 // A job that names all columns, as `SELECT *` does, is meant to copy whole rows.
 void FollowedTables::note_unread_columns(size_t index, const TableState& state) {
   const SourceInput& input = input_of(index);

@@ -35,6 +35,9 @@ class FollowedTables {
   void copy_unpublished(const Inspection& seen);  // The stream has lacked their changes.
   Status review(const Inspection& seen);          // Errors: kTableChanged, kTableNotFollowed.
   bool knows_file(const TableState& state, uint32_t oid);
+  // An event has the name that its table had at `commit`, which no look at the catalog may have shown. This remembers
+  // the name, so that its rows are removed once it is gone, and copies the tables whose events have had another name.
+  void review_streamed(uint32_t place, const SourceTable& streamed, Lsn commit);
 
   // `why` follows the name of the table in a note. If it is empty, there is no note.
   void copy_again(size_t index, const std::string& why);
