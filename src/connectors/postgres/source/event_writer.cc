@@ -86,8 +86,7 @@ class EventWriter final : public ChangeWriter {
       const TableState* const state = tables_.state_of(input.capture.is_pattern ? relation.name : input.name);
       const bool is_renamed = !input.capture.is_pattern && state != nullptr && state->oid == relation.oid;
       if (inputs_[place].is_dropped) continue;
-      const SourceTable streamed{
-          .database = input.database, .name = relation.name, .columns = columns, .oid = relation.oid};
+      const SourceTable streamed{.database = input.database, .name = relation.name, .oid = relation.oid};
       tables_.review_streamed(static_cast<uint32_t>(place), streamed, commit);
       if (!input.matches(relation.name) && !is_renamed) continue;
       if (formats.empty()) RS_RETURN_IF_ERROR(describe_types_(columns));

@@ -7,10 +7,18 @@
 #include "base/error.h"
 #include "connectors/postgres/source/partitions.h"
 #include "connectors/postgres/source/table_review.h"
+#include "connectors/postgres/statements.h"
 
 namespace rs::postgres {
 namespace {
 using Stage = FollowedTable::Stage;
+
+// The events of such a partition go on although the job does not follow it, so its rows must stay while it exists.
+bool streams_as_partition(const FollowedTable& followed, const TableState& state, const Inspection& seen) {
+  const bool has_left_publication = followed.membership != 0 && state.membership == 0;
+  return followed.has_rows && followed.table.oid == state.oid && !state.ancestors.empty() &&
+         !seen.publication.reports_roots && !has_left_publication;
+}
 }  // namespace
 
 // Batches keep the list that they were made with, so it is copied after one of them has got it.
@@ -108,6 +116,14 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
     if (!input.table.capture.is_pattern)
       return table_changed(input.table, "was dropped or renamed", "resume the job once a table has that name again");
     if (followed.table.oid == 0) return Ok();
+    if (input.table.capture.has_events && state != nullptr && streams_as_partition(followed, *state, seen)) {
+      if (followed.stage == Stage::kLeftOut) return Ok();
+      note(followed.table.text() + " is a partition that is published under its own name, so the job sends its " +
+           "changes, but does not copy it");
+      copy_again(index, "");
+      edit(index).stage = Stage::kLeftOut;
+      return Ok();
+    }
     if (followed.has_rows)
       note(followed.table.text() + (state == nullptr ? " is gone" : " no longer belongs to the job") +
            ", so the job removes its rows");
@@ -150,16 +166,12 @@ void FollowedTables::review_streamed(uint32_t place, const SourceTable& streamed
     if (has_name) named = index;
     if (has_name != has_oid && followed.copied_at != 0 && followed.copied_at <= commit) copy_again(index, "");
   }
-  if (!input.matches(streamed.name)) return;
-  if (named == all().size() || all()[named].table.oid == 0) {
-    // A partition that is published under its own name is never copied, and each of its events would cause a reset.
-    const TableState* const state = state_of(streamed.name);
-    if (state != nullptr && state->membership != 0) return;
-    if (named == all().size()) {
-      edit_all().push_back({.place = place, .table = streamed});
-      edit(named).table.oid = 0;  // The next review finds out whether a table has the name.
-    }
-    if (!all()[named].is_pending()) copy_again(named, "");
+  if (input.capture.rows_for == RowsFor::kDebezium) return;  // Its envelope has no reset.
+  if (!input.matches(streamed.name) || !is_valid_name(streamed.name.name)) return;
+  if (named == all().size()) edit_all().push_back({.place = place, .table = streamed});
+  if (all()[named].table.oid == 0 && !all()[named].is_pending()) {
+    copy_again(named, "");
+    edit(named).table.oid = streamed.oid;
   }
   if (!all()[named].has_rows) edit(named).has_rows = true;
 }

@@ -167,6 +167,14 @@ std::string change_of_columns(const SourceInput& input, const SourceTable& befor
   return is_described && table_member(before) != table_member(next) ? "has another type in a column" : "";
 }
 
+// While a table is a partition, its changes may be reported for its parent. ATTACH and DETACH update all its columns.
+bool may_have_been_attached(const SourceTable& before, const SourceTable& whole) {
+  return std::ranges::all_of(before.columns, [&whole](const SourceColumn& known) {
+    const SourceColumn* const now = column_named(whole, known.name);
+    return known.version != 0 && (now == nullptr || now->version != known.version);
+  });
+}
+
 TableFiles files_of(const TableState& state) {
   TableFiles files;
   for (const TableState::File& file : state.files) files.emplace_back(file.oid, file.node);
@@ -255,6 +263,8 @@ StatusOr<std::string> review_table(const SourceInput& input, const TableState& n
   if (why.empty() && is_rewritten && !now.is_listed) why = "was rewritten, and may have been unlogged for a time";
   if (why.empty() && now.is_partitioned && followed->files)
     why = unreported_change(*followed->files, followed->links.value_or(links_of(now)), now);
+  if (why.empty() && may_have_been_attached(before, whole))
+    why = "was altered in all its columns, and may have been a partition for a time";
   followed->table = std::move(next);
   followed->files = files_of(now);
   followed->links = links_of(now);
