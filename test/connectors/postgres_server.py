@@ -126,9 +126,9 @@ class PostgresServer(Server):
     def url(self, table):
         return f"postgres://{self.address}/{DATABASE}/{table}"
 
-    def connect(self):
+    def connect(self, **parameters):
         """Returns a psycopg connection in autocommit mode."""
-        return require("psycopg").connect(self.conninfo(), autocommit=True)
+        return require("psycopg").connect(self.conninfo(), autocommit=True, **parameters)
 
     def psql(self):
         return [str(programs() / "psql"), "--no-psqlrc", "--quiet", "--set", "ON_ERROR_STOP=1", "--dbname", self.conninfo()]

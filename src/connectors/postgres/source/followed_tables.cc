@@ -157,16 +157,21 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
 
 void FollowedTables::review_streamed(uint32_t place, const SourceTable& streamed, Lsn commit) {
   const SourceTable& input = subscription_.inputs[place].table;
-  if (!input.capture.is_pattern || input.capture.skips_copy) return;
+  if (!input.capture.is_pattern) return;
   size_t named = all().size();
   for (size_t index = 0; index < all().size(); ++index) {
     const FollowedTable& followed = all()[index];
     if (followed.place != place) continue;
     const bool has_name = followed.table.name == streamed.name, has_oid = followed.table.oid == streamed.oid;
     if (has_name) named = index;
-    if (has_name != has_oid && followed.copied_at != 0 && followed.copied_at <= commit) copy_again(index, "");
+    if (has_name == has_oid || followed.copied_at == 0 || followed.copied_at > commit) continue;
+    if (!input.capture.skips_copy)
+      copy_again(index, "");
+    else if (!input.matches(streamed.name))
+      note(followed.table.text() + " was changed under the name " + streamed.name.text() +
+           "; with copy=none, no event shows those changes");
   }
-  if (input.capture.rows_for == RowsFor::kDebezium) return;  // Its envelope has no reset.
+  if (input.capture.skips_copy || input.capture.rows_for == RowsFor::kDebezium) return;  // Neither sends a reset.
   if (!input.matches(streamed.name) || !is_valid_name(streamed.name.name)) return;
   if (named == all().size()) edit_all().push_back({.place = place, .table = streamed});
   if (all()[named].table.oid == 0 && !all()[named].is_pending()) {

@@ -10,6 +10,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "connectors/postgres/source/partitions.h"
+#include "connectors/postgres/source/table_review.h"
 #include "connectors/postgres/statements.h"
 #include "connectors/postgres/value_converter.h"
 
@@ -127,6 +129,23 @@ TableState table_from(const std::vector<std::string>& row) {
     state.ancestors.push_back(catalog_number(std::string(oid)));
   return state;
 }
+
+bool has_invalid_name(const TableState& state) {
+  return !is_valid_name(state.name.schema) || !is_valid_name(state.name.name);
+}
+
+// The server limits a name in the encoding of the database, so it may be longer in UTF-8.
+Status check_matched_names(const Subscription& subscription, std::span<const TableState> states) {
+  for (const TableState& state : states) {
+    if (!has_invalid_name(state) || (!subscription.owns_publication() && state.membership == 0)) continue;
+    for (const SourceInput& input : subscription.inputs)
+      if (!input.is_dropped && is_matched(input.table, state, states))
+        return not_followed({.name = state.name},
+                            {"its name has more than 63 bytes in UTF-8",
+                             "give it a shorter name, or start a new job that leaves it out with except="});
+  }
+  return Ok();
+}
 }  // namespace
 
 StatusOr<std::vector<TableState>> SourceCatalog::read_tables(const Subscription& subscription) {
@@ -145,8 +164,10 @@ StatusOr<std::vector<TableState>> SourceCatalog::read_tables(const Subscription&
                                         text_array(wanted[1][0]), text_array(wanted[1][1])},
                                        11));
   std::vector<TableState> states;
-  for (const std::vector<std::string>& row : rows)
-    if (is_valid_name(row[1]) && is_valid_name(row[2])) states.push_back(table_from(row));
+  states.reserve(rows.size());
+  for (const std::vector<std::string>& row : rows) states.push_back(table_from(row));
+  RS_RETURN_IF_ERROR(check_matched_names(subscription, states));
+  std::erase_if(states, has_invalid_name);
   std::ranges::sort(states, {}, &TableState::name);
   TablesByOid tables;
   std::vector<std::string> oids;
