@@ -12,10 +12,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   decode_parquet_options(text).IgnoreError();
   const std::string lines = std::string(text.substr(text.find('\n') + 1)) + "\n";
-  codecs::TypeHints hints{.continues = size % 2 == 1};
+  codecs::TypeHints hints{.continues = size % 2 == 1, .has_numeric = false};
   if (const StatusOr<DataType> types = parse_schema(text.substr(0, text.find('\n'))); types.ok()) {
     RS_CHECK(parse_schema(schema_text(*types)).value() == *types, "types survive their notation");
-    if (!types->children.empty()) codecs::round_trip(lines, *types).IgnoreError();
+    // As in a sink, the inference first replaces the types that Parquet lacks.
+    const DataType fixed = codecs::inferred_columns("", {.fixed = *types, .has_numeric = false}).value();
+    codecs::round_trip(lines, fixed).IgnoreError();
     hints.preferred = *types;
   }
   const StatusOr<DataType> columns = codecs::inferred_columns(lines, hints);
