@@ -300,6 +300,7 @@ class ChangeFetcher final : public Fetcher {
       const auto relation = relations_.find(oid);
       if (relation == relations_.end() || !has_width(message_, relation->second.columns.size()))
         return malformed_stream();
+      tables_.copy_partitions_of(oid, place_.commit);
       RS_RETURN_IF_ERROR(writer_->add_change(relation->second, message_, place_));
     }
     position_.taken_changes = place_.number;

@@ -88,6 +88,7 @@ Status FollowedTables::review(const Inspection& seen) {
   time_ = seen.time;
   RS_RETURN_IF_ERROR(check_not_nested(subscription_.inputs, seen.tables));
   add_new_tables(seen);
+  partitions_.clear();
   for (size_t index = 0; index < all().size(); ++index) RS_RETURN_IF_ERROR(review_one(index, seen));
   return Ok();
 }
@@ -144,6 +145,7 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
     }
     return Ok();
   }
+  for (const uint32_t ancestor : state->ancestors) partitions_[ancestor].push_back(state->oid);
   RS_ASSIGN_OR_RETURN(why, review_table(input, *state, &followed));
   // A copy that has begun has the columns that the table had then.
   const bool disturbs_copy =
@@ -179,6 +181,15 @@ void FollowedTables::review_streamed(uint32_t place, const SourceTable& streamed
     edit(named).table.oid = streamed.oid;
   }
   if (!all()[named].has_rows) edit(named).has_rows = true;
+}
+
+void FollowedTables::copy_partitions_of(uint32_t oid, Lsn commit) {
+  const auto found = partitions_.find(oid);
+  if (found == partitions_.end()) return;
+  for (const uint32_t partition : found->second)
+    for (const size_t index : std::vector(with_oid(partition)))
+      if (all()[index].copied_at != 0 && all()[index].copied_at <= commit)
+        copy_again(index, "was published under the name of its partitioned table for a time");
 }
 
 // A job that names all columns, as `SELECT *` does, is meant to copy whole rows.

@@ -138,11 +138,13 @@ bool has_invalid_name(const TableState& state) {
 Status check_matched_names(const Subscription& subscription, std::span<const TableState> states) {
   for (const TableState& state : states) {
     if (!has_invalid_name(state) || (!subscription.owns_publication() && state.membership == 0)) continue;
-    for (const SourceInput& input : subscription.inputs)
-      if (!input.is_dropped && is_matched(input.table, state, states))
+    for (const SourceInput& input : subscription.inputs) {
+      const bool needs_name = subscription.owns_publication() || !input.table.capture.skips_copy;
+      if (needs_name && !input.is_dropped && is_matched(input.table, state, states))
         return not_followed({.name = state.name},
                             {"its name has more than 63 bytes in UTF-8",
                              "give it a shorter name, or start a new job that leaves it out with except="});
+    }
   }
   return Ok();
 }
