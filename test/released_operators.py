@@ -13,8 +13,8 @@ from pathlib import Path
 
 from job_faults import Json
 from real_cluster import Cluster, check, eventually
-from released_stores import (CLOSING, COLORS, EIGHTH, ROWS, START_S, TIMED, check_lines, check_no_damage, nodes, objects, read,
-                             text, write)
+from released_stores import (CLOSING, COLORS, EIGHTH, NINTH, ROWS, START_S, TIMED, check_lines, check_no_damage, nodes, objects,
+                             read, text, write)
 
 TABLE = ["n,color,word,t", *(f"{n},{color},{word},{START_S + n}" for n, color, word in ROWS)]
 # Each row is inserted, and every third one is deleted ten rows later.
@@ -29,6 +29,10 @@ EXACT = "delay=0s idle=off"
 AGGREGATES = ("rows=count(), total=sum(n), mean=avg(n), low=min(n), high=max(word), words=count_distinct(word), "
               "middle=median(n), spread=stddev(n), best=arg_max(word, n)")
 MORE_AGGREGATES = "even=count_if(n % 2 = 0), about=approx_count_distinct(word), p90=quantile(n, 0.9), a=first(n), z=last(n)"
+REPORT = ("COPY (SELECT code, sum(n) AS total, sum(n * 0.25) AS part, count(DISTINCT word) AS words, "
+          "median(n) AS m FROM 'in.csv' JOIN 'codes.csv' USING (color) GROUP BY ALL ORDER BY 2) TO 'csv:out'")
+SOON = "a.n = b.n AND b.u BETWEEN a.t AND a.t + INTERVAL '5 seconds'"
+LONG_LIFE = "SET state_ttl = '3650 days';"  # The limit. That time also passes while a state is in its archive.
 FUNNEL = """CREATE TABLE a (n bigint, color text, t timestamp, WATERMARK FOR t AS t) FROM '{}';
 CREATE TABLE b (n bigint, u timestamp, WATERMARK FOR u AS u) FROM '{}';
 COPY (SELECT a.n, b.n AS partner FROM a LEFT JOIN b ON a.n = b.n AND b.u BETWEEN a.t AND a.t + INTERVAL '5 seconds') TO '{}'"""
@@ -51,7 +55,7 @@ class OperatorState:
     job: str
     forms: tuple[str, ...] = ()
     failpoint: str = "durable.commit-durable:12"
-    since = EIGHTH
+    since: str = EIGHTH
 
     @property
     def name(self) -> str:
@@ -93,6 +97,13 @@ def on_table(operator: str, stages: str, *forms: str, source: str = "csv:in.csv"
 
 def on_changes(operator: str, stages: str, *forms: str) -> OperatorState:
     return OperatorState(operator, f"{CHANGING} | {stages} > {WEIGHTS}", forms)
+
+
+def on_events(operator: str, query: str, setting: str = "", sink: str = "csv:out") -> OperatorState:
+    """The query reads the live table `a`, and may read `b`."""
+    return OperatorState(operator, f"""CREATE TABLE a (n bigint, color text, word text, t timestamp, WATERMARK FOR t AS t)
+        FROM '{LIVE}'; CREATE TABLE b (n bigint, u timestamp, WATERMARK FOR u AS u) FROM 'csv:tail:other.csv until=idle';
+        {setting} COPY ({query}) TO '{sink}'""", since=NINTH)
 
 
 class ClusterOperators:
@@ -182,9 +193,8 @@ CASES: list[Case] = [
              source=LIVE),
     on_table("reloading_lookup", "lookup csv:codes.csv reload=1s on color", "reloading-lookup", source=LIVE),
     OperatorState("left_join_within", FUNNEL.format(LIVE, "csv:tail:other.csv until=idle", "csv:out"), ("join",)),
-    OperatorState("sql", "COPY (SELECT code, sum(n) AS total, sum(n * 0.25) AS part, count(DISTINCT word) AS words, "
-                         "median(n) AS m FROM 'in.csv' JOIN 'codes.csv' USING (color) GROUP BY ALL ORDER BY 2) TO 'csv:out'",
-                  ("join", "stats")),
+    OperatorState("sql", REPORT, ("join", "stats")),
+    OperatorState("sql_lookup", REPORT, ("stats",), since=NINTH),  # Its join with a small file needs no stage of its own.
     on_changes("weighted_stats", f"by color | stats {AGGREGATES}", "weighted-stats"),
     on_changes("weighted_top", "by color | top 2 n", "weighted-top"),
     on_changes("weighted_over", "by color | set before = lag(n) over (order by n)", "weighted-over"),
@@ -194,5 +204,14 @@ CASES: list[Case] = [
     OperatorState("upserts", f"{LIVE} changes=upserts key=word | by color | sum n > {WEIGHTS}", ("upserts-to-weights",)),
     OperatorState("late_updates", f"{LIVE} | window 20s on t {EXACT} late=update:1h | by color | sum n > {WEIGHTS}"),
     OperatorState("final_rows", "csv:changes.csv changes=weights | select n, word > csv:out", ("final-rows",)),
+    on_events("temporal_join", "SELECT a.n, b.n AS m FROM a LEFT JOIN b FOR SYSTEM_TIME AS OF a.t ON a.n % 7 = b.n % 7"),
+    on_events("not_exists_within", f"SELECT n FROM a WHERE NOT EXISTS (FROM b WHERE {SOON})"),
+    on_events("full_join_within", f"SELECT a.n, b.n AS m FROM a FULL JOIN b ON {SOON}"),
+    on_events("cumulate", "SELECT window_end, sum(n) AS total FROM cumulate(a, t, INTERVAL '10 seconds', INTERVAL '1 minute') "
+                          "GROUP BY ALL"),
+    on_events("time_order", "FROM a ORDER BY t"),
+    on_events("expiring_distinct", "SELECT DISTINCT word FROM a", LONG_LIFE),
+    on_events("expiring_stats", "SELECT color, sum(n) AS total FROM a GROUP BY ALL", LONG_LIFE, WEIGHTS),
+    on_events("expiring_join", "SELECT a.n, u FROM a JOIN b ON a.n = 100 - b.n", LONG_LIFE, WEIGHTS),
     ClusterOperators(),
 ]
