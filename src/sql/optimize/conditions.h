@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "sql/algebra/expr.h"
+#include "sql/algebra/relation.h"
 
 namespace rs::sql {
 // Returns the conjuncts of a condition, after moving those that all terms of an OR share out of it.
