@@ -228,6 +228,7 @@ bool SourceTask::record_closed_epoch() {
   if (!closing_) return false;
   if ((time_.has_clocks() || logs_filters()) && !queue_.empty() && queue_.front().epoch <= closing_->record.epoch)
     return false;
+  failpoint("source.before-record");
   write_record(std::move(closing_->record), closing_->done_inputs);
   closing_.reset();
   failpoint("source.record-appended");
