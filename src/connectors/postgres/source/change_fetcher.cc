@@ -11,7 +11,6 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "connectors/postgres/source/fetcher.h"
-#include "connectors/postgres/source/partitions.h"
 #include "connectors/postgres/source/slot_checks.h"
 #include "connectors/postgres/source/table_copier.h"
 
@@ -62,7 +61,7 @@ class ChangeFetcher final : public Fetcher {
     copier_.end();
     upstream_.reset();
     overlap_.reset();
-    parent_.reset();
+    just_described_ = 0;
     is_streaming_ = is_in_transaction_ = false;
   }
 
@@ -300,33 +299,29 @@ class ChangeFetcher final : public Fetcher {
       const auto relation = relations_.find(oid);
       if (relation == relations_.end() || !has_width(message_, relation->second.columns.size()))
         return malformed_stream();
-      tables_.copy_partitions_of(oid, place_.commit);
       RS_RETURN_IF_ERROR(writer_->add_change(relation->second, message_, place_));
     }
     position_.taken_changes = place_.number;
     return Ok();
   }
 
-  // Before the first change in a partition, the stream describes the followed table and then the partition. This alone
-  // shows a partition that has come and gone between two looks at the catalog.
+  // Before the first change in a partition, the stream describes the table that the change is reported for, and then
+  // the partition. This alone shows what has been attached or published only between two looks at the catalog.
   Status check_streamed_partition() {
     if (message_.kind == MessageKind::kOther || message_.kind == MessageKind::kKeepalive) return Ok();
-    const std::optional<uint32_t> parent = std::exchange(parent_, std::nullopt);
+    const uint32_t partition = std::exchange(just_described_, 0);
     if (message_.kind == MessageKind::kBegin) streamed_commit_ = message_.lsn;
-    if (message_.kind != MessageKind::kRelation) return Ok();
-    const uint32_t oid = message_.tables.at(0);
-    if (const std::vector<size_t>& followed = tables_.with_oid(oid); !followed.empty() && !parent) {
-      if (tables_[followed[0]].table.is_partitioned) parent_ = oid;
-      return Ok();
-    }
-    const auto lacks_it = [&](size_t index) {
-      const FollowedTable& table = tables_[index];
-      return table.copied_at != 0 && table.copied_at <= streamed_commit_ && table.files && !has_file(*table.files, oid);
-    };
-    if (!parent || std::ranges::none_of(tables_.with_oid(*parent), lacks_it)) return Ok();
-    RS_RETURN_IF_ERROR(inspect());
-    for (const size_t index : std::vector(tables_.with_oid(*parent)))
-      if (lacks_it(index)) tables_.copy_again(index, "has lost a partition");
+    if (message_.kind == MessageKind::kRelation) just_described_ = message_.tables.at(0);
+    const bool changes_row = message_.kind == MessageKind::kInsert || message_.kind == MessageKind::kUpdate ||
+                             message_.kind == MessageKind::kDelete;
+    if (partition == 0 || !changes_row || message_.tables.at(0) == partition) return Ok();
+    const uint32_t parent = message_.tables[0];
+    if (tables_.misled_by(parent, partition, streamed_commit_).empty()) return Ok();
+    RS_RETURN_IF_ERROR(inspect());  // The partition may be new.
+    for (const size_t index : tables_.misled_by(parent, partition, streamed_commit_))
+      tables_.copy_again(index, tables_[index].table.oid == parent
+                                    ? "has lost a partition"
+                                    : "was published under the name of a partitioned table for a time");
     return Ok();
   }
 
@@ -351,7 +346,7 @@ class ChangeFetcher final : public Fetcher {
 
   bool is_streaming_ = false, is_in_transaction_ = false, is_silent_ = false;
   std::optional<Overlap> overlap_;  // It is set while the stream repeats what the job has read.
-  std::optional<uint32_t> parent_;  // The partitioned table that the previous message has described.
+  uint32_t just_described_ = 0;     // The OID of the table that the previous message has described, or zero.
   Lsn streamed_commit_ = 0;         // Of the transaction that is being sent, also within the overlap.
   std::map<uint32_t, Relation> relations_;
   uint64_t described_ = 0;

@@ -115,8 +115,6 @@ class Describer {
     size_t matches = 0;
     for (const TableState& state : states) {
       if (!is_matched(table_, state, states)) continue;
-      // A publication that is given chooses among the tables of a pattern.
-      if (table_.capture.is_pattern && !wanted_.owns_publication() && state.membership == 0) continue;
       RS_RETURN_IF_ERROR(check_table(state, publication));
       found_.state = state;
       ++matches;

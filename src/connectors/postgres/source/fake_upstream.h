@@ -6,10 +6,12 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/error.h"
 #include "connectors/postgres/database.h"
 #include "connectors/postgres/source/table_review.h"
@@ -274,16 +276,22 @@ class FakeUpstream final : public PostgresLibrary, public SourceLibrary {
       std::deque<std::string>& unsent = messages_.unsent;
       unsent.push_back(encode_stream_message({StreamMessage::Kind::kKeepalive, 10 * (next_ + 1)}));
       if (next_ == server_.log_.size()) return;
-      const std::vector<std::string>& messages = server_.log_.at(next_++);
-      unsent.push_back(messages.front());
-      for (const uint32_t table : {1, 0})
-        unsent.push_back(encode_stream_message({.kind = StreamMessage::Kind::kRelation,
-                                                .tables = {kFirstOid + table},
-                                                .columns = {{"k", kIntegerOid, -1, true}, {"v", kIntegerOid}},
-                                                .has_full_identity = !server_.has_key(table),
-                                                .schema = "public",
-                                                .name = table == 0 ? "t0" : "t1"}));
-      unsent.insert(unsent.end(), messages.begin() + 1, messages.end());
+      std::set<uint32_t> described;  // Like a server, it describes a table just before the change that needs that.
+      for (const std::string& bytes : server_.log_.at(next_++)) {
+        StreamMessage message;
+        RS_CHECK(decode_stream_message(bytes, &message), "the log is sound");
+        for (const uint32_t oid : message.tables)
+          if (described.insert(oid).second) unsent.push_back(description_of(oid - kFirstOid));
+        unsent.push_back(bytes);
+      }
+    }
+    std::string description_of(uint32_t table) const {
+      return encode_stream_message({.kind = StreamMessage::Kind::kRelation,
+                                    .tables = {kFirstOid + table},
+                                    .columns = {{"k", kIntegerOid, -1, true}, {"v", kIntegerOid}},
+                                    .has_full_identity = !server_.has_key(table),
+                                    .schema = "public",
+                                    .name = table == 0 ? "t0" : "t1"});
     }
 
     FakeUpstream& server_;

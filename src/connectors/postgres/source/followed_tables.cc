@@ -13,11 +13,14 @@ namespace rs::postgres {
 namespace {
 using Stage = FollowedTable::Stage;
 
+bool is_wanted(const SourceInput& input, const TableState& state, const Inspection& seen) {
+  return !input.is_dropped && is_matched(input.table, state, seen.tables);
+}
+
 // The events of such a partition go on although the job does not follow it, so its rows must stay while it exists.
-bool streams_as_partition(const FollowedTable& followed, const TableState& state, const Inspection& seen) {
+bool streams_as_partition(const FollowedTable& followed, const TableState& state, const PublicationState& publication) {
   const bool has_left_publication = followed.membership != 0 && state.membership == 0;
-  return followed.has_rows && followed.table.oid == state.oid && !state.ancestors.empty() &&
-         !seen.publication.reports_roots && !has_left_publication;
+  return followed.has_rows && !state.ancestors.empty() && !publication.reports_roots && !has_left_publication;
 }
 }  // namespace
 
@@ -47,12 +50,6 @@ const TableState* FollowedTables::state_of(const TableName& name) const { return
 bool FollowedTables::knows_file(const TableState& state, uint32_t oid) {
   return std::ranges::all_of(with_oid(state.oid),
                              [&](size_t index) { return !all()[index].files || has_file(*all()[index].files, oid); });
-}
-
-bool FollowedTables::is_wanted(const SourceInput& input, const TableState& state, const Inspection& seen) const {
-  // A publication that is given chooses among the tables of a pattern.
-  if (input.table.capture.is_pattern && !subscription_.owns_publication() && state.membership == 0) return false;
-  return !input.is_dropped && is_matched(input.table, state, seen.tables);
 }
 
 FollowedTables::Publishing FollowedTables::publishing_for(const Inspection& seen) const {
@@ -88,7 +85,6 @@ Status FollowedTables::review(const Inspection& seen) {
   time_ = seen.time;
   RS_RETURN_IF_ERROR(check_not_nested(subscription_.inputs, seen.tables));
   add_new_tables(seen);
-  partitions_.clear();
   for (size_t index = 0; index < all().size(); ++index) RS_RETURN_IF_ERROR(review_one(index, seen));
   return Ok();
 }
@@ -116,21 +112,7 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
   if (state == nullptr || !is_wanted(input, *state, seen)) {
     if (!input.table.capture.is_pattern)
       return table_changed(input.table, "was dropped or renamed", "resume the job once a table has that name again");
-    if (followed.table.oid == 0) return Ok();
-    if (input.table.capture.has_events && state != nullptr && streams_as_partition(followed, *state, seen)) {
-      if (followed.stage == Stage::kLeftOut) return Ok();
-      note(followed.table.text() + " is a partition that is published under its own name, so the job sends its " +
-           "changes, but does not copy it");
-      copy_again(index, "");
-      edit(index).stage = Stage::kLeftOut;
-      return Ok();
-    }
-    if (followed.has_rows)
-      note(followed.table.text() + (state == nullptr ? " is gone" : " no longer belongs to the job") +
-           ", so the job removes its rows");
-    copy_again(index, "");
-    edit(index).table.oid = 0;
-    edit(index).stage = followed.has_rows ? Stage::kPending : Stage::kLeftOut;
+    review_unwanted(index, state, seen.publication);
     return Ok();
   }
   const bool is_to_be_copied = followed.stage != Stage::kCopied;
@@ -145,8 +127,10 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
     }
     return Ok();
   }
-  for (const uint32_t ancestor : state->ancestors) partitions_[ancestor].push_back(state->oid);
-  RS_ASSIGN_OR_RETURN(why, review_table(input, *state, &followed));
+  // The job's own publication has no filters, so the stream shows each change that it reports for a parent.
+  const bool may_hide_changes =
+      seen.publication.reports_roots && (!subscription_.owns_publication() || state->is_partitioned);
+  RS_ASSIGN_OR_RETURN(why, review_table(input, *state, may_hide_changes, &followed));
   // A copy that has begun has the columns that the table had then.
   const bool disturbs_copy =
       followed.is_pending() && followed.table.columns.size() != all()[index].table.columns.size();
@@ -155,6 +139,32 @@ Status FollowedTables::review_one(size_t index, const Inspection& seen) {
   if (!why.empty() || disturbs_copy) copy_again(index, why);
   note_unread_columns(index, *state);
   return Ok();
+}
+
+// The pattern no longer matches a table of this name. `state` is null if there is none.
+void FollowedTables::review_unwanted(size_t index, const TableState* state, const PublicationState& publication) {
+  const FollowedTable followed = all()[index];
+  if (followed.table.oid == 0 && !followed.is_pending()) return;
+  if (input_of(index).table.capture.has_events && state != nullptr &&
+      streams_as_partition(followed, *state, publication)) {
+    // A reset would follow the first events of the new partition, and no copy would bring their rows back.
+    const bool is_replaced = followed.table.oid != state->oid;
+    if (followed.stage == Stage::kLeftOut && !is_replaced) return;
+    note(followed.table.text() + " is a partition that is published under its own name, so the job sends its " +
+         "changes, but does not copy it" +
+         (is_replaced ? "; no event removes the rows of the table that had this name before" : ""));
+    copy_again(index, "");
+    edit(index).table.oid = state->oid;
+    edit(index).stage = Stage::kLeftOut;
+    return;
+  }
+  if (followed.table.oid == 0) return;
+  if (followed.has_rows)
+    note(followed.table.text() + (state == nullptr ? " is gone" : " no longer belongs to the job") +
+         ", so the job removes its rows");
+  copy_again(index, "");
+  edit(index).table.oid = 0;
+  edit(index).stage = followed.has_rows ? Stage::kPending : Stage::kLeftOut;
 }
 
 void FollowedTables::review_streamed(uint32_t place, const SourceTable& streamed, Lsn commit) {
@@ -183,13 +193,16 @@ void FollowedTables::review_streamed(uint32_t place, const SourceTable& streamed
   if (!all()[named].has_rows) edit(named).has_rows = true;
 }
 
-void FollowedTables::copy_partitions_of(uint32_t oid, Lsn commit) {
-  const auto found = partitions_.find(oid);
-  if (found == partitions_.end()) return;
-  for (const uint32_t partition : found->second)
-    for (const size_t index : std::vector(with_oid(partition)))
-      if (all()[index].copied_at != 0 && all()[index].copied_at <= commit)
-        copy_again(index, "was published under the name of its partitioned table for a time");
+std::vector<size_t> FollowedTables::misled_by(uint32_t parent, uint32_t partition, Lsn commit) const {
+  std::vector<size_t> misled;
+  for (size_t index = 0; index < all().size(); ++index) {
+    const FollowedTable& followed = all()[index];
+    if (followed.copied_at == 0 || followed.copied_at > commit || !followed.files) continue;
+    const TableState* const state = state_of(followed.table.name);
+    const bool is_below = state != nullptr && std::ranges::count(state->ancestors, parent) > 0;
+    if (is_below || has_file(*followed.files, partition) != (followed.table.oid == parent)) misled.push_back(index);
+  }
+  return misled;
 }
 
 // A job that names all columns, as `SELECT *` does, is meant to copy whole rows.

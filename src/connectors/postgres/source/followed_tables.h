@@ -38,8 +38,9 @@ class FollowedTables {
   // An event has the name that its table had at `commit`, which no look at the catalog may have shown. This remembers
   // the name, so that its rows are removed once it is gone, and copies the tables whose events have had another name.
   void review_streamed(uint32_t place, const SourceTable& streamed, Lsn commit);
-  // The stream reports a change for this table at `commit`. It may belong to any followed partition of that table.
-  void copy_partitions_of(uint32_t oid, Lsn commit);
+  // The stream reports a change in `partition` for `parent`, at `commit`. Returns the tables whose rows that makes
+  // wrong: the parent, if it does not have that partition, and any other that has it or is below the parent.
+  std::vector<size_t> misled_by(uint32_t parent, uint32_t partition, Lsn commit) const;
 
   // `why` follows the name of the table in a note. If it is empty, there is no note.
   void copy_again(size_t index, const std::string& why);
@@ -51,9 +52,9 @@ class FollowedTables {
 
  private:
   FollowedTableList& edit_all();
-  bool is_wanted(const SourceInput& input, const TableState& state, const Inspection& seen) const;
   void add_new_tables(const Inspection& seen);
   Status review_one(size_t index, const Inspection& seen);
+  void review_unwanted(size_t index, const TableState* state, const PublicationState& publication);
   void leave_out(size_t index, const std::string& why, const std::string& next);
   void note_unread_columns(size_t index, const TableState& state);
 
@@ -64,7 +65,6 @@ class FollowedTables {
   std::vector<TableState> states_;
   uint64_t generation_ = 1, indexed_ = 0, time_ = 0;
   std::map<uint32_t, std::vector<size_t>> by_oid_;
-  std::map<uint32_t, std::vector<uint32_t>> partitions_;  // The OIDs of followed tables, by those of their ancestors.
   std::set<size_t> restarted_;
   std::set<std::pair<uint32_t, std::string>> unread_;  // The tables and columns that have had their note.
   std::vector<std::string> notes_;

@@ -40,11 +40,15 @@ std::vector<int64_t> links_of(const TableState& state) {
 
 bool is_matched(const SourceTable& input, const TableState& state, std::span<const TableState> all) {
   if (!input.matches(state.name)) return false;
-  return !input.capture.is_pattern || state.ancestors.empty() ||
-         std::ranges::none_of(all, [&](const TableState& other) {
-           return std::ranges::count(state.ancestors, other.oid) > 0 &&
-                  matches_pattern(input.name.name, other.name.name);
-         });
+  if (!input.capture.is_pattern) return true;
+  const auto is_offered = [&input](const TableState& table) {
+    return input.capture.publication.empty() || table.membership != 0;
+  };
+  const auto stands_for_it = [&](const TableState& other) {
+    return std::ranges::count(state.ancestors, other.oid) > 0 && matches_pattern(input.name.name, other.name.name) &&
+           is_offered(other);
+  };
+  return is_offered(state) && (state.ancestors.empty() || std::ranges::none_of(all, stands_for_it));
 }
 
 Status check_not_nested(std::span<const SourceInput> inputs, std::span<const TableState> states) {

@@ -14,7 +14,8 @@ std::string unreported_change(const TableFiles& before, std::span<const int64_t>
 std::vector<int64_t> links_of(const TableState& state);  // Those other than zero, in ascending order.
 bool has_file(const TableFiles& files, uint32_t oid);
 
-// A pattern does not match a partition if it matches the partitioned table, which is among `all`.
+// With a given publication, a pattern matches only tables of that. It does not match a partition if it matches the
+// partitioned table, which is among `all`.
 bool is_matched(const SourceTable& input, const TableState& state, std::span<const TableState> all);
 // The server reports a change only under the name of the topmost table that is published, so a job cannot follow both a
 // table and one of its partitions. Errors: kTableNotFollowed.

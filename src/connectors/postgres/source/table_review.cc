@@ -251,7 +251,8 @@ void remove_column(size_t column, SourceTable* table) {
   for (uint32_t& part : table->key) part -= part > column ? 1 : 0;
 }
 
-StatusOr<std::string> review_table(const SourceInput& input, const TableState& now, FollowedTable* followed) {
+StatusOr<std::string> review_table(const SourceInput& input, const TableState& now, bool may_hide_changes,
+                                   FollowedTable* followed) {
   const SourceTable before = followed->table, whole = whole_table(input.table, now);
   const bool is_rewritten = followed->files && !now.is_partitioned && *followed->files != files_of(now);
   RS_ASSIGN_OR_RETURN(next,
@@ -261,9 +262,12 @@ StatusOr<std::string> review_table(const SourceInput& input, const TableState& n
   if (why.empty() && (now.membership == 0 || (followed->membership != 0 && followed->membership != now.membership)))
     why = "is in a publication that was altered";
   if (why.empty() && is_rewritten && !now.is_listed) why = "was rewritten, and may have been unlogged for a time";
+  // The server does not report TRUNCATE of a partition whose parent is published.
+  if (why.empty() && is_rewritten && may_hide_changes && !now.ancestors.empty())
+    why = "is a partition that was truncated or rewritten";
   if (why.empty() && now.is_partitioned && followed->files)
     why = unreported_change(*followed->files, followed->links.value_or(links_of(now)), now);
-  if (why.empty() && may_have_been_attached(before, whole))
+  if (why.empty() && may_hide_changes && may_have_been_attached(before, whole))
     why = "was altered in all its columns, and may have been a partition for a time";
   followed->table = std::move(next);
   followed->files = files_of(now);

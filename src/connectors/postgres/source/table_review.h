@@ -26,8 +26,10 @@ bool is_unused(const SourceInput& input, const SourceTable& table, const std::st
 void remove_column(size_t column, SourceTable* table);  // REQUIRES: it is not in the key.
 
 // Brings *followed up to date. Returns why the table must be copied again, as words that follow its name, or an empty
-// text. Errors: kTableChanged, if the job needs what the table no longer has.
-StatusOr<std::string> review_table(const SourceInput& input, const TableState& now, FollowedTable* followed);
+// text. `may_hide_changes`: while the publication has a parent of the table, a change may leave no trace in the stream.
+// Errors: kTableChanged, if the job needs what the table no longer has.
+StatusOr<std::string> review_table(const SourceInput& input, const TableState& now, bool may_hide_changes,
+                                   FollowedTable* followed);
 
 // True if no command has altered the table between these two states.
 bool is_same_table(const TableState& before, const TableState& after);
