@@ -32,6 +32,7 @@ void NodeWorker::hear(int64_t now_ns, ProcessReport report) {
   const auto process = processes_.find({report.job, report.incarnation});
   if (process == processes_.end() || process->second.report.state == State::kExited) return;
   process->second.heard_ns = now_ns;
+  process->second.highest_epoch = std::max(process->second.highest_epoch, report.epoch);
   if (report.state == State::kExited) {  // its end comes from who started it
     process->second.failure = std::move(report.failure);
     ProcessReport& last = process->second.report;
@@ -59,6 +60,8 @@ void NodeWorker::exited(const ProcessOrder& order, const ProcessEnd& end) {
   const std::string& why = process.failure.empty() ? end.why : process.failure;
   process.report.failure = process.killed_for.empty() ? why : process.killed_for;
   process.report.own_failure = process.killed_for.empty() && end.own_failure;
+  // The failures of a successor are forgiven once it passes this epoch, so repeating the same work must not suffice.
+  if (process.report.own_failure) process.report.epoch = process.highest_epoch;
   changed_ = true;
 }
 

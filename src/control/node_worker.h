@@ -61,6 +61,7 @@ class NodeWorker {
     ProcessReport report;
     int64_t heard_ns = kNever;  // its last sign of life; kNever: it has not begun to run
     bool advanced = false;      // it has committed an epoch since the last step
+    Epoch highest_epoch;        // A source may report an earlier one later.
     std::string killed_for;     // not empty: it was told to end
     std::string failure;        // why it ends, in its own words
   };

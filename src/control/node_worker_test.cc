@@ -121,6 +121,22 @@ TEST_F(NodeWorkerTest, ReportsAnExitUntilTheRecordAnswers) {
   EXPECT_EQ(worker_.report(jobs_).processes.size(), 1u);
 }
 
+TEST_F(NodeWorkerTest, AFailureHasTheHighestEpochThatItsProcessHasReported) {
+  begin();
+  step();
+  for (const uint32_t process : {0U, 2U}) {
+    ProcessReport report = alive(order(process));
+    for (const uint64_t epoch : {7U, 6U}) {
+      report.epoch = Epoch(epoch);
+      worker_.hear(0, report);
+    }
+  }
+  worker_.exited(order(0), {"a bad line", true});
+  worker_.exited(order(2), {"it was killed", false});
+  EXPECT_EQ(worker_.report(jobs_).processes[0].epoch, Epoch(7));
+  EXPECT_EQ(worker_.report(jobs_).processes[1].epoch, Epoch(6)) << "its counts belong to no later epoch";
+}
+
 TEST_F(NodeWorkerTest, ReportsNewsAtOnceAndAllOnceASecond) {
   begin();
   EXPECT_FALSE(step(1).report) << "the first one went when the node began";
