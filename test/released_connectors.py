@@ -55,10 +55,14 @@ class StoredBroker(KafkaServer):
             unpack(self.commit, "broker")
 
 
+def logical_database() -> postgres_server.PostgresServer:
+    return postgres_server.PostgresServer({"wal_level": "logical", "synchronous_commit": "on"})
+
+
 @contextlib.contextmanager
 def recording_servers(archive: tarfile.TarFile, private: list[str]) -> Iterator[None]:
     """Runs empty servers, and adds the broker's data to the archive at the end, without the indexes that it can rebuild."""
-    with KafkaServer() as broker, postgres_server.PostgresServer() as database, s3_server.S3Server() as store:
+    with KafkaServer() as broker, logical_database() as database, s3_server.S3Server() as store:
         SERVERS.update(kafka=broker, postgres=database, s3=store)
         yield
         broker.kill()
@@ -80,7 +84,7 @@ def restored_servers(kinds: set[str], commit: str, binary: str) -> Iterator[dict
     if kinds and not has_connectors(binary):
         yield dict.fromkeys(kinds, "this build has no connectors")
         return
-    makers = {"kafka": lambda: StoredBroker(commit), "postgres": postgres_server.PostgresServer, "s3": s3_server.S3Server}
+    makers = {"kafka": lambda: StoredBroker(commit), "postgres": logical_database, "s3": s3_server.S3Server}
     unavailable = {}
     SERVERS.clear()
     with contextlib.ExitStack() as stack:
