@@ -5,6 +5,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(RS_SANITIZE "" CACHE STRING "address | thread | empty")
+option(RS_FUZZERS "With RS_SANITIZE=address, record the coverage that guides the fuzzers" ON)
 option(RS_WERROR "Treat warnings as errors, as development and CI do" OFF)
 
 find_program(CCACHE ccache)
@@ -51,8 +52,8 @@ check_pie_supported()
 if(RS_SANITIZE STREQUAL "address")
   # By Clang, so that the same objects serve the tests and the fuzzers. The checks that are left out cost a third of the
   # build, and what they find crashes here anyway.
-  add_compile_options(-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize=null,alignment,object-size,vptr
-                      -fno-sanitize-recover=undefined)
+  add_compile_options($<$<BOOL:${RS_FUZZERS}>:-fsanitize=fuzzer-no-link> -fsanitize=address,undefined
+                      -fno-sanitize=null,alignment,object-size,vptr -fno-sanitize-recover=undefined)
   add_link_options(-fsanitize=address,undefined)
 elseif(RS_SANITIZE STREQUAL "thread")
   # Asio's fences are invisible to the sanitizer; what it hands from thread to thread goes through mutexes too.

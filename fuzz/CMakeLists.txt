@@ -1,6 +1,6 @@
 # One fuzzer for each source, in the preset `asan` alone: ./dev fuzz.
 add_custom_target(fuzzers)
-if(RS_SANITIZE STREQUAL "address")
+if(RS_SANITIZE STREQUAL "address" AND RS_FUZZERS)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   foreach(source ${sources})
     get_filename_component(name ${source} NAME_WE)
