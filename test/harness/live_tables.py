@@ -34,13 +34,16 @@ def weighted_rows(path: Path) -> list[tuple[Row, int]]:
 
 
 def maintain(binary: str, columns: Mapping[str, Mapping[str, str]], definitions: str, query: str,
-             history: Sequence[Tables], moves: bool = False) -> list[Row]:
+             history: Sequence[Tables], moves: bool = False, expects_error: bool = False) -> list[Row]:
     """Changes the tables to each of their contents in `history`, and returns the rows of the query after the last.
 
     `columns` has the names and types of each table. The job also copies each table to a file. The next change is written
     only when the previous one has reached that file, so no two share an epoch. In the end a mark from a further source is
     added to the result, which shows that all earlier epochs are there. With `moves`, the job is restored from a snapshot
-    before each change but the first."""
+    before each change but the first.
+
+    A row with an error holds the output back until a later change deletes that row. So the warning about it ends the job only
+    with `expects_error`, and otherwise the mark must still arrive."""
     with tempfile.TemporaryDirectory() as scratch:
         directory = Path(scratch)
         result, marks, errors = directory / "result", directory / "marks", directory / "errors"
@@ -59,6 +62,13 @@ def maintain(binary: str, columns: Mapping[str, Mapping[str, str]], definitions:
             with errors.open("ab") as messages:
                 return start_binary(str(Path(binary).resolve()), *words, "-q", cwd=directory, stdout=messages, stderr=messages)
 
+        def is_held_back() -> bool:
+            messages = errors.read_bytes()
+            return messages.rfind(b"held back") > messages.rfind(b"taken back")
+
+        def has_mark() -> bool:
+            return any(row[-1] for row, _ in weighted_rows(result))
+
         job = start("sql", GRACE, "--state", "./state0", script)
         try:
             for step, has_arrived in enumerate(feed(directory, columns, history), 1):
@@ -66,15 +76,17 @@ def maintain(binary: str, columns: Mapping[str, Mapping[str, str]], definitions:
                 wait_until(job, lambda: has_arrived() and (state / "job").exists())
                 if moves and step < len(history) and job.poll() is None:
                     if start("snapshot", "--state", str(state), "--stop", f"snapshot{step}").wait(TIMEOUT_SECONDS) != 0:
-                        raise JobFailed(errors.read_text(encoding="utf-8")[:1500])
+                        raise JobFailed("the snapshot failed")
                     job.wait()
                     job = start("run", GRACE, "--state", f"./state{step}", "--from-snapshot", f"snapshot{step}")
             marks.write_text('{"is_mark": true}\n', encoding="utf-8")
-            wait_until(job, lambda: any(row[-1] for row, _ in weighted_rows(result)) or b"held back" in errors.read_bytes())
-            if b"held back" in errors.read_bytes():
-                raise JobFailed(errors.read_text(encoding="utf-8")[:1500])
+            wait_until(job, lambda: has_mark() or (expects_error and is_held_back()))
             if job.poll() is not None:
-                raise JobFailed(f"exit {job.returncode}: {errors.read_text(encoding='utf-8')[:1500]}")
+                raise JobFailed(f"exit {job.returncode}")
+            if not has_mark():
+                raise JobFailed("the result is incomplete")
+        except JobFailed as failure:
+            raise JobFailed(f"{failure}: {errors.read_text(encoding='utf-8')[:1500]}") from None
         finally:
             job.kill()
             job.wait()

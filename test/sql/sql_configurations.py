@@ -57,6 +57,7 @@ class Script:
     tables: Mapping[str, Table] = field(default_factory=dict)
     definitions: str = ""  # The statements before the query.
     must_spill: bool = False
+    must_fail: bool = False
 
     def text(self, sink: object = "-") -> str:
         tables = (f"CREATE TABLE {name} ({', '.join(map(' '.join, table.columns.items()))}) FROM '{table.file}';\n"
@@ -200,7 +201,7 @@ class Runner:
         history = [{name: table.disturbed(draw) for name, table in script.tables.items()} for _ in range(2)]
         history.append({name: Counter(table.rows) for name, table in script.tables.items()})
         columns = {name: table.columns for name, table in script.tables.items()}
-        return maintain(self.binary, columns, script.definitions, script.query, history, moves)
+        return maintain(self.binary, columns, script.definitions, script.query, history, moves, script.must_fail)
 
     def cluster(self, script: Script) -> list[Row]:
         assert self.nodes, "the runner is prepared for this configuration"

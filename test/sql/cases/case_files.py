@@ -60,7 +60,7 @@ def case_of(place: str, head: str, lines: list[str], tables: dict[str, Table], d
     text = "\n".join(lines[:end])
     definitions, separator, query = text.rpartition(";\n")
     used = {name: tables[name] for name in re.findall(r"\w+", text) if name in tables}
-    script = Script(place, query, directory, used, definitions + separator, must_spill=bool(found[2]))
+    script = Script(place, query, directory, used, definitions + separator, must_spill=bool(found[2]), must_fail=bool(found[3]))
     return Case(script, lines[end + 1:], bool(found[1]), found[3] or "", skips)
 
 
