@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, Iterable
 
 from harness.binary import run_binary
-from spark.differences import REFUSALS, VALUE_ERRORS, keeps_order, nearly_equal, rewritten_json
+from spark.differences import REFUSALS, VALUE_ERRORS, keeps_order, nearly_equal, respelled_json, respells_json
 
 PATIENCE_S = 600
 
@@ -56,8 +56,8 @@ def differences(job: str, got: dict[str, Any], wanted: dict[str, Any]) -> list[s
     for name in got | wanted:
         ours, theirs = got.get(name), wanted.get(name)
         if isinstance(ours, bytes) and isinstance(theirs, bytes):
-            if sorted_lines(ours) != sorted_lines(theirs):
-                ours, theirs = rewritten_json(job, ours), rewritten_json(job, theirs)
+            if sorted_lines(ours) != sorted_lines(theirs) and respells_json(job, wanted):
+                ours, theirs = respelled_json(ours), respelled_json(theirs)
             if not keeps_order(job):
                 ours, theirs = sorted_lines(ours), sorted_lines(theirs)
             if ours != theirs and nearly_equal(job, ours, theirs):

@@ -7,6 +7,7 @@ from __future__ import annotations
 import json
 import math
 import re
+from collections.abc import Mapping
 from decimal import Context, Decimal
 
 # Words of the messages of RS1500 that a comparison accepts. Any other refusal is a failure.
@@ -48,8 +49,17 @@ def keeps_order(job: str) -> bool:
     return ordered and not (re.search(r"\bwindow\b", job) and not re.search(r"\bsort\b", job))
 
 
-def rewritten_json(job: str, text: bytes) -> bytes:
-    """In a JSON record that a job rewrites, numbers lose their trailing zeros, and nested objects have their keys sorted."""
+def respells_json(job: str, files: Mapping[str, object]) -> bool:
+    """Whether the job rewrites whole records of JSON, or reads a member that is a boolean, an array or an object."""
+    source = re.search(r"json:([^\s|]+)", job)
+    records = files.get(source[1]) if source else None
+    members = set(re.findall(rb'"(\w+)": ?(?:true|false|[\[{])', records)) if isinstance(records, bytes) else set()
+    rewrites = "json" in job and re.search(r"\| *(\d+x )?(set|join)\b", job) and not re.search(r"\| *(select|stats)\b", job)
+    return bool(rewrites) or any(re.search(rf"\b{member.decode()}\b", job) for member in members)
+
+
+def respelled_json(text: bytes) -> bytes:
+    """Numbers lose their trailing zeros, and nested objects have their keys sorted."""
     def plain(line: bytes) -> bytes:
         try:
             record = json.loads(line, parse_float=lambda number: f"{Decimal(number).normalize(Context(99)):f}", parse_int=str)
@@ -57,8 +67,7 @@ def rewritten_json(job: str, text: bytes) -> bytes:
         except (ValueError, AttributeError):
             return line
 
-    rewrites = "json" in job and re.search(r"\| *(\d+x )?(set|join)\b", job) and not re.search(r"\| *(select|stats)\b", job)
-    return b"\n".join(map(plain, text.split(b"\n"))) if rewrites else text
+    return b"\n".join(map(plain, text.split(b"\n")))
 
 
 def nearly_equal(job: str, got: bytes, wanted: bytes) -> bool:
