@@ -60,10 +60,13 @@ def respells_json(job: str, files: Mapping[str, object]) -> bool:
 
 def respelled_json(text: bytes) -> bytes:
     """Numbers lose their trailing zeros, and nested objects have their keys sorted."""
+    def marked(number: Decimal) -> str:
+        return f"number {number.normalize(Context(99)):f}"  # It must differ from a text with the same digits.
+
     def plain(line: bytes) -> bytes:
         try:
-            record = json.loads(line, parse_float=lambda number: f"{Decimal(number).normalize(Context(99)):f}", parse_int=str)
-            return repr([(name, json.dumps(value, sort_keys=True)) for name, value in record.items()]).encode()
+            record = json.loads(line, parse_float=Decimal, parse_int=Decimal)
+            return repr([(name, json.dumps(value, sort_keys=True, default=marked)) for name, value in record.items()]).encode()
         except (ValueError, AttributeError):
             return line
 
