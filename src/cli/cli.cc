@@ -346,8 +346,8 @@ int Commands::run() {
     if (const Status opened = server->open(); !opened.ok()) return fail(opened);
     if (page) page->answer_queries([&server](const InspectionOrder& order) { return server->query(order); });
     watching.serve = [&]() -> Status {
-      RS_ASSIGN_OR_RETURN(url, server->start());
-      if (!url.empty()) console_.err(note_line("serving views at " + url, invocation_.json));
+      RS_ASSIGN_OR_RETURN(logins, server->start());
+      for (const std::string& login : logins) console_.err(note_line(login, invocation_.json));
       return Ok();
     };
   } else if (invocation_.run.state && invocation_.run.fresh) {

@@ -1,18 +1,17 @@
 #include "pgwire/gateway.h"
 
-#include <array>
 #include <map>
 #include <mutex>  // tidy-allow(sharing): the threads of all connections share the table of sessions.
 #include <utility>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/time.h"
 #include "io/real/own_limits.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "pgwire/backend_watch.h"
 #include "pgwire/login.h"
 #include "pgwire/replies.h"
 
@@ -75,6 +74,7 @@ class Gateway::Sessions {
   struct Target {
     int64_t pid = 0;  // Of a backend on this machine, once it can be interrupted.
     std::optional<io::Endpoint> port = {};
+    int64_t cancelled_ns = 0;  // The time of the last request to cancel its statement.
   };
   // Takes one of the places while it lives. `key` is zero if there was none.
   struct Place {
@@ -91,7 +91,9 @@ class Gateway::Sessions {
             with([key](auto& all) { return all.size() < kMaxConnections && all.try_emplace(key).second; }) ? key : 0};
   }
   void set(uint64_t key, const Target& target) {
-    with([&](auto& all) { all.at(key) = target; });
+    with([&](auto& all) {
+      if (all.contains(key)) all[key] = target;
+    });
   }
   std::optional<Target> find(uint64_t key) {
     return with([key](auto& all) { return all.contains(key) ? std::optional(all.at(key)) : std::nullopt; });
@@ -241,22 +243,20 @@ Status Gateway::run_backend(io::Socket* peer, const BackendStart& start, const R
   of_backend.reset();  // The relay sees the backend's end only when this copy is closed.
   io::Child& backend = *started;
   PeriodicCheck periodic(check);
-  bool has_ended = false;
-  const auto goes_on = [&] {  // The backend prints its pid when it is ready for signals.
-    std::array<char, 32> said;
-    const io::ReadResult read = backend.read(said).value_or(io::ReadResult());
-    has_ended = read.kind == io::ReadResult::Kind::kEof;
-    if (int64_t pid = 0; absl::SimpleAtoi(absl::string_view(said.data(), read.size), &pid))
-      sessions_->set(start.cancel_key, {pid});
+  BackendWatch watch(&backend);
+  const auto goes_on = [&] {
+    const Sessions::Target target = sessions_->find(start.cancel_key).value_or(Sessions::Target());
+    periodic.status.Update(watch.check(target.cancelled_ns, peer->has_peer()));
+    if (target.pid != watch.pid()) sessions_->set(start.cancel_key, {watch.pid()});
     return periodic.passes();
   };
   const bool is_relayed = ends.has_value();
   if (is_relayed && ends->first.send(unread, kNodeAnswerMs).ok()) io::Socket::relay(peer, &ends->first, goes_on);
   ends.reset();
   for (int64_t polls = 0; goes_on() && (!is_relayed || polls < kRelayedPolls); ++polls) {
-    if (const io::ChildExit exit = has_ended ? backend.exit() : io::ChildExit(); exit.exited)
+    if (const io::ChildExit exit = watch.has_ended() ? backend.exit() : io::ChildExit(); exit.exited)
       return sessions_->is_stopping() ? check() : outcome_of(exit, &backend);
-    io::nap_ns(has_ended ? kExitPollNs / 10 : kExitPollNs);
+    io::nap_ns(watch.has_ended() ? kExitPollNs / 10 : kExitPollNs);
   }
   return periodic.status;
 }
@@ -279,7 +279,10 @@ void Gateway::cancel(uint64_t key) const {
     found = sessions_->find(key);
   }
   const Sessions::Target target = found.value_or(Sessions::Target());
-  if (target.pid > 0) io::interrupt_process(target.pid);
+  if (target.pid > 0) {
+    sessions_->set(key, {.pid = target.pid, .cancelled_ns = io::real_clock()->now_ns()});
+    io::interrupt_process(target.pid);
+  }
   if (!target.port) return;
   StatusOr<io::Socket> node =
       dial_gateway(*target.port, options_.node_keys, {.kind = BackendStart::Kind::kCancel, .cancel_key = key});

@@ -50,17 +50,34 @@ class LoginReader {
     }
   }
 
+  Status start_tls(std::shared_ptr<const io::Certificate> certificate) {
+    auto tls = std::make_unique<io::Tls>(io::Tls::Role::kServer, [] { return std::vector<std::string>(); });
+    tls->offer(std::move(certificate));
+    tls->offer_protocol("postgresql");
+    return client_.start_tls(std::move(tls), left_ms()).ok() ? Ok()
+                                                             : absl::UnavailableError("the handshake has failed");
+  }
+
+  // With sslnegotiation=direct, a client begins with the handshake. It must then name the protocol, so that no client
+  // of another service can be led here.
+  Status take_direct_tls() {
+    constexpr char kHandshakeRecord = 0x16;
+    if (client_.peek(left_ms()).value_or('\0') != kHandshakeRecord) return Ok();
+    std::shared_ptr<const io::Certificate> certificate = certificate_ ? certificate_() : nullptr;
+    if (!certificate) return absl::UnavailableError("this port has no certificate");
+    RS_RETURN_IF_ERROR(start_tls(std::move(certificate)));
+    return client_.tls()->has_protocol() ? Ok() : malformed_message("direct TLS needs the ALPN protocol postgresql");
+  }
+
   StatusOr<Startup> read_startup() {
+    RS_RETURN_IF_ERROR(take_direct_tls());
     for (;;) {
       RS_ASSIGN_OR_RETURN(startup, next<Startup>(take_startup));
       if (startup.kind != Startup::Kind::kTls && startup.kind != Startup::Kind::kGss) return std::move(startup);
       const bool may_begin = startup.kind == Startup::Kind::kTls && certificate_ && client_.tls() == nullptr;
       std::shared_ptr<const io::Certificate> certificate = may_begin ? certificate_() : nullptr;
       RS_RETURN_IF_ERROR(client_.send(certificate ? "S" : "N", left_ms()));
-      if (!certificate) continue;
-      auto tls = std::make_unique<io::Tls>(io::Tls::Role::kServer, [] { return std::vector<std::string>(); });
-      tls->offer(std::move(certificate));
-      if (!client_.start_tls(std::move(tls), left_ms()).ok()) return absl::UnavailableError("the handshake has failed");
+      if (certificate) RS_RETURN_IF_ERROR(start_tls(std::move(certificate)));
     }
   }
 

@@ -34,7 +34,7 @@ class MessageBody {
     Formats all;
     for (size_t count = int16(); count > 0 && is_valid_; --count) {
       const uint16_t code = int16();
-      require(code <= 1);
+      all.has_unknown_code |= code > 1;
       all.flags.push_back(code == 1);
     }
     return all;
@@ -64,7 +64,6 @@ Bind read_bind(MessageBody* body) {
     bind.values.push_back(size == UINT32_MAX ? std::nullopt : std::optional(body->bytes(size)));
   }
   bind.result_formats = body->formats();
-  body->require(bind.formats.fits(bind.values.size()));
   return bind;
 }
 

@@ -39,12 +39,13 @@ struct Parse {
 // Says which values are binary. It has one flag for each value, or one for all, or none if all are text.
 struct Formats {
   std::vector<bool> flags = {};
+  bool has_unknown_code = false;
   bool fits(size_t values) const { return flags.size() <= 1 || flags.size() == values; }
   bool is_binary(size_t value) const { return !flags.empty() && flags[flags.size() == 1 ? 0 : value]; }
 };
 struct Bind {
   std::string_view portal, statement;
-  Formats formats = {};  // It fits the values.
+  Formats formats = {};
   std::vector<std::optional<std::string_view>> values = {};
   Formats result_formats = {};
 };

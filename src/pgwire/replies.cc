@@ -64,7 +64,9 @@ std::string state_of(const Status& error) {
 
 bool is_fatal(const Status& error) {
   const std::string state = state_of(error);
-  return state.starts_with("08") || state.starts_with("57P") || state == "72000";
+  const bool is_in_step =
+      std::ranges::count(report_of(error).details, kStateDetail, &ErrorDetails::value_type::first) > 0;
+  return (state.starts_with("08") && !is_in_step) || state.starts_with("57P") || state == "72000";
 }
 
 void put_error(const Status& error, bool ends_connection, size_t position, std::string* out) {
@@ -77,6 +79,12 @@ void put_error(const Status& error, bool ends_connection, size_t position, std::
     if (name == "next" && !value.empty()) reply.bytes("H").text(value);
   if (position > 0) reply.bytes("P").text(std::to_string(position));
   reply.text("");
+}
+
+void put_notice(const char* severity, std::string_view message, std::string* out) {
+  Reply reply('N', out);
+  reply.bytes("S").text(severity).bytes("V").text(severity);
+  reply.bytes("C").text(std::string_view(severity) == "WARNING" ? "01000" : "00000").bytes("M").text(message).text("");
 }
 
 std::string fatal_reply(const Status& error) {

@@ -34,10 +34,13 @@ void fill_in_length(size_t at, size_t from, std::string* out);
 
 Status sql_error(ErrorId id, const char* state, std::string_view message, std::string_view next = {});
 std::string state_of(const Status& error);
-bool is_fatal(const Status& error);  // The connection ends after it.
+// True if the connection ends after the error. It survives a violation of the protocol that sql_error() reports,
+// because the message itself could be read.
+bool is_fatal(const Status& error);
 
 // `position` counts the characters of the client's text from 1, or is zero.
 void put_error(const Status& error, bool ends_connection, size_t position, std::string* out);
+void put_notice(const char* severity, std::string_view message, std::string* out);  // NOTICE or WARNING.
 std::string fatal_reply(const Status& error);
 Status error_in_fatal_reply(
     std::string_view bytes);  // It is kQueryLimit or kViewsAway, even if the bytes are no reply.

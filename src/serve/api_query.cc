@@ -16,8 +16,8 @@ constexpr size_t kApiSentBytes = 64u << 10;
 std::string json_line(const Json& object) { return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"; }
 
 Status send_table(const std::vector<DataType>& columns, SpooledRows* rows, uint64_t most_rows, Client* client) {
-  const rows::Zone utc;
-  ValueWriter writer(&utc);
+  const Settings settings(false);
+  ValueWriter writer(&settings);
   Json table = {{"format", "columns"}, {"columns", Json::array()}, {"rows", Json::array()}, {"more", false}};
   for (const DataType& column : columns)
     table["columns"].push_back({{"name", column.name}, {"type", column.is_number() ? "number" : "text"}});
@@ -80,17 +80,20 @@ Status answer_api_query(const pgwire::BackendStart& start, std::string_view text
     return make_error(
         ErrorId::kReadOnlyViews, "expected a SELECT",
         {{"next", "connect with psql for other statements; to follow a view, read the source view:JOB/NAME"}});
-  const Settings settings;
-  database->begin_statement(kMaxStatementNs);
-  StatusOr<sql::DatabaseQuery> query = compile_query(*database, settings, command->text);
+  const Settings settings(start.may_change);
+  StatusOr<sql::DatabaseQuery> query =
+      database->compute(kMaxStatementNs, [&] { return compile_query(*database, settings, command->text); });
   if (!query.ok()) return with_column(query.status(), text, command->offset.value_or(0));
   if (!query->parameter_types.empty())
     return make_error(ErrorId::kQuery, "the query has a parameter", {{"next", "write its value"}});
-  RS_ASSIGN_OR_RETURN(plan, QueryPlan::of(*std::move(query), database->catalog()));
+  RS_ASSIGN_OR_RETURN(
+      plan, database->compute(kMaxStatementNs, [&] { return QueryPlan::of(*std::move(query), database->catalog()); }));
   std::vector<std::vector<std::string>> lines;
   for (std::string& line : explains ? plan->explanation(database->catalog()) : std::vector<std::string>())
     lines.push_back({std::move(line)});
-  const auto rows = explains ? rows_of_texts(*database, lines, "plan") : plan->run(database, settings);
+  const auto rows =
+      explains ? rows_of_texts(*database, lines, "plan")
+               : database->compute(kMaxStatementNs, [&, &plan = plan] { return plan->run(database, settings); });
   if (is_stale_plan(rows.status())) return answer_api_query(start, text, database, client);
   RS_RETURN_IF_ERROR(rows.status());
   const std::vector<DataType> columns =

@@ -10,6 +10,7 @@
 #include "io/real/socket.h"
 #include "io/surroundings.h"
 #include "pgwire/backend_start.h"
+#include "pgwire/backend_watch.h"
 #include "pgwire/replies.h"
 #include "serve/api_query.h"
 #include "serve/session.h"
@@ -28,7 +29,11 @@ class Backend final : Client {
   }
 
  private:
-  Status send(std::string_view bytes) override { return socket_.send(bytes, -1); }
+  // A client that stops reading must not keep a snapshot beyond its time either, so its connection ends then.
+  Status send(std::string_view bytes) override {
+    const Status sent = socket_.send(bytes, database_ ? database_->held_for_ms() : -1);
+    return absl::IsDeadlineExceeded(sent) ? absl::UnavailableError("the client reads nothing") : sent;
+  }
 
   // What arrives meanwhile is kept for later.
   Status pause(int64_t ms) override {
@@ -47,7 +52,8 @@ class Backend final : Client {
       taken_ = input_.size() - rest.size();
       if (message) return std::move(message);
       input_.erase(0, std::exchange(taken_, 0));
-      if (early_.empty() && !socket_.receive(&early_, -1).ok()) return std::nullopt;
+      const Status received = early_.empty() ? socket_.receive(&early_, database_->held_for_ms()) : Ok();
+      if (!received.ok() && !absl::IsDeadlineExceeded(received)) return std::nullopt;
       input_ += early_;
       early_.clear();
     }
@@ -55,18 +61,24 @@ class Backend final : Client {
 
   // Returns the error of which the client has not been told yet.
   Status serve(bool is_session) {
-    RS_ASSIGN_OR_RETURN(
-        database, Database::open(start_.database,
-                                 {file_.get(), clock_.get(), random_.get(), directory_.get(), start_.temp_directory,
-                                  io::caught_interrupts, start_.directory, start_.may_change, start_.update_command}));
-    Settings settings;
+    const auto report_work = [out = std::shared_ptr(io::std_out()), pid = io::own_pid()](int64_t begun_ns,
+                                                                                         int64_t allowed_ns) {
+      out->append(pgwire::encode_backend_report({pid, begun_ns, allowed_ns})).IgnoreError();
+    };
+    report_work(0, 0);
+    RS_ASSIGN_OR_RETURN(database,
+                        Database::open(start_.database, {file_.get(), clock_.get(), random_.get(), directory_.get(),
+                                                         start_.temp_directory, io::caught_interrupts, start_.directory,
+                                                         start_.may_change, start_.update_command, report_work}));
+    database_ = std::move(database);
+    Settings settings(start_.may_change);
     RS_RETURN_IF_ERROR(settings.take_startup(start_.settings));
-    Session session(database.get(), this, settings);
+    Session session(database_.get(), this, settings);
     for (Status status = is_session ? session.start() : Ok(); status.ok();) {
       RS_ASSIGN_OR_RETURN(message, next_message());
       if (!message) break;
       const auto* const query = std::get_if<pgwire::Query>(&*message);
-      if (!is_session) return answer_api_query(start_, query != nullptr ? query->text : "", database.get(), this);
+      if (!is_session) return answer_api_query(start_, query != nullptr ? query->text : "", database_.get(), this);
       status = session.take(*message);
     }
     return Ok();
@@ -77,6 +89,7 @@ class Backend final : Client {
   const std::unique_ptr<io::Clock> clock_ = io::real_clock();
   const std::unique_ptr<io::Random> random_ = io::real_random();
   const std::unique_ptr<io::Directory> directory_ = io::real_directory();
+  std::unique_ptr<Database> database_;
   io::Socket socket_ = io::Socket::of_stdin();
   std::string input_, early_;
   size_t taken_ = 0;  // Of input_.
@@ -90,7 +103,6 @@ int run_backend() {
   if (!start) return 2;
   io::limit_own_memory(pgwire::kMaxBackendBytes);
   io::interrupts_so_far();
-  io::std_out()->append(std::to_string(io::own_pid())).IgnoreError();
   Backend(*std::move(start)).run();
   return 0;
 }

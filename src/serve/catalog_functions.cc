@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "io/real/signals.h"
 #include "serve/catalog.h"
 #include "serve/types.h"
 
@@ -135,6 +136,7 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"current_setting(name, may_lack := false)", {}, {}, setting_lookup},
     {"format_type(x, typmod)", {}, {}, formatted_type},
     {"to_regtype(x)", {}, "regtype", type_number},
+    {"pg_backend_pid()", {}, {}, [](const Catalog&, const Settings&) { return std::to_string(io::own_pid()); }},
     {"current_database()", {}, {}, [](const Catalog& catalog, const Settings&) { return sql_text(catalog.database); }},
     {"regtype_name(x)",
      {},

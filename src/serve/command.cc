@@ -9,6 +9,8 @@
 #include "pgwire/replies.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/lexer.h"
+#include "serve/types.h"
+#include "sql/syntax/ast.h"
 
 namespace rs::serve {
 namespace {
@@ -80,7 +82,9 @@ class CommandReader {
   }
 
   void statement() {
-    if (transaction() || setting()) return;
+    if (transaction() || setting() || set_config()) return;
+    if (accept("prepare")) return prepare();
+    if (accept("execute")) return execute();
     if (accept("copy")) return copy();
     if (accept("declare")) return declare();
     if (at({"fetch", "move"})) return fetch();
@@ -176,12 +180,79 @@ class CommandReader {
     return command_.kind != CommandKind::kEmpty;
   }
 
-  void transaction_modes() {
-    while (
-        accept({",", "isolation", "level", "read", "committed", "uncommitted", "only", "write", "not", "deferrable"})) {
+  // `prefix` is "default_" for the modes of later transactions.
+  void transaction_modes(const std::string& prefix = "") {
+    while (!at_end()) {
+      if (accept({",", "not", "deferrable"})) continue;
+      if (accept("read")) {
+        command_.modes.emplace_back(prefix + "transaction_read_only", at({"only"}) ? "on" : "off");
+        if (!accept("only")) expect("write");
+        continue;
+      }
+      if (at({"snapshot"})) return refuse("SET TRANSACTION SNAPSHOT", "read through one connection");
+      for (const char* word : {"isolation", "level"}) expect(word);
+      std::string level = name();
+      if (level != "serializable") level += " " + name();
+      command_.modes.emplace_back(prefix + "transaction_isolation", std::move(level));
     }
-    if (at({"serializable", "repeatable"}))
-      refuse("an isolation above READ COMMITTED", "ask in one statement, which sees all views at one epoch");
+  }
+
+  // Returns the texts between the commas of a list in parentheses, if one follows.
+  std::vector<std::string> listed_texts() {
+    std::vector<std::string> texts;
+    if (!accept("(")) return texts;
+    do {
+      const size_t begin = token_.begin;
+      size_t end = begin;
+      for (int depth = 0; !at_end() && (depth > 0 || !at({",", ")"})); advance()) {
+        depth += at({"(", "[", "{"}) ? 1 : at({")", "]", "}"}) ? -1 : 0;
+        end = token_.end;
+      }
+      texts.emplace_back(text_.substr(begin, end - begin));
+    } while (accept(","));
+    expect(")");
+    return texts;
+  }
+
+  void prepare() {
+    command_.name = name();
+    std::vector<uint32_t> types;
+    for (const std::string& written : listed_texts()) {
+      const StatusOr<DataType> type = sql::parse_type_name(written);
+      if (!type.ok()) return fail(pgwire::sql_error(ErrorId::kQuery, "42704", "there is no type " + written));
+      types.push_back(wire_type_of(*type).oid());
+    }
+    expect("as");
+    rows_of_query();
+    if (command_.kind != CommandKind::kQuery) fail("expected a query");
+    is(CommandKind::kPrepare, "PREPARE");
+    command_.parameter_types = std::move(types);
+  }
+
+  void execute() {
+    is(CommandKind::kExecute);
+    command_.name = name();
+    command_.arguments = listed_texts();
+  }
+
+  // Django and pg_dump change settings with a statement that is nothing but this call.
+  bool set_config() {
+    constexpr std::string_view kForm[] = {"select", "set_config", "(", "", ",", "", ",", "true", ")"};
+    std::vector<Lexeme> words;
+    Lexeme next = token_;
+    for (const std::string_view wanted : kForm) {
+      const bool fits = wanted.empty() ? next.kind == Lexeme::Kind::kText
+                                       : next.keyword == wanted || (wanted == "true" && next.keyword == "false");
+      if (!fits) return false;
+      words.push_back(std::exchange(next, lexeme_at(next.end)));
+    }
+    if (next.kind != Lexeme::Kind::kEnd && next.keyword != ";") return false;
+    command_ = {.kind = CommandKind::kSetConfig,
+                .name = words[3].text,
+                .text = words[5].text,
+                .is_local = words[7].keyword == "true"};
+    token_ = std::move(next);
+    return true;
   }
 
   std::string setting_name() {
@@ -205,15 +276,23 @@ class CommandReader {
     if (!accept("set")) return false;
     command_.is_local = at({"local"});
     accept({"local", "session"});
-    if (accept("characteristics")) expect("as");
-    is(accept("transaction") ? CommandKind::kNoEffect : CommandKind::kSet, "SET");
-    if (command_.kind == CommandKind::kNoEffect) {
-      transaction_modes();
+    const bool sets_defaults = accept("characteristics");
+    if (sets_defaults) expect("as");
+    is(accept("transaction") ? CommandKind::kSetModes : CommandKind::kSet, "SET");
+    if (command_.kind == CommandKind::kSetModes) {
+      command_.is_local = !sets_defaults;
+      transaction_modes(sets_defaults ? "default_" : "");
       return true;
     }
     command_.name = setting_name();
     accept({"to", "="});
     if (accept({"default", "local"})) command_.kind = CommandKind::kReset;
+    if (command_.name == "timezone" && accept("interval")) {
+      command_.text = "interval " + token_.text;
+      advance();
+      while (accept({"hour", "to", "minute"})) {
+      }
+    }
     for (; !at_end(); advance()) command_.text += at({","}) ? ", " : token_.text;
     return true;
   }

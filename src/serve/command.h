@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/status.h"
@@ -26,6 +27,8 @@ struct Command {
     kExplainChange,
     kSubscribe,
     kShow,
+    kSetConfig,  // A SET that returns its value.
+    kExecute,
     kFetch,  // The kinds up to this one have rows.
     kMove,
     kClose,
@@ -36,7 +39,9 @@ struct Command {
     kRelease,
     kRollbackTo,
     kSet,
+    kSetModes,
     kReset,
+    kPrepare,
     kDeallocate,
     kDiscard,
     kNoEffect,
@@ -53,7 +58,10 @@ struct Command {
   bool is_local = false;                   // The setting ends with the transaction.
   uint64_t count = 1;                      // Of kFetch and kMove.
   std::vector<uint32_t> parameter_types = {};
+  std::vector<std::string> arguments = {};                      // Of kExecute: expressions.
+  std::vector<std::pair<std::string, std::string>> modes = {};  // Of kBegin and kSetModes: settings and their values.
 
+  bool is_query() const { return kind == Kind::kQuery || kind == Kind::kExplain; }
   bool has_rows() const { return kind != Kind::kEmpty && kind <= Kind::kFetch; }
 };
 

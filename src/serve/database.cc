@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "pgwire/backend_watch.h"
 #include "pgwire/replies.h"
 
 namespace rs::serve {
@@ -13,23 +14,43 @@ StatusOr<std::unique_ptr<Database>> Database::open(const std::string& name, Data
   return std::unique_ptr<Database>(new Database(std::move(deps), std::move(catalog), snapshot.header()));
 }
 
-StatusOr<views::Snapshot> Database::snapshot() {
+StatusOr<std::shared_ptr<views::Snapshot>> Database::snapshot() {
+  if (held_for_ms() >= 0) return held_;
+  if (held_until_ns_ > 0)
+    return pgwire::sql_error(
+        ErrorId::kQueryLimit, "40001",
+        absl::StrCat("the transaction has kept its epoch for more than ", most_held_ns_ / kMillisecond, " ms"),
+        "run it again, and end it sooner");
   StatusOr<views::Snapshot> snapshot = views::Snapshot::take(deps_.file);
-  if (!snapshot.ok() && error_id(snapshot.status()) != ErrorId::kViewsAway) return snapshot;
+  if (!snapshot.ok() && error_id(snapshot.status()) != ErrorId::kViewsAway) return snapshot.status();
   if (!snapshot.ok() || snapshot->header().epoch < epoch_ ||
       (identity_ != 0 && snapshot->header().identity != identity_))
     return pgwire::sql_error(ErrorId::kViewsAway, "57P01", "the views have moved, or their job has ended",
                              "connect again");
   identity_ = snapshot->header().identity;
   epoch_ = snapshot->header().epoch;
-  return snapshot;
+  auto taken = std::make_shared<views::Snapshot>(*std::move(snapshot));
+  if (!holds_epoch()) return taken;
+  held_until_ns_ = deps_.clock->now_ns() + most_held_ns_;
+  return held_ = std::move(taken);
+}
+
+void Database::release_epoch() {
+  held_.reset();
+  most_held_ns_ = held_until_ns_ = 0;
+}
+
+int64_t Database::held_for_ms() {
+  const int64_t left_ns = held_ ? held_until_ns_ - deps_.clock->now_ns() : 0;
+  if (left_ns <= 0) held_.reset();
+  return held_ ? left_ns / kMillisecond + 1 : -1;
 }
 
 Status Database::refresh() {
   RS_ASSIGN_OR_RETURN(now, snapshot());
-  if (now.header().catalog == catalog_.version) return Ok();
-  RS_ASSIGN_OR_RETURN(definitions, now.definitions());
-  RS_ASSIGN_OR_RETURN(catalog, Catalog::of(catalog_.database, std::move(definitions), now.header()));
+  if (now->header().catalog == catalog_.version) return Ok();
+  RS_ASSIGN_OR_RETURN(definitions, now->definitions());
+  RS_ASSIGN_OR_RETURN(catalog, Catalog::of(catalog_.database, std::move(definitions), now->header()));
   catalog_ = std::move(catalog);
   return Ok();
 }
@@ -41,11 +62,7 @@ void Database::begin_statement(int64_t most_ns) {
 }
 
 Status Database::check_time() const {
-  if (deps_.interrupts() != interrupts_)
-    return pgwire::sql_error(ErrorId::kQueryLimit, "57014", "the statement was cancelled");
-  if (deps_.clock->now_ns() - begun_ns_ <= most_ns_) return Ok();
-  return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
-                           absl::StrCat("the statement took more than ", most_ns_ / kMillisecond, " ms"),
-                           "move its work into a materialized view, or add an index");
+  if (deps_.interrupts() != interrupts_) return pgwire::statement_cancelled();
+  return deps_.clock->now_ns() - begun_ns_ <= most_ns_ ? Ok() : pgwire::statement_timed_out(most_ns_);
 }
 }  // namespace rs::serve

@@ -14,19 +14,34 @@
 #include "io/real/real.h"
 #include "io/real/secret_file.h"
 #include "io/seal.h"
+#include "pgwire/backend_watch.h"
 #include "pgwire/replies.h"
 #include "serve/node_query.h"
 #include "serve/settings.h"
 
 namespace rs::serve {
 namespace {
-constexpr char kRowsDirectory[] = "/rows", kPasswordFile[] = "/password";
+constexpr char kRowsDirectory[] = "/rows", kPasswordFile[] = "/password", kReadPasswordFile[] = "/read-password";
+
+StatusOr<std::string> kept_password(const std::string& directory, const char* file) {
+  const std::string path = directory + file;
+  StatusOr<std::string> password = io::real_directory()->make(directory).ok()
+                                       ? io::read_or_make_secret(path, io::new_secret(io::real_random().get()) + "\n")
+                                       : absl::PermissionDeniedError("could not create " + directory);
+  if (password.ok()) absl::StripAsciiWhitespace(&*password);
+  if (password.ok() && password->empty()) password = absl::InvalidArgumentError(path + " is empty");
+  if (password.ok()) return password;
+  return make_error(ErrorId::kViewFile,
+                    absl::StrCat("could not keep the password of the views: ", password.status().message()),
+                    {{"next", "check the free space, or remove " + path + " to get a new password"}});
+}
 
 class LocalQuery final : public Inspection {
  public:
   LocalQuery(io::Socket socket, std::unique_ptr<io::Child> backend)
       : socket_(std::move(socket)), backend_(std::move(backend)) {}
   StatusOr<bool> read(size_t at_most, std::string* to) override {
+    RS_RETURN_IF_ERROR(watch_.check(0, true));
     Status status;
     while (status.ok() && unread_.size() < at_most) status = socket_.receive(&unread_, 0);
     to->append(unread_, 0, at_most);
@@ -37,6 +52,7 @@ class LocalQuery final : public Inspection {
  private:
   io::Socket socket_;
   const std::unique_ptr<io::Child> backend_;
+  pgwire::BackendWatch watch_{backend_.get()};
   std::string unread_;
 };
 }  // namespace
@@ -66,14 +82,14 @@ Status LocalServer::open() {
     return make_error(ErrorId::kNoJob, "there is no database " + database,
                       {{"next", "this job's database is " + database_}});
   };
+  const auto admits = [this](const std::string& password, const std::string&) {
+    if (io::same_secret(password, password_)) return pgwire::Rights::kChange;
+    return io::same_secret(password, read_password_) ? pgwire::Rights::kQuery : pgwire::Rights::kNone;
+  };
   gateway_.emplace(pgwire::GatewayOptions{.program = program,
                                           .children = children_.get(),
                                           .temp_directory = temp_directory,
-                                          .admits =
-                                              [this](const std::string& password, const std::string&) {
-                                                return io::same_secret(password, password_) ? pgwire::Rights::kChange
-                                                                                            : pgwire::Rights::kNone;
-                                              },
+                                          .admits = admits,
                                           .route = route});
   const StatusOr<io::Endpoint> bound = gateway_->listen(at_);
   if (!bound.ok())
@@ -85,24 +101,18 @@ Status LocalServer::open() {
 }
 
 // The file of an earlier start is removed, because the job may have been started over since.
-StatusOr<std::string> LocalServer::start() {
-  if (!password_.empty()) return "";
+StatusOr<std::vector<std::string>> LocalServer::start() {
+  if (!password_.empty()) return std::vector<std::string>();
   io::remove_lmdb_directory(run_.view_directory);
-  StatusOr<std::string> password =
-      io::real_directory()->make(directory_).ok()
-          ? io::read_or_make_secret(directory_ + kPasswordFile, io::new_secret(io::real_random().get()) + "\n")
-          : absl::PermissionDeniedError("could not create " + directory_);
-  if (password.ok()) absl::StripAsciiWhitespace(&*password);
-  if (password.ok() && password->empty())
-    password = absl::InvalidArgumentError(directory_ + kPasswordFile + " is empty");
-  if (!password.ok())
-    return make_error(
-        ErrorId::kViewFile, absl::StrCat("could not keep the password of the views: ", password.status().message()),
-        {{"next", "check the free space, or remove " + directory_ + kPasswordFile + " to get a new password"}});
-  password_ = *std::move(password);
+  RS_ASSIGN_OR_RETURN(password, kept_password(directory_, kPasswordFile));
+  RS_ASSIGN_OR_RETURN(read_password, kept_password(directory_, kReadPasswordFile));
+  password_ = std::move(password);
+  read_password_ = std::move(read_password);
   gateway_->start();
-  return absl::StrCat("postgresql://", kUserName, ":", encode_component(password_), "@", at_.text(), "/",
-                      encode_component(database_));
+  // Scripts find the URL in the log by its scheme, so the second login is not written as one.
+  return std::vector{absl::StrCat("serving views at postgresql://", kUserName, ":", encode_component(password_), "@",
+                                  at_.text(), "/", encode_component(database_)),
+                     "for dashboards, this password can only read: " + read_password_};
 }
 
 StatusOr<std::unique_ptr<Inspection>> LocalServer::query(const InspectionOrder& order) {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "api/inspection_service.h"
 #include "embedded/run.h"
@@ -22,14 +23,15 @@ class LocalServer {
   // Takes the port, and sets RunOptions::view_directory. REQUIRES: the process has no other thread. Errors:
   // kNodeListen.
   Status open();
-  // Accepts clients, once the job has its state. Returns their URL, or the empty text if it has done so before.
-  StatusOr<std::string> start();
+  // Accepts clients, once the job has its state. Returns the lines that tell them how to log in, or none if it has done
+  // so before.
+  StatusOr<std::vector<std::string>> start();
   StatusOr<std::unique_ptr<Inspection>> query(const InspectionOrder& order);  // REQUIRES: start() has succeeded.
 
  private:
   io::Endpoint at_;
   RunOptions& run_;
-  std::string directory_, database_, password_;
+  std::string directory_, database_, password_, read_password_;
   std::unique_ptr<io::Children> children_;
   std::optional<pgwire::Gateway> gateway_;
 };

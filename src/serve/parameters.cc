@@ -161,8 +161,14 @@ Status invalid_parameter(const WireType& type, bool is_binary) {
 }
 }  // namespace
 
-StatusOr<sql::Parameter> read_parameter(const WireType& type, std::optional<std::string_view> bytes, bool is_binary) {
+StatusOr<sql::Parameter> read_parameter(const WireType& type, std::optional<std::string_view> bytes, bool is_binary,
+                                        ClientEncoding encoding) {
   if (!bytes) return sql::Parameter();
+  const bool has_letters =
+      !is_binary || (type.element != nullptr && !type.is_array &&
+                     (type.element->kind == DataType::Kind::kText || type.element->kind == DataType::Kind::kJson));
+  if (has_letters && encoding != ClientEncoding::kUtf8)
+    return read_parameter(type, from_client(encoding, *bytes), is_binary);
   if (type.element == nullptr) {
     if (is_binary) return invalid_parameter(type, true);
     return sql::Parameter{{DataType::Kind::kText}, std::string(*bytes)};
@@ -177,7 +183,7 @@ StatusOr<sql::Parameter> read_parameter(const WireType& type, std::optional<std:
   if (!elements) return invalid_parameter(type, is_binary);
   sql::Parameter list{{DataType::Kind::kList}};
   for (const OptionalText& element : *elements) {
-    RS_ASSIGN_OR_RETURN(value, read_parameter({type.element}, element, is_binary));
+    RS_ASSIGN_OR_RETURN(value, read_parameter({type.element}, element, is_binary, encoding));
     list.elements.push_back(std::move(value));
   }
   return list;

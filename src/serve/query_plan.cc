@@ -67,7 +67,7 @@ class QueryPlan::Reads {
   Status read(const sql::TableRead& table, size_t first_block_bytes, const Take& take) {
     if (!snapshot_) {
       RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
-      if (snapshot.header().catalog != catalog_ || database_.catalog().version != catalog_)
+      if (snapshot->header().catalog != catalog_ || database_.catalog().version != catalog_)
         return absl::AbortedError(kStalePlan);
       snapshot_ = std::move(snapshot);
     }
@@ -108,7 +108,7 @@ class QueryPlan::Reads {
   std::string members_;  // It replaces the closing brace of each row.
   rows::Arena arena_;
   std::vector<rows::Value> values_;
-  std::optional<views::Snapshot> snapshot_;
+  std::shared_ptr<views::Snapshot> snapshot_;
 };
 
 StatusOr<sql::DatabaseQuery> compile_query(Database& database, const Settings& settings, std::string_view text,

@@ -33,11 +33,11 @@ class Subscription final : public ResultRows {
 
   Status copy_rows() {
     RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
-    RS_RETURN_IF_ERROR(find_view_again(&snapshot));
-    const uint64_t epoch = snapshot.header().epoch;
+    RS_RETURN_IF_ERROR(find_view_again(snapshot.get()));
+    const uint64_t epoch = snapshot->header().epoch;
     Spool spool = database_.new_spool();
     Status status;
-    RS_RETURN_IF_ERROR(snapshot.scan(view_, {}, [&](std::string_view, const views::CountedRow& counted) {
+    RS_RETURN_IF_ERROR(snapshot->scan(view_, {}, [&](std::string_view, const views::CountedRow& counted) {
       status = add(epoch, counted.count, counted.row, &spool);
       status.Update(database_.check_time());
       return status.ok();
@@ -92,22 +92,22 @@ class Subscription final : public ResultRows {
   Status copy_changes() {
     constexpr size_t kBytesAtOnce = 256u << 10;
     RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
-    const bool is_within_epoch = snapshot.header().catalog != catalog_ && place_.piece > 0;
-    RS_RETURN_IF_ERROR(find_view_again(&snapshot));
-    RS_RETURN_IF_ERROR(snapshot.check_has_result(view_));
-    if (is_within_epoch || !snapshot.has_changes_from(view_, place_))
+    const bool is_within_epoch = snapshot->header().catalog != catalog_ && place_.piece > 0;
+    RS_RETURN_IF_ERROR(find_view_again(snapshot.get()));
+    RS_RETURN_IF_ERROR(snapshot->check_has_result(view_));
+    if (is_within_epoch || !snapshot->has_changes_from(view_, place_))
       return pgwire::sql_error(ErrorId::kQueryLimit, "72000",
-                               place_.epoch <= snapshot.header().failed_until[view_]
+                               place_.epoch <= snapshot->header().failed_until[view_]
                                    ? "the view had an error for a time, so it had no changes to send"
                                    : "the subscription has fallen behind the changes that are kept",
                                "connect again, and subscribe anew");
-    if (place_.epoch > snapshot.header().epoch) return Ok();
+    if (place_.epoch > snapshot->header().epoch) return Ok();
     Spool spool = database_.new_spool();
     const auto reach = [&](uint64_t epoch) {
       if (open_epoch_ != 0 && open_epoch_ < epoch) add(std::exchange(open_epoch_, 0), 0, "{}", &spool).IgnoreError();
     };
     RS_RETURN_IF_ERROR(
-        snapshot.read_changes(view_, kBytesAtOnce, &place_, [&](uint64_t epoch, const views::Change& change) {
+        snapshot->read_changes(view_, kBytesAtOnce, &place_, [&](uint64_t epoch, const views::Change& change) {
           reach(epoch);
           open_epoch_ = epoch;
           add(epoch, change.after - change.before, change.row, &spool).IgnoreError();
@@ -190,6 +190,9 @@ StatusOr<std::vector<DataType>> subscription_columns(Database* database, const s
 }
 
 StatusOr<std::unique_ptr<ResultRows>> subscribe(Database* database, const std::string& view) {
+  if (database->holds_epoch())
+    return make_error(ErrorId::kReadOnlyViews, "SUBSCRIBE is not supported in a transaction that keeps one epoch",
+                      {{"next", "use READ COMMITTED"}});
   RS_ASSIGN_OR_RETURN(number, view_named(database->catalog(), view));
   auto subscription = std::make_unique<Subscription>(database, number);
   RS_RETURN_IF_ERROR(subscription->copy_rows());

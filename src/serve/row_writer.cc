@@ -12,12 +12,15 @@
 namespace rs::serve {
 using pgwire::Reply;
 
-void put_row_description(const std::vector<DataType>& columns, const pgwire::Formats& formats, std::string* out) {
+void put_row_description(const std::vector<DataType>& columns, const pgwire::Formats& formats, ClientEncoding encoding,
+                         std::string* out) {
   Reply reply('T', out);
   reply.int16(columns.size());
   for (size_t i = 0; i < columns.size(); ++i) {
     const WireType type = wire_type_of(columns[i]);
-    reply.text(columns[i].name).int32(0).int16(0).int32(type.oid());
+    std::string name = columns[i].name;
+    to_client(encoding, 0, &name);
+    reply.text(name).int32(0).int16(0).int32(type.oid());
     reply.int16(static_cast<uint16_t>(type.size()))
         .int32(static_cast<uint32_t>(type.modifier()))
         .int16(formats.is_binary(i) ? 1 : 0);
@@ -48,7 +51,8 @@ void RowWriter::begin(std::string* out) const {
   const Reply header('d', out);
   for (const DataType& column : columns_) {
     const size_t begin = out->size();
-    escape_cell(begin, &out->append(column.name));
+    to_client(values_.encoding(), begin, &out->append(column.name));
+    escape_cell(begin, out);
     out->push_back(&column == &columns_.back() ? '\n' : delimiter_);
   }
 }
@@ -95,6 +99,11 @@ Status RowWriter::add(std::span<const rows::Value> row, std::string* out) {
   rows::Arena arena;
   std::string shown;
   rows::put_json_string(rows::to_text(row[column], &arena).substr(0, kShownBytes), &shown);
+  if (values_.has_foreign_letter())
+    return pgwire::sql_error(
+        ErrorId::kViewValue, "22P05",
+        "a character of the column " + columns_[column].name + " does not exist in the client's encoding",
+        "set client_encoding to UTF8");
   return make_error(
       ErrorId::kViewValue,
       absl::StrCat("the column ", columns_[column].name, " has the type ",

@@ -10,7 +10,8 @@
 #include "serve/value_writer.h"
 
 namespace rs::serve {
-void put_row_description(const std::vector<DataType>& columns, const pgwire::Formats& formats, std::string* out);
+void put_row_description(const std::vector<DataType>& columns, const pgwire::Formats& formats, ClientEncoding encoding,
+                         std::string* out);
 
 class RowWriter {
  public:

@@ -120,7 +120,7 @@ Status wait_for_other_views(Database* database, uint64_t catalog) {
       return pgwire::sql_error(ErrorId::kQueryLimit, "57014",
                                "the change has been made, but its views are still being filled");
     RS_ASSIGN_OR_RETURN(snapshot, database->snapshot());
-    if (snapshot.header().catalog != catalog && snapshot.header().is_filled) return Ok();
+    if (snapshot->header().catalog != catalog && snapshot->header().is_filled) return Ok();
   }
 }
 
@@ -128,8 +128,10 @@ Status wait_for_other_views(Database* database, uint64_t catalog) {
 
 StatusOr<UpdateReport> change_script(Database* database, const std::string& statements, bool only_plans) {
   if (!database->deps().may_change)
-    return make_error(ErrorId::kQueryDenied, "this token may not change the job",
-                      {{"next", "use one that was created without --read-only and --views"}});
+    return make_error(ErrorId::kQueryDenied, "this login may not change the job",
+                      {{"next", database->deps().update_command.empty()
+                                    ? "use the password in the URL that --listen prints"
+                                    : "use a token that was created without --read-only and --views"}});
   const StatusOr<std::unique_ptr<io::File>> turn = wait_for_turn(*database);
   RS_RETURN_IF_ERROR(turn.status());
   RS_RETURN_IF_ERROR(database->refresh());

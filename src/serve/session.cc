@@ -1,6 +1,7 @@
 #include "serve/session.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -39,9 +40,9 @@ Status Session::take(const pgwire::Message& message) {
 Status Session::report(const Status& error) {
   if (absl::IsUnavailable(error) && !error_id(error)) return error;
   const bool is_fatal = pgwire::is_fatal(error);
-  pgwire::put_error(error, is_fatal, position_, &out_);
+  put_texts([&](std::string* out) { pgwire::put_error(error, is_fatal, position_, out); });
   if (transaction_) transaction_->has_failed = true;
-  if (!transaction_) changes_.clear();
+  if (!transaction_) end_transaction(false);
   if (!is_fatal) return Ok();
   flush().IgnoreError();
   return error;
@@ -49,12 +50,12 @@ Status Session::report(const Status& error) {
 
 Status Session::ready() {
   skips_until_sync_ = false;
-  if (!transaction_) std::erase_if(portals_, [](const auto& named) { return !named.second.is_held; });
+  if (!transaction_) end_transaction(true);
   if (std::exchange(reported_version_, settings_.version()) != settings_.version()) {
     for (const auto& [key, entry] : settings_.all()) {
       if (!entry.is_reported || (reported_.contains(key) && reported_[key] == entry.value)) continue;
       reported_[key] = entry.value;
-      Reply('S', &out_).text(entry.name).text(entry.value);
+      put_texts([&entry = entry](std::string* out) { Reply('S', out).text(entry.name).text(entry.value); });
     }
   }
   Reply('Z', &out_).bytes(!transaction_ ? "I" : transaction_->has_failed ? "E" : "T");
@@ -67,13 +68,42 @@ Status Session::flush() {
   return sent;
 }
 
+// `put` appends one reply that consists of texts.
+void Session::put_texts(const std::function<void(std::string*)>& put) {
+  constexpr size_t kHeadBytes = 5;
+  const size_t begin = out_.size();
+  put(&out_);
+  to_client(settings_.encoding(), begin + kHeadBytes, &out_);
+  pgwire::fill_in_length(begin + 1, begin + 1, &out_);
+}
+
+// Waiting for the changes of a view takes as long as the client allows.
+int64_t Session::allowed_ns(const Command& command) const {
+  const int64_t own_ns = settings_.timeout_ns() > 0 ? settings_.timeout_ns() : kNever;
+  return command.is_query() ? std::min(own_ns, kMaxStatementNs) : own_ns;
+}
+
+void Session::begin_reading(const Command& command) {
+  if (transaction_ && (command.is_query() || command.kind == Command::Kind::kSubscribe) &&
+      !std::exchange(transaction_->has_read, true))
+    database_.hold_epoch(settings_.held_epoch_ns());
+}
+
+template <class Work>
+auto Session::compute(const Statement& statement, const Work& work) {
+  const Command& command = statement.command();
+  begin_reading(command);
+  database_.begin_statement(allowed_ns(command));
+  return command.is_query() ? database_.compute(allowed_ns(command), work) : work();
+}
+
 StatusOr<Command> Session::located(StatusOr<Command> command, std::string_view text) {
   if (const auto placed = rows::placed_error(command.status())) position_ = position_in(text, placed->offset);
   return command;
 }
 
 Status Session::handle(const pgwire::Query& query) {
-  const auto text = std::make_shared<const std::string>(query.text);
+  const auto text = std::make_shared<const std::string>(from_client(settings_.encoding(), query.text));
   statements_.erase("");
   for (size_t at = 0, count = 0;; ++count) {
     RS_ASSIGN_OR_RETURN(command, located(next_command(*text, &at), *text));
@@ -83,24 +113,58 @@ Status Session::handle(const pgwire::Query& query) {
                         next_command(*text, &next).value_or(Command{command.kind}).kind == command.kind;
     RS_ASSIGN_OR_RETURN(portal,
                         open(std::make_shared<Statement>(&database_, &settings_, text, std::move(command)), {}));
-    if (sends_plain_rows(portal.statement->command())) put_row_description(portal.bound.columns, {}, &out_);
+    if (sends_plain_rows(portal.statement->command()))
+      put_row_description(portal.bound.columns, {}, settings_.encoding(), &out_);
     RS_RETURN_IF_ERROR(execute(&portal, UINT64_MAX));
   }
 }
 
 Status Session::handle(const pgwire::Parse& parse) {
   const std::string name(parse.statement);
-  if (!name.empty() && statements_.contains(name))
+  if (name.empty()) statements_.erase(name);
+  const auto text = std::make_shared<const std::string>(from_client(settings_.encoding(), parse.text));
+  RS_ASSIGN_OR_RETURN(command, located(only_command(*text), *text));
+  RS_RETURN_IF_ERROR(check_transaction(command));
+  RS_RETURN_IF_ERROR(
+      add_statement(name, std::make_shared<Statement>(&database_, &settings_, text, std::move(command), parse.types)));
+  put_empty_reply('1', &out_);
+  return Ok();
+}
+
+Status Session::add_statement(const std::string& name, std::shared_ptr<Statement> statement) {
+  if (statements_.contains(name))
     return sql_error(ErrorId::kClientMessage, "42P05", "the statement " + name + " already exists");
   if (statements_.size() >= kMostNamedObjects)
     return sql_error(ErrorId::kQueryLimit, "54000", "there are too many prepared statements", "DEALLOCATE some");
-  statements_.erase(name);
-  RS_ASSIGN_OR_RETURN(command, located(only_command(parse.text), parse.text));
-  RS_RETURN_IF_ERROR(check_transaction(command));
-  statements_[name] = std::make_shared<Statement>(
-      &database_, &settings_, std::make_shared<const std::string>(parse.text), std::move(command), parse.types);
-  put_empty_reply('1', &out_);
-  return Ok();
+  const Status checked = compute(*statement, [&] { return statement->check(); });
+  position_ = statement->position_of(checked);
+  if (checked.ok()) statements_[name] = std::move(statement);
+  return checked;
+}
+
+// A query computes the arguments as texts, which are then read like those of a Bind message.
+StatusOr<Session::Portal> Session::open_prepared(const Command& execution, const pgwire::Formats& formats) {
+  RS_ASSIGN_OR_RETURN(statement, statement_named(execution.name));
+  const std::vector<WireType>& types = statement->parameter_types();
+  if (!statement->command().is_query() || types.size() != execution.arguments.size())
+    return sql_error(ErrorId::kQuery, "42601",
+                     absl::StrCat("expected a prepared query with ", execution.arguments.size(), " parameters"));
+  pgwire::Bind values{.portal = {}, .statement = {}, .result_formats = formats};
+  if (types.empty()) return open(statement, values);
+  Command arguments{.kind = Command::Kind::kQuery, .text = "SELECT "};
+  for (size_t i = 0; i < types.size(); ++i)
+    absl::StrAppend(&arguments.text, i > 0 ? ", (" : "(", execution.arguments[i],
+                    ")::", types[i].element == nullptr ? "text" : types[i].sql_name(), "::text");
+  RS_ASSIGN_OR_RETURN(portal,
+                      open(std::make_shared<Statement>(&database_, &settings_, nullptr, std::move(arguments)), {}));
+  RS_ASSIGN_OR_RETURN(rows, compute(*portal.statement, portal.bound.run));
+  RS_RETURN_IF_ERROR(rows->next(&row_).status());
+  std::deque<std::string> texts;
+  for (const rows::Value& value : row_) {
+    to_client(settings_.encoding(), 0, &texts.emplace_back(value.text()));
+    values.values.push_back(value.is_null() ? std::nullopt : std::optional<std::string_view>(texts.back()));
+  }
+  return open(statement, values);
 }
 
 StatusOr<std::shared_ptr<Statement>> Session::statement_named(std::string_view name) const {
@@ -119,10 +183,15 @@ StatusOr<Session::Portal*> Session::portal_named(const std::string& name) {
 StatusOr<Session::Portal> Session::open(std::shared_ptr<Statement> statement, const pgwire::Bind& values) {
   const Command& command = statement->command();
   RS_RETURN_IF_ERROR(check_transaction(command));
+  if (values.formats.has_unknown_code || values.result_formats.has_unknown_code)
+    return sql_error(ErrorId::kClientMessage, "22023", "a format must be 0 for text, or 1 for binary");
+  if (!values.formats.fits(values.values.size()))
+    return sql_error(ErrorId::kClientMessage, "08P01", "the formats do not match the parameters");
+  if (command.kind == Command::Kind::kExecute) return open_prepared(command, values.result_formats);
   const bool is_kept = command.cursor || !values.portal.empty();
   if (is_kept && portals_.size() >= kMostPortals)
     return sql_error(ErrorId::kQueryLimit, "54000", "there are too many cursors", "CLOSE some");
-  StatusOr<BoundStatement> bound = statement->bind(values);
+  StatusOr<BoundStatement> bound = compute(*statement, [&] { return statement->bind(values); });
   position_ = statement->position_of(bound.status());
   RS_RETURN_IF_ERROR(bound.status());
   if (command.kind == Command::Kind::kFetch) {
@@ -131,7 +200,7 @@ StatusOr<Session::Portal> Session::open(std::shared_ptr<Statement> statement, co
   }
   if (!sends_plain_rows(command)) return Portal{std::move(statement), *std::move(bound)};
   if (!values.result_formats.fits(bound->columns.size()))
-    return pgwire::malformed_message("the formats do not match the columns");
+    return sql_error(ErrorId::kClientMessage, "08P01", "the formats do not match the columns");
   return Portal{std::move(statement), *std::move(bound), values.result_formats};
 }
 
@@ -148,7 +217,7 @@ Status Session::handle(const pgwire::Bind& bind) {
 
 void Session::put_columns(const Command& command, const std::vector<DataType>& columns,
                           const pgwire::Formats& formats) {
-  sends_plain_rows(command) && !columns.empty() ? put_row_description(columns, formats, &out_)
+  sends_plain_rows(command) && !columns.empty() ? put_row_description(columns, formats, settings_.encoding(), &out_)
                                                 : put_empty_reply('n', &out_);
 }
 
@@ -161,7 +230,9 @@ Status Session::handle(const pgwire::Describe& describe) {
     return Ok();
   }
   RS_ASSIGN_OR_RETURN(statement, statement_named(describe.name));
-  StatusOr<std::vector<DataType>> columns = statement->describe();
+  const bool executes = statement->command().kind == Command::Kind::kExecute;
+  RS_ASSIGN_OR_RETURN(query, executes ? statement_named(statement->command().name) : statement);
+  StatusOr<std::vector<DataType>> columns = compute(*query, [&query = query] { return query->describe(); });
   position_ = statement->position_of(columns.status());
   RS_RETURN_IF_ERROR(columns.status());
   const Command& command = statement->command();
@@ -188,29 +259,24 @@ Status Session::handle(const pgwire::Execute& request) {
   auto taken = portals_.extract(std::string(request.portal));
   RS_RETURN_IF_ERROR(check_transaction(taken.mapped().statement->command()));
   RS_RETURN_IF_ERROR(execute(&taken.mapped(), request.most_rows == 0 ? UINT64_MAX : request.most_rows));
-  if (taken.mapped().rows != nullptr) portals_.insert(std::move(taken));
+  if (taken.mapped().rows != nullptr || taken.mapped().fetched > 0) portals_.insert(std::move(taken));
   return Ok();
-}
-
-// Waiting for the changes of a view takes as long as the client allows.
-void Session::begin_statement(const Command& command) {
-  const int64_t allowed_ns = settings_.timeout_ns() > 0 ? settings_.timeout_ns() : kNever;
-  database_.begin_statement(command.kind == Command::Kind::kQuery ? std::min(allowed_ns, kMaxStatementNs) : allowed_ns);
 }
 
 Status Session::execute(Portal* portal, uint64_t most_rows) {
   const std::shared_ptr<Statement> statement = portal->statement;
   const Command& command = statement->command();
-  begin_statement(portal->rows == nullptr ? command : Command());
+  database_.begin_statement(allowed_ns({}));
   if (command.kind == Command::Kind::kEmpty) {
     put_empty_reply('I', &out_);
     return Ok();
   }
   if (portal->bound.run && portal->rows == nullptr) {
-    RS_ASSIGN_OR_RETURN(rows, portal->bound.run());
+    if (command.kind == Command::Kind::kSetConfig) RS_RETURN_IF_ERROR(change_setting(command));
+    RS_ASSIGN_OR_RETURN(rows, compute(*statement, portal->bound.run));
     portal->rows = std::move(rows);
     if (command.cursor) return declare(portal);
-    if (command.kind == Command::Kind::kQuery) begin_statement(Command());
+    if (command.is_query()) database_.begin_statement(allowed_ns({}));
   }
   const bool moves = command.kind == Command::Kind::kMove, uses_cursor = moves || command.kind == Command::Kind::kFetch;
   if (portal->rows == nullptr && !uses_cursor) {
@@ -223,11 +289,14 @@ Status Session::execute(Portal* portal, uint64_t most_rows) {
     return sql_error(ErrorId::kClientMessage, "55000", "the portal " + command.name + " has not been executed");
   RowWriter writer(portal->bound.columns, portal->formats, command.copy, &values_);
   writer.begin(&out_);
-  const uint64_t most = uses_cursor ? command.count : command.copy ? UINT64_MAX : most_rows;
+  const uint64_t wanted = uses_cursor ? command.count - portal->fetched : UINT64_MAX;
+  const uint64_t most = moves || command.copy ? wanted : std::min(wanted, most_rows);
   RS_ASSIGN_OR_RETURN(
       sent, send_rows(source->rows.get(), moves ? nullptr : &writer, most, !uses_cursor && most == UINT64_MAX));
   writer.end(&out_);
-  if (!sent.has_ended && !uses_cursor)
+  const bool is_suspended = !sent.has_ended && (!uses_cursor || (sent.rows == most && most < wanted));
+  if (uses_cursor) portal->fetched = is_suspended ? portal->fetched + sent.rows : 0;
+  if (is_suspended)
     put_empty_reply('s', &out_);
   else
     Reply('C', &out_)

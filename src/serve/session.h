@@ -1,6 +1,7 @@
 // One connection after its login: the simple and the extended protocol, transactions and cursors. It does no I/O
 // itself, and belongs to one thread.
 #pragma once
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -36,6 +37,8 @@ class Session {
     pgwire::Formats formats = {};
     std::unique_ptr<ResultRows> rows = nullptr;  // From the first Execute on.
     bool is_held = false;
+    bool is_committed = false;  // A held cursor has outlived the transaction that declared it.
+    uint64_t fetched = 0;       // The rows that earlier messages have taken of this FETCH.
   };
   struct Sent {
     uint64_t rows = 0;
@@ -50,6 +53,7 @@ class Session {
     Settings before, after;  // What ROLLBACK and COMMIT leave.
     std::vector<Savepoint> savepoints = {};
     bool has_failed = false;
+    bool has_read = false;  // Its modes can no longer change.
   };
 
   Status handle(const pgwire::Query& query);
@@ -67,7 +71,13 @@ class Session {
   Status report(const Status& error);
   Status ready();
   Status flush();
-  void begin_statement(const Command& command);
+  void put_texts(const std::function<void(std::string*)>& put);
+  int64_t allowed_ns(const Command& command) const;
+  void begin_reading(const Command& command);
+  template <class Work>
+  auto compute(const Statement& statement, const Work& work);
+  Status add_statement(const std::string& name, std::shared_ptr<Statement> statement);
+  StatusOr<Portal> open_prepared(const Command& execution, const pgwire::Formats& formats);
   StatusOr<Portal> open(std::shared_ptr<Statement> statement, const pgwire::Bind& values);
   StatusOr<Portal*> portal_named(const std::string& name);
   StatusOr<std::shared_ptr<Statement>> statement_named(std::string_view name) const;
@@ -78,7 +88,10 @@ class Session {
   // These are defined in session_commands.cc.
   Status check_transaction(const Command& command) const;
   StatusOr<std::string> run_command(const Command& command);  // Returns the tag of its reply.
+  void end_transaction(bool commits);
+  Status add_change(const Command& command);
   Status make_changes();
+  Status change_modes(const Command& command);
   Status change_setting(const Command& command);
   Status change_savepoints(const Command& command);
   Status declare(Portal* portal);
@@ -89,10 +102,13 @@ class Session {
   Settings settings_;
   std::optional<uint64_t> reported_version_;  // Of the settings that the client knows.
   std::map<std::string, std::string> reported_;
-  ValueWriter values_{&settings_.zone()};
+  ValueWriter values_{&settings_};
   std::map<std::string, std::shared_ptr<Statement>, std::less<>> statements_;
   std::map<std::string, Portal> portals_;
   std::optional<Transaction> transaction_;
+  // Outside a block, the statements up to the next Sync, or those of one Query, are a transaction too. An error brings
+  // these settings back. They are kept only once a statement has changed any.
+  std::optional<Settings> before_statements_;
   std::string changes_;            // The CREATE and DROP statements of the transaction, which make one update.
   bool has_more_changes_ = false;  // Another one follows in the same message.
   bool skips_until_sync_ = false;

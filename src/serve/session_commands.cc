@@ -20,19 +20,20 @@ Status Session::check_transaction(const Command& command) const {
 StatusOr<std::string> Session::run_command(const Command& command) {
   using enum Command::Kind;
   const bool names_all = command.name.empty();
-  if (command.kind == kBegin && !transaction_) transaction_ = {settings_, settings_};
-  if ((command.kind == kCommit || command.kind == kRollback) && transaction_) {
-    const bool commits = command.kind == kCommit && !transaction_->has_failed;
-    settings_ = commits ? transaction_->after : transaction_->before;
-    transaction_.reset();
-    std::erase_if(portals_, [](const auto& named) { return !named.second.is_held; });
-    if (!commits) changes_.clear();
+  if (command.kind == kBegin && !transaction_)
+    transaction_ = {std::exchange(before_statements_, std::nullopt).value_or(settings_), settings_};
+  if (command.kind == kBegin || command.kind == kSetModes) RS_RETURN_IF_ERROR(change_modes(command));
+  if (command.kind == kCommit || command.kind == kRollback) {
+    const bool commits = command.kind == kCommit && !(transaction_ && transaction_->has_failed);
+    end_transaction(commits);
     RS_RETURN_IF_ERROR(make_changes());
     return commits ? "COMMIT" : "ROLLBACK";
   }
-  if (command.kind == kChange) {
-    if (changes_.size() <= sql::kMaxScriptBytes) changes_ += command.text;
-    if (!transaction_ && !has_more_changes_) RS_RETURN_IF_ERROR(make_changes());
+  if (command.kind == kChange) RS_RETURN_IF_ERROR(add_change(command));
+  if (command.kind == kPrepare) {
+    const Command query{.kind = kQuery, .text = command.text, .parameter_types = command.parameter_types};
+    RS_RETURN_IF_ERROR(
+        add_statement(command.name, std::make_shared<Statement>(&database_, &settings_, nullptr, query)));
   }
   if (command.kind == kSavepoint || command.kind == kRelease || command.kind == kRollbackTo)
     RS_RETURN_IF_ERROR(change_savepoints(command));
@@ -50,36 +51,69 @@ StatusOr<std::string> Session::run_command(const Command& command) {
   return names_all && (command.kind == kDeallocate || command.kind == kClose) ? command.tag + " ALL" : command.tag;
 }
 
+void Session::end_transaction(bool commits) {
+  if (transaction_) settings_ = commits ? transaction_->after : transaction_->before;
+  if (before_statements_ && !commits) settings_ = *before_statements_;
+  if (transaction_ || before_statements_) settings_.reset_modes();
+  transaction_.reset();
+  before_statements_.reset();
+  database_.release_epoch();
+  for (auto& [name, portal] : portals_) portal.is_committed |= commits && portal.is_held;
+  std::erase_if(portals_, [](const auto& named) { return !named.second.is_committed; });
+  if (!commits) changes_.clear();
+}
+
+// A login that can only read gets the error of its missing right instead, which says how to go on.
+Status Session::add_change(const Command& command) {
+  if (settings_.is_read_only() && database_.deps().may_change)
+    return pgwire::sql_error(ErrorId::kReadOnlyViews, "25006", command.tag + " cannot run in a read-only transaction",
+                             "send it after BEGIN READ WRITE");
+  if (changes_.size() <= sql::kMaxScriptBytes) changes_ += command.text;
+  const bool can_wait = database_.deps().may_change && (transaction_ || has_more_changes_);
+  return can_wait ? Ok() : make_changes();
+}
+
 Status Session::make_changes() {
   if (changes_.empty()) return Ok();
   RS_ASSIGN_OR_RETURN(report, change_script(&database_, std::exchange(changes_, {}), false));
   for (const std::string& warning : report.warnings)
-    pgwire::Reply('N', &out_)
-        .bytes("S")
-        .text("WARNING")
-        .bytes("V")
-        .text("WARNING")
-        .bytes("C")
-        .text("01000")
-        .bytes("M")
-        .text(warning)
-        .text("");
+    put_texts([&warning](std::string* out) { pgwire::put_notice("WARNING", warning, out); });
+  return Ok();
+}
+
+Status Session::change_modes(const Command& command) {
+  for (const auto& [name, value] : command.modes)
+    RS_RETURN_IF_ERROR(change_setting({.kind = Command::Kind::kSet, .name = name, .text = value}));
   return Ok();
 }
 
 Status Session::change_setting(const Command& command) {
   const auto change = [&](Settings* settings) -> Status {
-    if (command.kind == Command::Kind::kSet) return settings->set(command.name, command.text);
+    if (command.kind == Command::Kind::kSet || command.kind == Command::Kind::kSetConfig)
+      return settings->set(command.name, command.text);
     if (command.name.empty()) {
       *settings = defaults_;
       return Ok();
     }
-    RS_ASSIGN_OR_RETURN(usual, defaults_.find(command.name));
-    return settings->set(command.name, usual.value);
+    RS_RETURN_IF_ERROR(settings->find(command.name).status());
+    return settings->set(command.name, defaults_.find(command.name).value_or(Settings::Entry()).value);
   };
-  if (command.is_local && !transaction_) return Ok();
-  RS_RETURN_IF_ERROR(change(&settings_));
-  return transaction_ && !command.is_local ? change(&transaction_->after) : Ok();
+  if (!transaction_) {
+    if (command.is_local) return Ok();
+    if (!before_statements_) before_statements_ = settings_;
+    return change(&settings_);
+  }
+  Settings changed = settings_;
+  RS_RETURN_IF_ERROR(change(&changed));
+  if (command.name.empty())  // As in PostgreSQL, RESET ALL leaves the modes of the transaction.
+    for (const char* mode : {"transaction_isolation", "transaction_read_only"})
+      RS_RETURN_IF_ERROR(changed.set(mode, settings_.all().at(mode).value));
+  if (transaction_->has_read && ((changed.held_epoch_ns() > 0) != (settings_.held_epoch_ns() > 0) ||
+                                 (settings_.is_read_only() && !changed.is_read_only())))
+    return pgwire::sql_error(ErrorId::kClientMessage, "25001",
+                             "the mode of a transaction must be set before its first query");
+  settings_ = std::move(changed);
+  return command.is_local ? Ok() : change(&transaction_->after);
 }
 
 Status Session::change_savepoints(const Command& command) {

@@ -12,9 +12,6 @@
 namespace rs::serve {
 namespace {
 DataType text_column(std::string name) { return {DataType::Kind::kText, std::move(name)}; }
-bool has_query(const Command& command) {
-  return command.kind == Command::Kind::kQuery || command.kind == Command::Kind::kExplain;
-}
 
 std::vector<DataType> plan_types(const std::vector<WireType>& types) {
   std::vector<DataType> all;
@@ -27,6 +24,13 @@ std::vector<DataType> plan_types(const std::vector<WireType>& types) {
 Status changed_columns() {
   return pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000", "cached plan must not change result type",
                            "a view of the query has got other columns; prepare the statement again");
+}
+
+// As in PostgreSQL, the names count too.
+bool has_same_columns(const std::vector<DataType>& a, const std::vector<DataType>& b) {
+  return std::ranges::equal(a, b, [](const DataType& one, const DataType& other) {
+    return one.name == other.name && wire_type_of(one).oid() == wire_type_of(other).oid();
+  });
 }
 
 BoundStatement bound_texts(const Database* database, std::vector<DataType> columns,
@@ -62,17 +66,36 @@ StatusOr<std::vector<DataType>> Statement::infer_types() {
   types_.resize(query.parameter_types.size());
   for (size_t i = 0; i < types_.size(); ++i)
     if (types_[i].element == nullptr) types_[i] = wire_type_of(query.parameter_types[i]);
-  return std::move(query.columns);
+  std::vector<DataType> columns = query.columns;
+  if (types_.empty() && query.is_reusable) {
+    plan_ = QueryPlan::of(std::move(query), database_.catalog()).value_or(nullptr);
+    planned_in_ = settings_.version();
+  }
+  return columns;
+}
+
+// Without their values, parameters count as nulls, which some functions refuse. Only a missing name is certain then.
+Status Statement::check() {
+  if (!command_.is_query()) return Ok();
+  const bool has_all_types = !types_.empty() && std::ranges::count(types_, nullptr, &WireType::element) == 0;
+  if (command_.kind == Command::Kind::kQuery && has_all_types && reusable_plan()) {
+    described_ = plan_->query().columns;
+    return Ok();
+  }
+  const Status described = describe().status();
+  if (described.ok() || command_.text.find_first_of("$?") == std::string::npos) return described;
+  const std::string state = pgwire::state_of(described);
+  return state == "42P01" || state == "42703" || state == "42883" ? described : sql::check_syntax(command_.text);
 }
 
 StatusOr<std::vector<DataType>> Statement::describe() {
   if (!described_) {
     StatusOr<std::vector<DataType>> columns = std::vector<DataType>();
-    if (has_query(command_)) columns = infer_types();
+    if (command_.is_query()) columns = infer_types();
     if (command_.kind == Command::Kind::kExplain && columns.ok()) columns = std::vector{text_column("QUERY PLAN")};
     if (command_.kind == Command::Kind::kExplainChange) columns = std::vector{text_column("QUERY PLAN")};
     if (command_.kind == Command::Kind::kSubscribe) columns = subscription_columns(&database_, command_.name);
-    if (command_.kind == Command::Kind::kShow)
+    if (command_.kind == Command::Kind::kShow || command_.kind == Command::Kind::kSetConfig)
       columns = bind_show().value_or(BoundStatement{{text_column(command_.name)}}).columns;
     RS_RETURN_IF_ERROR(columns.status());
     described_ = *std::move(columns);
@@ -123,7 +146,10 @@ StatusOr<BoundStatement> Statement::bind_query(const std::vector<sql::Parameter>
       planned_in_ = settings_.version();
     }
   }
-  if (command_.kind == Command::Kind::kQuery && described_ && described_->size() != plan->query().columns.size())
+  // The values of the parameters may give a column another type than the one that has been described.
+  if (command_.kind == Command::Kind::kQuery && described_ &&
+      !(values.empty() ? has_same_columns(*described_, plan->query().columns)
+                       : std::ranges::equal(*described_, plan->query().columns, {}, &DataType::name, &DataType::name)))
     return changed_columns();
   if (command_.kind == Command::Kind::kExplain) {
     plan_ = nullptr;  // The plan names views by their places, which an update changes.
@@ -146,15 +172,14 @@ StatusOr<std::unique_ptr<ResultRows>> Statement::run_again(const QueryPlan& stal
   const StatusOr<BoundStatement> bound = bind_query(values);
   described_ = described;
   RS_RETURN_IF_ERROR(bound.status());
-  const auto is_same = [](const DataType& a, const DataType& b) {
-    return wire_type_of(a).oid() == wire_type_of(b).oid();
-  };
-  if (std::ranges::equal(bound->columns, stale.query().columns, is_same)) return bound->run();
+  if (has_same_columns(bound->columns, stale.query().columns)) return bound->run();
   planned_in_.reset();
   return changed_columns();
 }
 
 StatusOr<BoundStatement> Statement::bind_show() const {
+  if (command_.kind == Command::Kind::kSetConfig)
+    return bound_texts(&database_, {text_column("set_config")}, {{command_.text}});
   if (!command_.name.empty()) {
     RS_ASSIGN_OR_RETURN(entry, settings_.find(command_.name));
     return bound_texts(&database_, {text_column(entry.name)}, {{entry.value}});
@@ -165,7 +190,7 @@ StatusOr<BoundStatement> Statement::bind_show() const {
 }
 
 StatusOr<BoundStatement> Statement::bind(const pgwire::Bind& values) {
-  if (command_.kind == Command::Kind::kShow) return bind_show();
+  if (command_.kind == Command::Kind::kShow || command_.kind == Command::Kind::kSetConfig) return bind_show();
   if (command_.kind == Command::Kind::kSubscribe) {
     RS_ASSIGN_OR_RETURN(columns, describe());
     return BoundStatement{std::move(columns),
@@ -175,7 +200,7 @@ StatusOr<BoundStatement> Statement::bind(const pgwire::Bind& values) {
     return BoundStatement{{text_column("QUERY PLAN")}, [this]() -> StatusOr<std::unique_ptr<ResultRows>> {
                             return rows_of_change(&database_, command_.text, true);
                           }};
-  if (!has_query(command_)) return BoundStatement();
+  if (!command_.is_query()) return BoundStatement();
   types_.resize(std::max(types_.size(), values.values.size()));
   // If that fails, the remaining parameters are texts, and the query is compiled with their values.
   if (!has_inferred_ && std::ranges::count(types_, nullptr, &WireType::element) > 0) infer_types().IgnoreError();
@@ -185,7 +210,8 @@ StatusOr<BoundStatement> Statement::bind(const pgwire::Bind& values) {
         absl::StrCat("the statement has ", types_.size(), " parameters, but got ", values.values.size()));
   std::vector<sql::Parameter> parameters;
   for (size_t i = 0; i < types_.size(); ++i) {
-    RS_ASSIGN_OR_RETURN(parameter, read_parameter(types_[i], values.values[i], values.formats.is_binary(i)));
+    RS_ASSIGN_OR_RETURN(parameter,
+                        read_parameter(types_[i], values.values[i], values.formats.is_binary(i), settings_.encoding()));
     parameters.push_back(std::move(parameter));
   }
   return bind_query(parameters);

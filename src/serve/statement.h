@@ -29,6 +29,8 @@ class Statement {
   // Returns the position of an error of this statement for pgwire::put_error().
   size_t position_of(const Status& error) const;
 
+  // Returns an error that the statement has for all values of its parameters. Its plan is kept for bind().
+  Status check();
   // Finds the types of the parameters and of the columns. All later results have those columns.
   StatusOr<std::vector<DataType>> describe();
   const std::vector<WireType>& parameter_types() const { return types_; }
@@ -46,7 +48,7 @@ class Statement {
   const std::shared_ptr<const std::string> text_;  // The statements of one message share it.
   const Command command_;
   std::vector<WireType> types_;
-  std::optional<std::vector<DataType>> described_;
+  std::optional<std::vector<DataType>> described_;  // The client has been told these, or may assume them.
   bool has_inferred_ = false;
   std::shared_ptr<QueryPlan> plan_;     // Portals share it. It may be null.
   std::optional<uint64_t> planned_in_;  // The version of the settings for which that was decided.

@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "format/data_type.h"
@@ -26,6 +27,7 @@ struct WireType {
   uint32_t oid() const { return is_array ? element->array_oid : element->oid; }
   int size() const { return is_array ? -1 : element->size; }
   int modifier() const { return precision == 0 ? -1 : (precision << 16 | scale) + 4; }
+  std::string sql_name() const { return std::string(element->sql_name) + (is_array ? "[]" : ""); }
   DataType data_type() const;
 };
 WireType wire_type_of(const DataType& type);  // A value without a type is text, and most nested ones are JSON.

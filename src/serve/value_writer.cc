@@ -68,12 +68,6 @@ void put_clock(int64_t micros, std::string* out) {
   out->resize(out->find_last_not_of('0') + 1);
 }
 
-int64_t offset_seconds_at(const rows::Zone& zone, int64_t micros) {
-  const auto later = std::ranges::upper_bound(zone.changes, rows::floor_divide(micros, rows::kSecondMicros), {},
-                                              &rows::ZoneChange::at_seconds);
-  return later == zone.changes.begin() ? zone.first_offset_seconds : later[-1].offset_seconds;
-}
-
 void quote_element(size_t begin, std::string* out) {
   const std::string text = out->substr(begin);
   if (!text.empty() && text.find_first_of("{},\"\\ \t\n\r\v\f") == std::string::npos &&
@@ -94,10 +88,11 @@ bool ValueWriter::write(const WireType& type, const rows::Value& value, bool is_
 bool ValueWriter::write_scalar(const WireType& type, const rows::Value& value) {
   using enum DataType::Kind;
   const DataType::Kind kind = type.element->kind;
-  if (kind == kText || (kind == kJson && value.type == rows::Type::kJson)) {
-    out_->append(rows::to_text(value, &arena_));
-  } else if (kind == kJson) {
-    rows::put_json(value, out_);
+  if (kind == kText || kind == kJson) {
+    const size_t begin = out_->size();
+    kind == kText ? void(out_->append(rows::to_text(value, &arena_))) : rows::put_json(value, out_);
+    has_foreign_letter_ = !to_client(encoding(), begin, out_);
+    return !has_foreign_letter_;
   } else if (kind == kBoolean) {
     const rows::Value truth = rows::as_boolean(value).value_or(rows::Value());
     out_->push_back(is_binary_ ? static_cast<char>(truth.is_true()) : truth.is_true() ? 't' : 'f');
@@ -206,7 +201,7 @@ bool ValueWriter::write_instant(const PostgresType& type, const rows::Value& val
     put_signed(is_date ? rows::floor_divide(micros, rows::kDayMicros) : micros, bytes, out_);
     return true;
   }
-  const int64_t offset = has_zone ? offset_seconds_at(zone_, time.integer) : 0,
+  const int64_t offset = has_zone ? settings_.zone().seconds_at(time.integer) : 0,
                 wall = time.integer + offset * rows::kSecondMicros;
   const absl::CivilDay day = rows::day_of(wall);  // PostgreSQL has no year 0, and calls it 1 BC.
   absl::StrAppend(out_, absl::Dec(day.year() > 0 ? day.year() : 1 - day.year(), absl::kZeroPad4), "-",

@@ -5,7 +5,7 @@
 
 #include "base/status.h"
 #include "rows/formats/format.h"
-#include "rows/time/zone.h"
+#include "serve/settings.h"
 #include "serve/types.h"
 
 namespace rs::serve {
@@ -15,7 +15,9 @@ constexpr uint16_t kNegativeNumeric = 0x4000, kNanNumeric = 0xC000, kInfiniteNum
 
 class ValueWriter {
  public:
-  explicit ValueWriter(const rows::Zone* zone) : zone_(*zone) {}
+  explicit ValueWriter(const Settings* settings) : settings_(*settings) {}
+  ClientEncoding encoding() const { return settings_.encoding(); }
+  bool has_foreign_letter() const { return has_foreign_letter_; }  // That encoding lacks one of the last value.
   // Appends a value that is not null. Returns false if the type cannot hold it, and may have appended a part by then.
   bool write(const WireType& type, const rows::Value& value, bool is_binary, std::string* out);
 
@@ -30,10 +32,10 @@ class ValueWriter {
   bool write_interval(const rows::Value& value);
   bool write_bytes(bool is_uuid, const rows::Value& value);
 
-  const rows::Zone& zone_;
+  const Settings& settings_;
   rows::Arena arena_;
   rows::JsonReader json_;
-  bool is_binary_ = false;
+  bool is_binary_ = false, has_foreign_letter_ = false;
   std::string* out_ = nullptr;
 };
 }  // namespace rs::serve

@@ -112,6 +112,8 @@ StatusOr<DatabaseQuery> compile_on_database(const std::shared_ptr<const QueryScr
 }
 }  // namespace
 
+Status check_syntax(std::string_view text) { return parse_script(text, {}, true).status(); }
+
 StatusOr<DatabaseQuery> compile_database_query(std::string_view text, const DatabaseOptions& options) {
   RS_CHECK(options.tables != nullptr, "a database has tables");
   if (text.size() > kMaxScriptBytes)

@@ -72,4 +72,5 @@ struct DatabaseQuery {
 
 // An error in the text has its offset there (rows/expr/caret.h).
 StatusOr<DatabaseQuery> compile_database_query(std::string_view text, const DatabaseOptions& options);
+Status check_syntax(std::string_view text);  // The same for the errors that the parser finds by itself.
 }  // namespace rs::sql

@@ -30,4 +30,12 @@ void interrupt_process(int64_t pid) {
   RS_CHECK(pid > 1, "the signal goes to one process");
   ::kill(static_cast<pid_t>(pid), SIGINT);
 }
+
+int64_t cpu_time_ns(int64_t pid) {
+  constexpr int64_t kSecondNs = 1'000'000'000;
+  clockid_t clock = 0;
+  timespec time = {};
+  if (::clock_getcpuclockid(static_cast<pid_t>(pid), &clock) != 0 || ::clock_gettime(clock, &time) != 0) return 0;
+  return time.tv_sec * kSecondNs + time.tv_nsec;
+}
 }  // namespace rs::io

@@ -131,6 +131,18 @@ void Socket::finish() {
   for (int piece = 0; piece < kPieces && receive(&ignored, kPieceMs).ok(); ++piece) ignored.clear();
 }
 
+bool Socket::has_peer() const {
+  pollfd end{.fd = descriptor_.get(), .events = POLLRDHUP, .revents = 0};
+  return ::poll(&end, 1, 0) <= 0;
+}
+
+StatusOr<char> Socket::peek(int64_t wait_ms) {
+  RS_RETURN_IF_ERROR(await_socket(descriptor_.get(), POLLIN, wait_ms));
+  char byte = 0;
+  if (uninterrupted([&] { return ::recv(descriptor_.get(), &byte, 1, MSG_PEEK); }) <= 0) return socket_ended();
+  return byte;
+}
+
 bool Socket::is_loopback() const {
   SocketAddress own;
   if (::getsockname(descriptor_.get(), reinterpret_cast<sockaddr*>(&own.storage), &own.length) != 0) return false;

@@ -31,6 +31,8 @@ class Socket {
 
   const Tls* tls() const { return tls_.get(); }
   bool is_loopback() const;                 // The address that the peer has dialled is.
+  bool has_peer() const;                    // It has not closed its end.
+  StatusOr<char> peek(int64_t wait_ms);     // Returns the next byte on the wire, and leaves it there.
   static Socket of_stdin();                 // For a child that got it so.
   Socket copy() const;                      // It is the same connection, without TLS.
   std::unique_ptr<File> duplicate() const;  // For ChildSpec::stdin_file.

@@ -64,6 +64,19 @@ struct Tls::Callbacks {
     return tls.certificate_->install(ssl);
   }
 
+  // Each name that the client offers follows its length.
+  static int choose_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* size, const unsigned char* names,
+                             unsigned length, void*) {
+    const std::string& wanted = static_cast<Tls*>(SSL_get_app_data(ssl))->protocol_;
+    if (wanted.empty()) return SSL_TLSEXT_ERR_NOACK;
+    for (unsigned at = 0; at < length && names[at] < length - at; at += 1u + names[at]) {
+      *chosen = names + at + 1;
+      *size = names[at];
+      if (std::string(*chosen, *chosen + *size) == wanted) return SSL_TLSEXT_ERR_OK;
+    }
+    return SSL_TLSEXT_ERR_ALERT_FATAL;
+  }
+
   static int read(BIO* bio, char* to, size_t most, size_t* done) {
     std::string_view& input = static_cast<Tls*>(::BIO_get_data(bio))->input_;
     *done = input.copy(to, most);
@@ -100,6 +113,7 @@ struct Tls::Callbacks {
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     ::SSL_CTX_set_psk_use_session_callback(context, offer_key);
     ::SSL_CTX_set_psk_find_session_callback(context, find_key);
+    ::SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
     return context;
   }
 
@@ -145,6 +159,21 @@ void Tls::offer(std::shared_ptr<const Certificate> certificate) {
   certificate_ = std::move(certificate);
   ::SSL_set_cert_cb(ssl_, Callbacks::choose_certificate, nullptr);
   RS_CHECK(SSL_set1_groups_list(ssl_, "X25519:P-256:P-384"), "every OpenSSL 3 has these curves");
+}
+
+void Tls::offer_protocol(std::string name) {
+  RS_CHECK(certificate_ != nullptr && ::SSL_in_before(ssl_), "a server offers it in time");
+  protocol_ = std::move(name);
+  ::SSL_set_options(ssl_, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+  RS_CHECK(SSL_set_min_proto_version(ssl_, TLS1_2_VERSION) && ::SSL_set_cipher_list(ssl_, "ECDHE+AESGCM"),
+           "every OpenSSL 3 has TLS 1.2");
+}
+
+bool Tls::has_protocol() const {
+  const unsigned char* name = nullptr;
+  unsigned size = 0;
+  ::SSL_get0_alpn_selected(ssl_, &name, &size);
+  return size > 0;
 }
 
 void Tls::close() {

@@ -33,6 +33,11 @@ class Tls {
   // Lets this server also accept a client without a pre-shared key. REQUIRES: the handshake has not begun.
   void offer(std::shared_ptr<const Certificate> certificate);
 
+  // Lets that client use TLS 1.2 too, and agrees to this protocol if it asks for it by ALPN. A client that asks only
+  // for others is refused. REQUIRES: offer() has been called, and the handshake has not begun.
+  void offer_protocol(std::string name);
+  bool has_protocol() const;  // The client has asked for it.
+
   // Consumes bytes from the front of *wire, and returns how many it decrypted into `to`. Call it until that is 0; then
   // *wire is empty. An error is final, and may leave an alert in the output. kUnauthenticated: the ends share no key;
   // kUnavailable: the peer closed the connection; kDataLoss: the bytes are not TLS 1.3, or were changed.
@@ -55,7 +60,7 @@ class Tls {
   const KeySource keys_;  // Null if the creator has configured the connection.
   ssl_st* const ssl_;
   std::shared_ptr<const Certificate> certificate_;
-  std::string key_, identity_;
+  std::string key_, identity_, protocol_;
   std::string_view input_;
   std::string output_;
   uint64_t records_ = 0;

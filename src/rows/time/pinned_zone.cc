@@ -13,7 +13,8 @@ namespace {
 constexpr int64_t kFirstPinnedSecond = 86'400, kLastPinnedSecond = 4'102'358'400;
 
 bool takes_zone(const Node& node) {
-  return node.kind == Node::Kind::kCall && (node.text == "timezone" || node.text == "to_utc");
+  return node.kind == Node::Kind::kCall &&
+         (node.text == "timezone" || node.text == "to_utc" || node.text == "postgres_text");
 }
 
 template <class Start>

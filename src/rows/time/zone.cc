@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "base/check.h"
 #include "rows/expr/caret.h"
+#include "rows/time/postgres_zone.h"
 #include "rows/value/characters.h"
 #include "rows/value/times.h"
 
@@ -16,30 +17,15 @@ namespace {
 constexpr int64_t kEndOfChangesSeconds = 4'102'444'800;  // 2100-01-01.
 constexpr int32_t kDaySeconds = 86'400;
 
-// Abseil would also read any file, and the machine's own zone.
-bool load_named_zone(const std::string& name, absl::TimeZone* zone) {
-  const auto fits = [](char c) {
-    return is_ascii_letter(c) || is_ascii_digit(c) || c == '/' || c == '_' || c == '-' || c == '+';
-  };
-  return !name.empty() && name.size() <= 64 && name[0] >= 'A' && name[0] <= 'Z' && std::ranges::all_of(name, fits) &&
-         absl::LoadTimeZone(name, zone);
-}
-
-// Tries the usual capitals, and the city in every region. Returns the empty text if none of these is a zone.
+// Also tries the city in every region. Returns the empty text if none of these is a zone.
 std::string similar_zone(std::string_view typed) {
   std::string name(typed);
   std::ranges::replace(name, ' ', '_');
-  for (size_t i = 0; i < name.size(); ++i) {
-    const bool starts_word = i == 0 || !is_ascii_letter(name[i - 1]);
-    name[i] = starts_word ? absl::ascii_toupper(name[i]) : absl::ascii_tolower(name[i]);
-  }
-  std::vector<std::string> candidates = {name, absl::AsciiStrToUpper(name)};
+  std::string found = zone_in_any_case(name);
   const std::string city = name.substr(name.rfind('/') + 1);
   for (const char* region : {"Europe", "America", "Asia", "Africa", "Australia", "Pacific", "Atlantic", "Indian"})
-    candidates.push_back(absl::StrCat(region, "/", city));
-  absl::TimeZone zone;
-  const auto found = std::ranges::find_if(candidates, [&](const auto& other) { return load_named_zone(other, &zone); });
-  return found == candidates.end() ? "" : *found;
+    if (found.empty()) found = zone_in_any_case(absl::StrCat(region, "/", city));
+  return found;
 }
 
 int64_t offset_before(const Zone& zone, size_t change) {
@@ -53,6 +39,31 @@ size_t changes_until(const Zone& zone, int64_t time) {
   return static_cast<size_t>(std::ranges::upper_bound(zone.changes, time, {}, time_of_change) - zone.changes.begin());
 }
 }  // namespace
+
+// Abseil would also read any file, and the machine's own zone.
+bool load_named_zone(const std::string& name, absl::TimeZone* zone) {
+  const auto fits = [](char c) {
+    return is_ascii_letter(c) || is_ascii_digit(c) || c == '/' || c == '_' || c == '-' || c == '+';
+  };
+  return !name.empty() && name.size() <= 64 && name[0] >= 'A' && name[0] <= 'Z' && std::ranges::all_of(name, fits) &&
+         absl::LoadTimeZone(name, zone);
+}
+
+// The words of most names begin with capitals. Others are all capitals, such as CET, or have a part that is.
+std::string zone_in_any_case(std::string name) {
+  absl::TimeZone zone;
+  if (load_named_zone(name, &zone)) return name;
+  for (size_t i = 0; i < name.size(); ++i) {
+    const bool starts_word = i == 0 || !is_ascii_letter(name[i - 1]);
+    name[i] = starts_word ? absl::ascii_toupper(name[i]) : absl::ascii_tolower(name[i]);
+  }
+  const std::string capitals = absl::AsciiStrToUpper(name);
+  const size_t slash = std::min(name.find('/'), name.size());
+  for (const std::string& other :
+       {name, capitals, capitals.substr(0, slash) + name.substr(slash), name.substr(0, slash) + capitals.substr(slash)})
+    if (load_named_zone(other, &zone)) return other;
+  return "";
+}
 
 int64_t Zone::wall_time(int64_t time) const {
   if (changes.empty()) return time + first_offset_seconds * kSecondMicros;
