@@ -99,6 +99,7 @@ nav:
       - operating/upgrading.md
   - Reference:
       - reference/statements.md
+      - reference/postgres.md
       - reference/verbs.md
       - reference/functions.md
       - reference/syntax.md

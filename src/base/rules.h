@@ -61,6 +61,8 @@ struct Rules {
   bool aggregates_keep_nulls = true;
   // Under SET TimeZone, the days of a computed interval remain those of the calendar.
   bool keeps_interval_days = true;
+  // A script may have PostgreSQL's dialect, and the plan of one that serves views stores the columns of its tables.
+  bool has_postgres_dialect = true;
 
   // Types.
 

@@ -16,6 +16,7 @@
 #include "io/real/lmdb.h"
 #include "operators/over/over.h"
 #include "plan/bind/table_watch.h"
+#include "plan/served_script.h"
 
 namespace rs {
 namespace {
@@ -171,7 +172,10 @@ Status EmbeddedJob::start() {
     programs_.push_back(*std::move(program));
   }
   ScratchOptions scratch = scratch_options(plan_, options_, world_.directory);
-  if (is_serving()) scratch.create_view_file = [this] { return io::create_lmdb(options_.view_directory, self_.value); };
+  if (is_serving())
+    scratch.create_view_file = [this] {
+      return describe_script(&options_.job, io::create_lmdb(options_.view_directory, self_.value));
+    };
   for (size_t i = 0; i < plan_.segments.size(); ++i) {
     Graph& graph = plan_.segments[i];
     if (!options_.is_memory_default) fit_epochs_to_memory(scratch.process_bytes, graph.sources.size(), &graph);

@@ -63,8 +63,8 @@ struct DataType {
   };
 
   Kind kind = Kind::kAny;
-  std::string name = {};  // Of a column, of a member of a struct, or of a branch of a union.
-  int precision = 0, scale = 0;
+  std::string name = {};         // Of a column, of a member of a struct, or of a branch of a union.
+  int precision = 0, scale = 0;  // Of a decimal. The compiler of SQL also marks types by the scale (sql/dialect.h).
   std::vector<DataType> children = {};
   // The type comes from a sample, so a later value may not fit it. Such a value keeps its own type, and a sink may
   // widen the column. Any other type is final. In the notation, a question mark follows: id:bigint?

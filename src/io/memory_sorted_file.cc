@@ -18,11 +18,17 @@ void scan_content(const SortedContent& content, std::string_view from, const Sor
     if (!visit(entry->first, entry->second)) return;
 }
 
+void scan_content_back(const SortedContent& content, std::string_view before, const SortedEntries::Visit& visit) {
+  for (auto entry = std::make_reverse_iterator(content.lower_bound(before)); entry != content.rend(); ++entry)
+    if (!visit(entry->first, entry->second)) return;
+}
+
 class MemorySnapshot final : public SortedEntries {
  public:
   explicit MemorySnapshot(std::shared_ptr<const SortedContent> content) : content_(std::move(content)) {}
   std::optional<std::string_view> get(std::string_view key) override { return value_in(*content_, key); }
   void scan(std::string_view from, const Visit& visit) override { scan_content(*content_, from, visit); }
+  void scan_back(std::string_view before, const Visit& visit) override { scan_content_back(*content_, before, visit); }
   Status status() const override { return Ok(); }
 
  private:
@@ -36,6 +42,7 @@ class MemorySortedFiles::File final : public SortedFile {
 
   std::optional<std::string_view> get(std::string_view key) override { return value_in(content_, key); }
   void scan(std::string_view from, const Visit& visit) override { scan_content(content_, from, visit); }
+  void scan_back(std::string_view before, const Visit& visit) override { scan_content_back(content_, before, visit); }
   Status status() const override { return Ok(); }
   void put(std::string_view key, std::string_view value) override {
     RS_CHECK(!key.empty() && key.size() <= kMaxSortedKeyBytes, "the key has a size that LMDB accepts");

@@ -20,6 +20,7 @@ class SortedEntries {
   // Visits the entries from this key on, until `visit` returns false. That must not change the content.
   using Visit = std::function<bool(std::string_view key, std::string_view value)>;
   virtual void scan(std::string_view from, const Visit& visit) = 0;
+  virtual void scan_back(std::string_view before, const Visit& visit) = 0;  // The same for the lower keys, downwards.
   virtual Status status() const = 0;  // After an error, nothing is found and nothing is changed any more.
 };
 

@@ -54,6 +54,8 @@ struct JobQuery {
   std::map<std::string, DataType> sampled_types = {};
   std::string listed_text = {};  // What the user has typed, cut for lists.
   QueryStart start = {};
+  // Of a script that serves views: a kStruct for each of its tables and views, with that name and its columns.
+  std::vector<DataType> tables = {};
 };
 
 // The part of a job that its one-liner lacks.

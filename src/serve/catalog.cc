@@ -5,10 +5,12 @@
 #include <span>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "plan/served_script.h"
 #include "rows/value/convert.h"
 #include "serve/types.h"
 
@@ -43,11 +45,16 @@ struct CatalogRows {
   int64_t wall_ns;
   std::function<void(std::initializer_list<Cell>)> add;
 
-  std::span<const Relation> views() const { return std::span(catalog.relations).first(catalog.views.size()); }
-  std::span<const Relation> indexes() const { return std::span(catalog.relations).subspan(catalog.views.size()); }
+  std::span<const Relation> tables() const {
+    return {catalog.relations.begin(), std::ranges::find_if(catalog.relations, &Relation::is_index)};
+  }
+  std::span<const Relation> indexes() const { return std::span(catalog.relations).subspan(tables().size()); }
+  bool is_plain_view(const Relation& table) const {
+    return table.view >= catalog.views.size() && !table.definition.is_table;
+  }
   void each_column(
       const std::function<void(const Relation&, const std::string&, size_t, const WireType&)>& visit) const {
-    for (const Relation& view : views())
+    for (const Relation& view : tables())
       for (size_t number = 0; const DataType& column : catalog.tables[view.view].columns)
         visit(view, column.name, ++number, wire_type_of(column));
   }
@@ -61,7 +68,7 @@ std::vector<uint32_t> column_numbers(std::vector<uint32_t> places) {
 void list_views(const CatalogRows& rows) {
   const int64_t micros = rows.header.time_ns / 1000;
   const std::string version = std::to_string(rows.header.catalog);
-  for (const Relation& view : rows.views())
+  for (const Relation& view : rows.tables().first(rows.catalog.views.size()))
     rows.add(
         {view.name, rows.header.rows[view.view], rows.header.is_filled, rows.header.epoch,
          micros == 0 ? rows::Value() : rows::Value::of_time(micros),
@@ -76,18 +83,30 @@ void list_namespaces(const CatalogRows& rows) {
   rows.add({"information_schema", kInformationSchemaOid});
 }
 
+// Many tools hide materialized views, or cannot describe their keys, so those are tables unless kShowsViews is set.
+template <bool kShowsViews>
 void list_classes(const CatalogRows& rows) {
   constexpr uint32_t kHeapOid = 2, kBtreeOid = 403;
   for (const Relation& each : rows.catalog.relations) {
-    const views::Definition& view = rows.catalog.views[each.view];
-    rows.add({each.oid, each.name, each.is_index() ? "i" : "r", each.is_index() ? kBtreeOid : kHeapOid,
-              rows.header.rows[each.view], !each.is_index() && (!view.key.empty() || !view.indexes.empty())});
+    const bool has_rows = each.view < rows.catalog.views.size();
+    const auto is_of_table = [&each](const Relation& index) { return !each.is_index() && index.view == each.view; };
+    const char* const kind = each.is_index()                                  ? "i"
+                             : rows.is_plain_view(each)                       ? "v"
+                             : kShowsViews && each.definition.is_materialized ? "m"
+                                                                              : "r";
+    rows.add({each.oid, each.name, kind,
+              each.is_index()            ? kBtreeOid
+              : rows.is_plain_view(each) ? 0
+                                         : kHeapOid,
+              has_rows ? rows.header.rows[each.view] : 0, std::ranges::any_of(rows.indexes(), is_of_table),
+              each.is_index() ? each.index_columns.size() : rows.catalog.tables[each.view].columns.size()});
   }
 }
 
 void list_attributes(const CatalogRows& rows) {
   rows.each_column([&](const Relation& view, const std::string& name, size_t number, const WireType& type) {
-    rows.add({view.oid, name, number, type.oid(), type.modifier(), type.size()});
+    rows.add({view.oid, name, number, type.oid(), type.modifier(), type.size(), type.is_array ? 1 : 0,
+              type.size() > 0 ? "p" : "x"});
   });
 }
 
@@ -98,7 +117,7 @@ void list_columns(const CatalogRows& rows) {
     };
     rows.add({rows.catalog.database, view.name, name, number, type.is_array ? "ARRAY" : type.element->sql_name,
               (type.is_array ? "_" : "") + std::string(type.element->name), of_decimal(type.precision),
-              of_decimal(type.scale)});
+              of_decimal(type.scale), rows.catalog.database});
   });
 }
 
@@ -127,7 +146,40 @@ void list_constraints(const CatalogRows& rows) {
 }
 
 void list_tables(const CatalogRows& rows) {
-  for (const Relation& view : rows.views()) rows.add({view.name, rows.catalog.database});
+  for (const Relation& table : rows.tables())
+    if (!rows.is_plain_view(table)) rows.add({table.name});
+}
+
+void list_standard_tables(const CatalogRows& rows) {
+  for (const Relation& table : rows.tables())
+    rows.add({table.name, rows.catalog.database, rows.is_plain_view(table) ? "VIEW" : "BASE TABLE"});
+}
+
+template <bool kMaterialized>
+void list_definitions(const CatalogRows& rows) {
+  for (const Relation& view : rows.tables())
+    if (kMaterialized ? view.definition.is_materialized : rows.is_plain_view(view))
+      rows.add({view.name, view.definition.query, rows.catalog.database});
+}
+
+void list_index_definitions(const CatalogRows& rows) {
+  for (const Relation& index : rows.indexes())
+    rows.add({index.name, rows.catalog.tables[index.view].name, rows.catalog.index_definition(index)});
+}
+
+void list_standard_constraints(const CatalogRows& rows) {
+  for (const Relation& index : rows.indexes())
+    if (index.is_key)
+      rows.add({index.name, rows.catalog.tables[index.view].name, rows.catalog.database, rows.catalog.database});
+}
+
+void list_key_columns(const CatalogRows& rows) {
+  for (const Relation& index : rows.indexes()) {
+    const sql::StoredTable& table = rows.catalog.tables[index.view];
+    for (size_t i = 0; index.is_key && i < index.index_columns.size(); ++i)
+      rows.add({index.name, table.name, rows.catalog.database, rows.catalog.database,
+                table.columns[index.index_columns[i]].name, i + 1});
+  }
 }
 
 void list_settings(const CatalogRows& rows) {
@@ -145,79 +197,115 @@ struct CatalogTable {
   const char *name, *columns;
   void (*list)(const CatalogRows&) = nullptr;
 };
+constexpr char kClassColumns[] =
+    R"(oid:bigint relname:text relkind:text relam:bigint reltuples:double relhasindex:boolean relnatts:smallint )"
+    R"(relnamespace:bigint=2200 relowner:bigint=10 reltype:bigint=0 reloftype:bigint=0 reltablespace:bigint=0 )"
+    R"(reltoastrelid:bigint=0 relpages:int=0 relchecks:smallint=0 relhasrules:boolean=false relhastriggers:boolean=false )"
+    R"(relhassubclass:boolean=false relrowsecurity:boolean=false relforcerowsecurity:boolean=false )"
+    R"(relispartition:boolean=false relispopulated:boolean=true relisshared:boolean=false relpersistence:text="p" )"
+    R"(relreplident:text="d" relpartbound:text reloptions:list(text) relacl:list(text))";
+constexpr char kKeyColumns[] =
+    R"(constraint_name:text table_name:text constraint_catalog:text table_catalog:text column_name:text )"
+    R"(ordinal_position:int constraint_schema:text="public" table_schema:text="public" position_in_unique_constraint:int)";
 constexpr CatalogTable kCatalogTables[] = {
     {"rainstorm_views",
      "name:text rows:bigint is_filled:boolean epoch:bigint epoch_time:timestamptz age:duration error:text version:text",
      list_views},
     {"pg_namespace", "nspname:text oid:bigint nspowner:bigint=10 nspacl:text", list_namespaces},
-    {"pg_class",
-     R"(oid:bigint relname:text relkind:text relam:bigint reltuples:double relhasindex:boolean relnamespace:bigint=2200 )"
-     R"(relowner:bigint=10 reltype:bigint=0 reloftype:bigint=0 reltablespace:bigint=0 reltoastrelid:bigint=0 relpages:int=0 )"
-     R"(relchecks:smallint=0 relhasrules:boolean=false relhastriggers:boolean=false relhassubclass:boolean=false )"
-     R"(relrowsecurity:boolean=false relforcerowsecurity:boolean=false relispartition:boolean=false relpersistence:text="p" )"
-     R"(relreplident:text="d" relpartbound:text reloptions:list(text) relacl:list(text))",
-     list_classes},
+    {"pg_class", kClassColumns, list_classes<false>},
+    {"rainstorm_classes", kClassColumns, list_classes<true>},
     {"pg_attribute",
-     R"(attrelid:bigint attname:text attnum:smallint atttypid:bigint atttypmod:int attlen:smallint attnotnull:boolean=false )"
-     R"(atthasdef:boolean=false attisdropped:boolean=false attidentity:text="" attgenerated:text="" attcollation:bigint=0 )"
-     R"(attstorage:text="p" attcompression:text="" attstattarget:int=-1 attacl:list(text))",
+     R"(attrelid:bigint attname:text attnum:smallint atttypid:bigint atttypmod:int attlen:smallint attndims:int )"
+     R"(attstorage:text attnotnull:boolean=false atthasdef:boolean=false attisdropped:boolean=false attidentity:text="" )"
+     R"(attgenerated:text="" attcollation:bigint=0 attcompression:text="" attstattarget:int=-1 attislocal:boolean=true )"
+     R"(attinhcount:int=0 attacl:list(text) attoptions:list(text) attfdwoptions:list(text))",
      list_attributes},
     {"pg_type",
      R"(oid:bigint typname:text typlen:smallint typcategory:text typelem:bigint typarray:bigint typinput:text typreceive:any )"
      R"(typsend:any typnamespace:bigint=11 typowner:bigint=10 typtype:text="b" typdelim:text="," typrelid:bigint=0 )"
-     R"(typbasetype:bigint=0 typtypmod:int=-1 typnotnull:boolean=false typcollation:bigint=0 typdefault:text)",
+     R"(typbasetype:bigint=0 typtypmod:int=-1 typnotnull:boolean=false typcollation:bigint=0 typndims:int=0 )"
+     R"(typisdefined:boolean=true typdefault:text)",
      list_types},
     {"pg_index",
      "indexrelid:bigint indrelid:bigint indnatts:smallint indnkeyatts:smallint indisunique:boolean "
      "indisprimary:boolean "
      "indkey:list(smallint) indclass:list(bigint) indoption:text indisclustered:boolean=false indisvalid:boolean=true "
-     "indisreplident:boolean=false indnullsnotdistinct:boolean=false indpred:text indexprs:text",
+     "indisreplident:boolean=false indnullsnotdistinct:boolean=false indisexclusion:boolean=false indpred:text "
+     "indexprs:text",
      list_indexes},
     {"pg_constraint",
      R"(oid:bigint conname:text conrelid:bigint conindid:bigint conkey:list(smallint) contype:text="p" connamespace:bigint=2200 )"
      R"(condeferrable:boolean=false condeferred:boolean=false convalidated:boolean=true contypid:bigint=0 confrelid:bigint=0 )"
-     R"(conparentid:bigint=0 confkey:list(smallint) confupdtype:text confdeltype:text)",
+     R"(conparentid:bigint=0 confkey:list(smallint) confupdtype:text confdeltype:text confmatchtype:text conbin:text)",
      list_constraints},
     {"pg_database",
      R"(datname:text oid:bigint=1 datdba:bigint=10 encoding:int=6 datcollate:text="C" datctype:text="C" datlocprovider:text="c" )"
-     R"(datallowconn:boolean=true datistemplate:boolean=false daticulocale:text datacl:list(text))",
+     R"(datallowconn:boolean=true datistemplate:boolean=false datconnlimit:int=-1 dattablespace:bigint=0 daticulocale:text )"
+     R"(datacl:list(text))",
      [](const CatalogRows& rows) { rows.add({rows.catalog.database}); }},
     {"pg_am", "oid:bigint amname:text amtype:text", list_access_methods},
     {"pg_settings", "name:text setting:text", list_settings},
     {"pg_tables", R"(tablename:text schemaname:text="public" tableowner:text="rainstorm")", list_tables},
+    {"pg_views", R"(viewname:text definition:text schemaname:text="public" viewowner:text="rainstorm")",
+     list_definitions<false>},
+    {"pg_matviews",
+     R"(matviewname:text definition:text schemaname:text="public" matviewowner:text="rainstorm" ispopulated:boolean=true)",
+     list_definitions<true>},
+    {"pg_indexes", R"(indexname:text tablename:text indexdef:text schemaname:text="public" tablespace:text)",
+     list_index_definitions},
+    {"pg_roles",
+     R"(rolname:text oid:bigint=10 rolsuper:boolean=false rolinherit:boolean=true rolcreaterole:boolean=false )"
+     R"(rolcreatedb:boolean=false rolcanlogin:boolean=true rolreplication:boolean=false rolbypassrls:boolean=false )"
+     R"(rolconnlimit:int=-1 rolvaliduntil:timestamptz)",
+     [](const CatalogRows& rows) { rows.add({kUserName}); }},
     {"pg_attrdef", "oid:bigint adrelid:bigint adnum:smallint adbin:text"},
     {"pg_collation", "oid:bigint collname:text collnamespace:bigint"},
+    {"pg_depend",
+     "classid:bigint objid:bigint objsubid:int refclassid:bigint refobjid:bigint refobjsubid:int deptype:text"},
     {"pg_description", "objoid:bigint classoid:bigint objsubid:int description:text"},
     {"pg_enum", "oid:bigint enumtypid:bigint enumsortorder:double enumlabel:text"},
     {"pg_extension", "oid:bigint extname:text extversion:text extnamespace:bigint"},
+    {"pg_foreign_table", "ftrelid:bigint ftserver:bigint ftoptions:list(text)"},
     {"pg_inherits", "inhrelid:bigint inhparent:bigint inhseqno:int inhdetachpending:boolean"},
-    {"pg_matviews", "schemaname:text matviewname:text definition:text"},
     {"pg_opclass", "oid:bigint opcname:text opcdefault:boolean"},
     {"pg_policy",
      "oid:bigint polname:text polrelid:bigint polcmd:text polpermissive:boolean polroles:any polqual:text "
      "polwithcheck:text"},
-    {"pg_proc", "oid:bigint proname:text pronamespace:bigint prokind:text prorettype:bigint"},
+    {"pg_proc",
+     "oid:bigint proname:text pronamespace:bigint prokind:text prorettype:bigint proretset:boolean "
+     "proargnames:list(text) proargmodes:list(text) proargtypes:list(bigint) proallargtypes:list(bigint) "
+     "proargdefaults:text"},
     {"pg_publication", "oid:bigint pubname:text puballtables:boolean"},
     {"pg_publication_namespace", "oid:bigint pnpubid:bigint pnnspid:bigint"},
     {"pg_publication_rel", "oid:bigint prpubid:bigint prrelid:bigint prqual:text prattrs:list(smallint)"},
     {"pg_range", "rngtypid:bigint rngsubtype:bigint rngmultitypid:bigint"},
-    {"pg_roles", "oid:bigint rolname:text rolsuper:boolean"},
+    {"pg_rewrite", "oid:bigint rulename:text ev_class:bigint"},
     {"pg_sequence",
      "seqrelid:bigint seqstart:bigint seqincrement:bigint seqmin:bigint seqmax:bigint seqcache:bigint "
      "seqcycle:boolean"},
+    {"pg_stat_user_tables", "relid:bigint schemaname:text relname:text n_live_tup:bigint"},
     {"pg_statistic_ext",
      "oid:bigint stxrelid:bigint stxname:text stxnamespace:bigint stxkind:list(text) stxstattarget:int"},
     {"pg_tablespace", "oid:bigint spcname:text"},
-    {"pg_views", "schemaname:text viewname:text definition:text"},
     {"information_schema.schemata", "schema_name:text", list_namespaces},
-    {"information_schema.tables",
-     R"(table_name:text table_catalog:text table_schema:text="public" table_type:text="BASE\u0020TABLE")", list_tables},
+    {"information_schema.tables", R"(table_name:text table_catalog:text table_type:text table_schema:text="public")",
+     list_standard_tables},
     {"information_schema.columns",
      R"(table_catalog:text table_name:text column_name:text ordinal_position:int data_type:text udt_name:text )"
-     R"(numeric_precision:int numeric_scale:int table_schema:text="public" is_nullable:text="YES" column_default:text )"
-     R"(character_maximum_length:int)",
+     R"(numeric_precision:int numeric_scale:int udt_catalog:text table_schema:text="public" udt_schema:text="pg_catalog" )"
+     R"(is_nullable:text="YES" is_identity:text="NO" is_generated:text="NEVER" is_updatable:text="NO" column_default:text )"
+     R"(character_maximum_length:int datetime_precision:int collation_name:text character_set_name:text )"
+     R"(identity_generation:text generation_expression:text domain_name:text)",
      list_columns},
-    {"information_schema.views", "table_catalog:text table_schema:text table_name:text view_definition:text"},
+    {"information_schema.views",
+     R"(table_name:text view_definition:text table_catalog:text table_schema:text="public")", list_definitions<false>},
+    {"information_schema.table_constraints",
+     R"(constraint_name:text table_name:text constraint_catalog:text table_catalog:text constraint_schema:text="public" )"
+     R"(table_schema:text="public" constraint_type:text="PRIMARY\u0020KEY" is_deferrable:text="NO" )"
+     R"(initially_deferred:text="NO")",
+     list_standard_constraints},
+    {"information_schema.key_column_usage", kKeyColumns, list_key_columns},
+    {"information_schema.constraint_column_usage", kKeyColumns, list_key_columns},
 };
 
 // Returns the declaration and the constant value of each column.
@@ -239,30 +327,54 @@ sql::StoredTable stored_table_of(const CatalogTable& table) {
 }
 }  // namespace
 
-StatusOr<Catalog> Catalog::of(std::string database, std::vector<views::Definition> views, const views::Header& header) {
+uint64_t Catalog::version_of(views::Snapshot* snapshot) {
+  return snapshot->header().catalog ^ version_of_description(snapshot->description());
+}
+
+StatusOr<Catalog> Catalog::of(std::string database, views::Snapshot* snapshot) {
+  RS_ASSIGN_OR_RETURN(views, snapshot->definitions());
   if (!views.empty() && views.back().name == views::kIdleView) views.pop_back();
-  Catalog catalog{.database = std::move(database), .views = std::move(views), .version = header.catalog};
+  const ScriptDescription description = read_description(snapshot->description());
+  Catalog catalog{.database = std::move(database),
+                  .views = std::move(views),
+                  .script = sql::parts_of_script(description.script),
+                  .version = version_of(snapshot),
+                  .version_of_views = snapshot->header().catalog};
   const auto add_relation = [&catalog](Relation relation) {
     relation.oid = kFirstRelationOid + static_cast<uint32_t>(catalog.relations.size());
+    const auto defined = catalog.script.relations.find(absl::AsciiStrToLower(relation.name));
+    if (defined != catalog.script.relations.end() && !relation.is_index()) relation.definition = defined->second;
     catalog.relations.push_back(std::move(relation));
   };
   for (size_t number = 0; const views::Definition& view : catalog.views) {
     RS_ASSIGN_OR_RETURN(columns, views::columns_of(view));
-    catalog.tables.push_back({"public", view.name, std::move(columns), static_cast<uint64_t>(header.rows.at(number))});
+    const auto table = std::ranges::find(description.tables, view.name, &DataType::name);
+    for (DataType& column : columns) {
+      const DataType* const marked = table != description.tables.end() ? table->member(column.name) : nullptr;
+      if (marked != nullptr && marked->kind == column.kind && !column.is_number()) column.scale = marked->scale;
+    }
+    catalog.tables.push_back(
+        {"public", view.name, std::move(columns), static_cast<uint64_t>(snapshot->header().rows.at(number)), view.key});
     add_relation({.name = view.name, .view = number++});
+  }
+  for (const CatalogTable& table : kCatalogTables) catalog.tables.push_back(stored_table_of(table));
+  for (const DataType& table : description.tables) {
+    if (views::find_view(catalog.views, table.name)) continue;
+    add_relation({.name = table.name, .view = catalog.tables.size()});
+    catalog.tables.push_back({.schema = "public", .name = table.name, .columns = table.children, .has_rows = false});
   }
   for (size_t number = 0; const views::Definition& view : catalog.views) {
     if (!view.key.empty()) add_relation({0, view.name + "_pkey", number, view.key, true});
     for (const views::Index& index : view.indexes) add_relation({0, index.name, number, index.columns});
     ++number;
   }
-  for (const CatalogTable& table : kCatalogTables) catalog.tables.push_back(stored_table_of(table));
   return catalog;
 }
 
 std::string Catalog::rows_of(size_t table, const views::Header& header, const Settings& settings,
                              int64_t wall_ns) const {
-  RS_CHECK(table >= views.size() && table < tables.size(), "the table belongs to the catalog");
+  RS_CHECK(table >= views.size() && table - views.size() < std::size(kCatalogTables),
+           "the table belongs to the catalog");
   const CatalogTable& declared = kCatalogTables[table - views.size()];
   const auto columns = declared_columns(declared);
   std::string lines;

@@ -68,10 +68,9 @@ Pairs index_definitions(const Catalog& catalog, bool of_constraints) {
       columns.push_back(identifier(catalog.tables[index.view].columns[column].name));
       definitions.emplace_back(absl::StrCat(index.oid, " ", columns.size()), columns.back());
     }
-    const std::string head = absl::StrCat("CREATE ", index.is_key ? "UNIQUE " : "", "INDEX ", identifier(index.name),
-                                          " ON ", identifier(catalog.views[index.view].name), " USING btree");
-    definitions.emplace_back(absl::StrCat(index.oid, " 0"), absl::StrCat(of_constraints ? "PRIMARY KEY" : head, " (",
-                                                                         absl::StrJoin(columns, ", "), ")"));
+    definitions.emplace_back(absl::StrCat(index.oid, " 0"), of_constraints
+                                                                ? "PRIMARY KEY (" + absl::StrJoin(columns, ", ") + ")"
+                                                                : catalog.index_definition(index));
   }
   return definitions;
 }
@@ -96,6 +95,14 @@ std::string formatted_type(const Catalog&, const Settings&) {
       lookup(type_names(&PostgresType::sql_name), "x"), " END");
 }
 
+std::string view_definition(const Catalog& catalog, const Settings&) {
+  Pairs queries;
+  for (const Relation& view : catalog.relations)
+    for (const std::string& key : {std::to_string(view.oid), view.name})
+      if (!view.definition.query.empty()) queries.emplace_back(key, view.definition.query);
+  return lookup(queries, "x");
+}
+
 // A function is defined if the query has the word, or else the function's name.
 struct CatalogFunction {
   std::string_view head, body = {}, word = {};
@@ -114,6 +121,24 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"has_table_privilege(a, b, c := NULL)", "lower(coalesce(c, b)) = 'select'"},
     {"has_schema_privilege(a, b, c := NULL)", "lower(coalesce(c, b)) = 'usage'"},
     {"pg_relation_is_publishable(x)", "false"},
+    {"has_any_column_privilege(a, b, c := NULL)", "lower(coalesce(c, b)) = 'select'"},
+    {"has_column_privilege(a, b, c, d := NULL)", "lower(coalesce(d, c)) = 'select'"},
+    {"has_database_privilege(a, b, c := NULL)", "lower(coalesce(c, b)) = 'connect'"},
+    {"pg_has_role(a, b, c := NULL)", "true"},
+    {"pg_my_temp_schema()", "0::bigint"},
+    {"pg_is_other_temp_schema(x)", "false"},
+    {"pg_partition_ancestors(x)", "x"},
+    {"pg_get_partkeydef(x)", "NULL::text"},
+    {"pg_get_function_result(x)", "NULL::text"},
+    {"pg_get_function_arguments(x)", "NULL::text"},
+    {"pg_get_triggerdef(x, is_pretty := false)", "NULL::text"},
+    {"pg_tablespace_location(x)", "''"},
+    {"shobj_description(a, b)", "NULL::text"},
+    {"pg_table_size(x)", "NULL::bigint"},
+    {"pg_relation_size(x)", "NULL::bigint"},
+    {"pg_total_relation_size(x)", "NULL::bigint"},
+    {"pg_size_pretty(x)", "x || ' bytes'"},
+    {"pg_get_viewdef(x, is_pretty := false)", {}, {}, view_definition},
     {"pg_is_in_recovery()", "false"},
     {"pg_advisory_unlock_all()", "''"},
     {"pg_get_expr(a, b, c := NULL)", "NULL::text"},
@@ -174,13 +199,23 @@ constexpr CatalogFunction kCatalogFunctions[] = {
 };
 }  // namespace
 
+std::string Catalog::index_definition(const Relation& index) const {
+  std::vector<std::string> columns;
+  for (const uint32_t column : index.index_columns)
+    columns.push_back(identifier(tables[index.view].columns[column].name));
+  return absl::StrCat("CREATE ", index.is_key ? "UNIQUE " : "", "INDEX ", identifier(index.name), " ON ",
+                      identifier(views[index.view].name), " USING btree (", absl::StrJoin(columns, ", "), ")");
+}
+
+// psql sees materialized views as such, except where it asks only for tables, as \dt does.
 std::string Catalog::functions_for(std::string_view query, const Settings& settings) const {
   const std::string words = absl::AsciiStrToLower(std::string(query));
-  std::string statements = "SET integer_division = true; SET default_null_order = 'nulls_last_on_asc_first_on_desc';";
+  const auto has = [&words](std::string_view word) { return words.find(word) != std::string::npos; };
+  std::string statements;
+  if (has("pg_class") && !has("relkind in ('r','p','')") && settings.all().at("application_name").value == "psql")
+    statements = "CREATE VIEW pg_class AS FROM rainstorm_classes;";
   for (const CatalogFunction& function : kCatalogFunctions) {
-    if (words.find(function.word.empty() ? function.head.substr(0, function.head.find('(')) : function.word) ==
-        std::string::npos)
-      continue;
+    if (!has(function.word.empty() ? function.head.substr(0, function.head.find('(')) : function.word)) continue;
     statements.append("CREATE MACRO ").append(function.head).append(" AS ");
     statements.append(function.make_body != nullptr ? function.make_body(*this, settings) : std::string(function.body))
         .append(";\n");

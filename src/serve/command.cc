@@ -121,7 +121,19 @@ class CommandReader {
       command_.tag += " " + absl::AsciiStrToUpper(token_.text);
       end = token_.end;
     }
-    for (; !at_end(); advance()) end = token_.end;
+    size_t query = 0, query_end = 0;
+    for (; !at_end(); advance()) {
+      const std::string next = at({"with", "accept"}) ? lexeme_at(token_.end).keyword : "";
+      if (query == 0 && !command_.has_options && (at({"as"}) || next == "(")) {
+        command_.has_options = next == "(";
+        command_.options_at = (command_.has_options ? lexeme_at(token_.end).end : token_.begin) - begin;
+      }
+      if (query == 0 && at({"as"})) query = token_.end;
+      if (query_end == 0 && (next == "data" || next == "no" || next == "loss")) query_end = token_.begin;
+      end = token_.end;
+    }
+    if (query > 0 && command_.tag.ends_with("VIEW"))
+      command_.query = text_.substr(query, (query_end > query ? query_end : end) - query);
     command_.text = std::string(text_.substr(begin, end - begin)) + ";\n";
     if (explains) command_.tag.clear();
   }

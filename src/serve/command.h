@@ -58,6 +58,10 @@ struct Command {
   bool is_local = false;                   // The setting ends with the transaction.
   uint64_t count = 1;                      // Of kFetch and kMove.
   std::vector<uint32_t> parameter_types = {};
+  // Of a kChange that creates a view: its query, and the offset in `text` at which further options can stand.
+  std::string query = {};
+  size_t options_at = 0;
+  bool has_options = false;                                     // That offset is within their parentheses.
   std::vector<std::string> arguments = {};                      // Of kExecute: expressions.
   std::vector<std::pair<std::string, std::string>> modes = {};  // Of kBegin and kSetModes: settings and their values.
 

@@ -9,8 +9,7 @@
 namespace rs::serve {
 StatusOr<std::unique_ptr<Database>> Database::open(const std::string& name, DatabaseDeps deps) {
   RS_ASSIGN_OR_RETURN(snapshot, views::Snapshot::take(deps.file));
-  RS_ASSIGN_OR_RETURN(definitions, snapshot.definitions());
-  RS_ASSIGN_OR_RETURN(catalog, Catalog::of(name, std::move(definitions), snapshot.header()));
+  RS_ASSIGN_OR_RETURN(catalog, Catalog::of(name, &snapshot));
   return std::unique_ptr<Database>(new Database(std::move(deps), std::move(catalog), snapshot.header()));
 }
 
@@ -48,9 +47,8 @@ int64_t Database::held_for_ms() {
 
 Status Database::refresh() {
   RS_ASSIGN_OR_RETURN(now, snapshot());
-  if (now->header().catalog == catalog_.version) return Ok();
-  RS_ASSIGN_OR_RETURN(definitions, now->definitions());
-  RS_ASSIGN_OR_RETURN(catalog, Catalog::of(catalog_.database, std::move(definitions), now->header()));
+  if (Catalog::version_of(now.get()) == catalog_.version) return Ok();
+  RS_ASSIGN_OR_RETURN(catalog, Catalog::of(catalog_.database, now.get()));
   catalog_ = std::move(catalog);
   return Ok();
 }

@@ -13,6 +13,7 @@
 #include "base/uuid.h"
 #include "pgwire/messages.h"
 #include "pgwire/replies.h"
+#include "rows/formats/postgres_text.h"
 #include "rows/value/convert.h"
 #include "rows/value/distant_times.h"
 #include "rows/value/spelling.h"
@@ -110,7 +111,7 @@ OptionalText checked_text(const PostgresType& type, std::string text, bool was_b
 
 using Elements = std::vector<OptionalText>;
 
-// Both accept only arrays of one dimension.
+// It accepts only arrays of one dimension.
 std::optional<Elements> binary_elements(std::string_view bytes) {
   constexpr size_t kHeadBytes = 12, kDimensionBytes = 8;
   if (bytes.size() == kHeadBytes && signed_in(bytes.substr(0, 4)) == 0) return Elements();
@@ -124,32 +125,6 @@ std::optional<Elements> binary_elements(std::string_view bytes) {
     bytes.remove_prefix(4 + elements.back().value_or("").size());
   }
   return bytes.empty() && std::ssize(elements) == count ? std::optional(std::move(elements)) : std::nullopt;
-}
-
-std::optional<Elements> text_elements(std::string_view text) {
-  if (!text.starts_with('{') || !text.ends_with('}')) return std::nullopt;
-  Elements elements;
-  std::string element;
-  bool is_in_quotes = false, has_quotes = false;
-  for (size_t at = 1; at < text.size() && text.size() > 2; ++at) {
-    const char c = text[at];
-    if (c == '\\' && at + 2 < text.size()) {
-      element.push_back(text[++at]);
-    } else if (c == '"') {
-      if (!std::exchange(has_quotes, true)) element.clear();
-      is_in_quotes = !is_in_quotes;
-    } else if (is_in_quotes || (c != ',' && c != '{' && c != '}')) {
-      if (is_in_quotes || !has_quotes) element.push_back(c);
-    } else if (c == ',' || at + 1 == text.size()) {
-      if (!has_quotes) absl::StripAsciiWhitespace(&element);
-      const bool is_null = !std::exchange(has_quotes, false) && absl::EqualsIgnoreCase(element, "null");
-      elements.push_back(is_null ? std::nullopt : OptionalText(element));
-      element.clear();
-    } else {
-      return std::nullopt;
-    }
-  }
-  return is_in_quotes ? std::nullopt : std::optional(std::move(elements));
 }
 
 Status invalid_parameter(const WireType& type, bool is_binary) {
@@ -179,7 +154,7 @@ StatusOr<sql::Parameter> read_parameter(const WireType& type, std::optional<std:
     if (!text) return invalid_parameter(type, is_binary);
     return sql::Parameter{type.data_type(), *std::move(text)};
   }
-  const std::optional<Elements> elements = is_binary ? binary_elements(*bytes) : text_elements(*bytes);
+  const std::optional<Elements> elements = is_binary ? binary_elements(*bytes) : rows::read_postgres_array(*bytes);
   if (!elements) return invalid_parameter(type, is_binary);
   sql::Parameter list{{DataType::Kind::kList}};
   for (const OptionalText& element : *elements) {
@@ -196,6 +171,14 @@ std::optional<std::string> json_of_parameter(const sql::Parameter& parameter) {
   if (type.kind == kNull) return "null";
   if (type.is_integer() || type.kind == kBoolean) return parameter.text;
   std::string json;
+  if (type.kind == kList) {
+    for (const sql::Parameter& element : parameter.elements) {
+      const std::optional<std::string> part = json_of_parameter(element);
+      if (!part) return std::nullopt;
+      json.append(json.empty() ? "" : ",").append(*part);
+    }
+    return "[" + json + "]";
+  }
   if (type.is_number()) {
     rows::Value number = rows::as_number(text).value_or(rows::Value());
     if (number.is_null() || (number.type == rows::Type::kFloat && !std::isfinite(number.real))) return std::nullopt;

@@ -15,11 +15,11 @@
 #include "io/real/real.h"
 #include "pgwire/backend_start.h"
 #include "rows/value/convert.h"
+#include "serve/inline_runner.h"
 #include "serve/seek.h"
 
 namespace rs::serve {
 namespace {
-constexpr const char* kStalePlan = "the views have been changed";
 constexpr size_t kFedBytes = 32u << 10;
 constexpr uint64_t kQueryMemoryBytes = pgwire::kMaxBackendBytes / 2;  // Beyond this, the states of its job spill.
 constexpr uint64_t kThreadStackBytes = 8u << 20;
@@ -45,85 +45,47 @@ StatusOr<JobPlan> plan_on_spools(const JobSpec& job, const std::function<io::Fil
 
 // A result may be larger than its input, but a join must not fill the disk.
 uint64_t most_result_bytes(uint64_t input_bytes) { return pgwire::kMaxBackendBytes + 4 * input_bytes; }
+
+void describe_session(const Database& database, const Settings& settings, sql::DatabaseOptions* options) {
+  const Catalog& catalog = database.catalog();
+  options->tables = &catalog.tables;
+  options->constants = {{"user", kUserName},          {"current_user", kUserName},
+                        {"session_user", kUserName},  {"current_role", kUserName},
+                        {"current_schema", "public"}, {"current_catalog", catalog.database}};
+  options->time_zone = settings.zone_name();
+  options->announces_postgres_types = settings.has_postgres_dialect();
+  options->start = {database.deps().clock->wall_ns() / 1000, database.deps().random->next()};
+}
+
+// True if a job on the ends of its table has found all that it would find in the whole.
+StatusOr<bool> has_whole_result(const Spool& output, const sql::NeededEnds& needed) {
+  SpooledRows rows(output);
+  std::vector<rows::Value> row;
+  if (needed.required_column)
+    return rows.next(&row).ok() && *needed.required_column < row.size() && !row[*needed.required_column].is_null();
+  for (uint64_t count = 0; count < needed.least_results; ++count) {
+    RS_ASSIGN_OR_RETURN(line, rows.next_line());
+    if (line.empty()) return false;
+  }
+  return true;
+}
 }  // namespace
-
-// Finds the rows of each table that the query reads, at one epoch.
-class QueryPlan::Reads {
- public:
-  Reads(Database* database, uint64_t catalog, const Settings& settings, std::span<const std::string> parameters)
-      : database_(*database), catalog_(catalog), settings_(settings) {
-    for (size_t number = 1; number <= parameters.size(); ++number)
-      absl::StrAppend(&members_, ",\"", sql::parameter_member(number), "\":", parameters[number - 1]);
-    members_ += "}\n";
-    if (parameters.empty()) return;
-    thread_local rows::JsonReader json;
-    std::vector<std::pair<rows::Value, rows::Value>> members;
-    json.members(rows::Value::of_json(arena_.copy("{" + members_.substr(1, members_.size() - 2))), &arena_, &members);
-    for (const auto& [name, value] : members) values_.push_back(value);
-  }
-
-  // Passes on blocks of lines until `take` fails, or sets *has_enough.
-  using Take = std::function<Status(std::string_view lines, bool* has_enough)>;
-  Status read(const sql::TableRead& table, size_t first_block_bytes, const Take& take) {
-    if (!snapshot_) {
-      RS_ASSIGN_OR_RETURN(snapshot, database_.snapshot());
-      if (snapshot->header().catalog != catalog_ || database_.catalog().version != catalog_)
-        return absl::AbortedError(kStalePlan);
-      snapshot_ = std::move(snapshot);
-    }
-    std::string lines;
-    Status status;
-    bool has_enough = false;
-    const auto add = [&, block_bytes = first_block_bytes](std::string_view, const views::CountedRow& counted) mutable {
-      for (int64_t copy = 0; copy < counted.count && status.ok() && !has_enough; ++copy) {
-        const std::string_view open = counted.row.substr(0, counted.row.size() - 1);
-        lines.append(open).append(members_, open.size() == 1 && !values_.empty() ? 1 : 0);
-        if (lines.size() < block_bytes) continue;
-        status = take(lines, &has_enough);
-        lines.clear();
-        block_bytes = kFedBytes;
-      }
-      return status.ok() && !has_enough;
-    };
-    const views::Snapshot::VisitRow visit = add;
-    const Catalog& catalog = database_.catalog();
-    if (table.table >= catalog.views.size()) {
-      const std::string all =
-          catalog.rows_of(table.table, snapshot_->header(), settings_, database_.deps().clock->wall_ns());
-      for_each_line(all, [&](std::string_view row) { visit("", {1, row}); });
-    } else {
-      RS_RETURN_IF_ERROR(snapshot_->check_has_result(table.table));
-      for (const views::KeyRange& range :
-           ranges_for(catalog.views[table.table], catalog.tables[table.table].columns, table.tests, values_))
-        if (status.ok() && !has_enough) RS_RETURN_IF_ERROR(snapshot_->scan(table.table, range, visit));
-    }
-    return status.ok() && !lines.empty() ? take(lines, &has_enough) : status;
-  }
-  void release() { snapshot_.reset(); }
-
- private:
-  Database& database_;
-  const uint64_t catalog_;
-  const Settings& settings_;
-  std::string members_;  // It replaces the closing brace of each row.
-  rows::Arena arena_;
-  std::vector<rows::Value> values_;
-  std::shared_ptr<views::Snapshot> snapshot_;
-};
 
 StatusOr<sql::DatabaseQuery> compile_query(Database& database, const Settings& settings, std::string_view text,
                                            sql::DatabaseOptions options) {
   RS_RETURN_IF_ERROR(database.refresh());
-  const Catalog& catalog = database.catalog();
-  const std::string functions = catalog.functions_for(text, settings);
-  options.tables = &catalog.tables;
+  const std::string functions = database.catalog().functions_for(text, settings);
   options.definitions = functions;
-  options.constants = {{"user", kUserName},          {"current_user", kUserName},
-                       {"session_user", kUserName},  {"current_role", kUserName},
-                       {"current_schema", "public"}, {"current_catalog", catalog.database}};
-  options.time_zone = settings.zone_name();
-  options.start = {database.deps().clock->wall_ns() / 1000, database.deps().random->next()};
+  describe_session(database, settings, &options);
   return sql::compile_database_query(text, options);
+}
+
+bool differs_in_script(Database& database, const Settings& settings, std::string_view text) {
+  if (!database.refresh().ok()) return false;
+  const sql::ScriptParts& script = database.catalog().script;
+  sql::DatabaseOptions options{.definitions = script.macros};
+  describe_session(database, settings, &options);
+  return sql::differs_in_script(text, options, script.settings);
 }
 
 StatusOr<std::unique_ptr<QueryPlan>> QueryPlan::of(sql::DatabaseQuery query, const Catalog& catalog) {
@@ -141,8 +103,6 @@ StatusOr<std::unique_ptr<QueryPlan>> QueryPlan::of(sql::DatabaseQuery query, con
   return plan;
 }
 
-bool is_stale_plan(const Status& error) { return error == absl::AbortedError(kStalePlan); }
-
 std::vector<std::string> QueryPlan::explanation(const Catalog& catalog) const {
   std::vector<std::string> lines = absl::StrSplit(query_.explanation, '\n', absl::SkipEmpty());
   for (size_t number = 0; const sql::TableRead& read : query_.reads) {
@@ -150,21 +110,31 @@ std::vector<std::string> QueryPlan::explanation(const Catalog& catalog) const {
     std::vector<views::KeyRange> ranges = {{}};
     if (read.table < catalog.views.size())
       ranges = ranges_for(catalog.views[read.table], table.columns, read.tests, {});
-    const views::KeyRange first = ranges.empty() ? views::KeyRange{.from = "none"} : ranges[0];
+    views::KeyRange first = ranges.empty() ? views::KeyRange{.from = "none"} : ranges[0];
+    std::string which;
+    if (read.table < catalog.views.size()) {
+      const views::Definition& view = catalog.views[read.table];
+      const auto end =
+          read.ends.ends.empty() ? std::nullopt : range_for_end(view, table.columns, read.tests, {}, read.ends.ends[0]);
+      if (end) first = {.index = end->range.index, .from = "end"};
+      if (end) which = ", from one end";
+      if (!read.joined_keys.empty() && first.from.empty() && first.through.empty())
+        which = ", unless its key or an index finds the few rows that its join needs";
+    }
     lines.push_back(absl::StrCat("file:", number++, " is ", table.name, ", which is read ",
                                  first.index > 0
                                      ? "by its index " + catalog.views[read.table].indexes[first.index - 1].name
                                  : first.from.empty() && first.through.empty() ? "in full"
-                                                                               : "by its key"));
+                                                                               : "by its key",
+                                 which));
   }
   return lines;
 }
 
 StatusOr<std::unique_ptr<SpooledRows>> QueryPlan::run(Database* database, const Settings& settings,
                                                       std::span<const std::string> parameters) {
-  RS_CHECK(parameters.empty() || is_chain(), "only a chain reads its parameters");
-  Reads reads(database, catalog_, settings, parameters);
-  RS_ASSIGN_OR_RETURN(output, is_chain() ? run_chain(database, &reads) : run_job(database, &reads));
+  TableReader reader(database, catalog_, settings, parameters);
+  RS_ASSIGN_OR_RETURN(output, is_chain() ? run_chain(database, &reader) : run_on_copies(database, &reader));
   return std::make_unique<SpooledRows>(std::move(output), query_.offset, query_.limit.value_or(UINT64_MAX));
 }
 
@@ -197,7 +167,7 @@ Status QueryPlan::feed_range(const Database& database) {
   return status;
 }
 
-StatusOr<Spool> QueryPlan::run_chain(Database* database, Reads* reads) {
+StatusOr<Spool> QueryPlan::run_chain(Database* database, TableReader* reader) {
   rows_ = 0;
   const bool is_generated = query_.job.source.is_generated();
   const sql::TableRead* const table =
@@ -212,14 +182,14 @@ StatusOr<Spool> QueryPlan::run_chain(Database* database, Reads* reads) {
   const int64_t slow_ns = database->deps().clock->now_ns() + kQuickChainNs;
   Spool rest = database->new_spool();
   Status status =
-      reads->read(*table, query_.limit ? kFedBytes / 16 : kFedBytes, [&](std::string_view lines, bool* is_enough) {
+      reader->read(*table, query_.limit ? kFedBytes / 16 : kFedBytes, [&](std::string_view lines, bool* is_enough) {
         if (database->deps().clock->now_ns() >= slow_ns)
           return rest.append(lines).ok() ? database->check_time() : rest.status();
         const Status fed = feed(*database, lines);
         *is_enough = has_enough();
         return fed;
       });
-  reads->release();
+  reader->release();
   if (status.ok() && rest.bytes() > 0) {
     output_->allow(most_result_bytes(rest.bytes()));
     io::run_at_low_priority([&] {
@@ -235,28 +205,36 @@ StatusOr<Spool> QueryPlan::run_chain(Database* database, Reads* reads) {
   return output;
 }
 
-StatusOr<Spool> QueryPlan::run_job(Database* database, Reads* reads) const {
-  const DatabaseDeps& deps = database->deps();
-  std::vector<Spool> inputs;
-  uint64_t input_bytes = 0;
-  for (const sql::TableRead& table : query_.reads) {
-    Spool& copy = inputs.emplace_back(database->new_spool());
-    RS_RETURN_IF_ERROR(reads->read(table, kFedBytes, [&](std::string_view lines, bool*) {
-      return copy.append(lines).ok() ? database->check_time() : copy.status();
-    }));
-    input_bytes += copy.bytes();
+// A filter may drop the rows at an end of a table, so the job then runs again on more of them.
+StatusOr<Spool> QueryPlan::run_on_copies(Database* database, TableReader* reader) const {
+  constexpr uint64_t kGrowth = 32, kMostEndRows = 200'000;
+  const sql::NeededEnds needed = query_.reads.size() == 1 ? query_.reads[0].ends : sql::NeededEnds();
+  // The row at the bound of a condition such as id > 1000 is read too.
+  for (uint64_t rows = std::min(needed.rows, kMostEndRows) + 1;; rows *= kGrowth) {
+    RS_ASSIGN_OR_RETURN(inputs, reader->copy(query_.reads, rows <= kMostEndRows ? rows : UINT64_MAX));
+    reader->release();
+    RS_ASSIGN_OR_RETURN(output, run_job(database, std::move(inputs)));
+    RS_ASSIGN_OR_RETURN(is_whole, reader->has_read_ends() ? has_whole_result(output, needed) : true);
+    if (is_whole) return std::move(output);
   }
-  reads->release();
+}
+
+StatusOr<Spool> QueryPlan::run_job(Database* database, std::vector<Spool> inputs) const {
+  constexpr uint64_t kMostInlineBytes = 256u << 10;
+  const DatabaseDeps& deps = database->deps();
+  uint64_t input_bytes = 0;
+  for (const Spool& copy : inputs) input_bytes += copy.bytes();
   SpoolDirectory files(std::move(inputs), deps.directory);
   RS_ASSIGN_OR_RETURN(
       plan, plan_on_spools(query_.job, [&files](const std::string& path) { return files.stat(path).value(); }));
   io::limit_own_memory(pgwire::kMaxBackendBytes + (plan.segments[0].tasks.size() + 2) * kThreadStackBytes);
   Spool output = database->new_spool(most_result_bytes(input_bytes));
-  const std::unique_ptr<io::Runner> runner = io::thread_runner(*deps.clock);
+  InlineRunner own_thread(deps.clock);
+  const std::unique_ptr<io::Runner> threads = input_bytes > kMostInlineBytes ? io::thread_runner(*deps.clock) : nullptr;
   NullLogStore logs;
   const EmbeddedWorld world{.clock = deps.clock,
                             .directory = &files,
-                            .runner = runner.get(),
+                            .runner = threads ? threads.get() : &own_thread,
                             .logs = &logs,
                             .is_replayable = false,
                             .stream_out = &output,
@@ -266,8 +244,14 @@ StatusOr<Spool> QueryPlan::run_job(Database* database, Reads* reads) const {
   const RunWatch watch;
   EmbeddedJob job(std::move(plan), world, options, watch);
   Status status;
-  io::run_at_low_priority([&] { status = job.start(); });
-  runner->join();
+  if (threads) {
+    io::run_at_low_priority([&] { status = job.start(); });
+    threads->join();
+  } else {
+    status = job.start();
+    if (!own_thread.run_until(deps.clock->now_ns() + kQuickChainNs))
+      io::run_at_low_priority([&] { own_thread.join(); });
+  }
   RS_RETURN_IF_ERROR(status);
   RS_RETURN_IF_ERROR(output.status());
   RS_ASSIGN_OR_RETURN(report, job.report());

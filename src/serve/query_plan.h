@@ -9,12 +9,16 @@
 #include "engine/chunk_router.h"
 #include "serve/database.h"
 #include "serve/result_rows.h"
+#include "serve/table_reader.h"
 #include "sql/database.h"
 
 namespace rs::serve {
 // Of `options`, the caller sets the members about parameters.
 StatusOr<sql::DatabaseQuery> compile_query(Database& database, const Settings& settings, std::string_view text,
                                            sql::DatabaseOptions options = {});
+
+// True if CREATE would give the query another meaning than it has in this session.
+bool differs_in_script(Database& database, const Settings& settings, std::string_view text);
 
 class QueryPlan final : Emitter {
  public:
@@ -24,19 +28,19 @@ class QueryPlan final : Emitter {
   bool is_chain() const { return chain_.has_value(); }
   std::vector<std::string> explanation(const Catalog& catalog) const;
 
-  // Reads all views at one epoch. For a query that reads its parameters, they are given as JSON. It must be a chain.
+  // Reads all views at one epoch. For a query that reads its parameters, they are given as JSON.
   StatusOr<std::unique_ptr<SpooledRows>> run(Database* database, const Settings& settings,
                                              std::span<const std::string> parameters = {});
 
  private:
-  class Reads;
   explicit QueryPlan(sql::DatabaseQuery query) : query_(std::move(query)) {}
   Status emit(const Batch& batch) override;
   Status feed(const Database& database, std::string_view lines);
   bool has_enough() const { return query_.limit && rows_ >= query_.offset + *query_.limit; }
-  StatusOr<Spool> run_chain(Database* database, Reads* reads);
+  StatusOr<Spool> run_chain(Database* database, TableReader* reader);
   Status feed_range(const Database& database);
-  StatusOr<Spool> run_job(Database* database, Reads* reads) const;
+  StatusOr<Spool> run_on_copies(Database* database, TableReader* reader) const;
+  StatusOr<Spool> run_job(Database* database, std::vector<Spool> inputs) const;
 
   const sql::DatabaseQuery query_;
   uint64_t catalog_ = 0;  // The version for which it was compiled.
@@ -46,6 +50,4 @@ class QueryPlan final : Emitter {
   uint64_t rows_ = 0;            // Of that output.
 };
 
-// True if QueryPlan::run() has failed because an update has changed the views. The query must be compiled again.
-bool is_stale_plan(const Status& error);
 }  // namespace rs::serve

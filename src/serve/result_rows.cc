@@ -26,7 +26,7 @@ class Subscription final : public ResultRows {
       : database_(*database),
         view_(view),
         id_(database->catalog().views[view].id),
-        catalog_(database->catalog().version) {
+        catalog_(database->catalog().version_of_views) {
     for (const DataType& column : database->catalog().tables[view].columns)
       readers_.emplace_back(JsonPath{{column.name}});
   }

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "pgwire/replies.h"
+#include "rows/formats/jsonb.h"
 #include "rows/value/convert.h"
 
 namespace rs::serve {
@@ -73,7 +74,7 @@ void RowWriter::escape_cell(size_t begin, std::string* out) const {
 bool RowWriter::add_cell(size_t column, const rows::Value& value, std::string* out) {
   if (!is_textual_copy()) out->append(4, '\xff');
   const size_t begin = out->size();
-  if (value.is_null()) {
+  if (types_[column].element->kind == DataType::Kind::kJson ? rows::is_sql_null(value) : value.is_null()) {
     if (is_textual_copy()) out->append(null_);
   } else {
     if (!values_.write(types_[column], value, copy_ ? !is_textual_copy() : formats_.is_binary(column), out))

@@ -139,7 +139,7 @@ StatusOr<UpdateReport> change_script(Database* database, const std::string& stat
   RS_ASSIGN_OR_RETURN(
       report, database->deps().update_command.empty() ? ask_run(*database, change) : ask_cluster(*database, change));
   if (report.changes_views && !only_plans)
-    RS_RETURN_IF_ERROR(wait_for_other_views(database, database->catalog().version));
+    RS_RETURN_IF_ERROR(wait_for_other_views(database, database->catalog().version_of_views));
   return std::move(report);
 }
 

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "pgwire/replies.h"
 #include "rows/expr/caret.h"
+#include "serve/error_states.h"
 
 namespace rs::serve {
 using pgwire::put_empty_reply;
@@ -37,7 +38,8 @@ Status Session::take(const pgwire::Message& message) {
 }
 
 // An error of the connection itself has no code.
-Status Session::report(const Status& error) {
+Status Session::report(const Status& cause) {
+  const Status error = with_postgres_state(cause);
   if (absl::IsUnavailable(error) && !error_id(error)) return error;
   const bool is_fatal = pgwire::is_fatal(error);
   put_texts([&](std::string* out) { pgwire::put_error(error, is_fatal, position_, out); });

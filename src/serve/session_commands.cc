@@ -68,7 +68,24 @@ Status Session::add_change(const Command& command) {
   if (settings_.is_read_only() && database_.deps().may_change)
     return pgwire::sql_error(ErrorId::kReadOnlyViews, "25006", command.tag + " cannot run in a read-only transaction",
                              "send it after BEGIN READ WRITE");
-  if (changes_.size() <= sql::kMaxScriptBytes) changes_ += command.text;
+  std::string text = command.text;
+  if (!command.query.empty() && settings_.has_postgres_dialect()) {
+    const std::string options =
+        "dialect = 'postgres', time_zone = '" + (settings_.zone_name().empty() ? "UTC" : settings_.zone_name()) + "'";
+    text.insert(command.options_at, command.has_options ? options + ", " : "WITH (" + options + ") ");
+  } else if (!command.query.empty() && database_.deps().may_change &&
+             command.text.substr(0, command.text.find(command.query)).find("'postgres'") == std::string::npos &&
+             database_.compute(kMaxStatementNs,
+                               [&] { return differs_in_script(database_, settings_, command.query); })) {
+    put_texts([](std::string* out) {
+      pgwire::put_notice(
+          "NOTICE",
+          "this view has the dialect and the time zone of the job's script, in which its query means something else "
+          "than in this session; for the session's meaning, send SET dialect = 'postgres' before CREATE",
+          out);
+    });
+  }
+  if (changes_.size() <= sql::kMaxScriptBytes) changes_ += text;
   const bool can_wait = database_.deps().may_change && (transaction_ || has_more_changes_);
   return can_wait ? Ok() : make_changes();
 }

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "pgwire/replies.h"
 #include "rows/expr/caret.h"
+#include "serve/error_states.h"
 #include "serve/parameters.h"
 
 namespace rs::serve {
@@ -84,7 +85,7 @@ Status Statement::check() {
   }
   const Status described = describe().status();
   if (described.ok() || command_.text.find_first_of("$?") == std::string::npos) return described;
-  const std::string state = pgwire::state_of(described);
+  const std::string state = pgwire::state_of(with_postgres_state(described));
   return state == "42P01" || state == "42703" || state == "42883" ? described : sql::check_syntax(command_.text);
 }
 
@@ -109,16 +110,13 @@ StatusOr<std::vector<DataType>> Statement::describe() {
 std::shared_ptr<QueryPlan> Statement::reusable_plan() {
   if (std::exchange(planned_in_, settings_.version()) == settings_.version()) return plan_;
   plan_ = nullptr;
-  if (std::ranges::any_of(types_, [](const WireType& type) { return type.element == nullptr || type.is_array; }))
-    return nullptr;
+  if (std::ranges::any_of(types_, [](const WireType& type) { return type.element == nullptr; })) return nullptr;
   StatusOr<sql::DatabaseQuery> query = compile_query(database_, settings_, command_.text,
                                                      {.parameter_types = plan_types(types_), .reads_parameters = true});
   if (!query.ok() || !query->is_reusable || query->parameter_types.size() != types_.size() ||
       query->job.source.is_generated())
     return nullptr;
-  std::shared_ptr<QueryPlan> plan = QueryPlan::of(*std::move(query), database_.catalog()).value_or(nullptr);
-  if (plan && plan->is_chain()) plan_ = std::move(plan);
-  return plan_;
+  return plan_ = QueryPlan::of(*std::move(query), database_.catalog()).value_or(nullptr);
 }
 
 StatusOr<BoundStatement> Statement::bind_query(const std::vector<sql::Parameter>& values) {

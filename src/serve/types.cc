@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sql/dialect.h"
+
 namespace rs::serve {
 namespace {
 using TypeKind = DataType::Kind;
@@ -48,7 +50,8 @@ std::span<const PostgresType> postgres_types() { return kPostgresTypes; }
 
 DataType WireType::data_type() const {
   if (element == nullptr) return {TypeKind::kNull};
-  return is_array ? DataType::list({element->kind}) : DataType{element->kind};
+  const DataType scalar = is_jsonb() ? sql::jsonb_type() : DataType{element->kind};
+  return is_array ? DataType::list(scalar) : scalar;
 }
 
 WireType wire_type_of(const DataType& type) {
@@ -60,6 +63,9 @@ WireType wire_type_of(const DataType& type) {
     wire.precision = element.precision;
     wire.scale = element.scale;
   }
+  if (element.kind == TypeKind::kDouble) wire.scale = element.scale;
+  if (sql::is_padded_text(element)) wire.element = std::ranges::find(kPostgresTypes, "bpchar", &PostgresType::name);
+  if (sql::is_jsonb(element)) wire.element = std::ranges::find(kPostgresTypes, "jsonb", &PostgresType::name);
   return wire;
 }
 

@@ -22,9 +22,10 @@ std::span<const PostgresType> postgres_types();
 struct WireType {
   const PostgresType* element = nullptr;  // Null if the type is not known.
   bool is_array = false;
-  int precision = 0, scale = 0;  // Of a numeric that has them.
+  int precision = 0, scale = 0;  // Of a numeric that has them. For a double, see rows::PostgresForm.
 
   uint32_t oid() const { return is_array ? element->array_oid : element->oid; }
+  bool is_jsonb() const { return element->name == "jsonb"; }
   int size() const { return is_array ? -1 : element->size; }
   int modifier() const { return precision == 0 ? -1 : (precision << 16 | scale) + 4; }
   std::string sql_name() const { return std::string(element->sql_name) + (is_array ? "[]" : ""); }

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/status.h"
-#include "rows/formats/format.h"
+#include "rows/formats/postgres_text.h"
 #include "serve/settings.h"
 #include "serve/types.h"
 
@@ -22,20 +22,15 @@ class ValueWriter {
   bool write(const WireType& type, const rows::Value& value, bool is_binary, std::string* out);
 
  private:
-  bool write_scalar(const WireType& type, const rows::Value& value);
-  bool write_array(const WireType& type, const rows::Value& array);
-  bool write_integer(int bytes, const rows::Value& value);
-  bool write_numeric(int scale, const rows::Value& value);
-  template <class Real>
-  bool write_real(const rows::Value& value);
-  bool write_instant(const PostgresType& type, const rows::Value& value);
-  bool write_interval(const rows::Value& value);
-  bool write_bytes(bool is_uuid, const rows::Value& value);
+  bool write_text(const WireType& type, const rows::Value& value, std::string* out);
+  // These two write the binary form.
+  bool write_scalar(WireType type, const rows::Value& value, std::string* out);
+  bool write_array(const WireType& type, const rows::Value& array, std::string* out);
 
   const Settings& settings_;
+  rows::PostgresText text_;
   rows::Arena arena_;
   rows::JsonReader json_;
-  bool is_binary_ = false, has_foreign_letter_ = false;
-  std::string* out_ = nullptr;
+  bool has_foreign_letter_ = false;
 };
 }  // namespace rs::serve

@@ -160,6 +160,7 @@ StatusOr<Compilation> compile(const std::shared_ptr<const QueryScript>& source, 
       binder.bind(options.prints_records, options.serves_views, options.earlier && options.earlier->unbounded());
   RS_RETURN_IF_ERROR(builder.error());
   if (builder.uses_start) query.start = options.start;
+  query.tables = std::move(bound.tables);
   CompiledQuery compiled{.explains = bound.explains, .names = bound.names, .warnings = bound.warnings};
   if (bound.sinks.empty()) return Compilation{std::move(compiled)};
   if (options.earlier != nullptr && !options.serves_views && !bound.sinks.back().is_stdout())

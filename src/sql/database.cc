@@ -10,12 +10,15 @@
 #include "base/error.h"
 #include "plan/syntax/pipeline_tree.h"
 #include "rows/expr/caret.h"
+#include "rows/expr/printer.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/database_use.h"
 #include "sql/bind/time_functions.h"
 #include "sql/emit/emitter.h"
 #include "sql/optimize/column_tests.h"
 #include "sql/optimize/optimize.h"
+#include "sql/optimize/table_reads.h"
+#include "sql/postgres/announced_types.h"
 
 namespace rs::sql {
 namespace {
@@ -62,6 +65,58 @@ RelationPtr without_last_limit(const RelationPtr& relation, PlanBuilder* builder
   return relation->input();
 }
 
+// The builder and the binder of one pass over a script.
+struct Binding {
+  Binding(const QueryScript& source, const Script& script, const DatabaseOptions& options, bool binds_former_types)
+      : use{.options = options, .parameter_types = options.parameter_types, .binds_former_types = binds_former_types},
+        binder(source.text, script, {.inspect = inspect, .database = &use}, nullptr, no_pivot, &builder) {
+    builder.has_join_types = builder.accumulates_values = true;
+    builder.truncates_quotients = binds_former_types;
+    builder.random_seed = options.start.seed;
+    builder.now_micros = options.start.micros;
+    if (!options.time_zone.empty()) set_time_zone({options.time_zone}, &builder);
+    use.parameter_types.resize(std::max(use.parameter_types.size(), script.parameters), types::kNull);
+    bound = binder.bind(true);
+  }
+
+  static Status no_pivot(const Sink&) {
+    return make_error(ErrorId::kQuery, "on views, PIVOT cannot find its columns",
+                      {{"next", "list them: ON a IN ('x', 'y')"}});
+  }
+
+  // REQUIRES: the builder has not failed.
+  std::vector<Expr> columns() const {
+    std::vector<Expr> all;
+    for (const auto& [name, id] : bound.sinks.at(0).columns) all.push_back(builder.column(id));
+    return all;
+  }
+  std::vector<DataType> column_types() const {
+    std::vector<DataType> all;
+    for (const Expr& column : columns()) all.push_back(stored_type(column.type));
+    return all;
+  }
+
+  PlanBuilder builder;
+  DatabaseUse use;
+  const InspectSource inspect = [this](JobSpec* job) { return describe_files(use, job); };
+  Binder binder;
+  BoundScript bound;
+};
+
+// A query that release 0.5.0 refused has no former types.
+std::vector<DataType> result_types(const Binding& own, const QueryScript& source, const Script& script) {
+  std::vector<DataType> types = own.column_types();
+  if (own.use.options.announces_postgres_types) return types;
+  if (own.builder.has_postgres_types) {
+    const Binding former(source, script, own.use.options, true);
+    if (!former.builder.failed())
+      types = announced_types(own.bound.sinks[0].relation, own.columns(), former.column_types());
+  }
+  for (DataType& type : types)
+    if (is_padded_text(type)) type = types::kText;
+  return types;
+}
+
 StatusOr<DatabaseQuery> compile_on_database(const std::shared_ptr<const QueryScript>& source,
                                             const DatabaseOptions& options) {
   RS_ASSIGN_OR_RETURN(script, parse_script(source->text, options.parameters, true));
@@ -69,29 +124,21 @@ StatusOr<DatabaseQuery> compile_on_database(const std::shared_ptr<const QueryScr
   const auto is_given = [&](const Statement& each) { return each.at >= source->hidden_bytes; };
   if (std::ranges::count_if(script.statements, is_given) != 1 || !is_query(script.statements.back()))
     return not_a_query();
-  PlanBuilder builder;
-  builder.has_join_types = builder.accumulates_values = true;
-  builder.random_seed = options.start.seed;
-  builder.now_micros = options.start.micros;
-  if (!options.time_zone.empty()) set_time_zone({options.time_zone}, &builder);
-  DatabaseUse use{options, options.parameter_types};
-  use.parameter_types.resize(std::max(use.parameter_types.size(), script.parameters), types::kNull);
-  const InspectSource inspect = [&use](JobSpec* job) { return describe_files(use, job); };
-  const RunQuery no_pivot = [](const Sink&) {
-    return make_error(ErrorId::kQuery, "on views, PIVOT cannot find its columns",
-                      {{"next", "list them: ON a IN ('x', 'y')"}});
-  };
-  Binder binder(source->text, script, {.inspect = inspect, .database = &use}, nullptr, no_pivot, &builder);
-  BoundScript bound = binder.bind(true);
+  Binding binding(*source, script, options, false);
+  auto& [builder, use, inspect, binder, bound] = binding;
   RS_RETURN_IF_ERROR(builder.error());
   if (options.reads_parameters && (use.needs_values || !bound.sinks.at(0).relation->outer.empty()))
     return make_error(ErrorId::kQuery, "a parameter stands where the rows of the table do not reach");
   DatabaseQuery query;
+  for (const DataType& type : result_types(binding, *source, script))
+    query.columns.push_back(type.named(use.column_names.at(query.columns.size())));
   std::vector<RelationPtr> roots = {without_last_limit(bound.sinks.at(0).relation, &builder, &query)};
   optimize(&roots, &builder);
   RS_RETURN_IF_ERROR(builder.error());
   binder.take_optimized(roots, &bound);
   find_column_tests(roots[0], &use);
+  find_needed_ends(roots[0], binding.columns(), &use);
+  find_joined_keys(roots[0], &use);
   bound.sinks[0].spec.json = true;
   bound.sinks[0].spec.options["types"] = "";  // The sink then keeps NaN and the infinities.
   bound.sinks[0].spec.options["limits"] = "none";
@@ -102,15 +149,48 @@ StatusOr<DatabaseQuery> compile_on_database(const std::shared_ptr<const QueryScr
   RS_ASSIGN_OR_RETURN(job, job_of(stages.tree()));
   RS_RETURN_IF_ERROR(describe_files(use, &job).status());
   query.job = std::move(job);
-  for (const auto& [name, id] : bound.sinks[0].columns)
-    query.columns.push_back(stored_type(builder.column(id).type).named(use.column_names.at(query.columns.size())));
   query.reads = std::move(use.reads);
   query.parameter_types = std::move(use.parameter_types);
   query.is_reusable = !builder.uses_start && (script.parameters == 0 || !use.needs_values);
   query.explanation = emitter.explanation();
   return query;
 }
+
+// Lists what the relations of a query compute, without their types. It is empty if the query cannot be bound.
+std::vector<std::string> computations_of(const std::string& text, const DatabaseOptions& options) {
+  const StatusOr<Script> script = parse_script(text, {}, true);
+  if (!script.ok() || script->statements.empty() || script->statements.back().kind != Statement::Kind::kQuery)
+    return {};
+  const QueryScript source{text};
+  const Binding binding(source, *script, options, false);
+  std::vector<std::string> all;
+  const ColumnReader by_number = [](const Expr& column) {
+    return rows::column_syntax({absl::StrCat("c", column.column)});
+  };
+  for (const RelationPtr& each : binding.builder.failed() ? std::vector<RelationPtr>()
+                                                          : in_dependency_order({binding.bound.sinks.at(0).relation})) {
+    Relation relation = *each;
+    all.emplace_back();
+    for_each_expr(&relation, [&](const Expr* value) { all.push_back(expr_text(*value, by_number)); });
+    for (const Call& call : relation.calls) all.push_back(call.function);
+    for (const SortKey& key : relation.order) all.emplace_back(key.nulls_first ? "first" : "last");
+  }
+  return all;
+}
 }  // namespace
+
+bool differs_in_script(std::string_view text, DatabaseOptions options, std::string_view settings) {
+  std::vector<StoredTable> tables = *options.tables;
+  for (StoredTable& table : tables) table.has_rows = true;
+  options.tables = &tables;
+  const std::string definitions(options.definitions);
+  const std::vector<std::string> in_query = computations_of(definitions + std::string(text), options);
+  options.time_zone.clear();
+  return !in_query.empty() &&
+         in_query != computations_of(absl::StrCat("SET dialect = 'rainstorm';", std::string(settings), definitions,
+                                                  std::string(text)),
+                                     options);
+}
 
 Status check_syntax(std::string_view text) { return parse_script(text, {}, true).status(); }
 

@@ -20,7 +20,9 @@ namespace rs::sql {
 struct StoredTable {
   std::string schema, name;
   std::vector<DataType> columns;
-  uint64_t rows = 0;  // An estimate.
+  uint64_t rows = 0;               // An estimate.
+  std::vector<uint32_t> key = {};  // Places among the columns.
+  bool has_rows = true;            // Otherwise the script only passes its rows on, and no query can read it.
 };
 
 struct DatabaseOptions {
@@ -29,6 +31,7 @@ struct DatabaseOptions {
   // A name that is no column, such as current_user, has its value from here.
   std::vector<std::pair<std::string, std::string>> constants = {};
   std::string time_zone = {};
+  bool announces_postgres_types = false;  // Otherwise see sql/postgres/announced_types.h.
   QueryStart start = {};
   Parameters parameters = {};
   // The types of $1, $2 and so on, for parameters without a value. A missing one, or kNull, follows from the query.
@@ -44,6 +47,7 @@ struct ColumnTest {
   enum class Kind : uint8_t { kOneOf, kAtLeast, kAtMost };
   struct Operand {
     std::string constant = {};  // As put_typed() writes it.
+    bool is_list = false;       // The parameter is a list of values.
     size_t parameter = 0;       // If it is not zero, the value is that of this parameter.
   };
   size_t column = 0;
@@ -51,9 +55,30 @@ struct ColumnTest {
   std::vector<Operand> operands = {};  // Only kOneOf has several.
 };
 
+// An end of the order of a column. Nulls are the greatest values.
+struct OrderEnd {
+  size_t column = 0;
+  bool is_greatest = false, skips_nulls = false;
+};
+
+// A query with ORDER BY and LIMIT, or with only min() and max(), needs the rows at these ends. It has had enough of
+// them if its result has `least_results` rows, and a value in `required_column`. Otherwise it needs more than `rows`.
+struct NeededEnds {
+  std::vector<OrderEnd> ends = {};
+  uint64_t rows = 1, least_results = 0;
+  std::optional<size_t> required_column = {};
+};
+
+// The query needs only the rows whose value in this column occurs in a column of another read.
+struct JoinedKey {
+  size_t column = 0, other_read = 0, other_column = 0;
+};
+
 struct TableRead {
   size_t table = 0;  // Its place in DatabaseOptions::tables.
   std::vector<ColumnTest> tests = {};
+  NeededEnds ends = {};
+  std::vector<JoinedKey> joined_keys = {};
 };
 
 struct DatabaseQuery {
@@ -72,5 +97,8 @@ struct DatabaseQuery {
 
 // An error in the text has its offset there (rows/expr/caret.h).
 StatusOr<DatabaseQuery> compile_database_query(std::string_view text, const DatabaseOptions& options);
+// True if the query computes something else than it would in a script that has these settings, or is refused there. It
+// may read the tables without rows.
+bool differs_in_script(std::string_view text, DatabaseOptions options, std::string_view settings);
 Status check_syntax(std::string_view text);  // The same for the errors that the parser finds by itself.
 }  // namespace rs::sql

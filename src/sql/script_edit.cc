@@ -1,6 +1,8 @@
 #include "sql/script_edit.h"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -20,7 +22,10 @@ namespace {
 
 using StatementKind = Statement::Kind;
 
-constexpr char kNoTtl[] = "SET state_ttl = 'off';";
+// A statement keeps the values that these settings had where it was written, and a new one gets their defaults.
+constexpr std::array<const char*, 2> kKeptSettings = {"state_ttl", "dialect"};
+using KeptValues = std::array<std::string, kKeptSettings.size()>;  // The SET statement of each.
+KeptValues default_values() { return {"SET state_ttl = 'off';", "SET dialect = 'rainstorm';"}; }
 
 struct ScriptItem {
   std::string text;  // With the comments before it, and its semicolon.
@@ -28,8 +33,8 @@ struct ScriptItem {
   std::string name;            // Of what it defines, in lower case.
   std::set<std::string> uses;  // The tables and views.
   bool is_materialized = false, replaces = false;
-  bool sets_ttl = false;
-  std::string ttl_setting = kNoTtl;  // The SET state_ttl that applies to it, or that it is.
+  std::optional<size_t> kept_setting = {};  // The place in kKeptSettings of the one that it sets.
+  KeptValues settings = default_values();   // Those that apply to it, or after it.
 
   bool is_relation() const { return kind == StatementKind::kTable || kind == StatementKind::kView; }
   bool has_name_of(const ScriptItem& other) const {
@@ -57,8 +62,8 @@ ScriptItem item_of(const Statement& statement, std::string_view text) {
     item.name = statement.text.text.empty() ? item.name + "_idx" : statement.text.text;
   }
   absl::AsciiStrToLower(&item.name);
-  item.sets_ttl =
-      item.kind == StatementKind::kSet && absl::EqualsIgnoreCase(statement.definition.name.text, "state_ttl");
+  for (size_t i = 0; i < kKeptSettings.size() && item.kind == StatementKind::kSet; ++i)
+    if (absl::EqualsIgnoreCase(statement.definition.name.text, kKeptSettings[i])) item.kept_setting = i;
   return item;
 }
 
@@ -74,20 +79,24 @@ StatusOr<ScriptItems> items_of(const std::string& text, size_t hidden_bytes = 0)
     if (items.size() < script->statements.size() && script->statements[items.size()].at < end)
       items.push_back(item_of(script->statements[items.size()], part));
   }
-  for (std::string setting = kNoTtl; ScriptItem & item : items) {
-    if (item.sets_ttl) setting = item.text;
-    item.ttl_setting = setting;
+  KeptValues settings = default_values();
+  for (ScriptItem& item : items) {
+    if (item.kept_setting) settings[*item.kept_setting] = item.text;
+    item.settings = settings;
   }
   return items;
 }
 
 std::string text_of(const ScriptItems& items) {
   std::string text;
-  for (std::string setting = kNoTtl; const ScriptItem& item : items) {
+  KeptValues settings = default_values();
+  for (const ScriptItem& item : items) {
     const bool has_query =
         item.kind == StatementKind::kView || item.kind == StatementKind::kCopy || item.kind == StatementKind::kQuery;
-    if (has_query && item.ttl_setting != setting) text += item.ttl_setting + "\n";
-    if (has_query || item.sets_ttl) setting = item.ttl_setting;
+    for (size_t i = 0; i < settings.size(); ++i) {
+      if (has_query && item.settings[i] != settings[i]) text += item.settings[i] + "\n";
+      if (has_query || item.kept_setting == i) settings[i] = item.settings[i];
+    }
     text += item.text + "\n";
   }
   return text;
@@ -164,10 +173,10 @@ class ScriptEditor {
     constexpr size_t kMostWordsBeforeName = 5;
     bool may_exist = false;
     for (size_t at = 2; at <= kMostWordsBeforeName; ++at) may_exist |= words->take(at, {"if", "not", "exists"});
-    const std::string before = text_of(items_);
+    const std::string before = text_of(items_) + default_values().back() + "\n";
     RS_ASSIGN_OR_RETURN(all, items_of(before + words->text(), before.size()));
     ScriptItem item = all.back();
-    item.ttl_setting = kNoTtl;
+    item.settings = default_values();
     const auto old =
         std::ranges::find_if(items_.rbegin(), items_.rend(), [&](const auto& each) { return each.has_name_of(item); });
     if (old == items_.rend()) {
@@ -255,6 +264,22 @@ class ScriptEditor {
 };
 
 }  // namespace
+
+ScriptParts parts_of_script(const std::string& script) {
+  ScriptParts parts;
+  for (const ScriptItem& item : items_of(script).value_or(ScriptItems())) {
+    if (item.kind == StatementKind::kMacro) parts.macros += item.text + "\n";
+    if (item.kind == StatementKind::kSet && !item.kept_setting) parts.settings += item.text + "\n";
+    if (!item.is_relation()) continue;
+    rows::Lexeme word;
+    do word = rows::next_lexeme(item.text, word.end, rows::Dialect::kSql);
+    while (word.kind != rows::Lexeme::Kind::kEnd && word.keyword != "as");
+    const bool is_table = item.kind == StatementKind::kTable;
+    parts.relations[item.name] = {item.is_materialized, is_table,
+                                  is_table ? "" : std::string(absl::StripAsciiWhitespace(item.text.substr(word.end)))};
+  }
+  return parts;
+}
 
 StatusOr<EditedScript> edit_script(std::string_view script, std::string_view statements) {
   constexpr size_t kMostStatements = 1000;

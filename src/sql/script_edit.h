@@ -1,6 +1,7 @@
 // Applies CREATE and DROP statements to the script of a job that serves views. Pure.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -15,8 +16,19 @@ struct EditedScript {
   bool accepts_loss = false;        // A statement ends with ACCEPT LOSS.
 };
 
-// The other statements keep their text and their time to live. A new one has none but its own.
+// The other statements keep their text, their dialect and their time to live. A new one has none but its own.
 // Errors: kQuery, kNoView, kUpdateRefused.
 StatusOr<EditedScript> edit_script(std::string_view script, std::string_view statements);
+
+// The parts of a script that a catalog shows, and those that its queries depend on. They are empty if it is malformed.
+struct ScriptParts {
+  struct Relation {
+    bool is_materialized = false, is_table = false;
+    std::string query = {};  // Of a view.
+  };
+  std::map<std::string, Relation> relations;  // By their names in lower case.
+  std::string macros, settings;               // Statements.
+};
+ScriptParts parts_of_script(const std::string& script);
 
 }  // namespace rs::sql

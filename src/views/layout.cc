@@ -106,6 +106,13 @@ bool orders_keys(const DataType& column) {
   return column.is_number() || is_point_in_time(column) || column.kind == DataType::Kind::kText;
 }
 
+std::string_view first_key_part(const DataType& column, std::string_view key) {
+  return key.substr(0, !is_value_part(key) ? 1 : has_numeric_keys(column) ? 1 + sizeof(uint64_t) : key.find('\0') + 1);
+}
+
+bool is_value_part(std::string_view part) { return part.starts_with(kValuePart); }
+std::string_view last_part_before_null() { return {&kOtherPart, 1}; }
+
 void put_row_hash(std::string_view row, std::string* key) {
   put_fixed(key, hash64(row));
   put_fixed(key, hash64(row, 1));

@@ -11,7 +11,7 @@
 #include "rows/value/value.h"
 
 namespace rs::views {
-constexpr std::string_view kHeaderKey = "H", kDefinitionsKey = "D";
+constexpr std::string_view kHeaderKey = "H", kDefinitionsKey = "D", kDescriptionKey = "A";
 constexpr char kRowMark = 'R', kChangeMark = 'C';
 constexpr size_t kKeyColumns = 3;  // Further columns of a key or an index do not affect the order of its entries.
 constexpr size_t kRowHashBytes = 16;
@@ -45,6 +45,10 @@ void put_key_part(const DataType& column, const rows::Value& value, std::string*
 // True if all values of the column that equal this one in SQL have its key part.
 bool finds_equal_values(const DataType& column, const rows::Value& value);
 bool orders_keys(const DataType& column);
+// Returns the part with which a key begins. REQUIRES: orders_keys().
+std::string_view first_key_part(const DataType& column, std::string_view key);
+bool is_value_part(std::string_view part);  // It stands for a value of the column's type.
+std::string_view last_part_before_null();
 void put_row_hash(std::string_view row, std::string* key);
 
 // A row is a JSON object, which may occur several times.

@@ -67,12 +67,20 @@ Status Snapshot::scan(size_t view, const KeyRange& range, const VisitRow& visit)
   RS_RETURN_IF_ERROR(check_has_result(view));
   const std::string prefix = table_prefix(view, range.index), last = prefix + range.through;
   bool has_lost_row = false;
-  entries_->scan(prefix + range.from, [&](std::string_view key, std::string_view value) {
-    if (key.substr(0, last.size()) > last) return false;
+  const std::string first = prefix + range.from;
+  const auto visit_entry = [&](std::string_view key, std::string_view value) {
+    if (range.is_descending ? key < first : key.substr(0, last.size()) > last) return false;
     const std::optional<std::string_view> row = range.index == 0 ? value : entries_->get(value);
     has_lost_row = !row;
     return row && visit(key.substr(prefix.size()), read_counted_row(*row));
-  });
+  };
+  if (range.is_descending) {
+    std::string after = last.substr(0, last.find_last_not_of('\xff') + 1);  // The lowest key beyond the range.
+    ++after.back();
+    entries_->scan_back(after, visit_entry);
+  } else {
+    entries_->scan(first, visit_entry);
+  }
   return has_lost_row ? unreadable_file("an index names a row that does not exist") : status();
 }
 

@@ -19,6 +19,7 @@ struct KeyRange {
   size_t index = 0;          // See table_prefix().
   std::string from = {};     // The keys that are not lower than this,
   std::string through = {};  // and that begin with this or with anything lower.
+  bool is_descending = false;
 };
 
 // All views of a job at one durable epoch. Keep it only briefly, because the file grows meanwhile.
@@ -29,6 +30,7 @@ class Snapshot {
 
   const Header& header() const { return header_; }
   StatusOr<std::vector<Definition>> definitions();
+  std::string_view description() { return entries_->get(kDescriptionKey).value_or(""); }  // See describe_script().
   Status check_filled() const;  // Errors: kViewFilling. The functions below make this check too (V3).
 
   Status check_has_result(size_t view);  // The same, and kViewError.

@@ -21,6 +21,7 @@
 #include "io/real/real.h"
 #include "io/real/shared_gauges.h"
 #include "io/real/signals.h"
+#include "plan/served_script.h"
 #include "worker/memory_share.h"
 #include "worker/shipped_programs.h"
 #include "worker/tap_reader.h"
@@ -76,8 +77,8 @@ class TaskCommand final : public io::Loop {
     deps.external = linked_access(threads_.get(), io::real_credential_sources(), {start->connections, true});
     deps.wake = [this] { runner_->wake(this); };
     deps.create_view_file = [directory = io::folder_of(start->programs) + kViewsFolder + "/" + job->id,
-                             incarnation = start->incarnation] {
-      return io::create_lmdb(directory, incarnation.value);
+                             incarnation = start->incarnation, definition = job->definition] {
+      return describe_script(definition.get(), io::create_lmdb(directory, incarnation.value));
     };
     states_.emplace(io::folder_of(start->programs) + "/memory");
     deps.share_memory = [this, pool = deps.default_memory_bytes / 2](uint64_t held_bytes) {

@@ -17,7 +17,7 @@ constexpr void before_revision_5(Rules& r) {
   r.has_typed_change_keys = r.types_parsed_columns = r.reads_whole_workbooks = false;
   r.keeps_valid_field_names = r.shows_all_values = r.fills_open_windows = false;
   r.ends_versions_at_deletion = r.ranks_numbers_as_values = r.omits_unchanged_rows = false;
-  r.records_abandoned_logs = false;
+  r.records_abandoned_logs = r.has_postgres_dialect = false;
 }
 
 constexpr void before_revision_4(Rules& r) { r.bounds_live_joins = r.has_source_lanes = r.logs_results_once = false; }

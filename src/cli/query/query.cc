@@ -201,8 +201,8 @@ StatusOr<JobSpec> compiled_job(const sql::CompiledQuery& compiled, const Query& 
                         "--listen PORT to sql, or --serve to submit"}});
   JobSpec job = *compiled.job;
   if (job.query)
-    job.query =
-        std::make_shared<const JobQuery>(JobQuery{job.query->sampled_types, cut_for_lists(query), job.query->start});
+    job.query = std::make_shared<const JobQuery>(
+        JobQuery{job.query->sampled_types, cut_for_lists(query), job.query->start, job.query->tables});
   if (query.is_piped && job.reads_stdin())
     return make_error(ErrorId::kOptionClash, "standard input holds the script, so the query cannot read rows from it",
                       {{"next", "give the script as an argument, or with -f FILE"}});

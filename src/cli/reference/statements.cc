@@ -62,6 +62,9 @@ ReferenceGroup script_settings() {
               {"SET TimeZone = 'ZONE'", "Chooses the calendar of instants for the later statements.",
                "SET TimeZone = 'America/Lima';\n"
                "SELECT hour(min(ts)) FROM 'events.jsonl'"},
+              {"SET dialect = 'postgres'",
+               "Gives the later statements the meaning that they have in PostgreSQL. The default is 'rainstorm'.",
+               "SET dialect = 'postgres'; SELECT round(3.75 / 50, 2), 7 / 2 AS half"},
               {"SET integer_division = true", "Makes / truncate the quotient of two integers.",
                "SET integer_division = true; SELECT 7 / 2"},
               {"SET default_null_order = 'ORDER'",

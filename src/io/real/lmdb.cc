@@ -171,6 +171,14 @@ class LmdbTransaction {
     while (check(mdb_cursor_get(cursor, &key, &value, step)) && visit(bytes_of(key), bytes_of(value))) step = MDB_NEXT;
     mdb_cursor_close(cursor);
   }
+  void scan_back(std::string_view before, const SortedEntries::Visit& visit) {
+    MDB_cursor* cursor = nullptr;
+    if (!begin() || !check(mdb_cursor_open(transaction_, table_, &cursor))) return;
+    MDB_val key = lmdb_value(before), value = {};
+    MDB_cursor_op step = check(mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE)) ? MDB_PREV : MDB_LAST;
+    while (check(mdb_cursor_get(cursor, &key, &value, step)) && visit(bytes_of(key), bytes_of(value))) step = MDB_PREV;
+    mdb_cursor_close(cursor);
+  }
   void put(std::string_view key, std::string_view value) {
     MDB_val stored_key = lmdb_value(key), stored_value = lmdb_value(value);
     current_key_ = {};
@@ -216,6 +224,7 @@ class LmdbFile final : public SortedFile {
 
   std::optional<std::string_view> get(std::string_view key) override { return transaction_->get(key); }
   void scan(std::string_view from, const Visit& visit) override { transaction_->scan(from, visit); }
+  void scan_back(std::string_view before, const Visit& visit) override { transaction_->scan_back(before, visit); }
   Status status() const override { return transaction_->status(); }
   void put(std::string_view key, std::string_view value) override { transaction_->put(key, value); }
   void erase(std::string_view key) override { transaction_->erase(key); }
@@ -335,6 +344,7 @@ class LmdbSnapshot final : public SortedEntries {
   }
   std::optional<std::string_view> get(std::string_view key) override { return transaction_.get(key); }
   void scan(std::string_view from, const Visit& visit) override { transaction_.scan(from, visit); }
+  void scan_back(std::string_view before, const Visit& visit) override { transaction_.scan_back(before, visit); }
   Status status() const override { return transaction_.status(); }
 
  private:

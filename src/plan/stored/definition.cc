@@ -38,6 +38,7 @@ struct StoredQuery {
   std::vector<DataType> sampled_types;
   std::string listed_text;
   QueryStart start;
+  std::vector<DataType> tables;
 };
 
 template <class Copier>
@@ -296,6 +297,7 @@ void copy_fields(Copier& copier, StoredQuery& query, stored::Query& message) {
   RS_COPY_VALUE(query.listed_text, listed_text);
   RS_COPY_VALUE(query.start.micros, start_micros);
   RS_COPY_VALUE(query.start.seed, seed);
+  RS_COPY_MESSAGES(query.tables, tables);
 }
 
 namespace {
@@ -393,6 +395,7 @@ std::string encode_query(const QueryFacts& facts) {
   for (const auto& [source, columns] : facts.query->sampled_types) query.sampled_types.push_back(columns.named(source));
   query.listed_text = facts.query->listed_text;
   query.start = facts.query->start;
+  query.tables = facts.query->tables;
   stored::Query message;
   DefinitionCopier<true>().message(query, message);
   return message.SerializeAsString();
@@ -407,7 +410,7 @@ Status decode_query(std::string_view bytes, JobSpec* job) {
   if (query.origins.size() != job->stages.size()) return damaged_definition();
   std::vector<std::shared_ptr<const QueryScript>> scripts;
   for (QueryScript& script : query.scripts) scripts.push_back(std::make_shared<const QueryScript>(std::move(script)));
-  JobQuery types{.listed_text = query.listed_text, .start = query.start};
+  JobQuery types{.listed_text = query.listed_text, .start = query.start, .tables = std::move(query.tables)};
   for (const DataType& columns : query.sampled_types) types.sampled_types[columns.name] = columns.named("");
   QueryFacts facts{.query = std::make_shared<const JobQuery>(std::move(types))};
   for (auto& [script, origin, operands] : query.origins) {

@@ -9,6 +9,7 @@
 #include "connectors/external/table_inspector.h"
 #include "connectors/postgres/source/nested_tables.h"
 #include "connectors/postgres/source/planned_settings.h"
+#include "connectors/postgres/source/source_table.h"
 #include "plan/bind/capture.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
@@ -37,6 +38,19 @@ bool copies_whole_rows(const JobSpec& job, size_t input) {
   });
 }
 
+// See SourceTable::sampled_types.
+DataType marked_columns(const ExternalInput& found) {
+  constexpr uint32_t kJsonbOid = 3802, kPaddedTextOid = 1042;
+  DataType marked{DataType::Kind::kStruct};
+  const ExternalEnd end = decode_end(found.config).value_or(ExternalEnd());
+  const postgres::SourceTable table = postgres::decode_source_table(end.config).value_or(postgres::SourceTable());
+  for (const postgres::SourceColumn& column : table.columns)
+    if (column.base_type == kJsonbOid || column.base_type == kPaddedTextOid)
+      marked.children.push_back(
+          {column.base_type == kJsonbOid ? DataType::Kind::kJson : DataType::Kind::kText, column.name});
+  return marked;
+}
+
 class ExternalRecognizer final : public TableInspector {
  public:
   ExternalRecognizer(const JobSpec& job, size_t input)
@@ -59,6 +73,7 @@ class ExternalRecognizer final : public TableInspector {
     if (table.ok() && source.connector().gives_rows) {
       table->schema = found.schema;
       table->unique = found.key;
+      if (source.samples_types && !has_events(source)) table->sampled_types = marked_columns(found);
       table->has_all_names = !is_table_pattern(source) && !has_events(source);
     }
     return table;

@@ -64,7 +64,8 @@ struct SourceTable {
   std::vector<std::string> partial_names = {};  // Of JSON: the names that some sampled file lacks. It is not recorded.
   std::vector<std::string> unique = {};         // The columns that the source has declared as its key.
   std::string reading = {};                     // Of Avro files. See codecs/container_reading.h.
-  // Of CSV and JSON, if SourceSpec::samples_types is set: a kStruct with the inferred types, by distinct names.
+  // Of CSV and JSON, if SourceSpec::samples_types is set: a kStruct with the inferred types, by distinct names. Of a
+  // table of PostgreSQL, it has the columns whose `json` is jsonb there, or whose `text` is character(n).
   DataType sampled_types = {};
 };
 

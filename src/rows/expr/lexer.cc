@@ -20,7 +20,7 @@ constexpr std::string_view kLexedSigns[] = {
     "->>", "->", "==", "::", "**", "//", "||", "<=", ">=", "<>", "!=", "!~", "(", ")",
     "[",   "]",  ",",  "+",  "-",  "*",  "/",  "%",  "^",  "=",  "<",  ">",  "~"};
 // SQL has these too. The first are tried before the signs above, and the second after them.
-constexpr std::string_view kSqlSigns[] = {";", ".", "=>", ":=", "<<", ">>", "^@", "@>", "<@"};
+constexpr std::string_view kSqlSigns[] = {";", ".", "=>", ":=", "<<", ">>", "^@", "@>", "<@", "&&"};
 constexpr std::string_view kShortSqlSigns[] = {"{", "}", ":", "&", "|", "?", "$"};
 
 // Signs of other languages.
@@ -237,7 +237,8 @@ class Lexer {
 Lexeme next_lexeme(std::string_view text, size_t at, Dialect dialect) {
   RS_CHECK(at <= text.size(), "a token starts within the text");
   if (dialect == Dialect::kPostgres) return next_postgres_lexeme(text, at);
-  return Lexer(text, at, dialect).read();
+  Lexeme token = Lexer(text, at, dialect).read();
+  return dialect == Dialect::kSql ? with_postgres_quotes(text, std::move(token)) : token;
 }
 
 std::string_view bare_value_at(std::string_view text, size_t at) {

@@ -85,8 +85,10 @@ class SyntaxParser {
   uint32_t previous_end_ = 0;
   uint32_t depth_ = 0;
   Status error_;
+  Dialect dialect_;
 
  private:
+  bool is_postgres() const { return dialect_ == Dialect::kPostgres; }
   bool is_sql() const { return dialect_ != Dialect::kVerbs; }
   Syntax take_literal(Type type);
   Syntax negated_if(bool negated, Syntax tree);
@@ -110,7 +112,6 @@ class SyntaxParser {
   Syntax frame();
   Syntax frame_bound();
 
-  const Dialect dialect_;
   size_t repeated_bytes_ = 0;
 };
 }  // namespace rs::rows

@@ -1,6 +1,7 @@
 #include "rows/expr/postgres_lexer.h"
 
 #include <algorithm>
+#include <cstring>
 #include <string>
 #include <utility>
 
@@ -72,6 +73,12 @@ void drop_schema(std::string_view text, Lexeme* name) {
 }
 }  // namespace
 
+Lexeme with_postgres_quotes(std::string_view text, Lexeme token) {
+  if (token.keyword == "e" && text.substr(token.end).starts_with('\'')) return escaped_string(text, token);
+  if (token.keyword == "$") return dollar_string(text, std::move(token));
+  return token;
+}
+
 Lexeme next_postgres_lexeme(std::string_view text, size_t at) {
   Lexeme token = next_lexeme(text, at, Dialect::kSql);
   while (token.keyword == "collate") {  // Texts are always compared by their bytes.
@@ -80,8 +87,16 @@ Lexeme next_postgres_lexeme(std::string_view text, size_t at) {
     if (collation != "default" && collation != "C" && collation != "POSIX") break;
     token = next_lexeme(text, name.end, Dialect::kSql);
   }
-  if (token.keyword == "e" && text.substr(token.end).starts_with('\'')) return escaped_string(text, token);
-  if (token.keyword == "$") return dollar_string(text, std::move(token));
+  constexpr std::string_view kSigns[] = {"#>>", "#>", "#-", "?|", "?&"};
+  for (const std::string_view sign : kSigns)
+    if (token.kind != Lexeme::Kind::kEnd && text.substr(token.begin).starts_with(sign) &&
+        !text.substr(token.begin).starts_with("?||"))
+      return {Lexeme::Kind::kSign, token.begin, static_cast<uint32_t>(token.begin + sign.size()), std::string(sign),
+              std::string(sign)};
+  for (const auto& [sign, word] : {std::pair("~~*", "ilike"), std::pair("~~", "like")})
+    if (token.keyword == "~" && text.substr(token.begin).starts_with(sign) && token.begin > 0 &&
+        text[token.begin - 1] == ' ' && text.substr(token.begin + std::strlen(sign)).starts_with(' '))
+      return {Lexeme::Kind::kSign, token.begin, static_cast<uint32_t>(token.begin + std::strlen(sign)), word, word};
   if (token.keyword == "operator") return qualified_operator(text, std::move(token));
   if (token.kind == Lexeme::Kind::kName && token.path.size() > 1) drop_schema(text, &token);
   return token;

@@ -39,11 +39,20 @@ constexpr Infix kInfixes[] = {
     {"~", Level::kMatch},
     {"!~", Level::kMatch},
     {"||", Level::kConcatenation},
-    {"&", Level::kConcatenation, "bitwise_and"},  // Only SQL has the signs of this line and the next four.
+    {"&", Level::kConcatenation, "bitwise_and"},  // Only SQL has the signs from here to the sum.
     {"|", Level::kConcatenation, "bitwise_or"},
     {"<<", Level::kConcatenation, "shift_left"},
     {">>", Level::kConcatenation, "shift_right"},
     {"^@", Level::kConcatenation, "starts_with"},
+    {"@>", Level::kConcatenation},
+    {"<@", Level::kConcatenation},
+    {"&&", Level::kConcatenation},
+    {"#>", Level::kConcatenation},
+    {"#>>", Level::kConcatenation},
+    {"#-", Level::kConcatenation},
+    {"?", Level::kConcatenation},
+    {"?|", Level::kConcatenation},
+    {"?&", Level::kConcatenation},
     {"+", Level::kSum},
     {"-", Level::kSum},
     {"*", Level::kProduct},
@@ -100,6 +109,7 @@ Syntax SyntaxParser::expression(Level above) {
   Syntax left = operand();
   for (const Infix* infix = find_infix(token_); infix && infix->level > above; infix = find_infix(token_)) {
     if (infix->keyword == "similar" && (!is_sql() || peek().keyword != "to")) break;  // It is a name then.
+    if (infix->keyword == "?" && !is_postgres()) break;
     left = operation(std::move(left), *infix);
   }
   --depth_;
@@ -347,7 +357,7 @@ Syntax SyntaxParser::function(const std::string& name, uint32_t begin) {
     expect("from", "write extract(hour from TIME); for a part of a text, use regexp_extract");
     Syntax time = expression();
     close(opened);
-    return call("date_part", begin, trees(std::move(part), std::move(time)));
+    return call(is_postgres() ? name : "date_part", begin, trees(std::move(part), std::move(time)));
   }
   const bool distinct = accept("distinct");
   if (is_sql() && !distinct) accept("all");
@@ -420,6 +430,17 @@ Syntax SyntaxParser::operation(Syntax left, const Infix& infix) {
     return call("timezone", sign, trees(expression(infix.level), std::move(left)));
   }
   Syntax right = expression(infix.level);
+  if (is_postgres() &&
+      infix.keyword.starts_with("->")) {  // Drivers cast the key, which PostgreSQL does before the arrow.
+    const std::string type = at("::") ? peek().keyword : "";
+    const bool is_text = right.kind == Syntax::Kind::kLiteral && right.type == Type::kText;
+    if (type == "text" || type == "varchar" ||
+        (type.starts_with("int") && !is_text && right.kind != Syntax::Kind::kColumn)) {
+      advance();
+      right = cast("cast", std::move(right), sign);
+    }
+    return call(infix.keyword, sign, trees(std::move(left), std::move(right)));
+  }
   if (infix.level == Level::kComparison) return comparison(function, sign, std::move(left), std::move(right));
   if (function == "+" && left.text == kMonthsCall) std::swap(left, right);
   if (infix.level == Level::kSum && right.kind == Syntax::Kind::kCall && right.text == kMonthsCall) {
@@ -506,6 +527,7 @@ Syntax SyntaxParser::match(Syntax left) {
   if (word == "similar") {
     expect("to", "write x SIMILAR TO 'pattern'");
     operands.push_back(expression(Level::kMatch));
+    if (is_postgres()) return negated_if(negated, call("similar()", sign, std::move(operands)));
     // DuckDB takes a regular expression here, and PostgreSQL one with the wildcards of LIKE.
     if (operands.back().text.find('%') != std::string::npos)
       fail(sign, "SIMILAR TO is not supported with %", "write .* for any text, or call regexp_full_match");

@@ -16,7 +16,7 @@ std::vector<Function> collect_functions() {
         pattern_functions,    calendar_functions,   date_functions,     time_format_functions,   to_char_functions,
         json_functions,       list_functions,       object_functions,   member_functions,        cast_functions,
         partition_functions,  verb_functions,       address_functions,  query_functions,         typed_functions,
-        recoding_functions}) {
+        recoding_functions,   postgres_functions,   jsonb_functions}) {
     for (const Function& function : group()) {
       RS_CHECK(std::ranges::find(all, function.name, &Function::name) == all.end(), "names are unique");
       RS_CHECK(function.make != nullptr && function.least_arguments <= function.most_arguments, "it can be called");

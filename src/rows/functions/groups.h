@@ -35,6 +35,8 @@ std::span<const Function> date_functions();
 std::span<const Function> to_char_functions();
 std::span<const Function> list_functions();
 std::span<const Function> object_functions();
+std::span<const Function> postgres_functions();
+std::span<const Function> jsonb_functions();
 
 // A time of syslog has no year. A time that is computed from one is spelled without a year too, so that it is still
 // refused in a comparison with a dated time.

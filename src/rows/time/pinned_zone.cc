@@ -13,8 +13,8 @@ namespace {
 constexpr int64_t kFirstPinnedSecond = 86'400, kLastPinnedSecond = 4'102'358'400;
 
 bool takes_zone(const Node& node) {
-  return node.kind == Node::Kind::kCall &&
-         (node.text == "timezone" || node.text == "to_utc" || node.text == "postgres_text");
+  return node.kind == Node::Kind::kCall && (node.text == "timezone" || node.text == "to_utc" ||
+                                            node.text == "postgres_text" || node.text == "postgres_json");
 }
 
 template <class Start>
@@ -28,7 +28,7 @@ std::optional<int32_t> offset_since(const Zone& zone, int64_t seconds, const Sta
 void pin_zones(Expression* expression) {
   for (const Node& call : expression->nodes) {
     if (!takes_zone(call)) continue;
-    RS_CHECK(call.arguments.size() == 2, "the call has been bound");
+    RS_CHECK(call.arguments.size() >= 2, "the call has been bound");
     Node& name = expression->nodes[call.arguments[0]];
     Arena arena;
     const std::optional<Value> value =

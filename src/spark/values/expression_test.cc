@@ -23,9 +23,10 @@ StatusOr<Value> translation_of(const std::string& text, Type type = Type::kCell)
 
 TEST(SparkExpression, ListsEveryFunction) {
   std::set<std::string_view> untranslated = {"regexp_split_to_array", "regexp_escape"};  // They are refused by name.
-  for (const auto group : {rows::trigonometric_functions, rows::integer_functions, rows::letter_functions,
-                           rows::template_functions, rows::similarity_functions, rows::encoding_functions,
-                           rows::date_functions, rows::to_char_functions, rows::list_functions, rows::object_functions})
+  for (const auto group :
+       {rows::trigonometric_functions, rows::integer_functions, rows::letter_functions, rows::template_functions,
+        rows::similarity_functions, rows::encoding_functions, rows::date_functions, rows::to_char_functions,
+        rows::list_functions, rows::object_functions, rows::postgres_functions, rows::jsonb_functions})
     for (const rows::Function& function : group()) untranslated.insert(function.name);
   for (const rows::Function& function : rows::all_functions()) {
     if (untranslated.contains(function.name)) continue;

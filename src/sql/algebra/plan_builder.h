@@ -67,8 +67,12 @@ class PlanBuilder {
   bool uses_start = false;
   const Rules* rules = &current_rules();  // Those of CompileOptions::revision.
 
-  std::string time_zone;   // The setting TimeZone at the current statement. It is empty for UTC.
-  bool has_cells = false;  // A source so far is CSV with sampled types.
+  // These two belong to the current statement. The second is the setting integer_division.
+  Dialect dialect = Dialect::kScripts;
+  bool truncates_quotients = false;
+  bool has_postgres_types = false;  // A value so far may have another type than in the dialect of scripts.
+  std::string time_zone;            // The setting TimeZone at the current statement. It is empty for UTC.
+  bool has_cells = false;           // A source so far is CSV with sampled types.
   bool may_wait_for_right(const Relation& join) const {
     return has_join_types && !has_live_source && !join.is_live && !join.has_changes && !join.has_windows;
   }

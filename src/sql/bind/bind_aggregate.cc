@@ -19,6 +19,7 @@
 #include "sql/bind/functions.h"
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
+#include "sql/postgres/differences.h"
 #include "sql/released/untyped_functions.h"
 
 namespace rs::sql {
@@ -256,7 +257,8 @@ Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block*
   const auto add = [&](Call each) { return filtered_call(std::move(each), *block->table.relation, calls, tree.at); };
   if (counts_from_top(call, rows::clauses_of(tree), *builder_.rules))
     return descending_quantile(std::move(call), add, tree.at, &builder_);
-  return keeping_nulls(std::move(call), add, tree.at, &builder_);
+  const auto in_scripts = [&](Call each) { return keeping_nulls(std::move(each), add, tree.at, &builder_); };
+  return written_aggregate(std::move(call), in_scripts, tree.at, &builder_);
 }
 
 Expr keeping_nulls(Call call, const std::function<Expr(Call)>& add, uint32_t at, PlanBuilder* builder) {
@@ -293,7 +295,10 @@ Expr Binder::filtered_call(Call call, const Relation& rows, std::vector<Call>* c
   for (const Expr& condition : std::exchange(call.filter, {})) {
     if (call.arguments.empty()) call.arguments = {integer_expr(1)};
     Expr& counted = call.function.starts_with("arg_") ? call.arguments[1] : call.arguments[0];
+    const Expr key = builder_.keys().collated(counted);
     counted = only_if(condition, counted);
+    for (SortKey& order : call.order)
+      if (call.is_distinct && order.value == key) order.value = builder_.keys().collated(counted);
   }
   const std::string name = call.function;
   if (ranks_values(call)) return ranking_call(std::move(call), calls, at);

@@ -7,6 +7,7 @@
 #include "sql/bind/functions.h"
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
+#include "sql/postgres/differences.h"
 
 namespace rs::sql {
 namespace {
@@ -34,6 +35,14 @@ Expr Binder::quantified_list(const Syntax& tree, bool for_all, Block* block) {
   std::vector<Expr> arguments = {has_null_logic ? list_argument(elements, block) : expression(elements, block),
                                  expression(tree.arguments[0], block)};
   infer_parameter_types(call, &arguments);
+  if (builder_.dialect == Dialect::kPostgres) {
+    const DataType element =
+        arguments[1].has_type(TypeKind::kDecimal) ? types::kNumeric : DataType{arguments[1].type.kind};
+    const Syntax cast{
+        .text = "cast_to", .at = tree.at, .target = std::make_shared<const DataType>(DataType::list(element))};
+    if (arguments[0].has_type(TypeKind::kText) && !element.is_nested())
+      arguments[0] = written_cast(cast, {arguments[0]}, &builder_);
+  }
   const Expr &list = arguments[0], &wanted = arguments[1];
   const size_t number = variables_.size();
   const Expr element = lambda_argument(number, rows::LambdaArgument::kElement, element_type(list.type));

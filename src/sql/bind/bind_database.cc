@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -33,6 +34,9 @@ DataType type_beside(const Syntax& call, size_t place, const std::vector<Expr>& 
   type.is_inferred = false;
   type.spelling = DataType::Spelling::kCanonical;
   if (type.kind == TypeKind::kDecimal) type = types::kNumeric;  // The value must not be rounded to the column's scale.
+  if (type.is_interval() && (call.text == "*" || call.text == "/")) return types::kDouble;
+  if (call.text == "@>" || call.text == "<@" || call.text == "&&") return type;
+  if (call.text == "?|" || call.text == "?&" || call.text.starts_with('#')) return DataType::list(types::kText);
   if (call.text == "list_contains" && place == 0) return DataType::list(std::move(type));
   if (type.is_timestamp() && (call.text == "+" || call.text == "-")) return types::kInterval;
   return std::ranges::count(kUniform, call.text) > 0 ? type : types::kNull;
@@ -46,17 +50,6 @@ DataType DatabaseUse::columns_of_file(size_t read) const {
   for (size_t number = 1; options.reads_parameters && number <= parameter_types.size(); ++number)
     all.children.push_back(parameter_types[number - 1].named(parameter_member(number)));
   return all;
-}
-
-std::string postgres_name(const Syntax& value) {
-  if (value.kind == Syntax::Kind::kColumn) return value.path.back().name;
-  if (value.kind == Syntax::Kind::kCoalesce || value.kind == Syntax::Kind::kCase) return value.text;
-  if (value.kind != Syntax::Kind::kCall) return "?column?";
-  if (value.target != nullptr || rows::is_call_clause(value) || is_window_call(value))
-    return postgres_name(value.arguments.at(0));
-  const bool is_word = value.text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
-  constexpr std::string_view kOperators[] = {"not", "negate", "in", "like", "ilike", "is_null", "is_distinct_from"};
-  return is_word && std::ranges::count(kOperators, value.text) == 0 ? value.text : "?column?";
 }
 
 void Binder::fail_with_state(uint32_t at, const char* state, const std::string& message, const std::string& next) {
@@ -79,13 +72,25 @@ Table Binder::stored_table(const std::string& schema, const Name& name) {
     const std::string near = nearest_name(name.text, names);
     fail_with_state(name.at, "42P01",
                     absl::StrCat("there is no table `", schema, schema.empty() ? "" : ".", name.text, "`"),
-                    near.empty() ? "the job serves " + absl::StrJoin(names, ", ") : "did you mean " + near + "?");
+                    !near.empty()   ? "did you mean " + near + "?"
+                    : names.empty() ? "the job has no views yet; write CREATE MATERIALIZED VIEW"
+                                    : "the job has " + absl::StrJoin(names, ", "));
     return {builder_.range(1)};
   }
+  if (!found->has_rows)
+    fail_with_state(name.at, "55000",
+                    "`" + found->name + "` cannot be read, because the job passes its rows on and keeps none",
+                    "query a view that keeps them: CREATE MATERIALIZED VIEW name AS SELECT ... FROM " + found->name);
   use.needs_values |= !use.reads.empty();
   use.reads.push_back({static_cast<size_t>(found - tables.begin())});
   const SourceString file{.text = absl::StrCat("json:file:", use.reads.size() - 1), .is_stored = true};
   Table table = source(file, name.at);
+  for (size_t i = 0; i < found->columns.size() && i < table.columns.size();
+       ++i) {  // The notation of types omits these marks.
+    Expr& value = table.columns[i].value;
+    if (is_jsonb(found->columns[i]) || is_padded_text(found->columns[i]))
+      builder_.facts(value.column).type.scale = value.type.scale = found->columns[i].scale;
+  }
   use.read_of_source[sources_.at(file).get()] = use.reads.size() - 1;
   for (size_t number = 1; use.options.reads_parameters && number <= use.parameter_types.size(); ++number) {
     const auto column = std::ranges::find(table.columns, parameter_member(number), &NamedColumn::name);
@@ -93,7 +98,32 @@ Table Binder::stored_table(const std::string& schema, const Name& name) {
     use.parameter_columns[number] = column->value;
     table.columns.erase(column);
   }
+  KeyedTable keyed;
+  for (const uint32_t place : found->key) keyed.key.push_back(table.columns.at(place).value);
+  keyed.columns = table.shown();
+  if (!keyed.key.empty()) use.keyed_tables.push_back(std::move(keyed));
   return table;
+}
+
+// A primary key in GROUP BY determines the other columns of its table, so those that the query names are keys too.
+void Binder::add_dependent_keys(const Query& query, GroupingSet* set, Block* block) {
+  std::set<std::string> names;
+  const auto is_column = [](const Syntax& tree) {
+    return tree.kind == Syntax::Kind::kColumn || is_aggregate_call(tree);
+  };
+  for (const Syntax* name : calls_in(query, is_column))
+    if (name->kind == Syntax::Kind::kColumn) names.insert(absl::AsciiStrToLower(name->path.back().name));
+  const auto is_key = [block](const Expr& value) { return block->key_places.contains(value); };
+  for (const KeyedTable& table : access_.database->keyed_tables) {
+    for (const NamedColumn& column :
+         std::ranges::all_of(table.key, is_key) ? table.columns : std::vector<NamedColumn>()) {
+      const bool is_used = names.contains(absl::AsciiStrToLower(column.name())) ||
+                           std::ranges::count(block->items, column.value, &Item::value) > 0;
+      if (!is_used || is_key(column.value)) continue;
+      set->insert(block->keys.size());
+      block->add_key({.value = column.value});
+    }
+  }
 }
 
 Expr Binder::parameter(const Syntax& tree) {

@@ -18,6 +18,7 @@
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
 #include "sql/bind/time_functions.h"
+#include "sql/postgres/differences.h"
 #include "sql/syntax/sql_functions.h"
 #include "sql/syntax/unsupported.h"
 
@@ -44,9 +45,22 @@ std::optional<size_t> window_bound_named(const std::string& name) {
   return std::nullopt;
 }
 
+// To find the types that release 0.5.0 announced, a tree of PostgreSQL's dialect is bound in that of scripts.
+std::string former_name(const std::string& name) {
+  using Names = std::pair<std::string_view, const char*>;
+  constexpr Names kFormerNames[] = {{"extract", "date_part"},
+                                    {"->", "json_extract"},
+                                    {"->>", "json_extract_string"},
+                                    {"similar()", "like"},
+                                    {"date_bin", "time_bucket"}};
+  const Names* const found = std::ranges::find(kFormerNames, name, &Names::first);
+  return found != std::end(kFormerNames) ? found->second : name;
+}
+
 // The arguments of such a function may be keywords, so it is refused before they are bound.
 void refuse_unsupported_function(const Syntax& call, PlanBuilder* builder) {
   const std::string& name = call.text;
+  if (builder->dialect == Dialect::kPostgres && is_postgres_function(name)) return;
   const std::string_view advice = advice_for_function(name);
   const bool is_clock = is_clock_keyword(name);
   if ((name == "encode" || name == "decode") && call.arguments.size() > 1)
@@ -103,10 +117,10 @@ Expr Binder::expression(const Syntax& tree, Block* block) {
       const bool is_test = is_case ? arguments.size() % 2 == 0 && &argument != &tree.arguments.back() : !is_coalesce;
       arguments.push_back(is_test ? condition(argument, block) : expression(argument, block));
     }
-    result = bind_function(is_case       ? "case"
-                           : is_coalesce ? "coalesce"
-                                         : tree.text,
-                           std::move(arguments), tree.at, &builder_);
+    result = written_call(is_case       ? "case"
+                          : is_coalesce ? "coalesce"
+                                        : tree.text,
+                          std::move(arguments), tree.at, &builder_);
     if (!is_case && !is_coalesce) result.type = types::kBoolean;
   }
   --depth_;
@@ -172,6 +186,24 @@ Expr Binder::column(const Syntax& name, Block* block) {
   return unknown_column(name, block);
 }
 
+// A row that becomes JSON has a marker, which is null where an outer join has found none. A function that gives rows
+// has one column, for which its alias stands.
+std::optional<Expr> Binder::whole_row(const Syntax& name, Block* block) {
+  std::optional<Expr> marker;
+  std::vector<Expr> members;
+  for (const NamedColumn& column : block->table.columns) {
+    if (!same_name(column.table, name.text)) continue;
+    if (column.name() == kRowMarker) marker = column.value;
+    if (column.is_shown() || column.visibility == NamedColumn::Visibility::kQualified)
+      members.insert(members.end(), {text_expr(column.name()), column.value});
+  }
+  if (members.size() == 2 && (members[0].text == "generate_series" || members[0].text == "range" ||
+                              (members[0].text == "value" && builder_.dialect == Dialect::kPostgres)))
+    return members[1];
+  if (!marker) return std::nullopt;
+  return only_if(*marker, bind_function("struct_pack", std::move(members), name.at, &builder_));
+}
+
 Expr Binder::unknown_column(const Syntax& name, Block* block) {
   if (access_.database != nullptr && !name.quoted)
     for (const auto& [word, value] : access_.database->options.constants)
@@ -190,8 +222,10 @@ Expr Binder::unknown_column(const Syntax& name, Block* block) {
   const std::string& wanted = name.path[is_qualified].name;
   if (const std::string lower = absl::AsciiStrToLower(wanted); !name.quoted && !is_qualified && is_clock_keyword(lower))
     return bind_function(lower, {}, name.at, &builder_);
-  if (begins_with_table && !is_qualified && !find_column(block->table, name, true, &builder_))
+  if (begins_with_table && !is_qualified && !find_column(block->table, name, true, &builder_)) {
+    if (std::optional<Expr> row = whole_row(name, block)) return *std::move(row);
     builder_.fail(name.at, "a whole row as a value is not supported", "list its columns: {'id': id, 'name': name}");
+  }
   const std::string near = nearest_name(wanted, names);
   for (Block* each = block; each != nullptr && (near.empty() || name.quoted || is_qualified); each = each->outer) {
     const auto has_table = [&](const NamedColumn& column) { return same_name(column.table, name.path[0].name); };
@@ -211,7 +245,8 @@ Expr Binder::unknown_column(const Syntax& name, Block* block) {
 }
 
 Expr Binder::call(const Syntax& tree, Block* block) {
-  const std::string& name = tree.text;
+  const bool is_former = builder_.dialect == Dialect::kScripts && access_.database != nullptr;
+  const std::string name = is_former ? former_name(tree.text) : tree.text;
   if (name == kSubqueryCall) return scalar_subquery(tree, block);
   if (name == kParameterCall) return parameter(tree);
   if (name == kMacroCall || name == kMacroArgumentCall) return macro_part(tree, block);
@@ -265,30 +300,34 @@ Expr Binder::call(const Syntax& tree, Block* block) {
   infer_parameter_types(tree, &arguments);
   if (name == "list_value" || name == "struct_pack" || (tree.target != nullptr && tree.target->is_interval()))
     for (Expr& part : arguments) part = with_calendar_days(std::move(part), &builder_);
-  if (tree.target != nullptr) return bind_cast(tree, std::move(arguments), false, &builder_);
+  if (tree.target != nullptr) return written_cast(tree, std::move(arguments), &builder_);
   if (name == "cast_duration" && arguments.size() == 1) {  // This is INTERVAL '...'.
     Syntax cast{.text = name, .at = tree.at, .target = std::make_shared<const DataType>(types::kInterval)};
     return bind_cast(cast, std::move(arguments), false, &builder_);
   }
-  if (std::optional<Expr> sum = instant_plus_interval(name, arguments, tree.at, &builder_)) return *std::move(sum);
-  const auto may_be_integer = [](const Expr& value) {
-    return !value.type.is_final() || value.type.is_integer() || value.has_type(TypeKind::kNull) ||
-           value.has_type(TypeKind::kBoolean);
-  };
-  const bool truncates = name == "/" && integer_division_ && std::ranges::all_of(arguments, may_be_integer);
-  return bind_function(truncates ? "//" : name, std::move(arguments), tree.at, &builder_);
+  return written_call(name, std::move(arguments), tree.at, &builder_);
 }
 
 Expr Binder::comparison(const std::string& sign, const std::vector<Expr>& left, const std::vector<Expr>& right,
                         uint32_t at) {
   if (left.size() != right.size())
     builder_.fail(at, absl::StrCat("this compares ", left.size(), " values with ", right.size()), "");
-  if (left.size() > 1 && sign != "=" && sign != "!=")
-    builder_.fail(at, "`" + sign + "` on rows of several values is not supported", "compare the values one by one");
-  std::vector<Expr> tests;
-  for (size_t i = 0; i < left.size() && !builder_.failed(); ++i)
-    tests.push_back(bind_function(sign, {left[i], right[i]}, at, &builder_));
-  return sign == "!=" ? any_of(std::move(tests)) : all_of(std::move(tests));
+  if (builder_.failed()) return {};
+  const auto test = [&](const std::string& own, size_t i) {
+    return written_call(own, {left[i], right[i]}, at, &builder_);
+  };
+  if (sign == "=" || sign == "!=" || left.empty()) {  // EXISTS compares no values.
+    std::vector<Expr> tests;
+    for (size_t i = 0; i < left.size() && !builder_.failed(); ++i) tests.push_back(test(sign, i));
+    return sign == "!=" ? any_of(std::move(tests)) : all_of(std::move(tests));
+  }
+  // The first pair that differs decides. In this form, the first test can choose a range of an index.
+  const std::string strict = sign.substr(0, 1);
+  if (left.size() > rows::kMaxExpressionDepth / 2) builder_.fail(at, too_deep_error(at));
+  Expr rest = test(sign, left.size() - 1);
+  for (size_t i = left.size() - 1; i-- > 0 && !builder_.failed();)
+    rest = all_of({test(strict + "=", i), any_of({test(strict, i), std::move(rest)})});
+  return rest;
 }
 
 std::vector<Expr> Binder::row_of(const Syntax& tree, Block* block) {

@@ -198,8 +198,8 @@ Table Binder::join(const TableReference& reference, Block* outer) {
     if (reference.condition) filter(*reference.condition, "ON", &left);
     return std::move(left.table);
   }
-  const Table right = from(second, &left);
-  // A subquery in ON is joined to the pairs, which only an inner join allows.
+  Table right = from(second, &left);
+  // In an inner join, a subquery in ON is joined to the pairs.
   Block both{.outer = outer, .table = {.columns = left.table.columns}, .clause = "ON"};
   both.table.columns.insert(both.table.columns.end(), right.columns.begin(), right.columns.end());
   if (reference.join == JoinKind::kInner && !reference.is_asof && !second.system_time && reference.condition) {
@@ -207,11 +207,33 @@ Table Binder::join(const TableReference& reference, Block* outer) {
     filter(*reference.condition, "ON", &both);
     return std::move(both.table);
   }
-  std::vector<Expr> conditions = reference.condition ? conjuncts_of(condition(*reference.condition, &both))
-                                                     : match_using(reference, left.table, right, &both.table);
+  std::vector<Expr> conditions = reference.condition
+                                     ? outer_join_conditions(*reference.condition, &left.table, &right, &both)
+                                     : match_using(reference, left.table, right, &both.table);
   join_relations(reference, left.table, right, std::move(conditions), &both.table);
   if (reference.join >= JoinKind::kSemi) both.table.columns = left.table.columns;
   return std::move(both.table);
+}
+
+// A subquery is joined to the left rows if it needs no others, and otherwise to the right rows. It may need both, which
+// makes the right side lateral.
+std::vector<Expr> Binder::outer_join_conditions(const Syntax& written, Table* left, Table* right, Block* both) {
+  if (!contains_call(written, [](const Syntax& tree) { return is_call_of(tree, kSubqueryCall); }))
+    return conjuncts_of(condition(written, both));
+  std::vector<Expr> conditions;
+  for (const Syntax& term :
+       written.kind == Syntax::Kind::kAnd ? std::span(written.arguments) : std::span(&written, 1)) {
+    both->table.relation = left->relation;
+    Expr bound = condition(term, both);
+    Table* const host = is_lateral(*right->relation, *both->table.relation) ? right : left;
+    if (host == right) {
+      both->table.relation = right->relation;
+      bound = condition(term, both);
+    }
+    host->relation = std::exchange(both->table.relation, nullptr);
+    for (Expr& part : conjuncts_of(bound)) conditions.push_back(std::move(part));
+  }
+  return conditions;
 }
 
 // Each column of USING appears once, in the place of the left one.

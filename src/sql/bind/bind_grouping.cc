@@ -87,6 +87,7 @@ void Binder::group(const Query& query, Block* block) {
     sets[0].insert(block->keys.size());
     block->add_key({.value = key, .syntax = tree});
   }
+  if (access_.database != nullptr && sets.size() == 1) add_dependent_keys(query, sets.data(), block);
   if (select.groups_by_all && block->keys.empty() && aggregates.empty() && !select.having) return;
   block->clause = "an aggregate";
   std::vector<Call> calls;

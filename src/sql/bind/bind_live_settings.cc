@@ -8,13 +8,19 @@
 #include "operators/table/event_time.h"
 #include "rows/expr/lexer.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/time_functions.h"
 
 namespace rs::sql {
 void Binder::apply_live_settings(const std::vector<NamedValue>& options, LiveSettings* settings) {
   for (const auto& [name, given] : options) {
+    if (name.text == "time_zone" && given.type == rows::Type::kText) {
+      set_time_zone({given.text, given.begin}, &builder_);
+      continue;
+    }
     const bool is_ttl = name.text == "state_ttl";
     if (!is_ttl && name.text != "idle_timeout")
-      return builder_.fail(name.at, "this is not an option of a view", "the options are state_ttl and idle_timeout");
+      return builder_.fail(name.at, "this is not an option of a view",
+                           "the options are state_ttl, idle_timeout, dialect and time_zone");
     const Expr value = given.kind == Syntax::Kind::kColumn ? text_expr(given.text) : constant(given);
     const bool is_off = value.is_literal() && absl::AsciiStrToLower(value.text) == "off";
     const int64_t micros =

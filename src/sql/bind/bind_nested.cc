@@ -9,6 +9,7 @@
 #include "sql/bind/functions.h"
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
+#include "sql/postgres/differences.h"
 
 namespace rs::sql {
 namespace {
@@ -59,7 +60,7 @@ Expr Binder::list_argument(const Syntax& tree, Block* block) {
   std::vector<Expr> bounds;
   bounds.reserve(tree.arguments.size());
   for (const Syntax& argument : tree.arguments) bounds.push_back(expression(argument, block));
-  return bind_function(tree.text, std::move(bounds), tree.at, &builder_);
+  return written_call(tree.text, std::move(bounds), tree.at, &builder_);
 }
 
 Expr Binder::lambda_call(const Syntax& tree, Block* block) {
@@ -108,9 +109,9 @@ Expr Binder::unnest(const Syntax& array, uint32_t at, Block* block) {
                       : "a struct needs UNNEST(x) by itself in a select list; name it in a subquery first");
   RS_CHECK(block->table.relation != nullptr, "the clause has rows");
   // Without column types, no list has a type.
-  const DataType type = list.is_call("generate_series") ? types::kBigint
-                        : list.is_call("string_split")  ? types::kText
-                                                        : element_type(list.type);
+  const DataType type = list.is_call("generate_series") && builder_.dialect == Dialect::kScripts ? types::kBigint
+                        : list.is_call("string_split")                                           ? types::kText
+                                                       : element_type(list.type);
   return builder_.unnest(&block->table.relation, list, type, at);
 }
 

@@ -12,6 +12,7 @@
 #include "sql/bind/functions.h"
 #include "sql/bind/result_types.h"
 #include "sql/bind/time_functions.h"
+#include "sql/postgres/differences.h"
 #include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
@@ -127,7 +128,8 @@ void Binder::window_functions(const Query& query, Block* block) {
       return each.partition == over.partition && each.order == over.order && each.is_reversed == over.is_reversed;
     });
     if (stage == stages.end()) stage = stages.insert(stage, std::move(over));
-    results[tree] = window_call(std::move(call), &*stage, tree->at);
+    const auto in_scripts = [&](Call each) { return window_call(std::move(each), &*stage, tree->at); };
+    results[tree] = written_aggregate(std::move(call), in_scripts, tree->at, &builder_);
     if (builder_.failed()) return;
   }
   for (Relation& stage : stages) {
@@ -184,7 +186,9 @@ rows::CallClauses Binder::with_named_window(const Syntax& tree, const Block& blo
 Frame Binder::bind_frame(const rows::Frame& frame, const DataType& order) {
   const auto bind_bound = [&](const rows::FrameBound& bound) -> Frame::Bound {
     if (bound.offset == nullptr) return {bound.kind};
-    const Expr offset = constant(*bound.offset);
+    Expr offset = constant(*bound.offset);
+    if (offset.is_call("cast_to") && offset.type.is_integer() && integer_of(offset.arguments[0]))
+      offset = Expr(offset.arguments[0]);
     const std::optional<int64_t> micros = constant_micros(offset);
     if (micros.value_or(0) < 0 || (!micros && (!offset.is_literal() || !offset.type.is_number())))
       builder_.fail(bound.offset->begin, "expected a number or an interval that is not negative", "");

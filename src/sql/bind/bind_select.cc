@@ -113,14 +113,21 @@ void Binder::filter(const Syntax& condition, const char* clause, Block* block) {
 }
 
 void Binder::list_items(Block* block) {
+  // PostgreSQL folds a name to lower case. Here it also matches a column with capitals, which keeps those.
+  const auto folded = [block](const std::string& name) {
+    const std::vector<size_t> places = block->columns_by_name.places_of(name, block->table.columns, &NamedColumn::name);
+    const auto is_exact = [&](size_t place) { return block->table.columns[place].name() == name; };
+    return places.empty() || std::ranges::any_of(places, is_exact) ? name : block->table.columns[places[0]].name();
+  };
   for (const SelectItem& item : block->select->items) {
     const bool has_alias = !item.alias.text.empty();
     if (item.value.kind == Syntax::Kind::kStar)
       expand_star(item, block);
     else if (!list_members(item, block))
-      block->items.push_back({has_alias                     ? item.alias.text
-                              : access_.database != nullptr ? postgres_name(item.value)
-                                                            : default_name(item.value, text_),
+      block->items.push_back({has_alias ? item.alias.text
+                              : access_.database != nullptr || builder_.dialect == Dialect::kPostgres
+                                  ? folded(postgres_name(item.value))
+                                  : default_name(item.value, text_),
                               &item.value,
                               {},
                               has_alias});

@@ -15,6 +15,7 @@
 #include "sql/bind/casts.h"
 #include "sql/bind/database_use.h"
 #include "sql/bind/ends.h"
+#include "sql/bind/functions.h"
 #include "sql/bind/time_functions.h"
 
 namespace rs::sql {
@@ -102,12 +103,20 @@ void Binder::statement(const Statement& statement) {
   result_.explains = statement.explains;
   result_.analyzes = statement.analyzes;
   LiveSettings& settings = builder_.settings[statement.at] = live_settings_;
-  if (statement.kind == Statement::Kind::kView) apply_live_settings(statement.options, &settings);
+  const bool is_former = access_.database != nullptr && access_.database->binds_former_types;
+  builder_.dialect = is_former ? Dialect::kScripts : statement.dialect;
+  if (statement.dialect == Dialect::kPostgres && !builder_.rules->has_postgres_dialect)
+    fail_without_types(statement.at, "the dialect postgres", &builder_);
   switch (statement.kind) {
     case Statement::Kind::kTable:
       return define(statement, declared_table(statement));
-    case Statement::Kind::kView:
-      return define(statement, renamed(query(*statement.definition.query, nullptr), statement.definition.columns));
+    case Statement::Kind::kView: {
+      const std::string zone = builder_.time_zone;  // An option may replace it for this view.
+      apply_live_settings(statement.options, &settings);
+      define(statement, renamed(query(*statement.definition.query, nullptr), statement.definition.columns));
+      builder_.time_zone = zone;
+      return;
+    }
     case Statement::Kind::kIndex:
       return add_index(statement);
     case Statement::Kind::kMacro:
@@ -124,7 +133,7 @@ void Binder::apply_setting(const Statement& statement) {
   if (!statement.options.empty()) {
     apply_live_settings(statement.options, &live_settings_);
   } else if (same_name(name.text, "integer_division")) {
-    integer_division_ = boolean_setting(statement, &builder_);
+    builder_.truncates_quotients = boolean_setting(statement, &builder_);
   } else if (same_name(name.text, "enable_optimizer")) {
     builder_.optimizes = boolean_setting(statement, &builder_);
   } else if (same_name(name.text, "max_recursion_rounds")) {
@@ -132,9 +141,10 @@ void Binder::apply_setting(const Statement& statement) {
       builder_.fail(statement.text.at, "expected a number of rounds", "write SET max_recursion_rounds = 100000");
   } else if (same_name(name.text, "timezone")) {
     set_time_zone(statement.text, &builder_);
-  } else if (!same_name(name.text, "default_null_order")) {  // The parser has applied that one.
+  } else if (!same_name(name.text, "default_null_order") &&
+             !same_name(name.text, "dialect")) {  // The parser has applied these.
     builder_.fail(name.at, "the setting `" + name.text + "` is not supported",
-                  "the settings are TimeZone, state_ttl, idle_timeout, integer_division, default_null_order, "
+                  "the settings are TimeZone, dialect, state_ttl, idle_timeout, integer_division, default_null_order, "
                   "max_recursion_rounds and enable_optimizer");
   }
 }

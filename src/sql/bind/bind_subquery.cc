@@ -36,7 +36,7 @@ Table Binder::subquery(const Syntax& tree, Block* block, size_t columns) {
   RS_CHECK(absl::SimpleAtoi(tree.arguments.at(0).text, &index), "the parser has numbered the subquery");
   if (block->table.relation == nullptr)
     builder_.fail(tree.at, absl::StrCat("a subquery is not supported in ", block->clause, " here"),
-                  "of all joins, only an inner one takes it in ON; move it into a WITH query");
+                  "move it into a WITH query");
   if (!variables_.empty())
     builder_.fail(tree.at, "a subquery is not supported in a lambda", "compute it as a column first");
   const size_t depth = std::exchange(depth_, 0);

@@ -11,9 +11,11 @@
 #include "rows/expr/spellings.h"
 #include "rows/value/times.h"
 #include "sql/bind/binder.h"
+#include "sql/bind/casts.h"
 #include "sql/bind/ends.h"
 #include "sql/bind/result_types.h"
 #include "sql/bind/time_functions.h"
+#include "sql/postgres/differences.h"
 #include "sql/syntax/unsupported.h"
 
 namespace rs::sql {
@@ -104,6 +106,15 @@ Table Binder::range(const TableReference& function, Block* outer) {
                   "write range(START, END, STEP)");
     return std::move(block.table);
   }
+  if (builder_.dialect == Dialect::kPostgres && bounds[2].has_type(TypeKind::kText))
+    bounds[2] = cast_to_type(bounds[2], types::kInterval, at, &builder_);
+  adapt_written_literals({bounds.data(), &bounds[1]}, &builder_);
+  for (Expr& bound : std::span(bounds).first(2)) {
+    if (builder_.dialect == Dialect::kScripts || !bound.has_type(TypeKind::kDate) ||
+        bounds[0].has_type(TypeKind::kTimestamp))
+      continue;
+    bound = cast_to_type(bound, types::kTimestampUtc, at, &builder_);
+  }
   const bool has_times = bounds[2].type.is_interval();
   const auto number_in = [&](const Expr& bound) {
     if (!has_times) return integer_of(bound);
@@ -128,6 +139,11 @@ Table Binder::range(const TableReference& function, Block* outer) {
   if (has_times)
     number = call_expr("epoch_us", bounds[0].type.has_zone() ? types::kTimestampUtc : types::kTimestamp, {number});
   std::vector<Output> outputs;
+  const auto is_short = [](const Expr& bound) { return bound.has_type(TypeKind::kInt32); };
+  if (builder_.dialect == Dialect::kPostgres && name != "range" && std::ranges::all_of(bounds, is_short)) {
+    number.type = types::kInteger;
+    builder_.has_postgres_types = true;
+  }
   number = builder_.define(number, &outputs, name);
   return {builder_.project(rows, std::move(outputs)), {{name, {name}, number}}};
 }

@@ -37,6 +37,13 @@ void Binder::add_index(const Statement& statement) {
 }
 
 void Binder::add_view_sinks(bool stays_live) {
+  for (const Definition& definition : builder_.rules->has_postgres_dialect ? definitions_ : std::vector<Definition>()) {
+    std::erase_if(result_.tables, [&](const DataType& table) { return same_name(table.name, definition.name); });
+    DataType& table = result_.tables.emplace_back(DataType{TypeKind::kStruct, definition.name});
+    for (const NamedColumn& column : definition.table.shown())
+      if (table.member(column.name()) == nullptr)
+        table.children.push_back(stored_type(column.value.type).named(column.name()));
+  }
   const auto is_live_view = [](const Definition& each) { return each.is_served && each.table.relation->is_live; };
   const bool has_view = std::ranges::any_of(definitions_, &Definition::is_served);
   const bool is_live = std::ranges::any_of(definitions_, is_live_view) ||

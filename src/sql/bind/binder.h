@@ -31,6 +31,7 @@ struct BoundScript {
   std::vector<Sink> sinks;  // Standard output can only be the last.
   bool explains = false, analyzes = false;
   std::vector<std::string> names, warnings;
+  std::vector<DataType> tables = {};  // See JobQuery::tables.
 };
 
 // Runs a finite query while the script is being bound. Its one column has an x and a text in hexadecimal digits, and
@@ -148,6 +149,7 @@ class Binder {
   Table named_table(const Name& name);
   Table join(const TableReference& reference, Block* outer);
   std::vector<Expr> match_using(const TableReference& reference, const Table& left, const Table& right, Table* joined);
+  std::vector<Expr> outer_join_conditions(const Syntax& condition, Table* left, Table* right, Block* both);
   void join_relations(const TableReference& reference, const Table& left, const Table& right,
                       std::vector<Expr> conditions, Table* joined);
 
@@ -168,6 +170,7 @@ class Binder {
   Expr condition(const Syntax& tree, Block* block);
   Expr constant(const Syntax& tree);
   Expr column(const Syntax& name, Block* block);
+  std::optional<Expr> whole_row(const Syntax& name, Block* block);
   Expr unknown_column(const Syntax& name, Block* block);
   Expr call(const Syntax& tree, Block* block);
   Expr comparison(const std::string& sign, const std::vector<Expr>& left, const std::vector<Expr>& right, uint32_t at);
@@ -214,6 +217,7 @@ class Binder {
   // These are defined in bind_grouping.cc and bind_aggregate.cc.
   static std::vector<const Syntax*> calls_in(const Query& query, bool (*wanted)(const Syntax&));
   void group(const Query& query, Block* block);
+  void add_dependent_keys(const Query& query, GroupingSet* set, Block* block);
   bool uses_aggregate_alias(const Syntax& tree, const Block& block);
   std::vector<GroupingSet> grouping_sets(const Syntax& element, Block* block);
   GroupingSet group_keys(const Syntax& element, Block* block);
@@ -251,7 +255,7 @@ class Binder {
   std::map<std::string, MacroCall> macro_calls_;  // Those whose bodies are being bound, by their numbers.
   std::string recursive_name_;                    // Of the query whose start rows are being bound.
   uint64_t random_calls_ = 0, most_rounds_ = 10'000;
-  bool integer_division_ = false, prints_records_ = false, serves_views_ = false;
+  bool prints_records_ = false, serves_views_ = false;
   LiveSettings live_settings_;  // Those of SET so far.
   size_t depth_ = 0;            // Of expression(), which aliases can make deeper than the syntax.
   BoundScript result_;
@@ -259,7 +263,6 @@ class Binder {
 
 bool is_aggregate_call(const Syntax& tree);                              // With any clauses but OVER.
 std::string default_name(const Syntax& value, std::string_view script);  // Of an expression without an alias.
-std::string postgres_name(const Syntax& value);                          // What PostgreSQL calls it.
 bool is_window_call(const Syntax& tree);
 bool is_ranking_or_offset(std::string_view function);  // It exists only as a window function.
 bool contains_call(const Syntax& tree, bool (*wanted)(const Syntax&));

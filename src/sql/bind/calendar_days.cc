@@ -13,6 +13,11 @@ bool has_uneven_days(const PlanBuilder& builder) {
   return builder.rules->keeps_interval_days && !builder.time_zone.empty() && !builder.failed();
 }
 
+// PostgreSQL's dialect shows the days of an interval in every zone.
+bool keeps_days(const PlanBuilder& builder) {
+  return has_uneven_days(builder) || (builder.dialect == Dialect::kPostgres && !builder.failed());
+}
+
 // Unlike a cast, this keeps the days of a text that has no months.
 Expr spelled_interval(Expr text) { return conversion_expr("constrain", std::move(text), types::kInterval); }
 
@@ -28,7 +33,7 @@ Expr clock_part_of(const Expr& interval) {
 }  // namespace
 
 Expr with_calendar_days(Expr value, PlanBuilder* builder) {
-  if (!value.type.is_interval() || !has_uneven_days(*builder)) return value;
+  if (!value.type.is_interval() || !keeps_days(*builder)) return value;
   if (const Expr& written = value.is_call("cast_duration") ? value.arguments[0] : value; written.is_literal()) {
     const std::optional<rows::CalendarInterval> parts = rows::parse_calendar_interval(written.text);
     return parts && parts->days != 0 ? spelled_interval(text_expr(written.text)) : value;
@@ -36,6 +41,8 @@ Expr with_calendar_days(Expr value, PlanBuilder* builder) {
   if (value.is_call("cast_to")) return spelled_interval(value.arguments[0]);
   if (value.is_call("try_cast_to")) return only_if(is_not_null(value), spelled_interval(value.arguments[0]));
   constexpr std::string_view kKeepDays[] = {"+", "-", "*", "/", "negate", "case", "coalesce", "least", "greatest"};
+  if (value.is_call("nullif") && builder->dialect == Dialect::kPostgres)
+    return only_if(is_not_null(value), with_calendar_days(value.arguments[0], builder));
   if (value.is_call("scale_interval") || value.is_call("add_interval"))
     for (Expr& argument : value.arguments) argument = with_calendar_days(std::move(argument), builder);
   if (std::ranges::none_of(kKeepDays, [&](std::string_view name) { return value.is_call(name); })) return value;

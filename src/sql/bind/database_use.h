@@ -5,9 +5,15 @@
 #include <vector>
 
 #include "sql/algebra/relation.h"
+#include "sql/bind/scope.h"
 #include "sql/database.h"
 
 namespace rs::sql {
+struct KeyedTable {
+  std::vector<Expr> key;
+  std::vector<NamedColumn> columns;
+};
+
 struct DatabaseUse {
   const DatabaseOptions& options;
   std::vector<DataType> parameter_types;  // Those that are not known yet are kNull.
@@ -16,6 +22,8 @@ struct DatabaseUse {
   std::map<size_t, Expr> parameter_columns = {};  // By number. See DatabaseOptions::reads_parameters.
   std::vector<std::string> column_names = {};     // Of the result, as the query has them.
   bool needs_values = false;                      // A parameter stands where only a constant can.
+  std::vector<KeyedTable> keyed_tables = {};
+  bool binds_former_types = false;  // See announced_types().
 
   // The columns of the file of a read.
   DataType columns_of_file(size_t read) const;

@@ -245,6 +245,10 @@ void describe_types(const JobSpec& job, const SourceAccess& access, const Rules&
     source->has_cells = table->format == TableFormat::kCsv;
     source->columns = table->sampled_types;
     if (access.sampled_types != nullptr) keep_stored_types(&source->columns, &(*access.sampled_types)[source->job]);
+  } else if (job.source.scheme.starts_with("postgres") && rules.has_postgres_dialect) {
+    for (DataType& column : source->columns.children)
+      if (table->sampled_types.member(column.name) != nullptr)
+        column.scale = (column.kind == TypeKind::kJson ? jsonb_type() : padded_text_type()).scale;
   }
   source->columns = with_spelling(std::move(source->columns), rules);
 }

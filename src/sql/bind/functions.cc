@@ -231,9 +231,9 @@ DataType type_of_literal(const std::string& digits, const rows::Value& number, c
 // Turns the pattern of PostgreSQL's to_timestamp(text, pattern) into a format of strptime().
 Expr strptime_format(const Expr& pattern, PlanBuilder* builder) {
   constexpr std::pair<std::string_view, std::string_view> kFields[] = {
-      {"YYYY", "%Y"}, {"YY", "%y"}, {"MONTH", "%B"}, {"MON", "%b"},  {"MM", "%m"},
-      {"DDD", "%j"},  {"DD", "%d"}, {"HH24", "%H"},  {"HH12", "%I"}, {"HH", "%I"},
-      {"MI", "%M"},   {"SS", "%S"}, {"AM", "%p"},    {"PM", "%p"},   {"%", "%%"}};
+      {"YYYY", "%Y"}, {"YY", "%y"},   {"MONTH", "%B"}, {"MON", "%b"}, {"MM", "%m"}, {"DDD", "%j"},
+      {"DD", "%d"},   {"HH24", "%H"}, {"HH12", "%I"},  {"HH", "%I"},  {"MI", "%M"}, {"SS", "%S"},
+      {"US", "%f"},   {"MS", "%g"},   {"\"T\"", "T"},  {"AM", "%p"},  {"PM", "%p"}, {"%", "%%"}};
   const std::string text = absl::AsciiStrToUpper(pattern.text);
   bool is_known = pattern.is_literal() && pattern.has_type(TypeKind::kText) && text.find("SSSS") == text.npos;
   std::string format;
@@ -246,7 +246,7 @@ Expr strptime_format(const Expr& pattern, PlanBuilder* builder) {
   }
   if (!is_known)
     builder->fail(pattern.at, "this pattern of to_timestamp is not supported",
-                  "use a constant of YYYY, MM, Mon, Month, DD, HH24, HH12, AM, MI and SS, or call strptime");
+                  "use a constant of YYYY, MM, Mon, Month, DD, HH24, HH12, AM, MI, SS, MS and US, or call strptime");
   return text_expr(format);
 }
 }  // namespace

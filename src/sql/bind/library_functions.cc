@@ -173,6 +173,22 @@ std::optional<Expr> composed_call(const std::string& name, std::vector<Expr> arg
   } else if (name == "json_array") {
     for (Expr& element : arguments) element = builder->keys().missing_as_null(std::move(element));
     result = call_expr("list_value", {TypeKind::kJson}, std::move(arguments));
+  } else if ((name == "@>" || name == "<@" || name == "&&") && count == 2) {
+    if (name == "<@") std::swap(arguments[0], arguments[1]);
+    if (!std::ranges::all_of(arguments, [](const Expr& list) {
+          return !list.type.is_final() || list.type.kind >= TypeKind::kNull || list.has_type(TypeKind::kJson);
+        }))
+      builder->fail(at, "`" + name + "` compares arrays",
+                    name == "&&" ? "for conditions, write AND" : "write [1, 2] @> [2]");
+    const Expr shared = apply("length", {apply("list_intersect", arguments)});
+    result = name == "&&" ? apply(">", {shared, integer_expr(0)})
+                          : apply("=", {shared, apply("length", {apply("list_distinct", {arguments[1]})})});
+  } else if (name == "trunc" && count == 2) {
+    result = call_expr("cut_to_places",
+                       arguments[0].type.is_floating()  ? types::kDouble
+                       : arguments[0].type.is_integer() ? arguments[0].type
+                                                        : types::kNumeric,
+                       arguments);
   } else if (name == "cardinality" && count == 1) {
     result =
         apply("array_length", {arguments[0].has_type(TypeKind::kMap) ? apply("map_keys", arguments) : arguments[0]});

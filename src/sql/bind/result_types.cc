@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "rows/functions/function.h"
 #include "sql/algebra/relation.h"
+#include "sql/dialect.h"
 
 namespace rs::sql {
 namespace {
@@ -101,7 +102,9 @@ DataType common_kind(const DataType& a, const DataType& b) {
   if (a.is_number() && b.is_number()) return common_number(a, b);
   if (a.is_nested() || b.is_nested()) return common_nested(a, b);
   if (a.kind == b.kind)
-    return {.kind = a.kind, .collation = a.collation == b.collation ? a.collation : DataType::Collation::kBytes};
+    return {.kind = a.kind,
+            .scale = is_jsonb(a) || is_jsonb(b) ? 1 : 0,
+            .collation = a.collation == b.collation ? a.collation : DataType::Collation::kBytes};
   if (a.is_interval() && b.is_interval()) return types::kInterval;
   if (a.is_time_of_day() && b.is_time_of_day())
     return a.has_zone() || b.has_zone() ? types::kAny : DataType{TypeKind::kTimeNanos};

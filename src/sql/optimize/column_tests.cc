@@ -11,13 +11,6 @@ namespace rs::sql {
 namespace {
 using TestOperands = std::vector<ColumnTest::Operand>;
 
-// These calls change neither which values are equal nor their order.
-const Expr& without_wrappers(const Expr& value) {
-  const bool is_wrapper = value.is_call("collate") ||
-                          (value.is_call("conform") && value.type.is_floating() && value.arguments[0].type.is_number());
-  return is_wrapper ? without_wrappers(value.arguments[0]) : value;
-}
-
 std::string typed_text(const rows::Value& value) {
   std::string text;
   rows::put_typed(value, &text);
@@ -33,7 +26,9 @@ class TestFinder {
     const std::vector<Expr>& sides = condition.arguments;
     if (condition.kind != Expr::Kind::kCall || sides.size() < 2) return std::nullopt;
     if (condition.is_call("or")) return either(sides);
-    if (condition.is_call("list_contains")) return test(sides[1], ColumnTest::Kind::kOneOf, elements(sides[0]));
+    if (condition.is_call("case") && sides.size() == 3 && sides[1] == boolean_expr(false)) return test_of(sides[2]);
+    if (condition.is_call("list_contains") || condition.is_call("list_contains_text"))
+      return test(sides[1], ColumnTest::Kind::kOneOf, elements(sides[0]));
     if (condition.is_call("in")) return test(sides[0], ColumnTest::Kind::kOneOf, operands(std::span(sides).subspan(1)));
     const bool is_less = condition.is_call("<") || condition.is_call("<=");
     if (!is_less && !condition.is_call("=") && !condition.is_call(">") && !condition.is_call(">=")) return std::nullopt;
@@ -46,7 +41,7 @@ class TestFinder {
 
  private:
   std::optional<size_t> column_of(const Expr& value) const {
-    const Expr& plain = without_wrappers(value);
+    const Expr& plain = without_order_wrappers(value);
     const auto path = plain.is_column() ? scan_.paths.find(plain.column) : scan_.paths.end();
     if (path == scan_.paths.end() || path->second.size() != 1) return std::nullopt;
     const auto column = std::ranges::find(table_.columns, path->second[0], &DataType::name);
@@ -82,7 +77,7 @@ class TestFinder {
     TestOperands all;
     for (const Expr& value : values) {
       const auto parameter = std::ranges::find_if(
-          use_.parameter_columns, [&](const auto& each) { return each.second == without_wrappers(value); });
+          use_.parameter_columns, [&](const auto& each) { return each.second == without_order_wrappers(value); });
       const std::optional<std::string> constant = constant_of(value);
       if (!constant && parameter == use_.parameter_columns.end()) return std::nullopt;
       all.push_back(constant ? ColumnTest::Operand{.constant = *constant}
@@ -91,7 +86,11 @@ class TestFinder {
     return all;
   }
 
-  static std::optional<TestOperands> elements(const Expr& list) {
+  std::optional<TestOperands> elements(const Expr& list) const {
+    if (std::optional<TestOperands> given = list.is_column() ? operands({&list, 1}) : std::nullopt) {
+      given->front().is_list = true;
+      return given;
+    }
     rows::Arena arena;
     const std::string constant = constant_of(list).value_or("");
     std::vector<rows::Value> values;
@@ -107,6 +106,12 @@ class TestFinder {
   const DatabaseUse& use_;
 };
 }  // namespace
+
+const Expr& without_order_wrappers(const Expr& value) {
+  const bool is_wrapper = value.is_call("collate") || value.is_call("canonical_key") ||
+                          (value.is_call("conform") && value.type.is_floating() && value.arguments[0].type.is_number());
+  return is_wrapper ? without_order_wrappers(value.arguments[0]) : value;
+}
 
 void find_column_tests(const RelationPtr& root, DatabaseUse* use) {
   const std::map<const Relation*, int> consumers = count_consumers({root});

@@ -4,5 +4,7 @@
 
 namespace rs::sql {
 // Fills in the tests of use->reads. The plan keeps its conditions, so a test may let more rows through than those.
+// Removes the calls that change neither which values are equal nor their order.
+const Expr& without_order_wrappers(const Expr& value);
 void find_column_tests(const RelationPtr& root, DatabaseUse* use);
 }  // namespace rs::sql

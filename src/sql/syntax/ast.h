@@ -10,6 +10,7 @@
 
 #include "base/status.h"
 #include "rows/expr/syntax.h"
+#include "sql/dialect.h"
 #include "sql/parameter.h"
 
 namespace rs::sql {
@@ -146,6 +147,7 @@ struct Statement {
   std::optional<NamedValue> watermark = {};
   // Those of COPY, where a value is a text or a list of texts; or the LiveSettings of a view or of SET.
   std::vector<NamedValue> options = {};
+  Dialect dialect = Dialect::kScripts;
   std::set<std::string> tables = {};  // The tables and views that it reads by their names, in lower case.
 };
 
@@ -162,6 +164,9 @@ StatusOr<DataType> parse_type_name(std::string_view text);  // Such as DECIMAL(1
 inline bool is_call_of(const Syntax& tree, std::string_view name) {
   return tree.kind == Syntax::Kind::kCall && tree.text == name;
 }
+// Returns what PostgreSQL calls a column with this value. Without `takes_weak`, it is empty unless a column or a
+// function gives the name. REQUIRES: the tree is in PostgreSQL's dialect.
+std::string postgres_name(const Syntax& value, bool takes_weak = true);
 bool is_reserved_word(std::string_view lower_case);
 
 // The parser gives such a call a number as its argument. The copies that BETWEEN and CASE make of it share one value.

@@ -27,13 +27,18 @@ Syntax ScriptParser::operand() {
   const bool follows_parenthesis = previous_end_ > 0 && text_[previous_end_ - 1] == '(';
   if (at_query() && !at_column && follows_parenthesis) {
     QueryPtr inner = query();
+    const std::vector<SelectItem>& items = inner->select.items;
+    const std::string name = items.empty()                 ? ""
+                             : items[0].alias.text.empty() ? postgres_name(items[0].value)
+                                                           : items[0].alias.text;
     subqueries_.push_back(std::move(inner));
-    return call(kSubqueryCall, begin,
-                trees(literal(rows::Type::kDecimal, absl::StrCat(subqueries_.size() - 1), begin)));
+    return with_column_name(
+        call(kSubqueryCall, begin, trees(literal(rows::Type::kDecimal, absl::StrCat(subqueries_.size() - 1), begin))),
+        name);
   }
-  if (is_on_database_ && at("array") && peek().keyword == "(") return array_of_query();
+  if (at("array") && peek().keyword == "(") return array_of_query();
   if (at("array") && peek().keyword == "[") advance();
-  if (at("[")) return with_members(list_literal());
+  if (at("[")) return with_members(with_column_name(list_literal(), "array"));
   if (at("{")) return with_members(struct_literal());
   if (at("map") && peek().keyword == "{") return map_literal();
   if (at("columns") && peek().keyword == "(") return with_members(columns_call());
@@ -54,14 +59,24 @@ Syntax ScriptParser::operand() {
     token_.text.resize(token_.text.size() - name.size() - 1);
     return with_members(method_call(column_or_argument(), name, begin));
   }
+  const std::string word = token_.keyword;
   Syntax tree = with_null_order(SyntaxParser::operand());
-  return with_members(is_call ? expanded(std::move(tree)) : std::move(tree));
+  if (word == "interval" || word == "case") {
+    const std::string other =
+        word == "case" && tree.arguments.size() % 2 == 1 ? postgres_name(tree.arguments.back(), false) : "";
+    tree = with_column_name(std::move(tree), other.empty() ? word : other, other.empty());
+  }
+  if (!is_call || word == "cast" || word == "try_cast" || word == "interval" || word == "case")
+    return with_members(is_call ? expanded(std::move(tree)) : std::move(tree));
+  const std::string name = word != "trim" ? word : tree.text == word ? "btrim" : tree.text;
+  return with_members(with_column_name(expanded(std::move(tree)), name));
 }
 
 Syntax ScriptParser::with_null_order(Syntax tree) const {
-  if (!nulls_first_ascending_ && !nulls_first_descending_) return tree;
+  const bool is_first_descending = nulls_first_descending_ || (is_postgres() && !has_null_order_);
+  if (!nulls_first_ascending_ && !is_first_descending) return tree;
   const bool is_key = tree.kind == Syntax::Kind::kCall && (tree.text == "asc" || tree.text == "desc");
-  if (is_key && (tree.text == "asc" ? nulls_first_ascending_ : nulls_first_descending_)) tree.text += " nulls first";
+  if (is_key && (tree.text == "asc" ? nulls_first_ascending_ : is_first_descending)) tree.text += " nulls first";
   for (Syntax& argument : tree.arguments) argument = with_null_order(std::move(argument));
   return tree;
 }
@@ -87,7 +102,7 @@ Syntax ScriptParser::keyword_function(const std::string& name, uint32_t begin) {
   const uint32_t opened = open("");
   std::vector<Syntax> arguments = trees(expression(rows::Level::kMatch));
   if (name == "substring" && at("for")) arguments.push_back(literal(rows::Type::kDecimal, "1", begin));
-  if (name == "substring" && at("from") && peek().kind == rows::Lexeme::Kind::kText &&
+  if (name == "substring" && at("from") && !is_postgres() && peek().kind == rows::Lexeme::Kind::kText &&
       peek().text.find_first_not_of("-0123456789") != std::string::npos)
     fail(token_.begin, "substring with a pattern is not supported", "write regexp_extract(text, pattern)");
   while (accept(",") || accept("from") || accept("for") || accept("in")) arguments.push_back(expression());
@@ -137,7 +152,7 @@ Name ScriptParser::quoted_text(const char* what, std::string_view next) {
 }
 
 Name ScriptParser::alias() {
-  if (is_on_database_ && at("as") && peek().kind == Lexeme::Kind::kName && !peek().quoted) {
+  if (is_postgres() && at("as") && peek().kind == Lexeme::Kind::kName && !peek().quoted) {
     advance();
     Name folded{token_.keyword, token_.begin};
     if (folded.text.empty()) fail_expected("a name", "put an unusual name in double quotes");
@@ -147,7 +162,10 @@ Name ScriptParser::alias() {
   if (!accept("as")) {
     const bool ends_clause =
         at_any({"left", "right", "to", "for", "positional", "tablesample", "pivot", "unpivot", "isnull", "notnull"});
-    return at_identifier() && !ends_clause ? identifier("a name") : Name();
+    const std::string folded = token_.keyword;
+    Name name = at_identifier() && !ends_clause ? identifier("a name") : Name();
+    if (is_postgres() && !name.text.empty() && !folded.empty()) name.text = folded;
+    return name;
   }
   Name name{token_.text, token_.begin};
   const bool is_word = token_.kind == Lexeme::Kind::kText || (token_.path.size() == 1 && !at("from"));

@@ -94,7 +94,7 @@ TablePtr ScriptParser::table() {
       found.column_aliases = identifiers_if_enclosed();
     }
     take_system_time();
-    if (is_on_database_ && found.kind == TableKind::kFunction) as_postgres_function(&found);
+    if (is_postgres() && found.kind == TableKind::kFunction) as_postgres_function(&found);
     if (reshapings > rows::kMaxExpressionDepth) fail_too_deep(token_.begin);
     if (!at_any({"pivot", "unpivot"})) return shared_table(std::move(found));
     found = reshaping_clause(shared_table(std::move(found)));
@@ -114,7 +114,8 @@ TableReference ScriptParser::unaliased_table() {
   } else if (token_.kind == rows::Lexeme::Kind::kText) {
     found.kind = TableKind::kSource;
     advance();
-  } else if (token_.path.size() == 2 && is_on_database_) {
+  } else if ((token_.path.size() == 2 || token_.path.size() == 3) && is_on_database_) {
+    if (token_.path.size() == 3) token_.path.erase(token_.path.begin());  // A connection has one database.
     found.schema = absl::AsciiStrToLower(token_.path[0].name);
     found.name.text = token_.path[1].name;
     advance();

@@ -130,6 +130,7 @@ Syntax ScriptParser::expanded(Syntax tree) {
                   trees(std::move(body), literal(rows::Type::kDecimal, absl::StrCat(expansion_.number), tree.at)));
     }));
   }
+  if (std::optional<Syntax> own = postgres_call(tree)) return placed(*std::move(own));
   const std::vector<const SqlFunction*> named = sql_functions_named(function->text);
   for (const SqlFunction* each : named)
     if (!each->definition.empty() && each->parameters().size() == arguments.size())

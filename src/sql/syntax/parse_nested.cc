@@ -86,7 +86,9 @@ Syntax ScriptParser::subscript(Syntax left, uint32_t sign) {
   if (is_on_database_ && arguments[0].kind == Syntax::Kind::kColumn &&
       absl::EndsWithIgnoreCase(arguments[0].text, "indoption"))
     return literal(rows::Type::kDecimal, "0", sign);
-  return with_members(call(is_slice ? "list_slice" : "list_extract", sign, std::move(arguments)));
+  const std::string name = postgres_name(arguments[0], false);
+  return with_members(
+      with_column_name(call(is_slice ? "list_slice" : "list_extract", sign, std::move(arguments)), name));
 }
 
 // The lexer gives `a.b.f` as one name. Its last part is a function if a parenthesis follows.
@@ -97,6 +99,12 @@ Syntax ScriptParser::with_members(Syntax value) {
     advance();
     const std::string method = at("(") ? absl::AsciiStrToLower(name.path.back().name) : "";
     if (!method.empty()) name.path.pop_back();
+    if (value.kind == Syntax::Kind::kColumn && value.begin == value.at &&
+        !name.path.empty()) {  // There was a space beside the dot.
+      value.path.insert(value.path.end(), name.path.begin(), name.path.end());
+      for (const JsonStep& step : std::exchange(name.path, {})) value.text += "." + step.name;
+      value.end = name.end;
+    }
     for (const JsonStep& step : name.path)
       if (error_.ok())
         value = call("list_extract", name.begin,

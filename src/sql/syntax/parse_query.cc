@@ -191,6 +191,10 @@ SelectItem ScriptParser::select_item() {
   }
   if (!at("*") && !names_table) {
     SelectItem item{expression()};
+    if (is_postgres() && is_call_of(item.value, "regexp_matches") && first.keyword == "regexp_matches") {
+      item.value.text += "()";
+      item.value = with_column_name(call("unnest", first.begin, rows::trees(std::move(item.value))), first.keyword);
+    }
     item.alias = alias();
     return item;
   }

@@ -12,7 +12,10 @@ StatusOr<Script> ScriptParser::script() {
   Script result;
   while (token_.kind != rows::Lexeme::Kind::kEnd) {
     if (accept(";")) continue;
+    const rows::Dialect of_script = dialect_;
     result.statements.push_back(statement());
+    result.statements.back().dialect = is_postgres() ? Dialect::kPostgres : Dialect::kScripts;
+    if (result.statements.back().kind != Statement::Kind::kSet) dialect_ = of_script;  // A view may have its own.
     for (const std::string& name : std::exchange(query_names_, {})) read_names_.erase(name);
     result.statements.back().tables = std::exchange(read_names_, {});
     if (at(")")) fail(token_.begin, "this parenthesis was never opened", "remove it, or add the opening one");
@@ -119,7 +122,10 @@ void ScriptParser::view_options(Statement* view) {
     Name option = token_.kind == rows::Lexeme::Kind::kText ? quoted_text("an option", kForm) : identifier("an option");
     absl::AsciiStrToLower(&option.text);
     expect("=", kForm);
-    view->options.push_back({std::move(option), expression()});
+    if (option.text == "dialect")
+      use_dialect(quoted_text("a dialect", "write dialect = 'postgres'"));
+    else
+      view->options.push_back({std::move(option), expression()});
   } while (accept(","));
   expect(")", kForm);
 }
@@ -230,8 +236,10 @@ void ScriptParser::setting(Statement* statement) {
   const bool keeps_case = absl::AsciiStrToLower(name.text) == "timezone";
   statement->text = {keeps_case ? token_.text : absl::AsciiStrToLower(token_.text), token_.begin};
   advance();
+  if (absl::AsciiStrToLower(name.text) == "dialect") use_dialect(statement->text);
   if (absl::AsciiStrToLower(name.text) != "default_null_order") return;
   const std::string& order = statement->text.text;
+  has_null_order_ = true;
   nulls_first_ascending_ = order == "nulls_first" || order == "nulls_first_on_asc_last_on_desc";
   nulls_first_descending_ = order == "nulls_first" || order == "nulls_last_on_asc_first_on_desc";
   if (!nulls_first_ascending_ && !nulls_first_descending_ && order != "nulls_last")

@@ -80,18 +80,38 @@ std::string_view family_of_type(const DataType& type) {
   if (type.kind == kText || type.kind == kJson) return type.kind == kText ? "text" : "json";
   return type.kind == kBoolean ? "boolean" : type.kind == kDate ? "date" : "to";
 }
+
+// Returns the name that PostgreSQL's catalog has for the type, or for that of its elements.
+std::string postgres_type_name(const DataType& type) {
+  using enum DataType::Kind;
+  if (type.kind == kList) return postgres_type_name(type.children.at(0));
+  constexpr NamedKind kNames[] = {{"bool", kBoolean}, {"int2", kInt16},    {"int4", kInt32},      {"int8", kInt64},
+                                  {"float4", kFloat}, {"float8", kDouble}, {"numeric", kDecimal}, {"bytea", kBlob}};
+  const auto* const own = std::ranges::find(kNames, type.kind, &NamedKind::second);
+  return is_jsonb(type)            ? "jsonb"
+         : own != std::end(kNames) ? std::string(own->first)
+                                   : data_type_text({type.kind == kMap || type.kind == kStruct ? kJson : type.kind});
+}
 }  // namespace
 
 Syntax ScriptParser::cast(std::string_view verb, Syntax value, uint32_t sign) {
   if (std::optional<Syntax> found = catalog_cast(value, sign)) return *std::move(found);
   std::vector<Syntax> arguments = rows::trees(std::move(value));
   const bool is_bytea = at("bytea");
+  const bool is_varying = at("varchar") || peek().keyword == "varying",
+             is_padded = !is_varying && at_any({"char", "character", "bpchar"});
   const auto target = std::make_shared<const DataType>(data_type(&arguments));
+  const std::optional<Syntax> length =
+      target->kind == DataType::Kind::kText && arguments.size() > 1 ? std::optional(arguments[1]) : std::nullopt;
   if (target->kind != DataType::Kind::kDecimal) arguments.resize(1);
+  const std::string inner_name = postgres_name(arguments[0], false);
   Syntax result = call(std::string(verb).append("_").append(is_bytea ? kByteaCast : family_of_type(*target)), sign,
                        std::move(arguments));
   result.target = target;
-  return result;
+  if (!is_postgres()) return result;
+  if (length) result = cut_to_length(std::move(result), *length, is_padded);
+  const std::string type = is_varying ? "varchar" : is_padded ? "bpchar" : postgres_type_name(*target);
+  return with_column_name(std::move(result), inner_name.empty() ? type : inner_name, inner_name.empty());
 }
 
 StatusOr<DataType> ScriptParser::type_name() {
@@ -122,13 +142,13 @@ Syntax ScriptParser::typed_literal() {
   Syntax result = call("cast_" + std::string(is_bytea ? kByteaCast : family_of_type(*target)), begin,
                        rows::trees(literal(rows::Type::kText, text.text, text.at)));
   result.target = target;
-  return result;
+  return with_column_name(std::move(result), postgres_type_name(*target), true);
 }
 
 // The precision and the scale of a decimal are also appended to *digits, so that an error can point at them.
 DataType ScriptParser::data_type(std::vector<Syntax>* digits) {
   std::string name = token_.keyword;
-  if (is_on_database_ &&
+  if (is_postgres() &&
       (name == "oid" || name == "name" || name == "bpchar" || (token_.quoted && token_.text == "char")))
     name = name == "oid" ? "bigint" : "text";
   const NamedKind* const named = type_named(name);
@@ -142,7 +162,7 @@ DataType ScriptParser::data_type(std::vector<Syntax>* digits) {
   advance();
   if (name == "double") accept("precision");
   if (name == "character") accept("varying");
-  DataType type = type_arguments({named->second}, digits);
+  DataType type = type_arguments(name == "jsonb" ? jsonb_type() : DataType{named->second}, digits);
   if ((type.is_timestamp() || type.is_time_of_day()) && at_any({"with", "without"}) && peek().keyword == "time") {
     if (at("with")) type.kind = type.is_timestamp() ? DataType::Kind::kTimestampUtc : DataType::Kind::kTimeUtc;
     advance();
@@ -158,7 +178,7 @@ DataType ScriptParser::data_type(std::vector<Syntax>* digits) {
   return type;
 }
 
-// As in DuckDB, the length of a text has no effect.
+// The length of a text is appended to *digits too.
 DataType ScriptParser::type_arguments(DataType type, std::vector<Syntax>* digits) {
   const uint32_t opened = token_.begin;
   if (!type.is_nested() && !at("(")) return type;
@@ -183,7 +203,7 @@ DataType ScriptParser::type_arguments(DataType type, std::vector<Syntax>* digits
       fail(has_precision ? scale.begin : precision.begin, "a decimal has 1 to 38 digits, and at most as many places",
            "write decimal(18, 2)");
   } else {
-    expression();
+    digits->push_back(expression());
   }
   close(opened);
   return type;

@@ -116,7 +116,12 @@ class ScriptParser final : public rows::SyntaxParser {
   Syntax constant_of(const Parameter& value, uint32_t begin);
   void refuse_unused_parameters(uint32_t offset);
 
-  // These are defined in parse_postgres.cc, and serve only statements on a database.
+  // These are defined in parse_postgres.cc.
+  bool is_postgres() const { return dialect_ == rows::Dialect::kPostgres; }
+  void use_dialect(const Name& name);  // It applies from the next token on.
+  Syntax with_column_name(Syntax tree, const std::string& name, bool is_weak = false) const;
+  std::optional<Syntax> postgres_call(const Syntax& tree);
+  Syntax cut_to_length(Syntax cast, Syntax length, bool pads);
   Syntax array_of_query();
   std::optional<Syntax> catalog_cast(const Syntax& value, uint32_t sign);
   void as_postgres_function(TableReference* function);
@@ -158,6 +163,6 @@ class ScriptParser final : public rows::SyntaxParser {
   size_t random_calls_ = 0;
   size_t expansions_ = 0, scopes_ = 0;  // The second counts the enclosing queries and lambdas.
   size_t tables_ = 0, type_depth_ = 0;
-  bool nulls_first_ascending_ = false, nulls_first_descending_ = false;
+  bool nulls_first_ascending_ = false, nulls_first_descending_ = false, has_null_order_ = false;
 };
 }  // namespace rs::sql

@@ -1,0 +1,50 @@
+// Finds the rows that a query needs of its tables, all at one epoch. It belongs to one thread.
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "serve/database.h"
+#include "sql/database.h"
+
+namespace rs::serve {
+class TableReader {
+ public:
+  // `catalog` is the version for which the query was compiled. Each row gets the parameters, which are JSON, as
+  // members.
+  TableReader(Database* database, uint64_t catalog, const Settings& settings, std::span<const std::string> parameters);
+
+  // Passes on blocks of lines until `take` fails, or sets *has_enough.
+  using Take = std::function<Status(std::string_view lines, bool* has_enough)>;
+  Status read(const sql::TableRead& table, size_t first_block_bytes, const Take& take);
+  // Copies the rows of each table. A table that is joined to few rows is read by their keys. Of a table with needed
+  // ends, it copies `end_rows` at each, and those that tie with them.
+  StatusOr<std::vector<Spool>> copy(const std::vector<sql::TableRead>& tables, uint64_t end_rows);
+  bool has_read_ends() const { return has_read_ends_; }  // The last copy lacks rows that pass the table's tests.
+  void release() { snapshot_.reset(); }
+
+ private:
+  Status take_snapshot();
+  Status visit_rows(const sql::TableRead& table, const views::Snapshot::VisitRow& visit);
+  StatusOr<bool> visit_ends(const sql::TableRead& table, const views::Snapshot::VisitRow& visit);
+  std::optional<sql::ColumnTest> test_of_keys(const sql::JoinedKey& key, const sql::TableRead& other,
+                                              const Spool& rows) const;
+  double estimated_rows(const sql::TableRead& table) const;
+
+  Database& database_;
+  const uint64_t catalog_;
+  const Settings& settings_;
+  std::string members_;  // It replaces the closing brace of each row.
+  rows::Arena arena_;
+  std::vector<rows::Value> values_;
+  std::shared_ptr<views::Snapshot> snapshot_;
+  uint64_t end_rows_ = UINT64_MAX;
+  bool has_read_ends_ = false;
+};
+
+// True if a read has failed because an update has changed the views. The query must be compiled again.
+bool is_stale_plan(const Status& error);
+}  // namespace rs::serve
