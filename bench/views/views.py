@@ -108,10 +108,11 @@ def updating(server: Any, rows: int, rates: list[float]) -> Iterator[None]:
         thread.join()
 
 
-def pgbench(folder: Path, url: str, rows: int, seconds: int) -> tuple[float, float]:
-    """Returns the lookups a second, and their 99th percentile in milliseconds."""
-    (folder / "lookup.sql").write_text(f"\\set id random(1, {rows})\n{LOOKUP}:id\n")
-    said = subprocess.run([programs() / "pgbench", "-n", "-M", "prepared", "-c", str(CLIENTS), "-j", "2", "-T", str(seconds),
+def pgbench(folder: Path, url: str, rows: int, seconds: int, query: str = LOOKUP + ":id",
+            mode: str = "prepared") -> tuple[float, float]:
+    """Returns the queries a second, and their 99th percentile in milliseconds."""
+    (folder / "lookup.sql").write_text(f"\\set id random(1, {rows})\n{query}\n")
+    said = subprocess.run([programs() / "pgbench", "-n", "-M", mode, "-c", str(CLIENTS), "-j", "2", "-T", str(seconds),
                            "-f", "lookup.sql", "--log", "--sampling-rate", "0.2", url],
                           cwd=folder, check=True, capture_output=True, text=True)
     times = []
@@ -155,6 +156,30 @@ def lookups(options: argparse.Namespace) -> Result:
                      f"of the table, at least {min(rates):,.0f} rows a second. Both servers and the clients share the cores.",
                      races, f"RainStorm has {ratio(races, columns[0])} times PostgreSQL's rate, and {ratio(races, columns[2])} "
                      "times under changes.")
+
+
+def indexed(options: argparse.Namespace) -> Result:
+    """Other queries that a key answers"""
+    rows, seconds = (10_000, 1) if options.short else (1_000_000, 2)
+    queries = {"lookup, not prepared": LOOKUP + ":id",
+               "= ANY of 3 keys": "SELECT balance FROM accounts WHERE id = ANY(ARRAY[:id, 17, 4711])",
+               "first 10 by the key": "SELECT * FROM accounts ORDER BY id LIMIT 10",
+               "last 10 by the key": "SELECT * FROM accounts ORDER BY id DESC LIMIT 10",
+               "min and max": "SELECT min(id), max(id) FROM accounts",
+               "join of one row by the key": "SELECT b.balance FROM accounts a JOIN accounts b ON b.id = a.id WHERE a.id = :id"}
+    lines = []
+    races: dict[str, dict[str, list[float]]] = {name: {query: [] for query in queries} for name in (OURS, PEER)}
+    with followed_table(options, rows) as (server, job):
+        for name, query in queries.items():
+            for _ in range(MIN_RUNS):
+                for side, url in ((OURS, job.url), (PEER, server.conninfo())):
+                    races[side][name].append(pgbench(job.folder, url, rows, seconds, query, "simple")[0])
+            ours, peer = (races[side][name] for side in (OURS, PEER))
+            lines.append([name, str(MIN_RUNS), spread(ours), spread(peer), f"{median(peer) / median(ours):.1f}"])
+    return Result(f"pgbench sends each query as text to the table of the lookups and to its copy, with {CLIENTS} clients "
+                  f"for {seconds} s. The cores are busy, so the inverse of a rate is the CPU time of a query and its client.\n\n"
+                  + table(["query", "runs", f"{OURS}, queries/s", f"{PEER}, queries/s", "times PostgreSQL's time"], lines),
+                  flattened("value", races))
 
 
 def freshness(options: argparse.Namespace) -> Result:
@@ -290,5 +315,5 @@ def many(options: argparse.Namespace) -> Result:
 
 
 if __name__ == "__main__":
-    PARTS = [lookups, freshness, changes, recovery, fill, many]
+    PARTS = [lookups, indexed, freshness, changes, recovery, fill, many]
     sys.exit(measure_parts("views", command_line("views", __doc__, PARTS).parse_args()))
