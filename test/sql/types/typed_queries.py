@@ -251,7 +251,7 @@ class Generator:
             keys = ", ".join(f"{place + 1}{self.draw.choice(['', ' DESC', ' NULLS FIRST'])}" for place in places)
             query.text, query.is_ordered = f"{query.text} ORDER BY {keys}{self.draw.choice(['', ' LIMIT 4'])}", True
         # JSON has no NaN, no infinity, and only the shortest text of a REAL. An endless time as text casts to an infinity.
-        casts_infinity = any(feature.startswith("try_cast(text AS double) <- ") and "endless" in feature for feature in query.features)
+        casts_infinity = any(each.startswith("try_cast(text AS double) <- ") and "endless" in each for each in query.features)
         if self.draw.random() < 0.25 or casts_infinity or any(item.kind in ("float", "floats", "single") for item in items):
             query.checks_types = True
             self.use("COPY TO parquet", *items)
