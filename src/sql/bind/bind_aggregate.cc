@@ -116,6 +116,27 @@ Expr descending_quantile(Call call, const std::function<Expr(Call)>& add, uint32
   }
   return add(std::move(call));
 }
+
+// If the call is the mean of dates or timestamps, makes it the sum of their microseconds, and returns the mean's type.
+std::optional<DataType> averaged_time(Call* call, uint32_t at, PlanBuilder* builder) {
+  if (call->function != "avg" || call->arguments.size() != 1) return std::nullopt;
+  const DataType type = call->arguments[0].type;
+  if (!type.is_timestamp() && type.kind != TypeKind::kDate) return std::nullopt;
+  const Expr micros = bind_function("epoch_us", call->arguments, at, builder);
+  call->function = "sum";
+  call->arguments = {cast_to_type(micros, DataType::decimal(kDecimalTypeDigits, 0), at, builder)};
+  return type.has_zone() ? types::kTimestampUtc : types::kTimestamp;
+}
+
+// The sum is exact, since a double lacks the digits for microseconds.
+Expr mean_time(Call sum, const DataType& type, const std::function<Expr(Call)>& add, uint32_t at,
+               PlanBuilder* builder) {
+  Call count = sum;
+  count.function = "count";
+  const Expr mean = call_expr("numeric_quotient", types::kNumeric, {add(std::move(sum)), add(std::move(count))});
+  Expr time = bind_function("epoch_us", {cast_to_type(mean, types::kBigint, at, builder)}, at, builder);
+  return type.has_zone() ? bind_function("timezone", {text_expr("UTC"), std::move(time)}, at, builder) : time;
+}
 }  // namespace
 
 bool is_window_call(const Syntax& tree) { return tree.kind == Syntax::Kind::kCall && tree.text == rows::kOverCall; }
@@ -248,6 +269,7 @@ Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block*
   Call call = call_with_arguments(rows::clauses_of(tree), block);
   if (call.is_distinct && call.arguments.empty()) builder_.fail(tree.at, "DISTINCT needs a value", "name a column");
   if (call.function == "mad" && call.arguments.size() == 1) measure_from_median(&call, tree.at, block);
+  const std::optional<DataType> time = averaged_time(&call, tree.at, &builder_);
   if (!ranks_values(call)) aggregate_type(call, tree.at, &builder_);
   if (builder_.failed()) return {};
   const Expr arguments = all_of(call.arguments);
@@ -255,6 +277,7 @@ Expr Binder::aggregate_call(const Syntax& tree, std::vector<Call>* calls, Block*
     builder_.fail(tree.at, "an aggregate of only the enclosing query's columns is not supported",
                   "compute it in that query");
   const auto add = [&](Call each) { return filtered_call(std::move(each), *block->table.relation, calls, tree.at); };
+  if (time) return mean_time(std::move(call), *time, add, tree.at, &builder_);
   if (counts_from_top(call, rows::clauses_of(tree), *builder_.rules))
     return descending_quantile(std::move(call), add, tree.at, &builder_);
   const auto in_scripts = [&](Call each) { return keeping_nulls(std::move(each), add, tree.at, &builder_); };
