@@ -1,5 +1,6 @@
 #include "serve/catalog.h"
 
+#include <cfloat>
 #include <concepts>
 #include <functional>
 #include <span>
@@ -13,6 +14,7 @@
 #include "plan/served_script.h"
 #include "rows/value/convert.h"
 #include "serve/types.h"
+#include "sql/dialect.h"
 
 namespace rs::serve {
 namespace {
@@ -52,11 +54,12 @@ struct CatalogRows {
   bool is_plain_view(const Relation& table) const {
     return table.view >= catalog.views.size() && !table.definition.is_table;
   }
+  // A character(n) is listed as text, because its length is unknown, and postgres_fdw would take that to be 1.
   void each_column(
       const std::function<void(const Relation&, const std::string&, size_t, const WireType&)>& visit) const {
     for (const Relation& view : tables())
       for (size_t number = 0; const DataType& column : catalog.tables[view.view].columns)
-        visit(view, column.name, ++number, wire_type_of(column));
+        visit(view, column.name, ++number, wire_type_of(sql::is_padded_text(column) ? DataType{column.kind} : column));
   }
 };
 
@@ -104,20 +107,37 @@ void list_classes(const CatalogRows& rows) {
 }
 
 void list_attributes(const CatalogRows& rows) {
-  rows.each_column([&](const Relation& view, const std::string& name, size_t number, const WireType& type) {
-    rows.add({view.oid, name, number, type.oid(), type.modifier(), type.size(), type.is_array ? 1 : 0,
-              type.size() > 0 ? "p" : "x"});
-  });
+  const auto add = [&rows](const Relation& owner, const std::string& name, size_t number, const WireType& type) {
+    const bool is_numeric = !type.is_array && type.element->kind == DataType::Kind::kDecimal;
+    rows.add({owner.oid, name, number, type.oid(), type.modifier(), type.size(), type.is_array ? 1 : 0,
+              type.size() > 0 ? "p"
+              : is_numeric    ? "m"
+                              : "x"});
+  };
+  rows.each_column(add);
+  for (const Relation& index : rows.indexes())
+    for (size_t number = 0; const uint32_t place : index.index_columns) {
+      const DataType& column = rows.catalog.tables[index.view].columns[place];
+      add(index, column.name, ++number, wire_type_of(column));
+    }
 }
 
+// The precision of an integer or a float counts its bits.
 void list_columns(const CatalogRows& rows) {
   rows.each_column([&](const Relation& view, const std::string& name, size_t number, const WireType& type) {
-    const auto of_decimal = [&](int digits) {
-      return type.precision > 0 ? rows::Value::of_integer(digits) : rows::Value();
+    const DataType own{type.is_array ? DataType::Kind::kList : type.element->kind};
+    const auto only_if = [](bool applies, int digits) {
+      return applies ? rows::Value::of_integer(digits) : rows::Value();
     };
+    const int bits = own.is_integer()                     ? 8 * type.size()
+                     : own.kind == DataType::Kind::kFloat ? FLT_MANT_DIG
+                                                          : DBL_MANT_DIG;
+    const bool has_digits = !type.is_array && type.precision > 0, is_date = own.kind == DataType::Kind::kDate;
     rows.add({rows.catalog.database, view.name, name, number, type.is_array ? "ARRAY" : type.element->sql_name,
-              (type.is_array ? "_" : "") + std::string(type.element->name), of_decimal(type.precision),
-              of_decimal(type.scale), rows.catalog.database});
+              (type.is_array ? "_" : "") + std::string(type.element->name),
+              only_if(has_digits || own.is_integer() || own.is_floating(), has_digits ? type.precision : bits),
+              only_if(has_digits || own.is_integer(), has_digits ? type.scale : 0), rows.catalog.database,
+              only_if(is_date || own.is_timestamp() || own.is_time_of_day() || own.is_interval(), is_date ? 0 : 6)});
   });
 }
 
@@ -150,6 +170,11 @@ void list_tables(const CatalogRows& rows) {
     if (!rows.is_plain_view(table)) rows.add({table.name});
 }
 
+void list_table_numbers(const CatalogRows& rows) {
+  for (const Relation& table : rows.tables())
+    if (!rows.is_plain_view(table)) rows.add({table.oid, table.name});
+}
+
 void list_standard_tables(const CatalogRows& rows) {
   for (const Relation& table : rows.tables())
     rows.add({table.name, rows.catalog.database, rows.is_plain_view(table) ? "VIEW" : "BASE TABLE"});
@@ -157,9 +182,12 @@ void list_standard_tables(const CatalogRows& rows) {
 
 template <bool kMaterialized>
 void list_definitions(const CatalogRows& rows) {
-  for (const Relation& view : rows.tables())
-    if (kMaterialized ? view.definition.is_materialized : rows.is_plain_view(view))
-      rows.add({view.name, view.definition.query, rows.catalog.database});
+  for (const Relation& view : rows.tables()) {
+    if (kMaterialized && view.definition.is_materialized)
+      rows.add({"public", view.name, kUserName, rows::Value(),
+                std::ranges::count(rows.indexes(), view.view, &Relation::view) > 0, true, view.definition.query});
+    if (!kMaterialized && rows.is_plain_view(view)) rows.add({view.name, view.definition.query, rows.catalog.database});
+  }
 }
 
 void list_index_definitions(const CatalogRows& rows) {
@@ -220,8 +248,8 @@ constexpr CatalogTable kCatalogTables[] = {
      R"(attgenerated:text="" attcollation:bigint=0 attcompression:text="" attstattarget:int=-1 attislocal:boolean=true )"
      R"(attinhcount:int=0 attacl:list(text) attoptions:list(text) attfdwoptions:list(text))",
      list_attributes},
-    {"pg_type",
-     R"(oid:bigint typname:text typlen:smallint typcategory:text typelem:bigint typarray:bigint typinput:text typreceive:any )"
+    {"pg_type",  // Sequelize needs its OIDs as numbers, and node-postgres gives a bigint as a text.
+     R"(oid:int typname:text typlen:smallint typcategory:text typelem:int typarray:int typinput:text typreceive:any )"
      R"(typsend:any typnamespace:bigint=11 typowner:bigint=10 typtype:text="b" typdelim:text="," typrelid:bigint=0 )"
      R"(typbasetype:bigint=0 typtypmod:int=-1 typnotnull:boolean=false typcollation:bigint=0 typndims:int=0 )"
      R"(typisdefined:boolean=true typdefault:text)",
@@ -231,12 +259,13 @@ constexpr CatalogTable kCatalogTables[] = {
      "indisprimary:boolean "
      "indkey:list(smallint) indclass:list(bigint) indoption:text indisclustered:boolean=false indisvalid:boolean=true "
      "indisreplident:boolean=false indnullsnotdistinct:boolean=false indisexclusion:boolean=false indpred:text "
-     "indexprs:text",
+     "indexprs:text indimmediate:boolean=true",
      list_indexes},
     {"pg_constraint",
      R"(oid:bigint conname:text conrelid:bigint conindid:bigint conkey:list(smallint) contype:text="p" connamespace:bigint=2200 )"
      R"(condeferrable:boolean=false condeferred:boolean=false convalidated:boolean=true contypid:bigint=0 confrelid:bigint=0 )"
-     R"(conparentid:bigint=0 confkey:list(smallint) confupdtype:text confdeltype:text confmatchtype:text conbin:text)",
+     R"(conparentid:bigint=0 confkey:list(smallint) confupdtype:text confdeltype:text confmatchtype:text conbin:text )"
+     R"(connoinherit:boolean=true conislocal:boolean=true coninhcount:int=0)",
      list_constraints},
     {"pg_database",
      R"(datname:text oid:bigint=1 datdba:bigint=10 encoding:int=6 datcollate:text="C" datctype:text="C" datlocprovider:text="c" )"
@@ -249,7 +278,8 @@ constexpr CatalogTable kCatalogTables[] = {
     {"pg_views", R"(viewname:text definition:text schemaname:text="public" viewowner:text="rainstorm")",
      list_definitions<false>},
     {"pg_matviews",
-     R"(matviewname:text definition:text schemaname:text="public" matviewowner:text="rainstorm" ispopulated:boolean=true)",
+     "schemaname:text matviewname:text matviewowner:text tablespace:text hasindexes:boolean ispopulated:boolean "
+     "definition:text",
      list_definitions<true>},
     {"pg_indexes", R"(indexname:text tablename:text indexdef:text schemaname:text="public" tablespace:text)",
      list_index_definitions},
@@ -284,6 +314,7 @@ constexpr CatalogTable kCatalogTables[] = {
      "seqrelid:bigint seqstart:bigint seqincrement:bigint seqmin:bigint seqmax:bigint seqcache:bigint "
      "seqcycle:boolean"},
     {"pg_stat_user_tables", "relid:bigint schemaname:text relname:text n_live_tup:bigint"},
+    {"pg_statio_all_tables", R"(relid:bigint relname:text schemaname:text="public")", list_table_numbers},
     {"pg_statistic_ext",
      "oid:bigint stxrelid:bigint stxname:text stxnamespace:bigint stxkind:list(text) stxstattarget:int"},
     {"pg_tablespace", "oid:bigint spcname:text"},
@@ -292,9 +323,10 @@ constexpr CatalogTable kCatalogTables[] = {
      list_standard_tables},
     {"information_schema.columns",
      R"(table_catalog:text table_name:text column_name:text ordinal_position:int data_type:text udt_name:text )"
-     R"(numeric_precision:int numeric_scale:int udt_catalog:text table_schema:text="public" udt_schema:text="pg_catalog" )"
+     R"(numeric_precision:int numeric_scale:int udt_catalog:text datetime_precision:int )"
+     R"(table_schema:text="public" udt_schema:text="pg_catalog" )"
      R"(is_nullable:text="YES" is_identity:text="NO" is_generated:text="NEVER" is_updatable:text="NO" column_default:text )"
-     R"(character_maximum_length:int datetime_precision:int collation_name:text character_set_name:text )"
+     R"(character_maximum_length:int collation_name:text character_set_name:text )"
      R"(identity_generation:text generation_expression:text domain_name:text)",
      list_columns},
     {"information_schema.views",

@@ -84,7 +84,9 @@ std::string setting_lookup(const Catalog&, const Settings& settings) {
 std::string type_number(const Catalog&, const Settings&) {
   Pairs names = type_names(&PostgresType::name);
   for (auto& each : type_names(&PostgresType::sql_name)) names.push_back(std::move(each));
-  return number_lookup(std::move(names), "replace(x::text, 'pg_catalog.', '')");
+  for (const PostgresType& type : postgres_types())
+    names.emplace_back(std::to_string(type.array_oid), "_" + std::string(type.name));
+  return number_lookup(std::move(names), R"(replace(replace(x::text, '"', ''), 'pg_catalog.', ''))");
 }
 
 std::string formatted_type(const Catalog&, const Settings&) {
@@ -128,6 +130,7 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"pg_my_temp_schema()", "0::bigint"},
     {"pg_is_other_temp_schema(x)", "false"},
     {"pg_partition_ancestors(x)", "x"},
+    {"pg_get_ruledef(x, is_pretty := false)", "NULL::text"},
     {"pg_get_partkeydef(x)", "NULL::text"},
     {"pg_get_function_result(x)", "NULL::text"},
     {"pg_get_function_arguments(x)", "NULL::text"},
@@ -139,6 +142,7 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"pg_total_relation_size(x)", "NULL::bigint"},
     {"pg_size_pretty(x)", "x || ' bytes'"},
     {"pg_get_viewdef(x, is_pretty := false)", {}, {}, view_definition},
+    {"rainstorm_vector(x)", "string_to_array(x, ' ')::smallint[]", "indoption"},
     {"pg_is_in_recovery()", "false"},
     {"pg_advisory_unlock_all()", "''"},
     {"pg_get_expr(a, b, c := NULL)", "NULL::text"},
@@ -207,12 +211,13 @@ std::string Catalog::index_definition(const Relation& index) const {
                       identifier(views[index.view].name), " USING btree (", absl::StrJoin(columns, ", "), ")");
 }
 
-// psql sees materialized views as such, except where it asks only for tables, as \dt does.
+// psql and pgcli see materialized views as such, except where psql asks only for tables, as \dt does.
 std::string Catalog::functions_for(std::string_view query, const Settings& settings) const {
   const std::string words = absl::AsciiStrToLower(std::string(query));
   const auto has = [&words](std::string_view word) { return words.find(word) != std::string::npos; };
   std::string statements;
-  if (has("pg_class") && !has("relkind in ('r','p','')") && settings.all().at("application_name").value == "psql")
+  const std::string& client = settings.all().at("application_name").value;
+  if (has("pg_class") && !has("relkind in ('r','p','')") && (client == "psql" || client == "pgcli"))
     statements = "CREATE VIEW pg_class AS FROM rainstorm_classes;";
   for (const CatalogFunction& function : kCatalogFunctions) {
     if (!has(function.word.empty() ? function.head.substr(0, function.head.find('(')) : function.word)) continue;

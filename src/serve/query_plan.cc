@@ -133,6 +133,7 @@ std::vector<std::string> QueryPlan::explanation(const Catalog& catalog) const {
 
 StatusOr<std::unique_ptr<SpooledRows>> QueryPlan::run(Database* database, const Settings& settings,
                                                       std::span<const std::string> parameters) {
+  RS_CHECK(parameters.empty() || is_chain(), "only a chain reads its parameters");
   TableReader reader(database, catalog_, settings, parameters);
   RS_ASSIGN_OR_RETURN(output, is_chain() ? run_chain(database, &reader) : run_on_copies(database, &reader));
   return std::make_unique<SpooledRows>(std::move(output), query_.offset, query_.limit.value_or(UINT64_MAX));

@@ -28,7 +28,7 @@ class QueryPlan final : Emitter {
   bool is_chain() const { return chain_.has_value(); }
   std::vector<std::string> explanation(const Catalog& catalog) const;
 
-  // Reads all views at one epoch. For a query that reads its parameters, they are given as JSON.
+  // Reads all views at one epoch. For a query that reads its parameters, they are given as JSON. It must be a chain.
   StatusOr<std::unique_ptr<SpooledRows>> run(Database* database, const Settings& settings,
                                              std::span<const std::string> parameters = {});
 

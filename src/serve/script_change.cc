@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "api/json.h"
@@ -124,6 +125,15 @@ Status wait_for_other_views(Database* database, uint64_t catalog) {
   }
 }
 
+// A table or a plain view is listed when the task of the views has started again. That does not happen if the statement
+// has replaced one by the same text, so the wait is bounded.
+void wait_for_other_script(Database* database) {
+  const int64_t until_ns = database->deps().clock->now_ns() + 2 * kSecond;
+  for (; database->deps().clock->now_ns() < until_ns && database->check_time().ok(); io::nap_ns(kChangePollNs)) {
+    const StatusOr<std::shared_ptr<views::Snapshot>> snapshot = database->snapshot();
+    if (!snapshot.ok() || Catalog::version_of(snapshot->get()) != database->catalog().version) return;
+  }
+}
 }  // namespace
 
 StatusOr<UpdateReport> change_script(Database* database, const std::string& statements, bool only_plans) {
@@ -140,6 +150,8 @@ StatusOr<UpdateReport> change_script(Database* database, const std::string& stat
       report, database->deps().update_command.empty() ? ask_run(*database, change) : ask_cluster(*database, change));
   if (report.changes_views && !only_plans)
     RS_RETURN_IF_ERROR(wait_for_other_views(database, database->catalog().version_of_views));
+  if (!report.changes_views && !only_plans && absl::AsciiStrToLower(statements).find("create") != std::string::npos)
+    wait_for_other_script(database);
   return std::move(report);
 }
 

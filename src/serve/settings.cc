@@ -104,6 +104,11 @@ std::string as_posix_zone(const std::string& value) {
     const std::string length = absl::StrReplaceAll(value.substr(value.find(' ') + 1), {{"'", ""}, {"+", ""}});
     const std::optional<rows::CalendarInterval> parts = rows::parse_calendar_interval(length);
     if (parts && parts->months == 0 && parts->days == 0) hours = static_cast<double>(parts->micros) / rows::kHourMicros;
+  } else if (value.size() == 5 && value.find_first_of("+-") == 0 &&
+             value.find_first_not_of("0123456789", 1) == std::string::npos) {
+    const int hhmm = std::stoi(value);  // PostgreSQL refuses +0530, but release 0.5.0 has taken it.
+    const int minutes = hhmm / 100 * 60 + hhmm % 100;
+    hours = minutes / 60.0;
   } else if (!absl::SimpleAtod(value, &hours)) {
     return value;
   }

@@ -116,7 +116,9 @@ std::shared_ptr<QueryPlan> Statement::reusable_plan() {
   if (!query.ok() || !query->is_reusable || query->parameter_types.size() != types_.size() ||
       query->job.source.is_generated())
     return nullptr;
-  return plan_ = QueryPlan::of(*std::move(query), database_.catalog()).value_or(nullptr);
+  std::shared_ptr<QueryPlan> plan = QueryPlan::of(*std::move(query), database_.catalog()).value_or(nullptr);
+  // The parameters are columns of each row, which an outer join would make null, and GROUP BY ALL a key.
+  return plan_ = plan && plan->is_chain() ? std::move(plan) : nullptr;
 }
 
 StatusOr<BoundStatement> Statement::bind_query(const std::vector<sql::Parameter>& values) {

@@ -40,3 +40,4 @@ SELECT id FROM t WHERE count(*) > 1
 SELECT (SELECT id FROM t)
 SELECT 1::nothing
 SELECT 1 FROM
+SELECT code = ANY('{ab}'), code <> ALL(ARRAY['ab', 'x']), 'abc'::char FROM t ORDER BY id

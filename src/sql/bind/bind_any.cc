@@ -42,6 +42,8 @@ Expr Binder::quantified_list(const Syntax& tree, bool for_all, Block* block) {
         .text = "cast_to", .at = tree.at, .target = std::make_shared<const DataType>(DataType::list(element))};
     if (arguments[0].has_type(TypeKind::kText) && !element.is_nested())
       arguments[0] = written_cast(cast, {arguments[0]}, &builder_);
+    if (is_padded_text(arguments[1].type))
+      arguments[1] = bind_function("rtrim", {arguments[1], text_expr(" ")}, tree.at, &builder_);
   }
   const Expr &list = arguments[0], &wanted = arguments[1];
   const size_t number = variables_.size();

@@ -298,6 +298,9 @@ Expr Binder::call(const Syntax& tree, Block* block) {
                         : takes_list(name) ? list_argument(argument, block)
                                            : expression(argument, block));
   infer_parameter_types(tree, &arguments);
+  if (is_former && name == "date_part" && !arguments.empty() &&
+      (arguments[0].text == "decade" || arguments[0].text == "century"))
+    arguments[0].text = "year";  // It has the same type, and only the parser of scripts knows the others.
   if (name == "list_value" || name == "struct_pack" || (tree.target != nullptr && tree.target->is_interval()))
     for (Expr& part : arguments) part = with_calendar_days(std::move(part), &builder_);
   if (tree.target != nullptr) return written_cast(tree, std::move(arguments), &builder_);

@@ -27,8 +27,13 @@ class TestFinder {
     if (condition.kind != Expr::Kind::kCall || sides.size() < 2) return std::nullopt;
     if (condition.is_call("or")) return either(sides);
     if (condition.is_call("case") && sides.size() == 3 && sides[1] == boolean_expr(false)) return test_of(sides[2]);
-    if (condition.is_call("list_contains") || condition.is_call("list_contains_text"))
+    if (condition.is_call("list_contains") || condition.is_call("list_contains_text")) {
+      // The elements are JSON, in which a time looks like a text. But it equals that time in any spelling.
+      const std::optional<size_t> column = column_of(sides[1]);
+      const bool has_texts = sides[0].type.children.size() == 1 && sides[0].type.children[0].kind == TypeKind::kText;
+      if (column && table_.columns[*column].kind == TypeKind::kText && !has_texts) return std::nullopt;
       return test(sides[1], ColumnTest::Kind::kOneOf, elements(sides[0]));
+    }
     if (condition.is_call("in")) return test(sides[0], ColumnTest::Kind::kOneOf, operands(std::span(sides).subspan(1)));
     const bool is_less = condition.is_call("<") || condition.is_call("<=");
     if (!is_less && !condition.is_call("=") && !condition.is_call(">") && !condition.is_call(">=")) return std::nullopt;

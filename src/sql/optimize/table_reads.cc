@@ -63,6 +63,10 @@ class ColumnTracer {
   std::map<const Source*, int> scans_;
 };
 
+const DataType& type_of(const ReadColumn& column, const DatabaseUse& use) {
+  return use.options.tables->at(use.reads.at(column.read).table).columns.at(column.column);
+}
+
 bool is_only_input(const std::optional<ReadColumn>& column) {
   return column && column->is_private && !column->is_joined;
 }
@@ -128,6 +132,9 @@ void find_joined_keys(const RelationPtr& root, DatabaseUse* use) {
       const std::optional<ReadColumn> left = tracer.source_of(first, join->inputs[0]),
                                       right = tracer.source_of(second, join->inputs[1]);
       if (!left || !right || left->read == right->read) continue;
+      // A text may equal a time in several spellings, which its index keeps apart.
+      const DataType &one = type_of(*left, *use), &other = type_of(*right, *use);
+      if (one.kind != other.kind && !(one.is_number() && other.is_number())) continue;
       if (right->is_private)
         use->reads.at(right->read).joined_keys.push_back({right->column, left->read, left->column});
       if (left->is_private && (join->join == JoinKind::kInner || join->join == JoinKind::kSemi))

@@ -73,10 +73,12 @@ Syntax ScriptParser::operand() {
 }
 
 Syntax ScriptParser::with_null_order(Syntax tree) const {
-  const bool is_first_descending = nulls_first_descending_ || (is_postgres() && !has_null_order_);
-  if (!nulls_first_ascending_ && !is_first_descending) return tree;
+  const bool has_own_order = is_postgres() && (!has_null_order_ || has_dialect_option_);
+  const bool is_first_ascending = nulls_first_ascending_ && !has_own_order,
+             is_first_descending = nulls_first_descending_ || has_own_order;
+  if (!is_first_ascending && !is_first_descending) return tree;
   const bool is_key = tree.kind == Syntax::Kind::kCall && (tree.text == "asc" || tree.text == "desc");
-  if (is_key && (tree.text == "asc" ? nulls_first_ascending_ : is_first_descending)) tree.text += " nulls first";
+  if (is_key && (tree.text == "asc" ? is_first_ascending : is_first_descending)) tree.text += " nulls first";
   for (Syntax& argument : tree.arguments) argument = with_null_order(std::move(argument));
   return tree;
 }

@@ -108,17 +108,31 @@ std::optional<Syntax> ScriptParser::catalog_cast(const Syntax& value, uint32_t s
       (accept("text") || accept("varchar")))  // An int2vector has spaces.
     return with_column_name(
         expanded(call("array_to_string", sign, rows::trees(value, literal(rows::Type::kText, " ", sign)))), "indkey");
-  if (!is_on_database_ || !at_any({"regclass", "regtype", "regnamespace", "regproc"})) return std::nullopt;
-  const bool is_number = value.kind == Syntax::Kind::kColumn || value.type == rows::Type::kDecimal;
-  const std::string macro = is_number ? token_.keyword + "_name" : "to_" + token_.keyword;
+  constexpr std::string_view kTypes[] = {"regclass", "regtype", "regnamespace", "regproc"};
+  const std::string type = token_.keyword.empty() ? token_.text : token_.keyword;  // It may be in quotes.
+  if (!is_on_database_ || std::ranges::count(kTypes, type) == 0) return std::nullopt;
   advance();
-  return expanded(call(macro, sign, rows::trees(value)));
+  if (accept("[")) {  // Only the empty table of functions has arrays of types, so they may stay numbers.
+    expect("]", "write regtype[]");
+    return value;
+  }
+  const bool is_number = value.kind == Syntax::Kind::kColumn || value.type == rows::Type::kDecimal;
+  const std::string macro = is_number ? type + "_name" : "to_" + type;
+  Syntax result = expanded(call(macro, sign, rows::trees(value)));
+  const bool is_shown = at("as") || (at("::") && (peek().keyword == "text" || peek().keyword == "varchar"));
+  return type == "regtype" && !is_number && is_shown
+             ? expanded(call("regtype_name", sign, rows::trees(std::move(result))))
+             : result;
 }
 
 // Any function may stand in FROM, and the alias of the table also names its one column.
 void ScriptParser::as_postgres_function(TableReference* function) {
   std::string& name = function->name.text;
   const uint32_t at = function->name.at;
+  for (Syntax& vector : function->arguments)  // It is a text, because clients parse it as they parse an int2vector.
+    if (name == "unnest" && vector.kind == Syntax::Kind::kColumn && vector.path.back().name == "indoption" &&
+        is_on_database_)
+      vector = expanded(call("rainstorm_vector", at, rows::trees(std::move(vector))));
   if (const char* const list = list_of_row_function(name)) {
     if (function->alias.text.empty()) function->alias = function->name;
     if (function->column_aliases.empty())

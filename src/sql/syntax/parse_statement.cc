@@ -13,6 +13,7 @@ StatusOr<Script> ScriptParser::script() {
   while (token_.kind != rows::Lexeme::Kind::kEnd) {
     if (accept(";")) continue;
     const rows::Dialect of_script = dialect_;
+    has_dialect_option_ = false;
     result.statements.push_back(statement());
     result.statements.back().dialect = is_postgres() ? Dialect::kPostgres : Dialect::kScripts;
     if (result.statements.back().kind != Statement::Kind::kSet) dialect_ = of_script;  // A view may have its own.
@@ -122,6 +123,7 @@ void ScriptParser::view_options(Statement* view) {
     Name option = token_.kind == rows::Lexeme::Kind::kText ? quoted_text("an option", kForm) : identifier("an option");
     absl::AsciiStrToLower(&option.text);
     expect("=", kForm);
+    has_dialect_option_ |= option.text == "dialect";
     if (option.text == "dialect")
       use_dialect(quoted_text("a dialect", "write dialect = 'postgres'"));
     else

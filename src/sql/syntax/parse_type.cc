@@ -100,7 +100,10 @@ Syntax ScriptParser::cast(std::string_view verb, Syntax value, uint32_t sign) {
   const bool is_bytea = at("bytea");
   const bool is_varying = at("varchar") || peek().keyword == "varying",
              is_padded = !is_varying && at_any({"char", "character", "bpchar"});
+  const bool has_length = is_padded && !at("bpchar");
   const auto target = std::make_shared<const DataType>(data_type(&arguments));
+  if (has_length && target->kind == DataType::Kind::kText && arguments.size() == 1)
+    arguments.push_back(literal(rows::Type::kDecimal, "1", sign));
   const std::optional<Syntax> length =
       target->kind == DataType::Kind::kText && arguments.size() > 1 ? std::optional(arguments[1]) : std::nullopt;
   if (target->kind != DataType::Kind::kDecimal) arguments.resize(1);

@@ -164,5 +164,6 @@ class ScriptParser final : public rows::SyntaxParser {
   size_t expansions_ = 0, scopes_ = 0;  // The second counts the enclosing queries and lambdas.
   size_t tables_ = 0, type_depth_ = 0;
   bool nulls_first_ascending_ = false, nulls_first_descending_ = false, has_null_order_ = false;
+  bool has_dialect_option_ = false;  // The current statement is a view that does not inherit the order of nulls.
 };
 }  // namespace rs::sql
