@@ -13,7 +13,6 @@ namespace rs {
 namespace {
 constexpr int64_t kFirstPauseNs = 250 * kMillisecond, kLongestPauseNs = 5 * kSecond;
 constexpr int64_t kNoteEveryNs = 60 * kSecond;
-constexpr uint64_t kWitnessPatienceMs = 30'000;  // Applies if the job has no --retry-for.
 
 // Returns one line with the program, how it ended, and the last line of its standard error.
 std::string summary_of(const Status& why) {

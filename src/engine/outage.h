@@ -9,6 +9,8 @@
 #include "engine/transport.h"
 
 namespace rs {
+constexpr uint64_t kWitnessPatienceMs = 30'000;  // Applies if the job has no --retry-for.
+
 struct OutagePolicy {
   RetryTime retry = {};
   bool on_cluster = false;       // The task fails instead of retrying, and the leader restarts it.

@@ -4,6 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/time.h"
+#include "engine/bisection.h"
+#include "engine/outage.h"
 #include "sim/changes/changing_ends.h"
 #include "sim/changes/changing_job.h"
 #include "sim/engine_host.h"
@@ -48,7 +51,7 @@ class JobRun {
       faults_->mend();
       mended_ = true;
       host_->settle();
-      run_until(world_.clock.now_ns() + (ticks() ? kTickingLivenessNs : kLivenessNs));
+      run_until(world_.clock.now_ns() + (ticks() ? kTickingLivenessNs : kLivenessNs) + witness_wait_ns());
       if (!over() && ticks()) outputs_->finished();  // This names the lines that differ.
       if (!over() && !has_forgotten())
         verdict_.breach(Invariant::kForgets, absl::StrCat("its joins hold ", host_->join_keys().value_or(0),
@@ -91,6 +94,13 @@ class JobRun {
       if (job_.changes && job_.changes->views() != nullptr) job_.changes->views()->look();
       if (mended_ && job_.endless() && !job_.changes && is_whole() && has_forgotten()) host_->leave();
     }
+  }
+
+  // A program that has met only bad lines waits for a good one before it blames each of them.
+  int64_t witness_wait_ns() const {
+    const bool is_fragile =
+        std::ranges::any_of(workload_.stages, [](const auto& stage) { return stage.what == "fragile"; });
+    return is_fragile ? static_cast<int64_t>(kUnprovenLines * kWitnessPatienceMs) * kMillisecond : 0;
   }
 
   bool ticks() const { return job_.graph.policy.tick_ns > 0; }
