@@ -102,6 +102,7 @@ int run_backend() {
   std::optional<pgwire::BackendStart> start = pgwire::take_backend_start(&rest).value_or(std::nullopt);
   if (!start) return 2;
   io::limit_own_memory(pgwire::kMaxBackendBytes);
+  io::tune_allocator(4u << 20);  // Each short query would otherwise take its memory from the kernel anew.
   io::interrupts_so_far();
   Backend(*std::move(start)).run();
   return 0;

@@ -104,7 +104,6 @@ struct JsonScanner::Cursor {
 JsonScanner::JsonScanner(std::vector<JsonPath> paths)
     : found_(paths.size() + 1),
       states_(std::move(paths)),
-      keys_(std::make_unique<Key[]>(kKeyCount + 1)),
       levels_(std::make_unique_for_overwrite<Level[]>(kJsonDepthLimit + 1)) {
   levels_[0] = {nullptr, nullptr, kOutside, 0};
 }
@@ -304,6 +303,8 @@ const char* JsonScanner::read_value(const char* at, PathState* state, JsonSpan* 
 }
 
 const char* JsonScanner::start(std::string_view text) {
+  if (keys_ == nullptr) [[unlikely]]  // Many scanners never get a text, and this table is most of their cost.
+    keys_ = std::make_unique<Key[]>(kKeyCount + 1);
   RS_CHECK(text.size() < UINT32_MAX, "offsets have 32 bits");
   size_ = static_cast<uint32_t>(text.size());
   has_non_finite_number_ = false;
