@@ -21,7 +21,8 @@ from typing import Any
 from bench.method.job_times import RunningCluster
 from bench.method.parts import MIN_RUNS, Result, command_line, measure_parts
 from bench.method.report import flattened, percentile, spread, table
-from harness.faults.job_faults import task_pids
+from bench.streams.stream_usage import descendants
+from harness.faults.job_faults import read_if_there, task_pids
 from harness.servers.clients import require
 from harness.servers.postgres_server import PostgresServer, programs
 
@@ -158,6 +159,12 @@ def lookups(options: argparse.Namespace) -> Result:
                      "times under changes.")
 
 
+def cpu_seconds(pid: int) -> float:
+    """The CPU time of a process and of all below it, including those that have ended."""
+    fields = (read_if_there(f"/proc/{each}/stat").rpartition(b")")[2].split()[11:15] for each in descendants(pid))
+    return sum(int(ticks) for times in fields for ticks in times) / os.sysconf("SC_CLK_TCK")
+
+
 def indexed(options: argparse.Namespace) -> Result:
     """Other queries that a key answers"""
     rows, seconds = (10_000, 1) if options.short else (1_000_000, 2)
@@ -166,19 +173,24 @@ def indexed(options: argparse.Namespace) -> Result:
                "first 10 by the key": "SELECT * FROM accounts ORDER BY id LIMIT 10",
                "last 10 by the key": "SELECT * FROM accounts ORDER BY id DESC LIMIT 10",
                "min and max": "SELECT min(id), max(id) FROM accounts",
-               "join of one row by the key": "SELECT b.balance FROM accounts a JOIN accounts b ON b.id = a.id WHERE a.id = :id"}
+               "join of one row by the key": "SELECT b.balance FROM accounts a JOIN accounts b ON b.id = a.id WHERE a.id = :id",
+               "lookup whose text is new each time": "SELECT balance AS b:id FROM accounts WHERE id = :id"}
     lines = []
     races: dict[str, dict[str, list[float]]] = {name: {query: [] for query in queries} for name in (OURS, PEER)}
     with followed_table(options, rows) as (server, job):
         for name, query in queries.items():
             for _ in range(MIN_RUNS):
-                for side, url in ((OURS, job.url), (PEER, server.conninfo())):
-                    races[side][name].append(pgbench(job.folder, url, rows, seconds, query, "simple")[0])
+                for side, url, pid in ((OURS, job.url, job.process.pid), (PEER, server.conninfo(), server.process.pid)):
+                    before = cpu_seconds(pid)
+                    rate = pgbench(job.folder, url, rows, seconds, query, "simple")[0]
+                    time.sleep(0.2)  # The backends end meanwhile.
+                    races[side][name].append((cpu_seconds(pid) - before) / (rate * seconds) * 1e6)
             ours, peer = (races[side][name] for side in (OURS, PEER))
-            lines.append([name, str(MIN_RUNS), spread(ours), spread(peer), f"{median(peer) / median(ours):.1f}"])
-    return Result(f"pgbench sends each query as text to the table of the lookups and to its copy, with {CLIENTS} clients "
-                  f"for {seconds} s. The cores are busy, so the inverse of a rate is the CPU time of a query and its client.\n\n"
-                  + table(["query", "runs", f"{OURS}, queries/s", f"{PEER}, queries/s", "times PostgreSQL's time"], lines),
+            lines.append([name, str(MIN_RUNS), spread(ours), spread(peer), f"{median(ours) / median(peer):.1f}"])
+    return Result(f"pgbench sends each query as text, with a random key, to a table of {rows:,} rows and to its served copy, "
+                  f"with {CLIENTS} clients for {seconds} s. The figures are the CPU time of all processes of the server for one "
+                  "query. RainStorm reuses its plan, except in the last row, where an alias changes with the key.\n\n"
+                  + table(["query", "runs", f"{OURS}, µs", f"{PEER}, µs", "ratio"], lines),
                   flattened("value", races))
 
 
@@ -273,7 +285,7 @@ def fill(options: argparse.Namespace) -> Result:
 def usage_of(pids: list[int]) -> tuple[float, float]:
     """Returns the proportional set size of the processes in MB, and their seconds of CPU."""
     sizes = [re.findall(r"^Pss: +(\d+)", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)[0] for pid in pids]
-    ticks = [Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13] for pid in pids]
+    ticks = [Path(f"/proc/{pid}/stat").read_text().rpartition(b")")[2].split()[11:13] for pid in pids]
     return sum(map(int, sizes)) * 1024 / 1e6, sum(int(user) + int(system) for user, system in ticks) / os.sysconf("SC_CLK_TCK")
 
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "serve/command.h"
 #include "serve/parameters.h"
+#include "serve/query_shape.h"
 #include "sql/script_edit.h"
 
 namespace rs::serve {
@@ -16,6 +17,8 @@ inline size_t check_client_text(std::string_view bytes) {
         if (const auto value = read_parameter({&type, is_array}, bytes, is_binary); value.ok())
           json_of_parameter(*value);
   sql::edit_script("CREATE VIEW v AS SELECT 1", bytes).IgnoreError();
+  if (const std::optional<QueryShape> shape = shape_of(bytes))
+    RS_CHECK(!shape->constants.empty() && !shape_of(shape->text), "a shape has parameters");
   size_t at = 0;
   for (size_t statements = 0;; ++statements) {
     const size_t before = at;

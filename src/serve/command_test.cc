@@ -18,18 +18,37 @@ TEST(ClientCommands, SemicolonsWithinQuotesAndCommentsEndNoStatement) {
   EXPECT_EQ(pgwire::state_of(only_command("INSERT INTO v VALUES (1)").status()), "0A000");
 }
 
+TEST(QueryShape, ConstantsOfConditionsBecomeParameters) {
+  const QueryShape shape =
+      shape_of("SELECT a = 1 FROM t WHERE 1 = 1 AND t.a = 007 AND b IN (E'it\\'s', '2') AND c < 1.5 LIMIT 3").value();
+  EXPECT_EQ(shape.text, "SELECT a = 1 FROM t WHERE 1 = 1 AND t.a =  $1  AND b IN ( $2 ,  $3 ) AND c < 1.5 LIMIT 3");
+  EXPECT_EQ(shape.constants.at(0).text, "7");
+  EXPECT_TRUE(shape.constants[0].is_integer);
+  EXPECT_EQ(shape.constants.at(1).text, "it's");
+  EXPECT_FALSE(shape.constants.at(2).is_integer);
+  EXPECT_EQ(shape_of("FROM t WHERE a BETWEEN 1 AND 2 AND b = ANY(ARRAY[3, 4])").value().constants.size(), 4u);
+  EXPECT_FALSE(shape_of("FROM t WHERE a = 1 AND b = $1"));
+  EXPECT_FALSE(shape_of("FROM t WHERE a = 9223372036854775808"));
+}
+
 TEST(ClientCommands, RandomWordsAndValuesAreReadOrRefused) {
-  const std::vector<std::string> words = {"SELECT ",    "COPY ",      "TO ",
-                                          "STDOUT ",    "DECLARE ",   "CURSOR ",
-                                          "FOR ",       "SUBSCRIBE ", "FETCH ",
-                                          "SET ",       "BEGIN ",     "EXPLAIN ",
-                                          "v ",         "(",          ")",
-                                          ";",          ",",          "'",
-                                          "\"",         "E'\\",       "$a$",
-                                          "$1",         "--",         "/*",
-                                          "{",          "}",          "\xff",
-                                          "9",          "-",          "\n",
-                                          {0, 0, 0, 1}, {0, 0, 0, 0}, "\x7f\xff\xff\xff"};
+  const std::vector<std::string> words = {"SELECT ",    "COPY ",
+                                          "TO ",        "STDOUT ",
+                                          "DECLARE ",   "CURSOR ",
+                                          "FOR ",       "SUBSCRIBE ",
+                                          "FETCH ",     "SET ",
+                                          "BEGIN ",     "EXPLAIN ",
+                                          "WHERE v = ", "v ",
+                                          "(",          ")",
+                                          ";",          ",",
+                                          "'",          "\"",
+                                          "E'\\",       "$a$",
+                                          "$1",         "--",
+                                          "/*",         "{",
+                                          "}",          "\xff",
+                                          "9",          "-",
+                                          "\n",         {0, 0, 0, 1},
+                                          {0, 0, 0, 0}, "\x7f\xff\xff\xff"};
   std::mt19937_64 random(1);
   size_t statements = 0;
   for (int round = 0; round < 5'000; ++round) {

@@ -26,7 +26,7 @@ constexpr uint64_t kThreadStackBytes = 8u << 20;
 // A chain that takes longer copies its remaining rows, so that it need not keep the snapshot or the job's priority.
 constexpr int64_t kQuickChainNs = 20 * kMillisecond;
 
-StatusOr<JobPlan> plan_on_spools(const JobSpec& job, const std::function<io::FileStat(const std::string&)>& stat_of) {
+StatusOr<JobPlan> plan_on_spools(const JobSpec& job) {
   constexpr uint64_t kLongestRowBytes = 64u << 20;
   PlanOptions options{.cores = 1, .memory_bytes = kQueryMemoryBytes, .max_line_bytes = kLongestRowBytes};
   std::vector<InputFile> first;
@@ -35,7 +35,7 @@ StatusOr<JobPlan> plan_on_spools(const JobSpec& job, const std::function<io::Fil
     const std::string& path = source.paths.at(0).text;
     std::vector<InputFile>& files = input == 0 ? first : options.joined.emplace_back().files;
     if (source.is_generated()) files.push_back(range_file(source));
-    if (!source.is_generated()) files.push_back({path, stat_of(path)});
+    if (!source.is_generated()) files.push_back({path, {.type = io::FileStat::Type::kRegular, .size = 1}});
   }
   RS_ASSIGN_OR_RETURN(plan, plan_job(job, first, options));
   const auto runs_program = [](const TaskSpec& task) { return task.program.has_value(); };
@@ -55,6 +55,10 @@ void describe_session(const Database& database, const Settings& settings, sql::D
   options->time_zone = settings.zone_name();
   options->announces_postgres_types = settings.has_postgres_dialect();
   options->start = {database.deps().clock->wall_ns() / 1000, database.deps().random->next()};
+}
+
+std::unique_ptr<SpooledRows> result_of(const sql::DatabaseQuery& query, Spool output) {
+  return std::make_unique<SpooledRows>(std::move(output), query.offset, query.limit.value_or(UINT64_MAX));
 }
 
 // True if a job on the ends of its table has found all that it would find in the whole.
@@ -91,15 +95,11 @@ bool differs_in_script(Database& database, const Settings& settings, std::string
 StatusOr<std::unique_ptr<QueryPlan>> QueryPlan::of(sql::DatabaseQuery query, const Catalog& catalog) {
   std::unique_ptr<QueryPlan> plan(new QueryPlan(std::move(query)));
   plan->catalog_ = catalog.version;
-  if (plan->query_.job.inputs() > 1) return plan;
-  const auto small_file = [](const std::string&) {
-    return io::FileStat{.type = io::FileStat::Type::kRegular, .size = 1};
-  };
-  RS_ASSIGN_OR_RETURN(planned, plan_on_spools(plan->query_.job, small_file));
-  const std::vector<TaskSpec>& tasks = planned.segments[0].tasks;
-  if (tasks.size() != 2 || !tasks[0].forks.empty() || !tasks[1].chain.empty()) return plan;
-  plan->operators_ = tasks[0].chain;
-  plan->chain_.emplace(std::span<const OperatorSpecPtr>(plan->operators_), static_cast<Emitter*>(plan.get()));
+  RS_ASSIGN_OR_RETURN(job, plan_on_spools(plan->query_.job));
+  plan->job_ = std::move(job);
+  const std::vector<TaskSpec>& tasks = plan->job_.segments[0].tasks;
+  if (plan->query_.job.inputs() == 1 && tasks.size() == 2 && tasks[0].forks.empty() && tasks[1].chain.empty())
+    plan->chain_.emplace(std::span<const OperatorSpecPtr>(tasks[0].chain), static_cast<Emitter*>(plan.get()));
   return plan;
 }
 
@@ -133,10 +133,11 @@ std::vector<std::string> QueryPlan::explanation(const Catalog& catalog) const {
 
 StatusOr<std::unique_ptr<SpooledRows>> QueryPlan::run(Database* database, const Settings& settings,
                                                       std::span<const std::string> parameters) {
-  RS_CHECK(parameters.empty() || is_chain(), "only a chain reads its parameters");
+  RS_CHECK(parameters.empty() || is_chain() || !query_.needs_chain, "the rows keep their parameters");
   TableReader reader(database, catalog_, settings, parameters);
-  RS_ASSIGN_OR_RETURN(output, is_chain() ? run_chain(database, &reader) : run_on_copies(database, &reader));
-  return std::make_unique<SpooledRows>(std::move(output), query_.offset, query_.limit.value_or(UINT64_MAX));
+  if (!is_chain()) return run_on_copies(database, &reader);
+  RS_ASSIGN_OR_RETURN(output, run_chain(database, &reader));
+  return result_of(query_, std::move(output));
 }
 
 Status QueryPlan::emit(const Batch& batch) {
@@ -168,6 +169,45 @@ Status QueryPlan::feed_range(const Database& database) {
   return status;
 }
 
+Status QueryPlan::feed_copy(const Database& database, const Spool& copy) {
+  Status status;
+  const auto feed_all = [&] {
+    for (SpoolReader reader(copy); status.ok() && !has_enough();) {
+      const StatusOr<std::string_view> lines = reader.next_lines();
+      if (lines.ok() && lines->empty()) return;
+      status = lines.ok() ? feed(database, *lines) : lines.status();
+    }
+  };
+  copy.bytes() <= kFedBytes ? feed_all() : io::run_at_low_priority(feed_all);
+  return status;
+}
+
+// Runs a query without state that stands in for a part of this one. The copy is null if its source is a range. After an
+// error there is no result, because the whole query may never compute the value that has failed.
+std::optional<Spool> QueryPlan::run_part(Database* database, const sql::DatabaseQuery& part, const Spool* copy) {
+  std::unique_ptr<QueryPlan>& plan = parts_[&part];
+  if (!plan) plan = of(part, database->catalog()).value_or(nullptr);
+  if (!plan || !plan->is_chain()) return std::nullopt;
+  plan->rows_ = 0;
+  plan->output_ = database->new_spool(most_result_bytes(0));
+  const Status status = copy != nullptr ? plan->feed_copy(*database, *copy) : plan->feed_range(*database);
+  std::optional<Spool> output = std::exchange(plan->output_, std::nullopt);
+  return status.ok() ? output : std::nullopt;
+}
+
+std::optional<sql::ColumnTest> QueryPlan::find_keys(Database* database, const sql::JoinedKey& key, const Spool* other) {
+  std::optional<Spool> values = run_part(database, *key.values, other);
+  if (!values || parts_.at(key.values.get())->has_enough()) return std::nullopt;
+  SpooledRows keys(*std::move(values));
+  sql::ColumnTest test{key.column};
+  for (std::vector<rows::Value> row;;) {
+    const StatusOr<ResultRows::Next> next = keys.next(&row);
+    if (!next.ok()) return std::nullopt;
+    if (*next == ResultRows::Next::kEnd) return test;
+    if (!row.at(0).is_null()) rows::put_typed(row[0], &test.operands.emplace_back().constant);
+  }
+}
+
 StatusOr<Spool> QueryPlan::run_chain(Database* database, TableReader* reader) {
   rows_ = 0;
   const bool is_generated = query_.job.source.is_generated();
@@ -193,13 +233,7 @@ StatusOr<Spool> QueryPlan::run_chain(Database* database, TableReader* reader) {
   reader->release();
   if (status.ok() && rest.bytes() > 0) {
     output_->allow(most_result_bytes(rest.bytes()));
-    io::run_at_low_priority([&] {
-      for (SpoolReader reader(rest); status.ok() && !has_enough();) {
-        const StatusOr<std::string_view> lines = reader.next_lines();
-        if (lines.ok() && lines->empty()) return;
-        status = lines.ok() ? feed(*database, *lines) : lines.status();
-      }
-    });
+    status = feed_copy(*database, rest);
   }
   Spool output = *std::exchange(output_, std::nullopt);
   RS_RETURN_IF_ERROR(status);
@@ -207,16 +241,24 @@ StatusOr<Spool> QueryPlan::run_chain(Database* database, TableReader* reader) {
 }
 
 // A filter may drop the rows at an end of a table, so the job then runs again on more of them.
-StatusOr<Spool> QueryPlan::run_on_copies(Database* database, TableReader* reader) const {
+StatusOr<std::unique_ptr<SpooledRows>> QueryPlan::run_on_copies(Database* database, TableReader* reader) {
   constexpr uint64_t kGrowth = 32, kMostEndRows = 200'000;
-  const sql::NeededEnds needed = query_.reads.size() == 1 ? query_.reads[0].ends : sql::NeededEnds();
+  sql::NeededEnds needed;
+  for (const sql::TableRead& read : query_.reads)
+    if (!read.ends.ends.empty()) needed = read.ends;
+  const auto keys = [&](const sql::JoinedKey& key, const Spool* other) { return find_keys(database, key, other); };
   // The row at the bound of a condition such as id > 1000 is read too.
   for (uint64_t rows = std::min(needed.rows, kMostEndRows) + 1;; rows *= kGrowth) {
-    RS_ASSIGN_OR_RETURN(inputs, reader->copy(query_.reads, rows <= kMostEndRows ? rows : UINT64_MAX));
+    RS_ASSIGN_OR_RETURN(inputs, reader->copy(query_.reads, rows <= kMostEndRows ? rows : UINT64_MAX, keys));
     reader->release();
+    const sql::DatabaseQuery* const sorted = reader->has_sorted_rows() ? needed.for_sorted_rows.get() : nullptr;
+    if (std::optional<Spool> output = sorted != nullptr ? run_part(database, *sorted, inputs.data()) : std::nullopt) {
+      if (reader->has_read_ends() && !parts_.at(sorted)->has_enough()) continue;
+      return result_of(*sorted, *std::move(output));
+    }
     RS_ASSIGN_OR_RETURN(output, run_job(database, std::move(inputs)));
     RS_ASSIGN_OR_RETURN(is_whole, reader->has_read_ends() ? has_whole_result(output, needed) : true);
-    if (is_whole) return std::move(output);
+    if (is_whole) return result_of(query_, std::move(output));
   }
 }
 
@@ -226,9 +268,14 @@ StatusOr<Spool> QueryPlan::run_job(Database* database, std::vector<Spool> inputs
   uint64_t input_bytes = 0;
   for (const Spool& copy : inputs) input_bytes += copy.bytes();
   SpoolDirectory files(std::move(inputs), deps.directory);
-  RS_ASSIGN_OR_RETURN(
-      plan, plan_on_spools(query_.job, [&files](const std::string& path) { return files.stat(path).value(); }));
-  io::limit_own_memory(pgwire::kMaxBackendBytes + (plan.segments[0].tasks.size() + 2) * kThreadStackBytes);
+  JobPlan plan = job_;
+  Graph& graph = plan.segments[0];
+  for (size_t input = 0; input < graph.inputs(); ++input) {
+    if (query_.job.source_of(input).is_generated()) continue;
+    InputFile& file = (input == 0 ? graph.files : graph.joined[input - 1].files).at(0);
+    file.at_start = files.stat(file.path).value();
+  }
+  io::limit_own_memory(pgwire::kMaxBackendBytes + (graph.tasks.size() + 2) * kThreadStackBytes);
   Spool output = database->new_spool(most_result_bytes(input_bytes));
   InlineRunner own_thread(deps.clock);
   const std::unique_ptr<io::Runner> threads = input_bytes > kMostInlineBytes ? io::thread_runner(*deps.clock) : nullptr;

@@ -1,12 +1,14 @@
 // A compiled query, and how it runs. A plan without state runs its chain on the rows as it finds them. Any other plan
 // is a finite job over copies of those rows (docs/internals/design/0097-served-views.md).
 #pragma once
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "engine/chunk_router.h"
+#include "plan/plan.h"
 #include "serve/database.h"
 #include "serve/result_rows.h"
 #include "serve/table_reader.h"
@@ -28,7 +30,7 @@ class QueryPlan final : Emitter {
   bool is_chain() const { return chain_.has_value(); }
   std::vector<std::string> explanation(const Catalog& catalog) const;
 
-  // Reads all views at one epoch. For a query that reads its parameters, they are given as JSON. It must be a chain.
+  // Reads all views at one epoch. For a query that reads its parameters, they are given as JSON.
   StatusOr<std::unique_ptr<SpooledRows>> run(Database* database, const Settings& settings,
                                              std::span<const std::string> parameters = {});
 
@@ -39,12 +41,16 @@ class QueryPlan final : Emitter {
   bool has_enough() const { return query_.limit && rows_ >= query_.offset + *query_.limit; }
   StatusOr<Spool> run_chain(Database* database, TableReader* reader);
   Status feed_range(const Database& database);
-  StatusOr<Spool> run_on_copies(Database* database, TableReader* reader) const;
+  Status feed_copy(const Database& database, const Spool& copy);
+  std::optional<Spool> run_part(Database* database, const sql::DatabaseQuery& part, const Spool* copy);
+  std::optional<sql::ColumnTest> find_keys(Database* database, const sql::JoinedKey& key, const Spool* other);
+  StatusOr<std::unique_ptr<SpooledRows>> run_on_copies(Database* database, TableReader* reader);
   StatusOr<Spool> run_job(Database* database, std::vector<Spool> inputs) const;
 
   const sql::DatabaseQuery query_;
-  uint64_t catalog_ = 0;  // The version for which it was compiled.
-  std::vector<OperatorSpecPtr> operators_;
+  uint64_t catalog_ = 0;                                                   // The version for which it was compiled.
+  JobPlan job_;                                                            // Its files have no sizes yet.
+  std::map<const sql::DatabaseQuery*, std::unique_ptr<QueryPlan>> parts_;  // Each is planned at its first use.
   std::optional<Chain> chain_;
   std::optional<Spool> output_;  // While the chain runs.
   uint64_t rows_ = 0;            // Of that output.

@@ -113,8 +113,8 @@ Status Session::handle(const pgwire::Query& query) {
     size_t next = at;
     has_more_changes_ = command.kind == Command::Kind::kChange &&
                         next_command(*text, &next).value_or(Command{command.kind}).kind == command.kind;
-    RS_ASSIGN_OR_RETURN(portal,
-                        open(std::make_shared<Statement>(&database_, &settings_, text, std::move(command)), {}));
+    RS_ASSIGN_OR_RETURN(
+        portal, open(std::make_shared<Statement>(&database_, &settings_, &plans_, text, std::move(command)), {}));
     if (sends_plain_rows(portal.statement->command()))
       put_row_description(portal.bound.columns, {}, settings_.encoding(), &out_);
     RS_RETURN_IF_ERROR(execute(&portal, UINT64_MAX));
@@ -127,8 +127,8 @@ Status Session::handle(const pgwire::Parse& parse) {
   const auto text = std::make_shared<const std::string>(from_client(settings_.encoding(), parse.text));
   RS_ASSIGN_OR_RETURN(command, located(only_command(*text), *text));
   RS_RETURN_IF_ERROR(check_transaction(command));
-  RS_RETURN_IF_ERROR(
-      add_statement(name, std::make_shared<Statement>(&database_, &settings_, text, std::move(command), parse.types)));
+  RS_RETURN_IF_ERROR(add_statement(
+      name, std::make_shared<Statement>(&database_, &settings_, &plans_, text, std::move(command), parse.types)));
   put_empty_reply('1', &out_);
   return Ok();
 }
@@ -157,8 +157,8 @@ StatusOr<Session::Portal> Session::open_prepared(const Command& execution, const
   for (size_t i = 0; i < types.size(); ++i)
     absl::StrAppend(&arguments.text, i > 0 ? ", (" : "(", execution.arguments[i],
                     ")::", types[i].element == nullptr ? "text" : types[i].sql_name(), "::text");
-  RS_ASSIGN_OR_RETURN(portal,
-                      open(std::make_shared<Statement>(&database_, &settings_, nullptr, std::move(arguments)), {}));
+  RS_ASSIGN_OR_RETURN(
+      portal, open(std::make_shared<Statement>(&database_, &settings_, &plans_, nullptr, std::move(arguments)), {}));
   RS_ASSIGN_OR_RETURN(rows, compute(*portal.statement, portal.bound.run));
   RS_RETURN_IF_ERROR(rows->next(&row_).status());
   std::deque<std::string> texts;

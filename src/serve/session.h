@@ -103,6 +103,7 @@ class Session {
   std::optional<uint64_t> reported_version_;  // Of the settings that the client knows.
   std::map<std::string, std::string> reported_;
   ValueWriter values_{&settings_};
+  PlanCache plans_{&database_, &settings_};
   std::map<std::string, std::shared_ptr<Statement>, std::less<>> statements_;
   std::map<std::string, Portal> portals_;
   std::optional<Transaction> transaction_;

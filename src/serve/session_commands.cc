@@ -33,7 +33,7 @@ StatusOr<std::string> Session::run_command(const Command& command) {
   if (command.kind == kPrepare) {
     const Command query{.kind = kQuery, .text = command.text, .parameter_types = command.parameter_types};
     RS_RETURN_IF_ERROR(
-        add_statement(command.name, std::make_shared<Statement>(&database_, &settings_, nullptr, query)));
+        add_statement(command.name, std::make_shared<Statement>(&database_, &settings_, &plans_, nullptr, query)));
   }
   if (command.kind == kSavepoint || command.kind == kRelease || command.kind == kRollbackTo)
     RS_RETURN_IF_ERROR(change_savepoints(command));

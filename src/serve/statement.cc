@@ -14,17 +14,14 @@ namespace rs::serve {
 namespace {
 DataType text_column(std::string name) { return {DataType::Kind::kText, std::move(name)}; }
 
-std::vector<DataType> plan_types(const std::vector<WireType>& types) {
-  std::vector<DataType> all;
-  all.reserve(types.size());
-  for (const WireType& type : types) all.push_back(type.data_type());
-  return all;
-}
-
 // Drivers recognize this message, and prepare the statement again.
 Status changed_columns() {
   return pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000", "cached plan must not change result type",
                            "a view of the query has got other columns; prepare the statement again");
+}
+
+Status missing_value(size_t parameter) {
+  return pgwire::sql_error(ErrorId::kQuery, "42P02", absl::StrCat("the parameter $", parameter, " has no value"));
 }
 
 // As in PostgreSQL, the names count too.
@@ -47,9 +44,9 @@ size_t position_in(std::string_view text, size_t offset) {
                  std::ranges::count_if(text.substr(0, offset), [](char byte) { return (byte & 0xC0) != 0x80; }));
 }
 
-Statement::Statement(Database* database, const Settings* settings, std::shared_ptr<const std::string> text,
-                     Command command, const std::vector<uint32_t>& types)
-    : database_(*database), settings_(*settings), text_(std::move(text)), command_(std::move(command)) {
+Statement::Statement(Database* database, const Settings* settings, PlanCache* plans,
+                     std::shared_ptr<const std::string> text, Command command, const std::vector<uint32_t>& types)
+    : database_(*database), settings_(*settings), plans_(*plans), text_(std::move(text)), command_(std::move(command)) {
   for (const uint32_t oid : command_.parameter_types.empty() ? types : command_.parameter_types)
     types_.push_back(wire_type_of(oid));
 }
@@ -62,17 +59,15 @@ size_t Statement::position_of(const Status& error) const {
 // Returns the columns of the query.
 StatusOr<std::vector<DataType>> Statement::infer_types() {
   has_inferred_ = true;
-  RS_ASSIGN_OR_RETURN(query,
-                      compile_query(database_, settings_, command_.text, {.parameter_types = plan_types(types_)}));
+  RS_ASSIGN_OR_RETURN(query, plans_.compile(command_.text, types_));
   types_.resize(query.parameter_types.size());
   for (size_t i = 0; i < types_.size(); ++i)
     if (types_[i].element == nullptr) types_[i] = wire_type_of(query.parameter_types[i]);
-  std::vector<DataType> columns = query.columns;
-  if (types_.empty() && query.is_reusable) {
-    plan_ = QueryPlan::of(std::move(query), database_.catalog()).value_or(nullptr);
+  if (query.plan) {
+    kept_ = query;
     planned_in_ = settings_.version();
   }
-  return columns;
+  return std::move(query.columns);
 }
 
 // Without their values, parameters count as nulls, which some functions refuse. Only a missing name is certain then.
@@ -80,7 +75,7 @@ Status Statement::check() {
   if (!command_.is_query()) return Ok();
   const bool has_all_types = !types_.empty() && std::ranges::count(types_, nullptr, &WireType::element) == 0;
   if (command_.kind == Command::Kind::kQuery && has_all_types && reusable_plan()) {
-    described_ = plan_->query().columns;
+    described_ = kept_.plan->query().columns;
     return Ok();
   }
   const Status described = describe().status();
@@ -106,62 +101,55 @@ StatusOr<std::vector<DataType>> Statement::describe() {
   return *described_;
 }
 
-// A query that needs a value where a parameter stands, such as a pattern, has no plan for all values.
 std::shared_ptr<QueryPlan> Statement::reusable_plan() {
-  if (std::exchange(planned_in_, settings_.version()) == settings_.version()) return plan_;
-  plan_ = nullptr;
-  if (std::ranges::any_of(types_, [](const WireType& type) { return type.element == nullptr; })) return nullptr;
-  StatusOr<sql::DatabaseQuery> query = compile_query(database_, settings_, command_.text,
-                                                     {.parameter_types = plan_types(types_), .reads_parameters = true});
-  if (!query.ok() || !query->is_reusable || query->parameter_types.size() != types_.size() ||
-      query->job.source.is_generated())
-    return nullptr;
-  std::shared_ptr<QueryPlan> plan = QueryPlan::of(*std::move(query), database_.catalog()).value_or(nullptr);
-  // The parameters are columns of each row, which an outer join would make null, and GROUP BY ALL a key.
-  return plan_ = plan && plan->is_chain() ? std::move(plan) : nullptr;
+  if (std::exchange(planned_in_, settings_.version()) != settings_.version())
+    kept_ = {.plan = plans_.plan_for_all_values(command_.text, types_)};
+  return kept_.plan;
 }
 
-StatusOr<BoundStatement> Statement::bind_query(const std::vector<sql::Parameter>& values) {
+// Returns the plan, and as its constants the values that it reads. EXPLAIN shows the plan for the given values.
+StatusOr<CompiledQuery> Statement::plan_for(const std::vector<sql::Parameter>& values) {
+  if (command_.kind == Command::Kind::kQuery && values.empty()) {
+    if (planned_in_ == settings_.version() && kept_.plan) return kept_;
+    RS_ASSIGN_OR_RETURN(query, plans_.compile(command_.text, {}, true));
+    if (!query.plan) return missing_value(query.parameter_types.size());
+    if (!query.plan->query().is_reusable) return std::move(query);
+    planned_in_ = settings_.version();
+    kept_ = std::move(query);
+    return kept_;
+  }
   std::vector<std::string> members;
   for (const sql::Parameter& value : values)
     if (std::optional<std::string> json = json_of_parameter(value)) members.push_back(*std::move(json));
-  const bool reads_values =
-      command_.kind == Command::Kind::kQuery && !values.empty() && members.size() == values.size();
-  std::shared_ptr<QueryPlan> plan = reads_values                                           ? reusable_plan()
-                                    : values.empty() && planned_in_ == settings_.version() ? plan_
-                                                                                           : nullptr;
-  if (!plan) {
-    members.clear();
-    sql::DatabaseOptions options;
-    for (const sql::Parameter& value : values)
-      options.parameters[std::to_string(options.parameters.size() + 1)] = value;
-    RS_ASSIGN_OR_RETURN(query, compile_query(database_, settings_, command_.text, std::move(options)));
-    if (!query.parameter_types.empty())
-      return pgwire::sql_error(ErrorId::kQuery, "42P02",
-                               absl::StrCat("the parameter $", query.parameter_types.size(), " has no value"));
-    RS_ASSIGN_OR_RETURN(made, QueryPlan::of(std::move(query), database_.catalog()));
-    plan = std::move(made);
-    if (values.empty() && plan->query().is_reusable) {
-      plan_ = plan;
-      planned_in_ = settings_.version();
-    }
-  }
+  if (command_.kind == Command::Kind::kQuery && members.size() == values.size() && reusable_plan())
+    return CompiledQuery{.plan = kept_.plan, .constants = std::move(members)};
+  sql::DatabaseOptions options;
+  for (const sql::Parameter& value : values) options.parameters[std::to_string(options.parameters.size() + 1)] = value;
+  RS_ASSIGN_OR_RETURN(query, compile_query(database_, settings_, command_.text, std::move(options)));
+  if (!query.parameter_types.empty()) return missing_value(query.parameter_types.size());
+  RS_ASSIGN_OR_RETURN(plan, QueryPlan::of(std::move(query), database_.catalog()));
+  return CompiledQuery{.plan = std::move(plan)};
+}
+
+StatusOr<BoundStatement> Statement::bind_query(const std::vector<sql::Parameter>& values) {
+  RS_ASSIGN_OR_RETURN(compiled, plan_for(values));
+  const std::shared_ptr<QueryPlan> plan = std::move(compiled.plan);
   // The values of the parameters may give a column another type than the one that has been described.
   if (command_.kind == Command::Kind::kQuery && described_ &&
       !(values.empty() ? has_same_columns(*described_, plan->query().columns)
                        : std::ranges::equal(*described_, plan->query().columns, {}, &DataType::name, &DataType::name)))
     return changed_columns();
   if (command_.kind == Command::Kind::kExplain) {
-    plan_ = nullptr;  // The plan names views by their places, which an update changes.
     std::vector<std::vector<std::string>> lines;
     for (std::string& line : plan->explanation(database_.catalog())) lines.push_back({std::move(line)});
     return bound_texts(&database_, {text_column("QUERY PLAN")}, std::move(lines));
   }
-  return BoundStatement{described_.value_or(plan->query().columns),
-                        [this, plan, values, members = std::move(members)]() -> StatusOr<std::unique_ptr<ResultRows>> {
-                          StatusOr<std::unique_ptr<ResultRows>> rows = plan->run(&database_, settings_, members);
-                          return is_stale_plan(rows.status()) ? run_again(*plan, values) : std::move(rows);
-                        }};
+  return BoundStatement{
+      described_.value_or(plan->query().columns),
+      [this, plan, values, members = std::move(compiled.constants)]() -> StatusOr<std::unique_ptr<ResultRows>> {
+        StatusOr<std::unique_ptr<ResultRows>> rows = plan->run(&database_, settings_, members);
+        return is_stale_plan(rows.status()) ? run_again(*plan, values) : std::move(rows);
+      }};
 }
 
 // The client has already been told the columns.

@@ -8,7 +8,7 @@
 
 #include "pgwire/messages.h"
 #include "serve/command.h"
-#include "serve/query_plan.h"
+#include "serve/plan_cache.h"
 #include "serve/types.h"
 
 namespace rs::serve {
@@ -18,12 +18,12 @@ struct BoundStatement {
       nullptr;  // It is null unless the command has its own rows.
 };
 
-// The database and the settings must outlive it, and all that it binds.
+// The database, the settings and the plans must outlive it, and all that it binds.
 class Statement {
  public:
   // `text` is the client's, in which the command stands. `types` are those of the first parameters, or zero.
-  Statement(Database* database, const Settings* settings, std::shared_ptr<const std::string> text, Command command,
-            const std::vector<uint32_t>& types = {});
+  Statement(Database* database, const Settings* settings, PlanCache* plans, std::shared_ptr<const std::string> text,
+            Command command, const std::vector<uint32_t>& types = {});
 
   const Command& command() const { return command_; }
   // Returns the position of an error of this statement for pgwire::put_error().
@@ -39,18 +39,20 @@ class Statement {
  private:
   StatusOr<std::vector<DataType>> infer_types();
   std::shared_ptr<QueryPlan> reusable_plan();
+  StatusOr<CompiledQuery> plan_for(const std::vector<sql::Parameter>& values);
   StatusOr<BoundStatement> bind_query(const std::vector<sql::Parameter>& values);
   StatusOr<std::unique_ptr<ResultRows>> run_again(const QueryPlan& stale, const std::vector<sql::Parameter>& values);
   StatusOr<BoundStatement> bind_show() const;
 
   Database& database_;
   const Settings& settings_;
+  PlanCache& plans_;
   const std::shared_ptr<const std::string> text_;  // The statements of one message share it.
   const Command command_;
   std::vector<WireType> types_;
   std::optional<std::vector<DataType>> described_;  // The client has been told these, or may assume them.
   bool has_inferred_ = false;
-  std::shared_ptr<QueryPlan> plan_;     // Portals share it. It may be null.
+  CompiledQuery kept_;                  // Portals share its plan, which may be null.
   std::optional<uint64_t> planned_in_;  // The version of the settings for which that was decided.
 };
 

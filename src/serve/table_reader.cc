@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -93,6 +92,7 @@ StatusOr<bool> TableReader::visit_ends(const sql::TableRead& table, const views:
     if (!range) return false;
     ranges.push_back(*std::move(range));
   }
+  has_sorted_rows_ |= ranges.size() == 1;
   for (size_t i = 0; i < ranges.size(); ++i) {
     const sql::OrderEnd& end = table.ends.ends[i];
     std::string last_part;
@@ -102,6 +102,7 @@ StatusOr<bool> TableReader::visit_ends(const sql::TableRead& table, const views:
         snapshot_->scan(table.table, ranges[i].range, [&](std::string_view key, const views::CountedRow& counted) {
           const std::string_view part = views::first_key_part(columns[end.column], key.substr(ranges[i].prefix_bytes));
           if (rows >= end_rows_ && part != last_part) return !(has_read_ends_ = true);
+          has_sorted_rows_ &= part != last_part && views::is_value_part(part);
           last_part = part;
           if (!end.skips_nulls || views::is_value_part(part)) rows += static_cast<uint64_t>(counted.count);
           return visit(key, counted);
@@ -110,30 +111,14 @@ StatusOr<bool> TableReader::visit_ends(const sql::TableRead& table, const views:
   return !ranges.empty();
 }
 
-std::optional<sql::ColumnTest> TableReader::test_of_keys(const sql::JoinedKey& key, const sql::TableRead& other,
-                                                         const Spool& rows) const {
-  constexpr uint64_t kMostBytes = 1u << 20;  // For more rows, seeking costs about as much as reading all.
-  if (rows.bytes() > kMostBytes) return std::nullopt;
-  const std::string& name = database_.catalog().tables[other.table].columns[key.other_column].name;
-  thread_local rows::JsonReader json;
-  rows::Arena arena;
-  std::vector<std::pair<rows::Value, rows::Value>> members;
-  std::set<std::string> values;
-  for (SpoolReader reader(rows);;) {
-    const StatusOr<std::string_view> lines = reader.next_lines();
-    if (!lines.ok()) return std::nullopt;
-    if (lines->empty()) break;
-    for_each_line(*lines, [&](std::string_view line) { json.members(rows::Value::of_json(line), &arena, &members); });
-    for (const auto& [member, value] : std::exchange(members, {})) {
-      std::string text;
-      if (member.text() != name || value.is_null()) continue;
-      rows::put_typed(value, &text);
-      values.insert(std::move(text));
-    }
-  }
-  sql::ColumnTest test{key.column};
-  for (const std::string& value : values) test.operands.push_back({value});
-  return test;
+bool TableReader::is_indexed(const sql::TableRead& table, size_t column) const {
+  const std::vector<views::Definition>& views = database_.catalog().views;
+  const auto has_column = [column](const std::vector<uint32_t>& order) {
+    return std::ranges::count(order, column) > 0;
+  };
+  return table.table < views.size() &&
+         (has_column(views[table.table].order()) ||
+          std::ranges::any_of(views[table.table].indexes, has_column, &views::Index::columns));
 }
 
 double TableReader::estimated_rows(const sql::TableRead& table) const {
@@ -144,14 +129,19 @@ double TableReader::estimated_rows(const sql::TableRead& table) const {
       ranges_for(catalog.views[table.table], catalog.tables[table.table].columns, table.tests, values_);
   if (ranges.empty() || (!ranges[0].from.empty() && ranges[0].from == ranges[0].through))
     return static_cast<double>(ranges.size());
-  return ranges[0].from.empty() && ranges[0].through.empty() ? all : std::sqrt(all);
+  const double found = ranges[0].from.empty() && ranges[0].through.empty() ? all : std::sqrt(all);
+  const bool has_end =
+      !table.ends.ends.empty() && range_for_end(catalog.views[table.table], catalog.tables[table.table].columns,
+                                                table.tests, values_, table.ends.ends[0]);
+  return has_end ? std::min(found, static_cast<double>(end_rows_)) : found;
 }
 
 // The table with the fewest rows comes next, because its keys may narrow down others.
-StatusOr<std::vector<Spool>> TableReader::copy(const std::vector<sql::TableRead>& tables, uint64_t end_rows) {
+StatusOr<std::vector<Spool>> TableReader::copy(const std::vector<sql::TableRead>& tables, uint64_t end_rows,
+                                               const FindKeys& find_keys) {
   if (!tables.empty()) RS_RETURN_IF_ERROR(take_snapshot());
   end_rows_ = end_rows;
-  has_read_ends_ = false;
+  has_read_ends_ = has_sorted_rows_ = false;
   std::vector<sql::TableRead> narrowed = tables;
   std::vector<Spool> copies;
   std::vector<size_t> unread;
@@ -161,6 +151,18 @@ StatusOr<std::vector<Spool>> TableReader::copy(const std::vector<sql::TableRead>
     copies.push_back(database_.new_spool());
     estimates.push_back(tables.size() > 1 ? estimated_rows(table) : 0);
   }
+  const auto narrow_by = [&](std::optional<size_t> other) {
+    for (const size_t place : unread) {
+      for (const sql::JoinedKey& key : tables[place].joined_keys) {
+        if (key.other_read != other || !is_indexed(tables[place], key.column)) continue;
+        std::optional<sql::ColumnTest> test = find_keys(key, other ? &copies[*other] : nullptr);
+        if (!test) continue;
+        narrowed[place].tests.push_back(*std::move(test));
+        estimates[place] = estimated_rows(narrowed[place]);
+      }
+    }
+  };
+  narrow_by(std::nullopt);
   while (!unread.empty()) {
     const size_t next = *std::ranges::min_element(unread, {}, [&estimates](size_t place) { return estimates[place]; });
     std::erase(unread, next);
@@ -168,15 +170,7 @@ StatusOr<std::vector<Spool>> TableReader::copy(const std::vector<sql::TableRead>
     RS_RETURN_IF_ERROR(read(narrowed[next], kBlockBytes, [&](std::string_view lines, bool*) {
       return copy.append(lines).ok() ? database_.check_time() : copy.status();
     }));
-    for (const size_t place : unread) {
-      for (const sql::JoinedKey& key : tables[place].joined_keys) {
-        std::optional<sql::ColumnTest> test =
-            key.other_read == next && estimates[place] > 0 ? test_of_keys(key, tables[next], copy) : std::nullopt;
-        if (!test) continue;
-        narrowed[place].tests.push_back(*std::move(test));
-        estimates[place] = estimated_rows(narrowed[place]);
-      }
-    }
+    narrow_by(next);
   }
   return copies;
 }

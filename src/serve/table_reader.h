@@ -20,18 +20,22 @@ class TableReader {
   // Passes on blocks of lines until `take` fails, or sets *has_enough.
   using Take = std::function<Status(std::string_view lines, bool* has_enough)>;
   Status read(const sql::TableRead& table, size_t first_block_bytes, const Take& take);
+  // Returns the results of JoinedKey::values for the copy of the other table, or nothing if they are too many. The copy
+  // is null if the values come from a range.
+  using FindKeys = std::function<std::optional<sql::ColumnTest>(const sql::JoinedKey& key, const Spool* other)>;
   // Copies the rows of each table. A table that is joined to few rows is read by their keys. Of a table with needed
   // ends, it copies `end_rows` at each, and those that tie with them.
-  StatusOr<std::vector<Spool>> copy(const std::vector<sql::TableRead>& tables, uint64_t end_rows);
-  bool has_read_ends() const { return has_read_ends_; }  // The last copy lacks rows that pass the table's tests.
+  StatusOr<std::vector<Spool>> copy(const std::vector<sql::TableRead>& tables, uint64_t end_rows,
+                                    const FindKeys& find_keys);
+  bool has_read_ends() const { return has_read_ends_; }      // The last copy lacks rows that pass the table's tests.
+  bool has_sorted_rows() const { return has_sorted_rows_; }  // It comes from an end, and has no ties.
   void release() { snapshot_.reset(); }
 
  private:
   Status take_snapshot();
   Status visit_rows(const sql::TableRead& table, const views::Snapshot::VisitRow& visit);
   StatusOr<bool> visit_ends(const sql::TableRead& table, const views::Snapshot::VisitRow& visit);
-  std::optional<sql::ColumnTest> test_of_keys(const sql::JoinedKey& key, const sql::TableRead& other,
-                                              const Spool& rows) const;
+  bool is_indexed(const sql::TableRead& table, size_t column) const;
   double estimated_rows(const sql::TableRead& table) const;
 
   Database& database_;
@@ -42,7 +46,7 @@ class TableReader {
   std::vector<rows::Value> values_;
   std::shared_ptr<views::Snapshot> snapshot_;
   uint64_t end_rows_ = UINT64_MAX;
-  bool has_read_ends_ = false;
+  bool has_read_ends_ = false, has_sorted_rows_ = false;
 };
 
 // True if a read has failed because an update has changed the views. The query must be compiled again.

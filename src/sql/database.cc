@@ -117,6 +117,63 @@ std::vector<DataType> result_types(const Binding& own, const QueryScript& source
   return types;
 }
 
+Status emit_job(BoundScript bound, const std::shared_ptr<const QueryScript>& source, Binding* binding,
+                DatabaseQuery* query) {
+  bound.sinks[0].spec.json = true;
+  bound.sinks[0].spec.options["types"] = "";  // The sink then keeps NaN and the infinities.
+  bound.sinks[0].spec.options["limits"] = "none";
+  Emitter emitter(bound, "sql_", Emitter::StandardOutput::kRows, source, kCurrentRevision, &binding->builder);
+  const Pipeline stages = emitter.job();
+  RS_RETURN_IF_ERROR(binding->builder.error());
+  RS_RETURN_IF_ERROR(emitter.planner_error());
+  RS_ASSIGN_OR_RETURN(job, job_of(stages.tree()));
+  RS_RETURN_IF_ERROR(describe_files(binding->use, &job).status());
+  query->job = std::move(job);
+  query->explanation = emitter.explanation();
+  return Ok();
+}
+
+// Returns null unless the query only sorts and limits the rows of one table, which it may filter.
+RelationPtr without_order(const RelationPtr& relation, PlanBuilder* builder, DatabaseQuery* query) {
+  using enum Relation::Kind;
+  if (relation->kind == kProject) {
+    const RelationPtr input = without_order(relation->input(), builder, query);
+    return input == nullptr ? nullptr : builder->with_inputs(*relation, {input});
+  }
+  if (relation->kind != kLimit && relation->kind != kTop) return nullptr;
+  query->offset = relation->offset;
+  query->limit = relation->limit;
+  const RelationPtr& rows = (relation->kind == kLimit ? relation->input() : relation)->input();
+  return keeps_no_state(*rows) ? rows : nullptr;
+}
+
+void add_query_for_sorted_rows(const std::shared_ptr<const QueryScript>& source, Binding* binding) {
+  std::vector<TableRead>& reads = binding->use.reads;
+  if (reads.size() != 1 || reads[0].ends.least_results == 0) return;
+  DatabaseQuery query;
+  BoundScript bound{.sinks = binding->bound.sinks};
+  bound.sinks[0].relation = without_order(bound.sinks[0].relation, &binding->builder, &query);
+  if (bound.sinks[0].relation != nullptr && emit_job(std::move(bound), source, binding, &query).ok())
+    reads[0].ends.for_sorted_rows = std::make_shared<const DatabaseQuery>(std::move(query));
+}
+
+void add_joined_keys(const RelationPtr& root, const std::shared_ptr<const QueryScript>& source, Binding* binding) {
+  constexpr uint64_t kMostKeys = 20'000;  // For more, seeking costs about as much as reading all.
+  for (const JoinedValues& joined : find_joined_values(root, binding->use)) {
+    BoundScript bound{.sinks = binding->bound.sinks};
+    std::vector<Output> outputs;
+    bound.sinks[0].columns = {{"key", binding->builder.define(joined.value, &outputs).column}};
+    bound.sinks[0].relation = binding->builder.project(joined.rows, std::move(outputs));
+    DatabaseQuery values;
+    values.limit = kMostKeys;
+    if (!emit_job(std::move(bound), source, binding, &values).ok()) return;
+    JoinedKey key{joined.column};
+    if (!values.job.source.is_generated()) key.other_read = std::stoul(values.job.source.paths.at(0).text);
+    key.values = std::make_shared<const DatabaseQuery>(std::move(values));
+    binding->use.reads[joined.read].joined_keys.push_back(std::move(key));
+  }
+}
+
 StatusOr<DatabaseQuery> compile_on_database(const std::shared_ptr<const QueryScript>& source,
                                             const DatabaseOptions& options) {
   RS_ASSIGN_OR_RETURN(script, parse_script(source->text, options.parameters, true));
@@ -138,21 +195,13 @@ StatusOr<DatabaseQuery> compile_on_database(const std::shared_ptr<const QueryScr
   binder.take_optimized(roots, &bound);
   find_column_tests(roots[0], &use);
   find_needed_ends(roots[0], binding.columns(), &use);
-  find_joined_keys(roots[0], &use);
-  bound.sinks[0].spec.json = true;
-  bound.sinks[0].spec.options["types"] = "";  // The sink then keeps NaN and the infinities.
-  bound.sinks[0].spec.options["limits"] = "none";
-  Emitter emitter(bound, "sql_", Emitter::StandardOutput::kRows, source, kCurrentRevision, &builder);
-  const Pipeline stages = emitter.job();
-  RS_RETURN_IF_ERROR(builder.error());
-  RS_RETURN_IF_ERROR(emitter.planner_error());
-  RS_ASSIGN_OR_RETURN(job, job_of(stages.tree()));
-  RS_RETURN_IF_ERROR(describe_files(use, &job).status());
-  query.job = std::move(job);
+  RS_RETURN_IF_ERROR(emit_job(bound, source, &binding, &query));
+  add_query_for_sorted_rows(source, &binding);
+  if (!builder.uses_start) add_joined_keys(roots[0], source, &binding);  // Random values would differ in two jobs.
   query.reads = std::move(use.reads);
   query.parameter_types = std::move(use.parameter_types);
   query.is_reusable = !builder.uses_start && (script.parameters == 0 || !use.needs_values);
-  query.explanation = emitter.explanation();
+  query.needs_chain = use.loose_parameters > 0;
   return query;
 }
 

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,7 +37,7 @@ struct DatabaseOptions {
   Parameters parameters = {};
   // The types of $1, $2 and so on, for parameters without a value. A missing one, or kNull, follows from the query.
   std::vector<DataType> parameter_types = {};
-  // Each row of the query's table has the value of $n as its member parameter_member(n), so that one job serves all
+  // Each row of the query's tables has the value of $n as its member parameter_member(n), so that one job serves all
   // values. Otherwise a parameter without a value counts as null, and the result only describes the query.
   bool reads_parameters = false;
 };
@@ -61,17 +62,23 @@ struct OrderEnd {
   bool is_greatest = false, skips_nulls = false;
 };
 
+struct DatabaseQuery;
 // A query with ORDER BY and LIMIT, or with only min() and max(), needs the rows at these ends. It has had enough of
 // them if its result has `least_results` rows, and a value in `required_column`. Otherwise it needs more than `rows`.
 struct NeededEnds {
   std::vector<OrderEnd> ends = {};
   uint64_t rows = 1, least_results = 0;
   std::optional<size_t> required_column = {};
+  // If it is set, this query has no state, and gives the same result for rows that come from the end without ties.
+  std::shared_ptr<const DatabaseQuery> for_sorted_rows = nullptr;
 };
 
-// The query needs only the rows whose value in this column occurs in a column of another read.
+// The query needs only the rows whose value in this column is among the results of `values`. That query has one column
+// and no state. Its source is a range, or the file of `other_read`. If it reaches its limit, all rows are needed.
 struct JoinedKey {
-  size_t column = 0, other_read = 0, other_column = 0;
+  size_t column = 0;
+  std::optional<size_t> other_read = {};
+  std::shared_ptr<const DatabaseQuery> values = nullptr;
 };
 
 struct TableRead {
@@ -92,6 +99,9 @@ struct DatabaseQuery {
   uint64_t offset = 0;
   std::optional<uint64_t> limit = {};
   bool is_reusable = true;  // It depends neither on DatabaseOptions::start nor on a parameter that it cannot read.
+  // It reads a parameter elsewhere than in a comparison with a column of the same row. An outer join would make that
+  // parameter null, and GROUP BY ALL a key, so the job is only right if it has one table and no state.
+  bool needs_chain = false;
   std::string explanation = {};
 };
 

@@ -41,6 +41,20 @@ DataType type_beside(const Syntax& call, size_t place, const std::vector<Expr>& 
   if (type.is_timestamp() && (call.text == "+" || call.text == "-")) return types::kInterval;
   return std::ranges::count(kUniform, call.text) > 0 ? type : types::kNull;
 }
+
+// A parameter that is compared with a column of a table is taken from that table's row. Where an outer join makes it
+// null, the column is null too, so the comparison has the same result.
+std::optional<Expr> parameter_beside(const Syntax& call, size_t place, const std::vector<Expr>& arguments,
+                                     const DatabaseUse& use) {
+  constexpr std::string_view kStrict[] = {"=", "!=", "<", "<=", ">", ">="};
+  if (call.text == "in" ? place == 0 : arguments.size() != 2 || std::ranges::count(kStrict, call.text) == 0)
+    return std::nullopt;
+  const Expr& other = arguments[place == 0 ? 1 : 0];
+  if (!other.is_column() || !use.read_of_column.contains(other.column)) return std::nullopt;
+  const auto column =
+      use.parameter_columns.find({use.read_of_column.at(other.column), parameter_number(call.arguments[place])});
+  return column == use.parameter_columns.end() ? std::nullopt : std::optional(column->second);
+}
 }  // namespace
 
 std::string parameter_member(size_t number) { return absl::StrCat("$parameter ", number); }
@@ -81,7 +95,6 @@ Table Binder::stored_table(const std::string& schema, const Name& name) {
     fail_with_state(name.at, "55000",
                     "`" + found->name + "` cannot be read, because the job passes its rows on and keeps none",
                     "query a view that keeps them: CREATE MATERIALIZED VIEW name AS SELECT ... FROM " + found->name);
-  use.needs_values |= !use.reads.empty();
   use.reads.push_back({static_cast<size_t>(found - tables.begin())});
   const SourceString file{.text = absl::StrCat("json:file:", use.reads.size() - 1), .is_stored = true};
   Table table = source(file, name.at);
@@ -95,9 +108,11 @@ Table Binder::stored_table(const std::string& schema, const Name& name) {
   for (size_t number = 1; use.options.reads_parameters && number <= use.parameter_types.size(); ++number) {
     const auto column = std::ranges::find(table.columns, parameter_member(number), &NamedColumn::name);
     if (column == table.columns.end()) continue;
-    use.parameter_columns[number] = column->value;
+    use.parameter_columns[{use.reads.size() - 1, number}] = column->value;
     table.columns.erase(column);
   }
+  for (const NamedColumn& column : table.columns)
+    if (column.value.is_column()) use.read_of_column[column.value.column] = use.reads.size() - 1;
   KeyedTable keyed;
   for (const uint32_t place : found->key) keyed.key.push_back(table.columns.at(place).value);
   keyed.columns = table.shown();
@@ -129,7 +144,10 @@ void Binder::add_dependent_keys(const Query& query, GroupingSet* set, Block* blo
 Expr Binder::parameter(const Syntax& tree) {
   DatabaseUse& use = *access_.database;
   const size_t number = parameter_number(tree);
-  if (use.parameter_columns.contains(number)) return use.parameter_columns.at(number);
+  if (const auto column = use.parameter_columns.find({0, number}); column != use.parameter_columns.end()) {
+    ++use.loose_parameters;
+    return column->second;
+  }
   use.needs_values = true;
   const DataType& type = use.parameter_types.at(number - 1);
   return type.kind == TypeKind::kNull || type.kind == TypeKind::kAny ? Expr()
@@ -140,6 +158,10 @@ void Binder::infer_parameter_types(const Syntax& call, std::vector<Expr>* argume
   for (size_t place = 0; access_.database != nullptr && place < arguments->size(); ++place) {
     const Syntax& argument = call.arguments.at(place);
     if (!is_call_of(argument, kParameterCall)) continue;
+    if (std::optional<Expr> column = parameter_beside(call, place, *arguments, *access_.database)) {
+      (*arguments)[place] = *std::move(column);
+      --access_.database->loose_parameters;
+    }
     DataType& type = access_.database->parameter_types.at(parameter_number(argument) - 1);
     if (type.kind != TypeKind::kNull) continue;
     type = type_beside(call, place, *arguments);

@@ -86,7 +86,7 @@ class TestFinder {
       const std::optional<std::string> constant = constant_of(value);
       if (!constant && parameter == use_.parameter_columns.end()) return std::nullopt;
       all.push_back(constant ? ColumnTest::Operand{.constant = *constant}
-                             : ColumnTest::Operand{.parameter = parameter->first});
+                             : ColumnTest::Operand{.parameter = parameter->first.second});
     }
     return all;
   }
@@ -96,6 +96,7 @@ class TestFinder {
       given->front().is_list = true;
       return given;
     }
+    if (list.is_call("list_value") && !columns_of(list).empty()) return operands(list.arguments);
     rows::Arena arena;
     const std::string constant = constant_of(list).value_or("");
     std::vector<rows::Value> values;

@@ -13,6 +13,7 @@ struct ReadColumn {
   bool is_private = true;    // Leaving rows of the table out affects nothing but the relation that was asked about.
   bool is_filtered = false;  // Some rows of the table may not reach that relation.
   bool is_joined = false;
+  bool is_optional = false;  // It is on the right of a join that is no inner one, so a missing row may add results.
 };
 
 class ColumnTracer {
@@ -34,7 +35,9 @@ class ColumnTracer {
     } else if (relation->kind == kProject || relation->kind == kAggregate) {
       if (output != relation->outputs.end()) found = source_of(output->value, relation->input());
     } else if (relation->kind == kJoin) {
-      found = source_of(value, relation->inputs[columns_of(*relation->input()).contains(value.column) ? 0 : 1]);
+      const bool is_left = columns_of(*relation->input()).contains(value.column);
+      found = source_of(value, relation->inputs[is_left ? 0 : 1]);
+      if (found && !is_left && relation->join != JoinKind::kInner) found->is_optional = true;
     } else if (relation->kind == kFilter || relation->kind == kSort || relation->kind == kLimit ||
                relation->kind == kTop) {
       found = source_of(value, relation->input());
@@ -67,10 +70,6 @@ const DataType& type_of(const ReadColumn& column, const DatabaseUse& use) {
   return use.options.tables->at(use.reads.at(column.read).table).columns.at(column.column);
 }
 
-bool is_only_input(const std::optional<ReadColumn>& column) {
-  return column && column->is_private && !column->is_joined;
-}
-
 void find_end_of_order(RelationPtr top, const ColumnTracer& tracer, DatabaseUse* use) {
   if (top->limit.value_or(0) == 0 || top->has_ties || !top->partition.empty()) return;
   const uint64_t results = top->limit.value_or(0), rows = results + top->offset;
@@ -80,7 +79,7 @@ void find_end_of_order(RelationPtr top, const ColumnTracer& tracer, DatabaseUse*
   if (!is_ordered || top->order.empty() || rows < results) return;
   const SortKey& key = top->order[0];
   const std::optional<ReadColumn> column = tracer.source_of(key.value, top->input());
-  if (!is_only_input(column) || (key.nulls_first && !key.descending)) return;
+  if (!column || !column->is_private || column->is_optional || (key.nulls_first && !key.descending)) return;
   use->reads.at(column->read).ends = {.ends = {{column->column, key.descending, key.descending && !key.nulls_first}},
                                       .rows = rows,
                                       .least_results = results};
@@ -94,7 +93,7 @@ void find_ends_of_extremes(const RelationPtr& root, const RelationPtr& group, co
   for (const Call& call : group->calls) {
     if (call.function != "min" && call.function != "max") return;
     column = tracer.source_of(call.arguments.at(0), group->input());
-    if (!is_only_input(column)) return;
+    if (!column || !column->is_private || column->is_joined) return;
     needed.ends.push_back({column->column, call.function == "max", true});
   }
   if (!column || !group->outputs.empty()) return;
@@ -109,37 +108,68 @@ void find_ends_of_extremes(const RelationPtr& root, const RelationPtr& group, co
   }
   use->reads.at(column->read).ends = std::move(needed);
 }
+
+bool passes_each_row_alone(const Relation& relation) {
+  using enum Relation::Kind;
+  return relation.kind == kScan ||
+         ((relation.kind == kFilter || relation.kind == kProject || relation.kind == kUnnest) &&
+          passes_each_row_alone(*relation.input()));
+}
+
+// Finds rows without state that have at least the values which `value` has in this relation, apart from null.
+std::optional<JoinedValues> values_below(Expr value, const RelationPtr& relation) {
+  using enum Relation::Kind;
+  if (passes_each_row_alone(*relation)) return JoinedValues{.rows = relation, .value = std::move(value)};
+  const Relation::Kind kind = relation->kind;
+  if (kind == kProject || kind == kAggregate) {
+    value = substituted(std::move(value), definitions_of(relation->outputs));
+  } else if (kind != kJoin && kind != kFilter && kind != kSort && kind != kLimit && kind != kTop) {
+    return std::nullopt;
+  }
+  const ColumnSet used = columns_of(value);
+  for (const RelationPtr& input : used.empty() ? std::vector<RelationPtr>() : relation->inputs) {
+    // An outer join adds nulls, of which an expression could make any value.
+    const bool adds_nulls = input != relation->input() && relation->join != JoinKind::kInner;
+    if (std::ranges::includes(columns_of(*input), used) && (!adds_nulls || without_order_wrappers(value).is_column()))
+      return values_below(std::move(value), input);
+  }
+  return std::nullopt;
+}
 }  // namespace
 
 void find_needed_ends(const RelationPtr& root, const std::vector<Expr>& columns, DatabaseUse* use) {
   RelationPtr top = root;
   while (top->kind == Relation::Kind::kProject) top = top->input();
-  if (use->reads.size() != 1) return;
-  if (top->kind == Relation::Kind::kAggregate) find_ends_of_extremes(root, top, columns, ColumnTracer(root, *use), use);
+  if (top->kind == Relation::Kind::kAggregate && use->reads.size() == 1)
+    find_ends_of_extremes(root, top, columns, ColumnTracer(root, *use), use);
   if (top->kind == Relation::Kind::kLimit || top->kind == Relation::Kind::kTop)
     find_end_of_order(top, ColumnTracer(root, *use), use);
 }
 
 // A join uses only the right rows that match, and an inner or a semi join also only such left rows.
-void find_joined_keys(const RelationPtr& root, DatabaseUse* use) {
-  if (use->reads.size() < 2) return;
-  const ColumnTracer tracer(root, *use);
+std::vector<JoinedValues> find_joined_values(const RelationPtr& root, const DatabaseUse& use) {
+  std::vector<JoinedValues> all;
+  const ColumnTracer tracer(root, use);
+  const auto add = [&](const Expr& key, const RelationPtr& side, const Expr& other_key, const RelationPtr& other_side) {
+    const std::optional<ReadColumn> column = tracer.source_of(key, side);
+    if (!column || !column->is_private || use.options.tables->at(use.reads[column->read].table).schema != "public")
+      return;
+    std::optional<JoinedValues> found = values_below(other_key, other_side);
+    if (!found) return;
+    found->value = Expr(without_order_wrappers(found->value));
+    // A text may equal a time in several spellings, which its index keeps apart.
+    const DataType &one = type_of(*column, use), &other = found->value.type;
+    if (one.kind != other.kind && !(one.is_number() && other.is_number())) return;
+    all.push_back({column->read, column->column, found->rows, found->value});
+  };
   for (const RelationPtr& join : in_dependency_order({root})) {
     if (join->kind != Relation::Kind::kJoin) continue;
-    const JoinConditions conditions =
-        split_conditions(join->conditions, columns_of(*join->inputs[0]), columns_of(*join->inputs[1]));
-    for (const auto& [first, second] : conditions.keys) {
-      const std::optional<ReadColumn> left = tracer.source_of(first, join->inputs[0]),
-                                      right = tracer.source_of(second, join->inputs[1]);
-      if (!left || !right || left->read == right->read) continue;
-      // A text may equal a time in several spellings, which its index keeps apart.
-      const DataType &one = type_of(*left, *use), &other = type_of(*right, *use);
-      if (one.kind != other.kind && !(one.is_number() && other.is_number())) continue;
-      if (right->is_private)
-        use->reads.at(right->read).joined_keys.push_back({right->column, left->read, left->column});
-      if (left->is_private && (join->join == JoinKind::kInner || join->join == JoinKind::kSemi))
-        use->reads.at(left->read).joined_keys.push_back({left->column, right->read, right->column});
+    const RelationPtr &left = join->inputs[0], &right = join->inputs[1];
+    for (const auto& [first, second] : split_conditions(join->conditions, columns_of(*left), columns_of(*right)).keys) {
+      add(second, right, first, left);
+      if (join->join == JoinKind::kInner || join->join == JoinKind::kSemi) add(first, left, second, right);
     }
   }
+  return all;
 }
 }  // namespace rs::sql
