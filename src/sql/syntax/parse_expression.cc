@@ -52,6 +52,11 @@ Syntax ScriptParser::operand() {
   }
   if (macro_argument() != nullptr && peek().keyword != "(" && peek().kind != Lexeme::Kind::kText)
     return column_or_argument();
+  if (is_on_database_ && token_.quoted && token_.path.size() == 1 && peek().keyword == "(") {
+    token_.text = token_.path[0].name;  // PostgreSQL prints some names of functions in quotes, such as "substring".
+    token_.keyword = token_.text;
+    token_.quoted = token_.text != absl::AsciiStrToLower(token_.text);
+  }
   const bool is_call = token_.kind == Lexeme::Kind::kName && !token_.quoted && !at("not") && peek().keyword == "(";
   if (is_call && token_.path.size() > 1) {  // This is x.f(...).
     const std::string name = absl::AsciiStrToLower(token_.path.back().name);

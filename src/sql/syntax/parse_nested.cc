@@ -73,8 +73,12 @@ Syntax ScriptParser::map_literal() {
 }
 
 Syntax ScriptParser::subscript(Syntax left, uint32_t sign) {
+  const bool counts_from_zero =  // It is an int2vector in PostgreSQL.
+      is_on_database_ && left.kind == Syntax::Kind::kColumn && !left.path.empty() && left.path.back().name == "indkey";
   const auto bound = [&](const char* usual) {
-    return at(":") || at("]") ? literal(rows::Type::kDecimal, usual, sign) : expression();
+    if (at(":") || at("]")) return literal(rows::Type::kDecimal, usual, sign);
+    return counts_from_zero ? call("+", sign, trees(expression(), literal(rows::Type::kDecimal, "1", sign)))
+                            : expression();
   };
   std::vector<Syntax> arguments = trees(std::move(left));
   arguments.push_back(at("]") ? expression() : bound("1"));
