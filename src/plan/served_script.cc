@@ -14,6 +14,7 @@ namespace {
 struct DescribedTable {
   std::string name, schema;
   std::vector<uint32_t> marked_columns = {};  // Those with a scale that the schema omits (sql/dialect.h).
+  std::vector<uint32_t> lengths = {};         // For each column, the n of its varchar(n) or character(n), or zero.
 };
 struct DescribedScript {
   std::string script;
@@ -22,7 +23,7 @@ struct DescribedScript {
 
 template <class Fields>
 void fields_of(DescribedTable& table, Fields& f) {
-  f(table.name, table.schema, table.marked_columns);
+  f(table.name, table.schema, table.marked_columns, table.lengths);
 }
 template <class Fields>
 void fields_of(DescribedScript& described, Fields& f) {
@@ -40,6 +41,8 @@ StatusOr<std::unique_ptr<io::SortedFile>> describe_script(const JobSpec* job,
     DescribedTable& each = described.tables.emplace_back(DescribedTable{table.name, schema_text(table)});
     for (uint32_t place = 0; place < table.children.size(); ++place)
       if (!table.children[place].is_number() && table.children[place].scale > 0) each.marked_columns.push_back(place);
+    for (const DataType& column : table.children)
+      each.lengths.push_back(column.kind == DataType::Kind::kText ? static_cast<uint32_t>(column.precision) : 0);
   }
   const std::string fields = write_fields(described);
   std::string bytes;
@@ -59,6 +62,8 @@ ScriptDescription read_description(std::string_view bytes) {
     DataType columns = parse_schema(table.schema).value_or(DataType()).named(table.name);
     for (const uint32_t place : table.marked_columns)
       if (place < columns.children.size()) columns.children[place].scale = 1;
+    for (size_t place = 0; place < table.lengths.size() && place < columns.children.size(); ++place)
+      if (table.lengths[place] > 0) columns.children[place].precision = static_cast<int>(table.lengths[place]);
     description.tables.push_back(std::move(columns));
   }
   return description;

@@ -38,16 +38,24 @@ bool copies_whole_rows(const JobSpec& job, size_t input) {
   });
 }
 
-// See SourceTable::sampled_types.
+// See SourceTable::sampled_types. The notation of types has no lengths, so a varchar(20) is marked as
+// struct(varchar_20:any), and a character(2) as struct(character_2:any).
 DataType marked_columns(const ExternalInput& found) {
-  constexpr uint32_t kJsonbOid = 3802, kPaddedTextOid = 1042;
+  constexpr uint32_t kJsonbOid = 3802, kPaddedTextOid = 1042, kVarcharOid = 1043;
+  constexpr int kModifierOfNoLength = 4;
   DataType marked{DataType::Kind::kStruct};
   const ExternalEnd end = decode_end(found.config).value_or(ExternalEnd());
   const postgres::SourceTable table = postgres::decode_source_table(end.config).value_or(postgres::SourceTable());
-  for (const postgres::SourceColumn& column : table.columns)
-    if (column.base_type == kJsonbOid || column.base_type == kPaddedTextOid)
-      marked.children.push_back(
-          {column.base_type == kJsonbOid ? DataType::Kind::kJson : DataType::Kind::kText, column.name});
+  for (const postgres::SourceColumn& column : table.columns) {
+    const bool is_padded = column.base_type == kPaddedTextOid;
+    if ((is_padded || column.base_type == kVarcharOid) && column.modifier > kModifierOfNoLength) {
+      const std::string type =
+          (is_padded ? "character_" : "varchar_") + std::to_string(column.modifier - kModifierOfNoLength);
+      marked.children.push_back({DataType::Kind::kStruct, column.name, 0, 0, {{DataType::Kind::kAny, type}}});
+    } else if (is_padded || column.base_type == kJsonbOid) {
+      marked.children.push_back({is_padded ? DataType::Kind::kText : DataType::Kind::kJson, column.name});
+    }
+  }
   return marked;
 }
 

@@ -123,6 +123,7 @@ Table Binder::source(const SourceString& string, uint32_t at) {
         visibility == Visibility::kMember ? as_sampled(path, *described, &warning) : path;
     DataType type = known_types.contains(read[0]) ? known_types.at(read[0])->named("") : types::kAny;
     for (size_t step = 1; step < read.size(); ++step) type = member_type(type, read[step]);
+    if (type.kind == TypeKind::kText) type.precision = 0;  // No expression depends on the length of a text.
     const Expr column = builder_.new_column(path.back(), std::move(type));
     ColumnFacts& facts = builder_.facts(column.column);
     facts.has_mark = described->names_with_marks.contains(path[0]) && !column.has_type(TypeKind::kText);

@@ -1,5 +1,6 @@
 // The views that a script serves, and their indexes.
 #include <algorithm>
+#include <map>
 #include <ranges>
 #include <utility>
 
@@ -9,6 +10,27 @@
 #include "views/definition.h"
 
 namespace rs::sql {
+namespace {
+// Returns the source's type for each column that only passes on a column of a source. The inputs of a union define the
+// same columns, and must agree in that type.
+std::map<ColumnId, DataType> types_in_sources(const RelationPtr& root) {
+  std::map<ColumnId, DataType> types;
+  const auto define = [&types](ColumnId id, const DataType& type) {
+    if (DataType& known = types.try_emplace(id, type).first->second; known != type) known = {};
+  };
+  for (const RelationPtr& relation : in_dependency_order({root})) {
+    for (const auto& [id, value] : relation->outputs)
+      define(id, value.is_column() && types.contains(value.column) ? types.at(value.column) : DataType());
+    if (relation->scan == nullptr) continue;
+    for (const auto& [id, path] : relation->scan->paths) {
+      const DataType* const type = path.size() == 1 ? relation->scan->source->columns.member(path[0]) : nullptr;
+      define(id, type != nullptr ? type->named("") : DataType());
+    }
+  }
+  return types;
+}
+}  // namespace
+
 void Binder::add_index(const Statement& statement) {
   const Name& name = statement.definition.name;
   const auto view = std::ranges::find_if(
@@ -40,9 +62,14 @@ void Binder::add_view_sinks(bool stays_live) {
   for (const Definition& definition : builder_.rules->has_postgres_dialect ? definitions_ : std::vector<Definition>()) {
     std::erase_if(result_.tables, [&](const DataType& table) { return same_name(table.name, definition.name); });
     DataType& table = result_.tables.emplace_back(DataType{TypeKind::kStruct, definition.name});
-    for (const NamedColumn& column : definition.table.shown())
-      if (table.member(column.name()) == nullptr)
-        table.children.push_back(stored_type(column.value.type).named(column.name()));
+    std::map<ColumnId, DataType> origins = types_in_sources(definition.table.relation);
+    for (const NamedColumn& column : definition.table.shown()) {
+      if (table.member(column.name()) != nullptr) continue;
+      DataType& type = table.children.emplace_back(stored_type(column.value.type).named(column.name()));
+      if (type.kind != TypeKind::kText || !column.value.is_column()) continue;
+      const DataType& origin = origins[column.value.column];
+      if (origin.kind == type.kind && origin.scale == type.scale) type.precision = origin.precision;  // Its length.
+    }
   }
   const auto is_live_view = [](const Definition& each) { return each.is_served && each.table.relation->is_live; };
   const bool has_view = std::ranges::any_of(definitions_, &Definition::is_served);

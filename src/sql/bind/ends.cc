@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -232,6 +233,16 @@ void keep_stored_types(DataType* sampled, DataType* stored) {
   *sampled = *stored;
 }
 
+// The marks come from plan/table/external_table.cc. The length of a text becomes its precision, which only the catalog
+// of a served job shows.
+void apply_mark(const DataType& mark, DataType* column) {
+  const std::string type = mark.children.empty() ? "" : mark.children[0].name;
+  if (!type.starts_with("varchar_"))
+    column->scale = (column->kind == TypeKind::kJson ? jsonb_type() : padded_text_type()).scale;
+  if (int length = 0; column->kind == TypeKind::kText && absl::SimpleAtoi(type.substr(type.find('_') + 1), &length))
+    column->precision = length;
+}
+
 void describe_types(const JobSpec& job, const SourceAccess& access, const Rules& rules, Source* source) {
   const auto keeps_columns = [](const StageSpec& stage) { return stage.type() && selects_rows(*stage.type()); };
   const std::optional<SourceTable>& table = job.source.table;
@@ -247,8 +258,7 @@ void describe_types(const JobSpec& job, const SourceAccess& access, const Rules&
     if (access.sampled_types != nullptr) keep_stored_types(&source->columns, &(*access.sampled_types)[source->job]);
   } else if (job.source.scheme.starts_with("postgres") && rules.has_postgres_dialect) {
     for (DataType& column : source->columns.children)
-      if (table->sampled_types.member(column.name) != nullptr)
-        column.scale = (column.kind == TypeKind::kJson ? jsonb_type() : padded_text_type()).scale;
+      if (const DataType* const mark = table->sampled_types.member(column.name)) apply_mark(*mark, &column);
   }
   source->columns = with_spelling(std::move(source->columns), rules);
 }
