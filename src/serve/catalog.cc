@@ -14,7 +14,6 @@
 #include "plan/served_script.h"
 #include "rows/value/convert.h"
 #include "serve/types.h"
-#include "sql/dialect.h"
 
 namespace rs::serve {
 namespace {
@@ -54,12 +53,14 @@ struct CatalogRows {
   bool is_plain_view(const Relation& table) const {
     return table.view >= catalog.views.size() && !table.definition.is_table;
   }
-  // A character(n) is listed as text, because its length is unknown, and postgres_fdw would take that to be 1.
+  int64_t row_count(const Relation& each) const {
+    return each.view < catalog.views.size() ? header.rows[each.view] : 0;
+  }
   void each_column(
       const std::function<void(const Relation&, const std::string&, size_t, const WireType&)>& visit) const {
     for (const Relation& view : tables())
       for (size_t number = 0; const DataType& column : catalog.tables[view.view].columns)
-        visit(view, column.name, ++number, wire_type_of(sql::is_padded_text(column) ? DataType{column.kind} : column));
+        visit(view, column.name, ++number, listed_type_of(column));
   }
 };
 
@@ -91,7 +92,6 @@ template <bool kShowsViews>
 void list_classes(const CatalogRows& rows) {
   constexpr uint32_t kHeapOid = 2, kBtreeOid = 403;
   for (const Relation& each : rows.catalog.relations) {
-    const bool has_rows = each.view < rows.catalog.views.size();
     const auto is_of_table = [&each](const Relation& index) { return !each.is_index() && index.view == each.view; };
     const char* const kind = each.is_index()                                  ? "i"
                              : rows.is_plain_view(each)                       ? "v"
@@ -101,7 +101,7 @@ void list_classes(const CatalogRows& rows) {
               each.is_index()            ? kBtreeOid
               : rows.is_plain_view(each) ? 0
                                          : kHeapOid,
-              has_rows ? rows.header.rows[each.view] : 0, std::ranges::any_of(rows.indexes(), is_of_table),
+              rows.row_count(each), std::ranges::any_of(rows.indexes(), is_of_table),
               each.is_index() ? each.index_columns.size() : rows.catalog.tables[each.view].columns.size()});
   }
 }
@@ -118,12 +118,13 @@ void list_attributes(const CatalogRows& rows) {
   for (const Relation& index : rows.indexes())
     for (size_t number = 0; const uint32_t place : index.index_columns) {
       const DataType& column = rows.catalog.tables[index.view].columns[place];
-      add(index, column.name, ++number, wire_type_of(column));
+      add(index, column.name, ++number, listed_type_of(column));
     }
 }
 
 // The precision of an integer or a float counts its bits.
 void list_columns(const CatalogRows& rows) {
+  constexpr int kMostTextBytes = 1 << 30;
   rows.each_column([&](const Relation& view, const std::string& name, size_t number, const WireType& type) {
     const DataType own{type.is_array ? DataType::Kind::kList : type.element->kind};
     const auto only_if = [](bool applies, int digits) {
@@ -137,15 +138,46 @@ void list_columns(const CatalogRows& rows) {
               (type.is_array ? "_" : "") + std::string(type.element->name),
               only_if(has_digits || own.is_integer() || own.is_floating(), has_digits ? type.precision : bits),
               only_if(has_digits || own.is_integer(), has_digits ? type.scale : 0), rows.catalog.database,
-              only_if(is_date || own.is_timestamp() || own.is_time_of_day() || own.is_interval(), is_date ? 0 : 6)});
+              only_if(is_date || own.is_timestamp() || own.is_time_of_day() || own.is_interval(), is_date ? 0 : 6),
+              only_if(type.length > 0, type.length),
+              only_if(own.kind == DataType::Kind::kText, type.length > 0 ? 4 * type.length : kMostTextBytes),
+              only_if(own.is_number(), own.kind == DataType::Kind::kDecimal ? 10 : 2)});
   });
+}
+
+std::string receiver_of(const PostgresType& type) {
+  return type.receiver.empty() ? std::string(type.name) + "recv" : std::string(type.receiver);
+}
+
+// Npgsql recognizes arrays by joining pg_type.typreceive to these. A regproc is a name here, and so is their OID.
+void list_functions(const CatalogRows& rows) {
+  rows.add({"array_recv", "array_recv"});
+  for (const PostgresType& type : postgres_types()) rows.add({receiver_of(type), receiver_of(type)});
+}
+
+// The file does not count the bytes of each view, so they are estimated from the number of rows and their columns.
+void list_sizes(const CatalogRows& rows) {
+  constexpr int64_t kEntryBytes = 48, kValueBytes = 16;
+  const auto own_bytes = [&rows](const Relation& each) {
+    int64_t bytes = kEntryBytes;
+    for (const DataType& column : rows.catalog.tables[each.view].columns)
+      bytes += std::ssize(column.name) + kValueBytes;
+    return rows.row_count(each) * (each.is_index() ? kEntryBytes : bytes);
+  };
+  for (const Relation& each : rows.catalog.relations) {
+    int64_t index_bytes = 0;
+    for (const Relation& index : rows.indexes())
+      if (!each.is_index() && index.view == each.view) index_bytes += own_bytes(index);
+    rows.add({each.oid, own_bytes(each), index_bytes});
+  }
 }
 
 void list_types(const CatalogRows& rows) {
   for (const PostgresType& type : postgres_types()) {
-    const std::string name(type.name), receiver = type.receiver.empty() ? name + "recv" : std::string(type.receiver);
-    rows.add(
-        {type.oid, name, type.size, std::string(1, type.category), 0, type.array_oid, name + "in", receiver, receiver});
+    const std::string name(type.name), receiver = receiver_of(type);
+    const std::string stem = receiver.substr(0, receiver.rfind("recv"));
+    rows.add({type.oid, name, type.size, std::string(1, type.category), 0, type.array_oid, stem + "in", receiver,
+              stem + "send"});
     rows.add({type.array_oid, "_" + name, -1, "A", type.oid, 0, "array_in", "array_recv", "array_send"});
   }
 }
@@ -172,7 +204,7 @@ void list_tables(const CatalogRows& rows) {
 
 void list_table_numbers(const CatalogRows& rows) {
   for (const Relation& table : rows.tables())
-    if (!rows.is_plain_view(table)) rows.add({table.oid, table.name});
+    if (!rows.is_plain_view(table)) rows.add({table.oid, table.name, rows.row_count(table)});
 }
 
 void list_standard_tables(const CatalogRows& rows) {
@@ -242,6 +274,7 @@ constexpr CatalogTable kCatalogTables[] = {
     {"pg_namespace", "nspname:text oid:bigint nspowner:bigint=10 nspacl:text", list_namespaces},
     {"pg_class", kClassColumns, list_classes<false>},
     {"rainstorm_classes", kClassColumns, list_classes<true>},
+    {"rainstorm_sizes", "sized_relation:bigint own_bytes:bigint index_bytes:bigint", list_sizes},
     {"pg_attribute",
      R"(attrelid:bigint attname:text attnum:smallint atttypid:bigint atttypmod:int attlen:smallint attndims:int )"
      R"(attstorage:text attnotnull:boolean=false atthasdef:boolean=false attisdropped:boolean=false attidentity:text="" )"
@@ -269,7 +302,7 @@ constexpr CatalogTable kCatalogTables[] = {
      list_constraints},
     {"pg_database",
      R"(datname:text oid:bigint=1 datdba:bigint=10 encoding:int=6 datcollate:text="C" datctype:text="C" datlocprovider:text="c" )"
-     R"(datallowconn:boolean=true datistemplate:boolean=false datconnlimit:int=-1 dattablespace:bigint=0 daticulocale:text )"
+     R"(datallowconn:boolean=true datistemplate:boolean=false datconnlimit:int=-1 dattablespace:bigint=1663 daticulocale:text )"
      R"(datacl:list(text))",
      [](const CatalogRows& rows) { rows.add({rows.catalog.database}); }},
     {"pg_am", "oid:bigint amname:text amtype:text", list_access_methods},
@@ -288,23 +321,36 @@ constexpr CatalogTable kCatalogTables[] = {
      R"(rolcreatedb:boolean=false rolcanlogin:boolean=true rolreplication:boolean=false rolbypassrls:boolean=false )"
      R"(rolconnlimit:int=-1 rolvaliduntil:timestamptz)",
      [](const CatalogRows& rows) { rows.add({kUserName}); }},
+    {"pg_user", "usename:text usesysid:bigint=10 usesuper:boolean=false usecreatedb:boolean=false",
+     [](const CatalogRows& rows) { rows.add({kUserName}); }},
+    {"pg_aggregate", "aggfnoid:any"},
     {"pg_attrdef", "oid:bigint adrelid:bigint adnum:smallint adbin:text"},
+    {"pg_auth_members", "roleid:bigint member:bigint grantor:bigint admin_option:boolean"},
+    {"pg_available_extensions", "name:text default_version:text installed_version:text comment:text"},
     {"pg_collation", "oid:bigint collname:text collnamespace:bigint"},
+    {"pg_conversion", "oid:bigint conname:text conforencoding:int contoencoding:int"},
+    {"pg_default_acl", "oid:bigint defaclrole:bigint defaclnamespace:bigint defaclobjtype:text defaclacl:list(text)"},
     {"pg_depend",
      "classid:bigint objid:bigint objsubid:int refclassid:bigint refobjid:bigint refobjsubid:int deptype:text"},
     {"pg_description", "objoid:bigint classoid:bigint objsubid:int description:text"},
     {"pg_enum", "oid:bigint enumtypid:bigint enumsortorder:double enumlabel:text"},
-    {"pg_extension", "oid:bigint extname:text extversion:text extnamespace:bigint"},
+    {"pg_event_trigger", "oid:bigint evtname:text"},
+    {"pg_extension", "oid:bigint extname:text extversion:text extnamespace:bigint extconfig:list(bigint)"},
+    {"pg_foreign_data_wrapper", "oid:bigint fdwname:text fdwhandler:any"},
+    {"pg_foreign_server", "oid:bigint srvname:text srvfdw:bigint"},
     {"pg_foreign_table", "ftrelid:bigint ftserver:bigint ftoptions:list(text)"},
     {"pg_inherits", "inhrelid:bigint inhparent:bigint inhseqno:int inhdetachpending:boolean"},
+    {"pg_language", "oid:bigint lanname:text"},
     {"pg_opclass", "oid:bigint opcname:text opcdefault:boolean"},
+    {"pg_policies", "schemaname:text tablename:text policyname:text"},
     {"pg_policy",
      "oid:bigint polname:text polrelid:bigint polcmd:text polpermissive:boolean polroles:any polqual:text "
      "polwithcheck:text"},
     {"pg_proc",
-     "oid:bigint proname:text pronamespace:bigint prokind:text prorettype:bigint proretset:boolean "
+     R"(oid:any proname:text pronamespace:bigint=11 prokind:text="f" prorettype:bigint proretset:boolean=false )"
      "proargnames:list(text) proargmodes:list(text) proargtypes:list(bigint) proallargtypes:list(bigint) "
-     "proargdefaults:text"},
+     "proargdefaults:text",
+     list_functions},
     {"pg_publication", "oid:bigint pubname:text puballtables:boolean"},
     {"pg_publication_namespace", "oid:bigint pnpubid:bigint pnnspid:bigint"},
     {"pg_publication_rel", "oid:bigint prpubid:bigint prrelid:bigint prqual:text prattrs:list(smallint)"},
@@ -313,24 +359,32 @@ constexpr CatalogTable kCatalogTables[] = {
     {"pg_sequence",
      "seqrelid:bigint seqstart:bigint seqincrement:bigint seqmin:bigint seqmax:bigint seqcache:bigint "
      "seqcycle:boolean"},
-    {"pg_stat_user_tables", "relid:bigint schemaname:text relname:text n_live_tup:bigint"},
+    {"pg_shdescription", "objoid:bigint classoid:bigint description:text"},
+    {"pg_stat_user_tables", R"(relid:bigint relname:text n_live_tup:bigint schemaname:text="public")",
+     list_table_numbers},
     {"pg_statio_all_tables", R"(relid:bigint relname:text schemaname:text="public")", list_table_numbers},
     {"pg_statistic_ext",
      "oid:bigint stxrelid:bigint stxname:text stxnamespace:bigint stxkind:list(text) stxstattarget:int"},
-    {"pg_tablespace", "oid:bigint spcname:text"},
+    {"pg_tablespace", "spcname:text oid:bigint=1663 spcowner:bigint=10",
+     [](const CatalogRows& rows) { rows.add({"pg_default"}); }},
+    {"pg_trigger", "oid:bigint tgrelid:bigint tgname:text tgfoid:any tgenabled:text tgisinternal:boolean"},
     {"information_schema.schemata", "schema_name:text", list_namespaces},
     {"information_schema.tables", R"(table_name:text table_catalog:text table_type:text table_schema:text="public")",
      list_standard_tables},
     {"information_schema.columns",
      R"(table_catalog:text table_name:text column_name:text ordinal_position:int data_type:text udt_name:text )"
      R"(numeric_precision:int numeric_scale:int udt_catalog:text datetime_precision:int )"
+     R"(character_maximum_length:int character_octet_length:int numeric_precision_radix:int )"
      R"(table_schema:text="public" udt_schema:text="pg_catalog" )"
      R"(is_nullable:text="YES" is_identity:text="NO" is_generated:text="NEVER" is_updatable:text="NO" column_default:text )"
-     R"(character_maximum_length:int collation_name:text character_set_name:text )"
+     R"(collation_catalog:text collation_name:text character_set_catalog:text character_set_schema:text )"
+     R"(character_set_name:text )"
      R"(identity_generation:text generation_expression:text domain_name:text)",
      list_columns},
     {"information_schema.views",
-     R"(table_name:text view_definition:text table_catalog:text table_schema:text="public")", list_definitions<false>},
+     R"(table_name:text view_definition:text table_catalog:text table_schema:text="public" )"
+     R"(check_option:text="NONE" is_updatable:text="NO")",
+     list_definitions<false>},
     {"information_schema.table_constraints",
      R"(constraint_name:text table_name:text constraint_catalog:text table_catalog:text constraint_schema:text="public" )"
      R"(table_schema:text="public" constraint_type:text="PRIMARY\u0020KEY" is_deferrable:text="NO" )"
@@ -383,7 +437,9 @@ StatusOr<Catalog> Catalog::of(std::string database, views::Snapshot* snapshot) {
     const auto table = std::ranges::find(description.tables, view.name, &DataType::name);
     for (DataType& column : columns) {
       const DataType* const marked = table != description.tables.end() ? table->member(column.name) : nullptr;
-      if (marked != nullptr && marked->kind == column.kind && !column.is_number()) column.scale = marked->scale;
+      if (marked == nullptr || marked->kind != column.kind || column.is_number()) continue;
+      column.scale = marked->scale;
+      column.precision = marked->precision;
     }
     catalog.tables.push_back(
         {"public", view.name, std::move(columns), static_cast<uint64_t>(snapshot->header().rows.at(number)), view.key});

@@ -36,7 +36,7 @@ struct Catalog {
   // Returns statements that define the functions of the catalog which this query names (catalog_functions.cc).
   std::string functions_for(std::string_view query, const Settings& settings) const;
 
-  std::string index_definition(const Relation& index) const;
+  std::string index_definition(const Relation& index, bool has_schema = true) const;
 
   std::string database;
   std::vector<views::Definition> views;

@@ -38,7 +38,11 @@ std::string number_lookup(Pairs names, const char* key) {
 }
 
 Pairs relation_names(const Catalog& catalog) {
-  Pairs names = {{"1259", "pg_class"}, {"2606", "pg_constraint"}, {"1247", "pg_type"}};
+  Pairs names = {{"1259", "pg_class"},
+                 {"2606", "pg_constraint"},
+                 {"1247", "pg_type"},
+                 {"1255", "pg_proc"},
+                 {"2615", "pg_namespace"}};
   for (const Relation& each : catalog.relations) names.emplace_back(std::to_string(each.oid), each.name);
   return names;
 }
@@ -58,7 +62,8 @@ Pairs type_names(std::string_view PostgresType::*name) {
   return names;
 }
 
-// The key is the number of an index, a space, and 0 or the number of one of its columns.
+// The key is the number of an index, a space, and 0 or the number of one of its columns. In place of the 0, "pretty"
+// omits the schema.
 Pairs index_definitions(const Catalog& catalog, bool of_constraints) {
   Pairs definitions;
   for (const Relation& index : catalog.relations) {
@@ -71,6 +76,7 @@ Pairs index_definitions(const Catalog& catalog, bool of_constraints) {
     definitions.emplace_back(absl::StrCat(index.oid, " 0"), of_constraints
                                                                 ? "PRIMARY KEY (" + absl::StrJoin(columns, ", ") + ")"
                                                                 : catalog.index_definition(index));
+    definitions.emplace_back(absl::StrCat(index.oid, " pretty"), catalog.index_definition(index, false));
   }
   return definitions;
 }
@@ -91,7 +97,9 @@ std::string type_number(const Catalog&, const Settings&) {
 
 std::string formatted_type(const Catalog&, const Settings&) {
   return absl::StrCat(
-      "CASE WHEN typmod::int >= 4 THEN 'numeric(' || ((typmod::int - 4) >> 16) || ',' || ((typmod::int - 4) & 65535) "
+      "CASE WHEN typmod::int >= 4 AND x IN (1042, 1043) THEN CASE WHEN x = 1042 THEN 'character(' ELSE "
+      "'character varying(' END || (typmod::int - 4) || ')' "
+      "WHEN typmod::int >= 4 THEN 'numeric(' || ((typmod::int - 4) >> 16) || ',' || ((typmod::int - 4) & 65535) "
       "|| ')' || "
       "CASE WHEN x = 1700 THEN '' ELSE '[]' END ELSE ",
       lookup(type_names(&PostgresType::sql_name), "x"), " END");
@@ -103,6 +111,29 @@ std::string view_definition(const Catalog& catalog, const Settings&) {
     for (const std::string& key : {std::to_string(view.oid), view.name})
       if (!view.definition.query.empty()) queries.emplace_back(key, view.definition.query);
   return lookup(queries, "x");
+}
+
+std::string relation_number(const Catalog& catalog, const Settings&) {
+  return number_lookup(relation_names(catalog),
+                       R"(regexp_replace(replace(x::text, '"', ''), '^(public|pg_catalog)\.', ''))");
+}
+
+template <bool kHasOwn, bool kHasIndexes>
+std::string size_of_relation(const Catalog& catalog, const Settings& settings) {
+  return absl::StrCat("(SELECT ", kHasOwn ? "own_bytes" : "0", kHasIndexes ? " + index_bytes" : "",
+                      " FROM rainstorm_sizes WHERE sized_relation = ", relation_number(catalog, settings), ")");
+}
+
+// It takes the first unit in which the rounded number is below 10240.
+std::string pretty_size(const Catalog&, const Settings&) {
+  std::string cases = "CASE";
+  for (uint64_t bytes = 1; const std::string_view unit : {"bytes", "kB", "MB", "GB", "TB", "PB"}) {
+    const std::string number = absl::StrCat("round(x::numeric / ", bytes, ")::bigint");
+    absl::StrAppend(&cases, unit == "PB" ? " ELSE " : " WHEN abs(" + number + ") < 10240 THEN ", number, " || ' ",
+                    std::string(unit), "'");
+    bytes *= 1024;
+  }
+  return cases + " END";
 }
 
 // A function is defined if the query has the word, or else the function's name.
@@ -137,10 +168,14 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"pg_get_triggerdef(x, is_pretty := false)", "NULL::text"},
     {"pg_tablespace_location(x)", "''"},
     {"shobj_description(a, b)", "NULL::text"},
-    {"pg_table_size(x)", "NULL::bigint"},
-    {"pg_relation_size(x)", "NULL::bigint"},
-    {"pg_total_relation_size(x)", "NULL::bigint"},
-    {"pg_size_pretty(x)", "x || ' bytes'"},
+    {"pg_table_size(x)", {}, {}, size_of_relation<true, false>},
+    {"pg_relation_size(x)", {}, {}, size_of_relation<true, false>},
+    {"pg_indexes_size(x)", {}, {}, size_of_relation<false, true>},
+    {"pg_total_relation_size(x)", {}, {}, size_of_relation<true, true>},
+    {"pg_database_size(x)", "(SELECT coalesce(sum(own_bytes), 0)::bigint FROM rainstorm_sizes)"},
+    {"pg_size_pretty(x)", {}, {}, pretty_size},
+    {"pg_stat_get_numscans(x)", "0::bigint"},
+    {"pg_column_is_updatable(a, b, c)", "false"},
     {"pg_get_viewdef(x, is_pretty := false)", {}, {}, view_definition},
     {"rainstorm_vector(x)", "string_to_array(x, ' ')::smallint[]", "indoption"},
     {"pg_is_in_recovery()", "false"},
@@ -171,13 +206,7 @@ constexpr CatalogFunction kCatalogFunctions[] = {
      {},
      "regtype",
      [](const Catalog&, const Settings&) { return lookup(type_names(&PostgresType::sql_name), "x"); }},
-    {"to_regclass(x)",
-     {},
-     "regclass",
-     [](const Catalog& catalog, const Settings&) {
-       return number_lookup(relation_names(catalog),
-                            R"(regexp_replace(replace(x::text, '"', ''), '^(public|pg_catalog)\.', ''))");
-     }},
+    {"to_regclass(x)", {}, "regclass", relation_number},
     {"regclass_name(x)",
      {},
      "regclass",
@@ -194,7 +223,8 @@ constexpr CatalogFunction kCatalogFunctions[] = {
      {},
      {},
      [](const Catalog& catalog, const Settings&) {
-       return lookup(index_definitions(catalog, false), "x || ' ' || part");
+       return lookup(index_definitions(catalog, false),
+                     "x || ' ' || CASE WHEN part = 0 AND is_pretty THEN 'pretty' ELSE part::text END");
      }},
     {"pg_get_constraintdef(x, is_pretty := false)",
      {},
@@ -203,12 +233,13 @@ constexpr CatalogFunction kCatalogFunctions[] = {
 };
 }  // namespace
 
-std::string Catalog::index_definition(const Relation& index) const {
+std::string Catalog::index_definition(const Relation& index, bool has_schema) const {
   std::vector<std::string> columns;
   for (const uint32_t column : index.index_columns)
     columns.push_back(identifier(tables[index.view].columns[column].name));
   return absl::StrCat("CREATE ", index.is_key ? "UNIQUE " : "", "INDEX ", identifier(index.name), " ON ",
-                      identifier(views[index.view].name), " USING btree (", absl::StrJoin(columns, ", "), ")");
+                      has_schema ? "public." : "", identifier(views[index.view].name), " USING btree (",
+                      absl::StrJoin(columns, ", "), ")");
 }
 
 // psql and pgcli see materialized views as such, except where psql asks only for tables, as \dt does.

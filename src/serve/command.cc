@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_replace.h"
 #include "pgwire/replies.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/lexer.h"
@@ -26,6 +27,14 @@ constexpr char kTypeTreeQuery[] =
     "NULL AS basetype_name, typelem::regtype AS elemtype_name, NULL AS range_subtype_name FROM pg_type WHERE oid = "
     "ANY($1)";
 constexpr uint32_t kOidArray = 1028;
+
+// Sequelize parses an int2vector and an array of names from their texts. Here both are announced as plain arrays, as in
+// release 0.5.0, which its driver would parse first.
+std::string with_texts_for_sequelize(std::string_view query) {
+  if (!query.starts_with("SELECT i.relname AS name, ix.indisprimary AS primary,")) return std::string(query);
+  return absl::StrReplaceAll(std::string(query), {{"indkey AS indkey", "indkey::text AS indkey"},
+                                                  {") AS column_names", ")::text AS column_names"}});
+}
 
 class CommandReader {
  public:
@@ -164,7 +173,7 @@ class CommandReader {
           tokens == 2 && token_.keyword == kTypeTreeName && text_.substr(begin).starts_with("WITH RECURSIVE");
       end = token_.end;
     }
-    command_.text = asks_for_type_tree ? kTypeTreeQuery : text_.substr(begin, end - begin);
+    command_.text = asks_for_type_tree ? kTypeTreeQuery : with_texts_for_sequelize(text_.substr(begin, end - begin));
     if (asks_for_type_tree)
       command_.parameter_types = {kOidArray};
     else

@@ -69,6 +69,13 @@ WireType wire_type_of(const DataType& type) {
   return wire;
 }
 
+// A character without a length is listed as text, because postgres_fdw would take its length to be 1.
+WireType listed_type_of(const DataType& column) {
+  if (column.kind != TypeKind::kText) return wire_type_of(column);
+  const char* const name = column.precision == 0 ? "text" : sql::is_padded_text(column) ? "bpchar" : "varchar";
+  return {.element = std::ranges::find(kPostgresTypes, name, &PostgresType::name), .length = column.precision};
+}
+
 WireType wire_type_of(uint32_t oid) {
   for (const PostgresType& type : kPostgresTypes)
     if (oid == type.oid || oid == type.array_oid) return {&type, oid == type.array_oid};
