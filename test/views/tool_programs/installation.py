@@ -1,4 +1,4 @@
-"""Installs the tools of test/views/tools on first use. They have a directory of their own, so they change no other suite."""
+"""Installs the tools of test/views/tools and superset on first use, in a directory of their own that affects no other suite."""
 import functools
 import shutil
 import subprocess
@@ -31,11 +31,11 @@ def install(directory: Path, pins: list[str], *commands: list[str]) -> None:
 
 
 @functools.cache
-def python_programs() -> Path:
-    """Returns the directory of the programs of a virtual environment with the packages of requirements.txt."""
-    venv = TOOLS / "python{}.{}".format(*sys.version_info)
+def python_programs(pins: str = "requirements.txt") -> Path:
+    """Returns the directory of the programs of a virtual environment with the packages of this file."""
+    venv = TOOLS / "{}python{}.{}".format(pins.removesuffix("requirements.txt"), *sys.version_info)
     pip = [str(venv / "bin/python"), "-m", "pip", "install", "-q", "--disable-pip-version-check", "--no-compile"]
-    install(venv, ["requirements.txt"], [sys.executable, "-m", "venv", "."], [*pip, "-r", "requirements.txt"])
+    install(venv, [pins], [sys.executable, "-m", "venv", "."], [*pip, "-r", pins])
     return venv / "bin"
 
 
