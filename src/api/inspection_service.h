@@ -1,5 +1,6 @@
 // Requests that plan jobs or read their rows. Their cost depends on users' text and data, so the node carries out each
-// of them in a child process (docs/internals/design/0056-inspection.md). Everything here is called on the node's loop.
+// of them in a child process (docs/internals/design/cluster.md#taps-and-previews). Everything here is called on the
+// node's loop.
 #pragma once
 #include <cstdint>
 #include <memory>

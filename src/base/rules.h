@@ -69,7 +69,7 @@ struct Rules {
   // In SQL, sampled columns and all expressions have a DataType. Otherwise the rules of sql/released/ apply.
   bool has_column_types = true;
   // A plan stores the job from which it was made, and for SQL the script
-  // (docs/internals/design/0085-stored-definitions.md).
+  // (docs/internals/design/sql.md#stored-definitions).
   bool stores_definition = true;
   // A sink takes the types of the plan as they are, and guesses only for `any` and for inferred types.
   bool has_final_types = true;
@@ -184,7 +184,7 @@ struct Rules {
   // A long-lived operator on finite input does the same.
   bool ends_operators_early = true;
   // An operator holds its watermark back by as much as it can delay a row
-  // (docs/internals/design/0082-held-watermarks.md).
+  // (docs/internals/design/time.md#held-watermarks).
   bool holds_watermarks = true;
   // In SQL, a declared watermark is the only event time of its table.
   bool has_one_event_time = true;

@@ -1,4 +1,4 @@
-// The descriptors of binary formats (docs/internals/design/0067-formats.md). A codec turns bytes into rows and back,
+// The descriptors of binary formats (docs/internals/design/files.md#codecs). A codec turns bytes into rows and back,
 // and knows nothing of connectors. Wherever a row must be a line, it is one JSON object, and a DataType tells what its
 // values mean.
 #pragma once

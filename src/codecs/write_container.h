@@ -1,5 +1,6 @@
-// Turns JSON Lines into container files whose types come from all rows (docs/internals/design/0062-parquet.md).
-// Errors: those of the input and the output, and kParquetType.
+// Turns JSON Lines into container files whose types come from all rows
+// (docs/internals/design/files.md#writing-parquet-and-avro). Errors: those of the input and the output, and
+// kParquetType.
 #pragma once
 #include <functional>
 #include <memory>

@@ -1,4 +1,4 @@
-// Joins the lines of a record, such as a stack trace, into one line (docs/internals/design/0046-multiline-records.md).
+// Joins the lines of a record, such as a stack trace, into one line (docs/internals/design/rows.md#a-record-is-a-line).
 // The line feeds within a record become kCellBreak, so no byte moves. Whether a line starts a record depends on that
 // line alone.
 #pragma once

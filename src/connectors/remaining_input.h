@@ -1,6 +1,6 @@
 // Tells whether a source still has the rows that a job has read from it, and whether another spelling of a source reads
-// the same data (docs/internals/design/0098-changing-views.md). Local files and logs have file/input_digest.h and
-// tail/missing_lines.h. Pure.
+// the same data (docs/internals/design/updates.md#jobs-with-weights-or-views). Local files and logs have
+// file/input_digest.h and tail/missing_lines.h. Pure.
 #pragma once
 
 #include <functional>

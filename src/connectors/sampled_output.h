@@ -1,5 +1,5 @@
 // Estimates how much of an input its stages pass on, so that a join in verbs can store the side that is smaller after
-// its filters (docs/internals/design/0091-estimates.md).
+// its filters (docs/internals/design/sql.md#estimates).
 #pragma once
 #include <cstddef>
 #include <cstdint>

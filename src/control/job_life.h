@@ -1,5 +1,5 @@
 // What happens to a job's record after the job has ended: its state is kept, it is resumed, or it is discarded (rule
-// L9, docs/internals/design/0040-resume.md). Pure: the caller writes each result with one compare-and-swap.
+// L9, docs/internals/design/cluster.md#resuming-a-job). Pure: the caller writes each result with one compare-and-swap.
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,5 @@
-// The layouts of a job. A rescale changes the numbers of tasks (docs/internals/design/0026-layouts.md), and an update
-// may also add and remove groups of tasks (docs/internals/design/0041-update.md). Pure.
+// The layouts of a job. A rescale changes the numbers of tasks (docs/internals/design/updates.md#layouts), and an
+// update may also add and remove groups of tasks (docs/internals/design/updates.md#updates). Pure.
 #pragma once
 #include <algorithm>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Tells which nodes can read the newest formats of jobs. Each such node announces itself with a key in the meta store,
-// once for each of its generations. Older releases write no key (docs/internals/design/0040-resume.md).
+// once for each of its generations. Older releases write no key (docs/internals/design/cluster.md#mixed-releases).
 #pragma once
 #include <cstdint>
 #include <map>

@@ -1,5 +1,5 @@
-// How many tasks a stage should have for its load (docs/internals/design/0027-autoscale.md). Pure and without memory:
-// whoever asks watches how long the answer stays the same (autoscaler.h).
+// How many tasks a stage should have for its load (docs/internals/design/cluster.md#autoscaling). Pure and without
+// memory: whoever asks watches how long the answer stays the same (autoscaler.h).
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,5 @@
 // The programs, files and variables that come with a submission, a resume or an update, and how they enter the job's
-// plan. Pure. See docs/internals/design/0044-shipped-files.md.
+// plan. Pure. See docs/internals/design/programs.md#shipped-files-and-variables.
 #pragma once
 #include <string>
 #include <string_view>

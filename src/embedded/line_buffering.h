@@ -1,5 +1,6 @@
-// Makes a program behind a live source pass on each line at once (docs/internals/design/0031-programs.md). Its stdout
-// stays a pipe, so it adds no colours or other decoration for a terminal.
+// Makes a program behind a live source pass on each line at once
+// (docs/internals/design/programs.md#whole-stream-programs). Its stdout stays a pipe, so it adds no colours or other
+// decoration for a terminal.
 #pragma once
 #include "io/child.h"
 

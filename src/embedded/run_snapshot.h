@@ -1,4 +1,4 @@
-// Begins the state of a `rainstorm run` from a snapshot (docs/internals/design/0079-snapshots.md).
+// Begins the state of a `rainstorm run` from a snapshot (docs/internals/design/updates.md#snapshots-of-jobs).
 #pragma once
 #include <functional>
 #include <map>

@@ -1,5 +1,5 @@
 // Plans the change of a state's job: other numbers of tasks, or with `run --update` other stages
-// (docs/internals/design/0041-update.md). Nothing here writes to the state.
+// (docs/internals/design/updates.md#updates). Nothing here writes to the state.
 #pragma once
 #include <functional>
 #include <optional>

@@ -1,5 +1,5 @@
 // Adds a quarantine, or the channels from the sinks to it, to a job that may already have run without them (E19, E21,
-// docs/internals/design/0042-getting-unstuck.md). Pure.
+// docs/internals/design/programs.md#resuming-past-bad-or-missing-input). Pure.
 #pragma once
 #include "engine/graph.h"
 

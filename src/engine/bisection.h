@@ -1,5 +1,6 @@
-// Finds the lines of a batch on which a program fails, by halving (E15, docs/internals/design/0036-quarantine.md).
-// Pure: the caller runs the program on input() and reports how that ended.
+// Finds the lines of a batch on which a program fails, by halving (E15,
+// docs/internals/design/programs.md#finding-a-bad-line). Pure: the caller runs the program on input() and reports how
+// that ended.
 //
 // Pieces come in the order of the batch, and a piece that has succeeded is never run again. Between pieces come probes,
 // which tell a bad line from an outage. A line is blamed only if the program processes another line, the witness,

@@ -1,5 +1,5 @@
 // Finds out whether a program's output depends on where its input is cut into batches
-// (docs/internals/design/0031-programs.md).
+// (docs/internals/design/programs.md#batch-programs).
 //
 // The program gets a sample of a batch whole, and then in pieces. Equal outputs pass. If they differ, both trials are
 // repeated: a program that ever answers the same trial differently (a clock, a random number) passes too.

@@ -65,7 +65,7 @@ struct Chunk {
 StatusOr<Chunk> loaded(Chunk chunk);
 
 // The digest of an epoch on a channel is the sum of its chunks' digests: a multiset hash over origins and contents, so
-// the order of arrival cannot matter (E3, docs/internals/design/0005-digest-by-chunk.md).
+// the order of arrival cannot matter (E3, docs/internals/design/engine.md#digests).
 uint64_t chunk_digest(const Chunk& chunk);
 
 Chunk make_chunk(Epoch epoch, Origin origin, PayloadKind kind, std::string payload, uint64_t tuples);

@@ -125,7 +125,7 @@ Status DurableTask::take_over() {
 }
 
 // What the log holds of the outputs does not wait for the state: a large one is folded piece by piece, and receivers
-// are answered between (docs/internals/design/0024-outputs-first.md).
+// are answered between (docs/internals/design/engine.md#what-a-task-logs).
 Status DurableTask::restore_state(size_t bytes) {
   if (work_->state() == nullptr) return Ok();
   RS_RETURN_IF_ERROR(replay_.step(bytes, work_->state()));
@@ -136,7 +136,8 @@ Status DurableTask::restore_state(size_t bytes) {
 }
 
 // Final values are a function of the state alone, so the log does not hold them
-// (docs/internals/design/0009-final-values.md). The final epoch then becomes the closing one again, without input.
+// (docs/internals/design/engine.md#what-a-task-logs). The final epoch then becomes the closing one again, without
+// input.
 void DurableTask::restore_outputs(const EpochRecord& record, Chunks outputs) {
   if (record.outputs_from_state) {
     const ClosedEpoch epoch{.epoch = record.epoch,

@@ -1,5 +1,5 @@
-// What a task takes over when its job changes the number of tasks (docs/internals/design/0026-layouts.md): its keys may
-// have been with any task of its stage.
+// What a task takes over when its job changes the number of tasks (docs/internals/design/updates.md#layouts): its keys
+// may have been with any task of its stage.
 #pragma once
 #include <cstdint>
 #include <deque>

@@ -1,5 +1,5 @@
 // Lets an update add, drop and reorder the inputs of a job. The logs of the sources know an input by its slot, which
-// never changes and is never given to another input (docs/internals/design/0098-changing-views.md).
+// never changes and is never given to another input (docs/internals/design/updates.md#jobs-with-weights-or-views).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Lets the senders of a join drop the rows that can have no match (docs/internals/design/0072-key-filters.md). Only the
-// tasks of one process share filters. No result depends on whether or when a sender gets one.
+// Lets the senders of a join drop the rows that can have no match (docs/internals/design/joins.md#key-filters). Only
+// the tasks of one process share filters. No result depends on whether or when a sender gets one.
 #pragma once
 #include <cstdint>
 #include <functional>

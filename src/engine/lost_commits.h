@@ -1,6 +1,6 @@
 // Kafka's brokers can lose a transaction that they have confirmed. Its sink then asks for epochs that the senders have
 // trimmed. That stops the job, unless it has --skip-missing, which makes those epochs empty
-// (docs/internals/design/0059-kafka.md).
+// (docs/internals/design/connectors.md#lost-transactions).
 #pragma once
 #include <string>
 

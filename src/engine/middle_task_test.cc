@@ -150,7 +150,7 @@ TEST_F(MiddleTaskTest, ManyTinyEpochsGetASnapshot) {
   EXPECT_LT(records(), 100u);
 }
 
-// docs/internals/design/0024-outputs-first.md
+// docs/internals/design/engine.md#what-a-task-logs
 TEST_F(MiddleTaskTest, ARestartSendsBeforeItsStateIsWhole) {
   middle(counting(true));
   constexpr uint64_t kEpochs = 100;  // each one's part of the state takes a turn: more than the first sync() below ends

@@ -1,5 +1,5 @@
 // Decides when a task tries its program again after it has failed on everything, and tells the user meanwhile
-// (docs/internals/design/0042-getting-unstuck.md). It belongs to the task's thread.
+// (docs/internals/design/programs.md#finding-a-bad-line). It belongs to the task's thread.
 #pragma once
 #include <cstdint>
 #include <optional>

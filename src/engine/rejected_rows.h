@@ -1,6 +1,6 @@
 // The rows that the server of a sink has rejected, from their discovery until the quarantine has them (E21,
-// docs/internals/design/0064-rejected-rows.md). They are kept in the sink's log, so that every replay of their epoch
-// omits them.
+// docs/internals/design/connectors.md#rejected-rows). They are kept in the sink's log, so that every replay of their
+// epoch omits them.
 #pragma once
 #include <cstdint>
 #include <map>

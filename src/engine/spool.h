@@ -1,5 +1,5 @@
-// Bounds the memory of the chunks that a task holds (docs/internals/design/0049-spilling.md). Up to a limit they stay
-// in memory; later ones go to temporary files, which disappear with the last chunk that refers to them.
+// Bounds the memory of the chunks that a task holds (docs/internals/design/memory.md#buffers-and-recovery). Up to a
+// limit they stay in memory; later ones go to temporary files, which disappear with the last chunk that refers to them.
 #pragma once
 #include <cstdint>
 #include <memory>

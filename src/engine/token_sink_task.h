@@ -1,7 +1,8 @@
 // A stateless sink whose output keeps tokens (E12). The append of an epoch is its commit. An epoch without output is
-// committed in the task's log instead, so that the output does not grow (docs/internals/design/0039-empty-epochs.md).
-// If the server of the output rejects rows, the task logs them, appends their epochs again without them, and sends them
-// to the quarantine once those epochs are committed (E21).
+// committed in the task's log instead, so that the output does not grow
+// (docs/internals/design/engine.md#empty-epochs-in-a-sink). If the server of the output rejects rows, the task logs
+// them, appends their epochs again without them, and sends them to the quarantine once those epochs are committed
+// (E21).
 #pragma once
 #include <deque>
 #include <memory>

@@ -260,7 +260,8 @@ TEST(Keeper, AnswersMayComeLate) {
   EXPECT_TRUE(kept.whole(2));
 }
 
-// Under load there is always an entry that the learner has not acknowledged yet (docs/internals/design/0021).
+// Under load there is always an entry that the learner has not acknowledged yet
+// (docs/internals/design/hydfs.md#learners).
 TEST(Keeper, AGroupThatIsNeverQuietGetsItsCopy) {
   KeptGroup kept(3, 2);
   EXPECT_TRUE(kept.whole(3));

@@ -1,6 +1,6 @@
 // Combines a node's transactions, so that the meta store takes many of them in one round trip
-// (docs/internals/design/0053). The failure of a node changes every group that it belonged to, while a client of the
-// store has only one transaction in progress at a time.
+// (docs/internals/design/hydfs.md#bursts-of-view-changes). The failure of a node changes every group that it belonged
+// to, while a client of the store has only one transaction in progress at a time.
 //
 // A batch has the effect of its proposals applied in order. If one of its comparisons fails, the proposals are retried
 // in smaller batches, so each has the outcome that it would have had alone.

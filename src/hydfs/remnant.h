@@ -1,4 +1,4 @@
-// What is left of entries whose files were deleted (docs/internals/design/0020-remnants.md): one head for a stretch of
+// What is left of entries whose files were deleted (docs/internals/design/hydfs.md#remnants): one head for a stretch of
 // them that one view ordered. It has the positions and the hash of what it stands for, so logs with it and without
 // agree.
 //

@@ -245,7 +245,7 @@ TEST(Replica, ARemnantFillsWhatIsMissing) {
 }
 
 // A learner that was pending leads a view that the old primary and its members have not heard of
-// (docs/internals/design/0016).
+// (docs/internals/design/hydfs.md#learners).
 std::optional<Answer> read_at_the_old_primary() {
   Group group(5, 3);
   group.open_file();

@@ -73,7 +73,8 @@ void Replica::read(RequestId id, std::optional<LogIndex> token) {
   answer_reads();
 }
 
-// The pending learner too: a next view that this one has not heard of may be led by it (docs/internals/design/0016).
+// The pending learner too: a next view that this one has not heard of may be led by it
+// (docs/internals/design/hydfs.md#learners).
 bool Replica::round_complete(uint64_t round) const {
   const bool learner = pending_ && !broken(Variant::kHydfsLearnerNotAsked);
   if (learner && peers_.at(learner_->node).round < round) return false;

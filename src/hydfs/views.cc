@@ -101,7 +101,7 @@ void Replica::on(const Uuid& from, const Uuid& replica, const CopyReady& message
 }
 
 // It holds the source's whole log of one moment. All that was committed since then it holds too: a frozen source
-// commits nothing, and a primary has counted it from that moment on (docs/internals/design/0021).
+// commits nothing, and a primary has counted it from that moment on (docs/internals/design/hydfs.md#learners).
 bool Replica::learner_caught_up() const {
   if (!learner_) return false;
   return peers_.at(learner_->node).acked >= (pending_ ? pending_from_ : log_.end());

@@ -1,6 +1,6 @@
 // A network address: "10.0.0.5:7001", "[fd00::5]:7001", "unix:/run/rainstorm/n1.sock" or "m1.example.com:7001".
 // Each has one spelling, so two endpoints are equal if their texts are. Host names come only from users: nodes exchange
-// and store numeric addresses (docs/internals/design/0051-host-names.md). Connections beyond loopback use TLS
+// and store numeric addresses (docs/internals/design/nodes.md#host-names). Connections beyond loopback use TLS
 // (io/address.h).
 #pragma once
 #include <compare>

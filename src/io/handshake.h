@@ -1,5 +1,5 @@
-// How two nodes log in (docs/internals/design/0011-handshake.md): each says who it is, and proves that it knows the
-// cluster's key, the dialler first. Pure: frames in, frames out. One thread.
+// How two nodes log in (docs/internals/design/nodes.md#the-handshake): each says who it is, and proves that it knows
+// the cluster's key, the dialler first. Pure: frames in, frames out. One thread.
 #pragma once
 #include <optional>
 #include <string>

@@ -1,4 +1,5 @@
-// The cluster's key, or its two keys while one replaces the other (docs/internals/design/0034-real-machines.md). Pure.
+// The cluster's key, or its two keys while one replaces the other (docs/internals/design/nodes.md#keys-and-tokens).
+// Pure.
 #pragma once
 #include <compare>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Rule L7 as pure functions: may a node use the store that it sees, and if not, what does it write there next?
-// (docs/internals/design/0032-meta-identity.md)
+// (docs/internals/design/nodes.md#the-identity-of-the-meta-store)
 #pragma once
 #include <functional>
 #include <optional>

@@ -1,5 +1,5 @@
 // The addresses behind the settings `join` and `meta.host`, which may be host names
-// (docs/internals/design/0051-host-names.md). Belongs to the node's loop, and never blocks it.
+// (docs/internals/design/nodes.md#host-names). Belongs to the node's loop, and never blocks it.
 //
 // A name without a usable address stands for itself in the results. The network refuses to dial it, so everyone treats
 // it as a node that is down. If it were left out, a node might conclude that it has no seeds, and found a new cluster.

@@ -1,4 +1,4 @@
-// The kinds of the verb `join` (docs/internals/design/0093-semi-joins.md).
+// The kinds of the verb `join` (docs/internals/design/joins.md#semi-and-anti-joins).
 #pragma once
 #include <array>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The arguments of a stage as typed values. A stage that was compiled from SQL has them, and its planner reads no text
-// (docs/internals/design/0087-operands.md).
+// (docs/internals/design/sql.md#operands).
 #pragma once
 #include <cstddef>
 #include <cstdint>

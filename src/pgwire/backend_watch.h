@@ -1,5 +1,5 @@
 // Decides when a backend must be killed. A backend ends most statements by itself, but it does not look at the clock
-// while it plans one or evaluates a single expression (docs/internals/design/0097-served-views.md).
+// while it plans one or evaluates a single expression (docs/internals/design/served-views.md#connections-and-queries).
 #pragma once
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,6 @@
 // Accepts clients of PostgreSQL, and gives each a backend: a process of its own on the node that has the views
-// (docs/internals/design/0097-served-views.md). Each connection has a thread, which calls the functions of the options.
+// (docs/internals/design/served-views.md#connections-and-queries). Each connection has a thread, which calls the
+// functions of the options.
 #pragma once
 #include <cstddef>
 #include <functional>

@@ -1,4 +1,4 @@
-// What a job keeps of the SQL from which it was compiled (docs/internals/design/0085-stored-definitions.md).
+// What a job keeps of the SQL from which it was compiled (docs/internals/design/sql.md#stored-definitions).
 #pragma once
 #include <cstdint>
 #include <map>

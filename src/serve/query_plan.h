@@ -1,5 +1,5 @@
 // A compiled query, and how it runs. A plan without state runs its chain on the rows as it finds them. Any other plan
-// is a finite job over copies of those rows (docs/internals/design/0097-served-views.md).
+// is a finite job over copies of those rows (docs/internals/design/served-views.md#connections-and-queries).
 #pragma once
 #include <map>
 #include <memory>

@@ -1,5 +1,6 @@
-// How a backend has the script of its job changed (docs/internals/design/0098-changing-views.md). On a cluster, it runs
-// `rainstorm update --edit`. Under `run`, it leaves a request in the directory of the views, and waits for the answer.
+// How a backend has the script of its job changed (docs/internals/design/updates.md#jobs-with-weights-or-views). On a
+// cluster, it runs `rainstorm update --edit`. Under `run`, it leaves a request in the directory of the views, and waits
+// for the answer.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Compiles SQL to the stages of a job, so that both front ends share the logical plan, the engine and its guarantees
-// (docs/internals/design/0070-sql.md). Compiling is pure: the same text and the same facts about its sources give the
+// (docs/internals/design/sql.md). Compiling is pure: the same text and the same facts about its sources give the
 // same job.
 #pragma once
 #include <cstddef>

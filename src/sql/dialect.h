@@ -1,4 +1,4 @@
-// What the expressions of a statement mean (docs/internals/design/0102-postgres-dialect.md).
+// What the expressions of a statement mean (docs/internals/design/sql.md#postgresqls-dialect).
 #pragma once
 #include <cstdint>
 

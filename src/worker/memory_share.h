@@ -1,4 +1,4 @@
-// Divides a node's memory for states among its task processes (docs/internals/design/0049-spilling.md).
+// Divides a node's memory for states among its task processes (docs/internals/design/memory.md#the-budget).
 #pragma once
 #include <cstdint>
 #include <vector>

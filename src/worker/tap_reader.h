@@ -1,5 +1,6 @@
-// Samples the output of one stage from the task processes that run it (docs/internals/design/0056-inspection.md). The
-// caller sets the pace: each round grants the tasks a bounded number of bytes.
+// Samples the output of one stage from the task processes that run it
+// (docs/internals/design/cluster.md#taps-and-previews). The caller sets the pace: each round grants the tasks a bounded
+// number of bytes.
 #pragma once
 #include <cstdint>
 #include <map>

@@ -1,6 +1,6 @@
-// Serves the taps of one task process (docs/internals/design/0056-inspection.md). A task copies lines only while a
-// reader has granted credit, and drops what it cannot send, so a reader can never hold it up. Belongs to the process's
-// loop.
+// Serves the taps of one task process (docs/internals/design/cluster.md#taps-and-previews). A task copies lines only
+// while a reader has granted credit, and drops what it cannot send, so a reader can never hold it up. Belongs to the
+// process's loop.
 #pragma once
 #include <cstdint>
 #include <functional>

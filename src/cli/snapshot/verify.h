@@ -1,4 +1,5 @@
-// Checks that a snapshot can be restored, without its inputs and outputs (docs/internals/design/0079-snapshots.md).
+// Checks that a snapshot can be restored, without its inputs and outputs
+// (docs/internals/design/updates.md#snapshots-of-jobs).
 #pragma once
 #include <string>
 

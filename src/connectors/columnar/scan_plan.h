@@ -1,5 +1,5 @@
 // What the operators of a source task need from a columnar input. It follows from the graph alone, so a replay reads
-// the same columns (docs/internals/design/0067-formats.md).
+// the same columns (docs/internals/design/files.md#reading-by-rows-and-columns).
 #pragma once
 #include <memory>
 #include <optional>

@@ -1,4 +1,5 @@
-// Sends rows to a web service, one request at a time and in their order (docs/internals/design/0080-http-sink.md).
+// Sends rows to a web service, one request at a time and in their order
+// (docs/internals/design/connectors.md#the-http-sink).
 #pragma once
 #include <memory>
 #include <optional>

@@ -1,7 +1,7 @@
 // A coordinator may end a transaction without telling a partition that has no leader (KAFKA-20734). The transaction
 // then hangs there, and the same writer's next commit in that partition also commits the aborted messages. This class
-// keeps a writer from a topic until that is ruled out (docs/internals/design/0059-kafka.md). It belongs to the writer's
-// thread.
+// keeps a writer from a topic until that is ruled out (docs/internals/design/connectors.md#hanging-transactions). It
+// belongs to the writer's thread.
 #pragma once
 #include <set>
 #include <string>

@@ -1,7 +1,7 @@
-// The sink `kafka://` (E12, docs/internals/design/0059-kafka.md). A transaction holds whole epochs and a marker with
-// the token of the last one. Whenever the outcome of a call is in doubt, the sink fences again, and the marker says
-// what to resend. After a message was rejected, a transaction that is never committed searches for such messages (E21).
-// The schema of the values is chosen before the first transaction, and again before each search.
+// The sink `kafka://` (E12, docs/internals/design/connectors.md#writing-kafka). A transaction holds whole epochs and a
+// marker with the token of the last one. Whenever the outcome of a call is in doubt, the sink fences again, and the
+// marker says what to resend. After a message was rejected, a transaction that is never committed searches for such
+// messages (E21). The schema of the values is chosen before the first transaction, and again before each search.
 #pragma once
 #include <cstdint>
 #include <deque>

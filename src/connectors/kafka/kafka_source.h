@@ -1,6 +1,6 @@
-// The source `kafka://` (docs/internals/design/0059-kafka.md). Each source task reads its own partitions (E20).
-// Split::file is the number of the partition (catalog.h), and the task's position says which offsets each split stands
-// for.
+// The source `kafka://` (docs/internals/design/connectors.md#reading-kafka). Each source task reads its own partitions
+// (E20). Split::file is the number of the partition (catalog.h), and the task's position says which offsets each split
+// stands for.
 #pragma once
 #include <array>
 #include <cstdint>

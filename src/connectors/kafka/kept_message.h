@@ -1,5 +1,5 @@
 // The line that stands for a valid message of Avro or Protobuf until its split is read, so that it can be decoded
-// straight into vectors (docs/internals/design/0095-kept-messages.md). Digests and logs hold such lines.
+// straight into vectors (docs/internals/design/connectors.md#schema-registries). Digests and logs hold such lines.
 #pragma once
 #include <string>
 #include <string_view>

@@ -1,5 +1,5 @@
 // Keeps the schema id in the keys of a sink the same for the life of its job, because the id is among the bytes that
-// choose a key's partition and that its tombstone must repeat (docs/internals/design/0068-schemas.md).
+// choose a key's partition and that its tombstone must repeat (docs/internals/design/connectors.md#schema-registries).
 #pragma once
 #include <cstdint>
 #include <optional>

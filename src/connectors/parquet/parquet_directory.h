@@ -1,4 +1,5 @@
-// Writes Parquet or other container files to a local directory, exactly once (docs/internals/design/0062-parquet.md).
+// Writes Parquet or other container files to a local directory, exactly once
+// (docs/internals/design/files.md#writing-parquet-and-avro).
 //
 // A Parquet file cannot be appended to. Rows are therefore *staged* as JSON Lines in a hidden directory, under the
 // rules of E12a. Consecutive epochs form a *batch*, which is named after the first of them. Once no replay can reach a

@@ -1,7 +1,7 @@
-// Commits epochs to PostgreSQL (E12, docs/internals/design/0060-postgres.md). Each transaction advances the writer's
-// row in the progress table, and then writes the rows of the epochs that wait. After any outage the sink connects again
-// and reads that row, which tells it whether its last transaction was committed. After the table has rejected a row,
-// the next transaction searches for such rows (E21), and commits only if it finds none.
+// Commits epochs to PostgreSQL (E12, docs/internals/design/postgres.md#the-sink). Each transaction advances the
+// writer's row in the progress table, and then writes the rows of the epochs that wait. After any outage the sink
+// connects again and reads that row, which tells it whether its last transaction was committed. After the table has
+// rejected a row, the next transaction searches for such rows (E21), and commits only if it finds none.
 #pragma once
 #include <deque>
 #include <memory>

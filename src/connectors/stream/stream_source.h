@@ -1,4 +1,4 @@
-// The source `stream:` (docs/internals/design/0038-streams.md). The pacer watches where the stream ends and deals
+// The source `stream:` (docs/internals/design/hydfs.md#streams). The pacer watches where the stream ends and deals
 // ranges of offsets to all source tasks. A line belongs to the range in which it starts. Under a rate or with clocks
 // the pacer reads in order, and with clocks each split lies within one partition (stream_partitions.h).
 #pragma once

@@ -1,5 +1,5 @@
 // The source `tail:`: follows logs through rotation and restarts, and finds those that join (docs/connectors/logs.md,
-// docs/internals/design/0030-following-logs.md). It belongs to the pacer's thread, and never waits.
+// docs/internals/design/files.md#following-logs). It belongs to the pacer's thread, and never waits.
 #pragma once
 #include <functional>
 #include <map>

@@ -1,4 +1,4 @@
-// An operator as the work of a DURABLE task (docs/internals/design/0043-operators.md).
+// An operator as the work of a DURABLE task (docs/internals/design/programs.md#operators-with-state).
 #pragma once
 #include <memory>
 

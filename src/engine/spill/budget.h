@@ -1,4 +1,4 @@
-// Divides the memory limit of a process among its tasks (docs/internals/design/0049-spilling.md).
+// Divides the memory limit of a process among its tasks (docs/internals/design/memory.md#the-budget).
 #pragma once
 #include <cstdint>
 #include <span>

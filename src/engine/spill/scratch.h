@@ -1,4 +1,4 @@
-// The memory budget of one task, and the disk space for what exceeds it (docs/internals/design/0049-spilling.md).
+// The memory budget of one task, and the disk space for what exceeds it (docs/internals/design/memory.md).
 //
 // Scratch space is never synced, has no name in any directory, and vanishes with the process. The task log remains the
 // only durable copy of the state. Disk errors are kSpillFailed. All objects belong to the task's thread.

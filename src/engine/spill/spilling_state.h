@@ -1,6 +1,6 @@
 // Lets the state of an aggregate outgrow memory. Its own table takes all input, and is written to a sorted run whenever
 // the task exceeds its budget. Runs are in the order of the results, so merging them yields the same lines as a table
-// that never spilled (docs/internals/design/0049-spilling.md).
+// that never spilled (docs/internals/design/memory.md).
 #pragma once
 #include <memory>
 #include <optional>

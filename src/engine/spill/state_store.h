@@ -1,6 +1,6 @@
 // A map from keys to byte strings that may be larger than memory. Each key can have a due time. The store is a hash
 // table, which is written to a sorted run whenever the task exceeds its budget
-// (docs/internals/design/0049-spilling.md).
+// (docs/internals/design/memory.md).
 //
 // Only make_room() of any store or state of the same Scratch frees memory, so call it after every few thousand
 // operations. That includes get(), which keeps a copy of a spilled key. A returned value stays valid until that call or

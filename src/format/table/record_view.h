@@ -1,6 +1,7 @@
 // Makes one line of each record of a table without moving a byte, so that splits, replays and positions work as for any
-// text (docs/internals/design/0028-tables.md). In CSV a line feed within quotes becomes kCellBreak. In JSON a line feed
-// within a record becomes a space, as do the brackets of an array of records, whose commas become line feeds.
+// text (docs/internals/design/rows.md#a-record-is-a-line). In CSV a line feed within quotes becomes kCellBreak. In JSON
+// a line feed within a record becomes a space, as do the brackets of an array of records, whose commas become line
+// feeds.
 #pragma once
 #include <memory>
 #include <span>

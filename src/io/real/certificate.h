@@ -1,5 +1,5 @@
 // X.509 certificates for HTTPS: those that an operator provides, and those that a cluster issues to its own nodes
-// (docs/internals/design/0050-https.md). This file does no I/O.
+// (docs/internals/design/nodes.md#https). This file does no I/O.
 #pragma once
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,5 @@
 // One end of a TLS 1.3 connection, by OpenSSL. The ends prove a pre-shared key
-// (docs/internals/design/0034-real-machines.md), unless the server offers a certificate. It does no I/O: its owner
+// (docs/internals/design/nodes.md#tls), unless the server offers a certificate. It does no I/O: its owner
 // passes in what the socket read, and writes its output to the socket. One thread.
 #pragma once
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The log of one task as a chain of files, so that trimming frees space though files only grow. Why a fenced writer can
-// append nothing to any of them: docs/internals/design/0017-chained-log.md. What is in them:
+// append nothing to any of them: docs/internals/design/hydfs.md#the-log-of-a-task. What is in them:
 // docs/internals/formats/hydfs-log.md.
 #pragma once
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Names the stage and the cause that hold a job back, in one sentence. It is a pure function of what the job's tasks
-// report, and the only place that decides which stage is the bottleneck (docs/internals/design/0055-diagnosis.md).
+// report, and the only place that decides which stage is the bottleneck (docs/internals/design/cluster.md#diagnosis).
 #pragma once
 #include <cstdint>
 #include <optional>

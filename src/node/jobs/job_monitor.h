@@ -1,5 +1,5 @@
 // Turns the reports of a job's tasks into its metrics: totals that survive restarts and rescales, current rates, and a
-// bounded history (docs/internals/design/0054-metrics.md). It is pure, and keeps everything in memory.
+// bounded history (docs/internals/design/cluster.md#metrics). It is pure, and keeps everything in memory.
 #pragma once
 #include <cstdint>
 #include <deque>

@@ -1,4 +1,4 @@
-// Replaces the plan of a job between two epochs (docs/internals/design/0041-update.md). The new plan is stored, and
+// Replaces the plan of a job between two epochs (docs/internals/design/updates.md#updates). The new plan is stored, and
 // then one compare-and-swap names it as the next layout, which starts when the old plan has drained. The same swap
 // resumes a job that is stopped or failing. Belongs to the node's loop.
 #pragma once

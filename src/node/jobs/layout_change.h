@@ -1,6 +1,6 @@
 // A request for other numbers of tasks in the stages of a running job: the job is written once more with those numbers,
-// and then one compare-and-swap puts it into the record as the next layout (docs/internals/design/0026-layouts.md). It
-// ends there; the job gets the layout when it has drained.
+// and then one compare-and-swap puts it into the record as the next layout (docs/internals/design/updates.md#layouts).
+// It ends there; the job gets the layout when it has drained.
 #pragma once
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
-// The part of a submission that continues a snapshot (docs/internals/design/0079-snapshots.md). The logs of the
-// snapshot become those of the job's first layout, and the job starts in its second, as after a rescale. Belongs to the
-// node's loop.
+// The part of a submission that continues a snapshot (docs/internals/design/updates.md#snapshots-of-jobs). The logs of
+// the snapshot become those of the job's first layout, and the job starts in its second, as after a rescale. Belongs to
+// the node's loop.
 #pragma once
 #include <functional>
 #include <memory>

@@ -1,5 +1,5 @@
-// What a client needs from a node to take a snapshot (docs/internals/design/0079-snapshots.md). Belongs to the node's
-// loop.
+// What a client needs from a node to take a snapshot (docs/internals/design/updates.md#snapshots-of-jobs). Belongs to
+// the node's loop.
 #pragma once
 #include <memory>
 #include <optional>

@@ -1,4 +1,4 @@
-// Plans the job that is to replace a stored one (docs/internals/design/0041-update.md). Pure.
+// Plans the job that is to replace a stored one (docs/internals/design/updates.md#updates). Pure.
 #pragma once
 #include <cstddef>
 #include <functional>

@@ -1,5 +1,5 @@
 // Keeps a node's credentials, sends them to the other members with its checks of them, and drives the replacement of
-// the key (docs/internals/design/0034-real-machines.md). Belongs to the node's loop.
+// the key (docs/internals/design/nodes.md#keys-and-tokens). Belongs to the node's loop.
 #pragma once
 #include <functional>
 #include <memory>

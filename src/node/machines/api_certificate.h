@@ -1,5 +1,5 @@
 // The certificate with which a node's API serves HTTPS: the one in tls.cert and tls.key, or else one that the node
-// issues to itself as the cluster's authority (docs/internals/design/0050-https.md). Belongs to the node's loop.
+// issues to itself as the cluster's authority (docs/internals/design/nodes.md#https). Belongs to the node's loop.
 #pragma once
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,5 @@
 // What decides who may connect: the cluster's key and people's tokens. Every node has a copy, and copies converge by
-// merging, in any order (docs/internals/design/0034-real-machines.md). Pure.
+// merging, in any order (docs/internals/design/nodes.md#keys-and-tokens). Pure.
 #pragma once
 #include <optional>
 #include <string>

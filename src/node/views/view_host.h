@@ -1,5 +1,5 @@
 // Serves the views of the cluster's jobs on one node: to clients of PostgreSQL at the addresses of the setting `sql`,
-// and to other nodes (docs/internals/design/0097-served-views.md). Belongs to the node's loop.
+// and to other nodes (docs/internals/design/served-views.md#connections-and-queries). Belongs to the node's loop.
 #pragma once
 #include <cstdint>
 #include <functional>

@@ -1,4 +1,4 @@
-// `dedup COLUMNS within D [of TIME]` (docs/internals/design/0048-joins.md).
+// `dedup COLUMNS within D [of TIME]` (docs/internals/design/joins.md#buckets).
 #pragma once
 #include <string_view>
 

@@ -1,4 +1,4 @@
-// The verb `join`, as the planner sees it (docs/internals/design/0048-joins.md).
+// The verb `join`, as the planner sees it (docs/internals/design/joins.md#buckets).
 #pragma once
 #include <cstddef>
 #include <string>

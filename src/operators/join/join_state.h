@@ -1,4 +1,4 @@
-// The rows that a join keeps, and what it emits when they expire (docs/internals/design/0048-joins.md).
+// The rows that a join keeps, and what it emits when they expire (docs/internals/design/joins.md#buckets).
 //
 // Rows are grouped into buckets. Without a bound in time, a bucket is a key. With `within`, it is a key and a span of
 // time so wide that the matches of a row lie in two buckets. After a window, it is a key and the number of a window.

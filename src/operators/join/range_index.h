@@ -1,6 +1,6 @@
 // Finds the rows of a large bucket that may meet one or two inequalities with a row of the other input
-// (docs/internals/design/0089-ranges.md). The filter after the join decides. The index leaves out only rows for which a
-// comparison is certainly false or null.
+// (docs/internals/design/joins.md#ranges). The filter after the join decides. The index leaves out only rows for which
+// a comparison is certainly false or null.
 #pragma once
 #include <array>
 #include <compare>

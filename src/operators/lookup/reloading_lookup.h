@@ -1,5 +1,5 @@
 // `lookup ... reload=`: one DURABLE task adds the columns of the table's current version to each row
-// (docs/internals/design/0075-lookup-reload.md).
+// (docs/internals/design/joins.md#lookups-that-reload).
 #pragma once
 #include <cstdint>
 #include <functional>

@@ -1,4 +1,4 @@
-// The stored options of a `set` with window functions (docs/internals/design/0071-window-functions.md).
+// The stored options of a `set` with window functions (docs/internals/design/time.md#window-functions).
 #pragma once
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,6 @@
-// The verb `recurse`, to which WITH RECURSIVE is compiled (docs/internals/design/0096-everyday-sql.md). One task
-// collects all rows as `sort` does, and computes the rounds when its input has ended.
+// The verb `recurse`, to which WITH RECURSIVE is compiled
+// (docs/internals/design/sql.md#the-clock-random-values-and-recursion). One task collects all rows as `sort` does, and
+// computes the rounds when its input has ended.
 #pragma once
 #include <cstdint>
 #include <vector>

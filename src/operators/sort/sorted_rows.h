@@ -1,5 +1,5 @@
 // The state of `sort COLUMNS`: all rows so far, in memory and in sorted runs
-// (docs/internals/design/0069-rows-between-tasks.md).
+// (docs/internals/design/rows.md#sort).
 //
 // The key of an entry is the order key of a row followed by its line, and its number is the size of the order key. No
 // order key is a prefix of another, so sorting the keys of the entries orders the rows by their values, and ties by

@@ -1,5 +1,5 @@
 // Keeps the values of large distinct counts apart from their groups, in a state that has to look its groups up
-// (docs/internals/design/0090-kept-values.md). Each value is a key of a store, and the set of the group stays empty.
+// (docs/internals/design/memory.md#large-groups). Each value is a key of a store, and the set of the group stays empty.
 #pragma once
 #include <cstdint>
 #include <string>

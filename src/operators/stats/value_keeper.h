@@ -1,5 +1,5 @@
 // An aggregate that keeps every value of a group, so that one group may be larger than memory
-// (docs/internals/design/0090-kept-values.md).
+// (docs/internals/design/memory.md#large-groups).
 #pragma once
 #include <cstdint>
 #include <functional>

@@ -1,5 +1,5 @@
-// Plans verbs for rows that can change (docs/internals/design/0073-changes.md). Each function that returns a verb ends
-// the builder's program, and leaves the builder describing weighted rows.
+// Plans verbs for rows that can change (docs/internals/design/served-views.md#rows-with-weights). Each function that
+// returns a verb ends the builder's program, and leaves the builder describing weighted rows.
 #pragma once
 #include <string>
 #include <vector>

@@ -1,5 +1,5 @@
-// The base of the operators on weighted rows (docs/internals/design/0073-changes.md). It gathers a whole epoch, runs
-// the operator's coroutine in steps, and logs each change that this makes to the state.
+// The base of the operators on weighted rows (docs/internals/design/served-views.md#rows-with-weights). It gathers a
+// whole epoch, runs the operator's coroutine in steps, and logs each change that this makes to the state.
 #pragma once
 #include <coroutine>
 #include <optional>

@@ -1,6 +1,6 @@
 // Sessions, windows of rows, early results and `expire` keep the parts of a group in one value of a StateStore, which
 // must fit into memory. This merges such parts, and replaces large ones with a short reference to a temporary file
-// (docs/internals/design/0090-kept-values.md). No method makes a holder of the Scratch spill.
+// (docs/internals/design/memory.md#large-groups). No method makes a holder of the Scratch spill.
 #pragma once
 #include <cstdint>
 #include <deque>

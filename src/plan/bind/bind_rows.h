@@ -1,4 +1,5 @@
-// Compiles the stages that work on rows into programs, and says where those run (docs/internals/design/0045-rows.md).
+// Compiles the stages that work on rows into programs, and says where those run
+// (docs/internals/design/rows.md#row-programs).
 #pragma once
 #include "base/status.h"
 #include "plan/bind/bind.h"

@@ -1,5 +1,5 @@
 // What the planner does for jobs that follow a pattern of PostgreSQL tables, or their events
-// (docs/internals/design/0099-change-capture.md).
+// (docs/internals/design/postgres.md#copies).
 #pragma once
 #include <cstddef>
 

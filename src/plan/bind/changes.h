@@ -1,5 +1,5 @@
 // Decides where the rows of a job have weights, and binds the ends at which they begin and end
-// (docs/internals/design/0073-changes.md).
+// (docs/internals/design/served-views.md#rows-with-weights).
 #pragma once
 #include <string>
 

@@ -1,4 +1,4 @@
-// What the option multiline= of a source adds to a plan (docs/internals/design/0046-multiline-records.md).
+// What the option multiline= of a source adds to a plan (docs/internals/design/rows.md#a-record-is-a-line).
 #pragma once
 #include "base/status.h"
 #include "engine/graph.h"

@@ -1,4 +1,4 @@
-// What the extension in the name of an output asks for (docs/internals/design/0084-compressed-output.md).
+// What the extension in the name of an output asks for (docs/internals/design/files.md#compressed-output).
 #pragma once
 #include "engine/graph.h"
 #include "format/packing.h"

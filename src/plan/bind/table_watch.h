@@ -1,5 +1,5 @@
 // Lets the tasks of `lookup ... reload=` find new versions of their tables
-// (docs/internals/design/0075-lookup-reload.md).
+// (docs/internals/design/joins.md#lookups-that-reload).
 #pragma once
 #include "connectors/storage_client.h"
 #include "engine/graph.h"

@@ -23,7 +23,8 @@ namespace {
 // channels together it is at most an eighth of the memory.
 constexpr uint64_t kCreditBytes = 32u << 20;
 constexpr uint64_t kCreditShare = 8;
-constexpr uint64_t kMadeBytes = 4u << 20;         // of an epoch where no key is counted, by each source (design/0023)
+constexpr uint64_t kMadeBytes = 4u << 20;         // of an epoch where no key is counted, by each source
+                                                  // (docs/internals/design/engine.md#the-length-of-an-epoch)
 constexpr uint64_t kMadeLoggedBytes = 12u << 20;  // the same with a state, which pays for each epoch
 // A join keeps the rows by which one input is ahead of the other, and a split of a sparse input spans a long time.
 constexpr uint64_t kTimedJoinSplitBytes = 256u << 10;

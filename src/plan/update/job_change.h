@@ -1,5 +1,5 @@
-// Compares a job that has state with the job that is to replace it (docs/internals/design/0041-update.md). `rainstorm
-// update` and `run --update` share these rules. Pure.
+// Compares a job that has state with the job that is to replace it (docs/internals/design/updates.md#updates).
+// `rainstorm update` and `run --update` share these rules. Pure.
 #pragma once
 #include <cstddef>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Plans how a job continues another. If it has weights or views, each state whose definition has changed is rebuilt
-// (docs/internals/design/0098-changing-views.md). Other jobs follow the rules of job_change.h. Pure.
+// (docs/internals/design/updates.md#jobs-with-weights-or-views). Other jobs follow the rules of job_change.h. Pure.
 #pragma once
 
 #include <cstdint>

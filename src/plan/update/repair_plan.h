@@ -1,6 +1,6 @@
 // Decides how the rows on which a job fails can pass through the stages of its update, while its recorded epochs keep
-// the old plan (E24, docs/internals/design/0083-repairs.md). `rainstorm update` and `run --update` share these rules.
-// Pure.
+// the old plan (E24, docs/internals/design/updates.md#repairs). `rainstorm update` and `run --update` share these
+// rules. Pure.
 #pragma once
 #include <functional>
 #include <optional>

@@ -1,5 +1,6 @@
 // A job as a snapshot holds it, and the rules by which a new job continues it
-// (docs/internals/design/0079-snapshots.md). `submit --from-snapshot` and `run --from-snapshot` share them. Pure.
+// (docs/internals/design/updates.md#snapshots-of-jobs). `submit --from-snapshot` and `run --from-snapshot` share them.
+// Pure.
 #pragma once
 #include <memory>
 #include <string>

@@ -1,4 +1,4 @@
-// What an update may change about time while windows and joins stay exact (docs/internals/design/0041-update.md).
+// What an update may change about time while windows and joins stay exact (docs/internals/design/updates.md#updates).
 #pragma once
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-// Functions that compiled SQL needs (docs/internals/design/0070-sql.md).
+// Functions that compiled SQL needs (docs/internals/design/sql.md).
 #include <algorithm>
 
 #include "base/hash.h"

@@ -1,5 +1,5 @@
-// The functions with which SQL applies its types (docs/internals/design/0070-sql.md). They are not in the reference. A
-// type is a constant in the notation of format/data_type.h.
+// The functions with which SQL applies its types (docs/internals/design/rows.md#types). They are not in the reference.
+// A type is a constant in the notation of format/data_type.h.
 #include <algorithm>
 #include <cmath>
 

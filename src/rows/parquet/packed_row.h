@@ -1,7 +1,7 @@
 // A row on its way to a Parquet or Avro file, with its values as the file stores them
-// (docs/internals/design/0094-packed-rows.md). It is a typed line whose first cell is a packed zero. The other cells
-// are texts, or packed integers that hold a number's digits, a double's bits, a date's days or a timestamp's
-// microseconds.
+// (docs/internals/design/rows.md#packed-rows-for-a-file). It is a typed line whose first cell is a packed zero. The
+// other cells are texts, or packed integers that hold a number's digits, a double's bits, a date's days or a
+// timestamp's microseconds.
 #pragma once
 #include <memory>
 #include <string_view>

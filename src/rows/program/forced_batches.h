@@ -1,5 +1,5 @@
 // Lets the suites check that no result depends on the form of a vector or on the borders of batches
-// (docs/internals/design/0088-vectors.md).
+// (docs/internals/design/rows.md#vectors).
 #pragma once
 #include <cstdint>
 

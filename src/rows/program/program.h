@@ -1,5 +1,5 @@
-// Consecutive stages that work on rows, compiled into one list of steps (docs/internals/design/0045-rows.md). A program
-// takes lines and computes columns. It is a value, so that a plan can store it.
+// Consecutive stages that work on rows, compiled into one list of steps (docs/internals/design/rows.md#row-programs). A
+// program takes lines and computes columns. It is a value, so that a plan can store it.
 #pragma once
 #include <cstdint>
 #include <optional>

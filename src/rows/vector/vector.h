@@ -1,5 +1,5 @@
 // The values of one column for a batch of rows, in a form that need not have a Value for each row
-// (docs/internals/design/0088-vectors.md). Each form stands for exactly the values that copy_values() returns, with
+// (docs/internals/design/rows.md#vectors). Each form stands for exactly the values that copy_values() returns, with
 // their types and spellings, so no result depends on the form.
 #pragma once
 #include <cstddef>

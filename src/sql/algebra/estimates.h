@@ -1,5 +1,5 @@
 // Estimates how many rows a relation has. Columns with statistics are taken to be uniform and independent, and fixed
-// fractions stand in for the others (docs/internals/design/0091-estimates.md).
+// fractions stand in for the others (docs/internals/design/sql.md#estimates).
 #pragma once
 #include <optional>
 

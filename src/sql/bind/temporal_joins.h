@@ -1,4 +1,4 @@
-// JOIN ... FOR SYSTEM_TIME AS OF, and the ASOF JOIN of live input (docs/internals/design/0100-temporal-joins.md).
+// JOIN ... FOR SYSTEM_TIME AS OF, and the ASOF JOIN of live input (docs/internals/design/joins.md#temporal-joins).
 #pragma once
 #include <vector>
 

@@ -1,5 +1,5 @@
 // Prepares inner joins on inequalities or on OR, so that they need not compare all pairs of rows
-// (docs/internals/design/0089-ranges.md).
+// (docs/internals/design/joins.md#ranges).
 #pragma once
 #include "sql/algebra/plan_builder.h"
 

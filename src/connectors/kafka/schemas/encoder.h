@@ -1,6 +1,6 @@
 // Encodes the values or the keys that a sink writes, and keeps their schema in the registry
-// (docs/internals/design/0068-schemas.md). Only check() and choose_schema() make requests, so no transaction waits for
-// the registry.
+// (docs/internals/design/connectors.md#schema-registries). Only check() and choose_schema() make requests, so no
+// transaction waits for the registry.
 #pragma once
 #include <map>
 #include <memory>

@@ -1,5 +1,6 @@
-// What a source has learned from the registry when the job first started (docs/internals/design/0068-schemas.md). It is
-// part of the source's configuration, so every replay makes the same rows.
+// What a source has learned from the registry when the job first started
+// (docs/internals/design/connectors.md#schema-registries). It is part of the source's configuration, so every replay
+// makes the same rows.
 #pragma once
 #include <string>
 #include <string_view>

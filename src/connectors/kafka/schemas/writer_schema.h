@@ -1,4 +1,5 @@
-// The schema with which a message was written, as a source records it (docs/internals/design/0068-schemas.md).
+// The schema with which a message was written, as a source records it
+// (docs/internals/design/connectors.md#schema-registries).
 #pragma once
 #include <memory>
 #include <string>

@@ -1,6 +1,6 @@
 // Follows the slot, and copies a table whenever the stream cannot tell its rows. With changes=on, the job holds all
 // lines back until they are a consistent state (ReadPosition::is_consistent). Events are not held, so a copy waits
-// until the stream has reached its snapshot. See docs/internals/design/0099-change-capture.md.
+// until the stream has reached its snapshot. See docs/internals/design/postgres.md#copies.
 #include <algorithm>
 #include <map>
 #include <optional>

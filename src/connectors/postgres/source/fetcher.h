@@ -1,5 +1,5 @@
 // The blocking half of the source, which turns what the server sends into batches of lines
-// (docs/internals/design/0074-postgres-source.md). A fetcher belongs to the thread of a ClientQueue.
+// (docs/internals/design/postgres.md#the-source). A fetcher belongs to the thread of a ClientQueue.
 #pragma once
 #include <cstdint>
 #include <memory>

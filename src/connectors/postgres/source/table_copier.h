@@ -1,4 +1,4 @@
-// Copies the pending tables of a position from one snapshot (docs/internals/design/0099-change-capture.md).
+// Copies the pending tables of a position from one snapshot (docs/internals/design/postgres.md#copies).
 #pragma once
 #include <deque>
 #include <memory>
