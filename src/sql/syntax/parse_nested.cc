@@ -74,7 +74,8 @@ Syntax ScriptParser::map_literal() {
 
 Syntax ScriptParser::subscript(Syntax left, uint32_t sign) {
   const bool counts_from_zero =  // It is an int2vector in PostgreSQL.
-      is_on_database_ && left.kind == Syntax::Kind::kColumn && !left.path.empty() && left.path.back().name == "indkey";
+      is_on_database_ && left.kind == Syntax::Kind::kColumn && !left.path.empty() &&
+      left.path.back().name == "indkey" && text_.find("pg_index") != std::string_view::npos;
   const auto bound = [&](const char* usual) {
     if (at(":") || at("]")) return literal(rows::Type::kDecimal, usual, sign);
     return counts_from_zero ? call("+", sign, trees(expression(), literal(rows::Type::kDecimal, "1", sign)))
