@@ -41,3 +41,13 @@ SELECT (SELECT id FROM t)
 SELECT 1::nothing
 SELECT 1 FROM
 SELECT code = ANY('{ab}'), code <> ALL(ARRAY['ab', 'x']), 'abc'::char FROM t ORDER BY id
+SELECT jsonb_path_query_first(doc, '$.k'), jsonb_path_query_first(doc, '$.tags[1]'), jsonb_path_query_first(doc, '$.o.x') FROM t ORDER BY id
+SELECT jsonb_path_query_first(doc, '$[0]'), jsonb_path_query_first(doc, '$[2]'), jsonb_path_query_first(doc, 'lax $."o".s') #>> '{}' FROM t ORDER BY id
+SELECT jsonb_path_exists(doc, '$.o.x'), jsonb_path_exists(doc, '$.tags[0]'), jsonb_path_exists(doc, '$'), jsonb_path_exists(doc, NULL) FROM t ORDER BY id
+SELECT id FROM t WHERE jsonb_path_query_first(doc, '$.k')::int > 1 AND jsonb_path_query_first(doc, '$.k')::float < 3
+SELECT id, jsonb_path_query(doc, '$.o.s') AS s FROM t ORDER BY id
+SELECT jsonb_path_query(doc, '$[*]') FROM t WHERE id = 2
+SELECT jsonb_path_query('[{"a": [{"b": 1}, {"b": null}, [{"b": 2}]]}, {"a": {"b": "x"}}, 3]', '$.a.b')
+SELECT id, tag FROM t, jsonb_path_query(doc, '$.tags[*]') AS tag ORDER BY id, tag
+SELECT jsonb_extract_path(doc, VARIADIC ARRAY['o', 's']), json_extract_path_text(raw, VARIADIC ARRAY['k', 'a']) FROM t ORDER BY id
+SELECT jsonb_extract_path_text(jsonb_extract_path(doc, 'o', 's'), VARIADIC ARRAY[]::text[]), jsonb_extract_path(doc, VARIADIC words) FROM t ORDER BY id

@@ -3,9 +3,13 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/strip.h"
 #include "format/json/json_null.h"
 #include "rows/functions/entries.h"
 #include "rows/functions/row_kernel.h"
@@ -158,7 +162,12 @@ Value jsonb_sort_key(JsonbArguments& all, Operands& in) {
   return Value::of_text(in.arena()->copy("x" + absl::BytesToHexString(key)));
 }
 
-// Returns a list of the elements of an array, or of the keys of an object. A null element stays JSON's null.
+// A null element stays JSON's null.
+void put_listed(const Jsonb& element, std::string* out) {
+  element.kind == JsonbKind::kNull ? void(out->append(kJsonNull)) : element.print(out);
+}
+
+// Returns a list of the elements of an array, or of the keys of an object.
 template <JsonbKind kWanted>
 Value jsonb_listed(JsonbArguments& all, Operands& in) {
   if (all[0].kind != kWanted)
@@ -169,11 +178,92 @@ Value jsonb_listed(JsonbArguments& all, Operands& in) {
     if (kWanted == JsonbKind::kObject)
       put_json_string(part.key, &out);
     else
-      part.kind == JsonbKind::kNull ? void(out.append(kJsonNull)) : part.print(&out);
+      put_listed(part, &out);
   }
   out += ']';
   return in.buffered(Type::kJson);
 }
+
+// A step of a jsonpath names a member, one element, or with neither of them all elements.
+struct JsonbStep {
+  std::optional<std::string> key = {};
+  std::optional<size_t> place = {};
+};
+
+std::optional<JsonbStep> take_jsonb_step(absl::string_view* path) {
+  const auto take_until = [path](char end) -> std::optional<absl::string_view> {
+    const size_t size = path->find(end);
+    if (size == path->npos) return std::nullopt;
+    return std::exchange(*path, path->substr(size + 1)).substr(0, size);
+  };
+  if (absl::ConsumePrefix(path, "[")) {
+    const absl::string_view index = absl::StripAsciiWhitespace(take_until(']').value_or(""));
+    if (index == "*") return JsonbStep();
+    int32_t place = 0;
+    const bool is_number = std::ranges::all_of(index, absl::ascii_isdigit) && absl::SimpleAtoi(index, &place);
+    return is_number ? std::optional(JsonbStep{.place = place}) : std::nullopt;
+  }
+  if (absl::ConsumePrefix(path, ".\"")) {
+    const std::optional<absl::string_view> key = take_until('"');
+    return key && key->find('\\') == key->npos ? std::optional(JsonbStep{std::string(*key)}) : std::nullopt;
+  }
+  if (!absl::ConsumePrefix(path, ".")) return std::nullopt;
+  const auto is_of_key = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '_' || c >= 0x80; };
+  const std::string key(path->begin(), std::ranges::find_if_not(*path, is_of_key));
+  path->remove_prefix(key.size());
+  return key.empty() || absl::ascii_isdigit(key[0]) ? std::nullopt : std::optional(JsonbStep{key});
+}
+
+// As in PostgreSQL's lax mode, a key also looks into the elements of an array, and any other value is its own element.
+void follow_jsonb_step(const Jsonb& whole, const JsonbStep& step, std::vector<const Jsonb*>* found) {
+  const std::span<const Jsonb> elements =
+      whole.kind == JsonbKind::kArray ? std::span<const Jsonb>(whole.parts) : std::span<const Jsonb>(&whole, 1);
+  for (size_t i = 0; i < elements.size(); ++i) {
+    const Jsonb& element = elements[i];
+    if (!step.key && step.place.value_or(i) == i) found->push_back(&element);
+    if (!step.key || element.kind != JsonbKind::kObject) continue;
+    if (const std::optional<size_t> place = element.find(*step.key)) found->push_back(&element.parts[*place]);
+  }
+}
+
+// The arguments are JSON and a jsonpath.
+enum class PathResult : uint8_t { kList, kFirst, kExistence };
+template <PathResult kResult>
+class JsonbAtPath {
+ public:
+  bool compile(Operands& in) {
+    steps_.clear();
+    absl::string_view path = absl::StripAsciiWhitespace({in.text(1).data(), in.text(1).size()});
+    absl::ConsumePrefix(&path, "lax ");
+    for (bool is_plain = absl::ConsumePrefix(&path, "$"); is_plain;) {
+      if (path.empty()) return true;
+      const std::optional<JsonbStep> step = take_jsonb_step(&path);
+      is_plain = step.has_value();
+      if (step) steps_.push_back(*step);
+    }
+    in.refuse(1, {"is not supported as a jsonpath", "write only keys and indexes, as in $.a.\"b c\"[0] or $.a[*].b"});
+    return false;
+  }
+
+  Value operator()(Operands& in) {
+    if (is_sql_null(in[0])) return {};
+    const std::optional<Jsonb> whole = Jsonb::of(in[0], &reader_, in.arena());
+    if (!whole) return in.refuse(0, {"is not valid JSON, or has more than 200 levels", {}});
+    std::vector<const Jsonb*> found = {&*whole};
+    for (const JsonbStep& step : steps_)
+      for (const Jsonb* const each : std::exchange(found, {})) follow_jsonb_step(*each, step, &found);
+    if (kResult == PathResult::kExistence) return Value::of_boolean(!found.empty());
+    if (kResult == PathResult::kFirst) return found.empty() ? Value() : found[0]->value(in.arena());
+    std::string& out = in.empty_buffer().append("[");
+    for (const Jsonb* const each : found) put_listed(*each, &out.append(each == found[0] ? "" : ","));
+    out += ']';
+    return in.buffered(Type::kJson);
+  }
+
+ private:
+  std::vector<JsonbStep> steps_;
+  JsonReader reader_;
+};
 
 // The arguments are keys and their values. Of equal keys, the last one counts.
 class ObjectOfJsonb {
@@ -215,7 +305,13 @@ Value lacks_json(Operands& in) { return Value::of_boolean(is_sql_null(in[0])); }
 template <Value (*kFunction)(JsonbArguments&, Operands&)>
 constexpr auto kOnJsonb = with_state<OnJsonb<kFunction>, Need::kNullable>;
 
+template <PathResult kResult>
+constexpr auto kAtPath = with_state<JsonbAtPath<kResult>, Need::kNullable, Need::kSetting>;
+
 constexpr Function kJsonbFunctions[] = {
+    internal_function("jsonb_all_at_path", 2, 2, kAtPath<PathResult::kList>),
+    internal_function("jsonb_first_at_path", 2, 2, kAtPath<PathResult::kFirst>),
+    internal_function("jsonb_has_path", 2, 2, kAtPath<PathResult::kExistence>),
     internal_function("jsonb_part", 2, 2, kOnJsonb<jsonb_part>),
     internal_function("jsonb_unquoted", 1, 1, kOnJsonb<jsonb_unquoted>),
     internal_function("jsonb_normal_form", 1, 1, kOnJsonb<jsonb_normal_form>),

@@ -50,6 +50,16 @@ Meaning json_part(WrittenCall& call) {
   return gives_text ? unquoted(call, part) : part;
 }
 
+// The kernels refuse a path that has more than keys and indexes.
+Meaning path_query(WrittenCall& call) {
+  if (call.size() != 2)
+    return call.refuse("a query of a jsonpath with this number of arguments", "write only the JSON and the path");
+  const std::vector<Expr> arguments = {as_jsonb(call, call[0]), call[1]};
+  if (call.name.ends_with("exists")) return call.kernel("jsonb_has_path", types::kBoolean, arguments);
+  if (call.name.ends_with("first")) return call.kernel("jsonb_first_at_path", jsonb_type(), arguments);
+  return call.kernel("jsonb_all_at_path", DataType::list(jsonb_type()), arguments);
+}
+
 // No array contains a null.
 Meaning containment(WrittenCall& call) {
   if (call.name == "<@") std::swap(call.arguments[0], call.arguments[1]);

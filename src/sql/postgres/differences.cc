@@ -45,6 +45,7 @@ constexpr Difference kDifferences[] = {
     {"to_timestamp", postgres::parsed_time},
     {"-> ->> #> #>> json_extract_path json_extract_path_text jsonb_extract_path jsonb_extract_path_text",
      postgres::json_part},
+    {"jsonb_path_query() jsonb_path_query_first jsonb_path_exists", postgres::path_query},
     {"@> <@ &&", postgres::containment},
     {"to_json row_to_json array_to_json to_jsonb json_build_object jsonb_build_object json_array jsonb_build_array",
      postgres::json_builder},

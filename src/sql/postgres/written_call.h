@@ -68,6 +68,7 @@ Meaning parsed_time(WrittenCall& call);
 
 // containers.cc
 Meaning json_part(WrittenCall& call);
+Meaning path_query(WrittenCall& call);
 Meaning containment(WrittenCall& call);
 Meaning jsonb_operator(WrittenCall& call);
 Meaning json_builder(WrittenCall& call);

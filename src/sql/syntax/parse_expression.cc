@@ -93,6 +93,12 @@ Syntax ScriptParser::function(const std::string& name, uint32_t begin) {
   if (name == "substring" || name == "position") return keyword_function(name, begin);
   if (name == "trim") return trim_function(begin);
   Syntax result = SyntaxParser::function(name, begin);
+  if (result.arguments.size() == 2 && is_call_of(result.arguments[1], kVariadicCall))
+    return call(name.ends_with("_text") ? "#>>" : "#>", begin,
+                trees(std::move(result.arguments[0]), std::move(result.arguments[1].arguments[0])));
+  for (const Syntax& each : result.arguments)
+    if (is_call_of(each, kVariadicCall))
+      fail(each.at, "VARIADIC beside other keys is not supported", "list all keys in it");
   if (!at("within") || peek().keyword != "group") return result;
   constexpr std::string_view kForm = "write percentile_cont(0.5) WITHIN GROUP (ORDER BY x)";
   advance();

@@ -142,6 +142,13 @@ Syntax ScriptParser::argument(const std::string& function) {
     return call(kNamedArgumentCall, first.begin,
                 trees(literal(rows::Type::kText, first.text, first.begin), expression()));
   }
+  const bool has_value = second.kind != Lexeme::Kind::kSign || second.keyword == "$";
+  if (is_postgres() && at("variadic") && has_value && !is_reserved_word(second.keyword)) {
+    if (!function.starts_with("json") || function.find("_extract_path") == function.npos)
+      refuse("VARIADIC in `" + function + "`", "write the elements as arguments");
+    advance();
+    return call(kVariadicCall, first.begin, trees(expression()));
+  }
   if (function == "count" && first.path.size() == 1 && second.keyword == "." &&
       next_lexeme(text_, second.end, rows::Dialect::kSql).keyword == "*") {
     for (int tokens = 0; tokens < 3; ++tokens) advance();

@@ -13,7 +13,8 @@ namespace {
 constexpr std::pair<std::string_view, const char*> kRowFunctions[] = {
     {"json_array_elements", "json_elements()"},   {"jsonb_array_elements", "json_elements()"},
     {"json_array_elements_text", "json_texts()"}, {"jsonb_array_elements_text", "json_texts()"},
-    {"json_object_keys", "json_keys()"},          {"jsonb_object_keys", "json_keys()"}};
+    {"json_object_keys", "json_keys()"},          {"jsonb_object_keys", "json_keys()"},
+    {"jsonb_path_query", "jsonb_path_query()"}};
 
 const char* list_of_row_function(std::string_view name) {
   const auto* const found = std::ranges::find(kRowFunctions, name, &std::pair<std::string_view, const char*>::first);
@@ -136,7 +137,7 @@ void ScriptParser::as_postgres_function(TableReference* function) {
   if (const char* const list = list_of_row_function(name)) {
     if (function->alias.text.empty()) function->alias = function->name;
     if (function->column_aliases.empty())
-      function->column_aliases = {name.ends_with("keys") ? function->alias : Name{"value", at}};
+      function->column_aliases = {name.find("_elements") == name.npos ? function->alias : Name{"value", at}};
     name = "unnest";
     function->arguments = rows::trees(call(list, at, std::move(function->arguments)));
     return;

@@ -12,6 +12,8 @@
 #include "sql/syntax/sql_functions.h"
 
 namespace rs::sql {
+constexpr std::string_view kVariadicCall = "variadic()";  // It marks an argument until its call has been read.
+
 Syntax& function_in(Syntax* tree);  // The call within its FILTER, OVER and other clauses.
 
 class ScriptParser final : public rows::SyntaxParser {
