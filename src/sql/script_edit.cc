@@ -24,6 +24,7 @@ using StatementKind = Statement::Kind;
 
 // A statement keeps the values that these settings had where it was written, and a new one gets their defaults.
 constexpr std::array<const char*, 2> kKeptSettings = {"state_ttl", "dialect"};
+constexpr size_t kDialectSetting = 1;
 using KeptValues = std::array<std::string, kKeptSettings.size()>;  // The SET statement of each.
 KeptValues default_values() { return {"SET state_ttl = 'off';", "SET dialect = 'rainstorm';"}; }
 
@@ -93,9 +94,11 @@ std::string text_of(const ScriptItems& items) {
   for (const ScriptItem& item : items) {
     const bool has_query =
         item.kind == StatementKind::kView || item.kind == StatementKind::kCopy || item.kind == StatementKind::kQuery;
+    const bool has_dialect = item.kind == StatementKind::kTable || item.kind == StatementKind::kMacro;
     for (size_t i = 0; i < settings.size(); ++i) {
-      if (has_query && item.settings[i] != settings[i]) text += item.settings[i] + "\n";
-      if (has_query || item.kept_setting == i) settings[i] = item.settings[i];
+      const bool applies = has_query || (has_dialect && i == kDialectSetting);
+      if (applies && item.settings[i] != settings[i]) text += item.settings[i] + "\n";
+      if (applies || item.kept_setting == i) settings[i] = item.settings[i];
     }
     text += item.text + "\n";
   }
@@ -151,7 +154,14 @@ class ScriptEditor {
     if (words.size() > 3) RS_RETURN_IF_ERROR(take_history(&words));
     if (words.take(0, {"drop"})) return drop(&words);
     if (words.front().keyword == "create") return create(&words);
-    return make_error(ErrorId::kQuery, "only CREATE and DROP can edit a script",
+    if (words.front().keyword == "set") {
+      RS_ASSIGN_OR_RETURN(items, items_of(words.text()));
+      if (items.at(0).kept_setting == kDialectSetting) {
+        settings_ = items[0].settings;
+        return Ok();
+      }
+    }
+    return make_error(ErrorId::kQuery, "only CREATE, DROP and SET dialect can edit a script",
                       {{"next", "for other changes, update the job with the whole script"}});
   }
 
@@ -173,10 +183,10 @@ class ScriptEditor {
     constexpr size_t kMostWordsBeforeName = 5;
     bool may_exist = false;
     for (size_t at = 2; at <= kMostWordsBeforeName; ++at) may_exist |= words->take(at, {"if", "not", "exists"});
-    const std::string before = text_of(items_) + default_values().back() + "\n";
+    const std::string before = text_of(items_) + settings_[kDialectSetting] + "\n";
     RS_ASSIGN_OR_RETURN(all, items_of(before + words->text(), before.size()));
     ScriptItem item = all.back();
-    item.settings = default_values();
+    item.settings = settings_;
     const auto old =
         std::ranges::find_if(items_.rbegin(), items_.rend(), [&](const auto& each) { return each.has_name_of(item); });
     if (old == items_.rend()) {
@@ -259,6 +269,7 @@ class ScriptEditor {
   }
 
   ScriptItems items_;
+  KeptValues settings_ = default_values();  // Of the new statements.
   History history_ = History::kAsk;
   bool accepts_loss_ = false;
 };

@@ -16,7 +16,8 @@ struct EditedScript {
   bool accepts_loss = false;        // A statement ends with ACCEPT LOSS.
 };
 
-// The other statements keep their text, their dialect and their time to live. A new one has none but its own.
+// The other statements keep their text, their dialect and their time to live. A new one has none but its own,
+// and the dialect that an earlier one of `statements` has set.
 // Errors: kQuery, kNoView, kUpdateRefused.
 StatusOr<EditedScript> edit_script(std::string_view script, std::string_view statements);
 

@@ -48,6 +48,16 @@ TEST(ScriptEdit, AViewThatMovesKeepsItsTimeToLive) {
             setting + "SET state_ttl = 'off';\n" + statements + setting + reader);
 }
 
+TEST(ScriptEdit, ANewTableOrMacroHasTheDialectOfItsEdit) {
+  const std::string postgres = "SET dialect = 'postgres';\n", macro = "CREATE MACRO has(a) AS a ? 'k';\n",
+                    table = "CREATE TABLE u FROM 'b.csv';\n";
+  EXPECT_EQ(edited(macro), "refused");
+  EXPECT_EQ(edited(postgres + macro + table), std::string(kScript) + postgres + macro + table);
+  EXPECT_EQ(edit_script(postgres + macro, table).value().text,
+            postgres + macro + "SET dialect = 'rainstorm';\n" + table);
+  EXPECT_EQ(edited("SET state_ttl = '1 day'"), "refused");
+}
+
 TEST(ScriptEdit, RandomWordsAreRefusedOrGiveAScriptThatParses) {
   const std::vector<std::string> beginnings = {"DROP VIEW ", "DROP ", "CREATE ", "CREATE OR REPLACE VIEW v AS FROM t ",
                                                "CREATE INDEX ON v (a) "};

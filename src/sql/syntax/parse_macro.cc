@@ -21,6 +21,7 @@ bool is_named_argument(const Syntax& tree) { return is_call_of(tree, kNamedArgum
 void ScriptParser::create_macro(Statement* statement) {
   constexpr std::string_view kForm = "write CREATE MACRO name(a, b := 1) AS a + b, or AS TABLE SELECT ...";
   statement->kind = Statement::Kind::kMacro;
+  if (is_on_database_) dialect_ = rows::Dialect::kPostgres;  // A job's macro may have operators that scripts lack.
   const Name& name = statement->definition.name = identifier("a name");
   Macro macro{.name = absl::AsciiStrToLower(name.text), .parameters = {}};
   const uint32_t opened = open(kForm);
