@@ -51,3 +51,6 @@ SELECT jsonb_path_query('[{"a": [{"b": 1}, {"b": null}, [{"b": 2}]]}, {"a": {"b"
 SELECT id, tag FROM t, jsonb_path_query(doc, '$.tags[*]') AS tag ORDER BY id, tag
 SELECT jsonb_extract_path(doc, VARIADIC ARRAY['o', 's']), json_extract_path_text(raw, VARIADIC ARRAY['k', 'a']) FROM t ORDER BY id
 SELECT jsonb_extract_path_text(jsonb_extract_path(doc, 'o', 's'), VARIADIC ARRAY[]::text[]), jsonb_extract_path(doc, VARIADIC words) FROM t ORDER BY id
+SELECT id, rank() OVER (ORDER BY doc -> 'k' DESC) FROM t ORDER BY doc, id
+SELECT array_agg(id ORDER BY doc DESC) FROM t
+SELECT DISTINCT v::jsonb AS j FROM (VALUES ('10'), ('9'), ('"a"'), ('true'), ('[1]'), ('{}'), ('9')) x(v) ORDER BY j

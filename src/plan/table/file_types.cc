@@ -71,6 +71,11 @@ bool has_limits_by_format(const DataType& type) {
          std::ranges::any_of(type.children, has_limits_by_format);
 }
 
+// There, a decimal may be NaN, and an array may have further dimensions.
+bool has_more_values_in_postgres(const DataType& type) {
+  return type.kind == DataType::Kind::kDecimal || type.kind == DataType::Kind::kList;
+}
+
 bool has_intervals(const DataType& type) {
   return type.is_interval() || std::ranges::any_of(type.children, has_intervals);
 }
@@ -155,7 +160,8 @@ VerbPtr final_types_check(const JobSpec& job, const RowBuilder& rows, bool parti
   DataType planned = planned_file_types(job, rows);
   std::erase_if(planned.children, [&](const DataType& type) {
     if (holds_every_value(type) || casts.member(type.name) != nullptr) return true;
-    if (job.sink.options.contains("limits") && has_limits_by_format(type)) return true;
+    if (job.sink.options.contains("limits") && (has_limits_by_format(type) || has_more_values_in_postgres(type)))
+      return true;
     const RowColumn* const column = rows.named_columns().find(type.name);
     if (column != nullptr && column->type == rows::Type::kInteger && type.kind == DataType::Kind::kInt64) return true;
     const bool is_computed = column != nullptr && rows.expression_in(column->slot) != nullptr;

@@ -192,7 +192,7 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
       call.arguments.push_back(adds_lengths ? given : with_calendar_days(given, &builder_));
     }
   }
-  call.order = order_of(clauses.argument_order, block);
+  call.order = order_of(clauses.argument_order, block, call.is_distinct);
   if (function.text == "mode" && call.arguments.empty() && call.order.size() == 1)
     call.arguments = {value(*clauses.argument_order[0].value, block)};
   if (function.text.starts_with("percentile_") && call.order.size() == 1) {
@@ -235,10 +235,11 @@ Call Binder::call_with_arguments(const rows::CallClauses& clauses, Block* block)
   return call;
 }
 
-std::vector<SortKey> Binder::order_of(const std::vector<rows::OrderKey>& keys, Block* block) {
+std::vector<SortKey> Binder::order_of(const std::vector<rows::OrderKey>& keys, Block* block, bool is_distinct) {
   std::vector<SortKey> order;
   for (const rows::OrderKey& key : keys) {
-    Expr bound = ordered_value(value(*key.value, block));
+    const Expr written = value(*key.value, block);
+    Expr bound = ordered_value(is_distinct ? written : written_sort_key(written, &builder_));
     if (!uses_only(bound, {})) order.push_back({std::move(bound), key.descending, key.nulls_first});
   }
   return order;

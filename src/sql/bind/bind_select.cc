@@ -11,6 +11,7 @@
 #include "sql/bind/binder.h"
 #include "sql/bind/calendar_days.h"
 #include "sql/bind/result_types.h"
+#include "sql/postgres/differences.h"
 
 namespace rs::sql {
 namespace {
@@ -217,7 +218,7 @@ std::vector<SortKey> Binder::sort_keys(const Query& query, Block* block) {
   block->clause = "ORDER BY";
   for (const rows::OrderKey& key : query.order ? rows::order_keys_of(*query.order) : std::vector<rows::OrderKey>()) {
     const auto add = [&](Expr value) {
-      order.push_back({ordered_value(std::move(value)), key.descending, key.nulls_first});
+      order.push_back({ordered_value(written_sort_key(std::move(value), &builder_)), key.descending, key.nulls_first});
     };
     if (key.value->kind == Syntax::Kind::kColumn && !key.value->quoted && same_name(key.value->text, "all")) {
       for (const Item& item : block->items) add(item.value);

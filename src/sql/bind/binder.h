@@ -232,7 +232,8 @@ class Binder {
   void measure_from_median(Call* call, uint32_t at, Block* block);
   Expr ranking_call(Call call, std::vector<Call>* calls, uint32_t at);
   Call call_with_arguments(const rows::CallClauses& clauses, Block* block);
-  std::vector<SortKey> order_of(const std::vector<rows::OrderKey>& keys, Block* block);
+  // The keys of an aggregate with DISTINCT must remain its argument.
+  std::vector<SortKey> order_of(const std::vector<rows::OrderKey>& keys, Block* block, bool is_distinct = false);
 
   // These are defined in bind_over.cc.
   void window_functions(const Query& query, Block* block);

@@ -186,6 +186,11 @@ Expr written_aggregate(Call call, const std::function<Expr(Call)>& add, uint32_t
   return meaning ? *std::move(meaning) : add(std::move(call));
 }
 
+Expr written_sort_key(Expr value, PlanBuilder* builder) {
+  if (builder->dialect == Dialect::kScripts || !is_jsonb(value.type)) return value;
+  return call_expr("jsonb_sort_key", types::kText, {std::move(value)});
+}
+
 void adapt_written_literals(const std::vector<Expr*>& values, PlanBuilder* builder) {
   const std::string name;
   if (builder->dialect == Dialect::kPostgres && !values.empty())

@@ -17,5 +17,7 @@ Expr written_cast(const Syntax& cast, std::vector<Expr> arguments, PlanBuilder* 
 Expr written_aggregate(Call call, const std::function<Expr(Call)>& add, uint32_t at, PlanBuilder* builder);
 // In PostgreSQL's dialect, gives each text literal the type of the values beside it.
 void adapt_written_literals(const std::vector<Expr*>& values, PlanBuilder* builder);
+// In PostgreSQL's dialect, gives a jsonb the form in which it is ordered.
+Expr written_sort_key(Expr value, PlanBuilder* builder);
 bool is_postgres_function(std::string_view name);  // The table of differences has it.
 }  // namespace rs::sql
