@@ -41,6 +41,8 @@ SELECT (SELECT id FROM t)
 SELECT 1::nothing
 SELECT 1 FROM
 SELECT code = ANY('{ab}'), code <> ALL(ARRAY['ab', 'x']), 'abc'::char FROM t ORDER BY id
+WITH RECURSIVE r(k, name) AS (SELECT 0, '' UNION ALL SELECT k + 1, t.name FROM r LEFT JOIN t ON id = k AND ok WHERE k < 7) SELECT * FROM r ORDER BY k
+SELECT cardinality(array_agg(d)), length(string_agg(d::text, ',')) FROM generate_series(1, 30000) AS d
 SELECT jsonb_path_query_first(doc, '$.k'), jsonb_path_query_first(doc, '$.tags[1]'), jsonb_path_query_first(doc, '$.o.x') FROM t ORDER BY id
 SELECT jsonb_path_query_first(doc, '$[0]'), jsonb_path_query_first(doc, '$[2]'), jsonb_path_query_first(doc, 'lax $."o".s') #>> '{}' FROM t ORDER BY id
 SELECT jsonb_path_exists(doc, '$.o.x'), jsonb_path_exists(doc, '$.tags[0]'), jsonb_path_exists(doc, '$'), jsonb_path_exists(doc, NULL) FROM t ORDER BY id

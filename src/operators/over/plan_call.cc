@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/rules.h"
+#include "operators/stats/aggregate_type.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
 #include "rows/expr/caret.h"
@@ -175,6 +176,7 @@ Status CallPlanner::read_shift(bool is_lead, std::span<const Syntax> arguments, 
 Status CallPlanner::read_parameter(const Form& form, std::span<const Syntax> arguments, WindowCall* call) {
   using enum WindowCall::Kind;
   const bool is_list = form.gives(Result::kAllValues);
+  const uint32_t most = most_list_values(*rows_.rules);
   if (form.takes(Second::kSeparatorAndLimit)) {
     if (arguments[1].kind != Syntax::Kind::kLiteral || arguments[1].type != rows::Type::kText)
       return expression_error(arguments[1].begin, "expected a separator in quotes", usage_);
@@ -185,10 +187,10 @@ Status CallPlanner::read_parameter(const Form& form, std::span<const Syntax> arg
     const bool counts_rows = call->start.unit == Bound::Unit::kRows && call->end.unit == Bound::Unit::kRows;
     if (!counts_rows || call->end.offset - call->start.offset >= call->number)
       rows_.notes.push_back(absl::StrCat("`", clauses_.function->text, "` keeps only the first ", call->number,
-                                         " values of each frame; choose a limit of up to ", Aggregation::kMostValues,
+                                         " values of each frame; choose a limit of up to ", most,
                                          " with a further argument"));
   } else if (is_list || call->kind == kNtile || form.name == "nth_value") {
-    RS_ASSIGN_OR_RETURN(number, whole_number(arguments.back(), 1, is_list ? Aggregation::kMostValues : kMostOffset));
+    RS_ASSIGN_OR_RETURN(number, whole_number(arguments.back(), 1, is_list ? most : kMostOffset));
     call->number = number;
   } else if (form.gives(Result::kQuantile)) {
     RS_ASSIGN_OR_RETURN(value, arguments.size() > 1 ? constant(arguments[1]) : rows::Value::of_float(0.5));

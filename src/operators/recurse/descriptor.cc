@@ -13,7 +13,8 @@
 namespace rs {
 namespace {
 constexpr std::string_view kRecurseForm =
-    "recurse n = n + 1, while(n < 10); the other settings are start(CONDITION), on(A, B), once() and rounds(N)";
+    "recurse n = n + 1, while(n < 10); the other settings are start(CONDITION), on(A, B), "
+    "outer(CONDITION), once() and rounds(N)";
 
 class RecursePlanner {
  public:
@@ -73,7 +74,12 @@ class RecursePlanner {
       RS_RETURN_IF_ERROR(add(tree.arguments[0], &spec_.round_keys));
       return add(tree.arguments[1], &spec_.table_keys);
     }
-    if (is("start", 1)) {
+    // The nodes of earlier revisions, which lack this rule too, cannot read such a plan.
+    if (is("outer", 1) && !spec_.is_left_join && rows_.rules->has_postgres_dialect) {
+      RS_RETURN_IF_ERROR(add(tree.arguments[0], &spec_.conditions));
+      std::ranges::rotate(spec_.conditions, spec_.conditions.end() - 1);
+      spec_.is_left_join = true;
+    } else if (is("start", 1)) {
       RS_ASSIGN_OR_RETURN(condition, rows_.compile(tree.arguments[0], call_.arguments));
       is_start_ = std::move(condition);
       spec_.has_table = true;

@@ -1,6 +1,7 @@
 #include "operators/recurse/recurse.h"
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <numeric>
 #include <string>
@@ -132,6 +133,7 @@ class RecurseOperator final : public stats::EpochOperator {
     std::string values;
     uint64_t round = 0;
     std::span<const std::string> matches = {};  // Those of the table that it has not yet been paired with.
+    bool has_pair = false;
   };
 
   Status load() {
@@ -214,21 +216,50 @@ class RecurseOperator final : public stats::EpochOperator {
       if (active_.empty()) activate();
       if (active_.empty()) break;
       const uint64_t round = active_[0].round + 1;
-      batch_.clear();
-      for (Row& row : active_)
-        for (; !row.matches.empty() && !batch_.is_full(); row.matches = row.matches.subspan(1))
-          batch_.add(row.values, row.matches[0]);
-      pairs += batch_.rows().size();
-      for (rows::Evaluator& condition : conditions_) batch_.filter(&condition);
-      const auto put = [](const rows::Value& value, std::string* line) {
-        rows::put_typed(value, line);
-        return true;
-      };
-      for (std::optional<std::string>& line : batch_.texts(&values_, put))
-        RS_RETURN_IF_ERROR(add_row(std::move(line).value_or(""), round));
+      pairs += pair_with_matches();
+      RS_RETURN_IF_ERROR(add_successors(round));
+      if (spec_.is_left_join) {
+        pairs += pair_with_nulls();
+        RS_RETURN_IF_ERROR(add_successors(round));
+      }
       for (; !active_.empty() && active_[0].matches.empty(); active_.pop_front())
         bytes_ -= active_[0].values.size() + kRowOverheadBytes;
     }
+    return Ok();
+  }
+
+  // Each of these two fills the batch, and returns the number of pairs that it has tried.
+  size_t pair_with_matches() {
+    batch_.clear();
+    std::array<Row*, kBatchPairs> owners;
+    for (Row& row : active_) {
+      for (; !row.matches.empty() && !batch_.is_full(); row.matches = row.matches.subspan(1)) {
+        owners[batch_.rows().size()] = &row;
+        batch_.add(row.values, row.matches[0]);
+      }
+    }
+    const size_t tried = batch_.rows().size();
+    if (!spec_.is_left_join) return tried;
+    batch_.filter(&conditions_[0]);
+    for (const uint32_t pair : batch_.rows()) owners[pair]->has_pair = true;
+    return tried;
+  }
+
+  size_t pair_with_nulls() {
+    batch_.clear();
+    for (auto row = active_.begin(); row != active_.end() && row->matches.empty(); ++row)
+      if (!row->has_pair) batch_.add(row->values, {});
+    return batch_.rows().size();
+  }
+
+  Status add_successors(uint64_t round) {
+    for (size_t i = spec_.is_left_join ? 1 : 0; i < conditions_.size(); ++i) batch_.filter(&conditions_[i]);
+    const auto put = [](const rows::Value& value, std::string* line) {
+      rows::put_typed(value, line);
+      return true;
+    };
+    for (std::optional<std::string>& line : batch_.texts(&values_, put))
+      RS_RETURN_IF_ERROR(add_row(std::move(line).value_or(""), round));
     return Ok();
   }
 
@@ -254,6 +285,7 @@ class RecurseVerb final : public VerbOf<RecurseSpec> {
   Status check() const override {
     const RecurseSpec& spec = options();
     bool is_sound = !spec.values.empty() && spec.values.size() <= spec.slots && spec.slots <= rows::kMaxSlots;
+    is_sound &= !spec.is_left_join || !spec.conditions.empty();
     for (const auto* list : {&spec.values, &spec.conditions, &spec.round_keys, &spec.table_keys}) {
       for (const rows::Expression& expression : *list) {
         RS_RETURN_IF_ERROR(rows::check_expression(expression));

@@ -23,11 +23,14 @@ struct RecurseSpec {
                                 table_keys = {};  // Only rows whose keys have the same text are paired.
   bool has_table = false, is_distinct = false;
   uint64_t most_rounds = 10'000;  // After that of the start rows.
+  // The first condition then belongs to the join. A row that meets it in no pair is paired with nulls instead.
+  bool is_left_join = false;
 };
 template <class Fields>
 void fields_of(RecurseSpec& spec, Fields& f) {
   f(spec.input, spec.slots, spec.values, spec.conditions, spec.round_keys, spec.table_keys, spec.has_table,
     spec.is_distinct, spec.most_rounds);
+  f.tail(spec, &RecurseSpec::is_left_join);
 }
 
 VerbPtr recurse_verb(RecurseSpec spec);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "operators/over/frame_aggregate.h"
+#include "operators/stats/aggregate_type.h"
 #include "operators/stats/aggregates.h"
 #include "operators/stats/moments.h"
 #include "operators/stats/removable.h"
@@ -155,7 +156,7 @@ const AggregateFunction* aggregate_of_frame(uint8_t frame_kind) {
 bool Aggregation::follows_order() const { return aggregate_of(kind).method.follows_order; }
 
 bool Aggregation::is_valid() const {
-  const uint32_t most = aggregate_of(kind).arguments.has_limit() ? kMostValues : 1;
+  const uint32_t most = aggregate_of(kind).arguments.has_limit() ? kMostListValues : 1;
   return fraction <= kWhole && place.size() <= 3 && limit >= 1 && limit <= most;
 }
 }  // namespace rs

@@ -12,6 +12,11 @@ DataType aggregate_result_type(std::string_view function, std::span<const DataTy
   return row == nullptr ? DataType() : row->result_type(arguments.empty() ? DataType() : arguments[0]);
 }
 
+// Lists became longer in the revision in which they began to keep nulls.
+uint32_t most_list_values(const Rules& rules) {
+  return rules.aggregates_keep_nulls ? kMostListValues : Aggregation::kMostValues;
+}
+
 DeclaredType stats::declared_result(const AggregateFunction& function, const DeclaredType& argument,
                                     const Rules& rules) {
   using enum AggregateMethod::Result;

@@ -3,11 +3,12 @@
 //
 // A value is kept if the values before it are fewer than the limit and have fewer than kListBytes together. A value
 // that is dropped from some of the rows is therefore dropped from all of them, so merges can come in any order.
-#include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "base/check.h"
 #include "operators/stats/aggregates.h"
 #include "operators/stats/row_place.h"
@@ -23,8 +24,8 @@ struct PlacedValue {
 };
 
 struct KeptValues {
-  std::vector<PlacedValue> values;  // In order.
-  size_t bytes = 0;                 // Of their texts.
+  absl::btree_multiset<PlacedValue> values;  // The rows of several tasks arrive in any order.
+  size_t bytes = 0;                          // Of their texts.
 };
 
 class OrderedValues final : public PerGroup<KeptValues> {
@@ -67,30 +68,33 @@ class OrderedValues final : public PerGroup<KeptValues> {
   }
 
   std::optional<rows::Value> result(GroupId group, rows::Arena* arena) const override {
-    const std::vector<PlacedValue>& values = states_[group].values;
+    const auto& values = states_[group].values;
     if (values.empty()) return rows::Value();
-    if (spec_.kind < Aggregation::Kind::kList) return rows::read_typed(values[0].typed, arena).value_or(rows::Value());
-    const auto typed_at = [&](size_t i) -> std::string_view { return values[i].typed; };
+    if (spec_.kind < Aggregation::Kind::kList)
+      return rows::read_typed(values.begin()->typed, arena).value_or(rows::Value());
+    std::vector<std::string_view> texts;
+    for (const PlacedValue& value : values) texts.push_back(value.typed);
+    const auto typed_at = [&texts](size_t i) { return texts[i]; };
     return list_result(spec_.kind, spec_.separator, values.size(), typed_at, arena);
   }
 
  private:
   bool is_beyond(const KeptValues& kept, const RowPlace& place) const {
     if (kept.values.size() < spec_.limit && kept.bytes < kListBytes) return false;
-    return is_reversed_ ? place < kept.values.back().place : place > kept.values.back().place;
+    return is_reversed_ ? place < kept.values.begin()->place : place > kept.values.rbegin()->place;
   }
 
   void insert(PlacedValue value, KeptValues* kept) {
-    std::vector<PlacedValue>& values = kept->values;
-    const auto precedes = [this](const PlacedValue& a, const PlacedValue& b) { return is_reversed_ ? b < a : a < b; };
+    auto& values = kept->values;
     count_text(0, sizeof value + value.typed.size());
     kept->bytes += value.typed.size();
-    const auto at = std::upper_bound(values.begin(), values.end(), value, precedes);
-    values.insert(at, std::move(value));
-    while (values.size() > spec_.limit || kept->bytes - values.back().typed.size() >= kListBytes) {
-      count_text(sizeof(PlacedValue) + values.back().typed.size(), 0);
-      kept->bytes -= values.back().typed.size();
-      values.pop_back();
+    values.insert(values.end(), std::move(value));
+    for (;;) {
+      const auto last = is_reversed_ ? values.begin() : std::prev(values.end());
+      if (values.size() <= spec_.limit && kept->bytes - last->typed.size() < kListBytes) return;
+      count_text(sizeof(PlacedValue) + last->typed.size(), 0);
+      kept->bytes -= last->typed.size();
+      values.erase(last);
     }
   }
 

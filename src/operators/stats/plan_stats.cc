@@ -13,6 +13,7 @@
 #include "operators/operands.h"
 #include "operators/parse_words.h"
 #include "operators/stats/aggregate_table.h"
+#include "operators/stats/aggregate_type.h"
 #include "operators/stats/plan.h"
 #include "operators/stats/specs.h"
 #include "operators/table/passed_times.h"
@@ -142,18 +143,18 @@ class StatsPlanner {
             usage);
       list->separator = separator.text;
     }
+    const uint32_t most = most_list_values(*rows_.rules);
     list->limit = Aggregation::kDefaultValues;
     if (!has_limit) {
       rows_.notes.push_back(absl::StrCat("`", call.text, "` keeps only the first ", list->limit,
-                                         " values of each key; choose a limit of up to ", Aggregation::kMostValues,
+                                         " values of each key; choose a limit of up to ", most,
                                          " with a further argument"));
       return Ok();
     }
     const Syntax& limit = call.arguments.back();
     const bool is_number = limit.kind == Syntax::Kind::kLiteral && limit.type == rows::Type::kDecimal;
-    if (is_number && parse_column(limit.text, &list->limit) && list->is_valid()) return Ok();
-    return expression_error(limit.begin, absl::StrCat("expected a limit of 1 to ", Aggregation::kMostValues, " values"),
-                            usage);
+    if (is_number && parse_column(limit.text, &list->limit) && list->limit <= most && list->is_valid()) return Ok();
+    return expression_error(limit.begin, absl::StrCat("expected a limit of 1 to ", most, " values"), usage);
   }
 
   // Elsewhere "bytes" and 10 name columns. Here they would be constants, and give a plausible but wrong result.

@@ -56,7 +56,7 @@ Aggregates, in stats:
   covariance(list_value(x, y))  third_moment(x)  fourth_moment(x)
   first(x)  last(x)  list(x[, limit])  string_agg(x, ','[, limit])
   The last four follow the time of a window, and then the order of the input.
-  A list or text has the first 1000 values, or `limit` of them (up to 10000).
+  A list or text has the first 1000 values, or `limit` of them (up to 100000).
 
 Window functions, in set, for each key of `by`:
   row_number()  lag(x[, n[, default]])  lead(x[, n[, default]])

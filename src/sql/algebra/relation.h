@@ -140,6 +140,7 @@ struct Relation {
     // The first of `partition` is true in the start rows, and the others are their columns. Each round pairs the last
     // round's rows with the other rows of the input, if `has_table`, keeps the pairs that meet the `conditions`, and
     // computes the next values of those columns as `outputs`. It has the rows of at most `limit` rounds, in those ids.
+    // If `join` is kLeft, the first condition is that of a left join of the last round with the table.
     kRecursion,
     // An inner or left join whose `conditions` are equalities. Unless `as_of` is kNow, `order` has the time of each
     // input, and a right row in which the first of `partition` is true matches nothing. A second one is the time of

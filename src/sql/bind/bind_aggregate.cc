@@ -83,14 +83,23 @@ bool ranks_values(const Call& call) {
 }
 
 // The verbs cut a long list. In SQL, that is an error. `count` is the number of values that the list should have.
-Expr whole_list(const std::string& name, const Expr& list, Expr count) {
+Expr whole_list(const std::string& name, const Expr& list, const Expr& count, const Rules& rules) {
   constexpr int64_t kMostBytes = 500'000;  // A list that the verbs have cut by its size is longer than this.
   const auto limit = [&](Expr value, Expr size, int64_t most, const char* unit) {
     const Expr problem = text_expr(absl::StrCat(unit, " are more than the ", most, " that ", name, " can hold"));
     return call_expr("limited", list.type, {std::move(value), std::move(size), integer_expr(most), problem});
   };
-  return limit(limit(list, std::move(count), Aggregation::kMostValues, "values"),
-               call_expr("strlen", types::kBigint, {list}), kMostBytes, "bytes");
+  const auto number = [](const char* function, std::vector<Expr> arguments) {
+    return call_expr(function, types::kBigint, std::move(arguments));
+  };
+  Expr bytes = number("strlen", {list});
+  // The verbs count up to 4 bytes for the type of each value, and 2 for an escaped character. Their room beyond twice
+  // kMostBytes covers the types of Aggregation::kMostValues values, and JSON has a comma for each further one.
+  if (name == "string_agg" && most_list_values(rules) > Aggregation::kMostValues) {
+    const Expr further = number("-", {count, integer_expr(Aggregation::kMostValues)});
+    bytes = number("+", {bytes, number("*", {number("greatest", {further, integer_expr(0)}), integer_expr(2)})});
+  }
+  return limit(limit(list, count, most_list_values(rules), "values"), std::move(bytes), kMostBytes, "bytes");
 }
 
 // Cuts a decimal to `places`, towards zero, as DuckDB does with an interpolated quantile.
@@ -406,9 +415,16 @@ Expr Binder::list_call(Call call, std::vector<Call>* calls, uint32_t at) {
   Call count = call;
   count.function = "count";
   count.arguments.resize(1);
-  call.arguments.push_back(integer_expr(Aggregation::kMostValues));
-  const Expr list = add_call(std::move(call), type, calls);
-  return whole_list(name, list, add_call(std::move(count), types::kBigint, calls));
+  const uint32_t most = most_list_values(*builder_.rules);
+  const bool has_json = call.arguments[0].has_type(TypeKind::kJson);
+  call.arguments.push_back(integer_expr(most));
+  const Expr list = add_call(std::move(call), type, calls), wanted = add_call(std::move(count), types::kBigint, calls);
+  Expr whole = whole_list(name, list, wanted, *builder_.rules);
+  if (name != "list" || has_json || most == Aggregation::kMostValues) return whole;
+  // The verbs keep a date both as a number and as a text, so they may have cut a list that is short as JSON.
+  return call_expr("limited", list.type,
+                   {std::move(whole), wanted, call_expr("len", types::kBigint, {list}),
+                    text_expr("values of this size are more than list can hold")});
 }
 
 // A frame, and rows that arrive or change, cannot be sorted before the aggregate, so each value carries its place.
@@ -443,7 +459,8 @@ Expr Binder::ranking_call(Call call, std::vector<Call>* calls, uint32_t at) {
   if (call.is_distinct)
     builder_.fail(at, "DISTINCT is not supported in this call", "select the distinct rows in a subquery");
   if (builder_.failed()) return {};
-  const Expr value = builder_.keys().missing_as_null(call.arguments[0]), most = integer_expr(Aggregation::kMostValues);
+  const Expr value = builder_.keys().missing_as_null(call.arguments[0]),
+             most = integer_expr(most_list_values(*builder_.rules));
   const DataType type = value.type;
   if (name == "mode")
     return add_call({.function = std::string(kModeCall), .arguments = {value}}, builder_.keys().group_key(value).type,
@@ -454,11 +471,11 @@ Expr Binder::ranking_call(Call call, std::vector<Call>* calls, uint32_t at) {
         add_call({.function = std::string(kFrequenciesCall), .arguments = {value, most}}, types::kAny, calls);
     const Expr count =
         add_call({.function = std::string(kFrequencyCountCall), .arguments = {value}}, types::kBigint, calls);
-    return map_of_pairs(call_expr("entry_values", types::kAny, {whole_list(name, entries, count)}), type,
-                        types::kBigint);
+    return map_of_pairs(call_expr("entry_values", types::kAny, {whole_list(name, entries, count, *builder_.rules)}),
+                        type, types::kBigint);
   }
   const int64_t count = integer_of(call.arguments.back()).value_or(0);
-  if (count < 1 || std::cmp_greater(count, Aggregation::kMostValues))
+  if (count < 1 || std::cmp_greater(count, most_list_values(*builder_.rules)))
     builder_.fail(call.arguments.back().at, "expected a number of values from 1 to " + most.text,
                   "for the values of one row, use least() or greatest()");
   const Expr& key = call.arguments[call.arguments.size() - 2];
@@ -467,6 +484,6 @@ Expr Binder::ranking_call(Call call, std::vector<Call>* calls, uint32_t at) {
   const Expr entry = only_if(is_not_null(key), sort_entry(shown, {{key, name.ends_with("max")}}));
   const Expr entries = add_call({.function = std::string(kFirstEntriesCall), .arguments = {entry, integer_expr(count)}},
                                 types::kAny, calls);
-  return call_expr("entry_values", list_type(type), {whole_list(name, entries, integer_expr(count))});
+  return call_expr("entry_values", list_type(type), {whole_list(name, entries, integer_expr(count), *builder_.rules)});
 }
 }  // namespace rs::sql

@@ -9,11 +9,11 @@
 
 namespace rs::sql {
 namespace {
-// The step as one filter and one projection of the product of the last round and `tables`.
+// The step as one filter and one projection of the last round, joined with one table that does not depend on it.
 class RecursiveStep {
  public:
-  RecursiveStep(RelationPtr last_round, PlanBuilder* builder)
-      : last_round_(std::move(last_round)), builder_(*builder) {}
+  RecursiveStep(RelationPtr last_round, uint32_t at, PlanBuilder* builder)
+      : last_round_(std::move(last_round)), at_(at), builder_(*builder) {}
 
   bool is_recursive(const RelationPtr& relation) const {
     return std::ranges::count(in_dependency_order({relation}), last_round_) > 0;
@@ -22,16 +22,18 @@ class RecursiveStep {
   void flatten(const RelationPtr& relation) {
     using enum Relation::Kind;
     if (!builder_.spend(relation->height, relation->at)) return;
-    if (!is_recursive(relation)) return tables.push_back(relation);
+    if (!is_recursive(relation)) return add_table(relation);
     if (relation == last_round_ && !std::exchange(is_used_, true)) return;
     const bool is_join =
         relation->kind == kJoin &&
         (relation->join == JoinKind::kInner ||
          (relation->join == JoinKind::kLeft && relation->conditions.empty() && has_one_row(*relation->inputs[1])));
+    if (!is_join && relation->kind == kJoin && relation->join == JoinKind::kLeft && !is_recursive(relation->inputs[1]))
+      return flatten_left_join(*relation);
     if (!is_join && relation->kind != kFilter && relation->kind != kProject)
       return builder_.fail(
           relation->at, "the step of WITH RECURSIVE is not supported in this form",
-          "read the last round once, with WHERE and inner joins; apply outer joins, subqueries, UNNEST, "
+          "read the last round once, with WHERE, inner joins and left joins; apply other joins, subqueries, UNNEST, "
           "aggregates, window functions and random() to the other tables before, or to the result afterwards");
     for (const RelationPtr& input : relation->inputs) flatten(input);
     for (const Expr& condition : conjuncts_of(all_of(relation->conditions)))
@@ -42,17 +44,54 @@ class RecursiveStep {
     }
   }
 
-  std::vector<RelationPtr> tables;
+  // Applies the conditions that do not need the last round to the table, and removes them.
+  void filter_table(std::vector<Expr>* all) {
+    const auto needs_round = [columns = columns_of(*table)](const Expr& each) { return !uses_only(each, columns); };
+    const auto own = std::ranges::stable_partition(*all, needs_round);
+    table = builder_.filter(table, {own.begin(), own.end()});
+    all->erase(own.begin(), own.end());
+  }
+
+  RelationPtr table;
+  std::optional<Expr> left_join;  // Its condition, if the last round is joined with the table in that way.
   std::vector<Expr> conditions;
   Substitution definitions;
 
  private:
+  void add_table(const RelationPtr& next) {
+    if (left_join) return refuse_further_table(at_);
+    table = table == nullptr ? next : builder_.join(JoinKind::kInner, table, next, {}, at_);
+  }
+
+  // A left join whose condition needs only the other tables can be made before the rounds.
+  void flatten_left_join(const Relation& join) {
+    flatten(join.inputs[0]);
+    if (!builder_.rules->has_postgres_dialect) fail_without_types(join.at, "a left join in WITH RECURSIVE", &builder_);
+    if (builder_.failed()) return;
+    std::vector<Expr> on = conjuncts_of(substituted(all_of(join.conditions), definitions));
+    if (table == nullptr) {
+      table = join.inputs[1];
+      filter_table(&on);
+      left_join = all_of(std::move(on));
+    } else if (left_join || uses_any(all_of(on), columns_of(*last_round_))) {
+      refuse_further_table(join.at);
+    } else {
+      table = builder_.join(JoinKind::kLeft, table, join.inputs[1], std::move(on), join.at);
+    }
+  }
+
+  void refuse_further_table(uint32_t at) {
+    builder_.fail(at, "in WITH RECURSIVE, a left join on the last round's columns is not supported beside other tables",
+                  "join the other tables with each other in a subquery, or with the result afterwards");
+  }
+
   static bool has_one_row(const Relation& relation) {
     if (relation.kind == Relation::Kind::kProject) return has_one_row(*relation.input());
     return relation.kind == Relation::Kind::kAggregate && relation.outputs.empty();
   }
 
   const RelationPtr last_round_;
+  const uint32_t at_;
   PlanBuilder& builder_;
   bool is_used_ = false;
 };
@@ -118,7 +157,7 @@ std::optional<Table> Binder::recursion(const NamedQuery& named, Block* outer) {
   definitions_.push_back({named.name.text, last});
   const Table next = query(*whole.right, outer);
   definitions_.pop_back();
-  RecursiveStep step(last.relation, &builder_);
+  RecursiveStep step(last.relation, at, &builder_);
   if (!builder_.failed() && !step.is_recursive(next.relation)) return std::nullopt;
   const std::vector<NamedColumn> values = fixed_columns(next, at);
   if (!builder_.rules->has_column_types) fail_without_types(at, "WITH RECURSIVE", &builder_);
@@ -137,22 +176,18 @@ std::optional<Table> Binder::recursion(const NamedQuery& named, Block* outer) {
   Relation rounds{.kind = Relation::Kind::kRecursion,
                   .at = at,
                   .partition = {boolean_expr(true)},
+                  .join = step.left_join ? JoinKind::kLeft : JoinKind::kInner,
                   .limit = most_rounds_,
-                  .has_table = !step.tables.empty(),
+                  .has_table = step.table != nullptr,
                   .is_distinct = !whole.keeps_duplicates};
   rounds.inputs = {builder_.project(start.relation, std::move(first_values))};
   if (rounds.has_table) {
-    RelationPtr table = step.tables[0];
-    for (const RelationPtr& other : std::span(step.tables).subspan(1))
-      table = builder_.join(JoinKind::kInner, table, other, {}, at);
-    const auto needs_round = [columns = columns_of(*table)](const Expr& condition) {
-      return !uses_only(condition, columns);
-    };
-    const auto own = std::ranges::stable_partition(step.conditions, needs_round);
-    table = builder_.filter(table, {own.begin(), own.end()});
-    step.conditions.erase(own.begin(), own.end());
+    if (step.left_join)
+      step.conditions.insert(step.conditions.begin(), *step.left_join);
+    else
+      step.filter_table(&step.conditions);
     rounds.partition = {builder_.new_column("is_start", types::kBoolean)};
-    rounds.inputs = {with_table(rounds.input(), table, rounds.partition[0], at, &builder_)};
+    rounds.inputs = {with_table(rounds.input(), step.table, rounds.partition[0], at, &builder_)};
   }
   rounds.conditions = std::move(step.conditions);
   for (size_t i = 0; i < values.size(); ++i) {

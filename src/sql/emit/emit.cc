@@ -243,9 +243,12 @@ Pipeline Emitter::recursion(const Relation& relation) {
     own.insert(of_table.extract(start.column));
   }
   if (relation.has_table) add("start", {relation.partition[0]});
-  const JoinConditions split = split_conditions(relation.conditions, own, of_table);
+  const bool is_left = relation.join == JoinKind::kLeft;
+  const std::vector<Expr> others(relation.conditions.begin() + (is_left ? 1 : 0), relation.conditions.end());
+  const JoinConditions split = split_conditions(is_left ? conjuncts_of(relation.conditions[0]) : others, own, of_table);
   for (const auto& [a, b] : split.keys) add("on", {builder_.keys().match_key(a), builder_.keys().match_key(b)});
-  if (!relation.conditions.empty()) add("while", {all_of(relation.conditions)});
+  if (is_left) add("outer", {relation.conditions[0]});
+  if (!others.empty()) add("while", {all_of(others)});
   if (relation.is_distinct) add("once", {});
   add("rounds", {integer_expr(static_cast<int64_t>(relation.limit.value_or(0)))});
   rows.add("recurse", {.items = std::move(items)}, relation.at, "WITH RECURSIVE");

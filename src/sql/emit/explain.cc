@@ -45,6 +45,10 @@ class Describer {
       case kUnnest:
         return "unnest " + spell(relation.outputs[0].value);
       case kRecursion:
+        if (relation.join == JoinKind::kLeft)
+          return "recursion" + list(values(relation.outputs), " to ") + " with a left join on " +
+                 spell(relation.conditions[0]) +
+                 list(std::vector(relation.conditions.begin() + 1, relation.conditions.end()), " while ");
         return "recursion" + list(values(relation.outputs), " to ") + list(relation.conditions, " while ");
       case kTimeWindow:
         break;
