@@ -95,6 +95,7 @@ bool finds_equal_values(const DataType& column, const rows::Value& value) {
   if (value.is_null()) return true;
   if (has_numeric_keys(column)) return !as_type_of(column, value).value_or(rows::Value()).is_null();
   if (column.kind == kText || column.kind == kUuid) return value.type == rows::Type::kText;
+  if (value.type == rows::Type::kText && value.text().find_first_of("[{") == 0) return false;  // It may equal JSON.
   const rows::Value meant = rows::recognize(value);
   // A column without a type may hold booleans, which equal such values as 'true' and 1.
   return column.kind == kAny && !rows::as_boolean(value) &&

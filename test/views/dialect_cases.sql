@@ -56,3 +56,8 @@ SELECT jsonb_extract_path_text(jsonb_extract_path(doc, 'o', 's'), VARIADIC ARRAY
 SELECT id, rank() OVER (ORDER BY doc -> 'k' DESC) FROM t ORDER BY doc, id
 SELECT array_agg(id ORDER BY doc DESC) FROM t
 SELECT DISTINCT v::jsonb AS j FROM (VALUES ('10'), ('9'), ('"a"'), ('true'), ('[1]'), ('{}'), ('9')) x(v) ORDER BY j
+SELECT i IN (SELECT interval '1 day'), i NOT IN (SELECT interval '24 hours') FROM (VALUES (interval '1 day')) v(i)
+SELECT count(*) FROM (VALUES (interval '1 day'), (interval '1 month')) a(i) JOIN (VALUES (interval '24 hours'), (interval '30 days')) b(i) USING (i)
+SELECT x IN (SELECT 'a'::char(4)), r IN (SELECT 2.1) FROM (VALUES ('a'::text, 2.1::real)) v(x, r)
+SELECT n = ANY('{1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,NULL}'), n <> ALL('{1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17}'::int[]) FROM (VALUES (1), (99), (NULL)) v(n) ORDER BY n
+SELECT x = ANY('{a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,"it''s",01}'), x = ANY('{ab,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,A}'::varchar[]) FROM (VALUES ('a'), ('it''s'), ('1'), ('A')) v(x) ORDER BY x

@@ -124,6 +124,8 @@ Expr Keys::group_key(Expr value) const {
 
 Expr Keys::match_key(Expr value) const {
   if (!has_types_) return released::match_key(std::move(value));
+  // A day equals 24 hours.
+  if (rules_.has_postgres_dialect && value.has_type(TypeKind::kInterval)) value = group_key(std::move(value));
   const bool is_exact =
       value.is_call("collate") || value.is_call("spelling_key") || (value.type.is_integer() && value.type.is_final());
   return is_exact || value.is_literal() ? std::move(value)

@@ -2,7 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "base/rules.h"
+#include "base/uuid.h"
+#include "rows/formats/postgres_text.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/library_functions.h"
@@ -25,6 +28,54 @@ std::vector<Expr> null_tests_of(const Expr& list) {
     if (!element.is_literal() || element.has_type(TypeKind::kNull)) tests.push_back(test_expr("is_null", {element}));
   return tests;
 }
+
+// Returns a literal for an integer, a text or a UUID in its usual spelling, which need no cast.
+std::optional<Expr> plain_constant_for(const DataType& type, const std::string& text, bool is_number) {
+  if (int64_t number = 0; type.is_integer())
+    return absl::SimpleAtoi(text, &number) ? std::optional(integer_expr(number)) : std::nullopt;
+  const bool is_text = type.kind == TypeKind::kUuid
+                           ? parse_uuid(text).has_value()
+                           : type.kind == TypeKind::kText && !is_padded_text(type) && !is_number;
+  return is_text ? std::optional(text_expr(text)) : std::nullopt;
+}
+
+// Adds the elements of a written array, which may be a text or have casts. Returns false unless all are plain
+// constants.
+bool add_constants(const Syntax& tree, const DataType& type, bool is_array, std::vector<Expr>* all) {
+  if (tree.target != nullptr) {
+    const bool is_list = tree.target->kind == TypeKind::kList;
+    const DataType& target = is_list ? tree.target->children.at(0) : *tree.target;
+    const bool keeps_value =
+        type.is_integer() ? target.is_integer() : target.kind == type.kind && !is_padded_text(target);
+    return tree.text == "cast_to" && is_list == is_array && keeps_value &&
+           add_constants(tree.arguments.at(0), type, is_array, all);
+  }
+  const auto add = [&](const std::optional<std::string>& text, bool is_number) {
+    const std::optional<Expr> constant = text ? plain_constant_for(type, *text, is_number) : Expr();
+    if (constant) all->push_back(*constant);
+    return constant.has_value();
+  };
+  if (is_array && is_call_of(tree, "list_value"))
+    return std::ranges::all_of(tree.arguments,
+                               [&](const Syntax& each) { return add_constants(each, type, false, all); });
+  if (tree.kind != Syntax::Kind::kLiteral) return false;
+  if (!is_array)
+    return add(tree.type == rows::Type::kNull ? std::nullopt : std::optional(tree.text),
+               tree.type != rows::Type::kText);
+  const std::optional<rows::ArrayElements> texts = rows::read_postgres_array(tree.text);
+  return texts && std::ranges::all_of(*texts, [&](const auto& each) { return add(each, false); });
+}
+
+// Each row would parse a long array again, whereas IN has a hash table. Returns its arguments, if they fit a clause.
+std::optional<std::vector<Expr>> arguments_of_in(const Expr& wanted, const Syntax& array) {
+  constexpr size_t kFewestElements = 16, kSpareBytes = 4096;
+  std::vector<Expr> all = {wanted};
+  if (!add_constants(array, wanted.type, true, &all) || all.size() <= kFewestElements) return std::nullopt;
+  size_t bytes = kSpareBytes;
+  for (const Expr& each : all)
+    bytes += each.text.size() + std::ranges::count(each.text, '\'') + (wanted.type.is_integer() ? 2 : 4);
+  return bytes <= rows::kMaxExpressionBytes ? std::optional(std::move(all)) : std::nullopt;
+}
 }  // namespace
 
 // ALL holds unless the comparison fails for any element.
@@ -35,6 +86,12 @@ Expr Binder::quantified_list(const Syntax& tree, bool for_all, Block* block) {
   std::vector<Expr> arguments = {has_null_logic ? list_argument(elements, block) : expression(elements, block),
                                  expression(tree.arguments[0], block)};
   infer_parameter_types(call, &arguments);
+  if (access_.database != nullptr && tree.text == (for_all ? "!=" : "=")) {
+    if (std::optional<std::vector<Expr>> listed = arguments_of_in(arguments[1], elements)) {
+      Expr found = written_call("in", *std::move(listed), tree.at, &builder_);
+      return for_all ? test_expr("not", {std::move(found)}) : std::move(found);
+    }
+  }
   if (builder_.dialect == Dialect::kPostgres) {
     const DataType element =
         arguments[1].has_type(TypeKind::kDecimal) ? types::kNumeric : DataType{arguments[1].type.kind};

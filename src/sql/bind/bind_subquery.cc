@@ -8,6 +8,7 @@
 #include "sql/algebra/keys.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/functions.h"
+#include "sql/postgres/differences.h"
 
 namespace rs::sql {
 namespace {
@@ -132,7 +133,7 @@ Expr Binder::quantified(const std::string& sign, const Syntax& left, const Synta
 // The matches are counted by a hash join, so that the work does not grow with the product of the two sizes.
 Expr Binder::membership(const Expr& wanted, const Table& rows, uint32_t at, Block* block) {
   const Expr& listed = rows.columns[0].value;
-  const RelationPtr equal = builder_.filter(rows.relation, {bind_function("=", {wanted, listed}, at, &builder_)});
+  const RelationPtr equal = builder_.filter(rows.relation, {written_call("=", {wanted, listed}, at, &builder_)});
   const Expr matches = attach_calls(equal, {{.function = "count"}}, at, block)[0];
   const std::vector<Expr> counts = attach_calls(
       rows.relation, {{.function = "count"}, {.function = "count", .arguments = {builder_.keys().key_or_null(listed)}}},

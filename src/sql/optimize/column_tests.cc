@@ -96,9 +96,9 @@ class TestFinder {
       given->front().is_list = true;
       return given;
     }
-    if (list.is_call("list_value") && !columns_of(list).empty()) return operands(list.arguments);
+    const std::string constant = constant_of(list).value_or("");  // A long list is not computed in advance.
+    if (constant.empty() && list.is_call("list_value")) return operands(list.arguments);
     rows::Arena arena;
-    const std::string constant = constant_of(list).value_or("");
     std::vector<rows::Value> values;
     if (!rows::JsonReader().elements(rows::read_typed(constant, &arena).value_or(rows::Value()), &arena, &values))
       return std::nullopt;

@@ -52,6 +52,8 @@ Syntax ScriptParser::operand() {
   }
   if (macro_argument() != nullptr && peek().keyword != "(" && peek().kind != Lexeme::Kind::kText)
     return column_or_argument();
+  if (is_postgres() && at("u") && text_.substr(token_.end).starts_with("&'"))
+    refuse("a text with U&", "write its characters, or E'\\u00e9'");
   if (is_on_database_ && token_.quoted && token_.path.size() == 1 && peek().keyword == "(") {
     token_.text = token_.path[0].name;  // PostgreSQL prints some names of functions in quotes, such as "substring".
     token_.keyword = token_.text;
