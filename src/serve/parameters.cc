@@ -179,7 +179,7 @@ std::optional<std::string> json_of_parameter(const sql::Parameter& parameter) {
     }
     return "[" + json + "]";
   }
-  if (type.is_number()) {
+  if (type.is_number() && type.kind != kFloat) {
     rows::Value number = rows::as_number(text).value_or(rows::Value());
     if (number.is_null() || (number.type == rows::Type::kFloat && !std::isfinite(number.real))) return std::nullopt;
     number.data = nullptr;

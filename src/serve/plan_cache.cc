@@ -25,13 +25,16 @@ bool has_parameter(const sql::ColumnTest& test) {
 // Constants save more in a long scan than a kept plan does. So a parameter must choose the rows of a view by its key or
 // an index, and each other view must be narrowed down too.
 bool seeks_by_parameters(const sql::DatabaseQuery& query, const Catalog& catalog) {
+  const bool has_few = query.parameter_types.size() <= 3;  // A range may have many rows, and each carries them all.
   bool seeks = false;
   for (const sql::TableRead& read : query.reads) {
     if (read.table >= catalog.views.size() || (read.tests.empty() && read.joined_keys.empty())) return false;
     const views::Definition& view = catalog.views[read.table];
     std::set<size_t> leading = {view.order()[0]};
     for (const views::Index& index : view.indexes) leading.insert(index.columns.at(0));
-    for (const sql::ColumnTest& test : read.tests) seeks |= has_parameter(test) && leading.contains(test.column);
+    for (const sql::ColumnTest& test : read.tests)
+      seeks |= has_parameter(test) && leading.contains(test.column) &&
+               (test.kind == sql::ColumnTest::Kind::kOneOf || has_few);
   }
   return seeks;
 }

@@ -11,7 +11,7 @@
 namespace rs::serve {
 namespace {
 // Each row that is read carries a copy of every parameter.
-constexpr size_t kMostConstants = 32, kLongestConstantBytes = 256;
+constexpr size_t kMostConstants = 8, kLongestConstantBytes = 64;
 
 bool is_among(const rows::Lexeme& token, std::initializer_list<std::string_view> words) {
   return std::ranges::count(words, std::string_view(token.keyword)) > 0;

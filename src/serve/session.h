@@ -10,6 +10,7 @@
 
 #include "pgwire/messages.h"
 #include "serve/row_writer.h"
+#include "serve/session_change.h"
 #include "serve/statement.h"
 
 namespace rs::serve {
@@ -89,7 +90,7 @@ class Session {
   Status check_transaction(const Command& command) const;
   StatusOr<std::string> run_command(const Command& command);  // Returns the tag of its reply.
   void end_transaction(bool commits);
-  Status add_change(const Command& command);
+  Status add_change(const SessionChange& change);
   Status make_changes();
   Status change_modes(const Command& command);
   Status change_setting(const Command& command);

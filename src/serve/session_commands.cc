@@ -4,38 +4,11 @@
 #include <utility>
 
 #include "pgwire/replies.h"
-#include "rows/expr/lexer.h"
 #include "serve/script_change.h"
 #include "serve/session.h"
 #include "sql/compile.h"
 
 namespace rs::serve {
-namespace {
-struct PlainChange {
-  std::string text;
-  bool was_temporary = false;
-};
-
-// In a script, TEMPORARY has no effect, and CREATE TABLE AS makes a view. This spells them so.
-PlainChange plain_change(std::string text) {
-  const auto after = [&text](size_t at) { return rows::next_lexeme(text, at, rows::Dialect::kPostgres); };
-  rows::Lexeme noun = after(0);
-  if (noun.keyword != "create") return {std::move(text)};
-  do noun = after(noun.end);
-  while (noun.keyword == "or" || noun.keyword == "replace");
-  const bool is_temporary = noun.keyword == "temp" || noun.keyword == "temporary";
-  if (is_temporary) {
-    text.erase(noun.begin, after(noun.end).begin - noun.begin);
-    noun = after(noun.begin);
-  }
-  rows::Lexeme name = after(noun.end);
-  while (name.keyword == "if" || name.keyword == "not" || name.keyword == "exists") name = after(name.end);
-  if (noun.keyword == "table" && after(name.end).keyword == "as")
-    text.replace(noun.begin, noun.end - noun.begin, "VIEW");
-  return {std::move(text), is_temporary};
-}
-}  // namespace
-
 Status Session::check_transaction(const Command& command) const {
   using enum Command::Kind;
   const bool ends_failure = command.kind == kCommit || command.kind == kRollback || command.kind == kRollbackTo;
@@ -57,17 +30,16 @@ StatusOr<std::string> Session::run_command(const Command& command) {
     return commits ? "COMMIT" : "ROLLBACK";
   }
   if (command.kind == kChange) {
-    const PlainChange plain = plain_change(command.text);
-    RS_ASSIGN_OR_RETURN(change, only_command(plain.text));
+    RS_ASSIGN_OR_RETURN(change, session_change(command.text, settings_));
     RS_RETURN_IF_ERROR(add_change(change));
-    if (!plain.was_temporary) return command.tag;
+    if (!change.was_temporary) return command.tag;
     put_texts([](std::string* out) {
       pgwire::put_notice("NOTICE",
                          "TEMPORARY has no effect: this becomes a part of the job's script, where all sessions see it "
                          "until it is dropped",
                          out);
     });
-    return change.tag;
+    return change.command.tag;
   }
   if (command.kind == kPrepare) {
     const Command query{.kind = kQuery, .text = command.text, .parameter_types = command.parameter_types};
@@ -103,21 +75,14 @@ void Session::end_transaction(bool commits) {
 }
 
 // A login that can only read gets the error of its missing right instead, which says how to go on.
-Status Session::add_change(const Command& command) {
+Status Session::add_change(const SessionChange& change) {
+  const Command& command = change.command;
   if (settings_.is_read_only() && database_.deps().may_change)
     return pgwire::sql_error(ErrorId::kReadOnlyViews, "25006", command.tag + " cannot run in a read-only transaction",
                              "send it after BEGIN READ WRITE");
-  std::string text = command.text;
-  if (!command.query.empty() && settings_.has_postgres_dialect()) {
-    const std::string options =
-        "dialect = 'postgres', time_zone = '" + (settings_.zone_name().empty() ? "UTC" : settings_.zone_name()) + "'";
-    text.insert(command.options_at, command.has_options ? options + ", " : "WITH (" + options + ") ");
-  } else if (settings_.has_postgres_dialect() && command.tag.starts_with("CREATE") && command.tag != "CREATE INDEX") {
-    text = "SET dialect = 'postgres';\n" + text + "SET dialect = 'rainstorm';\n";
-  } else if (!command.query.empty() && database_.deps().may_change &&
-             command.text.substr(0, command.text.find(command.query)).find("'postgres'") == std::string::npos &&
-             database_.compute(kMaxStatementNs,
-                               [&] { return differs_in_script(database_, settings_, command.query); })) {
+  if (!command.query.empty() && !settings_.has_postgres_dialect() && database_.deps().may_change &&
+      command.text.substr(0, command.text.find(command.query)).find("'postgres'") == std::string::npos &&
+      database_.compute(kMaxStatementNs, [&] { return differs_in_script(database_, settings_, command.query); })) {
     put_texts([](std::string* out) {
       pgwire::put_notice(
           "NOTICE",
@@ -126,7 +91,7 @@ Status Session::add_change(const Command& command) {
           out);
     });
   }
-  if (changes_.size() <= sql::kMaxScriptBytes) changes_ += text;
+  if (changes_.size() <= sql::kMaxScriptBytes) changes_ += change.text;
   const bool can_wait = database_.deps().may_change && (transaction_ || has_more_changes_);
   return can_wait ? Ok() : make_changes();
 }

@@ -142,7 +142,7 @@ Status Settings::set(std::string_view name, std::string value) {
     constexpr size_t kMostSettings = 1000;
     if (entries_.size() >= kMostSettings && !entries_.contains(key))
       return pgwire::sql_error(ErrorId::kQueryLimit, "54000", "there are too many settings", "send RESET ALL");
-    entries_.try_emplace(key, Entry{key, ""});
+    if (entries_.try_emplace(key, Entry{key, ""}).second) version_ = hash64(key, version_);
   }
   RS_ASSIGN_OR_RETURN(entry, find(key));
   const KnownSetting* const known = std::ranges::find(kKnownSettings, entry.name, &KnownSetting::name);

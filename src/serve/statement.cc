@@ -9,6 +9,7 @@
 #include "rows/expr/caret.h"
 #include "serve/error_states.h"
 #include "serve/parameters.h"
+#include "serve/session_change.h"
 
 namespace rs::serve {
 namespace {
@@ -18,6 +19,12 @@ DataType text_column(std::string name) { return {DataType::Kind::kText, std::mov
 Status changed_columns() {
   return pgwire::sql_error(ErrorId::kReadOnlyViews, "0A000", "cached plan must not change result type",
                            "a view of the query has got other columns; prepare the statement again");
+}
+
+size_t count_tests(const QueryPlan& plan) {
+  size_t tests = 0;
+  for (const sql::TableRead& read : plan.query().reads) tests += read.tests.size();
+  return tests;
 }
 
 Status missing_value(size_t parameter) {
@@ -76,6 +83,7 @@ Status Statement::check() {
   const bool has_all_types = !types_.empty() && std::ranges::count(types_, nullptr, &WireType::element) == 0;
   if (command_.kind == Command::Kind::kQuery && has_all_types && reusable_plan()) {
     described_ = kept_.plan->query().columns;
+    described_in_ = database_.catalog().version;
     return Ok();
   }
   const Status described = describe().status();
@@ -95,6 +103,7 @@ StatusOr<std::vector<DataType>> Statement::describe() {
       columns = bind_show().value_or(BoundStatement{{text_column(command_.name)}}).columns;
     RS_RETURN_IF_ERROR(columns.status());
     described_ = *std::move(columns);
+    described_in_ = database_.catalog().version;
   }
   for (WireType& type : types_)
     if (type.element == nullptr) type = wire_type_of(text_column(""));
@@ -121,8 +130,20 @@ StatusOr<CompiledQuery> Statement::plan_for(const std::vector<sql::Parameter>& v
   std::vector<std::string> members;
   for (const sql::Parameter& value : values)
     if (std::optional<std::string> json = json_of_parameter(value)) members.push_back(*std::move(json));
-  if (command_.kind == Command::Kind::kQuery && members.size() == values.size() && reusable_plan())
-    return CompiledQuery{.plan = kept_.plan, .constants = std::move(members)};
+  if (command_.kind != Command::Kind::kQuery || members.size() < values.size() || !reusable_plan())
+    return compile_with(values);
+  // Each row carries a copy of the parameters, so long ones are better constants, unless the plan then seeks less.
+  constexpr size_t kMostCopiedBytes = 512;
+  size_t bytes = 0;
+  for (const std::string& member : members) bytes += member.size();
+  if (bytes > kMostCopiedBytes) {
+    StatusOr<CompiledQuery> own = compile_with(values);
+    if (own.ok() && count_tests(*own->plan) >= count_tests(*kept_.plan)) return own;
+  }
+  return CompiledQuery{.plan = kept_.plan, .constants = std::move(members)};
+}
+
+StatusOr<CompiledQuery> Statement::compile_with(const std::vector<sql::Parameter>& values) {
   sql::DatabaseOptions options;
   for (const sql::Parameter& value : values) options.parameters[std::to_string(options.parameters.size() + 1)] = value;
   RS_ASSIGN_OR_RETURN(query, compile_query(database_, settings_, command_.text, std::move(options)));
@@ -131,14 +152,23 @@ StatusOr<CompiledQuery> Statement::plan_for(const std::vector<sql::Parameter>& v
   return CompiledQuery{.plan = std::move(plan)};
 }
 
+// The values of parameters may give a column another type than the one that has been described. So only its name is
+// compared with the plan, and its type with a new description once the views have changed.
+bool Statement::keeps_columns(const QueryPlan& plan) {
+  const std::vector<DataType>& columns = plan.query().columns;
+  if (has_same_columns(*described_, columns)) return true;
+  if (types_.empty() || !std::ranges::equal(*described_, columns, {}, &DataType::name, &DataType::name)) return false;
+  if (described_in_ == database_.catalog().version) return true;
+  const StatusOr<CompiledQuery> again = plans_.compile(command_.text, types_);
+  if (again.ok() && !has_same_columns(*described_, again->columns)) return false;
+  described_in_ = database_.catalog().version;
+  return true;
+}
+
 StatusOr<BoundStatement> Statement::bind_query(const std::vector<sql::Parameter>& values) {
   RS_ASSIGN_OR_RETURN(compiled, plan_for(values));
   const std::shared_ptr<QueryPlan> plan = std::move(compiled.plan);
-  // The values of the parameters may give a column another type than the one that has been described.
-  if (command_.kind == Command::Kind::kQuery && described_ &&
-      !(values.empty() ? has_same_columns(*described_, plan->query().columns)
-                       : std::ranges::equal(*described_, plan->query().columns, {}, &DataType::name, &DataType::name)))
-    return changed_columns();
+  if (command_.kind == Command::Kind::kQuery && described_ && !keeps_columns(*plan)) return changed_columns();
   if (command_.kind == Command::Kind::kExplain) {
     std::vector<std::vector<std::string>> lines;
     for (std::string& line : plan->explanation(database_.catalog())) lines.push_back({std::move(line)});
@@ -186,7 +216,8 @@ StatusOr<BoundStatement> Statement::bind(const pgwire::Bind& values) {
   }
   if (command_.kind == Command::Kind::kExplainChange)
     return BoundStatement{{text_column("QUERY PLAN")}, [this]() -> StatusOr<std::unique_ptr<ResultRows>> {
-                            return rows_of_change(&database_, command_.text, true);
+                            RS_ASSIGN_OR_RETURN(change, session_change(command_.text, settings_));
+                            return rows_of_change(&database_, change.text, true);
                           }};
   if (!command_.is_query()) return BoundStatement();
   types_.resize(std::max(types_.size(), values.values.size()));

@@ -40,6 +40,8 @@ class Statement {
   StatusOr<std::vector<DataType>> infer_types();
   std::shared_ptr<QueryPlan> reusable_plan();
   StatusOr<CompiledQuery> plan_for(const std::vector<sql::Parameter>& values);
+  StatusOr<CompiledQuery> compile_with(const std::vector<sql::Parameter>& values);
+  bool keeps_columns(const QueryPlan& plan);
   StatusOr<BoundStatement> bind_query(const std::vector<sql::Parameter>& values);
   StatusOr<std::unique_ptr<ResultRows>> run_again(const QueryPlan& stale, const std::vector<sql::Parameter>& values);
   StatusOr<BoundStatement> bind_show() const;
@@ -51,6 +53,7 @@ class Statement {
   const Command command_;
   std::vector<WireType> types_;
   std::optional<std::vector<DataType>> described_;  // The client has been told these, or may assume them.
+  uint64_t described_in_ = 0;                       // The version of the catalog that has them.
   bool has_inferred_ = false;
   CompiledQuery kept_;                  // Portals share its plan, which may be null.
   std::optional<uint64_t> planned_in_;  // The version of the settings for which that was decided.
