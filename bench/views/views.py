@@ -285,7 +285,7 @@ def fill(options: argparse.Namespace) -> Result:
 def usage_of(pids: list[int]) -> tuple[float, float]:
     """Returns the proportional set size of the processes in MB, and their seconds of CPU."""
     sizes = [re.findall(r"^Pss: +(\d+)", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)[0] for pid in pids]
-    ticks = [Path(f"/proc/{pid}/stat").read_text().rpartition(b")")[2].split()[11:13] for pid in pids]
+    ticks = [Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13] for pid in pids]
     return sum(map(int, sizes)) * 1024 / 1e6, sum(int(user) + int(system) for user, system in ticks) / os.sysconf("SC_CLK_TCK")
 
 

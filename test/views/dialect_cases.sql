@@ -61,3 +61,5 @@ SELECT count(*) FROM (VALUES (interval '1 day'), (interval '1 month')) a(i) JOIN
 SELECT x IN (SELECT 'a'::char(4)), r IN (SELECT 2.1) FROM (VALUES ('a'::text, 2.1::real)) v(x, r)
 SELECT n = ANY('{1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,NULL}'), n <> ALL('{1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17}'::int[]) FROM (VALUES (1), (99), (NULL)) v(n) ORDER BY n
 SELECT x = ANY('{a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,"it''s",01}'), x = ANY('{ab,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,A}'::varchar[]) FROM (VALUES ('a'), ('it''s'), ('1'), ('A')) v(x) ORDER BY x
+SELECT to_jsonb(f4), jsonb_build_array(f8, ARRAY[f8]), doc -> 'tags' > '1', ('{1,NULL}'::int[])[1], (ARRAY[1])[1] FROM t ORDER BY id
+SELECT sum(f8) / count(*), sum(f4) / count(f4) FROM t WHERE id > 5

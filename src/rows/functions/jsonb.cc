@@ -156,9 +156,10 @@ Value jsonb_kind(JsonbArguments& all, Operands&) {
   return Value::of_text(kNames[static_cast<size_t>(all[0].kind)]);
 }
 
+// As in PostgreSQL, an empty array comes before all other values, unless it is a part of one.
 Value jsonb_sort_key(JsonbArguments& all, Operands& in) {
   std::string key;
-  all[0].put_key(&key);
+  if (all[0].kind != JsonbKind::kArray || !all[0].parts.empty()) all[0].put_key(&key);
   return Value::of_text(in.arena()->copy("x" + absl::BytesToHexString(key)));
 }
 

@@ -54,6 +54,10 @@ Value checked_divisor(Operands& in) {
   return in.refuse(in.size() - 1, {"cannot be a divisor", "write nullif(DIVISOR, 0) to get null for such rows"});
 }
 
+Value float_quotient(Operands& in) {
+  return checked_divisor(in).is_null() ? Value() : Value::of_float(to_double(in[0]) / to_double(in[1]));
+}
+
 // The quotient has about 16 significant digits, and no fewer places than an operand, as far as 38 digits allow.
 Value numeric_quotient(Operands& in) {
   constexpr int kSignificantDigits = 16;
@@ -158,13 +162,19 @@ class AsPostgresJson : public WriterOfType {
   Value operator()(Operands& in) {
     const bool is_plain = type().is_number() || type().kind <= DataType::Kind::kBoolean ||
                           type().kind == DataType::Kind::kText || type().kind == DataType::Kind::kJson;
-    if (is_plain || in[1].is_null()) return in[1];
+    if (is_plain || in[1].is_null()) return without_point(type(), in[1]);
     std::string& out = in.empty_buffer();
     if (type().is_nested()) return put(type(), in[1], in.arena(), &out) ? in.buffered(Type::kJson) : refuse_misfit(in);
     return put_string(type(), in[1], &out) ? in.buffered() : refuse_misfit(in);
   }
 
  private:
+  // A whole float has no places in JSON. A larger one has an exponent instead.
+  static Value without_point(const DataType& type, const Value& value) {
+    const double real = type.is_floating() && value.is_number() ? to_double(value) : 0.5;
+    return std::abs(real) < 1e15 && std::trunc(real) == real ? Value::of_integer(static_cast<int64_t>(real)) : value;
+  }
+
   bool put_string(const DataType& type, const Value& value, std::string* text) {
     if (!put_text(type, value, text)) return false;
     const size_t space = text->find(' ');
@@ -178,7 +188,7 @@ class AsPostgresJson : public WriterOfType {
     using enum DataType::Kind;
     const bool has_other_text = type.is_timestamp() || type.is_interval() || type.kind == kBlob;
     if (value.is_null() || (!has_other_text && type.kind != kList && type.kind != kStruct))
-      return put_json(value, out), true;
+      return put_json(without_point(type, value), out), true;
     if (std::string text; has_other_text) return put_string(type, value, &text) && (put_json_string(text, out), true);
     std::vector<Value> elements;
     std::vector<std::pair<Value, Value>> members;
@@ -258,7 +268,7 @@ class MatchedGroups {
 
 constexpr Function kPostgresFunctions[] = {
     internal_function("numeric_quotient", 2, 2, by_row<numeric_quotient, Need::kNumber>),
-    internal_function("checked_divisor", 1, 1, by_row<checked_divisor, Need::kNumber>),
+    internal_function("float_quotient", 2, 2, by_row<float_quotient, Need::kNumber>),
     internal_function("round_to_places", 2, 2, by_row<with_places<false>, Need::kNumber, Need::kInteger>),
     internal_function("cut_to_places", 2, 2, by_row<with_places<true>, Need::kNumber, Need::kInteger>),
     internal_function("round_to_even", 1, 1, by_row<rounded_to_even, Need::kNumber>),

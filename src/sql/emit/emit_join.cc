@@ -95,11 +95,13 @@ std::pair<Expr, Expr> Emitter::key_of_cross_join(const Relation& join, Pipeline*
   return large == 0 ? std::pair(hash, part) : std::pair(part, hash);
 }
 
-// The verbs would take a number whose thousands are separated for text, pair two cells that say NA, and tell a day from 24 hours.
+// The verbs would take a number whose thousands are separated for text, pair two cells that say NA, and tell a day from
+// 24 hours.
 Expr Emitter::join_key(const Expr& value) const {
   const Expr key = builder_.keys().missing_as_null(value);
   const bool has_days = builder_.rules->has_postgres_dialect && value.has_type(TypeKind::kInterval);
-  return has_days || (value.is_column() && builder_.facts(value.column).has_mark) ? builder_.keys().match_key(key) : key;
+  return has_days || (value.is_column() && builder_.facts(value.column).has_mark) ? builder_.keys().match_key(key)
+                                                                                  : key;
 }
 
 ColumnSet Emitter::convert_keys(const Relation& join, JoinConditions* split) const {

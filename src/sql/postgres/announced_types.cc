@@ -22,7 +22,8 @@ class Fractions {
                           value.has_type(TypeKind::kBoolean) || value.is_call("floor") || value.is_call("ceil") ||
                           value.is_call("trunc") || value.is_call("round_to_even");
     if (is_whole || value.is_column()) return !is_whole && columns_.contains(value.column);
-    if (value.is_call("numeric_quotient") || value.is_call("/") || (value.is_literal() && value.type.scale > 0))
+    if (value.is_call("numeric_quotient") || value.is_call("float_quotient") || value.is_call("/") ||
+        (value.is_literal() && value.type.scale > 0))
       return true;
     return std::ranges::any_of(value.arguments, [this](const Expr& argument) { return has(argument); });
   }

@@ -23,8 +23,7 @@ Expr float_result(WrittenCall& call, const std::string& sign) {
   const bool are_reals = call[0].has_type(TypeKind::kFloat) && call[1].has_type(TypeKind::kFloat);
   for (Expr& value : call.arguments)
     if (value.has_type(TypeKind::kFloat)) value = call.cast(value, types::kDouble);
-  if (sign == "/") call.arguments[1] = call.kernel("checked_divisor", types::kDouble, {call[1]});
-  const Expr result = call.kernel(sign.c_str(), types::kDouble, call.arguments);
+  const Expr result = call.kernel(sign == "/" ? "float_quotient" : sign.c_str(), types::kDouble, call.arguments);
   return are_reals ? call.cast(result, {TypeKind::kFloat}) : result;
 }
 

@@ -91,9 +91,10 @@ Syntax ScriptParser::subscript(Syntax left, uint32_t sign) {
   if (is_on_database_ && arguments[0].kind == Syntax::Kind::kColumn &&
       absl::EndsWithIgnoreCase(arguments[0].text, "indoption"))
     return literal(rows::Type::kDecimal, "0", sign);
-  const std::string name = postgres_name(arguments[0], false);
+  const bool is_weak = postgres_name(arguments[0], false).empty();
+  const std::string name = postgres_name(arguments[0], true);
   return with_members(
-      with_column_name(call(is_slice ? "list_slice" : "list_extract", sign, std::move(arguments)), name));
+      with_column_name(call(is_slice ? "list_slice" : "list_extract", sign, std::move(arguments)), name, is_weak));
 }
 
 // The lexer gives `a.b.f` as one name. Its last part is a function if a parenthesis follows.
