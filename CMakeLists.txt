@@ -48,6 +48,10 @@ set(commit_source ${CMAKE_BINARY_DIR}/generated/commit.cc)
 add_custom_target(commit BYPRODUCTS ${commit_source}
                   COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake)
 target_sources(cli PRIVATE ${commit_source})
+rs_module(frozen   USES node embedded sql)
+# The quick test compares only a tenth of the SQL jobs, so this one in the core of CI compares all.
+add_test(NAME frozen_all COMMAND frozen_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+set_tests_properties(frozen_all PROPERTIES LABELS "unit;core" ENVIRONMENT RS_FROZEN=all TIMEOUT 1800)
 rs_module(sim      UNITS /changes/ USES node embedded)
 # These tests simulate long series of faults. They are too slow for the quick tests, so the test sim_sweeps runs them.
 string(JOIN ":" sim_sweeps JobsRun.EachFault* JobsRun.TheLeaderDiesAndPauses* JobsRun.StormsMeet* ClusterRun.FaultsHappen

@@ -3,135 +3,19 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
-#include <random>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/error.h"
 #include "base/hash.h"
 #include "io/sim/world.h"
 #include "operators/stored_form.h"
 #include "plan/bind/lookup_tables.h"
+#include "plan/lowering/test_random_jobs.h"
 #include "plan/plan.h"
 #include "plan/released/graph_fields.h"
 
 namespace rs {
 namespace {
-// The digests belong to these lists and to the order in which they are drawn from, so neither may change.
-constexpr std::string_view kRandomSources[] = {"file:in",
-                                               "file:in | parse json",
-                                               "file:in | parse csv a,b,t",
-                                               "csv:in",
-                                               "csv:in",
-                                               "json:in",
-                                               "json:in",
-                                               "tail:in",
-                                               "json:tail:in",
-                                               "csv:tail:in",
-                                               "stdin:",
-                                               "json:stream:in",
-                                               "hydfs:in",
-                                               "csv:hydfs:in",
-                                               "json:kafka://k/in",
-                                               "file:in multiline=indent"};
-constexpr std::string_view kRandomStages[] = {"grep x",
-                                              "grep -c x",
-                                              "replace x y",
-                                              "cut -d, -f1,2",
-                                              "transform csv:1,2",
-                                              "identity",
-                                              "words",
-                                              "by 1",
-                                              "by a",
-                                              "by a",
-                                              "by a, b",
-                                              "by k = lower(a)",
-                                              "by window_start",
-                                              "where a=1",
-                                              "where 1=x",
-                                              "where b > 1 and b < 5",
-                                              "select a, b, t",
-                                              "select a, c = b + 1",
-                                              "set b = b + 1",
-                                              "set a = lower(a)",
-                                              "unnest u = string_split(a, \" \")",
-                                              "parse json",
-                                              "parse logfmt from a",
-                                              "lookup csv:/t on a",
-                                              "count",
-                                              "count",
-                                              "count a",
-                                              "count 1",
-                                              "distinct",
-                                              "distinct a",
-                                              "sum b",
-                                              "max 2",
-                                              "top 3",
-                                              "top 3 b",
-                                              "stats b = count(), t = max(t)",
-                                              "dedup a",
-                                              "dedup a keep=last",
-                                              "dedup a within 1h of t",
-                                              "sort",
-                                              "sort -u",
-                                              "sort b desc",
-                                              "window 1m | count",
-                                              "window 1m on t | dedup a",
-                                              "window 1m on t | by a | stats b = count(), t = max(t)",
-                                              "window 1m on t delay=5s | by a | count",
-                                              "window session 1m on t | by a | count",
-                                              "window 1m on t",
-                                              "expire 1h | by a | count",
-                                              "by a | count",
-                                              "join json:other on a",
-                                              "join left (csv:other | where b > 1) on a",
-                                              "join (json:tail:other | by a | count) on a",
-                                              "join json:stream:other on a within 1m of t",
-                                              "join (json:hydfs:other | join csv:hydfs:third on b) on a",
-                                              "tr a b",
-                                              "sed s/a/b/",
-                                              "head",
-                                              "exec cut -f1",
-                                              "operator ./op",
-                                              "by a | operator ./op",
-                                              "operator --rows ./op",
-                                              "by a | operator --event-time t ./op",
-                                              "2x grep x",
-                                              "3x count",
-                                              "2x where b > 1",
-                                              "1-4x tr a b",
-                                              "2x tr a b"};
-constexpr std::string_view kRandomSinks[] = {"",
-                                             "",
-                                             " > file:out",
-                                             " > csv:out",
-                                             " > json:out",
-                                             " > hydfs:out",
-                                             " > json:stream:out",
-                                             " > postgres://db/t",
-                                             " > json:kafka://k/out",
-                                             " > json:out/{a}/"};
-
-struct RandomJob {
-  std::string text;
-  bool state = false, cluster = false, classic = false, emit_changes = false, quarantine = false, former = false;
-};
-
-RandomJob random_job(uint32_t seed) {
-  std::mt19937 random(seed);
-  const auto pick = [&](const auto& list) { return std::string(list[random() % std::size(list)]); };
-  RandomJob job{.text = pick(kRandomSources)};
-  for (auto stages = 1 + random() % 4; stages > 0; --stages) job.text += " | " + pick(kRandomStages);
-  job.text += pick(kRandomSinks);
-  job.state = random() % 2 == 0;
-  job.cluster = random() % 3 == 0;
-  job.classic = random() % 6 == 0;
-  job.emit_changes = random() % 8 == 0;
-  job.quarantine = random() % 4 == 0;
-  job.former = random() % 8 == 0;
-  return job;
-}
-
 void write_task_details(TaskSpec& task, StructWriter& out) {
   out(task.joined_chains, task.right_from);
   for (OutputSpec& output : task.outputs) {
@@ -155,17 +39,15 @@ std::string bytes_of_graph(Graph graph) {
 class StableGraphsTest : public testing::Test {
  protected:
   StatusOr<JobSpec> prepared(const RandomJob& random) {
-    RS_ASSIGN_OR_RETURN(job, parse_job(random.text));
+    RS_ASSIGN_OR_RETURN(job, parse_job(random.text()));
     const bool is_former = random.former && job.joined.empty();
     job.revision = {.number = kRevision030, .former_tables = is_former, .former_ends = is_former};
     for (size_t input = 0; input < job.inputs(); ++input) {
       SourceSpec& source = job.source_of(input);
-      if (random.cluster && !source.on_cluster()) source.scheme = source.unbounded() ? "stream" : "hydfs";
-      if (source.format == TableFormat::kNone) continue;
-      source.table = {.format = source.format, .names = {"a", "b", "t"}};
-      if (source.format == TableFormat::kCsv) source.table->decimals.assign(3, DecimalMark::kPoint);
+      if (random.cluster) move_to_cluster(&source);
+      set_random_table(&source);
     }
-    world_.disk.put("/t", "a,rate\nx,1\n");
+    world_.disk.put("/t", kRandomLookupTable);
     RS_RETURN_IF_ERROR(read_lookup_tables(process_.directory.get(), &job));
     return job;
   }
@@ -201,8 +83,8 @@ TEST_F(StableGraphsTest, RandomJobsKeepTheirRecordedGraphs) {
   for (std::string digest; recorded >> seed >> digest; ++jobs) {
     const RandomJob job = random_job(seed);
     const StatusOr<std::string> bytes = graphs_of(job);
-    ASSERT_TRUE(bytes.ok()) << "seed " << seed << ": " << job.text << ": " << bytes.status();
-    ASSERT_EQ(absl::StrFormat("%06x", hash64(*bytes) >> 40), digest) << "seed " << seed << ": " << job.text;
+    ASSERT_TRUE(bytes.ok()) << "seed " << seed << ": " << job.text() << ": " << bytes.status();
+    ASSERT_EQ(absl::StrFormat("%06x", hash64(*bytes) >> 40), digest) << "seed " << seed << ": " << job.text();
   }
   EXPECT_GT(jobs, 2000U);
 }
