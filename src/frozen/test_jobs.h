@@ -186,17 +186,6 @@ inline RandomJob edited(RandomJob job, const std::string& name) {
   return job;
 }
 
-// The planner crashes on `tail:in | count | count | grep -c x`, so jobs with two aggregates before that stage are left
-// out.
-inline bool may_crash_planner(const Job& job) {
-  const size_t end = job.text.rfind("grep -c");
-  if (!job.is_random || end == std::string::npos) return false;
-  size_t aggregates = 0;
-  for (const char* verb : {"count", "sum", "max", "top", "stats", "distinct", "dedup"})
-    for (size_t at = job.text.find(verb); at < end; at = job.text.find(verb, at + 1)) ++aggregates;
-  return aggregates > 1;
-}
-
 class Jobs {
  public:
   Jobs() {
@@ -233,7 +222,6 @@ class Jobs {
       const bool is_preferred = revision.rules.former_tables && job.name.starts_with("early/");
       if (draw(name, "is tried", 100) >= (is_preferred ? 50 : revision.percent_of_pairs)) continue;
       Pair pair{name, revision, job, edit(name)};
-      if (may_crash_planner(pair.after)) continue;
       if (draw(name, "is undone", 3) == 0) std::swap(pair.before, pair.after);
       if (job.name.find(':') != std::string::npos) pair.history = kHistories[draw(name, "history", 5)];
       pairs.push_back(std::move(pair));
@@ -242,7 +230,6 @@ class Jobs {
 
   void add_random_job(const std::string& name, const RandomJob& random) {
     const Job job = job_of(name, random);
-    if (may_crash_planner(job)) return;
     jobs.push_back(job);
     add_pairs(job, [&](const std::string& pair) { return job_of(name, edited(random, pair)); });
   }

@@ -196,7 +196,8 @@ bool reaches_replacing_rows(const LogicalPlan& plan, const LogicalNode& node) {
   return plan.on_any_path(node, [](const LogicalNode& later, size_t, bool*) -> std::optional<bool> {
     if (later.is_sink()) return !later.sink.settings.contains("changes") && !upserts_by_default(later.sink);
     if (takes_replacing_rows(later.stage)) return true;
-    return verb_of_stage(later.stage)->traits.stateful ? std::optional(false) : std::nullopt;
+    const auto* const verb = verb_of_stage(later.stage);  // A program may stand in for a verb, as for grep -c.
+    return verb == nullptr || verb->traits.stateful ? std::optional(false) : std::nullopt;
   });
 }
 
