@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "base/rules.h"
 #include "base/uuid.h"
+#include "rows/expr/printer.h"
 #include "rows/formats/postgres_text.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/functions.h"
@@ -30,13 +31,15 @@ std::vector<Expr> null_tests_of(const Expr& list) {
 }
 
 // Returns a literal for an integer, a text or a UUID in its usual spelling, which need no cast.
-std::optional<Expr> plain_constant_for(const DataType& type, const std::string& text, bool is_number) {
+std::optional<Expr> plain_constant_for(const DataType& type, std::string text, bool is_number) {
   if (int64_t number = 0; type.is_integer())
     return absl::SimpleAtoi(text, &number) ? std::optional(integer_expr(number)) : std::nullopt;
+  if (type.kind == TypeKind::kUuid && text.size() == 2 * kUuidBytes)  // Some drivers leave out the hyphens.
+    for (const size_t place : {20, 16, 12, 8}) text.insert(place, "-");
   const bool is_text = type.kind == TypeKind::kUuid
                            ? parse_uuid(text).has_value()
                            : type.kind == TypeKind::kText && !is_padded_text(type) && !is_number;
-  return is_text ? std::optional(text_expr(text)) : std::nullopt;
+  return is_text ? std::optional(text_expr(std::move(text))) : std::nullopt;
 }
 
 // Adds the elements of a written array, which may be a text or have casts. Returns false unless all are plain
@@ -66,15 +69,16 @@ bool add_constants(const Syntax& tree, const DataType& type, bool is_array, std:
   return texts && std::ranges::all_of(*texts, [&](const auto& each) { return add(each, false); });
 }
 
-// Each row would parse a long array again, whereas IN has a hash table. Returns its arguments, if they fit a clause.
-std::optional<std::vector<Expr>> arguments_of_in(const Expr& wanted, const Syntax& array) {
+// Each row would parse a long array again, whereas IN has a hash table. Returns nothing unless that IN fits a clause.
+std::optional<Expr> as_in_test(const Expr& wanted, const Syntax& array, uint32_t at, PlanBuilder* builder) {
   constexpr size_t kFewestElements = 16, kSpareBytes = 4096;
   std::vector<Expr> all = {wanted};
   if (!add_constants(array, wanted.type, true, &all) || all.size() <= kFewestElements) return std::nullopt;
-  size_t bytes = kSpareBytes;
-  for (const Expr& each : all)
-    bytes += each.text.size() + std::ranges::count(each.text, '\'') + (wanted.type.is_integer() ? 2 : 4);
-  return bytes <= rows::kMaxExpressionBytes ? std::optional(std::move(all)) : std::nullopt;
+  if (wanted.has_type(TypeKind::kUuid) && wanted.type.spelling == DataType::Spelling::kCanonical)
+    all[0].type = types::kText;  // Each constant would otherwise get a cast.
+  Expr test = written_call("in", std::move(all), at, builder);
+  const std::string text = expr_text(test, [](const Expr&) { return rows::column_syntax({"column"}); });
+  return text.size() + kSpareBytes <= rows::kMaxExpressionBytes ? std::optional(std::move(test)) : std::nullopt;
 }
 }  // namespace
 
@@ -87,10 +91,8 @@ Expr Binder::quantified_list(const Syntax& tree, bool for_all, Block* block) {
                                  expression(tree.arguments[0], block)};
   infer_parameter_types(call, &arguments);
   if (access_.database != nullptr && tree.text == (for_all ? "!=" : "=")) {
-    if (std::optional<std::vector<Expr>> listed = arguments_of_in(arguments[1], elements)) {
-      Expr found = written_call("in", *std::move(listed), tree.at, &builder_);
-      return for_all ? test_expr("not", {std::move(found)}) : std::move(found);
-    }
+    if (std::optional<Expr> found = as_in_test(arguments[1], elements, tree.at, &builder_))
+      return for_all ? test_expr("not", {*std::move(found)}) : *std::move(found);
   }
   if (builder_.dialect == Dialect::kPostgres) {
     const DataType element =
