@@ -9,7 +9,8 @@
 #include "base/error.h"
 #include "connectors/stream/keyed_sink.h"
 #include "plan/bind/bind.h"
-#include "plan/update/job_change.h"
+#include "plan/plan.h"
+#include "plan/update/identity.h"
 
 namespace rs {
 StatusOr<std::string> plan_stream_key(const Edge& edge, const SinkSpec& sink, const RowBuilder& rows) {

@@ -335,4 +335,10 @@ Status check_same_job(const JobIdentity& recorded, const JobIdentity& now) {
                       "run the original job to resume it, add --update to continue with the new job, choose another "
                       "--state and output, or discard the state and its output with --fresh"}});
 }
+
+Status update_refused(const std::string& why) {
+  return make_error(
+      ErrorId::kUpdateRefused, why,
+      {{"next", "leave that part of the job as it is, or start the new job separately with a new output"}});
+}
 }  // namespace rs

@@ -60,4 +60,7 @@ bool has_other_parallelism(const JobIdentity& recorded, const JobIdentity& now);
 
 // OK, or kJobChanged with the difference in the detail "changed".
 Status check_same_job(const JobIdentity& recorded, const JobIdentity& now);
+
+// Returns kUpdateRefused, with the advice that holds for any part of a job that cannot change.
+Status update_refused(const std::string& why);
 }  // namespace rs

@@ -448,12 +448,6 @@ Status check_same_stages(const ComparedJob& before, const Stages& old_stages, co
 
 }  // namespace
 
-Status update_refused(const std::string& why) {
-  return make_error(
-      ErrorId::kUpdateRefused, why,
-      {{"next", "leave that part of the job as it is, or start the new job separately with a new output"}});
-}
-
 Status check_same_ends(const JobIdentity& before, const JobIdentity& after) {
   const auto text_of = [](std::vector<std::string> sources) {
     std::ranges::replace(sources, "join", "and");  // That word precedes each further source.

@@ -42,8 +42,6 @@ Status check_same_ends(const JobIdentity& before, const JobIdentity& after);
 // True if the two have the same ends, branches and stages, whatever their numbers of tasks and their limits are.
 bool has_same_work(const ComparedJob& before, const ComparedJob& after);
 
-Status update_refused(const std::string& why);
-
 // For each stage, the number of tasks that run it.
 std::vector<uint32_t> stage_sizes(const Graph& graph);
 std::vector<std::string> stage_texts(const Graph& graph);  // In the order of the job.
