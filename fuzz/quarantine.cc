@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "embedded/dlq_ledger.h"
-#include "engine/quarantine_row.h"
+#include "engine/errors/quarantine_row.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string bytes(data, data + size);

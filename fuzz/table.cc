@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "codecs/packed_file.h"
-#include "engine/source_pipeline.h"
+#include "engine/source/source_pipeline.h"
 #include "format/file_view.h"
 #include "format/table/record_view.h"
 #include "plan/plan.h"

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 
 namespace {
 class MemoryLog : public rs::Log {

@@ -14,7 +14,7 @@ struct Rules {
   bool folds_all_letters = true;
   // `where` and the aggregates of lines compare by value, skip NA, and accept NaN in JSON.
   bool compares_by_value = true;
-  // A program is tested for results that depend on the borders of its batches (engine/border_check.h).
+  // A program is tested for results that depend on the borders of its batches (engine/program/border_check.h).
   bool checks_batch_borders = true;
   // A program that sorts, or that follows a sort, gets its whole input in one run.
   bool sorts_whole_input = true;
@@ -220,7 +220,7 @@ struct Rules {
   bool shortens_row_epochs = true;
   // On a cluster, the epochs of a finite job are sized by what the sources send, and not by what they read.
   bool sizes_epochs_by_output = true;
-  // In one process, the only task of a live source has two pipelines (engine/source_lanes.h).
+  // In one process, the only task of a live source has two pipelines (engine/source/source_lanes.h).
   bool has_source_lanes = true;
   // A local file's sink logs no bytes that the tasks before it have logged (E12a).
   bool logs_results_once = true;

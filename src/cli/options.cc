@@ -19,7 +19,7 @@
 #include "cli/snapshot/restore.h"
 #include "cli/values.h"
 #include "embedded/check.h"
-#include "engine/place.h"
+#include "engine/errors/place.h"
 #include "io/address.h"
 #include "io/local_path.h"
 #include "node/config.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 
 namespace rs {
 // Such a sink holds a few appends of this size in memory. A replay must divide an epoch alike, so it never changes.

@@ -13,7 +13,7 @@
 #include "connectors/resolver.h"
 #include "connectors/storage_client.h"
 #include "engine/sink.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 // A path or name of a source. In a pattern `*`, `?` and `[..]` match within one component of the path, and a

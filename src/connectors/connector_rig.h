@@ -1,7 +1,7 @@
 // For tests: a TaskRig whose task opens the registered connectors.
 #pragma once
 #include "connectors/job_connectors.h"
-#include "engine/task_rig.h"
+#include "engine/task/task_rig.h"
 
 namespace rs {
 class ConnectorRig : public TaskRig {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 

@@ -7,7 +7,7 @@
 
 #include "connectors/connector.h"
 #include "connectors/external/external.h"
-#include "engine/transport.h"
+#include "engine/task/transport.h"
 
 namespace rs {
 // What a job needs to reach the cluster and other systems. A job with only local connectors leaves it empty.

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 // Returns one input's part of a recorded position. It is empty if the job did not have that input yet.

@@ -1,4 +1,4 @@
-#include "engine/live_input.h"
+#include "engine/source/live_input.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include "base/time.h"
 #include "connectors/file/split_reader.h"
 #include "connectors/job_connectors.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "format/pack.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"

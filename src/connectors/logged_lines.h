@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 class LoggedLines {

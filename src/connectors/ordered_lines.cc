@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "codecs/packed_file.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
 

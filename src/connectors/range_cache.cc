@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 namespace {

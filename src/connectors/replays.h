@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "connectors/ordered_lines.h"
-#include "engine/split.h"
+#include "engine/source/split.h"
 
 namespace rs {
 class Replays {

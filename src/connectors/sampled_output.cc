@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "engine/source_pipeline.h"
+#include "engine/source/source_pipeline.h"
 #include "format/text/scan.h"
 
 namespace rs {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 // Lists the splits, which leaves out the row groups that statistics exclude, and passes a few of them through the

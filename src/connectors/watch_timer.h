@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "base/time.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 class WatchTimer {

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "control/layout.h"
-#include "engine/added_quarantine.h"
+#include "engine/errors/added_quarantine.h"
 #include "engine/graph_check.h"
 
 namespace rs {

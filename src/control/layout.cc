@@ -9,9 +9,9 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "engine/added_quarantine.h"
+#include "engine/errors/added_quarantine.h"
 #include "engine/graph_check.h"
-#include "engine/repair.h"
+#include "engine/task/repair.h"
 #include "plan/lowering/shared_processes.h"
 
 namespace rs {

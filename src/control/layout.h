@@ -8,7 +8,7 @@
 
 #include "control/scaling.h"
 #include "control/submitted_job.h"
-#include "engine/former_state.h"
+#include "engine/log/former_state.h"
 #include "plan/job.h"
 #include "plan/lowering/planned_stage.h"
 

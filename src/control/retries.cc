@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "engine/lost_commits.h"
+#include "engine/task/lost_commits.h"
 
 namespace rs {
 namespace {

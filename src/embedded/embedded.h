@@ -14,7 +14,7 @@
 #include "embedded/run.h"
 #include "embedded/run_view.h"
 #include "engine/spill/scratch.h"
-#include "engine/task.h"
+#include "engine/task/task.h"
 #include "engine/time/time_warnings.h"
 #include "io/runner.h"
 #include "plan/plan.h"

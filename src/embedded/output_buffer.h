@@ -9,7 +9,7 @@
 #include <string>
 
 #include "base/check.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "plan/bind/current_rows.h"
 
 namespace rs {

@@ -2,8 +2,8 @@
 
 #include "absl/strings/cord.h"
 #include "embedded/line_buffering.h"
-#include "engine/batch_process.h"
-#include "engine/program_error.h"
+#include "engine/program/batch_process.h"
+#include "engine/program/program_error.h"
 #include "io/real/shared_child.h"
 #include "io/real/signals.h"
 

@@ -12,7 +12,7 @@
 #include "base/status.h"
 #include "base/update_history.h"
 #include "engine/metrics.h"
-#include "engine/program_limits.h"
+#include "engine/program/program_limits.h"
 #include "io/child.h"
 #include "plan/bind/result_shape.h"
 #include "plan/job.h"

@@ -10,7 +10,7 @@
 #include "connectors/changes.h"
 #include "connectors/postgres/advice.h"
 #include "embedded/program_pipe.h"
-#include "engine/program_error.h"
+#include "engine/program/program_error.h"
 #include "plan/bind/external_plan.h"
 #include "plan/update/repair_plan.h"
 #include "re2/re2.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "engine/program_error.h"
+#include "engine/program/program_error.h"
 #include "io/real/find_program.h"
 #include "io/real/real.h"
 #include "io/surroundings.h"

@@ -10,7 +10,7 @@
 #include "connectors/file/input_digest.h"
 #include "embedded/new_layout.h"
 #include "embedded/pinned_tables.h"
-#include "engine/packed_output.h"
+#include "engine/task/packed_output.h"
 #include "io/real/new_file.h"
 #include "io/real/processes.h"
 #include "io/real/real.h"

@@ -7,7 +7,7 @@
 
 #include "embedded/run_site.h"
 #include "embedded/state_folder.h"
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "engine/spill/scratch.h"
 #include "io/memory_directory.h"
 #include "plan/update/restored_job.h"

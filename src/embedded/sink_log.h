@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 #include "io/file.h"
 
 namespace rs {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "embedded/journal/rig.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 
 namespace rs {
 namespace {

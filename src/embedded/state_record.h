@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/released/revision.h"
-#include "engine/split.h"
+#include "engine/source/split.h"
 
 namespace rs {
 // A further input of a job with joins. The members mean what those of StateJob mean for the first input.
@@ -47,7 +47,7 @@ struct StateJob {
   uint32_t layout = 0, sources = 0;
   std::vector<InputFile> files;
   std::string source_config = {}, sink_config = {};  // What connectors in a cluster resolved at the first start.
-  bool quarantine_added = false;  // The state was started without its quarantine (engine/added_quarantine.h).
+  bool quarantine_added = false;  // The state was started without its quarantine (engine/errors/added_quarantine.h).
   // Without a quarantine: the largest line limit that a run of the state has used. 0 stands for the default.
   uint64_t largest_line_limit = 0;
   bool former_tables = false;  // See JobRevision.

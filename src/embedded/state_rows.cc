@@ -3,8 +3,8 @@
 #include "embedded/embedded.h"
 #include "embedded/new_layout.h"
 #include "embedded/sink_log.h"
-#include "engine/durable_task.h"
-#include "engine/state_replay.h"
+#include "engine/log/state_replay.h"
+#include "engine/task/durable_task.h"
 #include "plan/group_graph.h"
 
 namespace rs {

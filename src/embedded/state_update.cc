@@ -8,7 +8,7 @@
 #include "embedded/run.h"
 #include "embedded/run_inputs.h"
 #include "embedded/state_record.h"
-#include "engine/repair.h"
+#include "engine/task/repair.h"
 #include "operators/registry.h"
 #include "plan/bind/stream_key.h"
 #include "plan/stored/stored_plan.h"

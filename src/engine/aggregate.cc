@@ -1,6 +1,6 @@
 #include "engine/aggregate.h"
 
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 
 namespace rs {
 size_t Combiner::entry_bytes(std::string_view payload) const { return aggregate::entry_bytes(payload); }

@@ -12,10 +12,10 @@
 #include "base/ids.h"
 #include "base/input_dates.h"
 #include "base/released/revision.h"
-#include "engine/chunk.h"
 #include "engine/operator_spec.h"
-#include "engine/program_limits.h"
-#include "engine/split.h"
+#include "engine/program/program_limits.h"
+#include "engine/source/split.h"
+#include "engine/task/chunk.h"
 
 namespace rs {
 // What a task is to the protocol (E3).
@@ -79,7 +79,7 @@ struct ProgramSpec {
   std::string meant;    // what was perhaps meant, if there is no such program
   bool spills = false;  // what it writes to disks is what its memory does not hold
   bool framed = false;  // An operator: one long-lived process that speaks the framed protocol and may have state.
-  // Its task keeps all input as its state, and runs the program once at the end (engine/whole_input_work.h).
+  // Its task keeps all input as its state, and runs the program once at the end (engine/program/whole_input_work.h).
   bool whole_input = false;
 };
 
@@ -142,7 +142,7 @@ struct TaskSpec {
   // It is an aggregate of a finite job, and emits its final values once its own inputs have ended (T4). The join after
   // it then takes that input to be complete.
   bool ends_early = false;
-  // A failing job has these two while it drains for an update (engine/repair.h). Repairs are only ever appended.
+  // A failing job has these two while it drains for an update (engine/task/repair.h). Repairs are only ever appended.
   std::vector<Repair> repairs = {};
   // The stages that the update puts before this program or sink. A sink applies them only to the rows that it rejects.
   std::vector<OperatorSpecPtr> input_repair = {};

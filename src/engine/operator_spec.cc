@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/stateful_operator.h"
 
 namespace rs {
 namespace {

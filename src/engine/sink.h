@@ -17,7 +17,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/time.h"
-#include "engine/stored_bytes.h"
+#include "engine/log/stored_bytes.h"
 
 namespace rs {
 // A row that the server of a sink refuses because of its content (E21).

@@ -8,9 +8,9 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "engine/chunk_router.h"
 #include "engine/operator_spec.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/chunk_router.h"
+#include "engine/task/stateful_operator.h"
 
 namespace rs {
 // An entry is a line and its count.

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/chunk_router.h"
+#include "engine/task/chunk_router.h"
 #include "plan/plan.h"
 #include "serve/database.h"
 #include "serve/result_rows.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "engine/graph.h"
-#include "engine/message.h"
+#include "engine/task/message.h"
 #include "sim/invariants.h"
 
 namespace rs::sim {

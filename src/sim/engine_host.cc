@@ -9,9 +9,9 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "connectors/external/row_search.h"
-#include "engine/added_quarantine.h"
-#include "engine/lost_commits.h"
+#include "engine/errors/added_quarantine.h"
 #include "engine/spill/scratch.h"
+#include "engine/task/lost_commits.h"
 #include "operators/join/specs.h"
 #include "sim/changes/changing_ends.h"
 

@@ -17,7 +17,7 @@
 #include "embedded/journal/journal.h"
 #include "embedded/journal/null_log.h"
 #include "embedded/new_layout.h"
-#include "engine/key_filter.h"
+#include "engine/task/key_filter.h"
 #include "io/sim/stream.h"
 #include "io/sim/world.h"
 #include "sim/log_watch.h"

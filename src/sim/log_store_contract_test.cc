@@ -1,5 +1,5 @@
-// The contract of engine/log.h: one test for all that implement it, in virtual time. The store's process dies, and a
-// store on several machines loses some of them, when the test says so.
+// The contract of engine/log/log.h: one test for all that implement it, in virtual time. The store's process dies, and
+// a store on several machines loses some of them, when the test says so.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 
 namespace rs::sim {
 class LogWatch::Watched : public Log {

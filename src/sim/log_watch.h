@@ -4,7 +4,7 @@
 #include <map>
 #include <memory>
 
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "sim/invariants.h"
 
 namespace rs::sim {

@@ -16,8 +16,8 @@
 #include <set>
 #include <vector>
 
-#include "engine/task.h"
-#include "engine/transport.h"
+#include "engine/task/task.h"
+#include "engine/task/transport.h"
 #include "io/sim/world.h"
 #include "sim/channel_watch.h"
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/time.h"
-#include "engine/bisection.h"
-#include "engine/outage.h"
+#include "engine/program/bisection.h"
+#include "engine/program/outage.h"
 #include "sim/changes/changing_ends.h"
 #include "sim/changes/changing_job.h"
 #include "sim/engine_host.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "engine/graph.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 #include "io/sim/world.h"
 #include "plan/update/job_change.h"
 #include "sim/reference.h"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "base/status.h"
-#include "engine/message.h"
+#include "engine/task/message.h"
 #include "io/network.h"
 
 namespace rs {

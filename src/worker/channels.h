@@ -16,7 +16,7 @@
 
 #include "base/time.h"
 #include "control/submitted_job.h"
-#include "engine/transport.h"
+#include "engine/task/transport.h"
 #include "io/clock.h"
 #include "io/network.h"
 #include "worker/channel_message.h"

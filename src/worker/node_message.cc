@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "worker/message_frame.h"
 
 namespace rs {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "io/sim/random.h"
 
 namespace rs {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "engine/spool.h"
+#include "engine/task/spool.h"
 
 namespace rs {
 // What a log and a sink have in common.

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "engine/sink.h"
 #include "worker/node_message.h"
 

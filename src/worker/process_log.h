@@ -7,8 +7,8 @@
 
 #include "base/check.h"
 #include "engine/graph.h"
-#include "engine/message.h"
 #include "engine/metrics.h"
+#include "engine/task/message.h"
 
 namespace rs {
 class ProcessLog {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/chunk_router.h"
+#include "engine/task/chunk_router.h"
 #include "io/network.h"
 #include "plan/bind/stage_output.h"
 #include "worker/tap_message.h"

@@ -6,7 +6,7 @@
 #include <functional>
 #include <map>
 
-#include "engine/chunk_router.h"
+#include "engine/task/chunk_router.h"
 #include "io/network.h"
 #include "worker/tap_message.h"
 

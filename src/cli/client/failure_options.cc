@@ -3,7 +3,7 @@
 #include "absl/strings/numbers.h"
 #include "base/error.h"
 #include "cli/values.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "io/local_path.h"
 
 namespace rs {

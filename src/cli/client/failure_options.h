@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/status.h"
-#include "engine/program_limits.h"
+#include "engine/program/program_limits.h"
 
 namespace rs {
 struct FailureOptions {  // As typed; empty: not given.

@@ -7,7 +7,7 @@
 #include "embedded/output_lock.h"
 #include "embedded/run.h"
 #include "embedded/state.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "io/path.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/words.h"

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "cli/dlq/store.h"
 #include "connectors/postgres/rejections.h"
-#include "engine/row_framing.h"
+#include "engine/errors/row_framing.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {

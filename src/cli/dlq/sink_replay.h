@@ -2,7 +2,7 @@
 #pragma once
 #include <cstddef>
 
-#include "engine/quarantine_row.h"
+#include "engine/errors/quarantine_row.h"
 #include "plan/job.h"
 
 namespace rs {

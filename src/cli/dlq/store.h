@@ -4,7 +4,7 @@
 
 #include "cli/client/api_client.h"
 #include "embedded/dlq_ledger.h"
-#include "engine/quarantine_row.h"
+#include "engine/errors/quarantine_row.h"
 #include "plan/job.h"
 
 namespace rs {

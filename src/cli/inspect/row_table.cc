@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "cli/dlq/store.h"
-#include "engine/quarantine_row.h"
+#include "engine/errors/quarantine_row.h"
 #include "format/table/cells.h"
 #include "format/text/field.h"
 #include "format/text/scan.h"

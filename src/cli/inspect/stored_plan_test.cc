@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "cli/released/replanned_stages.h"
 #include "control/layout.h"
-#include "engine/chunk_router.h"
+#include "engine/task/chunk_router.h"
 #include "plan/plan.h"
 
 namespace rs {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "engine/log_progress.h"
+#include "engine/log/log_progress.h"
 #include "format/data_type.h"
 #include "operators/registry.h"
 #include "operators/rows/rows.h"

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "connectors/storage_client.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 // The files are local if `client` is null. `own_client` is the same client if the source is to destroy it.

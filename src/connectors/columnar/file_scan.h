@@ -10,7 +10,7 @@
 #include "codecs/codec.h"
 #include "connectors/columnar/input_bytes.h"
 #include "connectors/columnar/scan_plan.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 #include "format/typed_rows.h"
 
 namespace rs::columnar {

@@ -9,7 +9,7 @@
 
 #include "codecs/columnar_file.h"
 #include "connectors/range_cache.h"
-#include "engine/split.h"
+#include "engine/source/split.h"
 #include "format/file_view.h"
 
 namespace rs::columnar {

@@ -2,7 +2,7 @@
 #pragma once
 #include "codecs/codec.h"
 #include "connectors/columnar/scan_plan.h"
-#include "engine/split.h"
+#include "engine/source/split.h"
 #include "io/file.h"
 #include "rows/program/runner.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "connectors/partitioned/partitioning.h"
-#include "engine/packed_output.h"
+#include "engine/task/packed_output.h"
 
 namespace rs {
 EpochPacker::EpochPacker(const SinkSpecPhysical& sink, const Rules& rules, Spool* spool) : sink_(sink), spool_(*spool) {

@@ -4,9 +4,9 @@
 #include <memory>
 #include <vector>
 
-#include "engine/chunk.h"
 #include "engine/graph.h"
-#include "engine/spool.h"
+#include "engine/task/chunk.h"
+#include "engine/task/spool.h"
 #include "format/packer.h"
 
 namespace rs {

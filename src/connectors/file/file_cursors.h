@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "connectors/partitions.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 // How many files a reader of an input with clocks keeps open. A compressed one holds up to 16 MiB of its text.

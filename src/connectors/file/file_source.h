@@ -7,7 +7,7 @@
 
 #include "connectors/file/file_cursors.h"
 #include "connectors/file/split_reader.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 class FileSource : public Source {

@@ -9,7 +9,7 @@
 #include "connectors/parquet/parquet_files.h"
 #include "connectors/partitioned/partition_writer.h"
 #include "engine/graph.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 #include "io/file.h"
 
 namespace rs {

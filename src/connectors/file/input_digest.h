@@ -3,7 +3,7 @@
 #pragma once
 #include <vector>
 
-#include "engine/split.h"
+#include "engine/source/split.h"
 #include "io/file.h"
 
 namespace rs {

@@ -6,8 +6,8 @@
 
 #include "connectors/file/epoch_packer.h"
 #include "connectors/file/file_writer.h"
-#include "engine/task.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
+#include "engine/task/task.h"
 
 namespace rs {
 class SinkTask : public Task {

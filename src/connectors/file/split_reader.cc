@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "base/time.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "format/table/record_view.h"
 #include "format/text/scan.h"
 

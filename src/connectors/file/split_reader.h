@@ -9,8 +9,8 @@
 
 #include "codecs/packed_file.h"
 #include "connectors/multiline.h"
-#include "engine/chunk.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
+#include "engine/task/chunk.h"
 #include "io/file.h"
 
 namespace rs {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "io/sim/world.h"
 
 namespace rs {

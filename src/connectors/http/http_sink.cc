@@ -14,7 +14,7 @@
 #include "connectors/external/backoff.h"
 #include "connectors/external/client_queue.h"
 #include "connectors/http/receiver.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 #include "io/digests.h"
 
 namespace rs::http {

@@ -7,7 +7,7 @@
 #include "base/broken.h"
 #include "connectors/external/test_external.h"
 #include "connectors/http/exchange.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 #include "io/real/real.h"
 #include "io/sim/random.h"
 

@@ -12,7 +12,7 @@
 
 #include "connectors/range_cache.h"
 #include "connectors/watch_timer.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 // How far each file has been read (docs/internals/formats/task-log.md).

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "connectors/storage_client.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 std::unique_ptr<Source> open_ordered_files(const SourceContext& context, StorageClient* client);

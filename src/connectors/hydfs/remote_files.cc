@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "codecs/packed_file.h"
 #include "connectors/file/split_reader.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 #include "format/packer.h"
 
 namespace rs {

@@ -9,7 +9,7 @@
 #include "connectors/kafka/change_topics.h"
 #include "connectors/kafka/schemas/framing.h"
 #include "connectors/kafka/topics.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 namespace {

@@ -8,9 +8,9 @@
 #include "base/check.h"
 #include "base/variants.h"
 #include "connectors/kafka/key_schema.h"
-#include "engine/lost_commits.h"
-#include "engine/row_framing.h"
-#include "engine/task_log.h"
+#include "engine/errors/row_framing.h"
+#include "engine/log/task_log.h"
+#include "engine/task/lost_commits.h"
 
 namespace rs {
 namespace {

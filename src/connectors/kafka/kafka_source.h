@@ -15,7 +15,7 @@
 #include "connectors/kafka/lag_monitor.h"
 #include "connectors/kafka/message_rows.h"
 #include "connectors/kafka/split_store.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 class KafkaSource final : public Source {

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "format/text/byte_vector.h"
 
 namespace rs {

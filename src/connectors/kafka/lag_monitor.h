@@ -8,7 +8,7 @@
 
 #include "connectors/external/client_queue.h"
 #include "connectors/kafka/cluster.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 class KafkaLagMonitor {

@@ -9,7 +9,7 @@
 #include "connectors/kafka/kept_message.h"
 #include "connectors/kafka/run.h"
 #include "connectors/kafka/schemas/decoder.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 #include "format/typed_rows.h"
 #include "rows/vector/vector.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 void KafkaRun::add(int64_t offset, const MessageLines& made) {

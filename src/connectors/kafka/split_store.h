@@ -10,7 +10,7 @@
 
 #include "connectors/external/client_queue.h"
 #include "connectors/kafka/fetcher.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 class KafkaSplitStore {

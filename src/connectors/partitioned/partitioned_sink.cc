@@ -14,7 +14,7 @@
 #include "connectors/append_position.h"
 #include "connectors/partitioned/partitioning.h"
 #include "connectors/storage_sink.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 
 namespace rs {
 namespace {

@@ -15,7 +15,7 @@
 #include "connectors/postgres/sink.h"
 #include "connectors/postgres/sql_database.h"
 #include "connectors/postgres/statements.h"
-#include "engine/row_framing.h"
+#include "engine/errors/row_framing.h"
 #include "io/sim/call_threads.h"
 #include "io/sim/random.h"
 #include "rows/value/convert.h"

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "connectors/external/row_search.h"
 #include "connectors/postgres/described_rows.h"
-#include "engine/row_framing.h"
+#include "engine/errors/row_framing.h"
 #include "format/text/scan.h"
 
 namespace rs::postgres {

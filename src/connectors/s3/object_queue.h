@@ -14,7 +14,7 @@
 
 #include "connectors/partitions.h"
 #include "connectors/s3/listing.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs::s3 {
 constexpr size_t kMaxObjects = 100'000;          // That a finite job reads, or that one listing adds.

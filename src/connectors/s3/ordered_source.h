@@ -12,7 +12,7 @@
 #include "connectors/s3/client.h"
 #include "connectors/s3/key_pattern.h"
 #include "connectors/s3/object_queue.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs::s3 {
 class OrderedSource final : public Source {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "connectors/s3/uploader.h"
-#include "engine/task.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
+#include "engine/task/task.h"
 
 namespace rs::s3 {
 class ObjectSinkTask final : public Task {

@@ -10,8 +10,8 @@
 #include "connectors/partitioned/partitioning.h"
 #include "connectors/s3/client.h"
 #include "connectors/s3/settings.h"
-#include "engine/stored_bytes.h"
-#include "engine/task_log.h"
+#include "engine/log/stored_bytes.h"
+#include "engine/log/task_log.h"
 
 namespace rs::s3 {
 // How a sink names and encodes its objects.

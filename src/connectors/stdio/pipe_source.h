@@ -7,7 +7,7 @@
 #include <string>
 
 #include "connectors/multiline.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 class PipeSource final : public Source {

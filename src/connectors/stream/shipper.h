@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "connectors/storage_client.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 #include "engine/time/time_paths.h"
 
 namespace rs {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "connectors/partitions.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 #include "storage/protocol.h"
 
 namespace rs {

@@ -10,7 +10,7 @@
 #include "connectors/stream/append_ends.h"
 #include "connectors/stream/stream_partitions.h"
 #include "connectors/watch_timer.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs {
 // The part of a stream that a job reads, fixed when the job first starts (S8). Both offsets are line boundaries.

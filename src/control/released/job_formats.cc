@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "connectors/job_connectors.h"
 #include "control/layout.h"
-#include "engine/added_quarantine.h"
+#include "engine/errors/added_quarantine.h"
 #include "engine/graph_check.h"
 #include "engine/time/clock_sets.h"
 #include "operators/stored_form.h"

@@ -13,7 +13,7 @@
 #include "embedded/journal/queue.h"
 #include "embedded/journal/recover.h"
 #include "embedded/journal/segment_writer.h"
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "io/clock.h"
 #include "io/file.h"
 #include "io/runner.h"

@@ -3,7 +3,7 @@
 #include <functional>
 #include <memory>
 
-#include "engine/log.h"
+#include "engine/log/log.h"
 
 namespace rs {
 class NullLogStore final : public LogStore {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "embedded/journal/index.h"
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "io/runner.h"
 
 namespace rs::journal {

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/variants.h"
-#include "engine/group_payloads.h"
+#include "engine/log/group_payloads.h"
 #include "engine/spill/earliest_due.h"
 
 namespace rs::framed {

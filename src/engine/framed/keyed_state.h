@@ -60,7 +60,7 @@ class KeyedState final : public AggregateState {
                  std::optional<int64_t> hold_ms = std::nullopt);
   void touch(std::string_view key, int64_t now_ms);
 
-  // The encoded ProgramHistory (engine/bisection.h), which is stored beside the keys.
+  // The encoded ProgramHistory (engine/program/bisection.h), which is stored beside the keys.
   const std::string& history() const { return history_; }
   void set_history(std::string_view history);
 

@@ -6,7 +6,7 @@
 #include <map>
 
 #include "base/check.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "engine/spill/test_scratch.h"
 #include "io/sim/random.h"
 

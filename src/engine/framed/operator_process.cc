@@ -4,8 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/time.h"
-#include "engine/chunk.h"
-#include "engine/program_error.h"
+#include "engine/program/program_error.h"
+#include "engine/task/chunk.h"
 
 namespace rs::framed {
 namespace {

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/batch_process.h"
 #include "engine/framed/frame.h"
+#include "engine/program/batch_process.h"
 #include "io/child.h"
 
 namespace rs::framed {

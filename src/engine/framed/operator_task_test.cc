@@ -2,7 +2,7 @@
 #include "base/broken.h"
 #include "base/hash.h"
 #include "engine/framed/test_operator.h"
-#include "engine/task_rig.h"
+#include "engine/task/task_rig.h"
 
 namespace rs::framed {
 namespace {

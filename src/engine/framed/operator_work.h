@@ -3,8 +3,8 @@
 #include <memory>
 
 #include "engine/graph.h"
-#include "engine/program_work.h"
-#include "engine/stateful_operator.h"
+#include "engine/program/program_work.h"
+#include "engine/task/stateful_operator.h"
 
 namespace rs {
 // In ProgramSpec::env: the operator gets `end` when the watermark says that its input has ended, although the job goes

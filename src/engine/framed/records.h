@@ -1,4 +1,5 @@
-// The lines of a keyed operator as text, for the search for a bad line (engine/bisection.h), which knows only lines.
+// The lines of a keyed operator as text, for the search for a bad line (engine/program/bisection.h), which knows only
+// lines.
 //
 // A record is "KEY-SIZE STATE-SIZE " followed by the key, the state and the line. The state is normally empty. A
 // witness carries the state with which it succeeded, because it might fail with the state that its key has now.
@@ -9,7 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 
 namespace rs::framed {
 struct Record {

@@ -11,7 +11,7 @@
 #include "base/variants.h"
 #include "engine/framed/records.h"
 #include "engine/framed/timed_input.h"
-#include "engine/program_error.h"
+#include "engine/program/program_error.h"
 
 namespace rs::framed {
 namespace {

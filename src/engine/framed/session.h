@@ -9,10 +9,10 @@
 #include <unordered_set>
 #include <vector>
 
-#include "engine/chunk.h"
 #include "engine/framed/keyed_state.h"
 #include "engine/framed/operator_process.h"
 #include "engine/graph.h"
+#include "engine/task/chunk.h"
 #include "io/child.h"
 #include "io/runner.h"
 

@@ -10,8 +10,8 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "engine/chunk.h"
 #include "engine/framed/frame.h"
+#include "engine/task/chunk.h"
 #include "io/sim/children.h"
 
 namespace rs::framed {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "engine/entries.h"
 #include "engine/framed/records.h"
+#include "engine/log/entries.h"
 
 namespace rs::framed {
 namespace {

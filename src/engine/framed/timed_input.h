@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/chunk.h"
 #include "engine/framed/keyed_state.h"
-#include "engine/row_queue.h"
+#include "engine/task/chunk.h"
+#include "engine/time/row_queue.h"
 
 namespace rs::framed {
 // The result's line is what follows the numbers. A line without them is returned whole, with the time zero.

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 
 namespace rs::spill {
 namespace {

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/chunk_router.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/chunk_router.h"
+#include "engine/task/stateful_operator.h"
 
 namespace rs {
 class ClockWork final : public StatefulOperator {

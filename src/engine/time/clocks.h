@@ -12,9 +12,9 @@
 
 #include "base/status.h"
 #include "engine/graph.h"
-#include "engine/message.h"
 #include "engine/metrics.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
+#include "engine/task/message.h"
 #include "format/partition_clock.h"
 
 namespace rs {

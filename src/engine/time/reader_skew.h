@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/message.h"
+#include "engine/task/message.h"
 
 namespace rs {
 class ReaderSkew {

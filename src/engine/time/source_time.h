@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/message.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
+#include "engine/task/message.h"
 #include "engine/time/clock_sets.h"
 
 namespace rs {

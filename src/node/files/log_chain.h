@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "node/files/deps.h"
 
 namespace rs::files {

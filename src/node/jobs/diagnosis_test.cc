@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/key_sampler.h"
+#include "engine/task/key_sampler.h"
 #include "format/text/utf8_bytes.h"
 #include "rows/program/lookup_table.h"
 

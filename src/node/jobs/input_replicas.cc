@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "base/check.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 #include "hydfs/name.h"
 #include "hydfs/placement.h"
 

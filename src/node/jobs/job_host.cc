@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "base/variants.h"
-#include "engine/added_quarantine.h"
+#include "engine/errors/added_quarantine.h"
 #include "io/address.h"
 #include "node/jobs/job_families.h"
 #include "node/jobs/job_log_files.h"

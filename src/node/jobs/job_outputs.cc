@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/packed_output.h"
+#include "engine/task/packed_output.h"
 #include "hydfs/name.h"
 
 namespace rs {

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "control/job_life.h"
-#include "engine/repair.h"
+#include "engine/task/repair.h"
 #include "hydfs/name.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"

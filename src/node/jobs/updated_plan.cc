@@ -12,7 +12,7 @@
 #include "control/job_life.h"
 #include "control/layout.h"
 #include "control/released/job_formats.h"
-#include "engine/repair.h"
+#include "engine/task/repair.h"
 #include "node/jobs/sampled_tables.h"
 #include "node/released/parsed_definition.h"
 #include "operators/rows/rows.h"

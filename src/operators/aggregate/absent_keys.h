@@ -3,7 +3,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "engine/spill/sorted_run.h"
 #include "operators/aggregate/key.h"
 

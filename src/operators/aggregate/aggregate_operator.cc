@@ -1,7 +1,7 @@
 // An aggregate task's epochs: the overlay is the list of payloads that came; closing folds them into the state.
 #include "base/check.h"
-#include "engine/chunk_router.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/chunk_router.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/aggregate/by_key.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/rules.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"

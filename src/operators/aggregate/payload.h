@@ -1,4 +1,4 @@
-// Writes entries (engine/entries.h), and reads the numbers in them.
+// Writes entries (engine/log/entries.h), and reads the numbers in them.
 #pragma once
 #include <cstdint>
 #include <cstring>
@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "format/decimal.h"
 #include "operators/aggregate/key.h"
 

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "operators/aggregate/faults.h"
 #include "operators/flatten/flatten.h"
 #include "operators/sort/sorted_rows.h"

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/chunk_router.h"
+#include "engine/task/chunk_router.h"
 #include "format/json/text.h"
 #include "format/table/cells.h"
 #include "format/table/json_records.h"

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/chunk.h"
-#include "engine/chunk_router.h"
+#include "engine/task/chunk.h"
+#include "engine/task/chunk_router.h"
 #include "format/text/buffer.h"
 #include "io/runner.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/hash.h"
-#include "engine/key_set.h"
+#include "engine/task/key_set.h"
 #include "format/text/short_copy.h"
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/variants.h"
-#include "engine/group_payloads.h"
+#include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
 #include "rows/value/convert.h"
 #include "rows/value/times.h"

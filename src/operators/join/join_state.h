@@ -15,7 +15,7 @@
 
 #include "base/check.h"
 #include "engine/aggregate.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "engine/spill/state_store.h"
 #include "format/text/short_copy.h"
 #include "operators/join/bucket_pages.h"

@@ -8,8 +8,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "engine/chunk.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
+#include "engine/task/chunk.h"
 #include "format/text/short_copy.h"
 #include "operators/aggregate/payload.h"
 

@@ -11,8 +11,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "engine/chunk_router.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/chunk_router.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/aggregate/faults.h"
 #include "rows/program/runner.h"
 

@@ -10,7 +10,7 @@
 #include <unordered_map>
 
 #include "engine/aggregate.h"
-#include "engine/group_payloads.h"
+#include "engine/log/group_payloads.h"
 #include "engine/spill/scratch.h"
 #include "engine/spill/state_store.h"
 #include "operators/join/epoch_output.h"

@@ -2,7 +2,7 @@
 #pragma once
 #include <memory>
 
-#include "engine/stateful_operator.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/over/spec.h"
 
 namespace rs::over {

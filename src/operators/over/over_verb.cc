@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "engine/row_queue.h"
+#include "engine/time/row_queue.h"
 #include "operators/join/row_sender.h"
 #include "operators/over/operators.h"
 #include "operators/over/record.h"

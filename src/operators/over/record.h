@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "operators/over/spec.h"
 #include "rows/program/runner.h"
 

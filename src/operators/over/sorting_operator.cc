@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/check.h"
-#include "engine/entries.h"
-#include "engine/group_payloads.h"
+#include "engine/log/entries.h"
+#include "engine/log/group_payloads.h"
 #include "engine/spill/scratch.h"
 #include "operators/aggregate/faults.h"
 #include "operators/join/epoch_output.h"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "engine/entries.h"
-#include "engine/row_queue.h"
+#include "engine/log/entries.h"
+#include "engine/time/row_queue.h"
 #include "operators/aggregate/faults.h"
 #include "operators/over/keyed_partitions.h"
 #include "operators/over/operators.h"

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/variants.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "operators/stats/group_cache.h"
 #include "operators/stats/group_key.h"
 

@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "engine/chunk_router.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
+#include "engine/task/chunk_router.h"
 #include "operators/aggregate/absent_keys.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/group_key.h"

@@ -11,7 +11,7 @@
 #include "engine/aggregate.h"
 #include "engine/operator_spec.h"
 #include "engine/spill/spilling_state.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/aggregate/lines.h"
 #include "operators/aggregate/table.h"
 #include "operators/stats/accumulator.h"

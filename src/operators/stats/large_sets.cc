@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "engine/group_payloads.h"
+#include "engine/log/group_payloads.h"
 #include "engine/spill/scratch.h"
 
 namespace rs::stats {

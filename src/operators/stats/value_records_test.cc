@@ -10,9 +10,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "engine/chunk_router.h"
 #include "engine/spill/test_scratch.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/chunk_router.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/stats/plan.h"
 #include "operators/table/run_rows.h"
 

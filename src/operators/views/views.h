@@ -3,8 +3,8 @@
 #pragma once
 #include <vector>
 
+#include "engine/errors/row_errors.h"
 #include "engine/graph.h"
-#include "engine/row_errors.h"
 #include "operators/descriptor.h"
 #include "views/definition.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "engine/spill/scratch.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/big_number.h"

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/status.h"
-#include "engine/chunk.h"
 #include "engine/spill/sorter.h"
 #include "engine/spill/state_store.h"
+#include "engine/task/chunk.h"
 
 namespace rs::weighted {
 // The bits of an entry with the weight zero, which a source of messages sends to all tasks (connectors/changes.h).

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_format.h"
 #include "base/variants.h"
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "format/text/scan.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/big_number.h"

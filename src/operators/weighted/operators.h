@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "engine/aggregate.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/temporal_filter.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "engine/group_payloads.h"
+#include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/big_number.h"
 

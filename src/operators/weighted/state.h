@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "engine/aggregate.h"
-#include "engine/entries.h"
-#include "engine/row_errors.h"
+#include "engine/errors/row_errors.h"
+#include "engine/log/entries.h"
 #include "operators/weighted/ordered_store.h"
 
 namespace rs::weighted {

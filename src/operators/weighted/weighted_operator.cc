@@ -9,8 +9,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "engine/chunk_router.h"
 #include "engine/spill/scratch.h"
+#include "engine/task/chunk_router.h"
 #include "format/text/field.h"
 #include "rows/value/convert.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "engine/operator_spec.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/join/epoch_output.h"
 #include "operators/weighted/epoch_input.h"
 #include "operators/weighted/state.h"

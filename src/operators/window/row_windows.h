@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "engine/aggregate.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/window/timed_spec.h"
 
 namespace rs::window {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "engine/entries.h"
+#include "engine/log/entries.h"
 #include "operators/stats/big_number.h"
 
 namespace rs::window {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "engine/group_payloads.h"
+#include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
 #include "operators/stats/group_key.h"
 #include "operators/stats/groups.h"

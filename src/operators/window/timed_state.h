@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "engine/aggregate.h"
-#include "engine/chunk.h"
-#include "engine/stateful_operator.h"
+#include "engine/task/chunk.h"
+#include "engine/task/stateful_operator.h"
 #include "operators/window/timed_entry.h"
 #include "operators/window/timed_spec.h"
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "engine/packed_output.h"
+#include "engine/task/packed_output.h"
 #include "plan/plan.h"
 
 namespace rs {

@@ -3,7 +3,7 @@
 #pragma once
 #include "connectors/storage_client.h"
 #include "engine/graph.h"
-#include "engine/transport.h"
+#include "engine/task/transport.h"
 #include "io/clock.h"
 #include "io/file.h"
 

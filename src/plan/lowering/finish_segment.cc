@@ -9,7 +9,7 @@
 #include "base/rules.h"
 #include "base/variants.h"
 #include "connectors/table_shape.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
 #include "plan/lowering/gates.h"

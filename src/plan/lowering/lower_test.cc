@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
-#include "engine/chunk.h"
+#include "engine/task/chunk.h"
 #include "operators/aggregate/aggregate.h"
 
 namespace rs {

@@ -1,5 +1,6 @@
 // Programs known to give another answer when they run batch by batch (design.md section 5): they look beyond one line.
-// A list and a few exact signs, no proof: what is not known to do so runs, and engine/border_check.h tries it out.
+// A list and a few exact signs, no proof: what is not known to do so runs, and engine/program/border_check.h tries it
+// out.
 #pragma once
 #include <string>
 #include <vector>

@@ -8,7 +8,7 @@
 #include "base/fields.h"
 #include "base/released/revision.h"
 #include "engine/graph_check.h"
-#include "engine/repair.h"
+#include "engine/task/repair.h"
 #include "operators/stored_form.h"
 #include "plan/stored/definition.h"
 #include "plan/stored/message_copier.h"

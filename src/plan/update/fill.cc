@@ -6,9 +6,9 @@
 #include <map>
 
 #include "base/variants.h"
-#include "engine/durable_task.h"
-#include "engine/former_state.h"
-#include "engine/input_slots.h"
+#include "engine/log/former_state.h"
+#include "engine/source/input_slots.h"
+#include "engine/task/durable_task.h"
 #include "operators/views/views.h"
 #include "operators/weighted/gate.h"
 #include "operators/weighted/specs.h"

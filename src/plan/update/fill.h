@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "engine/graph.h"
-#include "engine/log.h"
+#include "engine/log/log.h"
 #include "engine/spill/scratch.h"
 #include "io/runner.h"
 

@@ -5,9 +5,9 @@
 #include <memory>
 #include <string_view>
 
-#include "engine/chunk_router.h"
-#include "engine/row_errors.h"
-#include "engine/spool.h"
+#include "engine/errors/row_errors.h"
+#include "engine/task/chunk_router.h"
+#include "engine/task/spool.h"
 #include "plan/group_graph.h"
 
 namespace rs {

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "engine/input_slots.h"
+#include "engine/source/input_slots.h"
 #include "operators/lookup/reloading_lookup.h"
 #include "operators/rows/rows.h"
 #include "operators/table/error_names.h"

@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "base/variants.h"
 #include "connectors/stream/partitioned_source.h"
-#include "engine/added_quarantine.h"
+#include "engine/errors/added_quarantine.h"
 #include "engine/framed/operator_work.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/over/spec.h"

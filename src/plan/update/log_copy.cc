@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/variants.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 
 namespace rs {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/log_progress.h"
+#include "engine/log/log_progress.h"
 #include "plan/update/restored_job.h"
 
 namespace rs {

@@ -4,7 +4,7 @@
 
 #include "base/broken.h"
 #include "base/bytes.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 #include "io/sim/random.h"
 #include "plan/update/test_parts.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "engine/input_slots.h"
+#include "engine/source/input_slots.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/stored_results.h"
 

@@ -14,7 +14,7 @@
 #include "connectors/external/external.h"
 #include "connectors/table_shape.h"
 #include "engine/framed/operator_work.h"
-#include "engine/input_slots.h"
+#include "engine/source/input_slots.h"
 #include "operators/rows/rows.h"
 #include "operators/views/views.h"
 #include "operators/weighted/gate.h"

@@ -9,7 +9,7 @@
 #include "base/rules.h"
 #include "connectors/table_shape.h"
 #include "engine/framed/operator_work.h"
-#include "engine/repair.h"
+#include "engine/task/repair.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/stored_form.h"
 #include "operators/table/error_names.h"

@@ -13,7 +13,7 @@
 #include "connectors/external/source_ends.h"
 #include "engine/framed/operator_work.h"
 #include "engine/graph_check.h"
-#include "engine/input_slots.h"
+#include "engine/source/input_slots.h"
 #include "format/table/table_view.h"
 #include "operators/rows/rows.h"
 #include "operators/verb.h"

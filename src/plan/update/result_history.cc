@@ -4,7 +4,7 @@
 #include <span>
 
 #include "base/hash.h"
-#include "engine/input_slots.h"
+#include "engine/source/input_slots.h"
 #include "operators/join/specs.h"
 #include "operators/lookup/reloading_lookup.h"
 #include "operators/weighted/specs.h"

@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "connectors/joined_source.h"
-#include "engine/task.h"
+#include "engine/task/task.h"
 #include "sim/compare.h"
 
 namespace rs::sim {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/transport.h"
+#include "engine/task/transport.h"
 #include "io/sim/world.h"
 #include "sim/changes/changing_query.h"
 #include "sim/changes/view_readers.h"

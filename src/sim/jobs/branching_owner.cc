@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/time.h"
 #include "control/job_life.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 #include "sim/jobs/job_owner.h"
 
 namespace rs::sim {

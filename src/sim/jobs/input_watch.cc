@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "engine/source.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
+#include "engine/source/source.h"
 #include "worker/node_message.h"
 
 namespace rs::sim {

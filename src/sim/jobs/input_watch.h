@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/split.h"
+#include "engine/source/split.h"
 #include "sim/jobs/random_job.h"
 #include "sim/nodes/task_children.h"
 

@@ -11,7 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
-#include "engine/quarantine_row.h"
+#include "engine/errors/quarantine_row.h"
 #include "sim/compare.h"
 
 namespace rs::sim {

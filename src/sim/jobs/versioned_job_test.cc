@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/quarantine_row.h"
+#include "engine/errors/quarantine_row.h"
 
 namespace rs::sim {
 namespace {

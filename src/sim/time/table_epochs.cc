@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs::sim {
 namespace {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "engine/graph.h"
-#include "engine/task_log.h"
+#include "engine/log/task_log.h"
 #include "sim/time/timed_query.h"
 
 namespace rs::sim {

@@ -8,7 +8,7 @@
 #include "connectors/external/backoff.h"
 #include "connectors/external/client_queue.h"
 #include "connectors/postgres/source/fetcher.h"
-#include "engine/source.h"
+#include "engine/source/source.h"
 
 namespace rs::postgres {
 class Feed {
