@@ -24,8 +24,8 @@ set_source_files_properties(${CMAKE_BINARY_DIR}/units/rows/loops.cc PROPERTIES C
 rs_module(codecs   UNITS /parquet/ /xlsx/ USES rows LIBS snappy lz4 brotlidec expat protobuf::libprotobuf)
 target_compile_definitions(codecs PRIVATE RAINSTORM_VERSION="${PROJECT_VERSION}")
 rs_module(views    USES rows storage)
-rs_module(operators UNITS /stats/ "/(table|aggregate)/" "/(window|join)/" /over/ /weighted/ "/(reshape|limit|flatten|recurse)/"
-          USES engine views LIBS absl::btree)
+rs_module(operators UNITS /stats/ "/(planning|aggregate)/" "/(weighted|gate|debezium)/" "/(window|join)/" /over/
+          "/(reshape|limit|flatten|recurse)/" USES engine views LIBS absl::btree)
 include(cmake/connectors.cmake)
 rs_module(connectors WITHOUT ${omitted_connector_sources} UNITS "/library/|without_libraries" /source/ /postgres/ "/(kafka|s3)/"
           USES engine codecs views LIBS connector_libraries)

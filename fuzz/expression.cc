@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/fields.h"
+#include "operators/planning/row_builder.h"
 #include "operators/registry.h"
-#include "operators/table/row_builder.h"
 #include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/short_form.h"

@@ -1,14 +1,14 @@
 // Any bytes as the pattern of `parse grok`, and as definitions of named patterns: an answer within the limits, or an
 // error with its place. The lines after the first one define the patterns A, B, C and so on.
-#include "operators/table/grok.h"
+#include "operators/planning/grok.h"
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
 #include "base/check.h"
-#include "operators/table/parse_verb.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/parse_verb.h"
+#include "operators/planning/row_builder.h"
 #include "rows/expr/caret.h"
 
 namespace {

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "operators/aggregate/aggregate.h"
 #include "operators/aggregate/payload.h"
-#include "operators/stats/specs.h"
+#include "operators/aggregate/stats/specs.h"
 #include "operators/window/timed_spec.h"
 
 namespace {

@@ -29,7 +29,7 @@ struct Rules {
   bool refuses_ignored_by = true;
   // The job may have `also`.
   bool has_also = true;
-  // The job may have `limit` and the verbs of operators/reshape/.
+  // The job may have `limit` and the verbs of operators/project/reshape/.
   bool has_reshaping_verbs = true;
   // The job may have window functions.
   bool has_window_functions = true;

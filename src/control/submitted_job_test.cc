@@ -11,7 +11,7 @@
 #include "control/added_quarantine.h"
 #include "control/layout.h"
 #include "control/released/job_formats.h"
-#include "operators/grep/grep.h"
+#include "operators/lines/grep/grep.h"
 #include "plan/plan.h"
 
 namespace rs {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "control/layout.h"
-#include "operators/weighted/gate.h"
+#include "operators/ends/gate/gate.h"
 #include "plan/lowering/shared_processes.h"
 
 namespace rs {

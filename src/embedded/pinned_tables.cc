@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "io/durable_file.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
 
 namespace rs {

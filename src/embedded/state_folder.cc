@@ -9,7 +9,7 @@
 #include "io/durable_file.h"
 #include "io/lock_file.h"
 #include "io/real/signals.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 
 namespace rs {
 namespace {

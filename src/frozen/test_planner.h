@@ -17,7 +17,7 @@
 #include "frozen/test_jobs.h"
 #include "io/sim/world.h"
 #include "node/jobs/updated_plan.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"

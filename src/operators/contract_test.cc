@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "engine/test_emitter.h"
 #include "operators/drive_test.h"
-#include "operators/rows/rows.h"
+#include "operators/ends/rows/rows.h"
 #include "operators/spark_writer.h"
 #include "operators/stored_form.h"
 #include "operators/table_columns.h"

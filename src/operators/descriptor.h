@@ -66,8 +66,8 @@ struct VerbDescriptor {
   StatusOr<bool> (*inline_files)(VerbWords argv, io::Directory* files, std::vector<std::string>* to,
                                  std::string* reads) = nullptr;
 
-  // Plans a stage on rows (operators/table/row_builder.h). A stateless stage adds its steps to *rows and returns null.
-  // A stateful one returns its verb, whose combiner runs RowBuilder::take_program(). An error with an offset
+  // Plans a stage on rows (operators/planning/row_builder.h). A stateless stage adds its steps to *rows and returns
+  // null. A stateful one returns its verb, whose combiner runs RowBuilder::take_program(). An error with an offset
   // (rows/expr/caret.h) gets a caret at that byte of call.arguments, and any other error gets one at the verb.
   // A verb that has only this hook needs no parse().
   StatusOr<VerbPtr> (*plan_rows)(const VerbCall& call, RowBuilder* rows) = nullptr;

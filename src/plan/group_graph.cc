@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "connectors/postgres/table_lines.h"
 #include "connectors/table_shape.h"
-#include "operators/records/table_place.h"
-#include "operators/weighted/gate.h"
+#include "operators/ends/gate/gate.h"
+#include "operators/lines/records/table_place.h"
 #include "operators/weighted/specs.h"
 
 namespace rs {

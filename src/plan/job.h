@@ -14,7 +14,7 @@
 #include "codecs/codec.h"
 #include "connectors/connector.h"
 #include "operators/join/join.h"
-#include "operators/table/time_use.h"
+#include "operators/planning/time_use.h"
 #include "operators/verb_type.h"
 #include "plan/table/table.h"
 

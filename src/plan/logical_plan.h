@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "operators/table/time_use.h"
+#include "operators/planning/time_use.h"
 #include "operators/verb.h"
 #include "plan/bind/result_shape.h"
 #include "plan/bind/stage_output.h"

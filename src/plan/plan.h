@@ -26,7 +26,7 @@ struct ResolvedSink {
   uint64_t id = 0;          // For SinkSpecPhysical::branch_id. Zero: the number of the branch.
 };
 
-// Which sinks of changing rows get a gate (operators/weighted/gate.h).
+// Which sinks of changing rows get a gate (operators/ends/gate/gate.h).
 enum class Gates : uint8_t {
   kNone,       // A node of an earlier release must be able to run the job.
   kForErrors,  // Those whose rows can fail (R9), or can be deleted and inserted unchanged (R8).

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "operators/stats/plan.h"
-#include "operators/table/run_rows.h"
+#include "operators/aggregate/stats/plan.h"
+#include "operators/planning/run_rows.h"
 
 namespace rs::sim {
 namespace {

@@ -9,7 +9,7 @@
 #include "connectors/tail/tail.h"
 #include "format/pack.h"
 #include "operators/aggregate/aggregate.h"
-#include "operators/by/by.h"
+#include "operators/project/by/by.h"
 #include "operators/registry.h"
 #include "sim/faulty_operators.h"
 #include "sim/row_folds.h"

@@ -13,7 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/error.h"
-#include "operators/table/error_names.h"
+#include "operators/planning/error_names.h"
 #include "plan/bind/bind.h"
 #include "plan/stored/definition.h"
 #include "plan/syntax/job_text.h"

@@ -20,7 +20,7 @@
 #include "format/binary_input.h"
 #include "format/packer.h"
 #include "format/packing.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/output_names.h"

@@ -11,7 +11,7 @@
 #include "control/layout.h"
 #include "node/jobs/updated_plan.h"
 #include "node/released/parsed_definition.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 #include "operators/verb.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"

@@ -11,7 +11,7 @@
 #include "cli/inspect/stored_plan.h"
 #include "control/layout.h"
 #include "node/jobs/updated_plan.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 #include "operators/verb.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"

@@ -22,7 +22,7 @@
 #include "embedded/sole_path.h"
 #include "format/json/text.h"
 #include "format/table/cells.h"
-#include "operators/limit/limit.h"
+#include "operators/order/limit/limit.h"
 #include "operators/verb.h"
 #include "plan/bind/stage_output.h"
 #include "plan/plan.h"

@@ -17,7 +17,7 @@
 #include "connectors/storage_client.h"
 #include "control/job_record.h"
 #include "node/jobs/updated_plan.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/update/log_copy.h"
 

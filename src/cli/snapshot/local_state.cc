@@ -12,7 +12,7 @@
 #include "embedded/new_layout.h"
 #include "embedded/state_update.h"
 #include "engine/spill/scratch.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/programs/bundle.h"
 #include "plan/stored/stored_plan.h"

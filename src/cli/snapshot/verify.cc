@@ -10,8 +10,8 @@
 #include "base/error.h"
 #include "engine/log/log_progress.h"
 #include "format/data_type.h"
+#include "operators/ends/rows/rows.h"
 #include "operators/registry.h"
-#include "operators/rows/rows.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/update/rebuild.h"
 

@@ -1,4 +1,4 @@
-// The descriptor of the sink view:. The task before it keeps the rows (operators/views/views.h), so it gets none.
+// The descriptor of the sink view:. The task before it keeps the rows (operators/ends/views/views.h), so it gets none.
 #include "base/check.h"
 #include "connectors/registry.h"
 #include "views/definition.h"

@@ -7,7 +7,7 @@
 #include "connectors/postgres/source/source_table.h"
 #include "control/release_level.h"
 #include "control/released/job_formats.h"
-#include "operators/weighted/gate.h"
+#include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
 #include "operators/window/timed_spec.h"
 #include "plan/bind/kafka_ends.h"

@@ -15,7 +15,7 @@
 #include "engine/task/repair.h"
 #include "node/jobs/sampled_tables.h"
 #include "node/released/parsed_definition.h"
-#include "operators/rows/rows.h"
+#include "operators/ends/rows/rows.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"

@@ -6,9 +6,9 @@
 #include "base/rules.h"
 #include "engine/task/stateful_operator.h"
 #include "operators/aggregate/aggregate.h"
+#include "operators/aggregate/stats/plan.h"
 #include "operators/descriptor.h"
 #include "operators/parse_words.h"
-#include "operators/stats/plan.h"
 #include "operators/table_columns.h"
 
 namespace rs {

@@ -13,7 +13,7 @@
 #include "engine/task/stateful_operator.h"
 #include "engine/test_emitter.h"
 #include "operators/aggregate/aggregate.h"
-#include "operators/stats/plan.h"
+#include "operators/aggregate/stats/plan.h"
 
 namespace rs::stats {
 namespace {

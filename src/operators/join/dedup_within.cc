@@ -11,11 +11,11 @@
 #include "engine/task/stateful_operator.h"
 #include "engine/time/row_queue.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/stats/group_key.h"
 #include "operators/join/epoch_output.h"
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
-#include "operators/stats/group_key.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "rows/value/times.h"
 
 namespace rs {

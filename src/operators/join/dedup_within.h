@@ -4,7 +4,7 @@
 
 #include "base/status.h"
 #include "operators/descriptor.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 
 namespace rs {
 // True if the arguments of a dedup stage have the word `within` before a duration.

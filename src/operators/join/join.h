@@ -5,7 +5,7 @@
 
 #include "base/status.h"
 #include "operators/descriptor.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 
 namespace rs {
 // Where the second input stands in the arguments of a join stage. The parentheses around a pipeline belong to it.

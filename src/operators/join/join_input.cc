@@ -10,7 +10,7 @@
 #include "format/text/short_copy.h"
 #include "operators/join/row_sender.h"
 #include "operators/join/specs.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "rows/expr/evaluator.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/times.h"

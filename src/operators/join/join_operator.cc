@@ -20,7 +20,7 @@
 #include "operators/join/matcher.h"
 #include "operators/join/range_index.h"
 #include "operators/join/specs.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/state.h"
 #include "operators/window/window_timing.h"

@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "base/check.h"
 #include "operators/operands.h"
-#include "operators/table/row_join.h"
+#include "operators/planning/row_join.h"
 #include "rows/expr/caret.h"
 
 namespace rs::joins {

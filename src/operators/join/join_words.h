@@ -9,7 +9,7 @@
 #include "base/status.h"
 #include "operators/join/join.h"
 #include "operators/join_type.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "rows/expr/syntax.h"
 
 namespace rs::joins {

@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "operators/join/dedup_within.h"
 #include "operators/join/specs.h"
-#include "operators/table/event_time.h"
-#include "operators/table/passed_times.h"
+#include "operators/planning/event_time.h"
+#include "operators/planning/passed_times.h"
 #include "operators/weighted/plan.h"
 #include "rows/expr/caret.h"
 

@@ -1,6 +1,6 @@
 // The lines that reach an operator whose timers follow event time.
 #pragma once
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 
 namespace rs {
 // Returns a slot with the line after its place in the order of time, as engine/framed/timed_input.h reads it. The step

@@ -6,8 +6,8 @@
 #include "operators/operands.h"
 #include "operators/over/operators.h"
 #include "operators/over/over.h"
+#include "operators/planning/event_time.h"
 #include "operators/second_version.h"
-#include "operators/table/event_time.h"
 #include "rows/expr/over.h"
 #include "rows/expr/window_names.h"
 

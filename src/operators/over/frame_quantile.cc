@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "operators/aggregate/stats/aggregates.h"
+#include "operators/aggregate/stats/removable.h"
 #include "operators/over/frame_aggregate.h"
 #include "operators/over/spilled_rows.h"
-#include "operators/stats/aggregates.h"
-#include "operators/stats/removable.h"
 #include "operators/weighted/sender.h"
 #include "rows/value/convert.h"
 #include "rows/value/numbers.h"

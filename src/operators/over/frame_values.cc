@@ -2,9 +2,9 @@
 #include <string>
 
 #include "base/check.h"
+#include "operators/aggregate/stats/aggregates.h"
 #include "operators/over/frame_aggregate.h"
 #include "operators/over/row_buffer.h"
-#include "operators/stats/aggregates.h"
 #include "rows/value/convert.h"
 
 namespace rs::over {

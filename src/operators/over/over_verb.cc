@@ -5,11 +5,11 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "engine/time/row_queue.h"
+#include "operators/aggregate/stats/group_key.h"
 #include "operators/join/row_sender.h"
 #include "operators/over/operators.h"
 #include "operators/over/record.h"
 #include "operators/second_version.h"
-#include "operators/stats/group_key.h"
 #include "rows/value/convert.h"
 
 namespace rs::over {

@@ -9,7 +9,7 @@
 
 #include "operators/over/calendar_bound.h"
 #include "operators/over/spec.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "rows/expr/over.h"
 
 namespace rs::over {

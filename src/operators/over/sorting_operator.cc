@@ -8,11 +8,11 @@
 #include "engine/log/group_payloads.h"
 #include "engine/spill/scratch.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/stats/groups.h"
 #include "operators/join/epoch_output.h"
+#include "operators/order/sort/sorted_rows.h"
 #include "operators/over/operators.h"
 #include "operators/over/partition.h"
-#include "operators/sort/sorted_rows.h"
-#include "operators/stats/groups.h"
 
 namespace rs::over {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "operators/stats/specs.h"
+#include "operators/aggregate/stats/specs.h"
 #include "rows/value/times.h"
 
 namespace rs::over {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/descriptor.h"
-#include "operators/stats/aggregate_table.h"
 #include "operators/verb.h"
 #include "rows/program/program.h"
 

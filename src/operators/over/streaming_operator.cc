@@ -8,9 +8,9 @@
 #include "engine/log/entries.h"
 #include "engine/time/row_queue.h"
 #include "operators/aggregate/faults.h"
+#include "operators/aggregate/stats/groups.h"
 #include "operators/over/keyed_partitions.h"
 #include "operators/over/operators.h"
-#include "operators/stats/groups.h"
 
 namespace rs::over {
 namespace {

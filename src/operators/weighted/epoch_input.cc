@@ -10,7 +10,7 @@
 #include "engine/log/entries.h"
 #include "engine/spill/scratch.h"
 #include "operators/aggregate/faults.h"
-#include "operators/stats/big_number.h"
+#include "operators/aggregate/stats/big_number.h"
 
 namespace rs::weighted {
 namespace {

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "operators/stats/aggregates.h"
-#include "operators/stats/big_number.h"
-#include "operators/stats/removable.h"
+#include "operators/aggregate/stats/aggregates.h"
+#include "operators/aggregate/stats/big_number.h"
+#include "operators/aggregate/stats/removable.h"
 #include "operators/weighted/sender.h"
 #include "rows/value/convert.h"
 

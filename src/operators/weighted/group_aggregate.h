@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "operators/stats/specs.h"
+#include "operators/aggregate/stats/specs.h"
 #include "operators/weighted/ordered_store.h"
 #include "rows/value/arena.h"
 

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "engine/log/entries.h"
-#include "operators/stats/big_number.h"
+#include "operators/aggregate/stats/big_number.h"
 
 namespace rs::weighted {
 namespace {

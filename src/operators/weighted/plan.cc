@@ -11,8 +11,8 @@
 #include "base/error.h"
 #include "base/fields.h"
 #include "base/variants.h"
-#include "operators/stats/aggregate_table.h"
-#include "operators/stats/results.h"
+#include "operators/aggregate/stats/aggregate_table.h"
+#include "operators/aggregate/stats/results.h"
 
 namespace rs::weighted {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "operators/weighted/specs.h"
 
 namespace rs::weighted {

@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
-#include "operators/stats/big_number.h"
+#include "operators/aggregate/stats/big_number.h"
 #include "rows/value/typed.h"
 
 namespace rs::weighted {

@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "operators/aggregate/stats/group_key.h"
 #include "operators/join/row_sender.h"
-#include "operators/stats/group_key.h"
 #include "operators/weighted/specs.h"
 
 namespace rs::weighted {

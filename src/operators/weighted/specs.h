@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "operators/aggregate/stats/specs.h"
 #include "operators/descriptor.h"
 #include "operators/join/specs.h"
 #include "operators/over/spec.h"
-#include "operators/stats/specs.h"
 
 namespace rs {
 struct Graph;

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
-#include "operators/stats/big_number.h"
+#include "operators/aggregate/stats/big_number.h"
 
 namespace rs::weighted {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "base/check.h"
 #include "base/variants.h"
-#include "operators/stats/aggregate_table.h"
-#include "operators/stats/results.h"
+#include "operators/aggregate/stats/aggregate_table.h"
+#include "operators/aggregate/stats/results.h"
 #include "operators/weighted/group_aggregate.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"

@@ -1,6 +1,6 @@
 #include "operators/weighted/stored_results.h"
 
-#include "operators/stats/big_number.h"
+#include "operators/aggregate/stats/big_number.h"
 #include "operators/weighted/sender.h"
 #include "operators/weighted/specs.h"
 #include "operators/weighted/state.h"

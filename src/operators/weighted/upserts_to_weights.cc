@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/variants.h"
-#include "operators/weighted/debezium.h"
+#include "operators/ends/debezium/debezium.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/sender.h"
 #include "operators/weighted/typed_key.h"

@@ -4,8 +4,8 @@
 
 #include "base/error.h"
 #include "engine/graph.h"
-#include "operators/stats/aggregate_table.h"
-#include "operators/weighted/gate.h"
+#include "operators/aggregate/stats/aggregate_table.h"
+#include "operators/ends/gate/gate.h"
 #include "operators/weighted/operators.h"
 #include "operators/weighted/state.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "engine/spill/state_store.h"
-#include "operators/stats/groups.h"
+#include "operators/aggregate/stats/groups.h"
 #include "operators/window/stored_groups.h"
 #include "operators/window/timed_state.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "operators/aggregate/faults.h"
-#include "operators/stats/aggregate_table.h"
+#include "operators/aggregate/stats/aggregate_table.h"
 #include "rows/value/convert.h"
 
 namespace rs::window {

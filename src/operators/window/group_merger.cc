@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "operators/aggregate/faults.h"
-#include "operators/stats/groups.h"
-#include "operators/stats/row_place.h"
+#include "operators/aggregate/stats/groups.h"
+#include "operators/aggregate/stats/row_place.h"
 
 namespace rs::window {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "engine/spill/run_set.h"
-#include "operators/stats/results.h"
-#include "operators/stats/value_records.h"
+#include "operators/aggregate/stats/results.h"
+#include "operators/aggregate/stats/value_records.h"
 #include "operators/window/timed_spec.h"
 
 namespace rs::window {

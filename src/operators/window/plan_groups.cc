@@ -6,8 +6,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
-#include "operators/table/event_time.h"
-#include "operators/table/passed_times.h"
+#include "operators/planning/event_time.h"
+#include "operators/planning/passed_times.h"
 #include "operators/weighted/plan.h"
 #include "operators/window/timed_spec.h"
 

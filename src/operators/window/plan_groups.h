@@ -3,8 +3,8 @@
 #pragma once
 #include <vector>
 
-#include "operators/stats/specs.h"
-#include "operators/table/row_builder.h"
+#include "operators/aggregate/stats/specs.h"
+#include "operators/planning/row_builder.h"
 
 namespace rs {
 // `columns` are the keys and then the aggregates. Windows put window_start and window_end before them.

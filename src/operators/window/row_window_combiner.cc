@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "operators/stats/group_combiner.h"
-#include "operators/stats/row_place.h"
+#include "operators/aggregate/stats/group_combiner.h"
+#include "operators/aggregate/stats/row_place.h"
 #include "operators/window/group_merger.h"
 #include "operators/window/row_windows.h"
 #include "operators/window/timed_entry.h"

@@ -9,7 +9,7 @@
 #include "engine/spill/earliest_due.h"
 #include "engine/spill/state_store.h"
 #include "operators/aggregate/faults.h"
-#include "operators/stats/groups.h"
+#include "operators/aggregate/stats/groups.h"
 #include "operators/window/row_windows.h"
 #include "operators/window/stored_groups.h"
 #include "operators/window/time_queue.h"

@@ -7,8 +7,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "base/check.h"
-#include "operators/stats/group_combiner.h"
-#include "operators/stats/top_rows.h"
+#include "operators/aggregate/stats/group_combiner.h"
+#include "operators/aggregate/stats/top_rows.h"
 #include "operators/window/group_merger.h"
 #include "operators/window/timed_entry.h"
 #include "rows/value/convert.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "engine/log/entries.h"
-#include "operators/stats/big_number.h"
+#include "operators/aggregate/stats/big_number.h"
 
 namespace rs::window {
 // The first and last window of a pane, or the first and last time of a part of a session. Otherwise both are one time.

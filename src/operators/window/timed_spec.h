@@ -5,8 +5,8 @@
 #include <variant>
 #include <vector>
 
-#include "operators/stats/specs.h"
-#include "operators/table/time_use.h"
+#include "operators/aggregate/stats/specs.h"
+#include "operators/planning/time_use.h"
 #include "rows/time/windows.h"
 
 namespace rs {

@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "engine/log/group_payloads.h"
 #include "operators/aggregate/faults.h"
-#include "operators/stats/group_key.h"
-#include "operators/stats/groups.h"
+#include "operators/aggregate/stats/group_key.h"
+#include "operators/aggregate/stats/groups.h"
 
 namespace rs::window {
 void TimedState::finals(const Lines&) { RS_CHECK(false, "only its operator emits the results of a timed verb"); }

@@ -11,7 +11,7 @@
 
 #include "base/check.h"
 #include "base/variants.h"
-#include "operators/stats/groups.h"
+#include "operators/aggregate/stats/groups.h"
 #include "operators/window/early_results.h"
 #include "operators/window/filled_keys.h"
 #include "operators/window/open_sessions.h"

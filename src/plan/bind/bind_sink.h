@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/status.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/job.h"
 #include "plan/logical_plan.h"
 

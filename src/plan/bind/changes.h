@@ -3,7 +3,7 @@
 #pragma once
 #include <string>
 
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/logical_plan.h"
 
 namespace rs {

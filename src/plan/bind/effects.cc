@@ -8,9 +8,9 @@
 #include "base/error.h"
 #include "base/quote.h"
 #include "base/rules.h"
+#include "operators/aggregate/stats/plan.h"
+#include "operators/planning/event_time.h"
 #include "operators/program_traits.h"
-#include "operators/stats/plan.h"
-#include "operators/table/event_time.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/columns.h"
 

@@ -1,15 +1,15 @@
 // Gives JSON records columns for a csv: sink: one for each path of any record, or of the source's sample.
 #pragma once
 #include "base/status.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/job.h"
 
 namespace rs {
 bool has_sampled_paths(const JobSpec& job, const RowBuilder& rows);  // The rows are records of one sampled source.
 
 // True if the sink waits for the end of the input, and then writes a column for each path
-// (operators/flatten/flatten.h). A client and a node must agree on this, because only one of them writes the header.
-// Errors: kBadSink if the sink has keys=all and cannot do so.
+// (operators/ends/flatten/flatten.h). A client and a node must agree on this, because only one of them writes the
+// header. Errors: kBadSink if the sink has keys=all and cannot do so.
 StatusOr<bool> writes_all_keys(const JobSpec& job, const RowBuilder& rows);
 
 // A record with a value under any other path becomes a bad line. The rows stay open if they are not the records of a

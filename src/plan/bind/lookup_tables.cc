@@ -25,7 +25,7 @@
 #include "format/text/field.h"
 #include "format/text/scan.h"
 #include "io/memory_directory.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "operators/table_columns.h"
 #include "plan/released/sampling.h"
 #include "plan/syntax/words.h"

@@ -8,7 +8,7 @@
 
 #include "base/status.h"
 #include "io/file.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 #include "plan/job.h"
 #include "plan/table/cluster_table.h"
 

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "format/pack.h"
 #include "io/sim/world.h"
-#include "operators/lookup/lookup.h"
+#include "operators/join/lookup/lookup.h"
 
 namespace rs {
 namespace {

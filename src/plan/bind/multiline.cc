@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "operators/records/records.h"
+#include "operators/lines/records/records.h"
 
 namespace rs {
 Status bind_multiline(const SourceSpec& input, bool has_state, SourceBinding* source) {

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/rules.h"
 #include "connectors/partitioned/partitioning.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "plan/bind/output_names.h"
 
 namespace rs {

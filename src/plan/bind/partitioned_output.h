@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/job.h"
 
 namespace rs {

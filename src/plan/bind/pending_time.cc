@@ -6,7 +6,7 @@
 #include "operators/join/dedup_within.h"
 #include "operators/operands.h"
 #include "operators/over/over.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "plan/bind/bind.h"
 #include "plan/syntax/spelling.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "connectors/table_shape.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/edge.h"
 #include "plan/job.h"
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "operators/table/named_columns.h"
-#include "operators/table/row_builder.h"
-#include "operators/table/run_rows.h"
+#include "operators/planning/named_columns.h"
+#include "operators/planning/row_builder.h"
+#include "operators/planning/run_rows.h"
 #include "plan/bind/bind.h"
 #include "plan/job.h"
 #include "plan/query.h"

@@ -10,7 +10,7 @@
 #include "connectors/file/inputs.h"
 #include "connectors/hydfs/lookup.h"
 #include "io/memory_directory.h"
-#include "operators/lookup/reloading_lookup.h"
+#include "operators/join/lookup/reloading_lookup.h"
 #include "plan/bind/lookup_tables.h"
 
 namespace rs {

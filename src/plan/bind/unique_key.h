@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/edge.h"
 #include "plan/job.h"
 

@@ -10,8 +10,8 @@
 #include "connectors/postgres/described_rows.h"
 #include "connectors/postgres/table_lines.h"
 #include "connectors/table_shape.h"
-#include "operators/flatten/flatten.h"
-#include "operators/weighted/gate.h"
+#include "operators/ends/flatten/flatten.h"
+#include "operators/ends/gate/gate.h"
 #include "operators/weighted/specs.h"
 #include "plan/group_graph.h"
 

@@ -1,4 +1,4 @@
-// Decides which sinks get a gate (operators/weighted/gate.h), and where the errors of changing rows go (design.md R9).
+// Decides which sinks get a gate (operators/ends/gate/gate.h), and where the errors of changing rows go (design.md R9).
 #pragma once
 
 #include <vector>

@@ -8,7 +8,7 @@
 #include "connectors/external/url.h"
 #include "connectors/postgres/address.h"
 #include "connectors/postgres/table_lines.h"
-#include "operators/records/table_place.h"
+#include "operators/lines/records/table_place.h"
 
 namespace rs {
 namespace {

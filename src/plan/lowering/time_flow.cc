@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/rules.h"
 #include "base/variants.h"
-#include "operators/table/passed_times.h"
+#include "operators/planning/passed_times.h"
 #include "rows/value/times.h"
 
 namespace rs {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "engine/graph.h"
-#include "operators/table/event_time.h"
-#include "operators/table/time_use.h"
+#include "operators/planning/event_time.h"
+#include "operators/planning/time_use.h"
 #include "plan/edge.h"
 #include "plan/job.h"
 #include "plan/lowering/time_spread.h"

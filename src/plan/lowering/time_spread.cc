@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "operators/join/specs.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "operators/window/timed_spec.h"
 
 namespace rs {

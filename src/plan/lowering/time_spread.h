@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "operators/table/time_use.h"
+#include "operators/planning/time_use.h"
 #include "plan/logical_plan.h"
 
 namespace rs {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "operators/records/table_place.h"
-#include "operators/views/views.h"
+#include "operators/ends/views/views.h"
+#include "operators/lines/records/table_place.h"
 
 namespace rs {
 void add_views_task(std::vector<PlannedSink>* sinks, Graph* graph) {

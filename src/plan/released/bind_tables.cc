@@ -5,10 +5,10 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "operators/identity/identity.h"
+#include "operators/ends/rows/rows.h"
+#include "operators/lines/identity/identity.h"
 #include "operators/program_traits.h"
 #include "operators/registry.h"
-#include "operators/rows/rows.h"
 #include "operators/table_columns.h"
 #include "plan/syntax/spelling.h"
 #include "plan/table/columns.h"

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "base/rules.h"
+#include "operators/aggregate/stats/aggregate_table.h"
 #include "operators/operands.h"
-#include "operators/stats/aggregate_table.h"
 #include "plan/query.h"
 #include "plan/released/known_faults.h"
 #include "rows/expr/blob_calls.h"

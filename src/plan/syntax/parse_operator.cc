@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "plan/syntax/parse_job.h"
 
 namespace rs {

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "engine/graph.h"
 #include "operators/join_type.h"
-#include "operators/table/event_time.h"
+#include "operators/planning/event_time.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/syntax/pipeline_tree.h"
 

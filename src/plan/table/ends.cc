@@ -6,7 +6,7 @@
 #include "base/rules.h"
 #include "format/data_type.h"
 #include "format/table/marks.h"
-#include "operators/table/run_rows.h"
+#include "operators/planning/run_rows.h"
 #include "plan/table/columns.h"
 
 namespace rs {

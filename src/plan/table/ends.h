@@ -3,7 +3,7 @@
 #include <string>
 
 #include "engine/graph.h"
-#include "operators/rows/rows.h"
+#include "operators/ends/rows/rows.h"
 #include "plan/job.h"
 
 namespace rs {

@@ -2,7 +2,7 @@
 #pragma once
 #include <string>
 #include "format/data_type.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/job.h"
 
 namespace rs {

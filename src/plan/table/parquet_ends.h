@@ -7,7 +7,7 @@
 
 #include "format/data_type.h"
 #include "format/parquet/options.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/job.h"
 
 namespace rs {

@@ -26,7 +26,7 @@
 #include "format/text/regex.h"
 #include "format/text/scan.h"
 #include "format/text/utf8_bytes.h"
-#include "operators/table/named_columns.h"
+#include "operators/planning/named_columns.h"
 #include "plan/table/avro_tables.h"
 #include "plan/table/change_rows.h"
 #include "plan/table/columns.h"

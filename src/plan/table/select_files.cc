@@ -10,7 +10,7 @@
 #include "connectors/file_filter.h"
 #include "format/table/directory_columns.h"
 #include "operators/descriptor.h"
-#include "operators/table/row_builder.h"
+#include "operators/planning/row_builder.h"
 #include "plan/bind/inputs.h"
 #include "plan/syntax/spelling.h"
 

@@ -11,8 +11,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "base/check.h"
+#include "operators/ends/rows/rows.h"
 #include "operators/operands.h"
-#include "operators/rows/rows.h"
 #include "plan/syntax/spelling.h"
 #include "rows/expr/syntax.h"
 

@@ -11,8 +11,8 @@
 #include "engine/framed/operator_work.h"
 #include "engine/task/repair.h"
 #include "operators/aggregate/aggregate.h"
+#include "operators/planning/error_names.h"
 #include "operators/stored_form.h"
-#include "operators/table/error_names.h"
 #include "operators/window/timed_spec.h"
 #include "plan/update/input_repair.h"
 

@@ -15,7 +15,7 @@
 #include "engine/graph_check.h"
 #include "engine/source/input_slots.h"
 #include "format/table/table_view.h"
-#include "operators/rows/rows.h"
+#include "operators/ends/rows/rows.h"
 #include "operators/verb.h"
 #include "plan/bind/dates.h"
 #include "plan/query.h"

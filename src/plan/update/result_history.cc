@@ -5,8 +5,8 @@
 
 #include "base/hash.h"
 #include "engine/source/input_slots.h"
+#include "operators/join/lookup/reloading_lookup.h"
 #include "operators/join/specs.h"
-#include "operators/lookup/reloading_lookup.h"
 #include "operators/weighted/specs.h"
 #include "operators/window/timed_spec.h"
 

@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "operators/flatten/flatten.h"
+#include "operators/ends/flatten/flatten.h"
 #include "plan/group_graph.h"
 
 namespace rs {

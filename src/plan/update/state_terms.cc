@@ -10,8 +10,8 @@
 #include "base/error.h"
 #include "operators/operands.h"
 #include "operators/over/over.h"
+#include "operators/planning/event_time.h"
 #include "operators/registry.h"
-#include "operators/table/event_time.h"
 #include "rows/expr/syntax.h"
 
 namespace rs {

@@ -8,8 +8,8 @@
 #include "operators/join/join.h"
 #include "operators/over/over.h"
 #include "operators/over/spec.h"
+#include "operators/planning/event_time.h"
 #include "operators/registry.h"
-#include "operators/table/event_time.h"
 #include "operators/window/timed_spec.h"
 #include "plan/update/job_change.h"
 

@@ -16,7 +16,7 @@ re2::RE2::Options group_options(re2::RE2::Options::Encoding encoding) {
   return options;
 }
 
-// `parse grok` gives its groups such names (operators/table/grok.h).
+// `parse grok` gives its groups such names (operators/planning/grok.h).
 std::string verb_of_pattern(std::string_view pattern) {
   return pattern.find("(?P<grok_0>") != std::string_view::npos ? "parse grok" : "parse regex";
 }

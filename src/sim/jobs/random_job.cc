@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "operators/replace/replace.h"
+#include "operators/lines/replace/replace.h"
 #include "sim/faulty_operators.h"
 #include "sim/row_folds.h"
 

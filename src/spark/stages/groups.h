@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "operators/stats/specs.h"
+#include "operators/aggregate/stats/specs.h"
 #include "operators/window/timed_spec.h"
 #include "spark/stages/frame.h"
 

@@ -6,9 +6,9 @@
 
 #include "base/check.h"
 #include "format/text/python_text.h"
+#include "operators/planning/row_builder.h"
 #include "operators/registry.h"
 #include "operators/spark_writer.h"
-#include "operators/table/row_builder.h"
 #include "plan/syntax/spelling.h"
 #include "spark/stages/groups.h"
 #include "spark/stages/programs.h"

@@ -2,7 +2,7 @@
 #pragma once
 #include <span>
 
-#include "operators/limit/limit.h"
+#include "operators/order/limit/limit.h"
 #include "operators/over/spec.h"
 #include "spark/stages/frame.h"
 

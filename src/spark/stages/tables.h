@@ -1,6 +1,6 @@
 // Translates what the planner puts after the source of a table, and before a sink.
 #pragma once
-#include "operators/rows/rows.h"
+#include "operators/ends/rows/rows.h"
 #include "plan/job.h"
 #include "plan/logical_plan.h"
 #include "spark/stages/frame.h"

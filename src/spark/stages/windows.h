@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "operators/table/time_use.h"
+#include "operators/planning/time_use.h"
 #include "spark/stages/frame.h"
 
 namespace rs::spark {

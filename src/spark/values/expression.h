@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "operators/stats/specs.h"
+#include "operators/aggregate/stats/specs.h"
 #include "rows/expr/expression.h"
 #include "spark/values/value.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "operators/stats/aggregate_table.h"
+#include "operators/aggregate/stats/aggregate_table.h"
 #include "sql/algebra/rewrites.h"
 
 namespace rs::sql {

@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/rules.h"
-#include "operators/table/named_columns.h"
+#include "operators/planning/named_columns.h"
 #include "sql/algebra/decorrelate.h"
 #include "sql/algebra/keys.h"
 #include "sql/algebra/rewrites.h"

@@ -1,0 +1,376 @@
+#include "operators/ends/views/views.h"
+
+#include <algorithm>
+#include <charconv>
+#include <numeric>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/bytes.h"
+#include "base/error.h"
+#include "base/variants.h"
+#include "engine/errors/row_errors.h"
+#include "engine/log/entries.h"
+#include "engine/spill/scratch.h"
+#include "engine/task/stateful_operator.h"
+#include "format/text/scan.h"
+#include "io/memory_sorted_file.h"
+#include "operators/weighted/net_changes.h"
+#include "views/writer.h"
+
+namespace rs {
+namespace {
+struct KeptViews {
+  static constexpr StoredForm kForm = {.name = "views"};
+  static constexpr OperatorTraits kTraits = {
+      .stateful = true, .keys = KeyEffect::kDrops, .one_task = "the task of the views", .awaits_input = true};
+  std::vector<views::Definition> views;
+};
+template <class Fields>
+void fields_of(KeptViews& kept, Fields& f) {
+  f(kept.views);
+}
+
+// The first byte of the body of an entry. All entries have the empty key.
+enum EntryKind : char {
+  kUpdateEntry = 'U',
+  kErrorsEntry = 'E',  // The id of a view, an epoch, and all errors of the view after it.
+  kChangeEntry = 'C',  // A fill begins. The byte after it says whether the swap awaits the input.
+  kSwapEntry = 'S',    // The epoch of the swap, and replacements_of() the views at that time.
+};
+
+std::string entry_of(EntryKind kind, std::string_view head, std::string_view rest = {}) {
+  std::string entry(1, '\0');
+  put_varint(&entry, 1 + head.size() + rest.size());
+  entry.append(1, kind).append(head).append(rest);
+  return entry;
+}
+
+std::string entry_of_update(const views::Update& update) {
+  views::Update head = update;
+  head.lines = {};
+  std::string body;
+  views::put_update(head, &body);
+  return entry_of(kUpdateEntry, body, update.lines);
+}
+
+std::string entry_of_numbers(EntryKind kind, uint64_t first, uint64_t second, std::string_view rest = {}) {
+  std::string head;
+  put_fixed(&head, first);
+  put_fixed(&head, second);
+  return entry_of(kind, head, rest);
+}
+
+uint64_t replacements_of(const std::vector<views::Definition>& views) {
+  uint64_t sum = 0;
+  for (const views::Definition& view : views) sum += view.replaces != 0 ? view.id ^ view.replaces : 0;
+  return sum;
+}
+
+class ViewsState final : public AggregateState {
+ public:
+  ViewsState(const KeptViews& kept, const Scratch* scratch) : views_(kept.views), errors_(kept.views.size()) {
+    StatusOr<std::unique_ptr<io::SortedFile>> file = io::MemorySortedFiles::create_private();
+    if (scratch != nullptr && scratch->options().create_view_file) file = scratch->options().create_view_file();
+    if (file.ok())
+      writer_.emplace(kept.views, *std::move(file));
+    else
+      failure_ = make_error(ErrorId::kViewFile,
+                            absl::StrCat("could not create the file of the views: ", file.status().message()),
+                            {{"next", "check the free space and the permissions there, and start the job again"}});
+  }
+
+  StatusOr<views::Writer*> writer() {
+    if (!writer_) return failure_;
+    return &*writer_;
+  }
+  const std::vector<RowErrors>& errors() const { return errors_; }  // For each view.
+  bool is_changing() const { return fills_ > 0; }
+  bool awaits_input() const { return awaits_input_; }
+
+  // Returns true when the swap is complete. If a fill has overtaken another, the replaced rows are not those that the
+  // readers have.
+  StatusOr<bool> swap_step(uint64_t epoch) {
+    RS_ASSIGN_OR_RETURN(to, writer());
+    RS_ASSIGN_OR_RETURN(is_done, to->swap_step());
+    if (is_done && fills_ > 1) to->forget_changes(epoch);
+    if (is_done) end_change();
+    return is_done;
+  }
+
+  Status fold(std::string_view payload) override {
+    RS_ASSIGN_OR_RETURN(to, writer());
+    for (ByteReader in(payload); !in.done();) {
+      in.string();
+      const std::string_view body = in.string();
+      if (body.empty()) return aggregate::malformed_payload();
+      RS_RETURN_IF_ERROR(fold_entry(body[0], body.substr(1), to));
+    }
+    return Ok();
+  }
+
+  StatusOr<bool> snapshot_step(const Groups& sink) override {
+    RS_ASSIGN_OR_RETURN(from, writer());
+    RS_ASSIGN_OR_RETURN(is_done, from->snapshot_step([&sink](const views::Update& update) {
+      sink(KeyGroup(0), entry_of_update(update));
+    }));
+    for (size_t view = 0; is_done && view < views_.size(); ++view)
+      if (!errors_[view].empty()) sink(KeyGroup(0), view_errors_entry(views_[view], 0, errors_[view]));
+    for (int fill = 0; is_done && fill < fills_; ++fill) sink(KeyGroup(0), view_change_entry(awaits_input_));
+    return is_done;
+  }
+
+  size_t keys() const override {
+    if (!writer_) return 0;
+    const std::vector<int64_t>& rows = writer_->header().rows;
+    return static_cast<size_t>(std::accumulate(rows.begin(), rows.end(), int64_t{0}));
+  }
+  size_t bytes() const override { return 0; }
+  size_t entry_bytes(std::string_view payload) const override { return aggregate::sized_entry_bytes(payload); }
+
+  void finals(const Lines&) override {}
+  void track_changes(bool) override {}
+  void take_changed(const Lines&) override {}
+  void snapshot(const Groups&) const override { RS_CHECK(false, "the snapshot of views is taken in steps"); }
+
+ private:
+  void end_change() {
+    fills_ = 0;
+    awaits_input_ = false;
+  }
+
+  Status fold_entry(char kind, std::string_view body, views::Writer* writer) {
+    if (kind == kUpdateEntry) {
+      RS_ASSIGN_OR_RETURN(update, views::read_update(body));
+      return writer->apply(update);
+    }
+    if (kind == kChangeEntry) {
+      ++fills_;
+      awaits_input_ |= body == "\1";
+      writer->begin_replacing();
+      return Ok();
+    }
+    ByteReader in(body);
+    const auto first = in.fixed<uint64_t>(), second = in.fixed<uint64_t>();
+    if (!in.ok() || (kind != kSwapEntry && kind != kErrorsEntry)) return aggregate::malformed_payload();
+    return kind == kSwapEntry ? fold_swap(first, second, writer)
+                              : fold_errors(first, second, in.raw(in.remaining()), writer);
+  }
+
+  // The log of the previous layout may have the swap of other views, whose difference can no longer be computed.
+  Status fold_swap(uint64_t epoch, uint64_t replacements, views::Writer* writer) {
+    if (replacements != replacements_of(views_)) {
+      writer->forget_changes(replacements != 0 ? epoch : 0);
+      end_change();
+    }
+    while (is_changing()) RS_RETURN_IF_ERROR(swap_step(epoch).status());
+    return Ok();
+  }
+
+  Status fold_errors(uint64_t id, uint64_t epoch, std::string_view bytes, views::Writer* writer) {
+    RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(bytes));
+    for (size_t view = 0; view < views_.size(); ++view) {
+      if (views_[view].id != id) continue;
+      writer->set_error(view, errors.empty() ? "" : report_of(errors.first()).message, epoch);
+      errors_[view] = errors;
+    }
+    return Ok();
+  }
+
+  const std::vector<views::Definition>& views_;
+  std::optional<views::Writer> writer_;
+  Status failure_;
+  std::vector<RowErrors> errors_;
+  int fills_ = 0;  // Since the last swap.
+  bool awaits_input_ = false;
+};
+
+class ViewsOperator final : public StatefulOperator {
+ public:
+  ViewsOperator(const KeptViews& kept, const StatefulContext& context)
+      : views_(kept.views), job_id_(context.job_id), state_(kept, context.scratch), net_(context.scratch) {}
+
+  void chunk(size_t, Chunk chunk) override {
+    (chunk.kind == PayloadKind::kErrors ? open_errors_ : open_).push_back(without_keys(std::move(chunk)));
+  }
+  void discard() override {
+    open_.clear();
+    open_errors_.clear();
+  }
+  void seal() override {
+    closing_ = std::exchange(open_, {});
+    std::ranges::move(std::exchange(open_errors_, {}), std::back_inserter(epoch_errors_));
+    next_ = 0;
+    changes_.clear();
+  }
+
+  StatusOr<bool> run(const ClosedEpoch& closed, io::Wake* wake) override {
+    RS_ASSIGN_OR_RETURN(writer, state_.writer());
+    RS_ASSIGN_OR_RETURN(is_done, is_swapping_ ? state_.swap_step(closed.epoch.value) : apply_step(closed, writer));
+    if (!is_done) wake->kind = io::Wake::Kind::kAgain;
+    if (is_done) is_swapping_ = false;
+    if (is_done && !closed.partial && broken(Variant::kViewsShownEarly)) RS_RETURN_IF_ERROR(writer->show());
+    return is_done;
+  }
+
+  // V6: until the swap, readers keep the file of the previous layout.
+  Status note_durable() override {
+    changes_.clear();
+    RS_ASSIGN_OR_RETURN(writer, state_.writer());
+    return state_.is_changing() ? Ok() : writer->show();
+  }
+
+  std::string row_error() const override {
+    for (size_t view = 0; view < views_.size(); ++view)
+      if (const Status error = state_.errors()[view].first(); !error.ok())
+        return "the view " + views_[view].name + " has no result: " + report_of(error).message;
+    return "";
+  }
+
+  bool wants_another_part() const override { return wants_another_part_; }
+  const std::vector<Chunk>& changes() const override { return changes_; }
+  AggregateState* state() override { return &state_; }
+  bool finals_follow_from_state() const override { return false; }
+
+ private:
+  static constexpr size_t kStepBytes = 4u << 20;
+
+  StatusOr<bool> apply_step(const ClosedEpoch& closed, views::Writer* writer) {
+    const views::Header& header = writer->header();
+    // A job that continues a snapshot gives the numbers of epochs to other changes, so its readers must start over.
+    const bool is_new_job = header.identity == 0 || header.job_id != job_id_;
+    views::Update update{
+        .identity = is_new_job ? std::max(header.identity + 1, static_cast<uint64_t>(closed.time_ns)) : header.identity,
+        .job_id = job_id_,
+        .epoch = closed.epoch.value,
+        .time_ns = closed.time_ns,
+        .ids = {writer->ids().begin(), writer->ids().begin() + std::ssize(views_)}};
+    if (next_ < closing_.size()) {
+      lines_.clear();
+      while (next_ < closing_.size() && lines_.size() < kStepBytes) lines_ += *closing_[next_++].payload;
+      update.lines = lines_;
+      // R8: the writer cancels changes only within one update, and subscribers would see those between two.
+      const bool is_whole_epoch = !closed.partial && next_ == closing_.size() && net_.empty();
+      RS_RETURN_IF_ERROR(is_whole_epoch || !header.is_filled ? apply(entry_of_update(update)) : add_net_lines());
+    }
+    if (next_ < closing_.size()) return false;
+    closing_.clear();
+    if (closed.partial) return true;
+    if (!net_.empty()) {
+      RS_RETURN_IF_ERROR(take_net_lines());
+      update.lines = lines_;
+      RS_RETURN_IF_ERROR(apply(entry_of_update(update)));
+    }
+    wants_another_part_ = !net_.empty();
+    if (wants_another_part_) return true;
+    RS_RETURN_IF_ERROR(writer->check_counts());
+    update.lines = {};
+    update.is_filled = !closed.is_filling;
+    is_swapping_ = state_.is_changing() && (update.is_filled || !state_.awaits_input());
+    if (is_new_job || is_swapping_ || !epoch_errors_.empty() || (update.is_filled && !header.is_filled))
+      RS_RETURN_IF_ERROR(apply(entry_of_update(update)));
+    RS_RETURN_IF_ERROR(apply_errors(closed));
+    if (is_swapping_) log(entry_of_numbers(kSwapEntry, update.epoch, replacements_of(views_)));
+    return !is_swapping_;
+  }
+
+  // The rows of net_ are lines without the digits of their weights.
+  Status add_net_lines() {
+    std::string row;
+    bool is_valid = true;
+    for_each_line(lines_, [&](std::string_view line) {
+      const char* const digits = line.begin() + (line.find(' ') + 1);
+      int64_t weight = 0;
+      const std::from_chars_result read = std::from_chars(digits, line.end(), weight);
+      is_valid &= read.ec == std::errc();
+      net_.add(row.assign(line.begin(), digits).append(read.ptr, line.end()), weight);
+    });
+    return is_valid ? net_.status() : aggregate::malformed_payload();
+  }
+
+  Status take_net_lines() {
+    lines_.clear();
+    for (size_t bytes = 0; bytes < kStepBytes && !net_.empty();) {
+      const auto [row, weight] = net_.take();
+      bytes += row.size() + 1;
+      if (weight == 0) continue;
+      const size_t digits = row.find(' ') + 1;
+      lines_.append(row.substr(0, digits)).append(std::to_string(weight)).append(row.substr(digits)).push_back('\n');
+    }
+    return net_.status();
+  }
+
+  Status apply_errors(const ClosedEpoch& closed) {
+    RowErrors all;
+    for (const Chunk& chunk : std::exchange(epoch_errors_, {})) {
+      RS_ASSIGN_OR_RETURN(errors, RowErrors::decode(*chunk.payload));
+      all.add(errors);
+    }
+    for (uint32_t view = 0; view < views_.size() && (closed.final || !all.empty()); ++view) {
+      RowErrors errors = state_.errors()[view];
+      if (!errors.apply(all.of_owner(view).given_to(0)).empty())
+        RS_RETURN_IF_ERROR(apply(view_errors_entry(views_[view], closed.epoch.value, errors)));
+      if (closed.final) RS_RETURN_IF_ERROR(errors.first());
+    }
+    return Ok();
+  }
+
+  void log(std::string entry) {
+    changes_.push_back({.kind = PayloadKind::kEntries, .payload = std::make_shared<std::string>(std::move(entry))});
+  }
+
+  Status apply(std::string entry) {
+    log(std::move(entry));
+    return state_.fold(*changes_.back().payload);
+  }
+
+  const std::vector<views::Definition>& views_;
+  const uint64_t job_id_;
+  ViewsState state_;
+  weighted::NetChanges net_;  // Those of an epoch that takes several steps.
+  bool wants_another_part_ = false;
+  std::vector<Chunk> open_, closing_, changes_, open_errors_, epoch_errors_;
+  std::string lines_;  // Those of one step.
+  size_t next_ = 0;    // The chunks of closing_ before this one have been applied.
+  bool is_swapping_ = false;
+};
+
+class ViewsVerb final : public VerbOf<KeptViews> {
+ public:
+  using VerbOf::VerbOf;
+  Status check() const override {
+    for (const views::Definition& view : options().views) RS_RETURN_IF_ERROR(views::columns_of(view).status());
+    return Ok();
+  }
+  std::unique_ptr<AggregateState> make_state() const override {
+    return std::make_unique<ViewsState>(options(), nullptr);
+  }
+  std::unique_ptr<StatefulOperator> make_stateful(const StatefulContext& context) const override {
+    return std::make_unique<ViewsOperator>(options(), context);
+  }
+};
+}  // namespace
+
+VerbPtr views_verb(std::vector<views::Definition> views) { return make_verb<ViewsVerb>({std::move(views)}); }
+
+std::string view_change_entry(bool awaits_input) { return entry_of(kChangeEntry, awaits_input ? "\1" : "\2"); }
+
+std::string view_fill_entry(const std::vector<views::Definition>& views, std::string_view lines) {
+  views::Update update{.is_fill = true, .lines = lines};
+  for (const views::Definition& view : views) update.ids.push_back(view.id);
+  return entry_of_update(update);
+}
+
+std::string view_errors_entry(const views::Definition& view, uint64_t epoch, const RowErrors& errors) {
+  return entry_of_numbers(kErrorsEntry, view.id, epoch, errors.encode());
+}
+
+std::vector<views::Definition> views_of(const Graph& graph) {
+  const std::optional<TaskId> task = views_task(graph);
+  const OperatorSpec* const fold = task ? graph.tasks[task->value].fold.get() : nullptr;
+  const KeptViews* const kept = fold != nullptr ? options_of<KeptViews>(*fold) : nullptr;
+  return kept != nullptr ? kept->views : std::vector<views::Definition>();
+}
+
+OperatorDescriptor describe_views() { return {.decoders = {decoder_of<ViewsVerb>()}}; }
+}  // namespace rs
