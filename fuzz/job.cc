@@ -8,10 +8,10 @@
 #include "base/error.h"
 #include "connectors/file/inputs.h"
 #include "plan/job.h"
+#include "plan/stored/identity.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/words.h"
-#include "plan/update/identity.h"
 
 namespace {
 void try_line(std::string_view line) {

@@ -7,8 +7,8 @@
 #include "format/file_view.h"
 #include "format/table/record_view.h"
 #include "plan/plan.h"
-#include "plan/table/ends.h"
-#include "plan/table/recognize.h"
+#include "plan/sample/ends.h"
+#include "plan/sample/recognize.h"
 
 namespace {
 constexpr const char* kJobs[] = {"csv:- | by 1 | where 2<5 | select 2,1 > csv:-",

@@ -63,7 +63,7 @@ struct JobRequest {
   bool skip_missing = false;   // Continue after input that retention has removed.
   bool only_connects = false;  // Try the external ends, and start nothing. The answer's one change is the new text.
   std::string sink_content;    // With `only_connects`: empty, or the result of encode_sink_content().
-  std::string from_snapshot;   // The HyDFS file with the job that this one continues (plan/update/restored_job.h).
+  std::string from_snapshot;   // The HyDFS file with the job that this one continues (lifecycle/restored_job.h).
   SnapshotSchedule snapshots;
   bool force = false;        // Resume a job although it was stopped for a snapshot.
   std::string submitted_by;  // The name of the caller's token, or empty.

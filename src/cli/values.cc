@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "io/local_path.h"
 #include "io/path.h"
-#include "plan/update/identity.h"
+#include "plan/stored/identity.h"
 
 namespace rs {
 namespace {

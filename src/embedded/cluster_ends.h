@@ -7,7 +7,7 @@
 #include "embedded/state_record.h"
 #include "io/clock.h"
 #include "plan/plan.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 class ClusterQueue;

@@ -8,7 +8,7 @@
 
 #include "connectors/external/resolve.h"
 #include "io/clock.h"
-#include "plan/table/external_table.h"
+#include "plan/sample/external_table.h"
 
 namespace rs {
 struct StateJob;

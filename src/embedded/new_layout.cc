@@ -12,7 +12,7 @@
 #include "engine/log/task_log.h"
 #include "engine/task/durable_task.h"
 #include "io/real/real.h"
-#include "plan/update/fill.h"
+#include "lifecycle/fill.h"
 
 namespace rs {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/status.h"
 #include "io/file.h"
 #include "plan/job.h"
-#include "plan/update/identity.h"
+#include "plan/stored/identity.h"
 
 namespace rs {
 // Gives the state's table to each lookup that the recorded job has in the same place and with the same words. `warn`,

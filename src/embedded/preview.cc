@@ -16,7 +16,7 @@
 #include "io/real/guardian.h"
 #include "io/real/real.h"
 #include "plan/bind/inputs.h"
-#include "plan/table/recognize.h"
+#include "plan/sample/recognize.h"
 
 namespace rs {
 namespace {

@@ -39,17 +39,17 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
+#include "lifecycle/continued_clocks.h"
+#include "lifecycle/unnamed_sinks.h"
 #include "operators/weighted/specs.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/sink_table.h"
 #include "plan/plan.h"
+#include "plan/sample/parquet_ends.h"
 #include "plan/stored/definition.h"
+#include "plan/stored/identity.h"
 #include "plan/stored/stored_plan.h"
-#include "plan/table/parquet_ends.h"
-#include "plan/update/continued_clocks.h"
-#include "plan/update/identity.h"
-#include "plan/update/unnamed_sinks.h"
 
 namespace rs {
 namespace {

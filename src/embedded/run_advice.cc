@@ -11,8 +11,8 @@
 #include "connectors/postgres/advice.h"
 #include "embedded/program_pipe.h"
 #include "engine/program/program_error.h"
+#include "lifecycle/repair_plan.h"
 #include "plan/bind/external_plan.h"
-#include "plan/update/repair_plan.h"
 #include "re2/re2.h"
 
 namespace rs {

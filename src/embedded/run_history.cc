@@ -7,9 +7,9 @@
 #include "embedded/run_inputs.h"
 #include "embedded/sink_log.h"
 #include "io/real/real.h"
+#include "lifecycle/input_identity.h"
+#include "lifecycle/job_change.h"
 #include "plan/bind/inputs.h"
-#include "plan/update/input_identity.h"
-#include "plan/update/job_change.h"
 
 namespace rs {
 namespace {

@@ -14,15 +14,15 @@
 #include "format/table/record_view.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
+#include "lifecycle/rebuild.h"
 #include "operators/registry.h"
 #include "plan/bind/bind.h"
 #include "plan/bind/dates.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/pending_time.h"
+#include "plan/sample/avro_tables.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/syntax/job_text.h"
-#include "plan/table/avro_tables.h"
-#include "plan/update/rebuild.h"
 
 namespace rs {
 RunInputs::RunInputs(const Deps& deps, StateJob* record)

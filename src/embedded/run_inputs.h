@@ -13,8 +13,8 @@
 #include "embedded/run_site.h"
 #include "embedded/state_record.h"
 #include "plan/plan.h"
-#include "plan/table/recognize.h"
-#include "plan/update/identity.h"
+#include "plan/sample/recognize.h"
+#include "plan/stored/identity.h"
 
 namespace rs {
 class RunInputs {

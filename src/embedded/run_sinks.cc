@@ -6,8 +6,8 @@
 #include "base/rules.h"
 #include "embedded/new_layout.h"
 #include "plan/stored/definition.h"
+#include "plan/stored/identity.h"
 #include "plan/stored/stored_plan.h"
-#include "plan/update/identity.h"
 
 namespace rs {
 std::string RunSinks::identity_of(const JobSpec& job, uint32_t branch) const {

@@ -24,8 +24,8 @@
 #include "plan/bind/pattern_files.h"
 #include "plan/plan.h"
 #include "plan/programs/recognize_operators.h"
+#include "plan/sample/input_files.h"
 #include "plan/stored/stored_plan.h"
-#include "plan/table/input_files.h"
 
 namespace rs {
 namespace {

@@ -10,7 +10,7 @@
 #include "engine/log/log.h"
 #include "engine/spill/scratch.h"
 #include "io/memory_directory.h"
-#include "plan/update/restored_job.h"
+#include "lifecycle/restored_job.h"
 
 namespace rs {
 struct RunSnapshot {

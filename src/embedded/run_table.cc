@@ -6,7 +6,7 @@
 #include "connectors/file/inputs.h"
 #include "io/real/real.h"
 #include "io/real/signals.h"
-#include "plan/table/ends.h"
+#include "plan/sample/ends.h"
 
 namespace rs {
 namespace {

@@ -1,7 +1,7 @@
 // Recognizes the table of a `rainstorm run` whose source is not a set of local files that stay as they are.
 #pragma once
 #include "embedded/cluster_ends.h"
-#include "plan/table/recognize.h"
+#include "plan/sample/recognize.h"
 
 namespace rs {
 // True if the source cannot be sampled again, so that a state records what was recognized (StateJob::table).

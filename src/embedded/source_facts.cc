@@ -13,8 +13,8 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "plan/bind/inputs.h"
-#include "plan/table/ends.h"
-#include "plan/table/input_files.h"
+#include "plan/sample/ends.h"
+#include "plan/sample/input_files.h"
 
 namespace rs {
 namespace {

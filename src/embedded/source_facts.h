@@ -6,7 +6,7 @@
 #include "embedded/run.h"
 #include "format/column_statistics.h"
 #include "io/file.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 struct InputSize {

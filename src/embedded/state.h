@@ -18,7 +18,7 @@ struct StateInfo {
   int64_t pid = 0;         // of the engine that holds it; 0: none
   uint64_t epoch = 0;      // the last committed one
   uint64_t bytes = 0;      // on disk
-  std::string identity;    // plan/update/identity.h, one element a line
+  std::string identity;    // plan/stored/identity.h, one element a line
   std::string query = {};  // The SQL from which `line` was compiled, if any.
 };
 

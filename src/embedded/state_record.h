@@ -32,7 +32,7 @@ struct StateSink {
 // Written at the first start of a state, and again when its job is rescaled or updated, or gains a quarantine.
 struct StateJob {
   uint64_t job_id = 0;
-  std::string identity;                         // plan/update/identity.h
+  std::string identity;                         // plan/stored/identity.h
   std::string line;                             // as typed
   std::string sink_path;                        // absolute; the local file that this state wrote, or empty
   std::string quarantine;                       // the same of refused tuples; empty: none is kept

@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
+#include "lifecycle/rebuild.h"
+#include "lifecycle/repair_plan.h"
 #include "plan/plan.h"
-#include "plan/update/identity.h"
-#include "plan/update/rebuild.h"
-#include "plan/update/repair_plan.h"
+#include "plan/stored/identity.h"
 
 namespace rs {
 struct RunWatch;

@@ -16,6 +16,8 @@
 #include "embedded/state_update.h"
 #include "frozen/test_jobs.h"
 #include "io/sim/world.h"
+#include "lifecycle/continued_clocks.h"
+#include "lifecycle/unnamed_sinks.h"
 #include "node/jobs/updated_plan.h"
 #include "operators/join/lookup/lookup.h"
 #include "plan/bind/bind.h"
@@ -28,8 +30,6 @@
 #include "plan/stored/definition.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/syntax/job_text.h"
-#include "plan/update/continued_clocks.h"
-#include "plan/update/unnamed_sinks.h"
 #include "sql/compile.h"
 
 namespace rs::frozen {

@@ -12,7 +12,7 @@
 #include "io/real/secret_file.h"
 #include "io/real/signals.h"
 #include "membership/member.h"
-#include "plan/update/identity.h"
+#include "plan/stored/identity.h"
 
 namespace rs {
 namespace {

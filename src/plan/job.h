@@ -16,14 +16,14 @@
 #include "operators/join/join.h"
 #include "operators/planning/time_use.h"
 #include "operators/verb_type.h"
-#include "plan/table/table.h"
+#include "plan/sample/table.h"
 
 namespace rs {
 struct SourceSpec : SourceAddress {
   // csv: and json: read any source as a table.
   TableFormat format = TableFormat::kNone;
   TableWords options = {};
-  std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/table/recognize.h).
+  std::optional<SourceTable> table = {};  // Whoever plans the job sets it first (plan/sample/recognize.h).
   const Codec* codec = nullptr;           // The binary format that the job names, if any. `format` is then kJson.
   InputDates dates = {};                  // Whoever starts a job sets them (plan/bind/dates.h).
   bool samples_types = false;             // Recognizing the table also infers the types of its columns, as SQL needs.

@@ -10,7 +10,7 @@
 #include "engine/graph.h"
 #include "engine/log/task_log.h"
 #include "io/sim/world.h"
-#include "plan/update/job_change.h"
+#include "lifecycle/job_change.h"
 #include "sim/reference.h"
 #include "sim/workload.h"
 

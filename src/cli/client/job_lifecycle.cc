@@ -17,12 +17,12 @@
 #include "cli/values.h"
 #include "connectors/postgres/advice.h"
 #include "control/submitted_job.h"
+#include "lifecycle/repair_plan.h"
 #include "plan/bind/external_plan.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
 #include "plan/lowering/cluster_check.h"
-#include "plan/table/cluster_table.h"
-#include "plan/update/repair_plan.h"
+#include "plan/sample/cluster_table.h"
 #include "sql/script_edit.h"
 
 namespace rs {

@@ -12,7 +12,7 @@
 #include "io/path.h"
 #include "node/config.h"
 #include "node/machines/setup.h"
-#include "plan/update/identity.h"
+#include "plan/stored/identity.h"
 #include "storage/start.h"
 
 namespace rs {

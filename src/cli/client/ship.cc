@@ -27,9 +27,9 @@
 #include "plan/bind/pending_time.h"
 #include "plan/lowering/cluster_check.h"
 #include "plan/programs/bundle.h"
+#include "plan/sample/input_files.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/input_files.h"
 
 namespace rs {
 namespace {

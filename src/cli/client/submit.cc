@@ -38,10 +38,10 @@
 #include "plan/bind/schema_files.h"
 #include "plan/bind/sink_table.h"
 #include "plan/lowering/cluster_check.h"
+#include "plan/sample/ends.h"
+#include "plan/sample/input_files.h"
+#include "plan/sample/parquet_ends.h"
 #include "plan/syntax/job_text.h"
-#include "plan/table/ends.h"
-#include "plan/table/input_files.h"
-#include "plan/table/parquet_ends.h"
 
 namespace rs {
 namespace {

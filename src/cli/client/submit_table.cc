@@ -19,13 +19,13 @@
 #include "plan/bind/flat_records.h"
 #include "plan/bind/inputs.h"
 #include "plan/released/sampling.h"
+#include "plan/sample/avro_tables.h"
+#include "plan/sample/ends.h"
+#include "plan/sample/external_table.h"
+#include "plan/sample/input_files.h"
+#include "plan/sample/select_files.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/avro_tables.h"
-#include "plan/table/ends.h"
-#include "plan/table/external_table.h"
-#include "plan/table/input_files.h"
-#include "plan/table/select_files.h"
 
 namespace rs {
 namespace {

@@ -6,7 +6,7 @@
 #include "cli/client/api_client.h"
 #include "cli/client/local_file.h"
 #include "plan/lowering/cluster_check.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 struct SubmittedTable {

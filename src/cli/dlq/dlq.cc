@@ -31,10 +31,10 @@
 #include "io/path.h"
 #include "operators/program_traits.h"
 #include "plan/plan.h"
+#include "plan/sample/columns.h"
 #include "plan/stored/definition.h"
+#include "plan/stored/identity.h"
 #include "plan/syntax/words.h"
-#include "plan/table/columns.h"
-#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

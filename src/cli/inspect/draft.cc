@@ -30,10 +30,10 @@
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/schema_files.h"
+#include "plan/sample/ends.h"
+#include "plan/sample/recognize.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
-#include "plan/table/ends.h"
-#include "plan/table/recognize.h"
 
 namespace rs {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/inspect/stored_lines.h"
 #include "connectors/range/range.h"
 #include "plan/bind/inputs.h"
-#include "plan/table/stored_sample.h"
+#include "plan/sample/stored_sample.h"
 #include "storage/partitions.h"
 
 namespace rs {

@@ -6,7 +6,7 @@
 
 #include "cli/client/fields.h"
 #include "embedded/preview.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 struct InputSample {

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 StatusOr<std::string> read_stored_file(const std::string& name, const StorageCall& call);

@@ -17,7 +17,7 @@
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
 #include "plan/query.h"
-#include "plan/table/ends.h"
+#include "plan/sample/ends.h"
 
 namespace rs {
 Status cannot_tap(const SubmittedJob& plan, const std::string& why) {

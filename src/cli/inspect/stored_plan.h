@@ -7,7 +7,7 @@
 #include "control/submitted_job.h"
 #include "plan/bind/stage_output.h"
 #include "plan/job.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 StatusOr<SubmittedJob> read_stored_plan(const InspectorContext& context);

@@ -17,7 +17,7 @@
 #include "plan/bind/inputs.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
-#include "plan/table/ends.h"
+#include "plan/sample/ends.h"
 
 namespace rs {
 namespace {

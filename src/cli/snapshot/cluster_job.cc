@@ -16,10 +16,10 @@
 #include "cli/snapshot/verify.h"
 #include "connectors/storage_client.h"
 #include "control/job_record.h"
+#include "lifecycle/log_copy.h"
 #include "node/jobs/updated_plan.h"
 #include "operators/join/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
-#include "plan/update/log_copy.h"
 
 namespace rs {
 namespace {

@@ -12,7 +12,7 @@
 #include "embedded/external_ends.h"
 #include "embedded/source_facts.h"
 #include "format/table/record_view.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/snapshot/snapshot.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 struct JobEnds {

@@ -12,11 +12,11 @@
 #include "embedded/new_layout.h"
 #include "embedded/state_update.h"
 #include "engine/spill/scratch.h"
+#include "lifecycle/log_copy.h"
 #include "operators/join/lookup/lookup.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/programs/bundle.h"
 #include "plan/stored/stored_plan.h"
-#include "plan/update/log_copy.h"
 
 namespace rs {
 namespace {

@@ -12,8 +12,8 @@
 #include "cli/notes.h"
 #include "control/submitted_job.h"
 #include "io/path.h"
-#include "plan/update/log_copy.h"
-#include "plan/update/rebuild.h"
+#include "lifecycle/log_copy.h"
+#include "lifecycle/rebuild.h"
 
 namespace rs {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/client/fields.h"
 #include "cli/snapshot/place.h"
 #include "embedded/run_snapshot.h"
-#include "plan/update/log_copy.h"
+#include "lifecycle/log_copy.h"
 
 namespace rs {
 constexpr const char* kManifestName = "snapshot.json";

@@ -6,7 +6,7 @@
 
 #include "cli/client/api_client.h"
 #include "cli/snapshot/snapshot.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 StatusOr<int> run_snapshot(const ClientCommand& command, const Console& console, ApiClient* client);

@@ -10,10 +10,10 @@
 #include "base/error.h"
 #include "engine/log/log_progress.h"
 #include "format/data_type.h"
+#include "lifecycle/rebuild.h"
 #include "operators/ends/rows/rows.h"
 #include "operators/registry.h"
 #include "plan/bind/lookup_tables.h"
-#include "plan/update/rebuild.h"
 
 namespace rs {
 namespace {

@@ -14,7 +14,7 @@
 #include "operators/stored_form.h"
 #include "operators/verb.h"
 #include "plan/released/graph_fields.h"
-#include "plan/table/ends.h"
+#include "plan/sample/ends.h"
 
 namespace rs {
 namespace {

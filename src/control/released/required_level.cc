@@ -11,8 +11,8 @@
 #include "operators/weighted/specs.h"
 #include "operators/window/timed_spec.h"
 #include "plan/bind/kafka_ends.h"
+#include "plan/sample/ends.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/ends.h"
 
 namespace rs {
 namespace {

@@ -1,5 +1,5 @@
 // Passes the rows on which a recorded epoch fails through the stages of an update (E24,
-// docs/internals/design/updates.md#repairs). plan/update/repair_plan.h decides which stages those are.
+// docs/internals/design/updates.md#repairs). lifecycle/repair_plan.h decides which stages those are.
 #pragma once
 #include <memory>
 #include <string>

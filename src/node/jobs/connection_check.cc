@@ -10,8 +10,8 @@
 #include "plan/bind/inputs.h"
 #include "plan/bind/kafka_ends.h"
 #include "plan/released/sampling.h"
+#include "plan/sample/external_table.h"
 #include "plan/syntax/job_text.h"
-#include "plan/table/external_table.h"
 
 namespace rs {
 namespace {

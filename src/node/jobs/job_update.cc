@@ -12,6 +12,7 @@
 #include "control/layout.h"
 #include "control/released/required_level.h"
 #include "hydfs/name.h"
+#include "lifecycle/rebuild.h"
 #include "node/jobs/connection_check.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
@@ -22,7 +23,6 @@
 #include "plan/group_graph.h"
 #include "plan/lowering/shared_processes.h"
 #include "plan/query.h"
-#include "plan/update/rebuild.h"
 
 namespace rs {
 namespace {

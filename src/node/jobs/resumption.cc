@@ -10,11 +10,11 @@
 #include "control/job_life.h"
 #include "engine/task/repair.h"
 #include "hydfs/name.h"
+#include "lifecycle/repair_plan.h"
 #include "node/jobs/job_answers.h"
 #include "node/jobs/output_checks.h"
 #include "node/jobs/snapshot_orders.h"
 #include "node/jobs/start_over.h"
-#include "plan/update/repair_plan.h"
 
 namespace rs {
 namespace {

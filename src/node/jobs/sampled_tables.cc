@@ -12,7 +12,7 @@
 #include "codecs/codec.h"
 #include "codecs/container_reading.h"
 #include "plan/released/sampling.h"
-#include "plan/table/united_schema.h"
+#include "plan/sample/united_schema.h"
 
 namespace rs {
 namespace {

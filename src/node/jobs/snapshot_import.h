@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "lifecycle/restored_job.h"
 #include "node/files/log_chain.h"
 #include "node/jobs/job_files.h"
-#include "plan/update/restored_job.h"
 
 namespace rs {
 class SnapshotImport {

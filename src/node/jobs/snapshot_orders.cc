@@ -6,8 +6,8 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "control/job_life.h"
+#include "lifecycle/restored_job.h"
 #include "node/jobs/task_stores.h"
-#include "plan/update/restored_job.h"
 
 namespace rs {
 namespace {

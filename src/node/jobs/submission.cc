@@ -13,6 +13,8 @@
 #include "control/layout.h"
 #include "control/released/required_level.h"
 #include "hydfs/name.h"
+#include "lifecycle/rebuild.h"
+#include "lifecycle/restored_job.h"
 #include "node/jobs/connection_check.h"
 #include "node/jobs/input_replicas.h"
 #include "node/jobs/job_answers.h"
@@ -26,9 +28,7 @@
 #include "plan/bind/inputs.h"
 #include "plan/bind/output_names.h"
 #include "plan/query.h"
-#include "plan/table/external_table.h"
-#include "plan/update/rebuild.h"
-#include "plan/update/restored_job.h"
+#include "plan/sample/external_table.h"
 
 namespace rs {
 namespace {

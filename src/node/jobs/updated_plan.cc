@@ -13,6 +13,10 @@
 #include "control/layout.h"
 #include "control/released/job_formats.h"
 #include "engine/task/repair.h"
+#include "lifecycle/continued_clocks.h"
+#include "lifecycle/job_change.h"
+#include "lifecycle/rebuild.h"
+#include "lifecycle/unnamed_sinks.h"
 #include "node/jobs/sampled_tables.h"
 #include "node/released/parsed_definition.h"
 #include "operators/ends/rows/rows.h"
@@ -24,14 +28,10 @@
 #include "plan/bind/stream_key.h"
 #include "plan/plan.h"
 #include "plan/released/known_faults.h"
+#include "plan/sample/ends.h"
 #include "plan/stored/definition.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/ends.h"
-#include "plan/update/continued_clocks.h"
-#include "plan/update/job_change.h"
-#include "plan/update/rebuild.h"
-#include "plan/update/unnamed_sinks.h"
 
 namespace rs {
 namespace {

@@ -10,9 +10,9 @@
 #include "api/job_service.h"
 #include "control/job_record.h"
 #include "control/submitted_job.h"
+#include "lifecycle/repair_plan.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
-#include "plan/update/repair_plan.h"
 
 namespace rs {
 struct UpdatedPlan {

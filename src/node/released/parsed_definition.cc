@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "lifecycle/job_change.h"
 #include "plan/bind/inputs.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/spelling.h"
-#include "plan/update/job_change.h"
 
 namespace rs {
 void keep_stored_programs(const Graph& graph, JobSpec* job) {

@@ -21,8 +21,8 @@
 #include "plan/bind/lookup_tables.h"
 #include "plan/bind/pending_time.h"
 #include "plan/bind/unique_key.h"
+#include "plan/sample/ends.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/ends.h"
 
 #include "connectors/changes.h"
 #include "operators/aggregate/stats/plan.h"
@@ -34,7 +34,7 @@
 #include "plan/bind/changes.h"
 #include "plan/bind/dates.h"
 #include "plan/query.h"
-#include "plan/table/select_files.h"
+#include "plan/sample/select_files.h"
 
 namespace rs {
 namespace {

@@ -18,11 +18,11 @@
 #include "plan/bind/sink_table.h"
 #include "plan/bind/stream_key.h"
 #include "plan/bind/view_sink.h"
-#include "plan/table/columns.h"
-#include "plan/table/ends.h"
-#include "plan/table/file_types.h"
-#include "plan/table/output_mark.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/sample/columns.h"
+#include "plan/sample/ends.h"
+#include "plan/sample/file_types.h"
+#include "plan/sample/output_mark.h"
+#include "plan/sample/parquet_ends.h"
 
 namespace rs {
 namespace {

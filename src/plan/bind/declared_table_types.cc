@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "plan/table/table.h"
+#include "plan/sample/table.h"
 
 namespace rs {
 namespace {

@@ -14,7 +14,7 @@
 #include "plan/bind/bind.h"
 #include "plan/bind/capture.h"
 #include "plan/bind/output_names.h"
-#include "plan/table/columns.h"
+#include "plan/sample/columns.h"
 
 namespace rs {
 namespace {

@@ -10,7 +10,7 @@
 #include "io/file.h"
 #include "operators/join/lookup/lookup.h"
 #include "plan/job.h"
-#include "plan/table/cluster_table.h"
+#include "plan/sample/cluster_table.h"
 
 namespace rs {
 constexpr size_t kMostLookupBytes = size_t{32} << 20;  // Of the files of one table, after decompression.

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "plan/plan.h"
+#include "plan/sample/recognize.h"
 #include "plan/stored/stored_plan.h"
-#include "plan/table/recognize.h"
 
 namespace rs {
 namespace {

@@ -10,7 +10,7 @@
 #include "connectors/stream/keyed_sink.h"
 #include "plan/bind/bind.h"
 #include "plan/plan.h"
-#include "plan/update/identity.h"
+#include "plan/stored/identity.h"
 
 namespace rs {
 StatusOr<std::string> plan_stream_key(const Edge& edge, const SinkSpec& sink, const RowBuilder& rows) {

@@ -10,8 +10,8 @@
 #include "connectors/external/csv_layout.h"
 #include "connectors/multiline.h"
 #include "format/packer.h"
-#include "plan/table/ends.h"
-#include "plan/table/select_files.h"
+#include "plan/sample/ends.h"
+#include "plan/sample/select_files.h"
 
 namespace rs {
 namespace {

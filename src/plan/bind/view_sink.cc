@@ -11,7 +11,7 @@
 #include "base/rules.h"
 #include "plan/bind/declared_table_types.h"
 #include "plan/bind/sink_table.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/sample/parquet_ends.h"
 
 namespace rs {
 namespace {

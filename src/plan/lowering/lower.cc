@@ -39,10 +39,10 @@
 #include "plan/lowering/task_graph.h"
 #include "plan/lowering/time_flow.h"
 #include "plan/programs/beyond_line.h"
+#include "plan/sample/ends.h"
+#include "plan/stored/identity.h"
 #include "plan/syntax/spelling.h"
 #include "plan/syntax/words.h"
-#include "plan/table/ends.h"
-#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

@@ -8,7 +8,7 @@
 #include "plan/bind/table_records.h"
 #include "plan/lowering/carried_partitions.h"
 #include "plan/lowering/time_flow.h"
-#include "plan/table/ends.h"
+#include "plan/sample/ends.h"
 
 namespace rs {
 bool keeps_clock(const LogicalPlan& plan, const LogicalNode& node) {

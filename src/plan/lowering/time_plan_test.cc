@@ -8,9 +8,9 @@
 #include "base/error.h"
 #include "engine/graph_check.h"
 #include "plan/plan.h"
+#include "plan/stored/identity.h"
 #include "plan/syntax/job_file.h"
 #include "plan/syntax/job_text.h"
-#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

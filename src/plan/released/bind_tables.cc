@@ -10,9 +10,9 @@
 #include "operators/program_traits.h"
 #include "operators/registry.h"
 #include "operators/table_columns.h"
+#include "plan/sample/columns.h"
+#include "plan/sample/ends.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/columns.h"
-#include "plan/table/ends.h"
 
 namespace rs {
 namespace {

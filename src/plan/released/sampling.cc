@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/rules.h"
 #include "codecs/container_reading.h"
-#include "plan/table/external_table.h"
+#include "plan/sample/external_table.h"
 
 namespace rs {
 void use_released_types(DataType* type) {

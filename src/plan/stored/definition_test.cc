@@ -6,8 +6,8 @@
 #include <string>
 
 #include "base/error.h"
+#include "plan/stored/identity.h"
 #include "plan/syntax/job_text.h"
-#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

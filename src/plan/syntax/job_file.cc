@@ -12,8 +12,8 @@
 #include "connectors/changes.h"
 #include "io/yaml_document.h"
 #include "plan/bind/inputs.h"
+#include "plan/sample/parquet_ends.h"
 #include "plan/syntax/parse_job.h"
-#include "plan/table/parquet_ends.h"
 
 namespace rs {
 namespace {

@@ -9,8 +9,8 @@
 #include "base/error.h"
 #include "io/yaml_document.h"
 #include "operators/registry.h"
+#include "plan/stored/identity.h"
 #include "plan/syntax/job_text.h"
-#include "plan/update/identity.h"
 
 namespace rs {
 namespace {

@@ -12,8 +12,8 @@
 #include "io/local_path.h"
 #include "plan/bind/capture.h"
 #include "plan/bind/partitioned_output.h"
+#include "plan/sample/parquet_ends.h"
 #include "plan/syntax/parse_job.h"
-#include "plan/table/parquet_ends.h"
 
 namespace rs {
 namespace {

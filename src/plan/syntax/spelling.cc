@@ -10,9 +10,9 @@
 #include "operators/planning/row_builder.h"
 #include "operators/registry.h"
 #include "plan/query.h"
+#include "plan/sample/ends.h"
 #include "plan/syntax/typed_stage.h"
 #include "plan/syntax/words.h"
-#include "plan/table/ends.h"
 #include "rows/expr/caret.h"
 #include "rows/expr/short_form.h"
 

@@ -5,12 +5,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/time.h"
+#include "lifecycle/job_change.h"
+#include "lifecycle/rebuild.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
+#include "plan/sample/recognize.h"
 #include "plan/stored/stored_plan.h"
-#include "plan/table/recognize.h"
-#include "plan/update/job_change.h"
-#include "plan/update/rebuild.h"
 #include "sim/changes/changing_ends.h"
 
 namespace rs::sim {

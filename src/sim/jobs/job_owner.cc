@@ -11,7 +11,7 @@
 #include "base/hash.h"
 #include "base/time.h"
 #include "control/job_life.h"
-#include "plan/update/repair_plan.h"
+#include "lifecycle/repair_plan.h"
 
 namespace rs::sim {
 namespace {

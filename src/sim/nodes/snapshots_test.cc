@@ -8,8 +8,8 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "io/sim/random.h"
+#include "lifecycle/test_parts.h"
 #include "node/jobs/updated_plan.h"
-#include "plan/update/test_parts.h"
 #include "sim/nodes/test_nodes.h"
 #include "storage/pending_reply.h"
 

@@ -9,9 +9,9 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "connectors/tail/tail.h"
+#include "lifecycle/rebuild.h"
 #include "plan/plan.h"
 #include "plan/stored/stored_plan.h"
-#include "plan/update/rebuild.h"
 #include "sim/time/table_epochs.h"
 #include "sim/time/timed_query.h"
 

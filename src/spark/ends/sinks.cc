@@ -12,7 +12,7 @@
 #include "format/data_type.h"
 #include "format/text/python_text.h"
 #include "operators/spark_writer.h"
-#include "plan/table/parquet_ends.h"
+#include "plan/sample/parquet_ends.h"
 #include "spark/ends/storage.h"
 
 namespace rs::spark {

@@ -16,9 +16,9 @@
 #include "format/text/utf8_bytes.h"
 #include "operators/spark_writer.h"
 #include "plan/bind/inputs.h"
-#include "plan/table/input_files.h"
-#include "plan/table/recognize.h"
-#include "plan/table/workbooks.h"
+#include "plan/sample/input_files.h"
+#include "plan/sample/recognize.h"
+#include "plan/sample/workbooks.h"
 #include "spark/ends/storage.h"
 
 namespace rs::spark {

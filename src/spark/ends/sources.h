@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "plan/table/recognize.h"
+#include "plan/sample/recognize.h"
 #include "spark/ends/ends.h"
 #include "spark/stages/stages.h"
 

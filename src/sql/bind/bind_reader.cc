@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/rules.h"
-#include "plan/table/recognize.h"
+#include "plan/sample/recognize.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/file_options.h"

@@ -22,10 +22,10 @@
 #include "operators/planning/named_columns.h"
 #include "operators/planning/row_builder.h"
 #include "plan/bind/bind.h"
+#include "plan/sample/recognize.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/syntax/spelling.h"
-#include "plan/table/recognize.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/convert.h"
 #include "sql/released/untyped_functions.h"
@@ -233,7 +233,7 @@ void keep_stored_types(DataType* sampled, DataType* stored) {
   *sampled = *stored;
 }
 
-// The marks come from plan/table/external_table.cc. The length of a text becomes its precision, which only the catalog
+// The marks come from plan/sample/external_table.cc. The length of a text becomes its precision, which only the catalog
 // of a served job shows.
 void apply_mark(const DataType& mark, DataType* column) {
   const std::string type = mark.children.empty() ? "" : mark.children[0].name;

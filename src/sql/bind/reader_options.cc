@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "codecs/xlsx/xlsx.h"
 #include "format/table/cells.h"
-#include "plan/table/spelled_values.h"
+#include "plan/sample/spelled_values.h"
 #include "sql/bind/file_options.h"
 #include "sql/bind/scope.h"
 

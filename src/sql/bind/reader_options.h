@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "plan/table/table.h"
+#include "plan/sample/table.h"
 #include "sql/algebra/plan_builder.h"
 #include "sql/syntax/ast.h"
 

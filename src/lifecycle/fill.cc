@@ -1,0 +1,394 @@
+// Each group that takes part runs as one operator, for one epoch, after the groups that send to it. The old plan comes
+// first, because it only gives the results that the sinks must take back.
+#include "lifecycle/fill.h"
+
+#include <deque>
+#include <map>
+
+#include "base/variants.h"
+#include "engine/log/former_state.h"
+#include "engine/source/input_slots.h"
+#include "engine/task/durable_task.h"
+#include "lifecycle/fill_route.h"
+#include "lifecycle/fingerprint.h"
+#include "lifecycle/past_rows.h"
+#include "operators/ends/gate/gate.h"
+#include "operators/ends/views/views.h"
+#include "operators/weighted/specs.h"
+#include "operators/weighted/state.h"
+#include "operators/weighted/stored_results.h"
+
+namespace rs {
+namespace {
+
+constexpr uint64_t kPendingLogBytes = 8u << 20;
+
+// A step returns true when it is done. It fails with kUnavailable while it waits for a log.
+using FillStep = std::function<StatusOr<bool>()>;
+
+}  // namespace
+
+// The work for one group of one of the two plans.
+class FillNode final : public Emitter {
+ public:
+  FillNode(const TaskSpec& spec, Scratch* scratch)
+      : task(spec), chain(std::span<const OperatorSpecPtr>(), this), scratch_(scratch) {}
+
+  Status emit(const Batch& batch) override {
+    for (const Run& run : batch.runs) RS_RETURN_IF_ERROR(send(batch.text.substr(run.begin, run.end - run.begin)));
+    return Ok();
+  }
+  Status send(std::string_view lines) {
+    for (FillRoute& route : routes) RS_RETURN_IF_ERROR(route.add(lines));
+    return Ok();
+  }
+  void finish_routes(const RowErrors& errors) {
+    for (FillRoute& route : routes) route.finish(broken(Variant::kFillOmitsErrors) ? RowErrors() : errors);
+  }
+  std::unique_ptr<StatefulOperator> make_work() { return make_fold_work(task, &chain, scratch_); }
+
+  const TaskSpec& task;
+  Chain chain;
+  PastRows::Way way = PastRows::Way::kComputed;
+  FillInput input;
+  std::deque<FillRoute> routes;
+  std::unique_ptr<StatefulOperator> work;
+  std::optional<uint32_t> replaces;  // The old converter or gate whose state it begins with.
+
+ private:
+  Scratch* const scratch_;
+};
+
+namespace {
+
+RowErrors* errors_of(AggregateState* state) {
+  auto* const weighted = dynamic_cast<weighted::WeightedState*>(state);
+  return weighted != nullptr ? &weighted->errors() : nullptr;
+}
+
+std::vector<bool> groups_with_origin(const std::vector<std::optional<uint32_t>>& origins) {
+  std::vector<bool> has_origin;
+  has_origin.reserve(origins.size());
+  for (const std::optional<uint32_t> origin : origins) has_origin.push_back(origin.has_value());
+  return has_origin;
+}
+
+}  // namespace
+
+struct FillSide {
+  FillSide(const Graph& plan, std::vector<bool> has_state, uint32_t first_new_slot)
+      : graph(plan), prints(graph), past(graph, std::move(has_state), first_new_slot) {}
+
+  const GroupGraph graph;
+  const Fingerprints prints;
+  const PastRows past;
+  std::map<uint32_t, FillNode> nodes;
+};
+
+class Fill::Steps {
+ public:
+  explicit Steps(FillSetup setup)
+      : setup_(std::move(setup)),
+        spool_(setup_.scratch),
+        old_(setup_.before, std::vector(group_starts(setup_.before).size(), true), slot_count(setup_.before)),
+        new_(setup_.after, groups_with_origin(setup_.origins), slot_count(setup_.before)),
+        awaits_input_(slot_count(setup_.after) > slot_count(setup_.before)) {
+    steps_.emplace_back([this] { return read_last_epoch(); });
+  }
+
+  StatusOr<io::Wake::Kind> step() {
+    if (steps_.empty()) return io::Wake::Kind::kDone;
+    const StatusOr<bool> is_done = steps_.front()();
+    if (absl::IsUnavailable(is_done.status())) return io::Wake::Kind::kIdle;
+    RS_RETURN_IF_ERROR(is_done.status());
+    if (*is_done) steps_.pop_front();
+    return io::Wake::Kind::kAgain;
+  }
+
+  uint64_t rows_read() const { return rows_read_; }
+
+ private:
+  struct OpenLog {
+    LogContents contents{.may_stay_on_disk = true};
+    std::unique_ptr<Log> log;
+    std::optional<SectionWriter> writer;
+    uint64_t end = 0;
+  };
+
+  Status open(TaskId id, OpenLog* opened) {
+    if (opened->log == nullptr) {
+      opened->contents.spool = &spool_;
+      RS_ASSIGN_OR_RETURN(log, setup_.logs->open(id, setup_.writer, &opened->contents, setup_.woken));
+      opened->log = std::move(log);
+    }
+    return opened->log->status();
+  }
+
+  // Filters on now() must see the time that the kept states have reached.
+  StatusOr<bool> read_last_epoch() {
+    RS_RETURN_IF_ERROR(open(setup_.before.sources[0], &pacer_));
+    RS_ASSIGN_OR_RETURN(history, read_history(std::move(pacer_.contents)));
+    if (history.sources.empty()) return true;
+    const SourceRecord& last = history.sources.back().record;
+    epoch_ = {.epoch = last.epoch, .time_ns = last.time_ns, .is_filling = true};
+    epoch_.progress.epoch_micros = epoch_.time_ns / 1000;
+    for (const uint32_t group : setup_.filled) connect_filled(group);
+    for (FillSide* const side : {&old_, &new_})
+      for (auto& [group, node] : side->nodes) add_steps(side, group, &node);
+    return true;
+  }
+
+  FillNode& node_of(FillSide* side, uint32_t group, PastRows::Way way) {
+    const auto [found, is_new] = side->nodes.try_emplace(group, side->graph.task(group), setup_.scratch);
+    FillNode& node = found->second;
+    if (!is_new) return node;
+    node.way = way;
+    const bool is_end = side == &new_ && (group == new_.graph.views() || weighted::gate_of(node.task) != nullptr);
+    if (way == PastRows::Way::kComputed && !is_end) connect(side, side->graph.edges_into(group), &node);
+    return node;
+  }
+
+  bool has_quarantine() const {
+    return std::ranges::any_of(setup_.after.tasks, is_quarantine) && !setup_.after.quarantines_only_late_rows;
+  }
+
+  // A fill cannot write to the quarantine, so a row that the job has not yet put there ends it.
+  void connect(FillSide* side, const GroupEdges& edges, FillNode* to, const OperatorSpecPtr& combiner = nullptr) {
+    for (const GroupEdge* edge : edges) {
+      const PastRows::Way way = side->past.way(*edge);
+      if (way == PastRows::Way::kNone) continue;
+      const bool is_known = side == &old_ || (setup_.origins[edge->to] && edge->to != new_.graph.views());
+      FillRoute::Options options{combiner ? combiner : edge->output->combine,
+                                 side == &old_ || has_quarantine() ? 0 : edge->output->error_owner, is_known};
+      node_of(side, edge->from, way).routes.emplace_back(*edge, std::move(options), &to->input, &spool_);
+    }
+  }
+
+  void connect_filled(uint32_t group) {
+    FillNode& node = node_of(&new_, group, PastRows::Way::kComputed);
+    if (weighted::gate_of(node.task) != nullptr)
+      for (const uint32_t sink : new_.graph.sinks_of_gate(group)) connect_sink(sink, &node);
+    if (group != new_.graph.views()) return;
+    const std::vector<views::Definition> views = views_of(setup_.after), old_views = views_of(setup_.before);
+    for (size_t view = 0; view < views.size(); ++view)
+      if (std::ranges::count(old_views, views[view].id, &views::Definition::id) == 0)
+        connect(&new_, new_.graph.edges_of_view(view), &node);
+  }
+
+  // The old result of a sink that upserts is the state of its converter. That of another one is computed again.
+  void connect_sink(uint32_t sink, FillNode* gate) {
+    const std::optional<uint32_t> origin = setup_.origins[sink];
+    const auto place = static_cast<uint32_t>(new_.graph.place_in_gate(sink));
+    const weighted::GatedSink& spec = weighted::gate_of(gate->task)->sinks[place];
+    const GroupEdges edges = new_.graph.edges_of_sink(sink),
+                     old = origin ? old_.graph.edges_of_sink(*origin) : GroupEdges();
+    if (origin && old_.graph.gate_of(*origin)) gate->replaces = old_.graph.gate_of(*origin);
+    if (spec.lines == weighted::GatedSink::Lines::kOrdered) return;
+    if (origin && old_.prints.of_edges(old) == new_.prints.of_edges(edges)) return;
+    connect(&new_, edges, gate);
+    replaced_sinks_.push_back(spec.id);
+    if (!origin || broken(Variant::kFillOmitsOldRows)) return;
+    const std::optional<uint32_t> converter = new_.graph.converter_of(sink), former = old_.graph.converter_of(*origin);
+    const auto columns = [](const FillSide& side, uint32_t group) {
+      return encode_table_shape(side.graph.shape_of(group));
+    };
+    if (converter && former && columns(old_, *origin) != columns(new_, sink)) {
+      delete_all_rows(*old.at(0), weighted::gate_input_verb({place}), gate);
+    } else if (converter) {
+      new_.nodes.at(*converter).replaces = former;
+    } else if (spec.lines == weighted::GatedSink::Lines::kWeights) {
+      connect(&old_, old, gate, weighted::gate_input_verb({place, true}));
+    }
+  }
+
+  // Only the old plan can write the rows of its converter. The gate keeps the last line of each key, so a deletion
+  // remains only if the new result lacks that key.
+  void delete_all_rows(const GroupEdge& edge, OperatorSpecPtr combiner, FillNode* gate) {
+    FillNode& node = old_.nodes.try_emplace(edge.from, old_.graph.task(edge.from), setup_.scratch).first->second;
+    node.replaces = edge.from;
+    node.routes.emplace_back(edge, FillRoute::Options{std::move(combiner), 0, true}, &gate->input, &spool_);
+  }
+
+  void add_steps(FillSide* side, uint32_t group, FillNode* node) {
+    const auto filled = std::ranges::find(setup_.filled, group);
+    const bool is_filled = side == &new_ && filled != setup_.filled.end();
+    const TaskId log(setup_.first_log.value + static_cast<uint32_t>(filled - setup_.filled.begin()));
+    if (side == &new_ && group == new_.graph.views()) return add_views_steps(log, node);
+    if (node->task.kind == TaskKind::kTransparent) return add_passing_step(node);
+    if (node->way != PastRows::Way::kComputed) add_reading_steps(side == &old_ ? group : *setup_.origins[group], node);
+    if (node->way == PastRows::Way::kLines || node->way == PastRows::Way::kTotals) return;
+    steps_.emplace_back([node] { return (node->work = node->make_work()) != nullptr; });
+    if (node->replaces) add_replacing_steps(node);
+    if (weighted::gate_of(node->task) != nullptr) add_input(weighted::hold_entry(awaits_input_), node);
+    add_running_step(node);
+    if (is_filled)
+      add_writing_steps(log, [node](SectionWriter* writer) {
+        uint64_t bytes = 0;
+        return put_groups(node->work->state(), writer, &bytes);
+      });
+    steps_.emplace_back([node] { return (node->work = nullptr) == nullptr; });
+  }
+
+  void add_passing_step(FillNode* node) {
+    steps_.emplace_back([node]() -> StatusOr<bool> {
+      std::deque<Chunk>& chunks = node->input.chunks;
+      if (chunks.empty()) return node->finish_routes(node->input.errors), true;
+      RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(chunks.front())));
+      chunks.pop_front();
+      for (FillRoute& route : node->routes) RS_RETURN_IF_ERROR(route.add(chunk));
+      return false;
+    });
+  }
+
+  void add_input(std::string entries, FillNode* node) {
+    if (entries.empty()) return;
+    node->input.chunks.push_back(
+        spool_.keep(make_chunk(Epoch(), Origin(), PayloadKind::kEntries, std::move(entries), 0)));
+  }
+
+  void add_loading_step(uint32_t old_group, const std::unique_ptr<StatefulOperator>* work) {
+    auto former = std::make_shared<std::optional<FormerState>>();
+    steps_.emplace_back([this, old_group, work, former]() -> StatusOr<bool> {
+      if (!*former)
+        former->emplace(FormerStage{epoch_.epoch, old_.graph.tasks(old_group)}, setup_.logs, setup_.writer,
+                        setup_.woken, &spool_);
+      RS_RETURN_IF_ERROR((*former)->fold_into((*work)->state()));
+      return true;
+    });
+  }
+
+  // A log can be opened only once, so a state stays for all nodes that read it.
+  void add_reading_steps(uint32_t old_group, FillNode* node) {
+    const auto [found, is_new] = stored_.try_emplace(old_group);
+    if (is_new) add_loading_step(old_group, &(found->second = node->make_work()));
+    AggregateState* const state = found->second->state();
+    steps_.emplace_back([this, node, state]() -> StatusOr<bool> {
+      RS_ASSIGN_OR_RETURN(is_done, read_step(state, node));
+      if (!is_done) return false;
+      rows_read_ += state->keys();
+      const RowErrors errors = errors_of(state) != nullptr ? *errors_of(state) : RowErrors();
+      node->way == PastRows::Way::kInput ? void(node->input.errors = errors) : node->finish_routes(errors);
+      return true;
+    });
+  }
+
+  StatusOr<bool> read_step(AggregateState* state, FillNode* node) {
+    std::string bytes;
+    const bool is_input = node->way == PastRows::Way::kInput;
+    RS_ASSIGN_OR_RETURN(is_done, is_input ? weighted::read_input_step(state, 1, &bytes)
+                                 : node->way == PastRows::Way::kLines
+                                     ? weighted::read_lines_step(node->task, state, &bytes)
+                                     : state->finals_step([&bytes](std::string_view lines) { bytes += lines; }));
+    if (is_input)
+      add_input(std::move(bytes), node);
+    else
+      RS_RETURN_IF_ERROR(node->send(bytes));
+    return is_done;
+  }
+
+  // A converter also gets the deletion of all its rows, so it emits only the keys that differ. The errors of a replaced
+  // result are those that the new one has.
+  void add_replacing_steps(FillNode* node) {
+    add_loading_step(node->replaces.value(), &node->work);
+    steps_.emplace_back([this, node]() -> StatusOr<bool> {
+      RowErrors& errors = *errors_of(node->work->state());
+      if (weighted::gate_of(node->task) != nullptr) {
+        for (const uint32_t id : replaced_sinks_) errors.erase_owner(id);
+        return true;
+      }
+      errors = {};
+      std::string entries;
+      RS_ASSIGN_OR_RETURN(is_done, weighted::read_input_step(node->work->state(), -1, &entries));
+      add_input(std::move(entries), node);
+      return is_done;
+    });
+  }
+
+  Status feed_part(FillNode* node) {
+    FillInput& input = node->input;
+    if (!input.errors.empty()) node->work->chunk(0, std::exchange(input.errors, {}).to_chunk(epoch_.epoch, {}));
+    for (uint64_t bytes = 0; !input.chunks.empty() && bytes < spool_.limit_bytes(); input.chunks.pop_front()) {
+      RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(input.chunks.front())));
+      bytes += chunk.bytes();
+      node->work->chunk(0, std::move(chunk));
+    }
+    node->work->seal();
+    return Ok();
+  }
+
+  void add_running_step(FillNode* node) {
+    steps_.emplace_back([this, node, is_fed = false]() mutable -> StatusOr<bool> {
+      if (!std::exchange(is_fed, true)) RS_RETURN_IF_ERROR(feed_part(node));
+      ClosedEpoch part = epoch_;
+      part.partial = !node->input.chunks.empty();
+      io::Wake wake;
+      RS_ASSIGN_OR_RETURN(has_run, node->work->run(part, &wake));
+      is_fed = !has_run;
+      if (!has_run || part.partial || node->work->wants_another_part()) return false;
+      node->finish_routes(*errors_of(node->work->state()));
+      return true;
+    });
+  }
+
+  // `put` writes some entries of the snapshot, and returns true after the last ones. What an earlier fill has left in
+  // the log is trimmed.
+  void add_writing_steps(TaskId id, std::function<StatusOr<bool>(SectionWriter*)> put) {
+    OpenLog* const opened = &written_.emplace_back();
+    steps_.emplace_back([this, id, opened, put = std::move(put)]() -> StatusOr<bool> {
+      RS_RETURN_IF_ERROR(open(id, opened));
+      if (!opened->writer) opened->writer.emplace(opened->log.get()).snapshot_begin();
+      SectionWriter& writer = *opened->writer;
+      opened->contents.records.clear();
+      if (writer.is_congested(kPendingLogBytes)) return absl::UnavailableError("the log is being written");
+      RS_ASSIGN_OR_RETURN(is_done, put(&writer));
+      if (!is_done) return false;
+      writer.snapshot({.epoch = epoch_.epoch, .incarnation = setup_.writer, .inbox = {.last = epoch_.epoch}});
+      opened->end = writer.end();
+      return true;
+    });
+    steps_.emplace_back([opened]() -> StatusOr<bool> {
+      RS_RETURN_IF_ERROR(opened->log->status());
+      if (opened->log->durable_end() < opened->end) return absl::UnavailableError("the log is being synced");
+      opened->log->trim(opened->writer->first_position());
+      return true;
+    });
+  }
+
+  // The views are not loaded here. Their task adds these entries to the state that it takes over.
+  void add_views_steps(TaskId log, FillNode* node) {
+    const std::vector<views::Definition> views = views_of(setup_.after);
+    add_writing_steps(log, [this, node, views, has_begun = false](SectionWriter* writer) mutable -> StatusOr<bool> {
+      if (!std::exchange(has_begun, true)) writer->group(KeyGroup(0), view_change_entry(awaits_input_));
+      std::deque<Chunk>& chunks = node->input.chunks;
+      if (!chunks.empty()) {
+        RS_ASSIGN_OR_RETURN(chunk, loaded(std::move(chunks.front())));
+        chunks.pop_front();
+        writer->group(KeyGroup(0), view_fill_entry(views, *chunk.payload));
+        return false;
+      }
+      for (uint32_t view = 0; view < views.size(); ++view)
+        if (const RowErrors errors = node->input.errors.of_owner(view).given_to(0); !errors.empty())
+          writer->group(KeyGroup(0), view_errors_entry(views[view], 0, errors));
+      return true;
+    });
+  }
+
+  const FillSetup setup_;
+  Spool spool_;
+  FillSide old_, new_;
+  const bool awaits_input_;
+  ClosedEpoch epoch_;
+  OpenLog pacer_;
+  std::map<uint32_t, std::unique_ptr<StatefulOperator>> stored_;  // By the old group.
+  std::deque<OpenLog> written_;
+  std::vector<uint32_t> replaced_sinks_;  // By GatedSink::id.
+  std::deque<FillStep> steps_;
+  uint64_t rows_read_ = 0;
+};
+
+Fill::Fill(FillSetup setup) : steps_(std::make_unique<Steps>(std::move(setup))) {}
+Fill::~Fill() = default;
+StatusOr<io::Wake::Kind> Fill::step() { return steps_->step(); }
+uint64_t Fill::rows_read() const { return steps_->rows_read(); }
+
+}  // namespace rs

@@ -1,0 +1,753 @@
+#include "lifecycle/rebuild.h"
+
+#include <algorithm>
+#include <map>
+#include <numeric>
+#include <set>
+#include <span>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/hash.h"
+#include "base/time.h"
+#include "connectors/external/external.h"
+#include "connectors/table_shape.h"
+#include "engine/framed/operator_work.h"
+#include "engine/source/input_slots.h"
+#include "lifecycle/fingerprint.h"
+#include "lifecycle/lost_history.h"
+#include "lifecycle/past_rows.h"
+#include "lifecycle/sink_change.h"
+#include "operators/ends/gate/gate.h"
+#include "operators/ends/rows/rows.h"
+#include "operators/ends/views/views.h"
+#include "operators/weighted/specs.h"
+#include "plan/group_graph.h"
+
+namespace rs {
+namespace {
+
+constexpr char kViewPrefix[] = "the view ";
+constexpr char kReplayAdvice[] =
+    "to include the earlier ones while the source still has them, repeat the update with --replay (in psql: WITH DATA)";
+
+using Origins = std::vector<std::optional<uint32_t>>;
+using GatedLines = weighted::GatedSink::Lines;
+
+bool keeps_state(const GroupGraph& graph, uint32_t group) {
+  const TaskSpec& task = graph.task(group);
+  if (task.program) return task.program->whole_input || has_keyed_operator(graph.graph(), graph.tasks(group)[0]);
+  return task.fold && group != graph.views() && weighted::gate_of(task) == nullptr &&
+         options_of<weighted::WeightsToUpserts>(*task.fold) == nullptr;
+}
+
+GatedLines lines_of_sink(const GroupGraph& graph, uint32_t sink) {
+  const std::optional<uint32_t> gate = graph.gate_of(sink);
+  const auto has_weights = [&graph](const GroupEdge* edge) { return edge->from == 0 || graph.has_weights(*edge); };
+  if (!gate || std::ranges::none_of(graph.edges_of_sink(sink), has_weights)) return GatedLines::kOrdered;
+  return weighted::gate_of(graph.task(*gate))->sinks.at(graph.place_in_gate(sink)).lines;
+}
+
+bool is_result_sink(const TaskSpec& task) { return task.sink && !task.sink->refused && !is_view_sink(task); }
+
+std::string sink_name(const TaskSpec& task) {
+  const SinkSpecPhysical& sink = task.sink.value();
+  if (sink.path.empty()) return "standard output";
+  return "the sink " + (sink.mode == SinkMode::kToken ? sink.connector + ":" : "") + sink.path;
+}
+
+// `inputs` is that of JobChange. A replayed input takes a new slot, as an added one does.
+void assign_slots(const Graph& before, const Origins& inputs, const std::set<uint32_t>& replayed, Graph* after) {
+  std::vector<uint32_t>& slots = after->input_slots = {};
+  uint32_t next = slot_count(before);
+  for (const std::optional<uint32_t> old : inputs)
+    slots.push_back(old && !replayed.contains(slot_of_input(before, *old)) ? slot_of_input(before, *old) : next++);
+  const Graph ordered = in_slot_order(before);
+  after->dropped_inputs.clear();
+  for (uint32_t slot = 0; slot < slot_count(before); ++slot)
+    if (std::ranges::count(slots, slot) == 0) after->dropped_inputs.push_back({ordered.source_of(slot)});
+  if (after->dropped_inputs.empty() && std::ranges::is_sorted(slots) && next == slot_count(before) &&
+      before.input_slots.empty())
+    slots.clear();
+}
+
+// A restored job counts its layouts anew, so a new id must also depend on those that are taken.
+uint64_t sum_of_gated_ids(const GroupGraph& graph) {
+  uint64_t sum = 0;
+  for (uint32_t group = 0; group < graph.size(); ++group)
+    if (const weighted::Gate* const gate = weighted::gate_of(graph.task(group)))
+      for (const weighted::GatedSink& sink : gate->sinks) sum += sink.id;
+  return sum;
+}
+
+// A gate continues the one that has held the lines of any of its sinks, and knows those by their former ids.
+Status continue_gates(const GroupGraph& before, const GroupGraph& groups, uint32_t layout, Origins* origins,
+                      Graph* after) {
+  for (uint32_t group = 0; group < groups.size(); ++group) {
+    const std::optional<uint32_t> origin = (*origins)[group];
+    if (groups.task(group).sink && origin && before.gate_of(*origin) && !groups.gate_of(group))
+      return update_refused(sink_name(groups.task(group)) + " cannot switch from changing rows to appended rows");
+    const weighted::Gate* const planned = weighted::gate_of(groups.task(group));
+    if (planned == nullptr) continue;
+    weighted::Gate gate = *planned;
+    (*origins)[group].reset();
+    for (size_t place = 0; const uint32_t sink : groups.sinks_of_gate(group)) {
+      const std::optional<uint32_t> old_sink = (*origins)[sink], old = old_sink ? before.gate_of(*old_sink) : old_sink;
+      uint32_t& id = gate.sinks[place++].id;
+      id = old ? weighted::gate_of(before.task(*old))->sinks.at(before.place_in_gate(*old_sink)).id
+               : static_cast<uint32_t>(hash64(absl::StrCat(id, "/", layout, "/", sum_of_gated_ids(before))));
+      if (old) (*origins)[group] = old;
+    }
+    after->tasks[groups.tasks(group)[0].value].fold = weighted::gate_verb(std::move(gate));
+  }
+  return Ok();
+}
+
+void set_views(std::vector<views::Definition> views, Graph* graph) {
+  if (const std::optional<TaskId> task = views_task(*graph))
+    graph->tasks[task->value].fold = views_verb(std::move(views));
+}
+
+std::string name_of_slot(const ComparedJob& job, uint32_t slot) {
+  for (size_t input = 0; input < job.graph.inputs(); ++input)
+    if (slot_of_input(job.graph, input) == slot) return input_name(job.identity, input);
+  return "an input";
+}
+
+// An update cannot replace the last sink of a job.
+const char* other_output_advice(const TaskSpec& sink) {
+  return sink.sink.value().branch_id != 0 ? "give that sink another name in this update"
+                                          : "leave that sink as it is, and add another one for the new result; or "
+                                            "start over with --fresh and a new output";
+}
+
+// Slots that the job no longer reads are left out.
+void add_missed_slots(std::set<uint32_t> slots, const std::vector<TaskId>& tasks, Graph* graph) {
+  const std::vector<uint32_t>&known = graph->tasks[tasks[0].value].missed_slots, &used = graph->input_slots;
+  slots.insert(known.begin(), known.end());
+  std::erase_if(slots, [&used](uint32_t slot) { return !used.empty() && std::ranges::count(used, slot) == 0; });
+  for (const TaskId task : tasks) graph->tasks[task.value].missed_slots.assign(slots.begin(), slots.end());
+}
+
+void continue_missed_slots(const GroupGraph& before, const GroupGraph& groups, const Origins& origins, Graph* after) {
+  for (uint32_t group = 0; group < groups.size(); ++group) {
+    if (!origins[group]) continue;
+    const std::vector<uint32_t>& missed = before.task(*origins[group]).missed_slots;
+    add_missed_slots({missed.begin(), missed.end()}, groups.tasks(group), after);
+  }
+}
+
+// Those of the sources are left out, because no replay can bring their rows back.
+std::set<uint32_t> all_missed_slots(const Graph& graph) {
+  std::set<uint32_t> slots;
+  for (const TaskSpec& task : std::span(graph.tasks).subspan(graph.sources.size()))
+    slots.insert(task.missed_slots.begin(), task.missed_slots.end());
+  return slots;
+}
+
+// For each group, the names of the views and sinks that its rows reach.
+std::vector<std::set<std::string>> readers_of_groups(const GroupGraph& graph) {
+  std::vector<std::set<std::string>> readers(graph.size());
+  const auto add = [&](const GroupEdges& edges, const std::string& name) {
+    for (const uint32_t group : trace_result(graph, edges).groups) readers[group].insert(name);
+  };
+  for (size_t place = 0; const views::Definition& view : views_of(graph.graph()))
+    add(graph.edges_of_view(place++), kViewPrefix + view.name);
+  for (uint32_t group = 1; group < graph.size(); ++group)
+    if (is_result_sink(graph.task(group))) add(graph.edges_of_sink(group), sink_name(graph.task(group)));
+  return readers;
+}
+
+// A view of the first start has the id of its name. An update gives an even id to a view that lacks no earlier rows.
+bool began_with_all_rows(const views::Definition& view) {
+  return view.id % 2 == 0 || view.id == (hash64(view.name) | 1);
+}
+
+// One attempt, with the slots that the new graph has.
+class Rebuild {
+ public:
+  Rebuild(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options, Graph* after)
+      : job_(before),
+        identity_(identity),
+        options_(options),
+        after_(*after),
+        old_(before.graph),
+        new_(*after),
+        old_prints_(old_),
+        prints_(new_),
+        old_readers_(readers_of_groups(old_)),
+        readers_(readers_of_groups(new_)) {}
+
+  Status plan(JobChange* change) {
+    change_ = change;
+    change->groups.assign(new_.size(), std::nullopt);
+    change->groups[0] = 0;
+    RS_RETURN_IF_ERROR(match_sinks(job_, {identity_, after_}, change));
+    for (uint32_t group = 1; group < new_.size(); ++group) match_state(group);
+    for (uint32_t group = 1; group < new_.size(); ++group) match_converter(group);
+    RS_RETURN_IF_ERROR(continue_gates(old_, new_, options_.layout, &change->groups, &after_));
+    if (const std::optional<uint32_t> group = new_.views()) change->groups[*group] = old_.views();
+    continue_missed_slots(old_, new_, change->groups, &after_);
+    std::vector<bool> has_state;
+    for (const std::optional<uint32_t> origin : change->groups) has_state.push_back(origin.has_value());
+    past_.emplace(new_, std::move(has_state), slot_count(job_.graph));
+    plan_views();
+    for (uint32_t group = 1; group < new_.size(); ++group)
+      if (is_result_sink(new_.task(group))) RS_RETURN_IF_ERROR(plan_sink(group));
+    for (uint32_t group = 1; group < new_.size(); ++group) plan_state(group);
+    for (const uint32_t group : filled_)
+      if (group != new_.views()) change->groups[group].reset();
+    change->filled.assign(filled_.begin(), filled_.end());
+    for (const uint32_t group : extended_) plan_added_aggregates(group);
+    for (const auto& [group, slots] : missed_) add_missed_slots(slots, new_.tasks(group), &after_);
+    return Ok();
+  }
+
+  const PastRows::Gap& gap() const { return gap_; }
+  const std::string& first_in_need() const { return first_in_need_; }
+
+  // A sink can only take the rows of a replay if its earlier ones are taken back.
+  Status check_replay(const std::set<uint32_t>& slots) const {
+    const PastRows past(old_, std::vector(old_.size(), true), slot_count(job_.graph));
+    for (uint32_t sink = 1; sink < new_.size(); ++sink) {
+      const std::optional<uint32_t> origin = change_->groups[sink];
+      if (!origin || !new_.task(sink).sink || is_quarantine(new_.task(sink))) continue;
+      const auto is_replayed = [&](const GroupEdge* edge) {
+        const std::set<uint32_t> own =
+            edge->from == 0 ? std::set{slot_of_input(job_.graph, edge->output->input)} : past.slots_before(edge->from);
+        return std::ranges::any_of(own, [&](uint32_t slot) { return slots.contains(slot); });
+      };
+      if (std::ranges::none_of(old_.edges_of_sink(*origin), is_replayed)) continue;
+      if (lines_of_sink(new_, sink) == GatedLines::kOrdered || !gap_of_result(*origin).slots.empty())
+        return make_error(ErrorId::kUpdateRefused,
+                          "a replay would write rows twice to " + sink_name(new_.task(sink)) +
+                              ", because those that it has got cannot be taken back",
+                          {{"next", other_output_advice(new_.task(sink))}});
+    }
+    return Ok();
+  }
+
+  std::vector<RebuiltResult> unnamed_results() const {
+    std::set<uint32_t> kept;
+    for (uint32_t group = 1; group < new_.size(); ++group)
+      if (change_->groups[group]) kept.insert(group);
+    std::vector<RebuiltResult> results;
+    for (uint32_t sink = 1, place = 0; sink < new_.size(); ++sink) {
+      const TaskSpec& task = new_.task(sink);
+      if (!task.sink || task.sink->refused || !options_.unnamed_sinks.contains(place++)) continue;
+      const auto found = changed_.find(is_view_sink(task) ? kViewPrefix + task.sink->path : sink_name(task));
+      if (found != changed_.end()) results.push_back(rebuilt_result(found->first, found->second, kept));
+    }
+    return results;
+  }
+
+ private:
+  struct ChangedResult {
+    GroupEdges before, after;
+    bool only_appends = false;  // It is a sink whose earlier rows stay as they are.
+    bool is_complete = false;   // It is a view that began_with_all_rows().
+  };
+
+  RebuiltResult rebuilt_result(const std::string& name, const ChangedResult& edges,
+                               const std::set<uint32_t>& kept) const {
+    std::set<uint32_t> old_kept;
+    for (const uint32_t group : kept)
+      if (readers_[group].contains(name)) old_kept.insert(change_->groups[group].value());
+    RebuiltResult result{name, {}, trace_result(new_, edges.after, kept), {}};
+    for (const uint32_t group : result.after.groups)
+      if (lacks_.contains(group)) result.lacks.merge(std::set(lacks_.at(group)));
+    if (edges.only_appends) return result;
+    result.before = trace_result(old_, edges.before, old_kept);
+    result.lacks.merge(past_->gap(edges.after).slots);
+    const ResultHistory& all_before = result.all_before = trace_result(old_, edges.before);
+    const ResultHistory& all_after = result.all_after = trace_result(new_, edges.after);
+    // It may take over the state of another view, which began later than it did.
+    for (const uint32_t group : all_after.groups)
+      if (kept.contains(group) && !all_before.groups.contains(change_->groups[group].value()))
+        for (const uint32_t slot : new_.task(group).missed_slots)
+          if (all_before.slots.contains(slot) && !all_before.missed.contains(slot)) result.lacks.insert(slot);
+    // A view of appended rows has no state of its own that could tell whether it began without some.
+    if (result.before.groups.empty() && !edges.is_complete) {
+      const std::vector<uint32_t>& missed = old_.task(edges.before.at(0)->to).missed_slots;
+      result.before.missed.insert(missed.begin(), missed.end());
+    }
+    return result;
+  }
+
+  // Returns one of the views that its rows reach, or nothing.
+  std::string view_after(uint32_t group) const {
+    const auto found = readers_[group].lower_bound(kViewPrefix);
+    return found != readers_[group].end() && found->starts_with(kViewPrefix) ? *found : "";
+  }
+
+  // States with one fingerprint can differ in their random values and times to live, so each result keeps its own.
+  void match_state(uint32_t group) {
+    const TaskSpec& task = new_.task(group);
+    if (!keeps_state(new_, group) && !is_clock_task(task)) return;
+    for (const uint32_t extended : extended_)  // No old state has seen its new results.
+      if (trace_result(new_, new_.edges_into(group)).groups.contains(extended)) return;
+    const std::vector<uint64_t> aggregates = prints_.of_aggregates(group);
+    std::optional<uint32_t> same, shorter;
+    int best_rank = -1;
+    for (uint32_t old = 1; old < old_.size(); ++old) {
+      if (old_.task(old).kind != TaskKind::kDurable) continue;
+      const bool is_own = std::ranges::find_first_of(readers_[group], old_readers_[old]) != readers_[group].end();
+      const int rank = !is_own ? 0 : std::ranges::count(change_->groups, std::optional(old)) > 0 ? 1 : 2;
+      if (old_prints_.of_group(old) == prints_.of_group(group) && rank > best_rank) {
+        same = old;
+        best_rank = rank;
+      }
+      if (aggregates.empty() || (!is_own && !view_after(group).empty())) continue;
+      const std::vector<uint64_t> own = old_prints_.of_aggregates(old);
+      if (own.size() > 1 && own.size() < aggregates.size() && std::equal(own.begin(), own.end(), aggregates.begin()))
+        shorter = old;
+    }
+    change_->groups[group] = same;
+    const bool is_complete = same && (best_rank > 0 || old_.task(*same).missed_slots.empty());
+    if (is_complete || !shorter || options_.history == History::kReplay) return;
+    change_->groups[group] = shorter;
+    extended_.push_back(group);
+  }
+
+  void plan_added_aggregates(uint32_t group) {
+    missed_[group] = old_slots_before(group);
+    if (const std::string view = view_after(group); !view.empty())
+      note_gap(group, {missed_[group]}, "an added aggregate of " + view);
+    change_->warnings.push_back(
+        absl::StrCat("`", new_.task(group).stages.at(0),
+                     "` keeps its state, so its added aggregates have only the rows from now on; ", kReplayAdvice));
+  }
+
+  // The state of a converter is what its sink has got, so it cannot continue that of another sink.
+  void match_converter(uint32_t sink) {
+    const std::optional<uint32_t> origin = change_->groups[sink];
+    if (!origin || !new_.task(sink).sink) return;
+    const std::optional<uint32_t> converter = new_.converter_of(sink), old = old_.converter_of(*origin);
+    if (converter && old && old_prints_.of_group(*old) == prints_.of_group(*converter))
+      change_->groups[*converter] = old;
+  }
+
+  std::set<uint32_t> old_slots_before(uint32_t group) const {
+    std::set<uint32_t> slots = past_->slots_before(group);
+    std::erase_if(slots, [this](uint32_t slot) { return slot >= slot_count(job_.graph); });
+    return slots;
+  }
+
+  void note_gap(uint32_t group, const PastRows::Gap& gap, const std::string& what) {
+    if (first_in_need_.empty() && !gap.slots.empty()) first_in_need_ = what;
+    if (gap_.missed.empty() && !gap.missed.empty() && options_.history == History::kAsk)
+      change_->warnings.push_back(absl::StrCat(what,
+                                               " is computed from a result that began without the earlier rows of ",
+                                               name_of_slot(job_, *gap.missed.begin()), "; ", kReplayAdvice));
+    gap_.add(gap);
+    lacks_[group].insert(gap.slots.begin(), gap.slots.end());
+    for (const auto* slots : {&gap.slots, &gap.missed}) missed_[group].insert(slots->begin(), slots->end());
+  }
+
+  void need(uint32_t group, const GroupEdges& edges, const std::string& what) {
+    note_gap(group, past_->gap(edges), what);
+    note_reads(edges);
+  }
+
+  void note_reads(const GroupEdges& edges) {
+    for (const GroupEdge* edge : edges) {
+      const PastRows::Way way = past_->way(*edge);
+      if (way == PastRows::Way::kNone || !seen_.insert(edge->from).second) continue;
+      if (way == PastRows::Way::kComputed)
+        note_reads(new_.edges_into(edge->from));
+      else
+        change_->read_groups.push_back(change_->groups[edge->from].value());
+    }
+  }
+
+  std::string with_history(const std::string& line, const GroupEdges& edges) const {
+    return line + (past_->gap(edges).slots.empty() ? "" : ", without the rows that were appended until now");
+  }
+
+  void plan_views() {
+    const std::vector<views::Definition> old_views = views_of(job_.graph);
+    std::vector<views::Definition> views = views_of(after_);
+    bool has_new_view = false;
+    for (size_t place = 0; place < views.size(); ++place) {
+      views::Definition& view = views[place];
+      const auto old = std::ranges::find(old_views, view.name, &views::Definition::name);
+      const bool has_columns = old != old_views.end() && old->schema == view.schema;
+      const GroupEdges edges = new_.edges_of_view(place);
+      const std::string name = kViewPrefix + view.name;
+      const auto old_place = static_cast<size_t>(old - old_views.begin());
+      if (has_columns && old_prints_.of_edges(old_.edges_of_view(old_place)) == prints_.of_edges(edges)) {
+        view.id = old->id;
+        view.replaces = old->replaces;
+        list_view(view, "keep " + name + (old->indexes == view.indexes ? "" : ", with other indexes"));
+        continue;
+      }
+      // The layout cannot be the seed, because a short name and a seed can cancel each other in this hash.
+      // A restored job counts its layouts anew, so the number alone could repeat the id that the view has.
+      view.id = hash64(absl::StrCat(options_.layout, "/", view.name, "/", old == old_views.end() ? 0 : old->id)) | 3;
+      if (past_->gap(edges).slots.empty()) view.id &= ~uint64_t{1};  // See began_with_all_rows().
+      view.replaces = has_columns ? old->id : 0;
+      has_new_view = true;
+      if (old != old_views.end() && view.name != views::kIdleView)
+        changed_[name] = {old_.edges_of_view(old_place), edges, false, began_with_all_rows(*old)};
+      need(new_.views().value(), edges, name);
+      list_view(view, with_history((old == old_views.end() ? "add " : "rebuild ") + name, edges));
+    }
+    for (views::Definition& view : views)
+      if (has_new_view && std::ranges::count(old_views, view.id, &views::Definition::id) > 0) view.replaces = 0;
+    for (const views::Definition& old : old_views)
+      if (std::ranges::count(views, old.name, &views::Definition::name) == 0)
+        list_view(old, "drop the view " + old.name);
+    if (has_new_view) filled_.insert(new_.views().value());
+    set_views(std::move(views), &after_);
+  }
+
+  void list_view(const views::Definition& view, const std::string& line) {
+    if (view.name != views::kIdleView) change_->lines.push_back(line);
+  }
+
+  PastRows::Gap gap_of_result(uint32_t old_sink) const {
+    const PastRows past(old_, std::vector(old_.size(), true), slot_count(job_.graph));
+    return old_.converter_of(old_sink) ? PastRows::Gap() : past.gap(old_.edges_of_sink(old_sink));
+  }
+
+  // The writer adds columns to a table that the job has created. For another table, the user must add them.
+  Status check_columns(uint32_t sink, uint32_t origin) {
+    const TableShape before = old_.shape_of(origin), after = new_.shape_of(sink);
+    if (encode_table_shape(before) == encode_table_shape(after)) return Ok();
+    const auto stays = [&after](const TableShape::Column& old) {
+      const auto found = std::ranges::find(after.columns, old.name, &TableShape::Column::name);
+      return found != after.columns.end() && found->type == old.type;
+    };
+    const std::string name = sink_name(new_.task(sink));
+    const bool is_table = new_.task(sink).sink->connector == "postgres" && before.has_signs && after.has_signs;
+    if (!is_table || before.key != after.key || before.open != after.open ||
+        !std::ranges::all_of(before.columns, stays))
+      return make_error(ErrorId::kUpdateRefused,
+                        is_table ? name + " can gain columns, but its key and its present columns must stay"
+                                 : "the columns, their types and the key of " + name + " cannot change",
+                        {{"next", other_output_advice(new_.task(sink))}});
+    for (const TableShape::Column& column : after.columns)
+      if (std::ranges::count(before.columns, column.name, &TableShape::Column::name) == 0)
+        change_->lines.push_back(absl::StrCat("write the column ", column.name, " to ", name,
+                                              ", which must have it unless the job has created that table"));
+    return Ok();
+  }
+
+  Status plan_sink(uint32_t sink) {
+    const std::optional<uint32_t> origin = change_->groups[sink];
+    const GroupEdges edges = new_.edges_of_sink(sink);
+    const std::string name = sink_name(new_.task(sink));
+    if (origin && old_prints_.of_edges(old_.edges_of_sink(*origin)) == prints_.of_edges(edges)) return Ok();
+    const bool only_appends = lines_of_sink(new_, sink) == GatedLines::kOrdered;
+    if (origin) changed_[name] = {old_.edges_of_sink(*origin), edges, only_appends};
+    if (only_appends) {
+      const auto had_weights = [this](const GroupEdge* edge) { return old_.has_weights(*edge); };
+      if (origin && std::ranges::any_of(old_.edges_of_sink(*origin), had_weights) && !new_.gate_of(sink))
+        return update_refused(name + " cannot take the difference between two results");
+      if (origin) change_->lines.push_back("change the rows for " + name + " from now on");
+      return Ok();
+    }
+    filled_.insert(new_.gate_of(sink).value());
+    need(new_.gate_of(sink).value(), edges, name);
+    if (!origin) return Ok();
+    RS_RETURN_IF_ERROR(check_columns(sink, *origin));
+    const PastRows::Gap lost = gap_of_result(*origin);
+    const bool can_leave_rows = !lost.has_deletions && !past_->gap(edges).has_deletions;
+    if (!lost.slots.empty() && (options_.history != History::kFromNow || !can_leave_rows))
+      return make_error(ErrorId::kUpdateRefused,
+                        "the rows that " + name + " has got are not kept, so they cannot be taken back",
+                        {{"next", absl::StrCat(can_leave_rows ? "add --from-now to leave them in it; or " : "",
+                                               other_output_advice(new_.task(sink)))}});
+    change_->lines.push_back(with_history("send " + name + " the difference to its new result", edges));
+    return Ok();
+  }
+
+  void plan_state(uint32_t group) {
+    const TaskSpec& task = new_.task(group);
+    if (change_->groups[group]) return;
+    const bool is_filled = weighted::takes_weights(task) || weighted::enriches_from_table(task);
+    if (is_filled) filled_.insert(group);
+    if (!keeps_state(new_, group)) return;
+    const std::string name = task.stages.empty() ? "a table" : "`" + task.stages[0] + "`";
+    for (const GroupEdge* edge : awaits_table(task) ? new_.edges_into(group) : GroupEdges())
+      gap_.has_table |= edge->is_right && !past_->gap(GroupEdges{edge}).slots.empty();
+    if (is_filled) return need(group, new_.edges_into(group), name);
+    note_gap(group, {old_slots_before(group)}, name);
+  }
+
+  const ComparedJob& job_;
+  const JobIdentity& identity_;
+  const ChangeOptions options_;
+  Graph& after_;
+  const GroupGraph old_, new_;
+  const Fingerprints old_prints_, prints_;
+  const std::vector<std::set<std::string>> old_readers_, readers_;
+  std::map<std::string, ChangedResult> changed_;  // By name.
+  JobChange* change_ = nullptr;
+  std::optional<PastRows> past_;
+  std::set<uint32_t> filled_, seen_;
+  std::vector<uint32_t> extended_;                 // The groups that keep their states and gain aggregates.
+  std::map<uint32_t, std::set<uint32_t>> missed_;  // By group.
+  std::map<uint32_t, std::set<uint32_t>> lacks_;   // The part of those that this update leaves out.
+  PastRows::Gap gap_;
+  std::string first_in_need_;
+};
+
+// Returns why the update cannot be made with this choice, or nothing.
+std::string unmet_need(const ComparedJob& before, const Rebuild& rebuild, History history) {
+  const PastRows::Gap& gap = rebuild.gap();
+  if (gap.slots.empty() || (history == History::kFromNow && !gap.has_deletions && !gap.has_table)) return "";
+  return absl::StrCat(rebuild.first_in_need(), " needs the earlier rows of ", name_of_slot(before, *gap.slots.begin()),
+                      ", which the job has not kept",
+                      gap.has_deletions ? "; it cannot start from now, because those rows may still be deleted"
+                      : gap.has_table   ? "; it cannot start from now, because a temporal join would lack its table"
+                                        : "");
+}
+
+Status check_slots(const ComparedJob& before, const Graph& after) {
+  if (slot_count(after) > kMaxInputs)
+    return make_error(ErrorId::kUpdateRefused,
+                      absl::StrCat("a job can have ", kMaxInputs, " inputs in its life, counting each replay as one"),
+                      {{"next", "start it over with --fresh, and with stale=delete after each table of PostgreSQL"}});
+  if (slot_count(after) > slot_count(before.graph) && after.sources.size() > 1)
+    return update_refused("a job in which several tasks read the input can neither gain an input nor replay one");
+  return Ok();
+}
+
+Status check_reading(const ComparedJob& before, const Origins& inputs, const InputChanges& changes,
+                     const Graph& after) {
+  const auto form_of = [](const Graph& graph, size_t input) {
+    const std::vector<OperatorSpecPtr>& chain = chain_of(graph.tasks[0], input);
+    return chain.empty() ? "" : reading_form(*chain[0]);
+  };
+  for (size_t input = 0; input < inputs.size(); ++input) {
+    if (!inputs[input] || form_of(before.graph, *inputs[input]) == form_of(after, input)) continue;
+    const auto replayed = changes.replayed.find(slot_of_input(before.graph, *inputs[input]));
+    if (replayed == changes.replayed.end() || !replayed->second.has_other_files)
+      return update_refused("the columns or the format of the source would be read differently");
+  }
+  return Ok();
+}
+
+// An input that replaces another may have the same rows.
+Status check_replaced_inputs(const ComparedJob& before, const JobIdentity& identity, const Rebuild& rebuild,
+                             const Origins& inputs) {
+  std::set<uint32_t> dropped;
+  for (uint32_t old = 0; old < before.graph.inputs(); ++old)
+    if (std::ranges::count(inputs, std::optional(old)) == 0) dropped.insert(slot_of_input(before.graph, old));
+  if (std::ranges::count(inputs, std::optional<uint32_t>()) == 0 || rebuild.check_replay(dropped).ok()) return Ok();
+  return check_same_ends(before.identity, identity);
+}
+
+void list_inputs(const ComparedJob& before, const JobIdentity& identity, const Graph& after, JobChange* change) {
+  const auto list = [change](const std::string& verb, const std::string& name, const char* rest) {
+    if (!absl::EndsWith(name, ":idle")) change->lines.push_back(verb + name + rest);
+  };
+  for (size_t input = 0; input < after.inputs(); ++input) {
+    if (slot_of_input(after, input) < slot_count(before.graph)) continue;
+    const std::string name = input_name(identity, input);
+    change->inputs[input] ? list("read ", name, " again") : list("add the input ", name, "");
+  }
+  for (uint32_t old = 0; old < before.graph.inputs(); ++old)
+    if (std::ranges::count(change->inputs, std::optional(old)) == 0)
+      list("drop the input ", input_name(before.identity, old), "");
+}
+
+// Also notes the replayed inputs in *change, and warns of the rows that they have lost.
+StatusOr<InputChanges> examine_inputs(const ComparedJob& before, const ChangeOptions& options, const Graph& after,
+                                      JobChange* change) {
+  InputChanges changes;
+  for (size_t old = 0; old < before.graph.inputs(); ++old)
+    changes.age_micros = std::max(
+        changes.age_micros, (options.wall_ns - (before.graph.source_of(old).dates.first_start + 1) * kSecond) / 1000);
+  for (uint32_t slot = 0; slot < slot_count(before.graph); ++slot) changes.names[slot] = name_of_slot(before, slot);
+  for (size_t input = 0; input < after.inputs(); ++input) {
+    const std::optional<uint32_t> old = change->inputs[input];
+    if (!old) continue;
+    const uint32_t slot = slot_of_input(before.graph, *old);
+    changes.next_slots[slot] = slot_of_input(after, input);
+    if (changes.next_slots[slot] == slot) continue;
+    RS_ASSIGN_OR_RETURN(remaining, options.examine ? options.examine(input, slot) : RemainingInput());
+    if (std::ranges::count(before.graph.tasks[0].missed_slots, slot) > 0) {
+      remaining.missing = changes.names[slot] + " lacks the rows from before the restore with --restart-input";
+      remaining.has_current_rows = false;
+    }
+    if (!remaining.missing.empty() && !remaining.has_current_rows)
+      change->warnings.push_back("the replay reads what is there now: " + remaining.missing);
+    changes.replayed[slot] = std::move(remaining);
+    change->replayed.insert(input);
+  }
+  return changes;
+}
+
+bool has_finite_input(const Graph& graph, const std::set<uint32_t>& slots) {
+  for (size_t input = 0; input < graph.inputs(); ++input)
+    if (!graph.source_of(input).endless && slots.contains(slot_of_input(graph, input))) return true;
+  return false;
+}
+
+struct PlannedRebuild {
+  JobChange change;
+  std::string need = {};                 // See unmet_need().
+  std::vector<std::string> losses = {};  // See lost_history().
+  bool skips_finite_input = false;       // A result would never get the rows of that input.
+  std::map<uint32_t, RemainingInput> replayed = {};
+};
+
+StatusOr<PlannedRebuild> plan_rebuild(const ComparedJob& before, const JobIdentity& identity,
+                                      const ChangeOptions& options, Graph* after) {
+  const Origins inputs = match_inputs(before.identity, identity);
+  std::set<uint32_t> replayed, completed;
+  for (const size_t input : options.unreadable_inputs)
+    replayed.insert(slot_of_input(before.graph, inputs[input].value()));
+  for (const Graph planned = *after;; *after = planned) {
+    JobChange change{.stages = std::vector<std::optional<size_t>>(identity.stages.size()), .inputs = inputs};
+    assign_slots(before.graph, inputs, replayed, after);
+    RS_RETURN_IF_ERROR(check_slots(before, *after));
+    Rebuild rebuild(before, identity, options, after);
+    RS_RETURN_IF_ERROR(rebuild.plan(&change));
+    const size_t count = replayed.size();
+    if (options.history == History::kReplay) {
+      const bool is_unchanged = count == 0 && change.filled.empty() && rebuild.gap().slots.empty();
+      if (is_unchanged) completed = all_missed_slots(*after);
+      replayed.merge(std::set(rebuild.gap().missed));
+      replayed.merge(std::set(completed));
+      replayed.merge(std::set(rebuild.gap().slots));
+    }
+    RS_RETURN_IF_ERROR(rebuild.check_replay(replayed));
+    if (replayed.size() > count) continue;
+    if (std::string need = unmet_need(before, rebuild, options.history); !need.empty())
+      return PlannedRebuild{std::move(change), std::move(need)};
+    RS_RETURN_IF_ERROR(check_replaced_inputs(before, identity, rebuild, inputs));
+    RS_ASSIGN_OR_RETURN(changes, examine_inputs(before, options, *after, &change));
+    RS_RETURN_IF_ERROR(check_reading(before, inputs, changes, *after));
+    changes.completed = completed;
+    const std::vector<RebuiltResult> results = rebuild.unnamed_results();
+    for (const RebuiltResult& result : results)
+      if (result.before.ttl_micros != INT64_MAX)
+        change.warnings.push_back(result.name + " is computed again, so the time to live of its rows begins anew");
+    const std::vector<std::string> losses = lost_history(results, changes);
+    // This may be the repetition of an update that has taken effect, whose --accept-loss meant another loss.
+    if (!completed.empty() && !losses.empty())
+      return make_error(
+          ErrorId::kUpdateRefused,
+          "the job already has these results, and a replay would change " + absl::StrJoin(losses, "; and "),
+          {{"next",
+            "omit --replay (in psql: WITH DATA); to compute a view again, drop it, and then create it WITH DATA ACCEPT "
+            "LOSS"}});
+    return PlannedRebuild{change, "", losses, has_finite_input(before.graph, rebuild.gap().slots), changes.replayed};
+  }
+}
+
+// Each other choice is planned, so that the advice names only those that work, together with what they lose.
+StatusOr<std::vector<std::string>> other_choices(const ComparedJob& before, const JobIdentity& identity,
+                                                 ChangeOptions options, const Graph& planned, bool may_lose) {
+  const History given = options.history;
+  std::vector<std::string> choices;
+  Status obstacle;
+  for (const History history : {History::kFromNow, History::kReplay}) {
+    if (history == given) continue;
+    options.history = history;
+    Graph graph = planned;
+    const StatusOr<PlannedRebuild> trial = plan_rebuild(before, identity, options, &graph);
+    obstacle.Update(trial.status());
+    if (!trial.ok() || !trial->need.empty() || trial->skips_finite_input || (!may_lose && !trial->losses.empty()))
+      continue;
+    std::string& advice = choices.emplace_back(advice_for(history, trial->losses));
+    for (const auto& [slot, remaining] : trial->replayed)
+      if (!remaining.has_current_rows && !absl::StrContains(advice, remaining.missing))
+        absl::StrAppend(&advice, ", but the result will have only what is there now: ", remaining.missing);
+  }
+  if (choices.empty() && !obstacle.ok()) return obstacle;
+  return choices;
+}
+
+StatusOr<JobChange> rebuild_job(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options,
+                                Graph* after) {
+  const Graph planned = *after;
+  RS_ASSIGN_OR_RETURN(rebuild, plan_rebuild(before, identity, options, after));
+  if (!rebuild.need.empty()) {
+    RS_ASSIGN_OR_RETURN(choices, other_choices(before, identity, options, planned, true));
+    return make_error(ErrorId::kUpdateRefused, rebuild.need, {{"next", absl::StrJoin(choices, "; or ")}});
+  }
+  if (!rebuild.losses.empty() && !options.accepts_loss)
+    return loss_refused(rebuild.losses,
+                        other_choices(before, identity, options, planned, false).value_or(std::vector<std::string>()));
+  JobChange& change = rebuild.change;
+  for (const std::string& loss : rebuild.losses) change.warnings.push_back("this update changes " + loss);
+  change.changes_views = views_of(before.graph) != views_of(*after);
+  list_inputs(before, identity, *after, &change);
+  list_limits(before.graph, *after, &change.lines);
+  if (change.lines.empty()) change.lines.emplace_back("keep all states, and change only the plan");
+  change.rebuilds = true;
+  return std::move(change);
+}
+
+}  // namespace
+
+bool rebuilds_states(const ComparedJob& job) {
+  const auto reads_weights = [](const std::string& source) { return absl::StrContains(source, " changes=weights"); };
+  return weighted::has_weighted_verb(job.graph) || serves_views(job.graph) ||
+         std::ranges::any_of(job.identity.sources, reads_weights);
+}
+
+bool may_change_inputs(const ComparedJob& before, const JobSpec& next) {
+  return rebuilds_states(before) || next.any_sink(&SinkSpec::is_view);
+}
+
+JobSpec with_inputs_of(const JobSpec& next, const Origins& inputs, JobSpec old) {
+  std::vector<SourceSpec> sources;
+  for (size_t input = 0; input < inputs.size(); ++input)
+    sources.push_back(inputs[input] ? old.source_of(*inputs[input]) : next.source_of(input));
+  old.source = sources.at(0);
+  old.joined.assign(sources.begin() + 1, sources.end());
+  return old;
+}
+
+void keep_dates(const Graph& stored, const Origins& inputs, JobSpec* job) {
+  for (size_t input = 0; input < inputs.size(); ++input)
+    if (inputs[input]) job->source_of(input).dates = stored.source_of(*inputs[input]).dates;
+}
+
+std::vector<std::string> input_configs(const Graph& graph) {
+  std::vector<std::string> configs;
+  for (size_t input = 0; input < graph.inputs(); ++input) configs.push_back(graph.source_of(input).config);
+  for (const JoinedInput& input : graph.dropped_inputs) configs.push_back(input.source.config);
+  return configs;
+}
+
+std::optional<Uuid> external_id_of_inputs(const Graph& graph) {
+  for (const std::string& config : input_configs(graph))
+    if (const StatusOr<ExternalEnd> end = decode_end(config); end.ok()) return end->job;
+  return std::nullopt;
+}
+
+std::string reading_line(uint64_t rows) {
+  return absl::StrCat("read about ", rows, rows == 1 ? " kept row" : " kept rows");
+}
+
+Gates gates_to_keep(const Graph& graph) { return weighted::has_gate(graph) ? Gates::kAll : Gates::kNone; }
+
+StatusOr<JobChange> continue_job(const ComparedJob& before, const JobIdentity& identity, const ChangeOptions& options,
+                                 Graph* after) {
+  const ComparedJob next{identity, *after};
+  const bool rebuilds = rebuilds_states(before) || rebuilds_states(next);
+  if (!rebuilds && options.history == History::kReplay)
+    return make_error(ErrorId::kUpdateRefused, "only a job with views or changing results can replay its input",
+                      {{"next", "omit --replay, or start over with --fresh"}});
+  if (rebuilds &&
+      (options.history == History::kReplay || !options.unreadable_inputs.empty() || !has_same_work(before, next)))
+    return rebuild_job(before, identity, options, after);
+  after->input_slots = before.graph.input_slots;
+  after->dropped_inputs = before.graph.dropped_inputs;
+  if (serves_views(*after)) set_views(views_of(before.graph), after);
+  RS_ASSIGN_OR_RETURN(change, compare_jobs(before, next));
+  change.inputs = match_inputs(before.identity, identity);
+  const GroupGraph old_groups(before.graph), groups(*after);
+  RS_RETURN_IF_ERROR(continue_gates(old_groups, groups, options.layout, &change.groups, after));
+  continue_missed_slots(old_groups, groups, change.groups, after);
+  return std::move(change);
+}
+
+}  // namespace rs
