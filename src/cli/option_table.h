@@ -8,7 +8,7 @@
 
 #include "base/status.h"
 #include "base/update_history.h"
-#include "cli/client/failure_options.h"
+#include "cli/client/jobs/failure_options.h"
 #include "io/options/option_parser.h"
 
 namespace rs {

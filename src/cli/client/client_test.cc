@@ -1,8 +1,8 @@
 // The commands against the real API of a node that is made up, over its socket in a folder of a cluster.
 #include "cli/client/client.h"
 
-#include "cli/client/classic.h"
-#include "cli/client/render.h"
+#include "cli/client/nodes/render.h"
+#include "cli/client/shell/classic.h"
 #include "cli/client/test_client.h"
 
 namespace rs {

@@ -7,8 +7,8 @@
 #include "base/error.h"
 #include "cli/client/api_client.h"
 #include "cli/client/failover.h"
-#include "cli/client/jobs.h"
-#include "cli/client/state_views.h"
+#include "cli/client/jobs/jobs.h"
+#include "cli/client/jobs/state_views.h"
 
 namespace rs {
 namespace {

@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/hash.h"
-#include "cli/client/jobs.h"
+#include "cli/client/jobs/jobs.h"
 #include "cli/dlq/current_stage.h"
 #include "cli/dlq/packed_store.h"
 #include "cli/dlq/sink_replay.h"

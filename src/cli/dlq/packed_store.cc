@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "cli/client/submit_table.h"
+#include "cli/client/jobs/submit_table.h"
 #include "format/packer.h"
 
 namespace rs {

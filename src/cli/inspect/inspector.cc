@@ -8,8 +8,8 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "cli/client/failover.h"
-#include "cli/client/send_submission.h"
-#include "cli/client/submit_table.h"
+#include "cli/client/jobs/send_submission.h"
+#include "cli/client/jobs/submit_table.h"
 #include "embedded/external_ends.h"
 #include "serve/node_query.h"
 

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "cli/client/api_client.h"
 #include "cli/client/fields.h"
-#include "cli/client/jobs.h"
+#include "cli/client/jobs/jobs.h"
 #include "cli/result/formatted.h"
 #include "cli/result/records.h"
 

@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
-#include "cli/client/local_file.h"
+#include "cli/client/files/local_file.h"
 #include "cli/json.h"
 #include "cli/local_programs.h"
 #include "cli/query/bindings.h"

@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "cli/client/submit_table.h"
+#include "cli/client/jobs/submit_table.h"
 #include "cli/local_programs.h"
 #include "embedded/external_ends.h"
 #include "plan/bind/inputs.h"

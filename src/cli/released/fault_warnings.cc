@@ -4,7 +4,7 @@
 #include <string>
 
 #include "api/target.h"
-#include "cli/client/job_revision.h"
+#include "cli/client/jobs/job_revision.h"
 #include "node/jobs/job_files.h"
 #include "node/released/job_faults.h"
 

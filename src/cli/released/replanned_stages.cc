@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "cli/client/submit_table.h"
+#include "cli/client/jobs/submit_table.h"
 #include "cli/inspect/stored_lines.h"
 #include "cli/inspect/stored_plan.h"
 #include "control/layout.h"

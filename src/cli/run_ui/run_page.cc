@@ -6,7 +6,7 @@
 #include "api/api.h"
 #include "base/check.h"
 #include "base/error.h"
-#include "cli/client/browser.h"
+#include "cli/client/nodes/browser.h"
 #include "cli/run_ui/local_job.h"
 #include "cli/run_ui/local_results.h"
 #include "cli/run_ui/no_cluster.h"

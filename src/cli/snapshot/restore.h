@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cli/client/api_client.h"
-#include "cli/client/ship.h"
+#include "cli/client/jobs/ship.h"
 #include "cli/snapshot/ends.h"
 
 namespace rs {
