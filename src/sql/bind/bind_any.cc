@@ -5,7 +5,6 @@
 #include "absl/strings/numbers.h"
 #include "base/rules.h"
 #include "base/uuid.h"
-#include "rows/expr/printer.h"
 #include "rows/formats/postgres_text.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/functions.h"
@@ -69,16 +68,14 @@ bool add_constants(const Syntax& tree, const DataType& type, bool is_array, std:
   return texts && std::ranges::all_of(*texts, [&](const auto& each) { return add(each, false); });
 }
 
-// Each row would parse a long array again, whereas IN has a hash table. Returns nothing unless that IN fits a clause.
+// Each row would parse a long array again, whereas IN has a hash table. Returns nothing for other arrays.
 std::optional<Expr> as_in_test(const Expr& wanted, const Syntax& array, uint32_t at, PlanBuilder* builder) {
-  constexpr size_t kFewestElements = 16, kSpareBytes = 4096;
+  constexpr size_t kFewestElements = 16;
   std::vector<Expr> all = {wanted};
   if (!add_constants(array, wanted.type, true, &all) || all.size() <= kFewestElements) return std::nullopt;
   if (wanted.has_type(TypeKind::kUuid) && wanted.type.spelling == DataType::Spelling::kCanonical)
     all[0].type = types::kText;  // Each constant would otherwise get a cast.
-  Expr test = written_call("in", std::move(all), at, builder);
-  const std::string text = expr_text(test, [](const Expr&) { return rows::column_syntax({"column"}); });
-  return text.size() + kSpareBytes <= rows::kMaxExpressionBytes ? std::optional(std::move(test)) : std::nullopt;
+  return written_call("in", std::move(all), at, builder);
 }
 }  // namespace
 

@@ -12,7 +12,7 @@
 
 namespace rs::sql {
 namespace {
-// The printed job must be one that a user could type, because listings and the nodes of earlier releases read it.
+// A wider selection is split. The identities of states contain the resulting words, so this size never changes.
 constexpr size_t kMostStageBytes = rows::kMaxExpressionBytes - 16;
 
 bool is_name_letter(char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '_'; }
@@ -37,7 +37,7 @@ StageSpec selection_of(std::vector<rows::ListItem> items) {
   return compiled_stage("select", {.items = std::move(items)});
 }
 
-// Converting every column of a wide table is more than one stage can hold. This returns lists for `set` stages that
+// Converting every column of a wide table can exceed kMostStageBytes. This returns lists for `set` stages that
 // convert columns in place, and leaves only their names in `items`. It takes only the columns that no other item reads.
 std::vector<Operands> take_conversions(std::vector<rows::ListItem>* items) {
   std::map<std::string, std::set<size_t>> readers;  // The items, by the top-level name that they read.
@@ -103,21 +103,12 @@ void Pipeline::label_results() {
   last = std::make_shared<const StageOrigin>(std::move(origin));
 }
 
-void Pipeline::check_size(const StageSpec& stage, uint32_t at) const {
-  if (is_too_deep(stage)) builder_->fail(at, too_deep_error(at));
-  if (printed_bytes(stage) > rows::kMaxExpressionBytes)
-    builder_->fail(at, absl::StrCat("this clause compiles to more than ", rows::kMaxExpressionBytes, " bytes"),
-                   stage.type() == VerbType::kProject
-                       ? "select fewer columns, or put the verbs `drop`, `rename` and `set` after the source"
-                       : "put a long list of values into a file, and write IN (SELECT x FROM 'values.csv')");
-}
-
 void Pipeline::add(std::string verb, Operands operands, uint32_t at, const std::string& words) {
   if (!builder_->failed()) add(compiled_stage(std::move(verb), std::move(operands)), at, words);
 }
 
 void Pipeline::add(StageSpec stage, uint32_t at, const std::string& words) {
-  check_size(stage, at);
+  if (is_too_deep(stage)) builder_->fail(at, too_deep_error(at));
   if (!builder_->spend(printed_bytes(stage) / 16, at)) return;
   label_results();
   for (size_t i = 0; stage.operands && i < stage.operands->items.size(); ++i)

@@ -72,7 +72,6 @@ class Pipeline {
     uint32_t at = 0;  // Zero if it has no place of its own.
   };
   StageOrigin origin_of(uint32_t at, const std::string& words) const;
-  void check_size(const StageSpec& stage, uint32_t at) const;
   void label_results();
 
   PipelineTree tree_;
