@@ -15,6 +15,7 @@
 #include "engine/task/stateful_operator.h"
 #include "format/text/scan.h"
 #include "io/memory_sorted_file.h"
+#include "operators/aggregate/faults.h"
 #include "operators/weighted/net_changes.h"
 #include "views/writer.h"
 
