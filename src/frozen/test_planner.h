@@ -245,12 +245,12 @@ class Planner {
     RS_RETURN_IF_ERROR(spec_.status());
     PinnedTables tables;
     const JobRequest request = request_for(*spec_, &tables);
-    RS_ASSIGN_OR_RETURN(job, parse_job(request.text));
-    RS_ASSIGN_OR_RETURN(typed, parse_job(request.typed));
+    RS_ASSIGN_OR_RETURN(requested, read_requested_job(request));
+    auto& [job, typed] = requested;
     job.revision = revision_;
     RS_RETURN_IF_ERROR(read_table_options(&job));
     RS_RETURN_IF_ERROR(give_shipped_tables(tables, &job));
-    RS_RETURN_IF_ERROR(read_requested_query(request, &job));
+    RS_RETURN_IF_ERROR(check_query_by_rules(job));
     SubmittedJob submitted{.id = kId, .text = request.typed, .classic = job_.classic};
     submitted.definition = job_to_store(typed, job);
     job.describes_outputs = true;
@@ -289,9 +289,10 @@ class Planner {
     JobRecord record{.id = kId};
     record.output = output_of_job(parse_job(old.text).value());
     record.layout = kLayout;
-    RS_ASSIGN_OR_RETURN(added, find_added_inputs(old, record, request, setting));
+    RS_ASSIGN_OR_RETURN(requested, read_requested_job(request));
+    RS_ASSIGN_OR_RETURN(added, find_added_inputs(old, record, request, requested, setting));
     for (const size_t input : added.missing) setting.added[input] = setting.resolve(added.job, input, true).value();
-    RS_ASSIGN_OR_RETURN(update, plan_update(old, record, request, setting));
+    RS_ASSIGN_OR_RETURN(update, plan_update(old, record, request, requested, setting));
     AcceptedUpdate accepted{{}, update.job.filled};
     for (const uint32_t origin : update.job.origins)
       accepted.origins.push_back(origin == kNewGroup ? std::nullopt : std::optional(origin));

@@ -67,11 +67,13 @@ std::vector<std::string> twin_warnings(const KnownJobs& jobs, const JobInfo& sta
 
 // A plain submission does not catch up first. If this node lags, its claim fails and it decides again.
 Admission::Admission(JobHost* host, JobRequest request, Done done)
-    : host_(*host), request_(std::move(request)), done_(std::move(done)) {
+    : host_(*host), request_(std::move(request)), requested_(read_requested_job(request_)), done_(std::move(done)) {
   if (const Status valid = request_.name.empty() ? Ok() : check_job_name(request_.name); !valid.ok())
     finish(valid);
   else if (request_.request_id.size() > kMostRequestIdBytes)
     finish(make_error(ErrorId::kBadValue, "request_id: the maximum is 128 bytes"));
+  else if (!requested_.ok())
+    finish(requested_.status());
   else if (request_.only_connects)
     check_.emplace(host_.deps(), request_, host_.cluster_level());
   else if (request_.name.empty() && !request_.fresh)
@@ -130,7 +132,7 @@ void Admission::continue_job(const JobRecord& record) {
 
 void Admission::start_job() {
   JobClaim claim(host_.jobs(), request_.name, request_.request_id);
-  submission_.emplace(&host_, request_, std::move(claim), [this](StatusOr<JobAnswer> answer) {
+  submission_.emplace(&host_, request_, *requested_, std::move(claim), [this](StatusOr<JobAnswer> answer) {
     if (is_conflict(answer.status()) && (!request_.name.empty() || !request_.request_id.empty())) return catch_up();
     if (answer.ok())
       std::ranges::move(twin_warnings(host_.jobs(), answer->jobs.front()), std::back_inserter(answer->warnings));

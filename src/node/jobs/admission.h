@@ -28,6 +28,7 @@ class Admission {
 
   JobHost& host_;
   const JobRequest request_;
+  const StatusOr<RequestedJob> requested_;
   const Done done_;
   io::MetaCall catching_up_;
   bool decides_ = false;  // At the next step.

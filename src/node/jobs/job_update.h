@@ -83,6 +83,7 @@ class PlanUpdate {
   JobHost& host_;
   const std::string job_;
   const JobRequest request_;
+  const StatusOr<RequestedJob> requested_;
   const Done done_;
   const int64_t begun_ns_;
   files::Calls calls_;

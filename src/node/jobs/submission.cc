@@ -56,13 +56,15 @@ JobAnswer started_answer(JobInfo started, const JobSpec& job) {
 }
 }  // namespace
 
-Submission::Submission(JobHost* host, JobRequest request, JobClaim claim, Done done)
+Submission::Submission(JobHost* host, JobRequest request, RequestedJob requested, JobClaim claim, Done done)
     : host_(*host),
       request_(std::move(request)),
       claim_(std::move(claim)),
       done_(std::move(done)),
       begun_ns_(host->deps().clock.now_ns()),
       calls_(host->deps().files, kPatienceMs),
+      parsed_(std::move(requested.job)),
+      typed_(std::move(requested.typed)),
       client_(&host->deps().storage) {
   begin();
 }
@@ -76,9 +78,6 @@ void Submission::finish(StatusOr<JobAnswer> answer) {
 }
 
 void Submission::begin() {
-  StatusOr<JobSpec> parsed = parse_job(request_.text);
-  if (!parsed.ok()) return finish(parsed.status());
-  parsed_ = *std::move(parsed);
   if (request_.max_line_bytes > kLargestLineLimitBytes)
     return finish(make_error(ErrorId::kBadValue, "max_line_bytes: the maximum is 16 MiB"));
   if (!parsed_.source.on_cluster() || !std::ranges::all_of(parsed_.joined, &SourceSpec::on_cluster) ||
@@ -267,11 +266,10 @@ void Submission::plan() {
   if (parsed_.any_sink([this](const SinkSpec& sink) { return sink.path == quarantine_name(job_.id); }))
     return finish(make_error(ErrorId::kBadSink, quarantine_name(job_.id) + " is the job's quarantine",
                              {{"next", "choose another file"}}));
-  if (const Status read = read_requested_query(request_, &parsed_); !read.ok()) return finish(read);
+  if (const Status stored = check_query_by_rules(parsed_); !stored.ok()) return finish(stored);
   if (const Status sampled = check_sampled_by_rules(parsed_); !sampled.ok()) return finish(sampled);
-  job_.text = request_.typed.empty() ? request_.text : request_.typed;
-  const StatusOr<JobSpec> typed = parse_job(job_.text);
-  if (typed.ok()) job_.definition = job_to_store(*typed, parsed_);
+  job_.text = typed_.text;
+  job_.definition = job_to_store(typed_, parsed_);
   if (request_.classic && request_.marks)
     for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
   parsed_.describes_outputs = has_small_tables(shipment_.tables);
@@ -280,7 +278,7 @@ void Submission::plan() {
   io::Random& random = host_.deps().random;
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job_.key, absl::Hex(random.next(), absl::kZeroPad16));
   if (parsed_.pipelines() > 1) job_.planned_text = request_.text;
-  if (parsed_.describes_outputs) job_.stages = tappable_stages(typed.value_or(parsed_), *plan);
+  if (parsed_.describes_outputs) job_.stages = tappable_stages(typed_, *plan);
   job_.former_ends = parsed_.revision.former_ends;
   job_.exactly_once = request_.exactly_once;
   job_.classic = request_.classic;

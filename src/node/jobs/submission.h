@@ -1,4 +1,4 @@
-// Starts a new job: parses it, looks up its inputs and programs, plans it, creates its outputs and stores the plan. One
+// Starts a new job: looks up its inputs and programs, plans it, creates its outputs and stores the plan. One
 // transaction then creates the record with a first assignment, together with the job's name and request id. If it ends
 // before that, it leaves an unused job number and perhaps empty outputs behind.
 #pragma once
@@ -14,6 +14,7 @@
 #include "node/jobs/job_host.h"
 #include "node/jobs/job_outputs.h"
 #include "node/jobs/plan_amendment.h"
+#include "node/jobs/requested_job.h"
 #include "node/jobs/service_client.h"
 #include "node/jobs/shipment_lookup.h"
 #include "node/jobs/sink_resolution.h"
@@ -28,7 +29,7 @@ class Submission {
  public:
   using Done = std::function<void(StatusOr<JobAnswer>)>;
   // `done` gets is_conflict() if the claim no longer holds. Nothing was started then.
-  Submission(JobHost* host, JobRequest request, JobClaim claim, Done done);
+  Submission(JobHost* host, JobRequest request, RequestedJob requested, JobClaim claim, Done done);
   ~Submission();  // a record that is being written may come to be
   Submission(const Submission&) = delete;
   Submission& operator=(const Submission&) = delete;
@@ -66,6 +67,7 @@ class Submission {
   const int64_t begun_ns_;
   files::Calls calls_;
   JobSpec parsed_;
+  const JobSpec typed_;
   SubmittedJob job_;
   JobRecord record_;
   ServiceClient client_;

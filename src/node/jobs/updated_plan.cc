@@ -81,10 +81,11 @@ std::string scaling_text(const std::optional<Scaling>& scaling) {
 class UpdatePlanner {
  public:
   UpdatePlanner(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                const ClusterSetting& setting)
+                const RequestedJob& requested, const ClusterSetting& setting)
       : old_(job),
         record_(record),
         request_(request),
+        requested_(requested),
         setting_(setting),
         nodes_(setting.nodes),
         tables_(setting.tables),
@@ -178,7 +179,7 @@ class UpdatePlanner {
 
   // The copy of a local file that was uploaded with the job cannot change.
   StatusOr<RemainingInput> examine(size_t input) {
-    if (remaining_.contains(input) || !typed_.source_of(input).on_cluster()) return remaining_[input];
+    if (remaining_.contains(input) || !requested_.typed.source_of(input).on_cluster()) return remaining_[input];
     const uint32_t old = inputs_[input].value();
     const ResolvedSource first{old_.graph.files_of(old),
                                configs_.contains(input) ? configs_[input] : old_.graph.source_of(old).config};
@@ -200,17 +201,16 @@ class UpdatePlanner {
 
   Status parse() {
     RS_ASSIGN_OR_RETURN(old, stored_job(old_));
-    RS_ASSIGN_OR_RETURN(job, parse_job(request_.text));
-    RS_ASSIGN_OR_RETURN(typed, parse_job(typed_text()));
+    JobSpec job = requested_.job;
+    const JobSpec& typed = requested_.typed;
     if (job.inputs() != typed.inputs() || job.branches.size() != typed.branches.size())
       return make_error(ErrorId::kBadValue, "text and typed name different inputs");
     job.revision = {.number = old_.graph.revision, .former_ends = old_.former_ends};
-    RS_RETURN_IF_ERROR(read_requested_query(request_, &job));
+    RS_RETURN_IF_ERROR(check_query_by_rules(job));
     inherit_query(old, &job);
     old_identity_ = identity_as_typed(old, old.stages);
     identity_ = identity_as_typed(typed, job.stages);
     RS_RETURN_IF_ERROR(respell(job));
-    typed_ = typed;
     if (!may_change_inputs({old_identity_, old_.graph}, typed))
       RS_RETURN_IF_ERROR(check_same_ends(old_identity_, identity_));
     if (!request_.replaces.empty() &&
@@ -270,14 +270,13 @@ class UpdatePlanner {
 
   // The request's text, with the names of JSON that the plan was made with.
   std::string planned_text() const {
-    JobSpec job = parse_job(request_.text).value();
+    JobSpec job = requested_.job;
     for (size_t input = 0; input < job.inputs(); ++input)
       if (const std::optional<SourceTable>& table = parsed_.source_of(input).table)
         job.source_of(input).options = words_of(*table);
     return one_line(job);
   }
 
-  const std::string& typed_text() const { return request_.typed.empty() ? request_.text : request_.typed; }
   double rate() const { return request_.rate == 0 ? old_.graph.policy.rate : std::max(request_.rate, 0.0); }
 
   bool changes_inputs() const { return old_identity_.sources != identity_.sources; }
@@ -351,10 +350,9 @@ class UpdatePlanner {
 
   SubmittedJob next_layout(const ClusterPlan& plan, const JobChange& change) const {
     SubmittedJob job = old_;
-    job.text = typed_text();
+    job.text = requested_.typed.text;
     job.planned_text = parsed_.pipelines() > 1 ? planned_text() : "";
-    job.stages =
-        parsed_.describes_outputs ? tappable_stages(parse_job(job.text).value(), plan) : std::vector<TappableStage>();
+    job.stages = parsed_.describes_outputs ? tappable_stages(requested_.typed, plan) : std::vector<TappableStage>();
     job.definition = definition_;
     job.header = header_;
     job.graph = plan.graph;
@@ -455,6 +453,7 @@ class UpdatePlanner {
   const SubmittedJob& old_;
   const JobRecord& record_;
   const JobRequest& request_;
+  const RequestedJob& requested_;
   const ClusterSetting& setting_;
   const size_t nodes_;
   const PinnedTables& tables_;
@@ -467,7 +466,7 @@ class UpdatePlanner {
   JobIdentity old_identity_, identity_;
   std::vector<std::optional<uint32_t>> inputs_;  // See JobChange.
   std::vector<StageSpec> old_stages_;
-  JobSpec typed_, parsed_;
+  JobSpec parsed_;
   std::shared_ptr<const JobSpec> definition_;  // What the next layout stores of it.
   bool same_header_ = true;
   bool retyped_ = false;  // The new text differs by more than spacing and quoting.
@@ -506,21 +505,18 @@ std::shared_ptr<const JobSpec> definition_of_fallback(const SubmittedJob& job, c
   return changed;
 }
 
-Status read_requested_query(const JobRequest& request, JobSpec* job) {
-  if (!job->rules().stores_definition) return request.query.empty() ? Ok() : prepared_for_later_rules();
-  if (decode_query(request.query, job).ok()) return Ok();
-  return make_error(ErrorId::kBadValue, "query: this node cannot read it, or it belongs to another text",
-                    {{"next", "use the same version of rainstorm as the cluster"}});
+Status check_query_by_rules(const JobSpec& job) {
+  return job.query && !job.rules().stores_definition ? prepared_for_later_rules() : Ok();
 }
 
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                  const ClusterSetting& setting) {
+                                  const RequestedJob& requested, const ClusterSetting& setting) {
   RS_CHECK(job.id == record.id && setting.nodes > 0, "the plan is this job's, and the node is a member of the cluster");
-  return UpdatePlanner(job, record, request, setting).plan();
+  return UpdatePlanner(job, record, request, requested, setting).plan();
 }
 
 StatusOr<AddedInputs> find_added_inputs(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                        const ClusterSetting& setting) {
-  return UpdatePlanner(job, record, request, setting).added_inputs();
+                                        const RequestedJob& requested, const ClusterSetting& setting) {
+  return UpdatePlanner(job, record, request, requested, setting).added_inputs();
 }
 }  // namespace rs

@@ -11,6 +11,7 @@
 #include "control/job_record.h"
 #include "control/submitted_job.h"
 #include "lifecycle/repair_plan.h"
+#include "node/jobs/requested_job.h"
 #include "plan/bind/lookup_tables.h"
 #include "plan/plan.h"
 
@@ -53,7 +54,7 @@ struct ClusterSetting {
   int64_t wall_ns = 0;
 };
 StatusOr<AddedInputs> find_added_inputs(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                        const ClusterSetting& setting);
+                                        const RequestedJob& requested, const ClusterSetting& setting);
 
 // The job with its source and sink as they were typed, and its stages as they were planned. Errors: kUpdateRefused.
 // If it has several pipelines, its sources of JSON have the tables with which it was planned.
@@ -62,11 +63,11 @@ StatusOr<JobSpec> stored_job(const SubmittedJob& job);
 std::shared_ptr<const JobSpec> job_to_store(const JobSpec& typed, const JobSpec& planned);
 // The definition of `job` after its graph has been replaced by plan.fallback.
 std::shared_ptr<const JobSpec> definition_of_fallback(const SubmittedJob& job, const UpdatedPlan& plan);
-// Gives *job, which was parsed from the request and has its revision, the SQL behind it. Errors: kBadValue.
-Status read_requested_query(const JobRequest& request, JobSpec* job);
+// A job can have a query only if its rules store its definition. Errors: kBadValue.
+Status check_query_by_rules(const JobSpec& job);
 
 // `job` is the plan that `record` names. An option that the request leaves at its
 // default keeps its value, and a negative rate removes the limit. Fails with kUpdateRefused, or as a submission would.
 StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                  const ClusterSetting& setting);
+                                  const RequestedJob& requested, const ClusterSetting& setting);
 }  // namespace rs

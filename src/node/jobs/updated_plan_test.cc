@@ -39,7 +39,8 @@ Stored submitted(const std::string& line, ClusterOptions options = {.tasks = 2})
 }
 
 UpdatedPlan updated(const Stored& stored, const JobRequest& request) {
-  StatusOr<UpdatedPlan> plan = plan_update(stored.job, stored.record, request, {.nodes = 3});
+  StatusOr<UpdatedPlan> plan =
+      plan_update(stored.job, stored.record, request, read_requested_job(request).value(), {.nodes = 3});
   RS_CHECK(plan.ok(), "the test's update is accepted");
   plan->job = decode_job(encode_job(plan->job)).value();
   return *std::move(plan);
@@ -109,7 +110,9 @@ TEST(UpdatedPlan, AnUploadedSourceIsComparedAsTyped) {
   for (const JobRequest& request : {JobRequest{.text = "file:other.txt | grep y > hydfs:out"},
                                     JobRequest{.text = "file:in.txt | grep y > hydfs:other"},
                                     JobRequest{.text = old.job.text, .exactly_once = false}})
-    EXPECT_EQ(error_id(plan_update(old.job, old.record, request, {.nodes = 3}).status()), ErrorId::kUpdateRefused);
+    EXPECT_EQ(
+        error_id(plan_update(old.job, old.record, request, read_requested_job(request).value(), {.nodes = 3}).status()),
+        ErrorId::kUpdateRefused);
 }
 
 TEST(UpdatedPlan, AnAddedQuarantineIsKept) {
