@@ -15,6 +15,7 @@
 #include "operators/planning/error_names.h"
 #include "operators/planning/run_rows.h"
 #include "operators/weighted/specs.h"
+#include "operators/weighted/temporal_filter.h"
 #include "operators/window/timed_spec.h"
 
 namespace rs {
