@@ -9,13 +9,13 @@
 
 namespace rs {
 namespace {
-SubmittedJob planned(std::string_view line, ClusterOptions options = {}) {
+SubmittedJob planned(std::string_view line, OnCluster options = {}) {
   if (options.output.empty()) options.output = "out";
-  StatusOr<ClusterPlan> plan =
-      plan_cluster_job(parse_job(line).value(), {{.path = "a", .at_start = {.size = 7}}}, options);
+  StatusOr<JobPlan> plan = plan_job(parse_job(line).value(), {{.files = {{.path = "a", .at_start = {.size = 7}}}}},
+                                    {.cores = 1, .cluster = options});
   return {.id = "j1",
           .classic = options.classic,
-          .graph = std::move(plan.value().graph),
+          .graph = std::move(plan.value().segments[0]),
           .inputs = {Uuid{1, 2}},
           .processes = std::move(plan.value().processes),
           .outputs = {{"out", Uuid{3, 4}, 5}}};
@@ -74,8 +74,8 @@ TEST(Layout, ALastTaskComesWithItsSink) {
 }
 
 TEST(Layout, OneTaskGrowsIntoWhatThePlannerMakesOfSixteen) {
-  for (const ClusterOptions& options : {ClusterOptions{.output = "out"}, ClusterOptions{.output = "out/"},
-                                        ClusterOptions{.classic = true, .output = "out"}}) {
+  for (const OnCluster& options :
+       {OnCluster{.output = "out"}, OnCluster{.output = "out/"}, OnCluster{.output = "out", .classic = true}}) {
     for (const char* before :
          {"2x grep x", "2x by 1 | 3x grep x", "2x words", "2x by 1 | 2x count", "2x by 1 | 2x ./tool"}) {
       for (const char* rest : {"grep y", "./tool", "count", "grep y | 2x count"}) {

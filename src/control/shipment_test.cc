@@ -13,9 +13,10 @@ class ShipmentTest : public testing::Test, public io::Random {
   using Lines = std::vector<std::string>;
 
   ShipmentTest() {
-    auto plan = plan_cluster_job(*parse_job("hydfs:a | ./op > hydfs:b"), {{.path = "a"}}, {.output = "b"});
+    auto plan = plan_job(*parse_job("hydfs:a | ./op > hydfs:b"), {{.files = {{.path = "a"}}}},
+                         {.cores = 1, .cluster = OnCluster{"b"}});
     RS_CHECK(plan.ok(), "the job of the test can be planned");
-    job_ = {.id = "j1", .text = "", .key = "key", .graph = std::move(plan->graph), .inputs = {Uuid{1, 1}}};
+    job_ = {.id = "j1", .text = "", .key = "key", .graph = std::move(plan->segments[0]), .inputs = {Uuid{1, 1}}};
     job_.processes = std::move(plan->processes);
     job_.outputs = {{"b", Uuid{1, 2}, 0}};
   }

@@ -25,12 +25,13 @@ SubmittedJob submitted_job() {
   auto job = parse_job(kLine);
   RS_CHECK(job.ok(), "the line is right");
   job->revision.former_tables = true;  // Its verbs then have the released forms.
-  auto plan = plan_cluster_job(*job, {{.path = "a", .at_start = {.size = 7}}}, {.tasks = 2, .output = "out"});
+  auto plan =
+      plan_job(*job, {{.files = {{.path = "a", .at_start = {.size = 7}}}}}, {.cores = 2, .cluster = OnCluster{"out"}});
   RS_CHECK(plan.ok(), "and can be planned");
   return {.id = "j1",
           .text = std::string(kLine),
           .key = "secret",
-          .graph = std::move(plan->graph),
+          .graph = std::move(plan->segments[0]),
           .inputs = {Uuid{1, 2}},
           .processes = std::move(plan->processes),
           .programs = {{"./tok", ".jobs/programs/1f", 31}},
@@ -41,14 +42,14 @@ SubmittedJob job_with_join() {
   const std::string line =
       "hydfs:a | parse json | join (hydfs:b | 1x ./tok | parse json) on k within 1m of t delay=2s | select k, t | "
       "window 1h on t | count > hydfs:out";
-  const ClusterOptions options{
-      .tasks = 2, .output = "out", .joined = {{.files = {{.path = "b", .id = Uuid{5, 6}}}}}, .late_rows = "late"};
+  const std::vector<ResolvedInput> inputs = {{.files = {{.path = "a"}, {.path = "a2"}}},
+                                             {.files = {{.path = "b", .id = Uuid{5, 6}}}}};
   JobSpec job = parse_job(line).value();
   job.revision.number = kRevision030;  // The released formats hold no other.
-  auto plan = plan_cluster_job(job, {{.path = "a"}, {.path = "a2"}}, options);
+  auto plan = plan_job(job, inputs, {.cores = 2, .late_rows = "late", .cluster = OnCluster{"out"}});
   RS_CHECK(plan.ok(), "the job can be planned");
   return {.id = "j1",
-          .graph = std::move(plan->graph),
+          .graph = std::move(plan->segments[0]),
           .inputs = {Uuid{1, 2}, Uuid{1, 3}},
           .processes = std::move(plan->processes),
           .outputs = {{"out", Uuid{3, 4}, 5}},
@@ -59,11 +60,9 @@ SubmittedJob job_with_join() {
 TEST(SubmittedJob, OnlyTheSecondVersionsOfVerbsNeedTheNumberedFormat) {
   const auto needs = [](const std::string& stages) {
     const JobSpec spec = parse_job("hydfs:a | parse json | " + stages + " > hydfs:out").value();
-    ClusterOptions options{.output = "out"};
-    options.joined.resize(spec.joined.size());
-    ClusterPlan plan = plan_cluster_job(spec, {}, options).value();
+    JobPlan plan = plan_job(spec, {}, {.cores = 1, .cluster = OnCluster{"out"}}).value();
     SubmittedJob job{.id = "j1",
-                     .graph = std::move(plan.graph),
+                     .graph = std::move(plan.segments[0]),
                      .processes = std::move(plan.processes),
                      .outputs = {{"out", Uuid{3, 4}, 5}}};
     job.is_numbered = !fits_released_format(job);
@@ -87,7 +86,7 @@ TEST(SubmittedJob, RequiresTheLevelOfTheFirstReleaseThatRunsIt) {
     JobSpec spec = parse_job("hydfs:a | " + stages + " > hydfs:out").value();
     spec.revision = revision_for_level(spec, cluster_level);
     spec.revision.former_tables = cluster_level < kLevel030 && !needs_rows(spec);
-    return required_level({.graph = plan_cluster_job(spec, {}, {.output = "out"}).value().graph});
+    return required_level({.graph = plan_job(spec, {}, {.cores = 1, .cluster = OnCluster{"out"}}).value().segments[0]});
   };
   for (const uint32_t level : {0U, kLevel030}) {
     EXPECT_EQ(level_of("words | count", level), 0U);
@@ -153,9 +152,9 @@ TEST(SubmittedJob, OnlyAQuarantineOrLimitsNeedTheThirdFormat) {
 
 TEST(SubmittedJob, TheSixthFormatKeepsRecordsAndSortAndSharesOperators) {
   const JobSpec spec = parse_job("hydfs:a multiline=indent | grep x | sort > hydfs:out").value();
-  ClusterPlan plan = plan_cluster_job(spec, {{.path = "a"}}, {.tasks = 3, .output = "out"}).value();
+  JobPlan plan = plan_job(spec, {{.files = {{.path = "a"}}}}, {.cores = 3, .cluster = OnCluster{"out"}}).value();
   SubmittedJob job = submitted_job();
-  job.graph = std::move(plan.graph);
+  job.graph = std::move(plan.segments[0]);
   job.processes = std::move(plan.processes);
   const std::string bytes = encode_job(job);
   EXPECT_EQ(bytes[0], 6);
@@ -167,8 +166,10 @@ TEST(SubmittedJob, TheSixthFormatKeepsRecordsAndSortAndSharesOperators) {
 }
 
 TEST(SubmittedJob, OtherConnectorsNeedTheFourthFormat) {
-  auto plan = plan_cluster_job(parse_job("stream:a | count > stream:b").value(), {}, {.output = "b"}).value();
-  SubmittedJob job{.id = "j1", .key = "secret", .graph = std::move(plan.graph), .processes = std::move(plan.processes)};
+  auto plan =
+      plan_job(parse_job("stream:a | count > stream:b").value(), {}, {.cores = 1, .cluster = OnCluster{"b"}}).value();
+  SubmittedJob job{
+      .id = "j1", .key = "secret", .graph = std::move(plan.segments[0]), .processes = std::move(plan.processes)};
   job.graph.source.config = "an extent";
   job.graph.tasks.back().sink->config = "an id";
   EXPECT_EQ(encode_job(job)[0], 4);
@@ -204,9 +205,9 @@ TEST(SubmittedJob, EachRecentFeatureNeedsTheFifthFormat) {
 TEST(SubmittedJob, AnExternalSinkKeepsItsTableShapeAndNeedsANewNode) {
   JobSpec spec = parse_job("hydfs:a | parse json | by k | count > postgres://db/t").value();
   spec.revision.number = kRevision030;
-  auto plan = plan_cluster_job(spec, {{.path = "a"}}, {.output = "//db/t"});
+  auto plan = plan_job(spec, {{.files = {{.path = "a"}}}}, {.cores = 1, .cluster = OnCluster{"//db/t"}});
   ASSERT_TRUE(plan.ok()) << plan.status();
-  const SubmittedJob job{.id = "j1", .graph = plan->graph, .inputs = {Uuid{1, 2}}, .processes = plan->processes};
+  const SubmittedJob job{.id = "j1", .graph = plan->segments[0], .inputs = {Uuid{1, 2}}, .processes = plan->processes};
   EXPECT_TRUE(has_external_formats(job));
   EXPECT_FALSE(has_external_formats(job_with_join()));
   const std::string shape = job.graph.tasks.back().sink.value().table_shape;

@@ -9,12 +9,9 @@
 namespace rs {
 namespace {
 SubmittedJob job_to_report(std::string_view line) {
-  ClusterOptions options;
-  options.output = "out";
-  ClusterPlan plan =
-      plan_cluster_job(parse_job(line).value(), {{.path = "a", .at_start = {.size = 7}}, {.path = "b"}}, options)
-          .value();
-  return {.id = "j1", .graph = std::move(plan.graph), .processes = std::move(plan.processes)};
+  const ResolvedInput input{.files = {{.path = "a", .at_start = {.size = 7}}, {.path = "b"}}};
+  JobPlan plan = plan_job(parse_job(line).value(), {input}, {.cores = 1, .cluster = OnCluster{"out"}}).value();
+  return {.id = "j1", .graph = std::move(plan.segments[0]), .processes = std::move(plan.processes)};
 }
 
 TEST(TaskReportTest, DescribesTheStageAndWhereItsOutputGoes) {

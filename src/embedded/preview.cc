@@ -73,10 +73,10 @@ StatusOr<std::vector<InputFile>> read_preview_input(size_t input, std::vector<Sa
 
 StatusOr<JobPlan> plan_preview(JobSpec job, std::vector<std::vector<Sample>> samples, io::MemoryDirectory* files) {
   PlanOptions options{.cores = 1, .memory_bytes = kPreviewMemoryBytes, .quarantine = "refused"};
-  std::vector<InputFile> first;
+  std::vector<ResolvedInput> inputs;
   for (size_t input = 0; input < samples.size(); ++input) {
     RS_ASSIGN_OR_RETURN(read, read_preview_input(input, std::move(samples[input]), &job, files));
-    (input == 0 ? first : options.joined.emplace_back().files) = std::move(read);
+    inputs.push_back({std::move(read)});
   }
   for (StageSpec& stage : job.stages) stage.parallel = stage.parallel_most = 0;
   job.sink = {.options = job.sink.is_stdout() && job.sink.json ? job.sink.options : TableWords(),
@@ -90,7 +90,7 @@ StatusOr<JobPlan> plan_preview(JobSpec job, std::vector<std::vector<Sample>> sam
     options.sinks[branch].is_stream = true;
   }
   job.describes_outputs = true;
-  RS_ASSIGN_OR_RETURN(plan, plan_job(job, first, options));
+  RS_ASSIGN_OR_RETURN(plan, plan_job(job, inputs, options));
   for (Graph& segment : plan.segments) {
     for (TaskSpec& task : segment.tasks) {
       if (!task.sink || !task.sink->refused) continue;

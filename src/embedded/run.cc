@@ -1,6 +1,7 @@
 #include "embedded/run.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -29,7 +30,6 @@
 #include "embedded/state_folder.h"
 #include "embedded/state_rows.h"
 #include "embedded/state_update.h"
-#include "engine/errors/added_quarantine.h"
 #include "engine/source/input_slots.h"
 #include "engine/spill/budget.h"
 #include "engine/task/repair.h"
@@ -39,7 +39,7 @@
 #include "io/real/real.h"
 #include "io/real/signals.h"
 #include "io/surroundings.h"
-#include "lifecycle/continued_clocks.h"
+#include "lifecycle/start.h"
 #include "lifecycle/unnamed_sinks.h"
 #include "operators/weighted/specs.h"
 #include "plan/bind/dates.h"
@@ -168,8 +168,8 @@ class EmbeddedRun {
   }
 
   Status explain(const Status& failure) const {
-    return with_advice(failure, {options_, site_, resumed_, draining_ && updates_, is_repaired_,
-                                 next_ ? next_->repair.obstacle : "", has_weights_});
+    return with_advice(
+        failure, {options_, site_, resumed_, draining_ && updates_, is_repaired_, repair_.obstacle, has_weights_});
   }
 
  private:
@@ -421,52 +421,66 @@ class EmbeddedRun {
     RS_RETURN_IF_ERROR(check_limit_of_added_quarantine(options_.max_line_bytes, largest_line_limit()));
     RS_RETURN_IF_ERROR(outputs_.claim(site_.quarantine, site_.quarantine_exists));
     record_.largest_line_limit = 0;
-    if (next_ && next_->repair.graph) {  // Once a line has been quarantined, it is too late for a repair.
-      for (TaskSpec& task : next_->repair.graph->tasks)
+    if (repair_.graph) {  // Once a line has been quarantined, it is too late for a repair.
+      for (TaskSpec& task : repair_.graph->tasks)
         if (task.program) task.input_repair.clear();  // It would take all lines, and the job may be healthy.
       begin_repair();
     }
     return state_->save_job(inputs_.record_to_save());
   }
 
-  PlanOptions options_of_change() const {
-    PlanOptions options = plan_options();
-    options.sources = static_cast<uint32_t>(plan_.segments[0].sources.size());
+  // Sets next_, with the inputs and sinks that the record has now.
+  Status plan_next_job(const ChangeOptions& change) {
+    JobIdentity recorded = inputs_.is_changing() ? recorded_ : identity_of(fixed_, options_.working_directory);
+    recorded.branches = recorded_.branches;  // Their paths may have been typed in another directory.
+    NewJob next{.job = next_job_.value(), .inputs = inputs_.resolved()};
+    fix_parallelism(nullptr, record_.cores, &next.job);
+    next.identity = identity_of(next.job, options_.working_directory);
+    PlanOptions options = plan_options(next.job);
     options.max_line_bytes = options_.max_line_bytes;
     options.gates = updates_ ? Gates::kAll : gates_to_keep(plan_.segments[0]);
-    return options;
+    RS_ASSIGN_OR_RETURN(update,
+                        plan_update({recorded, plan_.segments[0], fixed_.stages}, std::move(next), change, options));
+    std::ranges::copy(inputs_.respelled(), std::back_inserter(update.change.lines));
+    if (!update.fallback) update.fallback = std::move(update.without_removed);
+    next_ = std::move(update);
+    return Ok();
   }
 
   // Plans next_job_ and checks that it can continue plan_. Nothing is written yet.
   Status plan_change() {
     JobSpec& job = next_job_.value();
-    const PlanJob plan = [this](const JobSpec& fixed) { return plan_with(fixed, options_of_change()); };
-    JobIdentity identity = inputs_.is_changing() ? recorded_ : identity_of(fixed_, options_.working_directory);
-    identity.branches = recorded_.branches;  // Their paths may have been typed in another directory.
-    const ComparedJob before{identity, plan_.segments[0]};
-    UpdateSetting setting{record_.cores, options_.working_directory, {options_.history, record_.layout}};
-    setting.change.unnamed_sinks = unnamed_sinks(definition_in(record_).value_or(options_.job), options_.job);
-    setting.change.accepts_loss = options_.accepts_loss;
-    RS_ASSIGN_OR_RETURN(next, plan_with_inputs(before, plan, clock_->wall_ns(), &setting, &inputs_, &job));
-    RS_RETURN_IF_ERROR(check_update_of_revision(next));
-    if (describes_) return next_ = std::move(next), Ok();
-    if (updates_) RS_RETURN_IF_ERROR(check_programs_exist(next.plan));
+    const int64_t wall_ns = clock_->wall_ns();
+    RS_RETURN_IF_ERROR(inputs_.prepare_update(wall_ns, &job));
+    const ChangeOptions change{options_.history,
+                               record_.layout,
+                               unnamed_sinks(definition_in(record_).value_or(options_.job), options_.job),
+                               options_.accepts_loss,
+                               std::bind_front(&RunInputs::remaining, &inputs_),
+                               inputs_.listed_again(),
+                               wall_ns};
+    RS_RETURN_IF_ERROR(plan_next_job(change));
+    if (!next_->change.replayed.empty()) {
+      RS_RETURN_IF_ERROR(inputs_.begin_replay(next_->change.replayed, wall_ns, &job));
+      RS_RETURN_IF_ERROR(plan_next_job(change));
+    }
+    RS_RETURN_IF_ERROR(check_update_of_revision(*next_));
+    if (describes_) return Ok();
+    if (updates_) RS_RETURN_IF_ERROR(check_programs_exist(next_->plan));
     for (const StateSink& sink : record_.branches) RS_RETURN_IF_ERROR(outputs_.lock_further({sink.path}));
     // The outputs of new branches are created only when nothing else can refuse the update.
     if (const std::vector<RunSite::Output> added = sinks_.added_branches(); !added.empty()) {
       for (const RunSite::Output& output : added)
         RS_RETURN_IF_ERROR(outputs_.claim(site_.file_of(output), output.exists));
       RS_RETURN_IF_ERROR(sinks_.resolve_branches(job));
-      RS_ASSIGN_OR_RETURN(resolved, plan_state_update(before, job, setting, plan));
-      next = std::move(resolved);
+      RS_RETURN_IF_ERROR(plan_next_job(change));
     }
-    if (updates_ && options_.emit_changes && !accepts_early_windows(record_) && next.plan.segments[0].has_watermarks &&
-        watch_.warn)
+    const Graph& graph = next_->plan.segments[0];
+    if (updates_ && options_.emit_changes && !accepts_early_windows(record_) && graph.has_watermarks && watch_.warn)
       watch_.warn("despite --emit changes, windows give no early results, because this state began without any");
-    continue_clocks(plan_.segments[0], next.change.groups, record_.layout, &next.plan.segments[0]);
-    if (updates_)
-      plan_state_repair(plan_.segments[0], fixed_, !record_.quarantine.empty() && !adds_quarantine_, plan, &next);
-    next_ = std::move(next);
+    if (updates_ && !next_->change.rebuilds)
+      repair_ = plan_repair({plan_.segments[0], fixed_.stages, graph, next_->job, next_->change,
+                             !record_.quarantine.empty() && !adds_quarantine_, next_->plan_another});
     return Ok();
   }
 
@@ -480,7 +494,7 @@ class EmbeddedRun {
       plan_ = {.segments = {*next_->fallback}};
       next_->fallback.reset();
       report = execute();
-    } else if ((is_program_failure(report.status()) || is_row_failure(report.status())) && next_->repair.graph) {
+    } else if ((is_program_failure(report.status()) || is_row_failure(report.status())) && repair_.graph) {
       note(report_of(report.status()).message + "; the rows on which the old job fails pass through the new stages");
       failpoint("repair.planned");
       begin_repair();
@@ -494,8 +508,8 @@ class EmbeddedRun {
 
   // E24: the caller saves the record before the plan runs, because a replay must choose the same stages for each row.
   void begin_repair() {
-    RS_CHECK(next_ && next_->repair.graph, "a repair was planned");
-    plan_ = {.segments = {*std::exchange(next_->repair.graph, std::nullopt)}};
+    RS_CHECK(next_ && repair_.graph, "a repair was planned");
+    plan_ = {.segments = {*std::exchange(repair_.graph, std::nullopt)}};
     record_.plan = plan_to_record(plan_.segments[0], record_).value_or(record_.plan);
     is_repaired_ = true;
   }
@@ -552,6 +566,7 @@ class EmbeddedRun {
                      : "an unfinished update has been undone, but the failing rows have passed through its stages");
     plan_ = std::move(next_->plan);
     next_.reset();
+    repair_ = {};
     return Ok();
   }
 
@@ -581,7 +596,10 @@ class EmbeddedRun {
   Status plan() {
     const std::string base = options_.temp_folder.empty() ? "/tmp" : options_.temp_folder;
     sort_folder_ = absl::StrCat(site_.absolute(base), "/rainstorm-sort-", absl::Hex(random_->next()));
-    if (inputs_.is_changing()) return plan_ = with_quarantines({.segments = {inputs_.former_graph()}}), Ok();
+    if (inputs_.is_changing()) {
+      plan_ = with_quarantines({.segments = {inputs_.former_graph()}}, plan_options(site_.job));
+      return Ok();
+    }
     JobSpec &recognized = updates_ ? fixed_ : site_.job, &other = updates_ ? site_.job : fixed_;
     RS_RETURN_IF_ERROR(inputs_.recognize_tables(start(), &recognized));
     const bool keeps_dates = options_.snapshot && !options_.snapshot->job.restarts_input;
@@ -589,13 +607,15 @@ class EmbeddedRun {
       RS_RETURN_IF_ERROR(inputs_.find_dates(clock_->wall_ns(), &recognized));
     other.source = recognized.source;
     other.joined = recognized.joined;
-    RS_ASSIGN_OR_RETURN(planned, plan_with(state_ || resumed_ ? fixed_ : site_.job, plan_options(),
-                                           has_new_types_ ? "" : record_.plan));
+    const JobSpec& job = state_ || resumed_ ? fixed_ : site_.job;
+    const EarlierPlans earlier{options_.snapshot ? &options_.snapshot->job.graph : nullptr,
+                               has_new_types_ ? std::string_view() : record_.plan};
+    RS_ASSIGN_OR_RETURN(planned, plan_start(job, inputs_.resolved(), earlier, plan_options(job)));
     plan_ = std::move(planned);
     return check_further_quarantines();
   }
 
-  PlanOptions plan_options() const {
+  PlanOptions plan_options(const JobSpec& job) const {
     PlanOptions options{.cores = state_ || resumed_ ? record_.cores : cores(),
                         .state = options_.state.has_value(),
                         .emit_changes = options_.emit_changes,
@@ -606,47 +626,21 @@ class EmbeddedRun {
                         .temp_folder = sort_folder_,
                         .max_line_bytes = options_.max_line_bytes,
                         .quarantine = record_.quarantine_added ? "" : record_.quarantine,
-                        .packed = record_.packed,
-                        .overwrite = options_.overwrite};
-    options.early_windows = options_.emit_changes && (!resumed_ || accepts_early_windows(record_));
-    options.program_limits = options_.program_limits;
-    options.job_id = record_.job_id;
-    if (options_.snapshot) options.gates = gates_to_keep(options_.snapshot->job.graph);
-    options.source_config = record_.source_config;
-    options.joined = inputs_.joined();
-    options.keeps_late_rows = record_.keeps_late_rows;
+                        .job_id = record_.job_id,
+                        .overwrite = options_.overwrite,
+                        .program_limits = options_.program_limits,
+                        .sinks = sinks_.resolved(job),
+                        .keeps_late_rows = record_.keeps_late_rows,
+                        .early_windows = options_.emit_changes && (!resumed_ || accepts_early_windows(record_)),
+                        .latency_ms = options_.latency_ms,
+                        .skip_missing = options_.skip_missing,
+                        .added_quarantine = record_.quarantine_added ? record_.quarantine : "",
+                        .quarantines_rejected_rows = true};
     if (!record_.quarantine_added)
       options.late_rows =
           options_.state ? state_late_rows() : late_rows_path(site_.last_file(), options_.working_directory);
     if (updates_ && !record_.quarantine.empty()) options.max_line_bytes = record_.max_line_bytes;
     return options;
-  }
-
-  // If there is a stored plan, the job gets its tasks.
-  StatusOr<JobPlan> plan_with(const JobSpec& job, PlanOptions options, const std::string& stored = "") const {
-    options.sinks = sinks_.resolved(job);
-    StatusOr<JobPlan> plan = plan_job(job, record_.files, options);
-    if (!plan.ok()) return plan;
-    Graph& graph = plan->segments[0];
-    graph.find_logs = site_.log_finder(0);
-    graph.source.skip_missing = options_.skip_missing;
-    for (size_t i = 0; i < graph.joined.size(); ++i) {
-      graph.joined[i].find_logs = site_.log_finder(i + 1);
-      graph.joined[i].source.skip_missing = options_.skip_missing;
-    }
-    if (!stored.empty()) {
-      RS_ASSIGN_OR_RETURN(earlier, decode_plan(stored));
-      use_stored_tasks(std::move(earlier.graph), &graph);
-    }
-    graph.latency_ms = options_.latency_ms;
-    return with_quarantines(*std::move(plan));
-  }
-
-  JobPlan with_quarantines(JobPlan plan) const {
-    if (record_.quarantine_added && !has_added_quarantine(plan.segments.front()))
-      add_quarantine({.mode = SinkMode::kAppend, .path = record_.quarantine}, &plan.segments.front());
-    quarantine_rejected_rows(&plan.segments.back());
-    return plan;
   }
 
   StatusOr<std::unique_ptr<io::Children>> guard_programs() {
@@ -680,7 +674,7 @@ class EmbeddedRun {
     if (watches_reader(site_.job)) world.has_reader_left = io::stdout_reader_left;
     world.retry = {options_.retry_for_ms, site_.job.unbounded()};
     // An update may be the fix for the old program, so that one is waited for only if asked and if nothing replaces it.
-    const bool has_remedy = next_ && (next_->fallback || next_->repair.graph);
+    const bool has_remedy = next_ && (next_->fallback || repair_.graph);
     if (draining_ && updates_) world.retry = {.for_ms = has_remedy ? std::nullopt : options_.retry_for_ms};
     set_up_live_programs(options_, site_, plan_, &world);
     if (!state_) {  // The marks of an earlier job must not hide the lines of this one, whenever it is killed.
@@ -749,16 +743,17 @@ class EmbeddedRun {
   StateJob record_;
   RunInputs inputs_;
   RunSinks sinks_;
-  JobIdentity recorded_;             // That of the record, with its inputs spelled as an update spells them.
-  JobSpec fixed_;                    // The job that the state last ran, with the number of tasks of each stage.
-  std::optional<JobSpec> next_job_;  // The job as typed, if the state must change to it first.
-  std::optional<StateUpdate> next_;  // That change, once it is planned.
-  bool updates_ = false;             // It is an update, and not only a rescale.
-  bool rescales_ = false;            // It has other numbers of tasks.
-  bool is_repaired_ = false;         // The old plan has repairs (E24).
-  bool draining_ = false;            // The old plan runs without new input.
-  bool settled_ = false;             // The drain is complete.
-  bool has_new_types_ = false;       // The stored plan checks other types= of a Parquet sink than the command has.
+  JobIdentity recorded_;               // That of the record, with its inputs spelled as an update spells them.
+  JobSpec fixed_;                      // The job that the state last ran, with the number of tasks of each stage.
+  std::optional<JobSpec> next_job_;    // The job as typed, if the state must change to it first.
+  std::optional<PlannedUpdate> next_;  // That change, once it is planned.
+  RepairPlan repair_;                  // For the rows on which the old job fails before that change.
+  bool updates_ = false;               // It is an update, and not only a rescale.
+  bool rescales_ = false;              // It has other numbers of tasks.
+  bool is_repaired_ = false;           // The old plan has repairs (E24).
+  bool draining_ = false;              // The old plan runs without new input.
+  bool settled_ = false;               // The drain is complete.
+  bool has_new_types_ = false;         // The stored plan checks other types= of a Parquet sink than the command has.
   bool describes_ = false;
   std::string sort_folder_;
   std::vector<std::string> quarantines_;

@@ -252,10 +252,12 @@ void RunInputs::warn_of_line_ends() const {
     deps_.watch.warn(path + " seems to use CR line endings, so it is read as one line; convert it with tr '\\r' '\\n'");
 }
 
-std::vector<ResolvedInput> RunInputs::joined() const {
+std::vector<ResolvedInput> RunInputs::resolved() const {
   std::vector<ResolvedInput> inputs;
-  inputs.reserve(record_.joined.size());
-  for (const StateInput& input : record_.joined) inputs.push_back({input.files, input.config, input.packed});
+  for (size_t input = 0; input < count(); ++input) {
+    const StateJob::InputFields recorded = record_.input(input);
+    inputs.push_back({recorded.files, recorded.config, recorded.packed, deps_.site.log_finder(input)});
+  }
   return inputs;
 }
 

@@ -63,7 +63,7 @@ class RunInputs {
   Status find_dates(int64_t wall_ns, JobSpec* job);  // Only for the first start.
 
   void warn_of_line_ends() const;
-  std::vector<ResolvedInput> joined() const;
+  std::vector<ResolvedInput> resolved() const;
   std::string description(size_t input) const;  // For --plan.
 
  private:

@@ -118,7 +118,6 @@ Status continue_inputs(const RunSnapshot& snapshot, const JobSpec& job, const Jo
   }
   record->sources = static_cast<uint32_t>(snapshot.job.graph.sources.size());
   record->former_ends = snapshot.job.former_ends;
-  record->keeps_late_rows = snapshot.job.graph.quarantines_only_late_rows && record->quarantine.empty();
   return Ok();
 }
 

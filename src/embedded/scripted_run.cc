@@ -124,14 +124,14 @@ class ScriptedRun {
  private:
   static size_t size_of(io::File& file) { return file.stat().value_or(io::FileStat()).size; }
 
-  StatusOr<std::vector<InputFile>> replace_source(size_t input, JobSpec* job, std::string* config) {
+  StatusOr<ResolvedInput> replace_source(size_t input, JobSpec* job) {
     RS_CHECK(script_.inputs.contains(input), "each input has its first lines");
     SourceSpec& source = job->source_of(input);
     if (source.is_generated()) {
       RS_ASSIGN_OR_RETURN(resolved, source.connector().resolve(source, nullptr));
-      *config = std::move(resolved.config);
       source.dates = {.first_start = script_.wall_ns / kSecond};
-      if (source.format == TableFormat::kNone || source.table) return std::move(resolved.files);
+      if (source.format == TableFormat::kNone || source.table)
+        return ResolvedInput{std::move(resolved.files), std::move(resolved.config)};
       return make_error(ErrorId::kBadSource, "a test cannot read range: as a table");
     }
     const bool is_live = !script_.steps.empty() && (source.unbounded() || source.is_stdin());
@@ -141,10 +141,10 @@ class ScriptedRun {
       if (step.lines.contains(input)) sample.text += step.lines.at(input);
     drop_binary_format(&source);
     RS_ASSIGN_OR_RETURN(file, read_sample_instead(input, sample, job, &files_));
-    if (!is_live) return std::vector{std::move(file)};
+    if (!is_live) return ResolvedInput{.files = {std::move(file)}};
     source.scheme = "tail";
     inputs_.try_emplace(input, [this] { advance(); }).first->second.unread = script_.inputs.at(input);
-    return std::vector<InputFile>();
+    return ResolvedInput();
   }
 
   // A test must not pass if the job could not run with its real ends. `replaced` knows the columns of the inputs.
@@ -169,11 +169,10 @@ class ScriptedRun {
                      .max_line_bytes = options_.max_line_bytes,
                      .quarantine = options_.quarantine.empty() ? "" : "refused",
                      .program_limits = options_.program_limits};
-    RS_ASSIGN_OR_RETURN(first, replace_source(0, &job, &plan.source_config));
-    for (size_t input = 1; input < job.inputs(); ++input) {
-      ResolvedInput& joined = plan.joined.emplace_back();
-      RS_ASSIGN_OR_RETURN(files, replace_source(input, &job, &joined.config));
-      joined.files = std::move(files);
+    std::vector<ResolvedInput> inputs;
+    for (size_t input = 0; input < job.inputs(); ++input) {
+      RS_ASSIGN_OR_RETURN(replaced, replace_source(input, &job));
+      inputs.push_back(std::move(replaced));
     }
     if (!with_weights) RS_RETURN_IF_ERROR(check_as_written(job));
     for (StageSpec& stage : job.stages) {
@@ -184,7 +183,7 @@ class ScriptedRun {
       write_to_device(branch, with_weights, &job.sink_of(branch));
       plan.sinks[branch].is_stream = true;
     }
-    return plan_job(job, first, plan);
+    return plan_job(job, inputs, plan);
   }
 
   Status prepare(JobPlan* plan) {

@@ -40,7 +40,7 @@ struct StateJob {
   uint32_t cores = 1;                           // the default parallelism: the machine may change, the plan may not
   bool emit_changes = false, no_chain = false;  // RunOptions; they make another plan
   bool final_values = false;                    // the output appears by rename, when all is done
-  bool packed = false;                          // some input is compressed (PlanOptions)
+  bool packed = false;                          // some input is compressed (ResolvedInput)
   bool former_text_rules = false;               // See JobRevision.
   bool keys_of_words = false;                   // JobPlan
   // The layout rises with each rescale or update. From the first one on, the number of sources is fixed.

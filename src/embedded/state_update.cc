@@ -5,12 +5,11 @@
 
 #include "base/check.h"
 #include "base/rules.h"
+#include "embedded/released/recorded_definition.h"
 #include "embedded/run.h"
-#include "embedded/run_inputs.h"
 #include "embedded/state_record.h"
 #include "engine/task/repair.h"
 #include "operators/registry.h"
-#include "plan/bind/stream_key.h"
 #include "plan/stored/stored_plan.h"
 #include "plan/syntax/spelling.h"
 
@@ -38,26 +37,11 @@ Status restore_stage(const StageIdentity& recorded, StageSpec* stage) {
   stage->stands_in = std::holds_alternative<StandIn>(verb);
   return Ok();
 }
-
-StatusOr<StateUpdate> compare_with(const ComparedJob& before, JobSpec job, const UpdateSetting& setting,
-                                   const PlanJob& plan) {
-  fix_parallelism(nullptr, setting.cores, &job);
-  RS_ASSIGN_OR_RETURN(planned, plan(job));
-  RS_CHECK(planned.segments.size() == 1, "a job with a state has one segment");
-  JobIdentity identity = identity_of(job, setting.working_directory);
-  const ComparedJob after{identity, planned.segments[0]};
-  RS_ASSIGN_OR_RETURN(change, continue_job(before, identity, setting.change, planned.segments.data()));
-  change.lines.insert(change.lines.end(), setting.respelled.begin(), setting.respelled.end());
-  if (before.identity.sources == identity.sources) RS_RETURN_IF_ERROR(check_same_stream_keys(before.graph, job));
-  std::optional<Graph> fallback = change.rebuilds ? std::nullopt : with_replaced_program(before, after);
-  if (!fallback) fallback = without_removed_programs(before, after);
-  return StateUpdate{std::move(job), std::move(identity), std::move(planned), std::move(change), std::move(fallback)};
-}
 }  // namespace
 
 StatusOr<JobSpec> definition_in(const StateJob& record) {
   const std::shared_ptr<const JobSpec> stored = decode_plan(record.plan).value_or(StoredPlan()).definition;
-  return stored ? *stored : parse_job(record.line);
+  return stored ? *stored : parse_recorded_line(record);
 }
 
 void keep_recorded_programs(const JobIdentity& recorded, JobSpec* job) {
@@ -93,32 +77,6 @@ StatusOr<JobSpec> recorded_job(const JobIdentity& recorded, const StateJob& reco
   return job;
 }
 
-// Which stage continues which is known only from a plan, so the job is planned twice.
-StatusOr<StateUpdate> plan_state_update(const ComparedJob& before, const JobSpec& next, const UpdateSetting& setting,
-                                        const PlanJob& plan) {
-  RS_ASSIGN_OR_RETURN(draft, compare_with(before, next, setting, plan));
-  if (draft.change.rebuilds) return std::move(draft);
-  RS_CHECK(draft.change.stages.size() == next.stages.size(), "each stage was compared");
-  for (size_t i = 0; i < next.stages.size(); ++i) {
-    const std::optional<size_t> old = draft.change.stages[i];
-    if (old && next.stages[i].parallel == 0) draft.job.stages[i].parallel = before.identity.stages[*old].parallel;
-  }
-  return compare_with(before, std::move(draft.job), setting, plan);
-}
-
-StatusOr<StateUpdate> plan_with_inputs(const ComparedJob& before, const PlanJob& plan, int64_t wall_ns,
-                                       UpdateSetting* setting, RunInputs* inputs, JobSpec* next) {
-  RS_RETURN_IF_ERROR(inputs->prepare_update(wall_ns, next));
-  setting->respelled = inputs->respelled();
-  setting->change.wall_ns = wall_ns;
-  setting->change.examine = [inputs](size_t input, uint32_t slot) { return inputs->remaining(input, slot); };
-  setting->change.unreadable_inputs = inputs->listed_again();
-  RS_ASSIGN_OR_RETURN(update, plan_state_update(before, *next, *setting, plan));
-  if (update.change.replayed.empty()) return std::move(update);
-  RS_RETURN_IF_ERROR(inputs->begin_replay(update.change.replayed, wall_ns, next));
-  return plan_state_update(before, *next, *setting, plan);
-}
-
 bool accepts_early_windows(const StateJob& record) {
   if (record.plan.empty()) return false;
   const auto stored = decode_plan(record.plan);
@@ -138,22 +96,11 @@ void announce_update(const JobChange& change, const RunWatch& watch) {
   if (watch.planned) watch.planned({change.lines, change.warnings, change.changes_views});
 }
 
-Status check_update_of_revision(const StateUpdate& update) {
+Status check_update_of_revision(const PlannedUpdate& update) {
   if (update.job.rules().updates_freely || (!update.plan.keys_of_words && !update.job.has_tee_or_union())) return Ok();
   return update_refused(update.plan.keys_of_words
                             ? "`words` cannot directly precede this aggregate in a state of an earlier version"
                             : "a state of the first release cannot have branches");
-}
-
-void plan_state_repair(const Graph& before, const JobSpec& old_job, bool has_quarantined, const PlanJob& plan,
-                       StateUpdate* update) {
-  if (update->change.rebuilds) return;
-  const auto plan_graph = [&plan](const JobSpec& job) -> StatusOr<PlannedGraph> {
-    RS_ASSIGN_OR_RETURN(planned, plan(job));
-    return PlannedGraph{std::move(planned.segments[0]), std::move(planned.stages)};
-  };
-  update->repair = plan_repair(
-      {before, old_job.stages, update->plan.segments[0], update->job, update->change, has_quarantined, plan_graph});
 }
 
 std::optional<std::string> plan_to_record(Graph repaired, const StateJob& record) {

@@ -16,8 +16,9 @@
 #include "embedded/state_update.h"
 #include "frozen/test_jobs.h"
 #include "io/sim/world.h"
-#include "lifecycle/continued_clocks.h"
+#include "lifecycle/start.h"
 #include "lifecycle/unnamed_sinks.h"
+#include "lifecycle/update.h"
 #include "node/jobs/updated_plan.h"
 #include "operators/join/lookup/lookup.h"
 #include "plan/bind/bind.h"
@@ -63,7 +64,7 @@ class Planner {
     RS_RETURN_IF_ERROR(spec_.status());
     PlanOptions options = embedded_options();
     options.state = has_state;
-    RS_ASSIGN_OR_RETURN(plan, plan_embedded(with_tasks(*spec_), options));
+    RS_ASSIGN_OR_RETURN(plan, start(with_tasks(*spec_), options));
     std::string bytes = write_fields(std::move(plan.programs));
     for (Graph& segment : plan.segments) bytes += bytes_of({std::move(segment)});
     return bytes;
@@ -77,7 +78,7 @@ class Planner {
   UpdateOutcome embedded_update(const Job& next, History history) const {
     if (!spec_.ok()) return std::nullopt;
     const JobSpec old = with_tasks(*spec_);
-    const StatusOr<JobPlan> plan = plan_embedded(old, embedded_options());
+    const StatusOr<JobPlan> plan = start(old, embedded_options());
     if (!plan.ok()) return std::nullopt;
     return update_state(decode_plan(encode_plan({plan->segments.at(0), {}, definition_of(old, old)})).value(),
                         parse_identity(identity().value()).value(), next, history);
@@ -145,13 +146,13 @@ class Planner {
     return {std::vector(count, InputFile{"input", {.type = io::FileStat::Type::kRegular, .size = uint64_t{1} << 30}})};
   }
 
-  template <class Options>
-  static std::vector<InputFile> resolve_inputs(JobSpec* job, Options* options) {
+  static std::vector<ResolvedInput> resolve_inputs(JobSpec* job) {
+    std::vector<ResolvedInput> inputs;
     for (size_t input = 0; input < job->inputs(); ++input) {
       job->source_of(input).dates = {.first_start = kStartSeconds};
-      if (input > 0) options->joined.push_back(resolve(job->source_of(input)));
+      inputs.push_back(resolve(job->source_of(input)));
     }
-    return resolve(job->source).files;
+    return inputs;
   }
 
   // The number of the revision is left out, so that revisions with the same plan have the same digest.
@@ -179,35 +180,29 @@ class Planner {
             .early_windows = job_.emit_changes};
   }
 
-  static StatusOr<JobPlan> plan_embedded(JobSpec job, PlanOptions options) {
-    RS_RETURN_IF_ERROR(check_runs_here(job));
-    const std::vector<InputFile> files = resolve_inputs(&job, &options);
-    return plan_job(job, files, options);
+  static StatusOr<JobPlan> start(JobSpec job, const PlanOptions& options) {
+    const std::vector<ResolvedInput> inputs = resolve_inputs(&job);
+    return plan_start(job, inputs, {}, options);
   }
 
   StatusOr<AcceptedUpdate> update_state(const StoredPlan& old, const JobIdentity& identity, const Job& next,
                                         History history) const {
     RS_ASSIGN_OR_RETURN(job, prepare(next, old.definition.get()));
-    const ComparedJob before{identity, old.graph};
-    if (!may_change_inputs(before, job))
-      RS_RETURN_IF_ERROR(check_same_ends(identity, identity_of(with_tasks(job), kDirectory)));
+    NewJob fixed{with_tasks(job), identity_of(with_tasks(job), kDirectory)};
+    fixed.inputs = resolve_inputs(&fixed.job);
+    if (!may_change_inputs({identity, old.graph}, job)) RS_RETURN_IF_ERROR(check_same_ends(identity, fixed.identity));
     PlanOptions options = embedded_options();
-    options.sources = static_cast<uint32_t>(old.graph.sources.size());
     options.gates = Gates::kAll;
-    const UpdateSetting setting{kCores,
-                                kDirectory,
-                                {.history = history,
-                                 .layout = kLayout,
-                                 .unnamed_sinks = unnamed_sinks(old.definition ? *old.definition : *spec_, job),
-                                 .wall_ns = kUpdateNs}};
-    RS_ASSIGN_OR_RETURN(update, plan_state_update(before, job, setting,
-                                                  [&](const JobSpec& each) { return plan_embedded(each, options); }));
+    const ChangeOptions choices{.history = history,
+                                .layout = kLayout,
+                                .unnamed_sinks = unnamed_sinks(old.definition ? *old.definition : *spec_, job),
+                                .wall_ns = kUpdateNs};
+    RS_ASSIGN_OR_RETURN(update, plan_update({identity, old.graph, spec_->stages}, fixed, choices, options));
     RS_RETURN_IF_ERROR(check_update_of_revision(update));
     const JobChange& change = update.change;
-    continue_clocks(old.graph, change.groups, kLayout, update.plan.segments.data());
     return AcceptedUpdate{change.groups, change.filled,
                           absl::StrCat(bytes_of({update.plan.segments[0]}), update.identity.text(),
-                                       write_fields(change.read_groups), update.fallback.has_value())};
+                                       write_fields(change.read_groups), update.fallback || update.without_removed)};
   }
 
   static std::string stored_name(const std::string& path) {
@@ -254,18 +249,15 @@ class Planner {
     SubmittedJob submitted{.id = kId, .text = request.typed, .classic = job_.classic};
     submitted.definition = job_to_store(typed, job);
     job.describes_outputs = true;
-    ClusterOptions options{.tasks = kNodes,
-                           .classic = job_.classic,
-                           .emit_changes = job_.emit_changes,
-                           .output = output_of_job(job),
-                           .quarantine = job_.quarantine ? quarantine_name(kId) : "",
-                           .late_rows = quarantine_name(kId),
-                           .early_windows = job_.emit_changes,
-                           .nodes = kNodes};
-    const std::vector<InputFile> files = resolve_inputs(&job, &options);
-    RS_ASSIGN_OR_RETURN(plan, plan_cluster_job(job, files, options));
+    PlanOptions options = embedded_options();
+    options.cores = kNodes;
+    options.quarantine = job_.quarantine ? quarantine_name(kId) : "";
+    options.late_rows = quarantine_name(kId);
+    options.cluster = OnCluster{.output = output_of_job(job), .classic = job_.classic, .nodes = kNodes};
+    const std::vector<ResolvedInput> inputs = resolve_inputs(&job);
+    RS_ASSIGN_OR_RETURN(plan, plan_start(job, inputs, {}, options));
     submitted.stages = tappable_stages(typed, plan);
-    submitted.graph = std::move(plan.graph);
+    submitted.graph = std::move(plan.segments[0]);
     submitted.processes = std::move(plan.processes);
     submitted.former_ends = revision_.former_ends;
     if (job.pipelines() > 1) submitted.planned_text = request.text;
@@ -292,7 +284,7 @@ class Planner {
     RS_ASSIGN_OR_RETURN(requested, read_requested_job(request));
     RS_ASSIGN_OR_RETURN(added, find_added_inputs(old, record, request, requested, setting));
     for (const size_t input : added.missing) setting.added[input] = setting.resolve(added.job, input, true).value();
-    RS_ASSIGN_OR_RETURN(update, plan_update(old, record, request, requested, setting));
+    RS_ASSIGN_OR_RETURN(update, plan_cluster_update(old, record, request, requested, setting));
     AcceptedUpdate accepted{{}, update.job.filled};
     for (const uint32_t origin : update.job.origins)
       accepted.origins.push_back(origin == kNewGroup ? std::nullopt : std::optional(origin));

@@ -23,7 +23,7 @@ Planned planned(const std::string& stages, PlanOptions options = {}, const std::
   fix_parallelism(nullptr, 2, &*job);
   options.state = true;
   options.sources = 2;
-  StatusOr<JobPlan> plan = plan_job(*job, {{.path = "/in"}}, options);
+  StatusOr<JobPlan> plan = plan_job(*job, {{.files = {{.path = "/in"}}}}, options);
   RS_CHECK(plan.ok() && plan->segments.size() == 1, "the test's job can be planned");
   return {identity_of(*job, "/"), std::move(plan->segments[0])};
 }

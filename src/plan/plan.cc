@@ -33,7 +33,7 @@ Status check_runs_here(const JobSpec& job) {
   return Ok();
 }
 
-std::vector<TappableStage> tappable_stages(const JobSpec& job, const ClusterPlan& plan) {
+std::vector<TappableStage> tappable_stages(const JobSpec& job, const JobPlan& plan) {
   RS_CHECK(plan.outputs.size() == plan.stages.size() + 1, "the source and each stage have an output");
   const std::string source = job.source.scheme + ":" + (job.source.paths.empty() ? "" : job.source.paths.front().text);
   std::vector<TappableStage> stages = {{"source", source, plan.outputs[0]}};

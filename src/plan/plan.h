@@ -2,6 +2,7 @@
 // keeps a log, how the output is written. Pure: the same job, files and options give the same plan everywhere.
 #pragma once
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,11 +13,15 @@
 #include "plan/lowering/planned_stage.h"
 
 namespace rs {
-// What a further input of a job with joins was resolved to when the job first started.
+// What an input of a job was resolved to when the job first started.
 struct ResolvedInput {
   std::vector<InputFile> files = {};
   std::string config = {};  // Of a connector in a cluster.
-  bool packed = false;      // Some of the files are compressed.
+  bool packed = false;      // Some of the files are compressed, so one task reads them all, in turn.
+
+  // Only plan_start() reads the following members (lifecycle/start.h).
+  LogFinder find_logs = {};                   // See Graph.
+  std::optional<SourceBinding> binding = {};  // It replaces the planned one, because the input is already being read.
 };
 
 // What a run has found out about one of its sinks.
@@ -33,25 +38,36 @@ enum class Gates : uint8_t {
   kAll,        // An update may have a difference for them (V6).
 };
 
+// The options that only a job on a cluster has.
+struct OnCluster {
+  // The name of the job's sink, or of a HyDFS file if it has none. If it ends in '/', each task of the last stage
+  // writes a file below it.
+  std::string output = {};
+  // The fixed choices of the classic command: every stage has tasks of its own, tuples are spread by key between all of
+  // them, an aggregate tells running values, and each task of the last stage appends to the output itself. Else the
+  // output keeps the order of the input where no key is counted.
+  bool classic = false;
+  uint32_t nodes = 1;                 // The tasks of a job with views share about so many processes.
+  uint64_t input_bytes = 0;           // Of a finite input. Zero: those of its files.
+  uint64_t process_memory_bytes = 0;  // See Graph::memory_bytes.
+};
+
 struct PlanOptions {
-  uint32_t cores = 2;  // default parallelism
+  uint32_t cores = 2;  // The number of tasks of a stage that names none.
   bool state = false;  // exactly once across restarts; else all or nothing
   bool emit_changes = false;
   bool no_chain = false;
   uint32_t sources = 0;  // tasks that read; 0: as many as the job makes of it
   double rate = 0;
   uint64_t memory_bytes = 4ull << 30;  // what buffers and sorting may hold; half of it is left for states
-  std::string temp_folder;             // where sorting spills; empty: where sort itself would
-  uint64_t max_line_bytes = 1u << 20;
-  std::string quarantine;  // a file for what stages refuse; empty: it ends the job
-  bool packed = false;     // some files are compressed: one task reads them all, in turn
+  std::string temp_folder = {};        // where sorting spills; empty: where sort itself would
+  uint64_t max_line_bytes = kDefaultLineLimitBytes;
+  std::string quarantine = {};  // a file for what stages refuse; empty: it ends the job
   uint64_t job_id = 0;
   bool overwrite = false;  // SinkSpecPhysical
 
   ProgramLimits program_limits = {};
-  std::string source_config = {};               // What a connector in a cluster has resolved.
   std::map<uint32_t, ResolvedSink> sinks = {};  // By JobSpec::sinks(). Any of them may be missing.
-  std::vector<ResolvedInput> joined = {};       // For each of JobSpec::joined. Missing ones have no files.
   // Where late rows go if the job has a clock and no quarantine. If it is empty, the plan has no sink for them.
   std::string late_rows = {};
   bool keeps_late_rows = false;  // That sink stays even without a clock, because an earlier version of the job had it.
@@ -59,12 +75,21 @@ struct PlanOptions {
   bool plans_partitions =
       true;  // False if the plan only checks a job for another engine, which has its own watermarks.
   Gates gates = Gates::kForErrors;
+  // Without it, the job runs in one process. With it, all files are names of HyDFS, and `state`, `no_chain`,
+  // `memory_bytes` and `temp_folder` are ignored.
+  std::optional<OnCluster> cluster = {};
+
+  // Only plan_start() reads the following members.
+  uint64_t latency_ms = 0;                 // See Graph.
+  bool skip_missing = false;               // See SourceBinding.
+  std::string added_quarantine = {};       // The file of a quarantine that the job gained after its first start.
+  bool quarantines_rejected_rows = false;  // The quarantine also takes the rows that a sink rejects.
 };
 
 // A part of the job between programs that run as one process for the whole stream: such a program ends the epochs of
 // its input and is the source of new ones for its output (design.md section 4).
 struct JobPlan {
-  std::vector<Graph> segments;  // one more than programs
+  std::vector<Graph> segments;  // There is one more than there are programs. On a cluster, there is only one.
   std::vector<ProgramSpec> programs;
   std::vector<PlannedStage> stages;
   uint32_t source_tasks = 1;
@@ -74,57 +99,19 @@ struct JobPlan {
   std::string late_rows = {};             // The file that gets late rows. Empty if no row can be late.
   std::vector<StageOutput> outputs = {};  // With JobSpec::describes_outputs: of the source, and then of each stage.
   std::vector<Edge> source_outputs = {};  // One for each input.
+  // On a cluster: the tasks that live and die together, such as the last one of a pipeline and its sink.
+  std::vector<std::vector<TaskId>> processes = {};
   std::vector<std::string> quarantines() const;  // the files that refused lines go to
 };
 
-// Plans the job for one process.
-StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options);
+// `inputs` follows JobSpec::source_of(), and missing ones have no files. A job that keeps a state or runs on a cluster
+// is planned through lifecycle/start.h.
+StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<ResolvedInput>& inputs, const PlanOptions& options);
 // True if a stage emits the results of open windows. A job that is planned again must keep doing so, or not.
 bool has_early_windows(const Graph& graph);
 // Refuses what only `rainstorm submit` can do: a range of tasks, and a folder as the output.
 Status check_runs_here(const JobSpec& job);
 
-struct ClusterOptions {
-  uint32_t tasks = 1;  // of a stage that does not say
-  // The fixed choices of the classic command: every stage has tasks of its own, tuples are spread by key between all of
-  // them, an aggregate tells running values, and each task of the last stage appends to the output itself. Else the
-  // output keeps the order of the input where no key is counted.
-  bool classic = false;
-  bool emit_changes = false;
-  double rate = 0;
-  // The name of the job's sink, or of a HyDFS file if it has none. If it ends in '/', each task of the last stage
-  // writes a file below it.
-  std::string output;
-  std::string quarantine = {};  // A name of HyDFS; empty: a bad line ends the job.
-  uint64_t max_line_bytes = kDefaultLineLimitBytes;
-  ProgramLimits program_limits = {};
-  std::string source_config = {};
-  uint64_t input_bytes = 0;                // Of a finite input. Zero: those of its files.
-  uint32_t sources = 0;                    // Tasks that read. 0: the planner chooses.
-  std::vector<ResolvedInput> joined = {};  // See PlanOptions.
-  std::string late_rows = {};              // The same, as a name of HyDFS.
-  bool keeps_late_rows = false;
-  uint64_t memory_bytes = 0;   // See Graph.
-  bool early_windows = false;  // See BindOptions.
-  Gates gates = Gates::kForErrors;
-  uint32_t nodes = 1;  // The tasks of a job with views share about so many processes.
-};
-
-struct ClusterPlan {
-  Graph graph;
-  std::vector<std::vector<TaskId>>
-      processes;  // tasks that live and die together: the last one of a pipeline with its sink
-  std::vector<PlannedStage> stages;
-  std::vector<std::string> notes = {};  // See JobPlan.
-  ResultShape result = {};
-  std::vector<StageOutput> outputs = {};
-  std::vector<Edge> source_outputs = {};
-};
-
-// The same job for a cluster: `files` are names of HyDFS, with their sizes; batch programs run once for each epoch.
-StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
-                                       const ClusterOptions& options);
-
 // The first source of `job`, and then each stage. REQUIRES: it was planned with JobSpec::describes_outputs.
-std::vector<TappableStage> tappable_stages(const JobSpec& job, const ClusterPlan& plan);
+std::vector<TappableStage> tappable_stages(const JobSpec& job, const JobPlan& plan);
 }  // namespace rs

@@ -28,16 +28,14 @@ constexpr int64_t kQuickChainNs = 20 * kMillisecond;
 
 StatusOr<JobPlan> plan_on_spools(const JobSpec& job) {
   constexpr uint64_t kLongestRowBytes = 64u << 20;
-  PlanOptions options{.cores = 1, .memory_bytes = kQueryMemoryBytes, .max_line_bytes = kLongestRowBytes};
-  std::vector<InputFile> first;
+  const PlanOptions options{.cores = 1, .memory_bytes = kQueryMemoryBytes, .max_line_bytes = kLongestRowBytes};
+  std::vector<ResolvedInput> inputs(job.inputs());
   for (size_t input = 0; input < job.inputs(); ++input) {
     const SourceSpec& source = job.source_of(input);
-    const std::string& path = source.paths.at(0).text;
-    std::vector<InputFile>& files = input == 0 ? first : options.joined.emplace_back().files;
-    if (source.is_generated()) files.push_back(range_file(source));
-    if (!source.is_generated()) files.push_back({path, {.type = io::FileStat::Type::kRegular, .size = 1}});
+    const InputFile spool{source.paths.at(0).text, {.type = io::FileStat::Type::kRegular, .size = 1}};
+    inputs[input].files = {source.is_generated() ? range_file(source) : spool};
   }
-  RS_ASSIGN_OR_RETURN(plan, plan_job(job, first, options));
+  RS_ASSIGN_OR_RETURN(plan, plan_job(job, inputs, options));
   const auto runs_program = [](const TaskSpec& task) { return task.program.has_value(); };
   if (plan.programs.empty() && std::ranges::none_of(plan.segments.at(0).tasks, runs_program)) return std::move(plan);
   return make_error(ErrorId::kQueryDenied, "a query on views cannot run a program");

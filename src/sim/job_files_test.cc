@@ -28,9 +28,10 @@ void put(TestHydfs* fs, const std::string& name, const Uuid& file, const std::st
 class JobFilesTest : public testing::Test {
  protected:
   JobFilesTest() {
-    auto plan = plan_cluster_job(*parse_job("hydfs:a | 1x ./op > hydfs:b"), {{.path = "a"}}, {.output = "b"});
+    auto plan = plan_job(*parse_job("hydfs:a | 1x ./op > hydfs:b"), {{.files = {{.path = "a"}}}},
+                         {.cores = 1, .cluster = OnCluster{"b"}});
     RS_CHECK(plan.ok(), "the job of the test can be planned");
-    job_ = {.id = "j1", .text = "", .key = "secret", .graph = std::move(plan->graph), .inputs = {Uuid{1, 1}}};
+    job_ = {.id = "j1", .text = "", .key = "secret", .graph = std::move(plan->segments[0]), .inputs = {Uuid{1, 1}}};
     job_.processes = std::move(plan->processes);
     job_.outputs = {{"b", Uuid{1, 2}, 0}};
     const ShippedFile op = stored("op", "#!/bin/sh\ncat\n");

@@ -24,18 +24,18 @@ struct TestInput {
   std::string name, content;
 };
 
-inline SubmittedJob test_job(std::string_view line, const std::vector<TestInput>& inputs, ClusterOptions options = {}) {
+inline SubmittedJob test_job(std::string_view line, const std::vector<TestInput>& inputs) {
   std::vector<InputFile> files;
   for (const TestInput& input : inputs) {
     files.push_back({input.name, {io::FileStat::Type::kRegular, 0, 1, input.content.size(), 7}});
   }
-  options.output = "out";
-  StatusOr<ClusterPlan> plan = plan_cluster_job(parse_job(line).value(), files, options);
+  StatusOr<JobPlan> plan =
+      plan_job(parse_job(line).value(), {{.files = files}}, {.cores = 1, .cluster = OnCluster{"out"}});
   SubmittedJob job{.id = "j1", .text = std::string(line), .key = "a key"};
-  job.graph = std::move(plan.value().graph);
+  job.graph = std::move(plan.value().segments[0]);
   job.processes = std::move(plan.value().processes);
   job.inputs.resize(files.size());
-  job.outputs = {{.name = options.output}};
+  job.outputs = {{.name = "out"}};
   return job;
 }
 

@@ -106,7 +106,7 @@ class Draft {
     const JobSpec typed = *job_;
     if (errors == errors_.size() && !has_local_input(*job_))
       add_unless_forbidden(recognize_tables("", &*job_, context_), first_name(job_->source));
-    const std::optional<ClusterPlan> planned = plan();
+    const std::optional<JobPlan> planned = plan();
     if (errors_.empty()) try_samples(typed);
     Json json = response();
     if (!planned || !errors_.empty()) return json;
@@ -399,10 +399,10 @@ class Draft {
     }
   }
 
-  std::optional<ClusterPlan> plan() {
+  std::optional<JobPlan> plan() {
     JobSpec job = *job_;
     job.describes_outputs = true;
-    StatusOr<ClusterPlan> planned = check_cluster_job(std::move(job), false, emits_changes_);
+    StatusOr<JobPlan> planned = check_cluster_job(std::move(job), false, emits_changes_);
     add(planned.status());
     if (!planned.ok()) return std::nullopt;
     warnings_ = planned->notes;

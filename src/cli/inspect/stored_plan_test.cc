@@ -10,10 +10,10 @@
 
 namespace rs {
 namespace {
-SubmittedJob planned_job(const std::string& text, ClusterOptions options = {}) {
-  options.output = "out";
-  ClusterPlan plan = plan_cluster_job(parse_job(text).value(), {InputFile{.path = "in"}}, options).value();
-  return {.id = "j1", .text = text, .classic = options.classic, .graph = plan.graph, .processes = plan.processes};
+SubmittedJob planned_job(const std::string& text, uint32_t tasks = 1, bool classic = false) {
+  const PlanOptions options{.cores = tasks, .cluster = OnCluster{"out", classic}};
+  const JobPlan plan = plan_job(parse_job(text).value(), {{.files = {{.path = "in"}}}}, options).value();
+  return {.id = "j1", .text = text, .classic = classic, .graph = plan.segments[0], .processes = plan.processes};
 }
 
 StatusOr<std::vector<TappableStage>> stages_of(const SubmittedJob& job) {
@@ -61,11 +61,10 @@ TEST(StoredPlan, ShowsStagesThatAreFusedIntoACombiner) {
 
 TEST(StoredPlan, NumbersStagesAsTheListOfTasksDoes) {
   const std::string text = "hydfs:in | grep a | count | 3x grep b | /bin/cat";
-  EXPECT_EQ(names_of(planned_job(text, {.tasks = 2})), "source@0 grep@0 count@1 grep:2@2 cat@3 ");
-  EXPECT_EQ(names_of(planned_job(text, {.tasks = 3})), "source@0 grep@0 count@1 grep:2@1 cat@2 ");
-  EXPECT_EQ(names_of(planned_job(text, {.classic = true})), "source@0 grep@1 count@2 grep:2@3 cat@4 ");
-  EXPECT_EQ(names_of(with_tasks(planned_job(text, {.tasks = 2}), 1, 3, "out").value()),
-            "source@0 grep@0 count@1 grep:2@2 cat@3 ");
+  EXPECT_EQ(names_of(planned_job(text, 2)), "source@0 grep@0 count@1 grep:2@2 cat@3 ");
+  EXPECT_EQ(names_of(planned_job(text, 3)), "source@0 grep@0 count@1 grep:2@1 cat@2 ");
+  EXPECT_EQ(names_of(planned_job(text, 1, true)), "source@0 grep@1 count@2 grep:2@3 cat@4 ");
+  EXPECT_EQ(names_of(with_tasks(planned_job(text, 2), 1, 3, "out").value()), "source@0 grep@0 count@1 grep:2@2 cat@3 ");
 }
 
 TEST(StoredPlan, FindsAStageByNameOrNumber) {

@@ -55,13 +55,13 @@ bool options_describe_tables(const JobSpec& job, const SubmittedJob& plan) {
 // The plan does not record the number of nodes at its submission, nor whether one of them lacked the row engine.
 StatusOr<std::vector<TappableStage>> match_stages(JobSpec job, const SubmittedJob& plan) {
   const Graph& graph = plan.graph;
-  ClusterOptions options{.classic = plan.classic,
-                         .emit_changes = std::ranges::any_of(graph.tasks, &TaskSpec::emit_changes),
-                         .rate = graph.policy.rate,
-                         .output = "output",
-                         .sources = static_cast<uint32_t>(graph.sources.size())};
-  for (const JoinedInput& input : graph.joined) options.joined.push_back({input.files});
-  options.early_windows = has_early_windows(graph);
+  PlanOptions options{.emit_changes = std::ranges::any_of(graph.tasks, &TaskSpec::emit_changes),
+                      .sources = static_cast<uint32_t>(graph.sources.size()),
+                      .rate = graph.policy.rate,
+                      .early_windows = has_early_windows(graph),
+                      .cluster = OnCluster{"output", plan.classic}};
+  std::vector<ResolvedInput> inputs(graph.inputs());
+  for (size_t input = 0; input < inputs.size(); ++input) inputs[input].files = graph.files_of(input);
   const std::string running = operators_of(graph, job);
   std::string why = "this release plans its text in another way";
   job.describes_outputs = true;
@@ -69,9 +69,9 @@ StatusOr<std::vector<TappableStage>> match_stages(JobSpec job, const SubmittedJo
   keep_dates(graph, &job);
   for (const bool former_tables : {false, true}) {
     job.revision.former_tables = former_tables;
-    for (options.tasks = 1; options.tasks <= default_stage_tasks(SIZE_MAX); ++options.tasks) {
-      const StatusOr<ClusterPlan> planned = plan_cluster_job(job, graph.files, options);
-      if (planned.ok() && operators_of(planned->graph, job) == running) return tappable_stages(job, *planned);
+    for (options.cores = 1; options.cores <= default_stage_tasks(SIZE_MAX); ++options.cores) {
+      const StatusOr<JobPlan> planned = plan_job(job, inputs, options);
+      if (planned.ok() && operators_of(planned->segments[0], job) == running) return tappable_stages(job, *planned);
       if (!planned.ok() && !former_tables) why = report_of(planned.status()).message;
     }
   }

@@ -11,6 +11,7 @@
 #include "engine/log/log_progress.h"
 #include "format/data_type.h"
 #include "lifecycle/rebuild.h"
+#include "lifecycle/start.h"
 #include "operators/ends/rows/rows.h"
 #include "operators/registry.h"
 #include "plan/bind/lookup_tables.h"
@@ -72,32 +73,22 @@ Status prepare_trial(const Snapshot& snapshot, const JobSpec& stored, JobSpec* j
   return Ok();
 }
 
-template <class Options>
-Options trial_options(const Snapshot& snapshot, Options options) {
-  const Graph& old = snapshot.job.graph;
-  options.emit_changes = options.early_windows = snapshot.options.contains("--emit");
-  options.sources = static_cast<uint32_t>(old.sources.size());
-  options.rate = old.policy.rate;
-  options.quarantine = snapshot.options.contains("--on-error") ? "quarantine" : "";
-  options.late_rows = "quarantine";
-  options.keeps_late_rows = old.quarantines_only_late_rows;
-  options.gates = gates_to_keep(old);
-  options.source_config = old.source.config;
-  for (const JoinedInput& input : old.joined)
-    options.joined.push_back({input.files, input.source.config, input.source.packed});
-  return options;
-}
-
 StatusOr<Graph> plan_trial(const Snapshot& snapshot, const JobSpec& job) {
   const Graph& old = snapshot.job.graph;
-  if (!snapshot.state) {
-    RS_ASSIGN_OR_RETURN(plan,
-                        plan_cluster_job(job, old.files, trial_options(snapshot, ClusterOptions{.output = "output"})));
-    return std::move(plan.graph);
-  }
-  const PlanOptions options{
-      .cores = snapshot.state->cores, .state = true, .no_chain = snapshot.state->no_chain, .packed = old.source.packed};
-  RS_ASSIGN_OR_RETURN(plan, plan_job(job, old.files, trial_options(snapshot, options)));
+  const bool emits_changes = snapshot.options.contains("--emit");
+  PlanOptions options{.cores = snapshot.state ? snapshot.state->cores : 1,
+                      .state = true,
+                      .emit_changes = emits_changes,
+                      .no_chain = snapshot.state && snapshot.state->no_chain,
+                      .rate = old.policy.rate,
+                      .quarantine = snapshot.options.contains("--on-error") ? "quarantine" : "",
+                      .late_rows = "quarantine",
+                      .early_windows = emits_changes};
+  if (!snapshot.state) options.cluster = OnCluster{"output"};
+  std::vector<ResolvedInput> inputs(old.inputs());
+  for (size_t input = 0; input < inputs.size(); ++input)
+    inputs[input] = {old.files_of(input), old.source_of(input).config, old.source_of(input).packed};
+  RS_ASSIGN_OR_RETURN(plan, plan_start(job, inputs, {.of_snapshot = &old}, options));
   return std::move(plan.segments[0]);
 }
 

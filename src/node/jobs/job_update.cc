@@ -242,7 +242,7 @@ Status PlanUpdate::plan(const SubmittedJob& job) {
   const size_t nodes = host_.living().size();
   if (nodes == 0) return make_error(ErrorId::kNoQuorum, "this node is not a member of a cluster");
   Attempt& attempt = *attempt_;
-  RS_ASSIGN_OR_RETURN(planned, plan_update(job, attempt.seen, request_, *requested_, setting(nodes)));
+  RS_ASSIGN_OR_RETURN(planned, plan_cluster_update(job, attempt.seen, request_, *requested_, setting(nodes)));
   planned.job.is_numbered = job.is_numbered || host_.cluster_level() >= kLevel040;
   RS_RETURN_IF_ERROR(host_.check_releases("this update", required_level(planned.job)));
   attempt.plan = std::move(planned);
@@ -295,8 +295,8 @@ Status PlanUpdate::amend(const SubmittedJob& job) {
   if (cannot_drain(attempt.seen)) attempt.warnings.push_back(drain_warning(attempt.plan));
   if (attempt.seen.next) attempt.warnings.emplace_back("this replaces a change that had not taken effect");
   if (group_sizes(amended.graph) != group_sizes(job.graph)) {  // It has gained a quarantine.
-    RS_ASSIGN_OR_RETURN(again,
-                        plan_update(amended, attempt.seen, request_, *requested_, setting(host_.living().size())));
+    RS_ASSIGN_OR_RETURN(
+        again, plan_cluster_update(amended, attempt.seen, request_, *requested_, setting(host_.living().size())));
     attempt.plan.job.former = again.job.former;
     attempt.plan.job.origins = again.job.origins;
     attempt.plan.job.first_fill = again.job.first_fill;

@@ -15,6 +15,7 @@
 #include "hydfs/name.h"
 #include "lifecycle/rebuild.h"
 #include "lifecycle/restored_job.h"
+#include "lifecycle/start.h"
 #include "node/jobs/connection_check.h"
 #include "node/jobs/input_replicas.h"
 #include "node/jobs/job_answers.h"
@@ -150,18 +151,14 @@ void Submission::resolve_source() {
   if (!step) return;
   source_.reset();
   if (!step->ok()) return finish(step->status());
-  ResolvedSource* const resolved = &(*step)->source;
+  ResolvedInput found{std::move((*step)->source.files), std::move((*step)->source.config)};
   SourceSpec& source = parsed_.source_of(sources_.size());
-  if (snapshot_) {
-    ResolvedInput found{std::move(resolved->files), std::move(resolved->config)};
-    const Status same = continue_input(snapshot_->old(), sources_.size(), source, &found);
-    if (!same.ok()) return finish(same);
-    *resolved = {std::move(found.files), std::move(found.config), resolved->bytes};
-  }
+  const Status same = snapshot_ ? continue_input(snapshot_->old(), sources_.size(), source, &found) : Ok();
+  if (!same.ok()) return finish(same);
   if (parsed_.rules().checks_times && (!snapshot_ || snapshot_->old().restarts_input))
-    source.dates = dates_at_first_start(source, resolved->files, (*step)->object_dates, host_.deps().clock.wall_ns());
-  input_bytes_ += resolved->bytes;
-  sources_.push_back(std::move(*resolved));
+    source.dates = dates_at_first_start(source, found.files, (*step)->object_dates, host_.deps().clock.wall_ns());
+  input_bytes_ += (*step)->source.bytes;
+  sources_.push_back({std::move(found.files), std::move(found.config)});
   if (sources_.size() < parsed_.inputs()) return begin_source();
   for (const InputFile& file : sources_[0].files) job_.inputs.push_back(file.id);
   look_up_shipment();
@@ -218,29 +215,21 @@ void Submission::read_snapshot() {
   });
 }
 
-ClusterOptions Submission::cluster_options(uint32_t living) const {
-  ClusterOptions options{
-      .tasks = default_stage_tasks(living),
-      .classic = request_.classic,
+StatusOr<JobPlan> Submission::plan_tasks(const JobSpec& job, uint32_t living) const {
+  const PlanOptions options{
+      .cores = default_stage_tasks(living),
       .emit_changes = request_.emit_changes,
       .rate = request_.rate,
-      .output = record_.output,
-      .quarantine = request_.quarantine ? quarantine_name(job_.id) : "",
       .max_line_bytes = request_.max_line_bytes > 0 ? request_.max_line_bytes : kDefaultLineLimitBytes,
+      .quarantine = request_.quarantine ? quarantine_name(job_.id) : "",
       .program_limits = {request_.batch_timeout_ms, request_.program_memory_bytes, request_.program_processes},
-      .source_config = sources_[0].config,
-      .input_bytes = input_bytes_};
-  for (const ResolvedSource& source : std::span(sources_).subspan(1))
-    options.joined.push_back({source.files, source.config});
-  options.memory_bytes = request_.memory_bytes;
-  options.late_rows = quarantine_name(job_.id);
-  options.early_windows = request_.emit_changes;
-  options.nodes = living;
-  if (host_.cluster_level() < kViewsLevel) options.gates = Gates::kNone;
-  if (snapshot_) options.gates = gates_to_keep(snapshot_->old().graph);
-  if (snapshot_) options.sources = static_cast<uint32_t>(snapshot_->old().graph.sources.size());
-  if (snapshot_) options.keeps_late_rows = snapshot_->old().graph.quarantines_only_late_rows;
-  return options;
+      .late_rows = quarantine_name(job_.id),
+      .early_windows = request_.emit_changes,
+      .gates = host_.cluster_level() < kViewsLevel ? Gates::kNone : Gates::kForErrors,
+      .cluster = OnCluster{record_.output, request_.classic, living, input_bytes_, request_.memory_bytes},
+      .latency_ms = request_.latency_ms,
+      .skip_missing = request_.skip_missing};
+  return plan_start(job, sources_, {.of_snapshot = snapshot_ ? &snapshot_->old().graph : nullptr}, options);
 }
 
 // The rules before 0.4.0 lack some functions, which SQL calls without the user's knowledge. If the rules of 0.4.0
@@ -250,7 +239,7 @@ Status Submission::explained_plan_error(const Status& error, uint32_t living) co
   if (same.ok() || error_id(error) != ErrorId::kExpression) return error;
   JobSpec later = parsed_;
   later.revision = revision_for_level(later, kLevel040);
-  return plan_cluster_job(later, sources_[0].files, cluster_options(living)).ok() ? same : error;
+  return plan_tasks(later, living).ok() ? same : error;
 }
 
 void Submission::plan() {
@@ -273,7 +262,7 @@ void Submission::plan() {
   if (request_.classic && request_.marks)
     for (StageSpec& stage : parsed_.stages) stage.parallel_most = std::max(stage.parallel, kMostClassicTasks);
   parsed_.describes_outputs = has_small_tables(shipment_.tables);
-  StatusOr<ClusterPlan> plan = plan_cluster_job(parsed_, sources_[0].files, cluster_options(living));
+  StatusOr<JobPlan> plan = plan_tasks(parsed_, living);
   if (!plan.ok()) return finish(explained_plan_error(plan.status(), living));
   io::Random& random = host_.deps().random;
   for (int i = 0; i < 4; ++i) absl::StrAppend(&job_.key, absl::Hex(random.next(), absl::kZeroPad16));
@@ -283,7 +272,7 @@ void Submission::plan() {
   job_.exactly_once = request_.exactly_once;
   job_.classic = request_.classic;
   if (parsed_.sink.csv) job_.header = bind_sink(parsed_).value_or(SinkLayout()).header;
-  job_.graph = std::move(plan->graph);
+  job_.graph = std::move(plan->segments[0]);
   job_.processes = std::move(plan->processes);
   if (const Status scaled = scale(plan->stages); !scaled.ok()) return finish(scaled);
   if (const Status same = snapshot_ ? snapshot_->continue_job(parsed_, &job_, &record_) : Ok(); !same.ok())
@@ -299,9 +288,6 @@ void Submission::plan() {
   give_own_directory(&job_);
   if (const auto added = add_shipment(shipment_, &job_, &record_.secret, &random); !added.ok())
     return finish(added.status());
-  job_.graph.latency_ms = request_.latency_ms;
-  job_.graph.source.skip_missing = request_.skip_missing;
-  for (JoinedInput& input : job_.graph.joined) input.source.skip_missing = request_.skip_missing;
   apply_options(request_, job_, &record_);
   planned_ = true;
   check_releases();
@@ -333,7 +319,7 @@ void Submission::check_releases() {
 // The files are listed before the claim is confirmed and deleted by id, so a job that wins the name meanwhile is safe.
 void Submission::check_output() {
   std::vector<InputFile> inputs;
-  for (const ResolvedSource& source : sources_) inputs.insert(inputs.end(), source.files.begin(), source.files.end());
+  for (const ResolvedInput& source : sources_) inputs.insert(inputs.end(), source.files.begin(), source.files.end());
   auto doomed = output_resolver_->run([&](Resolver* asked) -> StatusOr<std::vector<storage::FileChange>> {
     std::vector<storage::FileChange> all;
     for (const uint32_t branch : parsed_.sinks()) {

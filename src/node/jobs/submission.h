@@ -44,7 +44,7 @@ class Submission {
   void resolve_sink();
   Resolver new_resolver();
   void look_up_shipment();
-  ClusterOptions cluster_options(uint32_t living) const;
+  StatusOr<JobPlan> plan_tasks(const JobSpec& job, uint32_t living) const;
   Status explained_plan_error(const Status& error, uint32_t living) const;
   void plan();
   Status scale(const std::vector<PlannedStage>& stages);
@@ -75,7 +75,7 @@ class Submission {
   std::optional<ExternalJob> external_;      // Set if the job has an external end.
   std::optional<SourceResolution> source_;
   std::optional<SinkResolution> sinks_;
-  std::vector<ResolvedSource> sources_;  // For each input that has been resolved.
+  std::vector<ResolvedInput> sources_;  // For each input that has been resolved.
   uint64_t input_bytes_ = 0;
   std::optional<SnapshotImport> snapshot_;  // Set if the job continues one.
   std::optional<ShipmentLookup> lookup_;

@@ -13,10 +13,10 @@
 #include "control/layout.h"
 #include "control/released/job_formats.h"
 #include "engine/task/repair.h"
-#include "lifecycle/continued_clocks.h"
 #include "lifecycle/job_change.h"
 #include "lifecycle/rebuild.h"
 #include "lifecycle/unnamed_sinks.h"
+#include "lifecycle/update.h"
 #include "node/jobs/sampled_tables.h"
 #include "node/released/parsed_definition.h"
 #include "operators/ends/rows/rows.h"
@@ -25,7 +25,6 @@
 #include "plan/bind/external_plan.h"
 #include "plan/bind/inputs.h"
 #include "plan/bind/output_names.h"
-#include "plan/bind/stream_key.h"
 #include "plan/plan.h"
 #include "plan/released/known_faults.h"
 #include "plan/sample/ends.h"
@@ -105,43 +104,30 @@ class UpdatePlanner {
     return added;
   }
 
-  // Which stage continues which is known only from a plan, so the job is planned twice.
   StatusOr<UpdatedPlan> plan() {
     RS_RETURN_IF_ERROR(check_options());
     RS_RETURN_IF_ERROR(parse());
     for (const auto& [input, added] : setting_.added) parsed_.source_of(input).dates = added.dates;
-    const ComparedJob before{old_identity_, old_.graph};
-    const ChangeOptions options{request_.history,
-                                record_.layout,
-                                unnamed_sinks_,
-                                request_.accepts_loss,
-                                [this](size_t input, uint32_t) { return examine(input); },
-                                {},
-                                setting_.wall_ns};
-    RS_ASSIGN_OR_RETURN(draft, plan_graph(parsed_, true));
-    if (!changes_inputs()) RS_RETURN_IF_ERROR(check_same_stream_keys(old_.graph, parsed_));
-    RS_ASSIGN_OR_RETURN(matched, continue_job(before, identity_, options, &draft.graph));
-    for (const size_t input : matched.replayed) RS_RETURN_IF_ERROR(begin_replay(input));
+    RS_ASSIGN_OR_RETURN(planned, plan_with_replays());
     if (!same_header_) return update_refused("the columns of the output cannot change, because it has only one header");
-    RS_ASSIGN_OR_RETURN(planned, plan_graph(with_kept_sizes(matched, draft.stages), matched.rebuilds));
-    RS_ASSIGN_OR_RETURN(change, continue_job(before, identity_, options, &planned.graph));
-    const ComparedJob after{identity_, planned.graph};
-    UpdatedPlan update{.job = next_layout(planned, change),
+    const JobChange& change = planned.change;
+    UpdatedPlan update{.job = next_layout(planned.plan, change),
                        .changes = change.lines,
-                       .fallback = change.rebuilds ? std::nullopt : fallback(before, after)};
-    std::tie(update.read_groups, update.warnings, update.changes_views) =
-        std::tie(change.read_groups, change.warnings, change.changes_views);
+                       .fallback = !change.rebuilds && has_same_stages() ? old_.graph : planned.fallback,
+                       .without_removed = planned.without_removed,
+                       .spec = parsed_,
+                       .read_groups = change.read_groups,
+                       .warnings = change.warnings,
+                       .changes_views = change.changes_views};
     update.changes.insert(update.changes.end(), respelled_.begin(), respelled_.end());
-    update.without_removed = without_removed_programs(before, after);
-    update.spec = parsed_;
-    for (std::string& warning : known_fault_warnings(parsed_, planned.graph))
+    for (std::string& warning : known_fault_warnings(parsed_, planned.plan.segments[0]))
       update.warnings.push_back(std::move(warning));
     continue_sinks(&update);
-    continue_clocks(old_.graph, change.groups, record_.layout, &update.job.graph);
     RS_RETURN_IF_ERROR(check_layout_size(update.job, old_, nodes_));
-    RS_RETURN_IF_ERROR(plan_scaling(planned.stages, &update));
+    RS_RETURN_IF_ERROR(plan_scaling(planned.plan.stages, &update));
     if (!update.fallback && !change.rebuilds && (has_ended(record_.state) || is_retrying(record_)))
-      update.repair = repair(update.job.graph, change);
+      update.repair = plan_repair({old_.graph, old_stages_, update.job.graph, parsed_, change,
+                                   quarantines_bad_lines(old_.graph), planned.plan_another});
     if (update.changes.empty() && has_repairs(old_.graph)) update.changes.emplace_back("undo an unfinished update");
     // The text identifies a named job, so it must follow even if the plan does the same.
     if (update.changes.empty() && retyped_) update.changes.emplace_back("change only the text of the job");
@@ -281,81 +267,68 @@ class UpdatePlanner {
 
   bool changes_inputs() const { return old_identity_.sources != identity_.sources; }
 
-  ResolvedInput resolved(size_t input) const {
-    const std::optional<uint32_t> old = inputs_[input];
-    return old ? ResolvedInput{old_.graph.files_of(*old)} : added_.at(input).input;
+  NewJob new_job() const {
+    NewJob next{parsed_, identity_};
+    for (size_t input = 0; input < inputs_.size(); ++input) {
+      const std::optional<uint32_t> old = inputs_[input];
+      next.inputs.push_back(
+          old ? ResolvedInput{.files = old_.graph.files_of(*old), .binding = old_.graph.source_of(*old)}
+              : added_.at(input).input);
+      if (old && configs_.contains(input)) next.inputs.back().binding->config = configs_.at(input);
+    }
+    return next;
   }
 
-  // A job that is not rebuilt needs no further gates, and older nodes could not run them.
-  StatusOr<ClusterPlan> plan_graph(const JobSpec& job, bool rebuilds = false) const {
+  PlanOptions plan_options() const {
     const auto or_else = [](uint64_t given, uint64_t present) { return given > 0 ? given : present; };
     const Graph& old = old_.graph;
     const ProgramLimits& limits = old.program_limits;
-    ClusterOptions options;
-    options.tasks = default_stage_tasks(nodes_);
-    options.classic = old_.classic;
-    options.emit_changes = request_.emit_changes || emits_changes(old);
-    options.early_windows =
-        has_early_windows(old) || (request_.emit_changes && (old.rules().emits_open_windows || !old.has_watermarks));
-    options.rate = rate();
-    options.output = job.sink.is_view() ? output_name(job.sink) : record_.output;
-    options.gates = rebuilds ? Gates::kAll : gates_to_keep(old);
-    options.nodes = static_cast<uint32_t>(nodes_);
-    options.source_config = resolved(0).config;
-    options.late_rows = quarantine_name(old_.id);
-    options.keeps_late_rows = old.quarantines_only_late_rows;
-    options.memory_bytes = old.memory_bytes;
-    for (size_t input = 1; input < inputs_.size(); ++input) options.joined.push_back(resolved(input));
-    options.quarantine =
-        (old_.quarantine && !old.quarantines_only_late_rows) || request_.quarantine ? quarantine_name(old_.id) : "";
-    options.max_line_bytes = or_else(request_.max_line_bytes, old.max_line_bytes);
-    options.program_limits = {or_else(request_.batch_timeout_ms, limits.timeout_ms),
-                              or_else(request_.program_memory_bytes, limits.memory_bytes),
-                              or_else(request_.program_processes, limits.processes)};
-    options.memory_bytes = or_else(request_.memory_bytes, old.memory_bytes);
-    options.input_bytes = record_.input_bytes;
-    options.sources = static_cast<uint32_t>(old.sources.size());
-    StatusOr<ClusterPlan> plan = plan_cluster_job(job, resolved(0).files, options);
-    if (!plan.ok()) return plan;
-    plan->graph.job_id = old.job_id;
-    plan->graph.latency_ms = or_else(request_.latency_ms, old.latency_ms);
-    for (size_t input = 0; input < inputs_.size(); ++input) {
-      SourceBinding& source = input == 0 ? plan->graph.source : plan->graph.joined[input - 1].source;
-      if (inputs_[input]) source = old.source_of(*inputs_[input]);
-      if (configs_.contains(input)) source.config = configs_.at(input);
-      source.skip_missing |= request_.skip_missing;
-    }
-    return plan;
+    const bool quarantines = (old_.quarantine && !old.quarantines_only_late_rows) || request_.quarantine;
+    return {.cores = default_stage_tasks(nodes_),
+            .emit_changes = request_.emit_changes || emits_changes(old),
+            .rate = rate(),
+            .max_line_bytes = or_else(request_.max_line_bytes, old.max_line_bytes),
+            .quarantine = quarantines ? quarantine_name(old_.id) : "",
+            .job_id = old.job_id,
+            .program_limits = {or_else(request_.batch_timeout_ms, limits.timeout_ms),
+                               or_else(request_.program_memory_bytes, limits.memory_bytes),
+                               or_else(request_.program_processes, limits.processes)},
+            .late_rows = quarantine_name(old_.id),
+            .keeps_late_rows = old.quarantines_only_late_rows,
+            .early_windows = has_early_windows(old) ||
+                             (request_.emit_changes && (old.rules().emits_open_windows || !old.has_watermarks)),
+            .gates = Gates::kAll,
+            .cluster = OnCluster{.output = parsed_.sink.is_view() ? output_name(parsed_.sink) : record_.output,
+                                 .classic = old_.classic,
+                                 .nodes = static_cast<uint32_t>(nodes_),
+                                 .input_bytes = record_.input_bytes,
+                                 .process_memory_bytes = or_else(request_.memory_bytes, old.memory_bytes)},
+            .latency_ms = or_else(request_.latency_ms, old.latency_ms),
+            .skip_missing = request_.skip_missing};
   }
 
-  // A stage keeps the size that a rescale gave it, unless the update names another one or a range that excludes it.
-  // A filter without a number follows the stage before it.
-  JobSpec with_kept_sizes(const JobChange& change, const std::vector<PlannedStage>& draft) const {
-    const std::vector<uint32_t> sizes = stage_sizes(old_.graph);
-    RS_CHECK(sizes.size() == old_stages_.size() && change.stages.size() == parsed_.stages.size(), "all were compared");
-    JobSpec job = parsed_;
-    for (size_t i = 0; i < job.stages.size(); ++i) {
-      const std::optional<size_t> old = change.stages[i];
-      if (!old) continue;
-      StageSpec& stage = job.stages[i];
-      const bool same_number = stage.parallel == 0 || stage.parallel == old_stages_[*old].parallel;
-      if (stage.parallel_most > 0 && !old_.classic) {
-        stage.parallel = std::clamp(sizes[*old], stage.parallel, stage.parallel_most);
-      } else if (same_number && (stage.parallel > 0 || draft[i].durable)) {
-        stage.parallel = sizes[*old];
-      }
-    }
-    return job;
+  StatusOr<PlannedUpdate> plan_with_replays() {
+    const OldJob old{old_identity_, old_.graph, old_stages_};
+    const ChangeOptions change{.history = request_.history,
+                               .layout = record_.layout,
+                               .unnamed_sinks = unnamed_sinks_,
+                               .accepts_loss = request_.accepts_loss,
+                               .examine = [this](size_t input, uint32_t) { return examine(input); },
+                               .wall_ns = setting_.wall_ns};
+    RS_ASSIGN_OR_RETURN(planned, plan_update(old, new_job(), change, plan_options()));
+    if (planned.change.replayed.empty()) return std::move(planned);
+    for (const size_t input : planned.change.replayed) RS_RETURN_IF_ERROR(begin_replay(input));
+    return plan_update(old, new_job(), change, plan_options());
   }
 
-  SubmittedJob next_layout(const ClusterPlan& plan, const JobChange& change) const {
+  SubmittedJob next_layout(const JobPlan& plan, const JobChange& change) const {
     SubmittedJob job = old_;
     job.text = requested_.typed.text;
     job.planned_text = parsed_.pipelines() > 1 ? planned_text() : "";
     job.stages = parsed_.describes_outputs ? tappable_stages(requested_.typed, plan) : std::vector<TappableStage>();
     job.definition = definition_;
     job.header = header_;
-    job.graph = plan.graph;
+    job.graph = plan.segments[0];
     job.processes = plan.processes;
     job.former = group_sizes(old_.graph);
     job.filled = change.filled;
@@ -410,23 +383,13 @@ class UpdatePlanner {
     }
   }
 
-  std::optional<Graph> fallback(const ComparedJob& before, const ComparedJob& after) const {
+  bool has_same_stages() const {
     const auto same = [](const StageIdentity& a, const StageIdentity& b) {
       return a.kind == b.kind && a.framed == b.framed && a.rows == b.rows && a.argv == b.argv && a.input == b.input &&
              a.branch == b.branch;
     };
-    if (old_identity_.branches == identity_.branches &&
-        std::ranges::equal(old_identity_.stages, identity_.stages, same))
-      return old_.graph;
-    return with_replaced_program(before, after);
-  }
-
-  RepairPlan repair(const Graph& next, const JobChange& change) const {
-    const auto plan = [this](const JobSpec& job) -> StatusOr<PlannedGraph> {
-      RS_ASSIGN_OR_RETURN(planned, plan_graph(job));
-      return PlannedGraph{std::move(planned.graph), std::move(planned.stages)};
-    };
-    return plan_repair({old_.graph, old_stages_, next, parsed_, change, quarantines_bad_lines(old_.graph), plan});
+    return old_identity_.branches == identity_.branches &&
+           std::ranges::equal(old_identity_.stages, identity_.stages, same);
   }
 
   Scaling base_scaling() const {
@@ -509,8 +472,8 @@ Status check_query_by_rules(const JobSpec& job) {
   return job.query && !job.rules().stores_definition ? prepared_for_later_rules() : Ok();
 }
 
-StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                  const RequestedJob& requested, const ClusterSetting& setting) {
+StatusOr<UpdatedPlan> plan_cluster_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
+                                          const RequestedJob& requested, const ClusterSetting& setting) {
   RS_CHECK(job.id == record.id && setting.nodes > 0, "the plan is this job's, and the node is a member of the cluster");
   return UpdatePlanner(job, record, request, requested, setting).plan();
 }

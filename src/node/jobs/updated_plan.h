@@ -1,4 +1,4 @@
-// Plans the job that is to replace a stored one (docs/internals/design/updates.md#updates). Pure.
+// Makes the next layout of a cluster's job from the request to update it. lifecycle/update.h plans its tasks. Pure.
 #pragma once
 #include <cstddef>
 #include <functional>
@@ -68,6 +68,6 @@ Status check_query_by_rules(const JobSpec& job);
 
 // `job` is the plan that `record` names. An option that the request leaves at its
 // default keeps its value, and a negative rate removes the limit. Fails with kUpdateRefused, or as a submission would.
-StatusOr<UpdatedPlan> plan_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
-                                  const RequestedJob& requested, const ClusterSetting& setting);
+StatusOr<UpdatedPlan> plan_cluster_update(const SubmittedJob& job, const JobRecord& record, const JobRequest& request,
+                                          const RequestedJob& requested, const ClusterSetting& setting);
 }  // namespace rs

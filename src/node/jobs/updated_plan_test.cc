@@ -19,20 +19,20 @@ struct Stored {
 };
 
 // A job as a released version stores it.
-Stored submitted(const std::string& line, ClusterOptions options = {.tasks = 2}) {
+Stored submitted(const std::string& line, PlanOptions options = {.cores = 2}) {
   const StatusOr<JobSpec> parsed = parse_job(line);
   RS_CHECK(parsed.ok(), "the test's job parses");
-  options.output = parsed->sink.path;
-  ClusterPlan plan = plan_cluster_job(*parsed, {{.path = "a", .at_start = {.size = 7}}}, options).value();
-  Stored stored{{.id = "j1", .text = line, .key = "key", .classic = options.classic}, {.id = "j1"}};
-  stored.job.graph = std::move(plan.graph);
+  options.cluster = OnCluster{parsed->sink.path};
+  JobPlan plan = plan_job(*parsed, {{.files = {{.path = "a", .at_start = {.size = 7}}}}}, options).value();
+  Stored stored{{.id = "j1", .text = line, .key = "key"}, {.id = "j1"}};
+  stored.job.graph = std::move(plan.segments[0]);
   stored.job.inputs = {Uuid{1, 2}};
   stored.job.processes = std::move(plan.processes);
   for (const TaskSpec& task : stored.job.graph.tasks)
     if (task.sink &&
         output_of(stored.job, TaskId(static_cast<uint32_t>(&task - stored.job.graph.tasks.data()))) == nullptr)
       stored.job.outputs.push_back({task.sink->path, Uuid{3, 4}});
-  stored.record.output = options.output;
+  stored.record.output = options.cluster->output;
   stored.job = decode_job(encode_job(stored.job)).value();
   RS_CHECK(!has_update_features(stored.job), "the job uses no recent feature");
   return stored;
@@ -40,7 +40,7 @@ Stored submitted(const std::string& line, ClusterOptions options = {.tasks = 2})
 
 UpdatedPlan updated(const Stored& stored, const JobRequest& request) {
   StatusOr<UpdatedPlan> plan =
-      plan_update(stored.job, stored.record, request, read_requested_job(request).value(), {.nodes = 3});
+      plan_cluster_update(stored.job, stored.record, request, read_requested_job(request).value(), {.nodes = 3});
   RS_CHECK(plan.ok(), "the test's update is accepted");
   plan->job = decode_job(encode_job(plan->job)).value();
   return *std::move(plan);
@@ -64,7 +64,7 @@ TEST(UpdatedPlan, StateIsLoadedFromTheGroupThatHadIt) {
 
 TEST(UpdatedPlan, TheSameJobChangesNothing) {
   const std::string line = "hydfs:a | 3x grep x | ./p | by 1 | count > hydfs:out";
-  const Stored old = submitted(line, {.tasks = 2, .emit_changes = true, .rate = 5, .program_limits = {1, 2, 3}});
+  const Stored old = submitted(line, {.cores = 2, .emit_changes = true, .rate = 5, .program_limits = {1, 2, 3}});
   EXPECT_TRUE(updated(old, {.text = line}).changes.empty());
   EXPECT_EQ(updated(old, {.text = "hydfs:a | 3x grep x | ./p | by 1 | 2x count > hydfs:out"}).changes,
             std::vector<std::string>{"change only the text of the job"});
@@ -111,7 +111,8 @@ TEST(UpdatedPlan, AnUploadedSourceIsComparedAsTyped) {
                                     JobRequest{.text = "file:in.txt | grep y > hydfs:other"},
                                     JobRequest{.text = old.job.text, .exactly_once = false}})
     EXPECT_EQ(
-        error_id(plan_update(old.job, old.record, request, read_requested_job(request).value(), {.nodes = 3}).status()),
+        error_id(plan_cluster_update(old.job, old.record, request, read_requested_job(request).value(), {.nodes = 3})
+                     .status()),
         ErrorId::kUpdateRefused);
 }
 

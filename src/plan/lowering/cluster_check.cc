@@ -4,14 +4,15 @@
 #include "plan/plan.h"
 
 namespace rs {
-StatusOr<ClusterPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes, uint32_t tasks) {
+StatusOr<JobPlan> check_cluster_job(JobSpec job, bool classic, bool emit_changes, uint32_t tasks) {
   for (size_t input = 0; input < job.inputs(); ++input)
     if (!job.source_of(input).on_cluster()) job.source_of(input).scheme = "hydfs";  // Local input is uploaded.
-  const std::vector<InputFile> files(tasks, InputFile{.path = "input"});
-  ClusterOptions options{.tasks = tasks, .classic = classic, .emit_changes = emit_changes, .output = "output"};
-  options.early_windows = emit_changes;
-  options.joined.assign(job.joined.size(), {files});
-  return plan_cluster_job(job, files, options);
+  const ResolvedInput files{std::vector(tasks, InputFile{.path = "input"})};
+  return plan_job(job, std::vector(job.inputs(), files),
+                  {.cores = tasks,
+                   .emit_changes = emit_changes,
+                   .early_windows = emit_changes,
+                   .cluster = OnCluster{"output", classic}});
 }
 
 StatusOr<std::string> sink_header(const JobSpec& job, uint32_t branch) {

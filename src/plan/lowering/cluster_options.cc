@@ -21,23 +21,13 @@ Status check_cluster_sinks(const JobSpec& job) {
 }
 
 // A job with views is spread over the nodes by its many stages, so each of those has one task by default.
-PlanOptions plan_options_of(const JobSpec& job, const ClusterOptions& options) {
-  return {.cores = job.any_sink(&SinkSpec::is_view) ? 1 : options.tasks,
-          .state = true,
-          .emit_changes = options.emit_changes || options.classic,
-          .no_chain = options.classic,
-          .sources = options.sources,
-          .rate = options.rate,
-          .memory_bytes = kClusterMemoryBytes,
-          .temp_folder = ".",
-          .max_line_bytes = options.max_line_bytes,
-          .quarantine = options.quarantine,
-          .program_limits = options.program_limits,
-          .source_config = options.source_config,
-          .joined = options.joined,
-          .late_rows = options.late_rows,
-          .keeps_late_rows = options.keeps_late_rows,
-          .early_windows = options.early_windows,
-          .gates = options.gates};
+PlanOptions with_cluster_choices(const JobSpec& job, PlanOptions options) {
+  if (job.any_sink(&SinkSpec::is_view)) options.cores = 1;
+  options.state = true;
+  options.no_chain = options.cluster.value().classic;
+  options.emit_changes |= options.cluster->classic;
+  options.memory_bytes = kClusterMemoryBytes;
+  options.temp_folder = ".";
+  return options;
 }
 }  // namespace rs

@@ -6,5 +6,6 @@
 namespace rs {
 // Refuses a sink that is reserved for streams, and a branch that writes a local file. Errors: kFileName, kBadSink.
 Status check_cluster_sinks(const JobSpec& job);
-PlanOptions plan_options_of(const JobSpec& job, const ClusterOptions& options);
+// Returns `options` with the values that a cluster fixes. REQUIRES: options.cluster.
+PlanOptions with_cluster_choices(const JobSpec& job, PlanOptions options);
 }  // namespace rs

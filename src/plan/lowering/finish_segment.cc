@@ -53,13 +53,13 @@ constexpr uint32_t kClusterShortEpochs = 64;  // of a job with a rate: a slow sy
 
 class SegmentFinisher {
  public:
-  SegmentFinisher(PlannedSegment segment, const ClusterOptions* cluster, JobPlan* plan)
+  SegmentFinisher(PlannedSegment segment, JobPlan* plan)
       : job_(segment.job),
         options_(segment.options),
         traits_(segment.traits),
         sinks_(std::move(segment.sinks)),
         graph_(std::move(segment.graph)),
-        cluster_(cluster),
+        cluster_(segment.options.cluster),
         plan_(*plan) {
     RS_CHECK(!sinks_.empty(), "a segment has a result");
     const auto has_weights = [](const LogicalNode& node) { return node.output.has_weights; };
@@ -69,6 +69,14 @@ class SegmentFinisher {
     add_views_task(&sinks_, &graph_);
   }
 
+  void finish() {
+    cluster_ ? finish_on_cluster() : finish_in_process();
+    fit_epochs_to_sink();
+    route_row_errors(&graph_);
+    plan_.segments.push_back(std::move(graph_));
+  }
+
+ private:
   void finish_in_process() {
     if (!traits_.aggregates || graph_.has_watermarks)
       graph_.policy.epoch_made_bytes = options_.state ? kMadeLoggedBytes : kMadeBytes;
@@ -81,16 +89,13 @@ class SegmentFinisher {
           sink.ends, false, [&](size_t) { return sink_in_process(sink); }, &graph_, &processes);
     const uint64_t share = options_.memory_bytes / kCreditShare / graph_.channels.size();
     graph_.credit_bytes = std::clamp(share, uint64_t{kChunkBytes}, kCreditBytes);
-    fit_epochs_to_sink();
-    route_row_errors(&graph_);
-    plan_.segments.push_back(std::move(graph_));
   }
 
   // Tasks of the last stage that need not wait for each other, or write files of their own, have a sink each, in their
   // own process. Else one sink puts their lines in order.
-  std::vector<std::vector<TaskId>> finish_on_cluster() {
+  void finish_on_cluster() {
     add_quarantine();
-    std::vector<std::vector<TaskId>> processes;
+    std::vector<std::vector<TaskId>>& processes = plan_.processes;
     for (uint32_t id = 0; id < graph_.tasks.size(); ++id) processes.push_back({TaskId(id)});
     for (const PlannedSink& sink : sinks_) {
       const bool is_last = &sink == &sinks_.back(), to_folder = is_last && cluster_->output.ends_with('/');
@@ -108,15 +113,10 @@ class SegmentFinisher {
     const auto has_range = [](const StageSpec& stage) { return stage.parallel_most > 0; };
     if (serves_views(graph_) && std::ranges::none_of(job_.stages, has_range))
       processes = shared_processes(graph_, cluster_->nodes);
-    graph_.memory_bytes = cluster_->memory_bytes;
+    graph_.memory_bytes = cluster_->process_memory_bytes;
     pace_on_cluster();
-    fit_epochs_to_sink();
-    route_row_errors(&graph_);
-    plan_.segments.push_back(std::move(graph_));
-    return processes;
   }
 
- private:
   ResolvedSink resolved(const LogicalNode& sink) const {
     const auto found = options_.sinks.find(sink.stage.branch);
     ResolvedSink known = found != options_.sinks.end() ? found->second : ResolvedSink();
@@ -237,17 +237,10 @@ class SegmentFinisher {
   const SegmentTraits traits_;
   std::vector<PlannedSink> sinks_;
   Graph graph_;
-  const ClusterOptions* const cluster_;  // Null if the job runs in one process.
+  const std::optional<OnCluster>& cluster_;
   JobPlan& plan_;
 };
 }  // namespace
 
-void finish_in_process(PlannedSegment segment, JobPlan* plan) {
-  SegmentFinisher(std::move(segment), nullptr, plan).finish_in_process();
-}
-
-std::vector<std::vector<TaskId>> finish_on_cluster(PlannedSegment segment, const ClusterOptions& cluster,
-                                                   JobPlan* plan) {
-  return SegmentFinisher(std::move(segment), &cluster, plan).finish_on_cluster();
-}
+void finish_segment(PlannedSegment segment, JobPlan* plan) { SegmentFinisher(std::move(segment), plan).finish(); }
 }  // namespace rs

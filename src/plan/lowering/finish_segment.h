@@ -33,9 +33,6 @@ struct PlannedSegment {
   const LogicalPlan& logical;
 };
 
-// Both of these append the graph to plan->segments.
-void finish_in_process(PlannedSegment segment, JobPlan* plan);
-// Returns ClusterPlan::processes.
-std::vector<std::vector<TaskId>> finish_on_cluster(PlannedSegment segment, const ClusterOptions& cluster,
-                                                   JobPlan* plan);
+// Appends the graph to plan->segments. On a cluster, it also sets plan->processes.
+void finish_segment(PlannedSegment segment, JobPlan* plan);
 }  // namespace rs

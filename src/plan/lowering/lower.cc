@@ -55,10 +55,10 @@ constexpr size_t kMaxForks = 2048;
 
 class Planner {
  public:
-  Planner(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options,
-          const ClusterOptions* cluster = nullptr)
-      : job_(job), files_(files), options_(options), cluster_(cluster) {
+  Planner(const JobSpec& job, std::vector<ResolvedInput> inputs, const PlanOptions& options)
+      : job_(job), inputs_(std::move(inputs)), options_(options) {
     RS_CHECK(options.cores > 0, "a machine has a core");
+    inputs_.resize(job.inputs());
   }
 
   StatusOr<JobPlan> plan() {
@@ -70,7 +70,7 @@ class Planner {
     note_kafka_copy(job_, &plan_.notes);
     if (options_.rate == 0) note_arrival_times(job_, &plan_.notes);
     const BindOptions binding{options_.emit_changes, options_.no_chain, options_.early_windows, is_classic(),
-                              !options_.state && !cluster_};
+                              !options_.state};
     RS_ASSIGN_OR_RETURN(logical, bind_job(job_, binding));
     logical_ = std::move(logical);
     const LogicalNode& sink = logical_.sink();
@@ -85,17 +85,12 @@ class Planner {
     for (index_ = 0; index_ < job_.stages.size(); ++index_) RS_RETURN_IF_ERROR(lower_stage());
     std::vector<PlannedSink> sinks;
     for (; sinks.size() < logical_.sinks; ++index_) sinks.push_back(lower_sink());
-    if (cluster_) {
-      processes_ = finish_on_cluster(segment(std::move(sinks)), *cluster_, &plan_);
-    } else {
-      finish_in_process(segment(std::move(sinks)), &plan_);
-    }
+    finish_segment(segment(std::move(sinks)), &plan_);
     for (size_t i = 0; i < plan_.segments.size() && carries_partitions(); ++i)
       std::ranges::move(carry_partitions(&plan_.segments[i], older_times_[i]), std::back_inserter(plan_.notes));
     RS_CHECK(plan_.segments.size() == plan_.programs.size() + 1, "a program stands between two segments");
     return std::move(plan_);
   }
-  std::vector<std::vector<TaskId>> processes() const { return processes_; }
 
  private:
   // One of the chains that hold the present end of a pipeline.
@@ -275,27 +270,22 @@ class Planner {
         std::ranges::count_if(std::span(graph_.tasks).first(end.tasks[0].value), begins_group));
   }
 
-  ResolvedInput resolved(size_t input) const {
-    if (input == 0) return {files_, options_.source_config, options_.packed};
-    return input <= options_.joined.size() ? options_.joined[input - 1] : ResolvedInput();
-  }
-
   StatusOr<JoinedInput> bind_input(size_t input) const {
     const SourceSpec& source = job_.source_of(input);
-    ResolvedInput found = resolved(input);
+    const ResolvedInput& found = inputs_[input];
     JoinedInput bound{.source = {.connector = source.scheme,
-                                 .config = std::move(found.config),
+                                 .config = found.config,
                                  .packed = found.packed,
                                  .endless = source.unbounded(),
                                  .dates = source.dates},
-                      .files = std::move(found.files)};
+                      .files = found.files};
     bound.source.keeps_appends_whole = source.scheme == "stream" && source.settings.contains("changes");
     if (source.is_external() || source.is_generated() || (source.on_cluster() && bound.files.empty()))
       for (const PathPattern& path : source.paths) bound.source.names.push_back(path.text);
     if (source.scheme == "tail" && source.settings.contains("until")) bound.source.config = source.settings.at("until");
     RS_RETURN_IF_ERROR(bind_multiline(source, options_.state, &bound.source));
     bind_table_records(job_, input, bound.files, &bound.source);
-    if (!source.table || cluster_ || is_live(source) || bound.files.empty()) return bound;
+    if (!source.table || options_.cluster || is_live(source) || bound.files.empty()) return bound;
     RS_CHECK(bound.files.size() == source.table->files.size(), "each file of the table was looked at");
     for (size_t i = 0; i < bound.files.size(); ++i) bound.files[i].records = source.table->files[i];
     return bound;
@@ -305,7 +295,7 @@ class Planner {
     pipelines_.resize(job_.pipelines());
     for (size_t input = 0; input < job_.inputs(); ++input) {
       pipelines_[input].senders.push_back(
-          {{}, TimeFlow(job_.source_of(input), resolved(input).files.size(), job_.rules())});
+          {{}, TimeFlow(job_.source_of(input), inputs_[input].files.size(), job_.rules())});
       pipelines_[input].is_repeatable = job_.source_of(input).connector().repeatable;
       plan_.source_outputs.push_back(logical_.nodes[input].output);
     }
@@ -314,7 +304,7 @@ class Planner {
       return later.is_sink() ? std::optional(later.sink.connector().keeps_logs) : std::nullopt;
     };
     RS_ASSIGN_OR_RETURN(first, bind_input(0));
-    plan_.source_tasks = source_count();
+    plan_.source_tasks = count_source_tasks(job_, logical_, inputs_, options_);
     start_segment(std::move(first.source), plan_.source_tasks);
     graph_.files = std::move(first.files);
     graph_.sink_keeps_logs = !carries_partitions() && job_.source.connector().names_logs &&
@@ -331,12 +321,6 @@ class Planner {
       add_converter(logical_.nodes[pipeline_], options_.cores);
     pipeline_ = 0;
     return Ok();
-  }
-
-  uint32_t source_count() const {
-    std::vector<ResolvedInput> inputs;
-    for (size_t input = 0; input < job_.inputs(); ++input) inputs.push_back(resolved(input));
-    return count_source_tasks(job_, logical_, inputs, options_, cluster_);
   }
 
   PlannedStage& planned() { return plan_.stages.back(); }
@@ -431,7 +415,7 @@ class Planner {
     return outputs;
   }
 
-  bool is_classic() const { return cluster_ && cluster_->classic; }
+  bool is_classic() const { return options_.cluster && options_.cluster->classic; }
 
   // One task of a stage that may grow gets its lines as several would.
   Routing spread(const StageSpec& stage, uint32_t count) const {
@@ -554,7 +538,7 @@ class Planner {
     if (ends_early) report_ends_of_inputs();
     if (weighted::has_row_without_input(*spec) || (traits.has_timers && emits_changes())) tick_every(kTimerTickNs);
     const bool serves_join = !traits.passes_rows && may_end_for_join();
-    const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0, !options_.state && !cluster_) : spec;
+    const VerbPtr combine = stage.is_join() ? join_input_verb(*spec, 0, !options_.state) : spec;
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 0,
                                      traits.passes_rows || ends_early || serves_join));
     if (const Edge& input = logical_.input_of(node());
@@ -591,7 +575,7 @@ class Planner {
     const bool retracts = facts.emits_unmatched && facts.keeps_all_rows && !node().output.has_weights;
     if (!right_ends && (facts.waits_for_right || retracts))
       return refuse_endless_right_input(job_, stage, facts.waits_for_right);
-    const VerbPtr combine = join_input_verb(join, 1, !options_.state && !cluster_);
+    const VerbPtr combine = join_input_verb(join, 1, !options_.state);
     RS_ASSIGN_OR_RETURN(output, feed({.routing = Routing::kHash, .combine = combine}, 1, true));
     for (TaskId id : group()) {
       task(id).right_from = static_cast<uint32_t>(task(id).in.size());
@@ -635,7 +619,7 @@ class Planner {
     if (follows_tee())
       return "run it on the output afterwards; in a job with `tee`, programs get their input in batches";
     if (precedes_join()) return "move it after the last join or union, or run it first and read its output";
-    return one_process_advice(job_, program, cluster_ != nullptr);
+    return one_process_advice(job_, program, options_.cluster.has_value());
   }
 
   // Returns true if a program that could be one process runs in batches instead, so that its rows keep their
@@ -660,7 +644,7 @@ class Planner {
     const bool in_batches = options_.state || precedes_join() || follows_tee() || has_also();
     if (!in_batches && stage.parallel == 0 && (spec.spills || !separates_partitions(argv))) {
       planned().kind = "program, one process";
-      finish_in_process(segment({rows_for(nullptr)}), &plan_);
+      finish_segment(segment({rows_for(nullptr)}), &plan_);
       plan_.programs.push_back(spec);
       start_segment({.connector = "stdin"}, 1);
       graph_.stream = "the output of " + argv[0];
@@ -759,10 +743,8 @@ class Planner {
   }
 
   const JobSpec& job_;
-  const std::vector<InputFile>& files_;
+  std::vector<ResolvedInput> inputs_;
   const PlanOptions& options_;
-  const ClusterOptions* const cluster_;  // null: all of it runs in one process
-  std::vector<std::vector<TaskId>> processes_;
   LogicalPlan logical_;
   JobPlan plan_;
   Graph graph_;
@@ -777,23 +759,16 @@ class Planner {
 };
 }  // namespace
 
-StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<InputFile>& files, const PlanOptions& options) {
-  RS_RETURN_IF_ERROR(check_runs_here(job));
-  return Planner(job, files, options).plan();
-}
-
-StatusOr<ClusterPlan> plan_cluster_job(const JobSpec& job, const std::vector<InputFile>& files,
-                                       const ClusterOptions& options) {
+StatusOr<JobPlan> plan_job(const JobSpec& job, const std::vector<ResolvedInput>& inputs, const PlanOptions& options) {
+  if (!options.cluster) {
+    RS_RETURN_IF_ERROR(check_runs_here(job));
+    return Planner(job, inputs, options).plan();
+  }
   RS_CHECK(std::ranges::all_of(job.joined, &SourceSpec::on_cluster), "the inputs of its joins are in the cluster");
-  RS_CHECK(job.source.on_cluster() && !options.output.empty(), "its input and its output are in the cluster");
+  RS_CHECK(job.source.on_cluster() && !options.cluster->output.empty(), "its input and its output are in the cluster");
   RS_RETURN_IF_ERROR(check_cluster_sinks(job));
-  const PlanOptions common = plan_options_of(job, options);
-  Planner planner(job, files, common, &options);
-  StatusOr<JobPlan> plan = planner.plan();
-  if (!plan.ok()) return plan.status();
-  RS_CHECK(plan->segments.size() == 1, "no program runs for the whole stream there");
-  return ClusterPlan{std::move(plan->segments[0]),   planner.processes(),     std::move(plan->stages),
-                     std::move(plan->notes),         std::move(plan->result), std::move(plan->outputs),
-                     std::move(plan->source_outputs)};
+  StatusOr<JobPlan> plan = Planner(job, inputs, with_cluster_choices(job, options)).plan();
+  RS_CHECK(!plan.ok() || plan->segments.size() == 1, "no program runs for the whole stream there");
+  return plan;
 }
 }  // namespace rs

@@ -50,10 +50,11 @@ TEST(OperatorPlan, WithoutKeysItKeepsTheOrderAndItsOutputIsLogged) {
 }
 
 TEST(OperatorPlan, EpochsOfAFollowedStreamAreShorterThanThoseOfABatchProgram) {
-  const auto plan = plan_cluster_job(parsed("stream:a | by 1 | 1-4x operator ./x > stream:b"), {}, {.output = "b"});
+  const auto plan =
+      plan_job(parsed("stream:a | by 1 | 1-4x operator ./x > stream:b"), {}, {.cores = 1, .cluster = OnCluster{"b"}});
   ASSERT_TRUE(plan.ok()) << plan.status();
-  EXPECT_EQ(plan->graph.policy.live_min_ns, 15'000'000);
-  EXPECT_TRUE(is_keyed(plan->graph));
+  EXPECT_EQ(plan->segments[0].policy.live_min_ns, 15'000'000);
+  EXPECT_TRUE(is_keyed(plan->segments[0]));
 }
 
 TEST(OperatorPlan, TheClassicCommandTakesTheKeyFromTheLastArgument) {
@@ -61,12 +62,13 @@ TEST(OperatorPlan, TheClassicCommandTakesTheKeyFromTheLastArgument) {
   add_classic_keys(&job);
   add_classic_keys(&job);
   EXPECT_EQ(one_line(job), "hydfs:a | 3x grep csv:1 | 3x operator ./x 7 | by csv:7 | 3x operator ./y csv:7 > hydfs:b");
-  const auto plan = plan_cluster_job(parsed(one_line(job)), {{.path = "a"}}, {.classic = true, .output = "b"});
+  const auto plan = plan_job(parsed(one_line(job)), {{.files = {{.path = "a"}}}},
+                             {.cores = 1, .cluster = OnCluster{.output = "b", .classic = true}});
   ASSERT_TRUE(plan.ok()) << plan.status();
-  EXPECT_TRUE(is_sound(plan->graph));
+  EXPECT_TRUE(is_sound(plan->segments[0]));
   EXPECT_EQ(plan->processes.size(), 10u) << "the source and three stages";
-  EXPECT_FALSE(has_keyed_operator(plan->graph, TaskId(4)));
-  EXPECT_TRUE(has_keyed_operator(plan->graph, TaskId(7)));
+  EXPECT_FALSE(has_keyed_operator(plan->segments[0], TaskId(4)));
+  EXPECT_TRUE(has_keyed_operator(plan->segments[0], TaskId(7)));
 }
 
 TEST(OperatorPlan, ThePrefixSurvivesBeingWrittenAsALineAndAsAFile) {

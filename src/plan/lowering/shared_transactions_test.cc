@@ -27,7 +27,7 @@ class SharedTransactionsTest : public testing::Test, Emitter {
     for (const uint32_t branch : job.sinks())
       options.sinks[branch].config =
           resolve_external(job.sink_of(branch), sink_content(job, branch).value(), {{1, branch}, "", access_}).value();
-    const Graph graph = plan_job(job, {{.path = "in"}}, options).value().segments.at(0);
+    const Graph graph = plan_job(job, {{.files = {{.path = "in"}}}}, options).value().segments.at(0);
     EXPECT_TRUE(is_sound(graph));
     std::set<std::string> states;
     server_.on_change = [&](const std::string&, const std::string&) {

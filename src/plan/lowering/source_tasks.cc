@@ -22,7 +22,7 @@ bool keeps_clock(const LogicalPlan& plan, const LogicalNode& node) {
 // of a file (T1), and the pacer reads all of a stream. Tasks read their own partitions (E20) only if every input is
 // partitioned. They share a rate only with a state, whose rate may differ between starts.
 uint32_t count_source_tasks(const JobSpec& job, const LogicalPlan& plan, const std::vector<ResolvedInput>& inputs,
-                            const PlanOptions& options, const ClusterOptions* cluster) {
+                            const PlanOptions& options) {
   if (options.sources > 0) return options.sources;
   if (job.any_sink(&SinkSpec::is_view)) return 1;  // An update may add a source that only one task can read.
   size_t most = 1, partitioned = 0, partitioned_streams = 0;
@@ -51,7 +51,7 @@ uint32_t count_source_tasks(const JobSpec& job, const LogicalPlan& plan, const s
   }
   for (const size_t own : {partitioned, partitioned_streams})
     if (own > 0 && (own < job.inputs() || (options.rate > 0 && !options.state))) return 1;
-  if (cluster && (cluster->classic || cluster->rate > 0)) return 1;
+  if (options.cluster && (options.cluster->classic || options.rate > 0)) return 1;
   const bool written = !job.stages.empty() && job.stages[0].parallel != 0 && !job.stages[0].by_default &&
                        job.stages[0].parallel_most == 0;  // A stage with a range gets its own tasks.
   const uint32_t wanted = written && plan.stage(0).is_stateless() ? job.stages[0].parallel : options.cores;

@@ -55,17 +55,14 @@ class StableGraphsTest : public testing::Test {
   StatusOr<std::string> graphs_of(const RandomJob& random) {
     RS_ASSIGN_OR_RETURN(job, prepared(random));
     const std::string quarantine = random.quarantine ? "refused" : "";
-    if (random.cluster) {
-      ClusterOptions options{.tasks = 3, .classic = random.classic, .emit_changes = random.emit_changes};
-      options.output = "out";
-      options.quarantine = quarantine;
-      options.late_rows = "late";
-      RS_ASSIGN_OR_RETURN(plan, plan_cluster_job(job, {}, options));
-      return bytes_of_graph(plan.graph) + write_fields(std::move(plan.processes));
-    }
-    const PlanOptions options{
+    PlanOptions options{
         .state = random.state, .emit_changes = random.emit_changes, .quarantine = quarantine, .late_rows = "late"};
+    if (random.cluster) {
+      options.cores = 3;
+      options.cluster = OnCluster{"out", random.classic};
+    }
     RS_ASSIGN_OR_RETURN(plan, plan_job(job, {}, options));
+    if (random.cluster) return bytes_of_graph(plan.segments[0]) + write_fields(std::move(plan.processes));
     std::string bytes = write_fields(std::move(plan.programs));
     for (const Graph& segment : plan.segments) bytes += bytes_of_graph(segment);
     return bytes;

@@ -17,7 +17,7 @@ namespace {
 StatusOr<JobPlan> plan_with_time(const std::string& line, size_t files = 4, uint32_t revision = kCurrentRevision) {
   RS_ASSIGN_OR_RETURN(job, parse_job(line + " > file:out"));
   job.revision.number = revision;
-  return plan_job(job, std::vector<InputFile>(files, {.path = "/in"}),
+  return plan_job(job, {{.files = std::vector<InputFile>(files, {.path = "/in"})}},
                   {.cores = 3, .state = true, .late_rows = "/late"});
 }
 

@@ -44,12 +44,10 @@ JobSpec random_branching_job(uint32_t seed) {
 
 std::string stored_bytes_of(JobSpec job) {
   job.describes_outputs = true;
-  const std::vector<InputFile> files = {{.path = "in"}};
-  ClusterOptions options{.tasks = 2, .output = "out", .late_rows = "late"};
-  options.joined.assign(job.joined.size(), {files});
-  const StatusOr<ClusterPlan> plan = plan_cluster_job(job, files, options);
+  const std::vector<ResolvedInput> inputs(job.inputs(), {.files = {{.path = "in"}}});
+  const StatusOr<JobPlan> plan = plan_job(job, inputs, {.cores = 2, .late_rows = "late", .cluster = OnCluster{"out"}});
   EXPECT_TRUE(plan.ok()) << one_line(job) << ": " << plan.status();
-  return plan.ok() ? encode_plan({plan->graph, tappable_stages(job, *plan)}) : "";
+  return plan.ok() ? encode_plan({plan->segments[0], tappable_stages(job, *plan)}) : "";
 }
 
 TEST(StoredPlan, AJobKeepsItsIdentityAsALineAndAsAFile) {
@@ -102,7 +100,7 @@ TEST(StoredPlan, AnUnknownFieldAsksForTheNewerVersion) {
 TEST(StoredPlan, AStateRunsItsStoredTasksWithTheLimitsOfThisStart) {
   const auto graph_of = [](const std::string& text, uint64_t max_line_bytes) {
     const PlanOptions options{.state = true, .max_line_bytes = max_line_bytes};
-    return plan_job(parse_job(text).value(), {{.path = "/in"}}, options).value().segments.at(0);
+    return plan_job(parse_job(text).value(), {{.files = {{.path = "/in"}}}}, options).value().segments.at(0);
   };
   const Graph stored = graph_of("file:in | 3x count > file:out", 1000);
   Graph later = graph_of("file:in | grep x | 1x count > file:out", 2000);

@@ -59,7 +59,9 @@ class ChangingPlanner {
  private:
   StatusOr<NextLayout> plan(const ChangingQuery& query, const ComparedJob* before) {
     RS_ASSIGN_OR_RETURN(job, parsed_job(query));
-    RS_ASSIGN_OR_RETURN(planned, plan_job(job, {input_file(0)}, options_));
+    std::vector<ResolvedInput> inputs(job.inputs(), {.files = {input_file(1)}});
+    inputs[0].files = {input_file(0)};
+    RS_ASSIGN_OR_RETURN(planned, plan_job(job, inputs, options_));
     RS_CHECK(planned.segments.size() == 1, "the job has no programs");
     NextLayout next{std::move(planned.segments[0])};
     RS_ASSIGN_OR_RETURN(stored, decode_plan(encode_plan({next.graph})));
@@ -104,7 +106,6 @@ class ChangingPlanner {
     const std::string text = query.text(sources, &random_);
     world_.trace.add("job", 0, text);
     RS_ASSIGN_OR_RETURN(job, parse_job(text));
-    options_.joined.assign(job.joined.size(), {{input_file(1)}});
     for (size_t input = 0; input < job.inputs(); ++input) {
       const ChangeLog example = draw_change_log({{spellings_[input]}, 3}, &random_);
       const auto sample = [&](size_t) { return TableSample{input_file(input).path, example.texts[0]}; };

@@ -38,7 +38,7 @@ struct TimedPlanner {
     world->trace.add("job", 0, text);
     RS_ASSIGN_OR_RETURN(job, parse_job(text));
     if (rescales) fix_parallelism(nullptr, options.cores, &job);
-    RS_ASSIGN_OR_RETURN(planned, plan_job(job, files, options));
+    RS_ASSIGN_OR_RETURN(planned, plan_job(job, inputs, options));
     RS_CHECK(planned.segments.size() == 1, "the job runs in one process");
     NextLayout next{std::move(planned.segments[0])};
     use_stored_tasks(decode_plan(encode_plan({next.graph})).value().graph, &next.graph);
@@ -68,7 +68,7 @@ struct TimedPlanner {
   io::SimWorld* world = nullptr;
   TimedQuery query;
   std::vector<std::string> sources;
-  std::vector<InputFile> files;  // Of the first input.
+  std::vector<ResolvedInput> inputs;
   bool rescales = false;
   PlanOptions options = {};
   int64_t tick_ns = 0, idle_micros = 0;  // They are zero unless the input is live.
@@ -164,13 +164,12 @@ class TimedJobBuilder {
   }
 
   void plan(const TimedQuery& query, const std::vector<std::string>& sources, std::vector<ResolvedInput> inputs) {
-    TimedPlanner planner{&world_, query, sources, inputs[0].files, workload_.fault("rescale").high > 0};
+    TimedPlanner planner{&world_, query, sources, std::move(inputs), workload_.fault("rescale").high > 0};
     const uint64_t tasks = random_.between(1, 3);
     PlanOptions& options = planner.options = {.cores = static_cast<uint32_t>(random_.between(1, 3)), .state = true};
     options.no_chain = random_.below(4) == 0;
     options.rate = !live_ && random_.below(5) == 0 ? 5000 : 0;
     options.sources = live_ ? 0 : options.cores;
-    options.joined.assign(inputs.begin() + 1, inputs.end());
     options.late_rows = kLateRowsPath;
     if (live_) {
       planner.tick_ns = static_cast<int64_t>(random_.between(5, 20)) * kMillisecond;

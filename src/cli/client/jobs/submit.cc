@@ -239,7 +239,7 @@ class Submission {
     };
     Plan plan{.source = describe(0).source,
               .sink = describe_sink(job_, 0),
-              .source_tasks = static_cast<uint32_t>(planned.graph.sources.size()),
+              .source_tasks = static_cast<uint32_t>(planned.segments[0].sources.size()),
               .stages = std::move(planned.stages),
               .delivery = command_.at_least_once || job_.sends_requests() ? "at least once" : "exactly once",
               .table = describe(0).table,

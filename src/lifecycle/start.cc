@@ -1,0 +1,41 @@
+#include "lifecycle/start.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "engine/errors/added_quarantine.h"
+#include "lifecycle/rebuild.h"
+#include "plan/stored/stored_plan.h"
+
+namespace rs {
+StatusOr<JobPlan> plan_start(const JobSpec& job, const std::vector<ResolvedInput>& inputs, const EarlierPlans& earlier,
+                             PlanOptions options) {
+  RS_CHECK(inputs.size() == job.inputs(), "each input has been resolved");
+  if (earlier.of_snapshot != nullptr) {
+    options.sources = static_cast<uint32_t>(earlier.of_snapshot->sources.size());
+    options.gates = gates_to_keep(*earlier.of_snapshot);
+    options.keeps_late_rows |= earlier.of_snapshot->quarantines_only_late_rows;
+  }
+  RS_ASSIGN_OR_RETURN(plan, plan_job(job, inputs, options));
+  Graph& graph = plan.segments[0];
+  graph.latency_ms = options.latency_ms;
+  for (size_t input = 0; input < inputs.size(); ++input) {
+    SourceBinding& source = input == 0 ? graph.source : graph.joined[input - 1].source;
+    source = inputs[input].binding.value_or(source);
+    source.skip_missing |= options.skip_missing;
+    (input == 0 ? graph.find_logs : graph.joined[input - 1].find_logs) = inputs[input].find_logs;
+  }
+  if (!earlier.of_state.empty()) {
+    RS_ASSIGN_OR_RETURN(stored, decode_plan(earlier.of_state));
+    use_stored_tasks(std::move(stored.graph), &graph);
+  }
+  return with_quarantines(std::move(plan), options);
+}
+
+JobPlan with_quarantines(JobPlan plan, const PlanOptions& options) {
+  if (!options.added_quarantine.empty() && !has_added_quarantine(plan.segments.front()))
+    add_quarantine({.mode = SinkMode::kAppend, .path = options.added_quarantine}, &plan.segments.front());
+  if (options.quarantines_rejected_rows) quarantine_rejected_rows(&plan.segments.back());
+  return plan;
+}
+}  // namespace rs
