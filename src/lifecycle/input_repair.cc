@@ -7,13 +7,13 @@
 #include <span>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "base/check.h"
 #include "operators/ends/rows/rows.h"
 #include "operators/operands.h"
+#include "plan/syntax/compiled_stage.h"
 #include "plan/syntax/spelling.h"
+#include "rows/expr/printer.h"
 #include "rows/expr/syntax.h"
 
 namespace rs {
@@ -36,20 +36,20 @@ bool is_chainable(const StageSpec& stage) {
   return is_builtin(stage, {kEdit, kFilter, kProject, kParse, kUnnest, kLookup, kKey});
 }
 
-std::optional<StageSpec> parsed_stage(const std::string& text) {
-  const StatusOr<JobSpec> job = parse_job(text);
-  return job.ok() && job->stages.size() == 1 ? std::optional(job->stages[0]) : std::nullopt;
-}
-
-bool is_select(const StageSpec& stage) {
-  return is_builtin(stage, {VerbType::kProject}) &&
-         verb_of_stage(stage) == verb_of_stage(parsed_stage("builtin select line").value());
-}
-
 struct SelectedColumn {
   std::string name, source;
 };
 using SelectedColumns = std::vector<SelectedColumn>;
+
+StageSpec select_stage(const SelectedColumns& columns) {
+  Operands list;
+  for (const auto& [name, source] : columns) list.items.push_back({rows::column_syntax({source}, true), name});
+  return compiled_stage("select", std::move(list));
+}
+
+bool is_select(const StageSpec& stage) {
+  return verb_of_stage(stage) == verb_of_stage(select_stage({{"line", "line"}}));
+}
 
 // SQL applies these calls to the columns of a sink. They may respell a value, but applying them again changes nothing.
 const rows::Syntax& without_type_marks(const rows::Syntax& value) {
@@ -76,16 +76,8 @@ std::optional<SelectedColumns> selected_columns(const StageSpec& stage) {
   return columns;
 }
 
-std::optional<StageSpec> select_stage(const SelectedColumns& columns) {
-  const auto quoted = [](const std::string& name) { return "`" + absl::StrReplaceAll(name, {{"`", "``"}}) + "`"; };
-  const auto add = [&quoted](std::string* out, const SelectedColumn& column) {
-    absl::StrAppend(out, quoted(column.name), " = ", quoted(column.source));
-  };
-  return parsed_stage("builtin select " + absl::StrJoin(columns, ", ", add));
-}
-
 // Returns the stage that gives the columns their earlier names.
-std::optional<StageSpec> inverse_of(const SelectedColumns& columns) {
+StageSpec inverse_of(const SelectedColumns& columns) {
   SelectedColumns inverse;
   for (const SelectedColumn& column : columns)
     if (std::ranges::count(inverse, column.source, &SelectedColumn::name) == 0)
@@ -177,13 +169,9 @@ class InputRepairPlanner {
     job.text.clear();  // The offsets of the added stages do not refer to it.
     job.stages.resize(begin_);
     std::ranges::copy_if(old_tail(), std::back_inserter(job.stages), is_select);
-    for (const StageSpec& stage : old_tail() | std::views::reverse) {
-      const std::optional<SelectedColumns> columns = selected_columns(stage);
-      if (!columns) continue;
-      const std::optional<StageSpec> inverse = inverse_of(*columns);
-      if (!inverse) return update_refused("`select` cannot name the columns");
-      reader.push_back(*inverse);
-    }
+    for (const StageSpec& stage : old_tail() | std::views::reverse)
+      if (const std::optional<SelectedColumns> columns = selected_columns(stage))
+        reader.push_back(inverse_of(*columns));
     for (StageSpec& stage : reader) {
       stage.input = place_.input;
       stage.branch = place_.branch;
@@ -199,13 +187,12 @@ class InputRepairPlanner {
     const auto found = std::ranges::find(probe.stages, kRepairMark, &PlannedStage::text);
     if (found == probe.stages.end() || found->output.form == Edge::Form::kLines)
       return update_refused("the lines have no columns");
-    std::vector<StageSpec> reader = {mark({"json"}), parsed_stage("builtin parse json").value()};
+    std::vector<StageSpec> reader = {mark({"json"}), json_parsing_stage()};
     if (found->output.form == Edge::Form::kRecords) return plan_after(std::move(reader));
     SelectedColumns names;
     for (const Edge::Column& column : found->output.columns) names.push_back({column.name, column.name});
-    const std::optional<StageSpec> columns = select_stage(names);
-    if (!columns) return update_refused("`select` cannot name the columns");
-    reader.push_back(*columns);
+    if (names.empty()) return update_refused("the lines have no columns");
+    reader.push_back(select_stage(names));
     return plan_after(std::move(reader));
   }
 

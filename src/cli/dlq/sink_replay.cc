@@ -9,7 +9,7 @@
 #include "cli/dlq/store.h"
 #include "connectors/postgres/rejections.h"
 #include "engine/errors/row_framing.h"
-#include "plan/syntax/job_text.h"
+#include "plan/syntax/ends.h"
 
 namespace rs {
 namespace {
@@ -47,10 +47,11 @@ StatusOr<JobSpec> sink_replay_job(const SinkSpec& sink, const QuarantineRow& row
   }
   if (sink.connector().takes_rows && needs_exact_values(row)) settings["values"] = "exact";
   if (sink.json || sink.connector().takes_rows) job.source.format = TableFormat::kJson;
-  StatusOr<JobSpec> parsed = parse_job(one_line(job));
-  if (parsed.ok() && std::ranges::none_of(key, [](const std::string& name) { return name.find(',') != name.npos; }))
-    return parsed;
-  return cannot_append("key= cannot name the columns " + absl::StrJoin(key, ", "));
+  StatusOr<SinkSpec> checked = checked_sink(job.sink);
+  if (!checked.ok() || std::ranges::any_of(key, [](const std::string& name) { return name.find(',') != name.npos; }))
+    return cannot_append("key= cannot name the columns " + absl::StrJoin(key, ", "));
+  job.sink = *std::move(checked);
+  return job;
 }
 
 bool can_share_replay(const QuarantineRow& a, const QuarantineRow& b) {

@@ -7,7 +7,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
@@ -19,6 +18,7 @@
 #include "cli/result/formatted.h"
 #include "io/local_path.h"
 #include "plan/released/sampling.h"
+#include "plan/syntax/compiled_stage.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {
@@ -29,11 +29,13 @@ void leave_weights_to_display(sql::CompiledQuery* compiled) {
   if (!compiled->job || !compiled->job->sink.is_stdout() || compiled->job->sink.is_table()) return;
   JobSpec& job = *compiled->job;
   if (job.sink.settings.erase("changes") == 0) return;
-  std::vector<std::string> keys;
-  for (const sql::DisplayKey& key : compiled->display_order)
-    keys.push_back(absl::StrCat(key.column + 1, key.descending ? " desc" : ""));
-  if (!keys.empty() || !needs_weights_on_terminal(job))
-    job.stages.push_back(parse_job("sort " + (keys.empty() ? "1" : absl::StrJoin(keys, ", "))).value().stages.at(0));
+  std::vector<sql::DisplayKey> order = compiled->display_order;
+  if (order.empty() && !needs_weights_on_terminal(job)) order.emplace_back();
+  Operands keys;
+  for (const sql::DisplayKey& key : order)
+    keys.items.push_back({.value = {.text = absl::StrCat(key.column + 1), .type = rows::Type::kDecimal},
+                          .descending = key.descending ? std::optional(true) : std::nullopt});
+  if (!keys.items.empty()) job.stages.push_back(compiled_stage("sort", std::move(keys)));
   job.text = one_line(job);
 }
 

@@ -30,6 +30,7 @@
 #include "plan/released/sampling.h"
 #include "plan/sample/ends.h"
 #include "plan/sample/recognize.h"
+#include "plan/syntax/ends.h"
 #include "plan/syntax/words.h"
 #include "rows/expr/bind.h"
 #include "rows/program/lookup_table.h"
@@ -89,7 +90,8 @@ StatusOr<JobSpec> recognize_lookup(const LookupWords& words, uint32_t revision, 
                                    std::vector<InputFile>* files) {
   RS_ASSIGN_OR_RETURN(source, lookup_source(words));
   JobSpec job{.source = std::move(source), .revision = {.number = revision}};
-  if (job.source.connector().gives_rows) job.source = parse_job("json:" + std::string(kCopiedRows)).value().source;
+  if (job.source.connector().gives_rows)
+    job.source = {{.scheme = "file", .paths = {{std::string(kCopiedRows)}}}, TableFormat::kJson};
   if (!stored_table_name(words).empty()) job.source.scheme = "file";  // The directory has a copy.
   if (job.source.scheme != "file" || !job.source.settings.empty()) return lookup_not_local(words);
   if (job.source.options.contains("filename"))
@@ -472,8 +474,7 @@ bool is_reloading_lookup(const StageSpec& stage) {
 StatusOr<SourceSpec> lookup_source(const LookupWords& words) {
   std::string line;
   for (const std::string& word : words.source) absl::StrAppend(&line, quote_word(word), " ");
-  RS_ASSIGN_OR_RETURN(job, parse_job(line));
-  return std::move(job.source);
+  return parse_source(line);
 }
 
 std::string stored_table_name(const LookupWords& words) {

@@ -208,6 +208,18 @@ std::string table_place(const SinkSpec& sink) {
          (sink.is_stdout() ? "-" : inner_scheme(sink.scheme, sink.path) + quote_word(typed_path(sink)));
 }
 
+std::string format_prefix(const SinkSpec& sink) { return shows_format(sink) ? sink_format(sink) + ":" : ""; }
+
+StageSpec lookup_stage(const SourceSpec& table, const std::vector<std::string>& options) {
+  const std::string& path = table.paths.at(0).text;
+  StageSpec stage{.kind = StageSpec::Kind::kVerb,
+                  .argv = {"lookup", format_text(table) + ":" + inner_scheme(table.scheme, path) + path}};
+  for (const Settings* list : {&table.options, &table.settings})
+    for (const auto& [name, value] : *list) stage.argv.push_back(absl::StrCat(name, "=", value));
+  stage.argv.insert(stage.argv.end(), options.begin(), options.end());
+  return stage;
+}
+
 std::string sink_text(const SinkSpec& sink) {
   constexpr std::string_view kInto = " > ";
   const std::string words = sink_words(sink);

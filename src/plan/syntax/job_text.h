@@ -7,9 +7,12 @@
 #include "plan/job.h"
 
 namespace rs {
-std::string one_line(const JobSpec& job);       // parse_job() reads the same job out of it.
-std::string sink_text(const SinkSpec& sink);    // What follows `>` in that line, if anything.
-std::string table_place(const SinkSpec& sink);  // A csv: or json: sink as one_line() writes it, without options.
+std::string one_line(const JobSpec& job);         // parse_job() reads the same job out of it.
+std::string sink_text(const SinkSpec& sink);      // What follows `>` in that line, if anything.
+std::string table_place(const SinkSpec& sink);    // A csv: or json: sink as one_line() writes it, without options.
+std::string format_prefix(const SinkSpec& sink);  // Such as "csv:". It is empty if the sink is written without one.
+// The stage `lookup` up to its options, for a table in one file.
+StageSpec lookup_stage(const SourceSpec& table, const std::vector<std::string>& options);
 
 // `options`: of `run`, by their long names. kSaveJob: a word is no UTF-8, which YAML can't hold.
 StatusOr<std::string> job_file_text(const JobSpec& job,

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/suggest.h"
@@ -13,6 +14,8 @@
 #include "plan/bind/capture.h"
 #include "plan/bind/partitioned_output.h"
 #include "plan/sample/parquet_ends.h"
+#include "plan/syntax/ends.h"
+#include "plan/syntax/job_text.h"
 #include "plan/syntax/parse_job.h"
 
 namespace rs {
@@ -115,12 +118,15 @@ std::vector<Setting> all_settings(const SinkConnector& connector) {
   return settings;
 }
 
-Status check_workbook_option(const TableWords& option) {
-  const std::string& name = option.begin()->first;
-  if (std::ranges::count(sheet_option_names(), name) > 0) return sheet_reading(option).status();
-  if (name == "filename" || name == "directories") return parse_table_options(option).status();
-  return make_error(ErrorId::kBadValue, "xlsx: has no option `" + name + "`",
-                    {{"next", "its options are sheet, header, cells, empty, filename and directories"}});
+Status check_sink_option(const SinkSpec& sink, const TableWords& option) {
+  if (sink.is_container()) return parse_parquet_options(option, false).status();
+  return parse_table_options(option, true, sink.csv ? TableFormat::kCsv : TableFormat::kJson).status();
+}
+
+StatusOr<SinkSpec> sink_of_words(TokenSpan words, std::string_view text) {
+  JobParser parser(text);
+  RS_RETURN_IF_ERROR(parser.sink(words, 0));
+  return parser.job().sink;
 }
 
 Status check_partition_options(const SinkSpec& sink) {
@@ -161,6 +167,34 @@ bool names_setting(const Token& word, std::span<const Setting> settings) {
   return std::ranges::count(settings, std::string_view(word.text).substr(0, word.text.find('=')), &Setting::name) > 0;
 }
 }  // namespace
+
+StatusOr<SourceSpec> parse_source(std::string_view text) {
+  RS_ASSIGN_OR_RETURN(words, split_words(text));
+  JobParser parser(text);
+  RS_RETURN_IF_ERROR(parser.source(words, scheme_of(words.at(0).text)));
+  return parser.job().source;
+}
+
+StatusOr<SinkSpec> parse_sink(std::string_view text) {
+  RS_ASSIGN_OR_RETURN(words, split_words(text));
+  return sink_of_words(words, text);
+}
+
+Status check_source_option(const SourceSpec& source, const TableWords& option) {
+  if (source.codec != &kXlsxCodec) return parse_table_options(option, false, source.format).status();
+  const std::string& name = option.begin()->first;
+  if (std::ranges::count(sheet_option_names(), name) > 0) return sheet_reading(option).status();
+  if (name == "filename" || name == "directories") return parse_table_options(option).status();
+  return make_error(ErrorId::kBadValue, "xlsx: has no option `" + name + "`",
+                    {{"next", "its options are sheet, header, cells, empty, filename and directories"}});
+}
+
+StatusOr<SinkSpec> checked_sink(const SinkSpec& sink) {
+  std::vector<Token> words = {{.text = format_prefix(sink) + sink.scheme + ":" + typed_path(sink)}};
+  for (const Settings* list : {&sink.options, &sink.settings})
+    for (const auto& [name, value] : *list) words.push_back({.text = absl::StrCat(name, "=", value)});
+  return sink_of_words(words, "");
+}
 
 bool is_assignment(const Token& word) {
   const size_t equals = word.text.find('=');
@@ -212,12 +246,8 @@ Status JobParser::table_option(const Token& word, bool of_sink) {
   const std::string name = word.text.substr(0, equals);
   const bool is_schema = !of_sink && name == kTypesOfMessages && own_source().codec != nullptr;
   const TableWords option = {{is_schema ? "schema" : name, word.text.substr(equals + 1)}};
-  const TableFormat format = !of_sink ? own_source().format : own_sink().csv ? TableFormat::kCsv : TableFormat::kJson;
-  const bool is_parquet = of_sink && own_sink().is_container();
-  RS_RETURN_IF_ERROR(at_word(word, is_parquet ? parse_parquet_options(option, false).status()
-                                   : !of_sink && own_source().codec == &kXlsxCodec
-                                       ? check_workbook_option(option)
-                                       : parse_table_options(option, of_sink, format).status()));
+  RS_RETURN_IF_ERROR(
+      at_word(word, of_sink ? check_sink_option(own_sink(), option) : check_source_option(own_source(), option)));
   if ((of_sink ? own_sink().options : own_source().options).insert(*option.begin()).second) return Ok();
   return fail(ErrorId::kBadValue, word, "this option appears twice", "remove one of them");
 }

@@ -96,6 +96,15 @@ void read_arguments(const VerbDescriptor& verb, std::string_view text, bool has_
   if (!text.empty()) stage->argv.emplace_back(text);
 }
 
+StageSpec json_parsing_stage() {
+  return {.kind = StageSpec::Kind::kVerb,
+          .argv = {"parse", "json"},
+          .text = "builtin parse json",
+          .arguments = "json",
+          .as_typed = true,
+          .builtin = true};
+}
+
 std::optional<VerbType> StageSpec::type() const {
   const VerbDescriptor* verb = kind == Kind::kVerb ? named_verb(*this) : nullptr;
   return verb != nullptr ? std::optional(verb->type) : std::nullopt;

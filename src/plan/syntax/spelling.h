@@ -11,6 +11,8 @@ namespace rs {
 // follows the verb. `has_words` says that stage->argv holds the words into which a release would have split it.
 void read_arguments(const VerbDescriptor& verb, std::string_view text, bool has_words, StageSpec* stage);
 
+StageSpec json_parsing_stage();  // The stage `builtin parse json`.
+
 const VerbDescriptor* verb_of_stage(const StageSpec& stage);  // Null if a program does the stage.
 VerbCall call_of(const StageSpec& stage);                     // It refers to the stage.
 bool is_new_stage(const StageSpec& stage);                    // No release accepts it, whatever its input is.

@@ -9,6 +9,7 @@
 #include "connectors/partitioned/partitioning.h"
 #include "plan/bind/output_names.h"
 #include "plan/bind/partitioned_output.h"
+#include "plan/syntax/ends.h"
 #include "plan/syntax/job_text.h"
 #include "sql/bind/binder.h"
 #include "sql/bind/casts.h"
@@ -69,9 +70,9 @@ class CopyTranslation {
     read_compression();
     given_.finish(kForeignCopyOptions);
     if (builder_.failed() || sink_text(sink_) == typed) return sink_;
-    StatusOr<JobSpec> checked = parse_job("stdin: > " + sink_text(sink_));
+    const StatusOr<SinkSpec> checked = checked_sink(sink_);
     if (!checked.ok()) builder_.fail(copy_.text.at, checked.status());
-    return checked.ok() ? checked->sink : SinkSpec();
+    return checked.value_or(SinkSpec());
   }
 
   // Such a sink must know its columns before the first row.

@@ -23,9 +23,12 @@
 #include "operators/planning/row_builder.h"
 #include "plan/bind/bind.h"
 #include "plan/sample/recognize.h"
+#include "plan/syntax/compiled_stage.h"
+#include "plan/syntax/ends.h"
 #include "plan/syntax/job_text.h"
 #include "plan/syntax/parse_job.h"
 #include "plan/syntax/spelling.h"
+#include "rows/expr/printer.h"
 #include "rows/program/lookup_table.h"
 #include "rows/value/convert.h"
 #include "sql/released/untyped_functions.h"
@@ -76,12 +79,14 @@ std::string with_format(const std::string& text, std::string format) {
   return (format.empty() ? "file:" : format) + quoted_path(path) + text.substr(path.size());
 }
 
-// The words of a local file with this name, or of the files that match it. `format` may be empty.
-std::string file_words(const std::string& name, std::string format, bool is_pattern) {
+// The local file with exactly this name. If `format` is empty, the extension decides.
+SourceSpec file_source(const std::string& name, std::string format) {
   RS_CHECK(!name.empty(), "a file has a name");
   if (format.empty()) format = format_of_path(name);
-  const std::string path = io::is_url(name) ? "./" + name : name;
-  return format + "file:" + (is_pattern ? quoted_path(path) : quote_word(path));
+  SourceSpec source{{.scheme = "file", .paths = {{io::is_url(name) ? "./" + name : name}}}};
+  if (!format.empty()) source.format = format == "csv:" ? TableFormat::kCsv : TableFormat::kJson;
+  source.codec = find_codec(format.substr(0, format.find(':')));
+  return source;
 }
 
 bool is_file(const std::string& name, io::Directory* files) {
@@ -91,16 +96,17 @@ bool is_file(const std::string& name, io::Directory* files) {
 }
 
 // Takes all of the text after its schemes for a name, in which only the characters of a pattern are special.
-std::string as_one_name(const std::string& text, const std::string& format) {
+StatusOr<SourceSpec> as_one_name(const std::string& text, const std::string& format) {
   size_t name = 0;
   while (has_known_scheme(std::string_view(text).substr(name))) name = text.find(':', name) + 1;
-  if (name == 0) return file_words(text, format, true);
-  return with_format(text.substr(0, name), format) + quoted_path(text.substr(name));
+  if (name > 0) return parse_source(with_format(text.substr(0, name), format) + quoted_path(text.substr(name)));
+  return parse_source((format.empty() ? format_of_path(text) : format) +
+                      "file:" + quoted_path(io::is_url(text) ? "./" + text : text));
 }
 
 StatusOr<JobSpec> job_of_string(const SourceString& string, io::Directory* files) {
   if (string.job != nullptr) return *string.job;
-  if (is_file(string.text, files)) return parse_job(file_words(string.text, string.format, false));
+  if (is_file(string.text, files)) return JobSpec{.source = file_source(string.text, string.format)};
   const std::string text(absl::StripAsciiWhitespace(string.text));
   if (text.empty()) return make_error(ErrorId::kQuery, "the source is empty", {{"next", "write FROM 'a.csv'"}});
   StatusOr<JobSpec> job = parse_job(with_format(text, string.format));
@@ -109,9 +115,9 @@ StatusOr<JobSpec> job_of_string(const SourceString& string, io::Directory* files
                           !io::is_url(text) && !format_of_path(text).empty();
   const bool is_reader = !string.format.empty();
   const bool is_name = job.ok() ? is_reader && !job->stages.empty() : is_pattern || (is_reader && has_pipe);
-  if (is_name) job = parse_job(as_one_name(text, string.format));
-  RS_CHECK(!is_reader || !job.ok() || job->stages.empty(), "the argument of a reader runs nothing");
-  return job;
+  if (!is_name) return job;
+  RS_ASSIGN_OR_RETURN(source, as_one_name(text, string.format));
+  return JobSpec{.source = std::move(source)};
 }
 
 // Returns the one source that reads all paths of a reader with its options.
@@ -128,11 +134,12 @@ StatusOr<JobSpec> job_of_paths(const SourceString& string, io::Directory* files)
                         {{"next", "use a pattern, or read each source by itself and write UNION ALL BY NAME"}});
     source.paths.insert(source.paths.end(), other.paths.begin(), other.paths.end());
   }
-  if (string.options.empty()) return std::move(job);
-  for (const auto& [name, value] : string.options)
+  for (const auto& [name, value] : string.options) {
     if (!source.options.emplace(name, value).second)
       return make_error(ErrorId::kQuery, "the path sets " + name + "= too", {{"next", "remove one of them"}});
-  return parse_job(one_line(job));  // The parser checks the options.
+    RS_RETURN_IF_ERROR(check_source_option(source, {{name, value}}));
+  }
+  return std::move(job);
 }
 
 // Whoever wrote stages into the argument of a reader learns where they belong.
@@ -288,9 +295,11 @@ std::vector<Edge::Column> members_beside_blobs(JobSpec job, const Source& source
   }
   if (names.empty()) return {};
   names.insert(source.names.begin(), source.names.end());
-  std::erase_if(names, [](const std::string& name) { return name.empty() || name.find('`') != name.npos; });
-  const StatusOr<JobSpec> selection = parse_job("select `" + absl::StrJoin(names, "`, `") + "`");
-  if (selection.ok()) job.stages.push_back(selection->stages.at(0));
+  Operands list;
+  for (const std::string& name : names)
+    if (!name.empty() && name.find('`') == name.npos) list.items.push_back({rows::column_syntax({name}, true)});
+  if (list.items.empty()) return {};
+  job.stages.push_back(compiled_stage("select", std::move(list)));
   const StatusOr<LogicalPlan> plan = bind_job(job);
   return plan.ok() ? plan->sink().output.columns : std::vector<Edge::Column>();
 }
@@ -341,16 +350,17 @@ bool matches_as_in_sql(const LookupTable& table, const std::vector<LookupKey>& k
 }
 
 // Reads the table, to see that its keys are unique. For CSV, `header` has the names that the verb must find.
-std::optional<PinnedLookup> table_of_lookup(const std::string& words, const std::vector<std::string>& header,
+std::optional<PinnedLookup> table_of_lookup(StageSpec lookup, const std::vector<std::string>& header,
                                             const std::vector<LookupKey>& keys, const InspectSource& inspect) {
   std::string pairs;
   for (const LookupKey& key : keys) absl::StrAppend(&pairs, pairs.empty() ? "line=" : ",line=", key.name);
-  StatusOr<JobSpec> job = parse_job(absl::StrCat("range:1 | lookup ", words, " on ", pairs));
-  if (!job.ok() || !inspect(&*job).ok() || job->stages.at(0).table == nullptr) return std::nullopt;
-  const LookupTable& read = *job->stages[0].table;
+  lookup.argv.insert(lookup.argv.end(), {"on", pairs});
+  JobSpec job{.source = {{.scheme = "range", .paths = {{"1"}}}}, .stages = {std::move(lookup)}};
+  if (!inspect(&job).ok() || job.stages.at(0).table == nullptr) return std::nullopt;
+  const LookupTable& read = *job.stages[0].table;
   if (!header.empty() && !std::ranges::equal(read.columns, header, {}, &LookupTable::Column::name)) return std::nullopt;
-  return matches_as_in_sql(read, keys) ? std::optional(PinnedLookup{job->stages[0].table, job->stages[0].reads})
-                                       : std::nullopt;
+  if (!matches_as_in_sql(read, keys)) return std::nullopt;
+  return PinnedLookup{job.stages[0].table, job.stages[0].reads};
 }
 
 void offer_lookup(const JobSpec& job, const SourceSize& size, const InspectSource& inspect, const Rules& rules,
@@ -369,11 +379,9 @@ void offer_lookup(const JobSpec& job, const SourceSize& size, const InspectSourc
   if (!is_csv && !is_parquet) return;
   source->file_name = job.source.paths[0].text.substr(job.source.paths[0].text.rfind('/') + 1);
   source->most_lookup_bytes = is_csv ? kMostCsvLookupBytes : size.most_lookup_bytes;
-  source->read_lookup = [table = source->job, header = is_csv ? source->names : std::vector<std::string>(), inspect](
-                            const std::vector<std::string>& options, const std::vector<LookupKey>& keys) {
-    std::string words = table;
-    for (const std::string& option : options) absl::StrAppend(&words, " ", quote_word(option));
-    return table_of_lookup(words, header, keys, inspect);
+  source->read_lookup = [table = source->pipeline.source, header = is_csv ? source->names : std::vector<std::string>(),
+                         inspect](const std::vector<std::string>& options, const std::vector<LookupKey>& keys) {
+    return table_of_lookup(lookup_stage(table, options), header, keys, inspect);
   };
 }
 }  // namespace
@@ -426,16 +434,19 @@ StatusOr<Source> describe_source(const SourceString& string, const SourceAccess&
 StatusOr<SinkSpec> describe_sink(const std::string& text, const std::string& format) {
   const std::string trimmed(text == "/dev/stdout" ? "-" : absl::StripAsciiWhitespace(text));
   const bool is_tsv = trimmed.ends_with(".tsv") || trimmed.ends_with(".tsv.gz") || trimmed.ends_with(".tsv.zst");
-  const std::string settings = is_tsv && !has_known_scheme(trimmed) ? " separator=tab" : "";
-  const std::string typed = with_format(trimmed, format) + settings;
-  constexpr std::string_view kBefore = "stdin: > ";
-  StatusOr<JobSpec> job = parse_job(std::string(kBefore) + typed);
+  const bool has_scheme = has_known_scheme(trimmed);
+  StatusOr<SinkSpec> sink = parse_sink(with_format(trimmed, format) + (is_tsv && !has_scheme ? " separator=tab" : ""));
   // A mistyped option or a stage must not become a part of the file's name, so such a name needs its extension last.
   const bool is_name = !format_of_path(trimmed).empty() || trimmed.find_first_of("|=") == trimmed.npos;
-  if (!job.ok() && is_name && !trimmed.empty() && !has_known_scheme(trimmed) && !io::is_url(trimmed))
-    job = parse_job(std::string(kBefore) + file_words(trimmed, format, false) + settings);
-  RS_RETURN_IF_ERROR(job.status());
-  RS_CHECK(job->stages.empty(), "nothing runs after a sink");
-  return job->sink.is_stdout() && !job->sink.is_table() ? SinkSpec() : job->sink;
+  if (!sink.ok() && is_name && !trimmed.empty() && !has_scheme && !io::is_url(trimmed)) {
+    const SourceSpec file = file_source(trimmed, format);
+    sink = checked_sink({{.scheme = "file", .path = trimmed},
+                         file.format == TableFormat::kCsv,
+                         is_tsv ? TableWords{{"separator", "tab"}} : TableWords(),
+                         file.format == TableFormat::kJson,
+                         file.codec});
+  }
+  RS_RETURN_IF_ERROR(sink.status());
+  return sink->is_stdout() && !sink->is_table() ? SinkSpec() : *sink;
 }
 }  // namespace rs::sql

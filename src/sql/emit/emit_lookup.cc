@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "operators/join/lookup/lookup.h"
-#include "plan/syntax/words.h"
+#include "plan/syntax/job_text.h"
 #include "rows/expr/printer.h"
 #include "sql/algebra/keys.h"
 #include "sql/emit/emitter.h"
@@ -35,15 +35,6 @@ std::string unused_prefix(const std::vector<std::string>& names) {
 }
 
 // The verb takes words, of which the first name the table as the user has.
-StageSpec lookup_stage(const Source& table, const std::vector<std::string>& options, const std::string& prefix,
-                       const std::vector<std::string>& pairs) {
-  StageSpec stage{.kind = StageSpec::Kind::kVerb, .argv = {"lookup"}};
-  for (const Token& word : split_words(table.job).value_or(std::vector<Token>())) stage.argv.push_back(word.text);
-  stage.argv.insert(stage.argv.end(), options.begin(), options.end());
-  stage.argv.insert(stage.argv.end(), {"prefix=" + prefix, "on", absl::StrJoin(pairs, ",")});
-  return stage;
-}
-
 // Returns the keys of the table, and leaves in `split` what the verb has to compare.
 std::optional<std::vector<LookupKey>> lookup_keys(const Scan& table, const PlanBuilder& builder,
                                                   JoinConditions* split) {
@@ -176,7 +167,8 @@ std::optional<Pipeline> Emitter::lookup(const Relation& join) {
     rows.note_use(columns[places[i]].name);
   }
   const std::string prefix = unused_prefix(rows.names());
-  StageSpec stage = lookup_stage(source, *options, prefix, pairs);
+  StageSpec stage = lookup_stage(source.pipeline.source, *options);
+  stage.argv.insert(stage.argv.end(), {"prefix=" + prefix, "on", absl::StrJoin(pairs, ",")});
   if (source.is_reread) {
     stage.table = read->table;
     stage.reads = read->pin;
