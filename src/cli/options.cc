@@ -204,20 +204,20 @@ StatusOr<JobFile> read_job_file(const std::string& path, const Console& console,
   return file;
 }
 
-Status read_verbs(const Console& console, io::Directory* files, CommandOptions* raw, RunOptions* run) {
-  run->line = raw->words[0];
-  if (!names_job_file(run->line)) {
-    auto job = parse_job(run->line);
-    if (!job.ok()) return job.status();
-    run->job = *std::move(job);
-    return Ok();
-  }
-  StatusOr<JobFile> file = read_job_file(run->line, console, files, raw);
-  if (!file.ok()) return file.status();
-  if (!file->faults.empty()) return file->faults.front();
-  run->job = std::move(file->job);
-  run->name = file->name;
-  run->line = one_line(run->job);
+// `argument` is a one-liner, or the name of a job file.
+StatusOr<JobFile> read_verbs(const std::string& argument, const Console& console, io::Directory* files,
+                             CommandOptions* raw) {
+  if (names_job_file(argument)) return read_job_file(argument, console, files, raw);
+  StatusOr<JobSpec> job = parse_job(argument);
+  return job.ok() ? JobFile{.job = *std::move(job)} : JobFile{.faults = {job.status()}};
+}
+
+Status take_verbs(const Console& console, io::Directory* files, CommandOptions* raw, RunOptions* run) {
+  RS_ASSIGN_OR_RETURN(file, read_verbs(raw->words[0], console, files, raw));
+  if (!file.faults.empty()) return file.faults.front();
+  run->job = std::move(file.job);
+  run->name = file.name;
+  run->line = names_job_file(raw->words[0]) ? one_line(run->job) : raw->words[0];
   return Ok();
 }
 
@@ -237,7 +237,7 @@ Status read_job(std::optional<Query> script, const Console& console, const Clien
   }
   if (script) script->serves_views = !raw->listen.empty();
   if (script) return take_query(*script, *raw, console, backend, to);
-  RS_RETURN_IF_ERROR(read_verbs(console, backend.directory, raw, &run));
+  RS_RETURN_IF_ERROR(take_verbs(console, backend.directory, raw, &run));
   resolve_local_programs(&run.job, console, backend.directory);
   if (!sql::has_query_stage(run.job)) return raw->format.empty() ? Ok() : format_without_query();
   RS_RETURN_IF_ERROR(read_values(*raw, console, &run));  // A job file may name the state.
@@ -456,18 +456,8 @@ Status read_export(CommandOptions raw, const Console& console, const ClientBacke
 // Sets the job of `check`, or its faults. Only a file that cannot be read is an error.
 Status read_checked_job(const Console& console, const ClientBackend& backend, CommandOptions* raw, Invocation* to) {
   RS_ASSIGN_OR_RETURN(query, script_in_argument(to->argument, console, backend));
-  JobFile file;
-  if (query) {
-    if (query->path.empty()) to->argument = "the script";
-  } else if (names_job_file(to->argument)) {
-    StatusOr<JobFile> read = read_job_file(to->argument, console, backend.directory, raw);
-    if (!read.ok()) return read.status();
-    file = *std::move(read);
-  } else if (StatusOr<JobSpec> job = parse_job(to->argument); job.ok()) {
-    file.job = *std::move(job);
-  } else {
-    file.faults.push_back(job.status());
-  }
+  RS_ASSIGN_OR_RETURN(file, query ? JobFile() : read_verbs(to->argument, console, backend.directory, raw));
+  if (query && query->path.empty()) to->argument = "the script";
   to->faults = std::move(file.faults);
   if (!to->faults.empty()) return Ok();
   JobSpec& job = to->run.job;
@@ -663,7 +653,7 @@ StatusOr<JobFile> load_job_file(const std::string& path, const Console& console,
 Status load_job_with_options(const std::string& path, const Console& console, io::Directory* files, RunOptions* run) {
   CommandOptions raw;
   raw.words = {path};
-  RS_RETURN_IF_ERROR(read_verbs(console, files, &raw, run));
+  RS_RETURN_IF_ERROR(take_verbs(console, files, &raw, run));
   run->emit_changes = !raw.emit.empty();
   raw.state.clear();
   return read_values(raw, console, run);

@@ -20,7 +20,7 @@
 #include "control/submitted_job.h"
 #include "format/file_view.h"
 #include "format/text/scan.h"
-#include "plan/stored/definition.h"
+#include "plan/released/recorded_job.h"
 #include "plan/syntax/job_text.h"
 
 namespace rs {
@@ -45,7 +45,7 @@ StatusOr<Json> stat_output(const std::string& output, ApiClient* client) {
 
 // The sink of the job, unless it writes HyDFS files or is not known.
 std::optional<SinkAddress> other_sink(const DlqJob& job) {
-  const StatusOr<JobSpec> parsed = job.definition.empty() ? parse_job(job.line) : decode_definition(job.definition);
+  const StatusOr<JobSpec> parsed = job_of_record(job.line, job.definition);
   if (!parsed.ok() || !parsed->sink.on_cluster() || parsed->sink.scheme == "hydfs") return std::nullopt;
   return parsed->sink;
 }

@@ -31,9 +31,10 @@
 #include "io/path.h"
 #include "operators/program_traits.h"
 #include "plan/plan.h"
+#include "plan/released/recorded_job.h"
 #include "plan/sample/columns.h"
-#include "plan/stored/definition.h"
 #include "plan/stored/identity.h"
+#include "plan/syntax/spelling.h"
 #include "plan/syntax/words.h"
 
 namespace rs {
@@ -70,10 +71,10 @@ std::string entry_json(const DlqEntry& entry) {
   return json.str() + "\n";
 }
 
-// The result has no stages if the job is not known.
+// The result has no stages if the job is not known. Its lines can then still be listed, dropped or printed.
 JobSpec job_of_ledger(const DlqJob& job) {
-  if (job.line.empty()) return {};
-  return (job.definition.empty() ? parse_job(job.line) : decode_definition(job.definition)).value_or(JobSpec{});
+  StatusOr<JobSpec> known = job_of_record(job.line, job.definition);
+  return known.ok() ? *std::move(known) : JobSpec();
 }
 
 // The texts that the job has had, oldest first.
@@ -393,7 +394,7 @@ class DlqCommand {
     if (const StageSpec* key = key_of_operator(stage)) rest.stages.insert(rest.stages.begin(), *key);
     // An operator on rows gets each row as a JSON object, so that is what was quarantined.
     const StageSpec& program = job_.stages[stage - 1];
-    if (program.rows) rest.stages.insert(rest.stages.begin(), parse_job("builtin parse json").value().stages[0]);
+    if (program.rows) rest.stages.insert(rest.stages.begin(), json_parsing_stage());
     rest.sink.json = job_.sink.json && program_traits(program.argv[0]).columns == ColumnRule::kLoses;
     return rest;
   }

@@ -54,6 +54,8 @@ StatusOr<std::vector<NamedQuery>> queries_behind(const Json& job, ApiClient* cli
   return std::move(entries);
 }
 
+StatusOr<JobSpec> job_of_entry(const NamedQuery& entry) { return parse_job(entry.line); }
+
 Status has_another_query(const Json& job, const Query& query) {
   const std::string name = text_in(job, "name");
   const std::string argument = query.path.empty() ? "\"QUERY\"" : query.path;
@@ -65,10 +67,8 @@ Status has_another_query(const Json& job, const Query& query) {
 }
 }  // namespace
 
-// The record has only the beginning of a long job.
 bool serves_script(const Json& job, ApiClient* client) {
-  const std::string text = text_in(job, "text");
-  if (recorded_part(text) == text) return parse_job(text).value_or(JobSpec()).any_sink(&SinkSpec::is_view);
+  if (text_in(job, "job").empty()) return false;
   const std::optional<SubmittedJob> plan = plan_of_job(job, *client);
   return plan && serves_views(plan->graph);
 }
@@ -86,15 +86,17 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
                                                  const Console& console, ApiClient* client) {
   RS_ASSIGN_OR_RETURN(known, queries_behind(job, client));
   const auto same = std::ranges::find(known.rbegin(), known.rend(), as_utf8(query.identity()), &NamedQuery::query);
-  if (same != known.rend() &&
-      !(may_change && query.serves_views)) {  // The node gives these stages the operands of the job that it has.
-    RS_ASSIGN_OR_RETURN(known_job, parse_job(same->line));
+  const bool exists = !text_in(job, "job").empty();
+  const std::optional<SubmittedJob> plan = exists ? plan_of_job(job, *client) : std::nullopt;
+  if (same != known.rend() && !(may_change && query.serves_views)) {
+    RS_ASSIGN_OR_RETURN(known_job, job_of_entry(*same));
+    if (plan && plan->definition) inherit_query(*plan->definition, &known_job);  // Its stages get their operands.
     return sql::CompiledQuery{.job = std::move(known_job)};
   }
   Query to_compile = query;
-  if (text_in(job, "job").empty()) {
+  if (!exists) {
     to_compile.revision = std::min(query.revision, revision_of_new_jobs(client));
-  } else if (const std::optional<SubmittedJob> plan = plan_of_job(job, *client)) {
+  } else if (plan) {
     to_compile.continue_job(plan->graph.revision, plan->definition.get());
     // A command of 0.4.0 has compiled the job's query, and the keys must keep the form that it gave them.
     if (!known.empty() && plan->definition && !plan->definition->query) to_compile.revision = kRevision040;
@@ -108,7 +110,8 @@ StatusOr<sql::CompiledQuery> compile_for_cluster(const Query& query, const Json&
   // While an update is pending, the node also accepts the job that it leads to.
   const bool must_match = !may_change && !known.empty() && !compiled.explains && !flag_in(job, "changing");
   const auto is_compiled_job = [line = as_utf8(compiled.line())](const NamedQuery& entry) {
-    return one_line(parse_job(entry.line).value_or(JobSpec())) == line;  // Earlier releases printed it in another way.
+    const StatusOr<JobSpec> recorded = job_of_entry(entry);
+    return recorded.ok() && one_line(*recorded) == line;  // Earlier releases printed it in another way.
   };
   if (must_match && std::ranges::none_of(known, is_compiled_job)) return has_another_query(job, query);
   return std::move(compiled);

@@ -23,6 +23,7 @@
 #include "cli/table.h"
 #include "cli/values.h"
 #include "control/submitted_job.h"
+#include "plan/released/recorded_job.h"
 #include "plan/syntax/words.h"
 
 namespace rs {
@@ -111,14 +112,14 @@ class SnapshotCommand {
     console_.out(absl::StrCat(command_.stop ? "stopped " : "copied ", snapshot.label, " at epoch ",
                               snapshot.job.epoch.value, "; its snapshot is ", place, " (",
                               bytes_text(static_cast<double>(number_in(result_, "bytes"))), ")\n"));
-    const JobSpec job = parse_job(snapshot.text).value_or(JobSpec());
-    const bool needs_this_machine = job.source.scheme == "tail" ||
-                                    std::ranges::count(job.joined, "tail", &SourceSpec::scheme) > 0 ||
-                                    (snapshot.state && job.any_sink(&SinkSpec::is_local_file));
-    const bool listens = needs_this_machine && job.any_sink(&SinkSpec::is_view);
-    if (command_.stop)
-      console_.err(absl::StrCat("continue it with: rainstorm ", needs_this_machine ? "run --state NAME" : "submit",
-                                " --from-snapshot ", quote_word(place), listens ? " --listen PORT\n" : "\n"));
+    const StatusOr<JobSpec> job = job_of_record(snapshot.text, snapshot.job.definition.get());
+    if (!command_.stop || !job.ok()) return;
+    const bool needs_this_machine = job->source.scheme == "tail" ||
+                                    std::ranges::count(job->joined, "tail", &SourceSpec::scheme) > 0 ||
+                                    (snapshot.state && job->any_sink(&SinkSpec::is_local_file));
+    const bool listens = needs_this_machine && job->any_sink(&SinkSpec::is_view);
+    console_.err(absl::StrCat("continue it with: rainstorm ", needs_this_machine ? "run --state NAME" : "submit",
+                              " --from-snapshot ", quote_word(place), listens ? " --listen PORT\n" : "\n"));
   }
 
   Status record(const Status& outcome) {
