@@ -1,9 +1,12 @@
 #include "format/text/json_field.h"
 
-#include <boost/json/basic_parser_impl.hpp>
-#include <boost/json/src.hpp>
+#include <algorithm>
 #include <charconv>
+#include <map>
+#include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_format.h"
 #include "base/check.h"
 #include "format/json/scanner.h"
 #include "format/json/text.h"
@@ -12,134 +15,55 @@ namespace rs {
 namespace {
 constexpr std::string_view kContainerFault = "the path refers to an object or an array";
 
-using JsonText = boost::json::string_view;
-using JsonError = boost::json::error_code;
+enum class Surrogate : uint8_t { kNone, kHigh, kLow };
 
-}  // namespace
+Surrogate surrogate_at(std::string_view json, size_t at) {
+  uint32_t unit = 0;
+  if (json.substr(at).starts_with("\\u")) std::from_chars(json.data() + at + 2, json.data() + at + 6, unit, 16);
+  return unit < 0xd800 || unit > 0xdfff ? Surrogate::kNone : unit < 0xdc00 ? Surrogate::kHigh : Surrogate::kLow;
+}
 
-// What the parser calls. It keeps a Level for each open container that lies on the path.
-class JsonPathFinder {
- public:
-  static constexpr size_t max_object_size = -1, max_array_size = -1, max_key_size = -1, max_string_size = -1;
-
-  JsonPathFinder(const JsonPath& path, bool dotted_keys) : path_(path), dotted_keys_(dotted_keys) {}
-
-  std::string value;
-  bool is_container = false;  // the path ends at an object or an array
-  bool is_records = false;    // The line is an array of objects, and the path begins with a name.
-
-  bool on_document_begin(JsonError&) {
-    value.clear();
-    key_.clear();
-    levels_.clear();
-    depth_ = 0;
-    is_container = is_records = has_nested_ = in_scalar_ = false;
-    return true;
-  }
-  bool on_document_end(JsonError&) { return true; }
-  bool on_object_begin(JsonError&) { return enter(kNoArray); }
-  bool on_object_end(size_t, JsonError&) { return leave(); }
-  bool on_array_begin(JsonError&) { return enter(0); }
-  bool on_array_end(size_t, JsonError&) { return leave(); }
-  bool on_key_part(JsonText part, size_t, JsonError&) { return key_.append(part.data(), part.size()), true; }
-  bool on_key(JsonText rest, size_t, JsonError&) {
-    key_.append(rest.data(), rest.size());
-    if (depth_ == levels_.size()) {
-      key_steps_ = steps_of_key(levels_.back().steps);
-      key_dotted_ = levels_.back().dotted || key_steps_ > 1;
-      if (key_steps_ == 1 && !key_dotted_ && has_nested_) {  // Of equal keys the last one counts.
-        value.clear();
-        is_container = has_nested_ = false;
-      }
+// Returns why a field refuses a text that JsonScanner has accepted, or the empty text. A replay must refuse the same
+// lines as the release that first read them.
+std::string_view strict_fault(std::string_view json) {
+  bool in_string = false;
+  for (size_t at = 0; at < json.size(); ++at) {
+    const char byte = json[at];
+    in_string ^= byte == '"';
+    if (byte == '\\') {
+      const Surrogate first = surrogate_at(json, at);
+      const bool is_pair = first == Surrogate::kHigh && surrogate_at(json, at + 6) == Surrogate::kLow;
+      if (first != Surrogate::kNone && !is_pair) return "a string has half of a surrogate pair";
+      at += is_pair ? 11 : 1;
     }
-    key_.clear();
-    return true;
-  }
-  bool on_string_part(JsonText part, size_t, JsonError&) { return scalar(part, false); }
-  bool on_string(JsonText rest, size_t, JsonError&) { return scalar(rest, true); }
-  bool on_number_part(JsonText part, JsonError&) { return scalar(part, false); }
-  bool on_int64(int64_t, JsonText rest, JsonError&) { return scalar(rest, true); }
-  bool on_uint64(uint64_t, JsonText rest, JsonError&) { return scalar(rest, true); }
-  bool on_double(double, JsonText rest, JsonError&) { return scalar(rest, true); }
-  bool on_bool(bool is, JsonError&) { return scalar(is ? "true" : "false", true); }
-  bool on_null(JsonError&) { return scalar("", true); }
-  bool on_comment_part(JsonText, JsonError&) { return true; }
-  bool on_comment(JsonText, JsonError&) { return true; }
-
- private:
-  static constexpr int64_t kNoArray = -1;
-
-  struct Level {
-    size_t steps = 0;          // Of the path, which lead to this value.
-    bool dotted = false;       // A key on the way stood for several steps.
-    int64_t index = kNoArray;  // Of an array: the elements that were seen.
-  };
-
-  // How many steps of the path, from `first` on, the key names; 0 if it is another key.
-  size_t steps_of_key(size_t first) const {
-    std::string_view rest = key_;
-    for (size_t step = first; step < path_.size() && path_[step].index < 0 && rest.starts_with(path_[step].name);
-         ++step) {
-      rest.remove_prefix(path_[step].name.size());
-      if (rest.empty()) return step + 1 - first;
-      if (rest[0] != '.' || !dotted_keys_) break;
-      rest.remove_prefix(1);
+    if (in_string) continue;
+    if (byte == 'N' || byte == 'I' || byte == kCellBreak) return "syntax error";
+    if ((byte == 'e' || byte == 'E') && absl::ascii_isdigit(json[at - 1])) {
+      int32_t exponent = 0;
+      const char* const digits = json.data() + at + (absl::ascii_isdigit(json[at + 1]) ? 1 : 2);
+      if (std::from_chars(digits, json.data() + json.size(), exponent).ec != std::errc()) return "exponent overflow";
     }
-    return 0;
   }
-  // A value begins. Returns how far the path leads to it, or none if it lies beside the path.
-  std::optional<Level> reached() {
-    if (depth_ != levels_.size()) return std::nullopt;
-    if (depth_ == 0) return Level{};
-    Level& around = levels_.back();
-    RS_CHECK(around.steps < path_.size(), "the path goes on within this container");
-    const bool by_key = around.index == kNoArray;
-    const size_t steps = by_key ? key_steps_ : path_[around.steps].index == around.index++;
-    if (steps == 0) return std::nullopt;
-    return Level{around.steps + steps, by_key ? key_dotted_ : around.dotted};
-  }
-  // Returns whether the value that begins at `level` replaces the answer so far.
-  bool take(const std::optional<Level>& level) {
-    if (!level || level->steps < path_.size() || (level->dotted && has_nested_)) return false;
-    has_nested_ = !level->dotted;
-    is_container = false;
-    value.clear();
-    return true;
-  }
-  bool enter(int64_t index) {
-    is_records |= depth_ == 1 && index == kNoArray && levels_[0].index != kNoArray && path_[0].index < 0;
-    const std::optional<Level> level = reached();
-    if (take(level)) is_container = true;
-    ++depth_;
-    if (level && level->steps < path_.size()) levels_.push_back({level->steps, level->dotted, index});
-    return true;
-  }
-  bool leave() {
-    RS_CHECK(depth_ > 0 && levels_.size() <= depth_, "what closes was open");
-    if (levels_.size() == depth_--) levels_.pop_back();
-    return true;
-  }
-  bool scalar(JsonText part, bool ends) {
-    if (!std::exchange(in_scalar_, !ends)) taken_ = take(reached());
-    if (taken_) value.append(part.data(), part.size());
-    return true;
-  }
+  return {};
+}
 
-  const JsonPath path_;
-  const bool dotted_keys_;
-  std::vector<Level> levels_;
-  size_t depth_ = 0, key_steps_ = 0;
-  bool has_nested_ = false;  // The answer so far was found without a dotted key.
-  bool key_dotted_ = false, in_scalar_ = false, taken_ = false;
-  std::string key_;
-};
+std::string content_of_string(std::string_view quoted) {
+  std::string content(quoted.size(), '\0');
+  content.resize(unescape_json(quoted.substr(1, quoted.size() - 2), content.data()) - content.data());
+  return content;
+}
 
-namespace {
-boost::json::parse_options options() {
-  boost::json::parse_options options;
-  options.max_depth = kJsonDepthLimit;
-  options.allow_invalid_utf8 = true;  // lines are bytes
-  return options;
+// Bytes that are not UTF-8 stay as they are.
+std::string as_json_string(std::string_view content) {
+  constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t", kLetters = "\"\\bfnrt";
+  std::string json = "\"";
+  for (const char byte : content) {
+    if (const size_t known = kEscaped.find(byte); known != kEscaped.npos)
+      json.append({'\\', kLetters[known]});
+    else
+      json += static_cast<uint8_t>(byte) < ' ' ? absl::StrFormat("\\u%04x", byte) : std::string(1, byte);
+  }
+  return json + '"';
 }
 
 // One step at the beginning of `text`; false: there is none.
@@ -162,14 +86,20 @@ bool take_step(std::string_view* text, JsonStep* step) {
   return true;
 }
 
-bool collect_names(const boost::json::object& object, const std::string& prefix, std::set<std::string>* names) {
+bool collect_names(std::string_view object, const std::string& prefix, JsonScanner* scanner,
+                   std::set<std::string>* names) {
   constexpr size_t kMostNames = 10'000, kLongestName = 1000;
-  for (const auto& entry : object) {
-    const std::string name = prefix + std::string(entry.key());
+  std::vector<JsonSpan> children;
+  if (!scanner->scan_children(object, &children) || scanner->whole().kind != JsonSpan::Kind::kObject) return false;
+  std::map<std::string, size_t> last_places;  // Of equal keys the last one counts.
+  for (size_t i = 0; i < children.size(); i += 2) last_places[content_of_string(children[i].in(object))] = i;
+  for (size_t i = 0; i < children.size(); i += 2) {
+    const std::string key = content_of_string(children[i].in(object)), name = prefix + key;
+    if (last_places.at(key) != i) continue;
     if (names->size() >= kMostNames || name.size() > kLongestName) return false;
-    if (!entry.value().is_object())
+    if (children[i + 1].kind != JsonSpan::Kind::kObject)
       names->insert(name);
-    else if (!collect_names(entry.value().get_object(), name + ".", names))
+    else if (!collect_names(children[i + 1].in(object), name + ".", scanner, names))
       return false;
   }
   return true;
@@ -177,9 +107,8 @@ bool collect_names(const boost::json::object& object, const std::string& prefix,
 }  // namespace
 
 bool collect_json_names(std::string_view record, std::set<std::string>* names) {
-  JsonError error;
-  const boost::json::value value = boost::json::parse(JsonText(record.data(), record.size()), error, {}, options());
-  return !error && value.is_object() && collect_names(value.get_object(), "", names);
+  JsonScanner scanner({});
+  return scanner.scan(record) && strict_fault(record).empty() && collect_names(record, "", &scanner, names);
 }
 
 std::optional<JsonPath> parse_json_path(std::string_view text) {
@@ -191,48 +120,60 @@ std::optional<JsonPath> parse_json_path(std::string_view text) {
   return path;
 }
 
-class JsonField::Parser : public boost::json::basic_parser<JsonPathFinder> {
+class JsonField::Parser {
  public:
-  Parser(const JsonPath& path, bool dotted_keys) : basic_parser(options(), path, dotted_keys) {}
+  explicit Parser(const JsonPath& path) : begins_with_name(path[0].index < 0), scanner(std::vector<JsonPath>{path}) {}
 
-  // Returns why the line is not one value, or the empty text.
-  std::string parse(std::string_view line) {
-    reset();
-    JsonError error;
-    const size_t read = write_some(false, line.data(), line.size(), error);
-    return error ? error.message() : read < line.size() ? "unexpected text after the value" : "";
+  // Returns why the line is refused, or the empty text. A lenient parser may replace the line by a strict copy.
+  std::string parse(std::string_view* line, bool is_lenient) {
+    if (!scanner.scan(*line)) return scanner.fault();
+    const std::string_view fault = strict_fault(*line);
+    if (fault.empty() || !is_lenient) return std::string(fault);
+    strict_line_.clear();
+    put_strict_json(*line, &strict_line_);
+    *line = strict_line_;
+    return parse(line, false);
   }
+
+  const bool begins_with_name;
+  JsonScanner scanner;
+  std::string content;  // Of the string that was found, if it has escapes.
+
+ private:
+  std::string strict_line_;
 };
 
-JsonField::JsonField(const JsonPath& path, Use use)
-    : parser_(std::make_unique<Parser>(path, use != Use::kFormerField)), use_(use) {
+JsonField::JsonField(const JsonPath& path, Use use) : use_(use) {
   RS_CHECK(!path.empty(), "a path leads somewhere");
+  parser_ = std::make_unique<Parser>(path);
 }
 JsonField::~JsonField() = default;
 
 bool JsonField::found_container() const { return fault_ == kContainerFault; }
 
 std::optional<std::string_view> JsonField::read(std::string_view line) {
+  using enum JsonSpan::Kind;
   if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
   if (is_blank_line(line)) return std::string_view();  // an empty line has no fields
   RS_CHECK(line.find('\n') == line.npos, "one line is read");
-  fault_ = parser_->parse(line);
-  if (!fault_.empty() && use_ == Use::kLenientField) {
+  fault_ = parser_->parse(&line, use_ == Use::kLenientField);
+  if (!fault_.empty()) return std::nullopt;
+  JsonSpan found = parser_->scanner.found(0);
+  if (use_ == Use::kFormerField && !found.nested) found = {};
+  if (found.kind == kObject || found.kind == kArray) fault_ = kContainerFault;
+  if (parser_->scanner.whole().kind == kArray && parser_->begins_with_name && use_ != Use::kFormerField) {
     if (!scanner_) scanner_ = std::make_unique<JsonScanner>(std::vector<JsonPath>());
-    if (!scanner_->scan(line)) return std::nullopt;
-    std::string strict;
-    put_strict_json(line, &strict);
-    fault_ = parser_->parse(strict);
+    std::vector<JsonSpan> elements;
+    if (scanner_->scan_children(line, &elements) && std::ranges::count(elements, kObject, &JsonSpan::kind) > 0)
+      fault_ = "it is an array of records; use the source json:FILE";
   }
   if (!fault_.empty()) return std::nullopt;
-  if (parser_->handler().is_container)
-    fault_ = kContainerFault;
-  else if (parser_->handler().is_records && use_ != Use::kFormerField)
-    fault_ = "it is an array of records; use the source json:FILE";
-  if (!fault_.empty()) return std::nullopt;
-  std::string& value = parser_->handler().value;
-  if (use_ == Use::kCell) std::replace(value.begin(), value.end(), '\n', kCellBreak);
-  if (value.find('\n') != value.npos) value = boost::json::serialize(JsonText(value));
-  return value;
+  if (found.kind == kString) return found.in(line).substr(1, found.end - found.begin - 2);
+  if (found.kind != kEscapedString) return found.kind == kNull ? std::string_view() : found.in(line);
+  std::string& content = parser_->content;
+  content = content_of_string(found.in(line));
+  if (use_ == Use::kCell) std::ranges::replace(content, '\n', kCellBreak);
+  if (content.find('\n') != content.npos) content = as_json_string(content);
+  return content;
 }
 }  // namespace rs

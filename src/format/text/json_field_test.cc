@@ -55,6 +55,52 @@ TEST(JsonField, LenientUseAcceptsWhatPythonWrites) {
   EXPECT_FALSE(JsonField({{"a"}}, JsonField::Use::kLenientField).read(R"({"a":NaN)"));
 }
 
+// JsonScanner accepts all of these.
+TEST(JsonField, RefusesWhatEarlierReleasesRefused) {
+  for (const char* value : {"NaN", "-Infinity", "\v1", R"("\ud800")", R"("\udc00")", R"("\ud800\u0041")",
+                            R"("\uD800\uD800\uDC00")", "1e2147483648", "0.5E-99999999999"}) {
+    const std::string line = std::string(R"({"a":1,"b":)") + value + "}";
+    EXPECT_TRUE(get(".a", line).starts_with("FAULT")) << line;
+    std::set<std::string> names;
+    EXPECT_FALSE(collect_json_names(line, &names)) << line;
+  }
+  for (const char* value :
+       {"1e400", "1E+00000000000001", R"("\ud83d\ude00")", R"("\\ud800")", R"("\"NaN 1e99999999999")"})
+    EXPECT_EQ(get(".a", std::string(R"({"a":1,"b":)") + value + "}"), "1") << value;
+  EXPECT_EQ(get(".a", std::string(1000, '[') + std::string(1000, ']')), "");
+  EXPECT_TRUE(get(".a", std::string(1001, '[') + std::string(1001, ']')).starts_with("FAULT"));
+}
+
+TEST(JsonField, LenientUseReplacesBadBytesOnlyInLinesThatAreNotStrict) {
+  JsonField field({{"a"}}, JsonField::Use::kLenientField);
+  EXPECT_EQ(field.read("{\"a\":\"\xff\"}"), "\xff");
+  EXPECT_EQ(field.read("{\"a\":\"\xff\",\"b\":NaN}"), "\ufffd");
+  EXPECT_FALSE(field.read(R"({"a":NaN,"b":1e99999999999})"));
+}
+
+TEST(JsonField, SpellsATextWithALineFeedAnew) {
+  const std::string line = "{\"a\":\"\\u000a\\/\\u0041\\u001F\\b\xff\"}";
+  EXPECT_EQ(get(".a", line), "\"\\n/A\\u001f\\b\xff\"");
+  EXPECT_EQ(JsonField({{"a"}}, JsonField::Use::kCell).read(line), "\v/A\x1f\b\xff");
+}
+
+TEST(JsonField, FormerUseKnowsNeitherDottedKeysNorArraysOfRecords) {
+  JsonField former({{"a"}, {"b"}}, JsonField::Use::kFormerField);
+  EXPECT_EQ(get(".a.b", R"({"a.b":1})"), "1");
+  EXPECT_EQ(former.read(R"({"a.b":1})"), "");
+  EXPECT_EQ(former.read(R"({"a":{"b":2},"a.b":1})"), "2");
+  EXPECT_EQ(get(".a.b", "[1,{}]"), "FAULT: it is an array of records; use the source json:FILE");
+  EXPECT_EQ(get(".a.b", "[1,[{}]]"), "");
+  EXPECT_EQ(former.read("[1,{}]"), "");
+}
+
+TEST(JsonNames, AreThePathsOfTheLastOfEqualKeys) {
+  std::set<std::string> names;
+  EXPECT_TRUE(collect_json_names(R"({"a":{"x":1},"b":{"c":[{"d":1}],"e":{}},"\u0061":2})", &names));
+  EXPECT_EQ(names, (std::set<std::string>{"a", "b.c"}));
+  EXPECT_FALSE(collect_json_names("[{}]", &names));
+}
+
 TEST(JsonPathText, IsOfTheFormOfJq) {
   for (const char* bad : {"", "a", ".", "..a", ".a.", ".a[", ".a[]", ".a[-1]", ".a[x]", ".\"a", ".a b", "[0]x"})
     EXPECT_FALSE(parse_json_path(bad)) << bad;
