@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/short_operands.h"
@@ -240,12 +241,8 @@ constexpr Function kArithmeticFunctions[] = {
     {"%", 2, 2, {}, {}, make_arithmetic<Arithmetic::kRemainder>},
     {"mod", 2, 2, {}, {}, make_arithmetic<Arithmetic::kRemainder>},
     {"negate", 1, 1, {}, {}, by_row<change_sign<true>, Need::kAny>},
-    {"abs",
-     1,
-     1,
-     {Topic::kNumbers, "abs(x)", "number -> number", "a number or a duration without its sign", "abs(-1.5)"},
-     {},
-     by_row<change_sign<false>, Need::kAny>},
+    original({Topic::kNumbers, "abs(x)", "number -> number", "a number or a duration without its sign", "abs(-1.5)"},
+             by_row<change_sign<false>, Need::kAny>),
 };
 }  // namespace
 

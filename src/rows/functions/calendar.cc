@@ -3,6 +3,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/time/time.h"
+#include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/settings.h"
@@ -313,29 +314,19 @@ constexpr auto kMakeTruncate = with_state<TruncateTime, Need::kSetting, Need::kT
 constexpr auto kMakeDifference = with_state<TimeDifference, Need::kSetting, Need::kTime>;
 constexpr auto kMakePart = with_state<PartOfTime, Need::kSetting, Need::kAny>;
 constexpr Function kCalendarFunctions[] = {
-    {"date_trunc",
-     2,
-     2,
-     {Topic::kDates, "date_trunc('minute', time)", "unit, timestamp -> timestamp",
-      "the start of the year, month, week, day and so on", "date_trunc('hour', TIMESTAMP '2026-03-02 10:30:15')"},
-     Type::kTime,
-     kMakeTruncate},
+    original(
+        {Topic::kDates, "date_trunc('minute', time)", "unit, timestamp -> timestamp",
+         "the start of the year, month, week, day and so on", "date_trunc('hour', TIMESTAMP '2026-03-02 10:30:15')"},
+        kMakeTruncate, Type::kTime),
     {"datetrunc", 2, 2, {}, Type::kTime, kMakeTruncate},
-    {"time_bucket",
-     2,
-     3,
-     {Topic::kDates, "time_bucket(5m, time)", "interval, timestamp[, timestamp] -> timestamp",
-      "the start of the interval that holds the time",
-      "time_bucket(INTERVAL 20 MINUTE, TIMESTAMP '2026-03-02 10:30:15')"},
-     Type::kTime,
-     by_row<bucket_of_time, Need::kDuration, Need::kTimeOrInfinity, Need::kTime>},
-    {"date_diff",
-     3,
-     3,
-     {Topic::kDates, "date_diff('day', from, to)", "unit, timestamp, timestamp -> bigint",
-      "the number of the unit's borders between them", "date_diff('day', DATE '2026-02-27', DATE '2026-03-02')"},
-     Type::kInteger,
-     kMakeDifference},
+    original({Topic::kDates, "time_bucket(5m, time)", "interval, timestamp[, timestamp] -> timestamp",
+              "the start of the interval that holds the time",
+              "time_bucket(INTERVAL 20 MINUTE, TIMESTAMP '2026-03-02 10:30:15')"},
+             by_row<bucket_of_time, Need::kDuration, Need::kTimeOrInfinity, Need::kTime>, Type::kTime),
+    original(
+        {Topic::kDates, "date_diff('day', from, to)", "unit, timestamp, timestamp -> bigint",
+         "the number of the unit's borders between them", "date_diff('day', DATE '2026-02-27', DATE '2026-03-02')"},
+        kMakeDifference),
     {"datediff", 3, 3, {}, Type::kInteger, kMakeDifference},
     {"date_part",
      2,
@@ -374,18 +365,12 @@ constexpr Function kCalendarFunctions[] = {
     part_function<DatePart::kDayOfWeek>("weekday"),
     part_function<DatePart::kDay>("dayofmonth"),
     part_function<DatePart::kWeek>("weekofyear"),
-    {"dayname",
-     1,
-     1,
-     {Topic::kDates, "dayname(time)", "timestamp -> text", "the weekday in English", "dayname(DATE '2026-03-02')"},
-     Type::kText,
-     by_row<name_of_day, Need::kTime>},
-    {"monthname",
-     1,
-     1,
-     {Topic::kDates, "monthname(time)", "timestamp -> text", "the month in English", "monthname(DATE '2026-03-02')"},
-     Type::kText,
-     by_row<name_of_month, Need::kTime>},
+    original(
+        {Topic::kDates, "dayname(time)", "timestamp -> text", "the weekday in English", "dayname(DATE '2026-03-02')"},
+        by_row<name_of_day, Need::kTime>),
+    original(
+        {Topic::kDates, "monthname(time)", "timestamp -> text", "the month in English", "monthname(DATE '2026-03-02')"},
+        by_row<name_of_month, Need::kTime>),
     part_function<DatePart::kEpoch>(
         "epoch", {Topic::kDates, "epoch(time)", "timestamp -> double", "the seconds since 1970, or those of a duration",
                   "epoch(TIMESTAMP '2026-03-02 10:30:15')"}),
@@ -397,28 +382,18 @@ constexpr Function kCalendarFunctions[] = {
      {},
      by_row<convert_epoch<1000>, Need::kAny>},
     {"epoch_us", 1, 1, {}, {}, by_row<convert_epoch<1>, Need::kAny>},
-    {"to_timestamp",
-     1,
-     1,
-     {Topic::kDates, "to_timestamp(seconds)", "number -> timestamp", "the time of these Unix seconds",
-      "to_timestamp(1772447415)"},
-     Type::kTime,
-     by_row<time_from_seconds, Need::kNumber>},
+    original({Topic::kDates, "to_timestamp(seconds)", "number -> timestamp", "the time of these Unix seconds",
+              "to_timestamp(1772447415)"},
+             by_row<time_from_seconds, Need::kNumber>, Type::kTime),
     {"add_months", 2, 2, {}, Type::kTime, by_row<add_months_to_time, Need::kTimeOrInfinity, Need::kInteger>},
-    {"timezone",
-     2,
-     2,
-     {Topic::kDates, "timezone('Europe/Oslo', time)", "zone, timestamp -> timestamp",
-      "what a clock in the zone shows at that time", "timezone('Europe/Oslo', TIMESTAMPTZ '2026-03-02 10:00:00Z')"},
-     Type::kTime,
-     with_state<ShiftZone<true>, Need::kSetting, Need::kTimeOrInfinity>},
-    {"to_utc",
-     2,
-     2,
-     {Topic::kDates, "to_utc('Europe/Oslo', time)", "zone, timestamp -> timestamp",
-      "the reverse, for times that were logged locally", "to_utc('Europe/Oslo', TIMESTAMP '2026-03-02 10:30:15')"},
-     Type::kTime,
-     with_state<ShiftZone<false>, Need::kSetting, Need::kTimeOrInfinity>},
+    original(
+        {Topic::kDates, "timezone('Europe/Oslo', time)", "zone, timestamp -> timestamp",
+         "what a clock in the zone shows at that time", "timezone('Europe/Oslo', TIMESTAMPTZ '2026-03-02 10:00:00Z')"},
+        with_state<ShiftZone<true>, Need::kSetting, Need::kTimeOrInfinity>, Type::kTime),
+    original(
+        {Topic::kDates, "to_utc('Europe/Oslo', time)", "zone, timestamp -> timestamp",
+         "the reverse, for times that were logged locally", "to_utc('Europe/Oslo', TIMESTAMP '2026-03-02 10:30:15')"},
+        with_state<ShiftZone<false>, Need::kSetting, Need::kTimeOrInfinity>, Type::kTime),
 };
 }  // namespace
 

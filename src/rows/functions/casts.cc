@@ -1,5 +1,6 @@
 // cast() and try_cast(), with one function for each type. A result loses the spelling of its input.
 #include "rows/functions/conversion.h"
+#include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/value/distant_times.h"
@@ -78,21 +79,13 @@ constexpr Function kCastFunctions[] = {
     {"try_cast_duration", 1, 1, {}, Type::kDuration, kMakeCast<to_duration, Type::kDuration, false>},
     {"cast_date", 1, 1, {}, Type::kTime, by_row<cast_to_date<true>, Need::kAny>},
     {"try_cast_date", 1, 1, {}, Type::kTime, by_row<cast_to_date<false>, Need::kAny>},
-    {"date",
-     1,
-     1,
-     {Topic::kDates, "date(time)", "timestamp -> date", "the date of a time, such as 2026-03-01",
-      "date(TIMESTAMP '2026-03-02 10:30:15')"},
-     Type::kTime,
-     by_row<cast_to_date<true>, Need::kAny>},
+    original({Topic::kDates, "date(time)", "timestamp -> date", "the date of a time, such as 2026-03-01",
+              "date(TIMESTAMP '2026-03-02 10:30:15')"},
+             by_row<cast_to_date<true>, Need::kAny>, Type::kTime),
     {"cast_text", 1, 1, {}, Type::kText, by_row<first_argument, Need::kText>},
     {"try_cast_text", 1, 1, {}, Type::kText, by_row<first_argument, Need::kText>},
-    {"typeof",
-     1,
-     1,
-     {Topic::kOther, "typeof(x)", "any -> text", "the name of the value's type", "typeof(1.5)"},
-     Type::kText,
-     by_row<name_of_type, Need::kNullable>},
+    original({Topic::kOther, "typeof(x)", "any -> text", "the name of the value's type", "typeof(1.5)"},
+             by_row<name_of_type, Need::kNullable>),
 };
 }  // namespace
 

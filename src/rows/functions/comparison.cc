@@ -1,6 +1,7 @@
 // Comparisons, and the other operators and functions that test values.
 #include <algorithm>
 
+#include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/short_operands.h"
@@ -256,25 +257,13 @@ constexpr Function kComparisonFunctions[] = {
     {"not", 1, 1, {}, Type::kBoolean, with_state<LogicalNot, Need::kAny>},
     {"is_null", 1, 1, {}, Type::kBoolean, with_state<NullTest, Need::kNullable>},
     {"is_distinct_from", 2, 2, {}, Type::kBoolean, by_row<test_distinct, Need::kNullable>},
-    {"nullif",
-     2,
-     2,
-     {Topic::kConditions, "nullif(a, b)", "T, T -> T", "null if a equals b, and otherwise a", "nullif(5, 0)"},
-     {},
-     by_row<null_if_equal, Need::kAny, Need::kNullable>},
-    {"greatest",
-     1,
-     kAnyCount,
-     {Topic::kConditions, "greatest(a, ...)", "T, ... -> T", "the greatest value that is not null",
-      "greatest(1, 7, NULL)"},
-     {},
-     by_row<extreme_argument<Order::kGreater>, Need::kNullable>},
-    {"least",
-     1,
-     kAnyCount,
-     {Topic::kConditions, "least(a, ...)", "T, ... -> T", "the least value that is not null", "least(4, 2)"},
-     {},
-     by_row<extreme_argument<Order::kLess>, Need::kNullable>},
+    original({Topic::kConditions, "nullif(a, b)", "T, T -> T", "null if a equals b, and otherwise a", "nullif(5, 0)"},
+             by_row<null_if_equal, Need::kAny, Need::kNullable>),
+    original({Topic::kConditions, "greatest(a, ...)", "T, ... -> T", "the greatest value that is not null",
+              "greatest(1, 7, NULL)"},
+             by_row<extreme_argument<Order::kGreater>, Need::kNullable>),
+    original({Topic::kConditions, "least(a, ...)", "T, ... -> T", "the least value that is not null", "least(4, 2)"},
+             by_row<extreme_argument<Order::kLess>, Need::kNullable>),
 };
 }  // namespace
 

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/rules.h"
+#include "rows/functions/entries.h"
 #include "rows/functions/groups.h"
 #include "rows/functions/row_kernel.h"
 #include "rows/functions/settings.h"
@@ -222,27 +223,15 @@ class ParseTime {
 };
 
 constexpr Function kTimeFormatFunctions[] = {
-    {"strftime",
-     2,
-     2,
-     {Topic::kDates, "strftime(time, '%H:%M')", "timestamp, format -> text", "the time as text in this format",
-      "strftime(TIMESTAMP '2026-03-02 10:30:15', '%d.%m. %H:%M')"},
-     Type::kText,
-     with_state<FormatTime, Need::kTimeOrInfinity, Need::kSetting>},
-    {"strptime",
-     2,
-     2,
-     {Topic::kDates, "strptime(text, '%m/%d/%Y')", "text, format -> timestamp", "reads a time in this format",
-      "strptime('03/02/2026', '%m/%d/%Y')"},
-     Type::kTime,
-     with_state<ParseTime<true>, Need::kText, Need::kSetting>},
-    {"try_strptime",
-     2,
-     2,
-     {Topic::kDates, "try_strptime(text, format)", "text, format -> timestamp",
-      "the same, but null if the text does not match", "try_strptime('soon', '%m/%d/%Y')"},
-     Type::kTime,
-     with_state<ParseTime<false>, Need::kText, Need::kSetting>},
+    original({Topic::kDates, "strftime(time, '%H:%M')", "timestamp, format -> text", "the time as text in this format",
+              "strftime(TIMESTAMP '2026-03-02 10:30:15', '%d.%m. %H:%M')"},
+             with_state<FormatTime, Need::kTimeOrInfinity, Need::kSetting>),
+    original({Topic::kDates, "strptime(text, '%m/%d/%Y')", "text, format -> timestamp", "reads a time in this format",
+              "strptime('03/02/2026', '%m/%d/%Y')"},
+             with_state<ParseTime<true>, Need::kText, Need::kSetting>, Type::kTime),
+    original({Topic::kDates, "try_strptime(text, format)", "text, format -> timestamp",
+              "the same, but null if the text does not match", "try_strptime('soon', '%m/%d/%Y')"},
+             with_state<ParseTime<false>, Need::kText, Need::kSetting>, Type::kTime),
     // The planner calls this before a ReadTime step, because 1900 has no February 29.
     {"strptime_without_year",
      2,

@@ -7,6 +7,7 @@
 
 #include "base/rules.h"
 #include "rows/expr/blob_calls.h"
+#include "sql/bind/bindings.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/result_types.h"
@@ -76,16 +77,6 @@ Expr as_raw_text(Expr text) {
   return text;
 }
 
-// Both encode() and decode() give the bytes of their argument as a text.
-Expr text_of_bytes(bool encodes, const Expr& value, uint32_t at, PlanBuilder* builder) {
-  const bool has_blobs = builder->rules->has_binary_blobs;
-  if (has_blobs && is_blob(value)) return as_raw_text(decoded(value));
-  if (!has_blobs && !encodes)
-    return bind_function("from_base64", {bind_function("to_base64", {value}, at, builder)}, at, builder);
-  const Syntax cast{.text = "cast_text", .at = at, .target = std::make_shared<const DataType>(types::kText)};
-  const Expr text = bind_cast(cast, {value}, false, builder);
-  return has_blobs ? as_raw_text(text) : text;
-}
 }  // namespace
 
 bool is_raw_text(const Expr& value) {
@@ -119,31 +110,47 @@ void adapt_to_blobs(const std::vector<Expr*>& values, const PlanBuilder& builder
   }
 }
 
+// Both encode() and decode() give the bytes of their argument as a text.
+BoundCall rewrite_bytes_as_text(FunctionCall& call, bool encodes) {
+  if (call.size() != 1) return std::nullopt;
+  const bool has_blobs = call.builder.rules->has_binary_blobs;
+  if (has_blobs && is_blob(call[0])) return as_raw_text(decoded(call[0]));
+  if (!has_blobs && !encodes) return call.apply("from_base64", {call.apply("to_base64", call.arguments)});
+  const Syntax cast{.text = "cast_text", .at = call.at, .target = std::make_shared<const DataType>(types::kText)};
+  const Expr text = bind_cast(cast, call.arguments, false, &call.builder);
+  return has_blobs ? as_raw_text(text) : text;
+}
+
+BoundCall rewrite_decoded_bytes(FunctionCall& call, bool reads_base64) {
+  if (!call.builder.rules->has_binary_blobs || call.size() != 1) return std::nullopt;
+  if (is_blob(call[0]) && reads_base64) return as_raw_text(decoded(call[0]));
+  Expr bytes = call_expr(call.name, types::kText, {is_blob(call[0]) ? decoded(call[0]) : call[0]});
+  bytes.at = call.at;
+  check_call(bytes, &call.builder);
+  return as_raw_text(std::move(bytes));
+}
+
+BoundCall rewrite_raw_concatenation(FunctionCall& call) {
+  const auto is_text = [](const Expr& value) { return value.has_type(TypeKind::kText); };
+  const bool is_raw = std::ranges::any_of(call.arguments, is_raw_text) && std::ranges::all_of(call.arguments, is_text);
+  return call.builder.rules->has_binary_blobs && is_raw ? as_raw_text(call.with_type(types::kText)) : BoundCall();
+}
+
+BoundCall rewrite_blob_element(FunctionCall& call) {
+  if (!call.builder.rules->has_binary_blobs || call.size() != 2) return std::nullopt;
+  if (is_blob(call[0])) return bytewise_call("list_slice", {call[0], call[1], call[1]}, call.at, &call.builder);
+  if (!call[0].has_type(TypeKind::kMap) || call[0].type.children.at(0).kind != TypeKind::kBlob) return std::nullopt;
+  return call.builder.keys().element(element_of(call[0], as_blob(call[1])));
+}
+
 std::optional<Expr> blob_call(const std::string& name, const std::vector<Expr>& arguments, uint32_t at,
                               PlanBuilder* builder) {
-  if (arguments.size() == 1 && (name == "encode" || name == "decode"))
-    return text_of_bytes(name == "encode", arguments[0], at, builder);
   if (!builder->rules->has_binary_blobs || arguments.empty()) return std::nullopt;
   const Expr& first = arguments[0];
-  if (arguments.size() == 1 && (name == "unhex" || name == "from_base64")) {
-    if (is_blob(first) && name == "from_base64") return as_raw_text(decoded(first));
-    Expr bytes = call_expr(name, types::kText, {is_blob(first) ? decoded(first) : first});
-    bytes.at = at;
-    check_call(bytes, builder);
-    return as_raw_text(std::move(bytes));
-  }
-  const auto is_text = [](const Expr& value) { return value.has_type(TypeKind::kText); };
-  if (name == "||" && std::ranges::any_of(arguments, is_raw_text) && std::ranges::all_of(arguments, is_text))
-    return as_raw_text(call_expr(name, types::kText, arguments));
-  if (name == "list_extract" && arguments.size() == 2 && first.has_type(TypeKind::kMap) &&
-      first.type.children.at(0).kind == TypeKind::kBlob)
-    return builder->keys().element(element_of(first, as_blob(arguments[1])));
   if (arguments.size() == 2 && first.has_type(TypeKind::kList) &&
       (element_type(first.type).kind == TypeKind::kBlob || is_blob(arguments[1])))
     return call_on_list_of_blobs(name, arguments, at, builder);
   if (std::ranges::none_of(arguments, is_blob)) return std::nullopt;
-  if (name == "list_extract" && arguments.size() == 2 && is_blob(first))
-    return bytewise_call("list_slice", {first, arguments[1], arguments[1]}, at, builder);
   const bool joins_blobs = name == "concat" && std::ranges::all_of(arguments, is_blob);
   if (joins_blobs || (std::ranges::count(kBytewiseCalls, name) > 0 && (is_blob(first) || name == "||")))
     return bytewise_call(name, arguments, at, builder);

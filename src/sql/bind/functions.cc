@@ -4,8 +4,6 @@
 #include <cctype>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "base/check.h"
 #include "base/rules.h"
 #include "rows/expr/bind.h"
 #include "rows/expr/caret.h"
@@ -14,26 +12,22 @@
 #include "rows/value/address.h"
 #include "rows/value/convert.h"
 #include "rows/value/reading.h"
+#include "sql/bind/bindings.h"
 #include "sql/bind/blobs.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/clock_lengths.h"
 #include "sql/bind/library_functions.h"
 #include "sql/bind/result_types.h"
 #include "sql/bind/scope.h"
-#include "sql/bind/time_functions.h"
 #include "sql/released/untyped_functions.h"
 #include "sql/syntax/sql_functions.h"
 
 namespace rs::sql {
 namespace {
-bool is_one_of(const std::string& name, std::initializer_list<std::string_view> names) {
-  return std::ranges::count(names, std::string_view(name)) > 0;
-}
-
-std::vector<Expr*> pointers_to(std::vector<Expr>* values) {
-  std::vector<Expr*> all;
-  for (Expr& value : *values) all.push_back(&value);
-  return all;
+// The evaluator or the binder computes these itself, so they have no entry in rows/functions.
+bool is_special_call(std::string_view name) {
+  constexpr std::string_view kNames[] = {"case", "coalesce", "and", "or", rows::kMonthsCall};
+  return std::ranges::count(kNames, name) > 0;
 }
 
 // True for a literal that the values are compared with as IP addresses, or as dates.
@@ -66,8 +60,9 @@ void adapt_operands(std::vector<Expr>* operands, const PlanBuilder& builder) {
 }
 
 // Gives the operands of a comparison the collation of their type, and returns true if it did.
-bool collate_operands(const std::string& name, std::vector<Expr>* operands, const PlanBuilder& builder) {
-  const bool tests_equality = is_one_of(name, {"=", "!=", "in", "is_distinct_from", "nullif"});
+bool collate_operands(const std::string& name, bool tests_equality, std::vector<Expr>* operands,
+                      const PlanBuilder& builder) {
+  adapt_operands(operands, builder);
   DataType type = common_type(*operands);
   const auto is_nested = [](const Expr& value) { return value.type.is_nested() || value.has_type(TypeKind::kNull); };
   if (type.kind == TypeKind::kAny && std::ranges::all_of(*operands, is_nested)) type = operands->front().type;
@@ -91,84 +86,13 @@ bool collate_operands(const std::string& name, std::vector<Expr>* operands, cons
   return true;
 }
 
-Expr comparing_call(const std::string& name, std::vector<Expr> operands, PlanBuilder* builder) {
-  const bool picks_one = is_one_of(name, {"greatest", "least", "nullif"});
-  DataType type = picks_one ? operands[0].type : types::kBoolean;
-  if (picks_one && name != "nullif") type = unify(pointers_to(&operands), builder);
-  adapt_to_blobs(pointers_to(&operands), *builder);
-  widen_reals(pointers_to(&operands), *builder);
-  if (name == "nullif") type = operands[0].type;
-  adapt_operands(&operands, *builder);
-  const bool is_collated = collate_operands(name, &operands, *builder);
-  Expr call = call_expr(name, std::move(type), std::move(operands));
-  if (!is_collated || !picks_one) return call;
-  return name == "nullif" && call.type.is_nested() ? wrapped("uncollate", std::move(call))
-                                                   : builder->keys().uncollated(std::move(call));
-}
-
-Expr conditional_call(const std::string& name, std::vector<Expr> arguments, PlanBuilder* builder) {
-  std::vector<Expr*> results;
-  for (size_t i = 0; i < arguments.size(); ++i)
-    if (name != "case" || i % 2 == 1 || i + 1 == arguments.size()) results.push_back(&arguments[i]);
-  DataType type = unify(results, builder);
-  return call_expr(name, std::move(type), std::move(arguments));
-}
-
-Expr arithmetic_call(const std::string& sign, std::vector<Expr> operands) {
-  if (operands[0].has_type(TypeKind::kNull) || operands[1].has_type(TypeKind::kNull))
-    return call_expr(sign, types::kNull, std::move(operands));
-  if (!operands[0].type.is_number() || !operands[1].type.is_number())
-    return call_expr(sign, types::kAny, std::move(operands));
-  DataType type = arithmetic_type(sign, operands[0], operands[1]);
-  // The verbs truncate the quotient of two numbers without a fraction, whatever their types are.
-  if (sign == "//" && !type.is_integer()) operands[0] = conversion_expr("conform", operands[0], types::kDouble);
-  return call_expr(sign, std::move(type), std::move(operands));
-}
-
-std::optional<Expr> call_on_lists(const std::string& name, std::vector<Expr> arguments, PlanBuilder* builder) {
-  if (name == "list_value") {
-    std::vector<Expr*> elements;
-    for (Expr& element : arguments) {
-      element = builder->keys().missing_as_null(element);
-      elements.push_back(&element);
-    }
-    adapt_to_blobs(elements, *builder);
-    DataType type = function_type(name, arguments);
-    unify(elements, builder);
-    return call_expr(name, std::move(type), std::move(arguments));
-  }
-  if (name == "list_extract" && arguments[0].has_type(TypeKind::kText) && arguments[1].type.is_integer()) {
-    // Under earlier rules, a text that holds an array of JSON has elements instead of characters.
-    const Expr is_array =
-        all_of({test_expr("starts_with", {arguments[0], text_expr("[")}), test_expr("json_valid", {arguments[0]})});
-    const Expr character = call_expr("list_slice", types::kText, {arguments[0], arguments[1], arguments[1]});
-    if (builder->rules->indexes_text_by_letters) return character;
-    if (arguments[0].is_literal() && !arguments[0].text.starts_with('[')) return character;
-    return call_expr("case", types::kAny, {is_array, element_of(arguments[0], arguments[1]), character});
-  }
-  if (name == "list_extract") return builder->keys().element(element_of(arguments[0], arguments[1]));
-  if (arguments.size() != 2 || !arguments[0].has_type(TypeKind::kList)) return std::nullopt;
-  widen_reals(pointers_to(&arguments), *builder);
-  const Expr list = arguments[0], other = arguments[1];
-  if (name == "||" && other.has_type(TypeKind::kList)) {
-    DataType type = unify({arguments.data(), &arguments[1]}, builder);
-    return call_expr("concat_lists", std::move(type), std::move(arguments));
-  }
-  if (name == "array_to_string")
-    return only_if(test_expr("not", {test_expr("has_only_nulls", {list})}),
-                   call_expr(name, types::kText, std::move(arguments)));
-  if (!is_one_of(name, {"list_contains", "array_contains", "list_has", "contains"})) return std::nullopt;
-  const bool has_texts = element_type(list.type).kind == TypeKind::kText && other.has_type(TypeKind::kText);
-  const Expr is_empty = test_expr("=", {call_expr("length", types::kBigint, {list}), integer_expr(0)});
-  const Expr found = test_expr(has_texts ? "list_contains_text" : name, std::move(arguments));
-  return other.is_literal() && !other.has_type(TypeKind::kNull)
-             ? found
-             : test_expr("case", {is_empty, boolean_expr(false), found});
+void widen_operands(FunctionCall& call) {
+  adapt_to_blobs(call.pointers(), call.builder);
+  widen_reals(call.pointers(), call.builder);
 }
 
 // The verbs report the name of a type, with the cast that it needs.
 void refuse_unknown_function(const std::string& name, uint32_t at, PlanBuilder* builder) {
-  if (is_one_of(name, {"case", "coalesce", "and", "or", "mod", "nvl", rows::kMonthsCall})) return;
   if (const std::vector<const SqlFunction*> named = sql_functions_named(name); !named.empty())
     return builder->fail(at, "`" + name + "` is not supported with these arguments",
                          "write " + std::string(named[0]->about.usage));
@@ -181,40 +105,18 @@ void refuse_unknown_function(const std::string& name, uint32_t at, PlanBuilder* 
                                : "did you mean " + near + "?");
 }
 
-Expr typed_call(const std::string& name, std::vector<Expr> arguments, PlanBuilder* builder) {
-  unwrap_lengths(name, &arguments, builder);
-  if (std::optional<Expr> call = time_call(name, arguments, *builder)) return *std::move(call);
-  if (std::optional<Expr> call = call_on_lists(name, arguments, builder)) return *std::move(call);
-  if (name == "case" || name == "coalesce") return conditional_call(name, std::move(arguments), builder);
-  if (is_one_of(name, {"+", "-", "*", "/", "//", "%"})) {
-    widen_reals(pointers_to(&arguments), *builder);
-    return arithmetic_call(name, std::move(arguments));
-  }
-  if (const rows::Function* function = rows::find_function(name); function && function->result == rows::Type::kFloat)
-    for (Expr& number : arguments)
-      if (number.has_type(TypeKind::kFloat)) number = recast(number, types::kDouble, *builder);
-  if (is_one_of(name, {"=", "!=", "<", "<=", ">", ">=", "in", "is_distinct_from", "nullif", "greatest", "least"}))
-    return comparing_call(name, std::move(arguments), builder);
-  if (is_one_of(name, {"||", "concat", "concat_ws"}))
-    for (Expr& part : arguments) part = builder->keys().missing_as_null(std::move(part));
-  if (const rows::Function* function = rows::find_function(name);
-      function != nullptr && function->rule == &Rules::has_column_types && !function->about.types.empty())
-    return described_call(*function, std::move(arguments), builder);
-  DataType type = function_type(name, arguments);
-  const bool rounds_double = name == "round" && arguments.size() == 2 && arguments[0].type.is_floating();
-  return call_expr(rounds_double ? "round_double" : name, std::move(type), std::move(arguments));
-}
-
-// The first century of the calendar has the years 1 to 100, whereas an interval counts whole centuries.
-Expr century_of(const Expr& time, uint32_t at, PlanBuilder* builder) {
-  const auto apply = [&](const char* sign, Expr left, int64_t right) {
-    return bind_function(sign, {std::move(left), integer_expr(right)}, at, builder);
-  };
-  const Expr year = bind_function("year", {time}, at, builder);
-  Expr begun = apply("//", apply("+", year, 99), 100);
-  if (!builder->rules->has_exact_time_parts) return begun;
-  if (time.type.is_interval()) return apply("//", year, 100);
-  return bind_function("case", {apply(">", year, 0), begun, apply("-", apply("//", year, 100), 1)}, at, builder);
+Expr typed_call(FunctionCall& call, const FunctionBinding& binding) {
+  unwrap_lengths(call.name, &call.arguments, &call.builder);
+  if (BoundCall bound = binding.bind ? binding.bind(call) : std::nullopt) return *std::move(bound);
+  if (call.function == nullptr) return call_expr(call.name, types::kAny, std::move(call.arguments));
+  for (Expr& number : call.arguments)
+    if (call.function->result == rows::Type::kFloat && number.has_type(TypeKind::kFloat))
+      number = recast(number, types::kDouble, call.builder);
+  // The functions of earlier releases take their arguments as they are.
+  const bool is_described = call.function->rule == &Rules::has_column_types && !call.function->about.types.empty();
+  Expr result = is_described ? described_call(call) : call.with_type(declared_result(*call.function));
+  if (binding.type) result.type = binding.type(call);
+  return result;
 }
 
 DataType type_of_literal(const std::string& digits, const rows::Value& number, const PlanBuilder& builder) {
@@ -226,28 +128,6 @@ DataType type_of_literal(const std::string& digits, const rows::Value& number, c
     return number.type == rows::Type::kInteger ? integer_expr(number.integer).type : DataType{TypeKind::kInt128};
   const auto count = static_cast<int>(std::ranges::count_if(digits, rows::is_ascii_digit));
   return DataType::decimal(std::min(count, kDecimalTypeDigits), number.scale);
-}
-
-// Turns the pattern of PostgreSQL's to_timestamp(text, pattern) into a format of strptime().
-Expr strptime_format(const Expr& pattern, PlanBuilder* builder) {
-  constexpr std::pair<std::string_view, std::string_view> kFields[] = {
-      {"YYYY", "%Y"}, {"YY", "%y"},   {"MONTH", "%B"}, {"MON", "%b"}, {"MM", "%m"}, {"DDD", "%j"},
-      {"DD", "%d"},   {"HH24", "%H"}, {"HH12", "%I"},  {"HH", "%I"},  {"MI", "%M"}, {"SS", "%S"},
-      {"US", "%f"},   {"MS", "%g"},   {"\"T\"", "T"},  {"AM", "%p"},  {"PM", "%p"}, {"%", "%%"}};
-  const std::string text = absl::AsciiStrToUpper(pattern.text);
-  bool is_known = pattern.is_literal() && pattern.has_type(TypeKind::kText) && text.find("SSSS") == text.npos;
-  std::string format;
-  for (std::string_view rest = text; is_known && !rest.empty();) {
-    const auto field = std::ranges::find_if(kFields, [&](const auto& each) { return rest.starts_with(each.first); });
-    const bool is_field = field != std::end(kFields);
-    is_known = is_field || std::string_view(" -/.,:").find(rest[0]) != rest.npos;
-    format += is_field ? field->second : rest.substr(0, 1);
-    rest.remove_prefix(is_field ? field->first.size() : 1);
-  }
-  if (!is_known)
-    builder->fail(pattern.at, "this pattern of to_timestamp is not supported",
-                  "use a constant of YYYY, MM, Mon, Month, DD, HH24, HH12, AM, MI, SS, MS and US, or call strptime");
-  return text_expr(format);
 }
 }  // namespace
 
@@ -289,44 +169,68 @@ void fail_without_types(uint32_t at, const std::string& feature, PlanBuilder* bu
 }
 
 Expr bind_function(std::string name, std::vector<Expr> arguments, uint32_t at, PlanBuilder* builder) {
-  if (name == "field")
-    builder->fail(at, "`field` is not supported in SQL", "name the field in the source: 'file:a | set x = field(3)'");
-  if ((name == "now" || name == "today" || is_clock_keyword(name)) && arguments.empty())
-    return clock_value(name, at, builder);
   const rows::Function* const function = rows::find_function(name);
   if (function != nullptr) name = function->name;
-  if (function != nullptr && function->rule == &Rules::has_column_types && !builder->rules->has_column_types)
+  const bool has_types = builder->rules->has_column_types;
+  if (function != nullptr && function->rule == &Rules::has_column_types && !has_types)
     fail_without_types(at, "`" + name + "`", builder);
-  if (name == "strftime" && arguments.size() == 2 && arguments[0].is_literal() && arguments[0].text.starts_with('%'))
-    std::swap(arguments[0], arguments[1]);
-  if (name == "array_length" && arguments.size() == 2 && integer_of(arguments[1]) == 1) arguments.pop_back();
-  if (name == "century" && arguments.size() == 1) return century_of(arguments[0], at, builder);
-  if (name == "date" && arguments.size() == 1 && arguments[0].has_type(TypeKind::kText) &&
-      builder->rules->has_exact_time_parts)
-    return cast_to_type(arguments[0], types::kDate, at, builder);
-  if (std::optional<Expr> call = blob_call(name, arguments, at, builder)) return *std::move(call);
-  if (builder->rules->has_column_types && !builder->failed())
-    if (std::optional<Expr> call = composed_call(name, arguments, at, builder)) return *std::move(call);
-  if (function == nullptr) refuse_unknown_function(name, at, builder);
-  if (name == "mod" && arguments.size() == 2) name = "%";
-  if (name == "nvl") name = "coalesce";
-  if (name == "to_timestamp" && arguments.size() == 2) {
-    name = "strptime";
-    arguments[1] = strptime_format(arguments[1], builder);
-  }
-  const auto check = [&](Expr* call) {
-    call->at = at;
-    check_call(*call, builder);
+  const FunctionBinding& binding = binding_of(name);
+  FunctionCall call{name, function, std::move(arguments), at, *builder};
+  const auto check = [&](Expr* value) {
+    value->at = at;
+    check_call(*value, builder);
   };
-  if (!builder->rules->has_column_types) return released::bind_call(std::move(name), std::move(arguments), check);
-  // With the wrong number of arguments, the call has no type. Any other mistake depends on what the types make of it.
-  const rows::Function* const called = rows::find_function(name);
-  const bool is_special = is_one_of(name, {"case", "coalesce", "and", "or", rows::kMonthsCall}) && !arguments.empty();
-  const bool is_callable = is_special || (called != nullptr && arguments.size() >= called->least_arguments &&
-                                          arguments.size() <= called->most_arguments);
-  Expr call = is_callable && !builder->failed() ? typed_call(name, std::move(arguments), builder)
-                                                : call_expr(name, types::kAny, std::move(arguments));
-  check(&call);
-  return call;
+  if (BoundCall other = binding.rewrite ? binding.rewrite(call) : std::nullopt) return *std::move(other);
+  if (BoundCall other = blob_call(name, call.arguments, at, builder)) return *std::move(other);
+  BoundCall result = binding.compose && has_types && !builder->failed() ? binding.compose(call) : std::nullopt;
+  if (!result) {
+    if (function == nullptr && !is_special_call(name)) refuse_unknown_function(name, at, builder);
+    if (!has_types) return released::bind_call(std::move(name), std::move(call.arguments), check);
+    // With the wrong number of arguments, the call has no type. Any other mistake depends on what the types make of it.
+    const bool is_callable = function != nullptr
+                                 ? call.size() >= function->least_arguments && call.size() <= function->most_arguments
+                                 : is_special_call(name) && call.size() > 0;
+    result = is_callable && !builder->failed() ? typed_call(call, binding) : call.with_type(types::kAny);
+  }
+  check(&*result);
+  return *std::move(result);
+}
+
+BoundCall bind_arithmetic(FunctionCall& call) {
+  widen_reals(call.pointers(), call.builder);
+  if (call[0].has_type(TypeKind::kNull) || call[1].has_type(TypeKind::kNull)) return call.with_type(types::kNull);
+  if (!call[0].type.is_number() || !call[1].type.is_number()) return call.with_type(types::kAny);
+  DataType type = arithmetic_type(call.name, call[0], call[1]);
+  // The verbs truncate the quotient of two numbers without a fraction, whatever their types are.
+  if (call.name == "//" && !type.is_integer()) call[0] = conversion_expr("conform", call[0], types::kDouble);
+  return call.with_type(std::move(type));
+}
+
+BoundCall bind_comparison(FunctionCall& call, bool tests_equality) {
+  widen_operands(call);
+  collate_operands(call.name, tests_equality, &call.arguments, call.builder);
+  return call.with_type(types::kBoolean);
+}
+
+BoundCall bind_extreme(FunctionCall& call) {
+  const DataType type = unify(call.pointers(), &call.builder);
+  widen_operands(call);
+  if (!collate_operands(call.name, false, &call.arguments, call.builder)) return call.with_type(type);
+  return call.builder.keys().uncollated(call.with_type(type));
+}
+
+BoundCall bind_nullif(FunctionCall& call) {
+  widen_operands(call);
+  const DataType type = call[0].type;
+  if (!collate_operands(call.name, true, &call.arguments, call.builder)) return call.with_type(type);
+  return type.is_nested() ? wrapped("uncollate", call.with_type(type))
+                          : call.builder.keys().uncollated(call.with_type(type));
+}
+
+BoundCall bind_choice(FunctionCall& call, bool has_conditions) {
+  std::vector<Expr*> results;
+  for (size_t i = 0; i < call.size(); ++i)
+    if (!has_conditions || i % 2 == 1 || i + 1 == call.size()) results.push_back(&call[i]);
+  return call.with_type(unify(results, &call.builder));
 }
 }  // namespace rs::sql

@@ -4,7 +4,9 @@
 #include <map>
 #include <utility>
 
+#include "base/rules.h"
 #include "rows/value/times.h"
+#include "sql/bind/blobs.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/functions.h"
 #include "sql/bind/result_types.h"
@@ -83,8 +85,10 @@ Expr struct_of(std::vector<Expr> members, uint32_t at, PlanBuilder* builder) {
 }
 
 // The path has [*] at `star`. The result lists what the rest of the path finds in each element.
-Expr extracted_from_elements(const std::string& function, const Expr& json, const std::string& path, size_t star) {
-  const DataType type = function == "json_extract" ? types::kAny : types::kText;
+Expr extracted_from_elements(const FunctionCall& call, size_t star) {
+  const Expr& json = call[0];
+  const std::string &function = call.name, &path = call[1].text;
+  const DataType type = declared_result(*call.function);
   const Expr array = call_expr("json_extract", types::kAny, {json, text_expr(path.substr(0, star))});
   const Expr element = lambda_argument(0, rows::LambdaArgument::kElement, types::kAny);
   const std::string rest = path.substr(star + 3);
@@ -98,11 +102,10 @@ Expr extracted_from_elements(const std::string& function, const Expr& json, cons
   return call_expr("case", found.type, {is_array, found, is_not_null(json), call_expr("list_value", found.type, {})});
 }
 
-// The bounds are whole numbers or times. Only generate_series() includes the end.
-Expr series_of(const std::string& name, std::vector<Expr> bounds, uint32_t at, PlanBuilder* builder) {
+// The bounds are whole numbers or times.
+Expr series_of(bool includes_end, std::vector<Expr> bounds, uint32_t at, PlanBuilder* builder) {
   if (bounds.size() == 1) bounds.insert(bounds.begin(), integer_expr(0));
   if (bounds.size() == 2) bounds.push_back(integer_expr(1));
-  const bool includes_end = name != "range";
   if (bounds[2].has_type(TypeKind::kText)) bounds[2] = cast_to_type(bounds[2], types::kInterval, at, builder);
   if (!bounds[2].type.is_interval()) {
     if (!includes_end)
@@ -120,11 +123,34 @@ Expr series_of(const std::string& name, std::vector<Expr> bounds, uint32_t at, P
   const Expr time = lambda_argument(0, rows::LambdaArgument::kElement, types::kTimestamp);
   return is_shifted ? for_each_element(times, from_local_time(time, time, *builder), type) : times;
 }
+
+// Returns the number of values that two lists share.
+Expr shared_count(const FunctionCall& call, const char* advice) {
+  const auto may_be_list = [](const Expr& list) {
+    return !list.type.is_final() || list.type.kind >= TypeKind::kNull || list.has_type(TypeKind::kJson);
+  };
+  if (!std::ranges::all_of(call.arguments, may_be_list))
+    call.builder.fail(call.at, "`" + call.name + "` compares arrays", advice);
+  return call.apply("length", {call.apply("list_intersect", call.arguments)});
+}
+
+void make_missing_null(FunctionCall& call) {
+  for (Expr& value : call.arguments) value = call.builder.keys().missing_as_null(std::move(value));
+}
 }  // namespace
 
-Expr described_call(const rows::Function& function, std::vector<Expr> arguments, PlanBuilder* builder) {
-  const rows::Description& about = function.about;
-  const bool sorts = function.name == "list_sort" && builder->keys().has_order_form(arguments[0].type);
+DataType declared_result(const rows::Function& function) {
+  if (!function.about.types.empty()) return parse_data_type(function.about.result_type()).value_or(types::kAny);
+  if (function.result == rows::Type::kBoolean) return types::kBoolean;
+  if (function.result == rows::Type::kInteger) return types::kBigint;
+  if (function.result == rows::Type::kFloat) return types::kDouble;
+  return function.result == rows::Type::kText ? types::kText : types::kAny;
+}
+
+Expr described_call(const FunctionCall& written, bool sorts) {
+  const rows::Description& about = written.function->about;
+  std::vector<Expr> arguments = written.arguments;
+  PlanBuilder* const builder = &written.builder;
   std::vector<Expr*> lists;
   for (size_t i = 0; i < arguments.size(); ++i)
     if (parameter_type(about, i) == "list(T)") lists.push_back(&arguments[i]);
@@ -141,81 +167,139 @@ Expr described_call(const rows::Function& function, std::vector<Expr> arguments,
       argument =
           sorts ? builder->keys().collated(std::move(argument)) : builder->keys().comparable(std::move(argument));
   }
-  if (function.name == "to_char" && !arguments[0].type.is_number())
-    arguments[0] = in_local_time(arguments[0], arguments[1].text.find_first_of("90") == std::string::npos, *builder);
-  if (function.name == "to_char" && arguments[0].type.is_interval())
-    builder->fail(arguments[0].at, "to_char is not supported for an interval",
-                  "write printf('%02d:%02d', hour(x), minute(x))");
-  if (function.name == "to_json" && arguments[0].has_type(TypeKind::kJson)) return arguments[0];
   const DataType type = type_of_pattern(about.result_type(), variables);
-  const Expr call = call_expr(std::string(function.name), type, std::move(arguments));
+  const Expr call = call_expr(written.name, type, std::move(arguments));
   if (sorts) return builder->keys().uncollated(call);
   // The keys of a map are held as texts.
   const bool has_other_keys = about.result_type() == "list(K)" && element_type(type).is_number();
   return has_other_keys ? conversion_expr("conform", call, type) : call;
 }
 
-std::optional<Expr> composed_call(const std::string& name, std::vector<Expr> arguments, uint32_t at,
-                                  PlanBuilder* builder) {
-  const size_t count = arguments.size();
-  const auto apply = [&](const char* function, std::vector<Expr> values) {
-    return bind_function(function, std::move(values), at, builder);
-  };
-  std::optional<Expr> result;
-  if (name == "struct_pack") {
-    result = struct_of(std::move(arguments), at, builder);
-  } else if (name == "struct_insert" && count == 2 && arguments[0].has_type(TypeKind::kStruct)) {
-    const DataType type = common_type(arguments);
-    result = call_expr("map_concat", type, std::move(arguments));
-  } else if ((name == "json_extract" || name == "json_extract_string") && count == 2 && arguments[1].is_literal() &&
-             arguments[1].text.find("[*]") != std::string::npos) {
-    result = extracted_from_elements(name, arguments[0], arguments[1].text, arguments[1].text.find("[*]"));
-  } else if (name == "json_array") {
-    for (Expr& element : arguments) element = builder->keys().missing_as_null(std::move(element));
-    result = call_expr("list_value", {TypeKind::kJson}, std::move(arguments));
-  } else if ((name == "@>" || name == "<@" || name == "&&") && count == 2) {
-    if (name == "<@") std::swap(arguments[0], arguments[1]);
-    if (!std::ranges::all_of(arguments, [](const Expr& list) {
-          return !list.type.is_final() || list.type.kind >= TypeKind::kNull || list.has_type(TypeKind::kJson);
-        }))
-      builder->fail(at, "`" + name + "` compares arrays",
-                    name == "&&" ? "for conditions, write AND" : "write [1, 2] @> [2]");
-    const Expr shared = apply("length", {apply("list_intersect", arguments)});
-    result = name == "&&" ? apply(">", {shared, integer_expr(0)})
-                          : apply("=", {shared, apply("length", {apply("list_distinct", {arguments[1]})})});
-  } else if (name == "trunc" && count == 2) {
-    result = call_expr("cut_to_places",
-                       arguments[0].type.is_floating()  ? types::kDouble
-                       : arguments[0].type.is_integer() ? arguments[0].type
-                                                        : types::kNumeric,
-                       arguments);
-  } else if (name == "cardinality" && count == 1) {
-    result =
-        apply("array_length", {arguments[0].has_type(TypeKind::kMap) ? apply("map_keys", arguments) : arguments[0]});
-  } else if (name == "map_entries" && count == 1) {
-    const Expr keys = apply("map_keys", arguments), values = apply("map_values", arguments);
-    std::vector<Expr> members = {text_expr("key"), part_of_pair(1), text_expr("value"), part_of_pair(2)};
-    members[1].type = element_type(keys.type);
-    members[3].type = element_type(values.type);
-    const Expr entry = struct_of(std::move(members), at, builder);
-    result = only_if(is_not_null(arguments[0]), for_each_element(call_expr("zip_lists", types::kAny, {keys, values}),
-                                                                 entry, list_type(entry.type)));
-  } else if (count >= 1 && count <= 3 &&
-             (name == "range" ||
-              (name == "generate_series" && (count == 1 || (count == 3 && !arguments[2].type.is_number()))))) {
-    result = series_of(name, std::move(arguments), at, builder);
-  } else {
-    return std::nullopt;
-  }
-  result->at = at;
-  check_call(*result, builder);
-  return result;
+BoundCall bind_list(FunctionCall& call) {
+  make_missing_null(call);
+  adapt_to_blobs(call.pointers(), call.builder);
+  DataType type = derived_from(DataType::list(common_type(call.arguments)), call.arguments);
+  type.spelling = DataType::Spelling::kVarious;
+  unify(call.pointers(), &call.builder);
+  return call.with_type(std::move(type));
+}
+
+BoundCall bind_element(FunctionCall& call) {
+  const Expr &whole = call[0], &key = call[1];
+  if (!whole.has_type(TypeKind::kText) || !key.type.is_integer())
+    return call.builder.keys().element(element_of(whole, key));
+  const Expr character = call_expr("list_slice", types::kText, {whole, key, key});
+  if (call.builder.rules->indexes_text_by_letters || (whole.is_literal() && !whole.text.starts_with('[')))
+    return character;
+  // Under earlier rules, a text that holds an array of JSON has elements instead of characters.
+  const Expr is_array = all_of({test_expr("starts_with", {whole, text_expr("[")}), test_expr("json_valid", {whole})});
+  return call_expr("case", types::kAny, {is_array, element_of(whole, key), character});
+}
+
+BoundCall bind_concatenation(FunctionCall& call) {
+  if (!call[0].has_type(TypeKind::kList) || !call[1].has_type(TypeKind::kList)) return bind_text_parts(call);
+  widen_reals(call.pointers(), call.builder);
+  DataType type = unify(call.pointers(), &call.builder);
+  return call_expr("concat_lists", std::move(type), call.arguments);
+}
+
+BoundCall bind_text_parts(FunctionCall& call) {
+  make_missing_null(call);
+  return call.with_type(types::kText);
+}
+
+BoundCall bind_joined_elements(FunctionCall& call) {
+  if (!call[0].has_type(TypeKind::kList)) return std::nullopt;
+  widen_reals(call.pointers(), call.builder);
+  return only_if(test_expr("not", {test_expr("has_only_nulls", {call[0]})}), call.with_type(types::kText));
+}
+
+BoundCall bind_membership(FunctionCall& call) {
+  if (!call[0].has_type(TypeKind::kList)) return std::nullopt;
+  widen_reals(call.pointers(), call.builder);
+  const bool has_texts = element_type(call[0].type).kind == TypeKind::kText && call[1].has_type(TypeKind::kText);
+  const Expr found = test_expr(has_texts ? "list_contains_text" : call.name, call.arguments);
+  if (call[1].is_literal() && !call[1].has_type(TypeKind::kNull)) return found;
+  const Expr is_empty = test_expr("=", {call_expr("length", types::kBigint, {call[0]}), integer_expr(0)});
+  return test_expr("case", {is_empty, boolean_expr(false), found});
+}
+
+BoundCall bind_list_sort(FunctionCall& call) {
+  return described_call(call, call.builder.keys().has_order_form(call[0].type));
+}
+
+BoundCall bind_to_char(FunctionCall& call) {
+  Expr text = described_call(call);
+  Expr& value = text.arguments[0];
+  if (!value.type.is_number())
+    value = in_local_time(value, text.arguments[1].text.find_first_of("90") == std::string::npos, call.builder);
+  if (value.type.is_interval())
+    call.builder.fail(value.at, "to_char is not supported for an interval",
+                      "write printf('%02d:%02d', hour(x), minute(x))");
+  return text;
+}
+
+BoundCall bind_to_json(FunctionCall& call) {
+  const Expr json = described_call(call);
+  return json.arguments[0].has_type(TypeKind::kJson) ? json.arguments[0] : json;
+}
+
+BoundCall compose_struct(FunctionCall& call) { return struct_of(call.arguments, call.at, &call.builder); }
+
+BoundCall compose_struct_insert(FunctionCall& call) {
+  if (call.size() != 2 || !call[0].has_type(TypeKind::kStruct)) return std::nullopt;
+  return call_expr("map_concat", common_type(call.arguments), call.arguments);
+}
+
+BoundCall compose_wildcard_path(FunctionCall& call) {
+  const size_t star = call.size() == 2 && call[1].is_literal() ? call[1].text.find("[*]") : std::string::npos;
+  return star != std::string::npos ? extracted_from_elements(call, star) : BoundCall();
+}
+
+BoundCall compose_json_array(FunctionCall& call) {
+  make_missing_null(call);
+  return call_expr("list_value", {TypeKind::kJson}, call.arguments);
+}
+
+BoundCall compose_overlap(FunctionCall& call) {
+  if (call.size() != 2) return std::nullopt;
+  return call.apply(">", {shared_count(call, "for conditions, write AND"), integer_expr(0)});
+}
+
+BoundCall compose_containment(FunctionCall& call, size_t part) {
+  if (call.size() != 2) return std::nullopt;
+  if (part == 0) std::swap(call[0], call[1]);
+  return call.apply(
+      "=", {shared_count(call, "write [1, 2] @> [2]"), call.apply("length", {call.apply("list_distinct", {call[1]})})});
+}
+
+BoundCall compose_cardinality(FunctionCall& call) {
+  if (call.size() != 1) return std::nullopt;
+  return call.apply("array_length",
+                    {call[0].has_type(TypeKind::kMap) ? call.apply("map_keys", call.arguments) : call[0]});
+}
+
+BoundCall compose_map_entries(FunctionCall& call) {
+  if (call.size() != 1) return std::nullopt;
+  const Expr keys = call.apply("map_keys", call.arguments), values = call.apply("map_values", call.arguments);
+  std::vector<Expr> members = {text_expr("key"), part_of_pair(1), text_expr("value"), part_of_pair(2)};
+  members[1].type = element_type(keys.type);
+  members[3].type = element_type(values.type);
+  const Expr entry = struct_of(std::move(members), call.at, &call.builder);
+  const Expr pairs = call_expr("zip_lists", types::kAny, {keys, values});
+  return only_if(is_not_null(call[0]), for_each_element(pairs, entry, list_type(entry.type)));
+}
+
+// A series of numbers that has both bounds and includes its end is a plain call.
+BoundCall compose_series(FunctionCall& call, bool includes_end) {
+  const bool is_plain = includes_end && (call.size() == 2 || (call.size() == 3 && call[2].type.is_number()));
+  if (call.size() < 1 || call.size() > 3 || is_plain) return std::nullopt;
+  return series_of(includes_end, call.arguments, call.at, &call.builder);
 }
 
 bool takes_list(const std::string& function) {
   const rows::Function* const found = rows::find_function(function);
-  return found != nullptr && (found->about.types.starts_with("list(") || found->name == "list_slice" ||
-                              found->name == "len" || found->name == "length" || found->name == "array_length");
+  return found != nullptr && (found->about.types.starts_with("list(") || binding_of(found->name).takes_list);
 }
 
 DataType list_type(DataType element) {

@@ -1,18 +1,15 @@
-// Binds the functions whose description states their types, and those that consist of several calls.
+// Binds the functions whose description states their types, and those on lists, maps and structs.
 #pragma once
-#include <optional>
 #include <string>
-#include <vector>
 
-#include "rows/functions/function.h"
-#include "sql/algebra/plan_builder.h"
+#include "sql/bind/bindings.h"
 
 namespace rs::sql {
 // Gives the arguments the forms that the description asks for. Their number has been checked.
-Expr described_call(const rows::Function& function, std::vector<Expr> arguments, PlanBuilder* builder);
-// Returns nothing unless the call makes a struct, a series or the like from other functions.
-std::optional<Expr> composed_call(const std::string& name, std::vector<Expr> arguments, uint32_t at,
-                                  PlanBuilder* builder);
+// With `sorts`, the function gets its list in a form that has the order of SQL.
+Expr described_call(const FunctionCall& call, bool sorts = false);
+// The type that the entry of a function gives to its result, whatever the arguments are.
+DataType declared_result(const rows::Function& function);
 bool takes_list(const std::string& function);  // As its first argument.
 
 DataType list_type(DataType element);  // Of a list that a function has made.

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
-#include "rows/functions/function.h"
 #include "sql/algebra/relation.h"
 #include "sql/dialect.h"
 
@@ -128,36 +127,6 @@ DataType common_of_two(const DataType& a, const DataType& b) {
   return result;
 }
 
-DataType rounded_type(const std::string& name, std::span<const Expr> arguments) {
-  DataType type = arguments[0].type;
-  if (!type.is_number()) return types::kAny;
-  if (type.spelling == Spelling::kOfSource) type.spelling = Spelling::kVarious;
-  if (type.kind != TypeKind::kDecimal || type.is_numeric()) return type;
-  const std::optional<int64_t> places = name == "round" && arguments.size() > 1 ? integer_of(arguments[1]) : 0;
-  if (!places) return derived_from(types::kNumeric, arguments.first(1));
-  type.scale = static_cast<int>(std::clamp<int64_t>(*places, 0, type.scale));
-  return type;
-}
-
-DataType type_in_reference(const std::string& name) {
-  const rows::Function* function = rows::find_function(name);
-  switch (function != nullptr ? function->result.value_or(rows::Type::kJson) : rows::Type::kJson) {
-    case rows::Type::kBoolean:
-      return types::kBoolean;
-    case rows::Type::kInteger:
-      return types::kBigint;
-    case rows::Type::kFloat:
-      return types::kDouble;
-    case rows::Type::kText:
-      return types::kText;
-    default:
-      return types::kAny;
-  }
-}
-
-bool is_named(const std::string& name, std::initializer_list<std::string_view> names) {
-  return std::ranges::count(names, std::string_view(name)) > 0;
-}
 }  // namespace
 
 std::optional<int64_t> integer_of(const Expr& value) {
@@ -202,25 +171,6 @@ DataType arithmetic_type(const std::string& sign, const Expr& left, const Expr& 
   if (result.is_inferred || a.spelling != Spelling::kCanonical || b.spelling != Spelling::kCanonical)
     result.spelling = Spelling::kVarious;
   return result;
-}
-
-DataType function_type(const std::string& name, std::span<const Expr> arguments) {
-  if (name == "list_value") {
-    DataType list = derived_from(DataType::list(common_type(arguments)), arguments);
-    list.spelling = Spelling::kVarious;
-    return list;
-  }
-  if (arguments.empty()) return type_in_reference(name);
-  const DataType& first = arguments[0].type;
-  if (is_named(name, {"negate", "abs"}))
-    return first.is_number() || first.is_interval() || first.kind == TypeKind::kNull ? first : types::kAny;
-  if (is_named(name, {"round", "floor", "ceil", "ceiling", "trunc"})) return rounded_type(name, arguments);
-  if (is_named(name, {"string_split", "split", "str_split", "regexp_extract_all"})) return DataType::list(types::kText);
-  if (name == "generate_series") return DataType::list(types::kBigint);
-  if (name == "nullif") return first;
-  if (name == "sign") return {TypeKind::kInt8};
-  if (name == "amount") return types::kNumeric;
-  return type_in_reference(name);
 }
 
 DataType element_type(const DataType& list) {

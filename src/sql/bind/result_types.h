@@ -13,9 +13,6 @@ DataType common_type(std::span<const Expr> values);
 // Of + - * / // and % on two numbers.
 DataType arithmetic_type(const std::string& sign, const Expr& left, const Expr& right);
 
-// Of any other call, apart from casts, conditionals and those on times.
-DataType function_type(const std::string& name, std::span<const Expr> arguments);
-
 // Each of these is kAny unless the type has such a part.
 DataType element_type(const DataType& list);
 DataType member_type(const DataType& object, const std::string& name);

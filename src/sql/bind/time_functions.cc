@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/rules.h"
-#include "rows/expr/spellings.h"
 #include "rows/functions/settings.h"
 #include "rows/value/times.h"
+#include "sql/bind/bindings.h"
 #include "sql/bind/casts.h"
 #include "sql/bind/clock_lengths.h"
 #include "sql/bind/functions.h"
@@ -52,23 +53,6 @@ Expr part_of_interval(rows::DatePart part, Expr interval) {
                    {text_expr(std::string(rows::name_of(part))), std::move(interval), boolean_expr(has_days)});
 }
 
-// Returns a part of a time, or a text that is made from it, in the session's zone. The time is at `place`.
-Expr reading_of_clock(const std::string& name, std::vector<Expr> arguments, size_t place, DataType type,
-                      const PlanBuilder& builder) {
-  const std::optional<rows::DatePart> part = rows::date_part_named(place == 1 ? arguments[0].text : name);
-  const bool is_epoch = part == rows::DatePart::kEpoch || (place == 1 && !arguments[0].is_literal());
-  const bool is_of_clock = part >= rows::DatePart::kHour && part <= rows::DatePart::kMicrosecond;
-  Expr& time = arguments[place];
-  if (time.type.is_interval() && part && part <= rows::DatePart::kMicrosecond && name != "strftime")
-    return part_of_interval(*part, time);
-  if (time.type.is_time_of_day() && !may_exceed_day(time.type, builder))
-    time = conversion_expr("cast_to", time, {TypeKind::kTime});
-  if (part != rows::DatePart::kEpoch)
-    time = in_local_time(checked_time(time, is_of_clock || is_epoch, builder), true, builder);
-  if (is_epoch) type = {.kind = TypeKind::kDouble, .spelling = DataType::Spelling::kVarious};
-  return call_expr(name, std::move(type), std::move(arguments));
-}
-
 // Applies a function that moves the time at `place` within the calendar of the session's zone. A step of less than a
 // day keeps its length, so that the result is right in an hour that occurs twice.
 Expr moved_in_calendar(const std::string& name, std::vector<Expr> arguments, size_t place, bool is_short,
@@ -81,16 +65,6 @@ Expr moved_in_calendar(const std::string& name, std::vector<Expr> arguments, siz
   if (!is_local) return moved;
   if (is_short) return call_expr("-", type, {time, call_expr("-", types::kDuration, {local, moved})});
   return zone_call("to_utc", builder.time_zone, moved, type);
-}
-
-// As in PostgreSQL, a reading of a clock becomes an instant, and an instant the reading of a clock.
-Expr at_time_zone(std::vector<Expr> arguments) {
-  if (is_wall_time(arguments[1].type)) return call_expr("to_utc", types::kTimestampUtc, std::move(arguments));
-  // The idiom `AT TIME ZONE 'UTC' AT TIME ZONE z` for a log works whichever way the first step is meant.
-  const bool stays_instant = arguments[0] == text_expr("UTC") && !arguments[1].type.has_zone();
-  DataType type = stays_instant ? types::kTimestampUtc : types::kTimestamp;
-  type.spelling = DataType::Spelling::kOfSource;
-  return call_expr("timezone", std::move(type), std::move(arguments));
 }
 
 bool is_untyped(const DataType& type) {
@@ -179,38 +153,42 @@ std::optional<Expr> sum_of_times(const std::string& sign, std::vector<Expr> oper
   return call_expr(sign, type, std::move(operands));
 }
 
-std::optional<Expr> product_of_interval(const std::string& sign, std::vector<Expr> operands) {
-  const size_t place = sign == "*" && operands[1].type.is_interval() ? 1 : 0;
-  const Expr &interval = operands[place], &factor = operands[1 - place];
-  if (!interval.type.is_interval()) return std::nullopt;
-  if (factor.type.is_interval())
-    return call_expr(sign, sign == "%" ? types::kDuration : types::kDouble, std::move(operands));
-  if (interval.has_type(TypeKind::kInterval) && (sign == "*" || sign == "/"))
-    return scaled_interval(interval, sign == "*" ? factor : call_expr("/", types::kDouble, {integer_expr(1), factor}));
-  const bool is_known = factor.type.is_number() || sign == "*";
-  return call_expr(sign, is_known ? types::kDuration : types::kAny, std::move(operands));
+Expr interval_of_months(Expr count) {
+  return scaled_interval(conversion_expr("cast_to", text_expr("P1M"), types::kInterval), std::move(count));
 }
 
-// These make a timestamp from a number or a text.
-std::optional<Expr> parsed_time(const std::string& name, std::vector<Expr> arguments) {
-  DataType type{.kind = TypeKind::kTimestamp, .is_inferred = true};
-  if (name == "epoch_ms" || name == "epoch_us") {
-    const DataType& given = arguments[0].type;
-    if (!given.is_number())
-      type = has_day(given) || given.is_interval() ? derived_from(types::kBigint, arguments) : types::kAny;
-  } else if (name == "to_timestamp" || name == "to_utc") {
-    type = types::kTimestampUtc;
-  } else if (name == "strptime" || name == "try_strptime") {
-    if (arguments[1].text.find("%z") != std::string::npos || arguments[1].text.find("%Z") != std::string::npos)
-      type = types::kTimestampUtc;
-  } else {
-    return std::nullopt;
+Expr start_of_bucket(std::vector<Expr> arguments, const PlanBuilder& builder) {
+  if (!arguments[0].has_type(TypeKind::kInterval)) {
+    const bool is_short = constant_micros(arguments[0]).value_or(0) % rows::kDayMicros != 0;
+    return moved_in_calendar("time_bucket", std::move(arguments), 1, is_short, builder);
   }
-  return call_expr(name, std::move(type), std::move(arguments));
+  const bool has_dates = arguments[1].has_type(TypeKind::kDate);
+  const Expr start = moved_in_calendar("calendar_bucket", std::move(arguments), 1, false, builder);
+  return has_dates ? call_expr("cast_date", types::kDate, {start}) : start;
 }
 
-bool is_part_of_time(const std::string& name) {
-  return rows::date_part_named(name) || name == "isodow" || name == "isoyear";
+bool is_unit_of_clock(const Expr& unit) { return rows::date_part_named(unit.text) >= rows::DatePart::kHour; }
+
+// Turns the pattern of PostgreSQL's to_timestamp(text, pattern) into a format of strptime().
+Expr strptime_format(const Expr& pattern, PlanBuilder* builder) {
+  constexpr std::pair<std::string_view, std::string_view> kFields[] = {
+      {"YYYY", "%Y"}, {"YY", "%y"},   {"MONTH", "%B"}, {"MON", "%b"}, {"MM", "%m"}, {"DDD", "%j"},
+      {"DD", "%d"},   {"HH24", "%H"}, {"HH12", "%I"},  {"HH", "%I"},  {"MI", "%M"}, {"SS", "%S"},
+      {"US", "%f"},   {"MS", "%g"},   {"\"T\"", "T"},  {"AM", "%p"},  {"PM", "%p"}, {"%", "%%"}};
+  const std::string text = absl::AsciiStrToUpper(pattern.text);
+  bool is_known = pattern.is_literal() && pattern.has_type(TypeKind::kText) && text.find("SSSS") == text.npos;
+  std::string format;
+  for (std::string_view rest = text; is_known && !rest.empty();) {
+    const auto field = std::ranges::find_if(kFields, [&](const auto& each) { return rest.starts_with(each.first); });
+    const bool is_field = field != std::end(kFields);
+    is_known = is_field || std::string_view(" -/.,:").find(rest[0]) != rest.npos;
+    format += is_field ? field->second : rest.substr(0, 1);
+    rest.remove_prefix(is_field ? field->first.size() : 1);
+  }
+  if (!is_known)
+    builder->fail(pattern.at, "this pattern of to_timestamp is not supported",
+                  "use a constant of YYYY, MM, Mon, Month, DD, HH24, HH12, AM, MI, SS, MS and US, or call strptime");
+  return text_expr(format);
 }
 }  // namespace
 
@@ -258,76 +236,141 @@ Expr local_time_argument(const Expr& value, const PlanBuilder& builder) {
 }
 
 bool is_clock_keyword(std::string_view name) {
-  return name == "current_timestamp" || name == "current_date" || name == "current_time" || name == "localtimestamp" ||
-         name == "localtime";
+  constexpr std::string_view kWords[] = {"current_timestamp", "current_date", "current_time", "localtimestamp",
+                                         "localtime"};
+  return std::ranges::count(kWords, name) > 0;
 }
 
-Expr clock_value(const std::string& name, uint32_t at, PlanBuilder* builder) {
+BoundCall rewrite_clock(FunctionCall& call, TypeKind kind) {
+  if (call.size() != 0) return std::nullopt;
+  PlanBuilder& builder = call.builder;
   Expr now = call_expr("now", types::kTimestampUtc, {});
-  if (builder->now_micros) {
+  if (builder.now_micros) {
     char text[rows::kMaxTimeText];
     now =
-        call_expr("cast_time", types::kTimestampUtc, {text_expr({text, rows::print_time(*builder->now_micros, text)})});
-    builder->uses_start = true;
+        call_expr("cast_time", types::kTimestampUtc, {text_expr({text, rows::print_time(*builder.now_micros, text)})});
+    builder.uses_start = true;
   }
-  now.at = at;
-  if (name == "now" || name == "current_timestamp") return now;
-  if (!builder->rules->has_column_types) fail_without_types(at, "`" + name + "`", builder);
-  const TypeKind kind = name == "localtimestamp" ? TypeKind::kTimestamp
-                        : name.ends_with("time") ? TypeKind::kTime
-                                                 : TypeKind::kDate;
-  return cast_to_type(std::move(now), {kind}, at, builder);
+  now.at = call.at;
+  if (kind == TypeKind::kTimestampUtc) return now;
+  if (!builder.rules->has_column_types) fail_without_types(call.at, "`" + call.name + "`", &builder);
+  return cast_to_type(std::move(now), {kind}, call.at, &builder);
 }
 
-std::optional<Expr> time_call(const std::string& name, std::vector<Expr> arguments, const PlanBuilder& builder) {
-  if (arguments.empty()) return std::nullopt;
-  if (name == "+" || name == "-") return sum_of_times(name, std::move(arguments), builder);
-  if (name == "*" || name == "/" || name == "//" || name == "%") return product_of_interval(name, std::move(arguments));
-  if (name == "negate" && arguments[0].has_type(TypeKind::kInterval))
-    return scaled_interval(arguments[0], integer_expr(-1));
-  if (name == rows::kMonthsCall)
-    return scaled_interval(conversion_expr("cast_to", text_expr("P1M"), types::kInterval), arguments[0]);
-  if (name == "timezone") return at_time_zone(std::move(arguments));
-  if (name == "add_months") {
-    if (!arguments[0].type.is_interval()) return moved_in_calendar(name, std::move(arguments), 0, false, builder);
-    return plus_interval(
-        "+", {arguments[0], time_call(std::string(rows::kMonthsCall), {arguments[1]}, builder).value_or(Expr())},
-        builder);
+// The first century of the calendar has the years 1 to 100, whereas an interval counts whole centuries.
+BoundCall rewrite_century(FunctionCall& call) {
+  if (call.size() != 1) return std::nullopt;
+  const auto apply = [&](const char* sign, Expr left, int64_t right) {
+    return call.apply(sign, {std::move(left), integer_expr(right)});
+  };
+  const Expr year = call.apply("year", call.arguments);
+  Expr begun = apply("//", apply("+", year, 99), 100);
+  if (!call.builder.rules->has_exact_time_parts) return begun;
+  if (call[0].type.is_interval()) return apply("//", year, 100);
+  return call.apply("case", {apply(">", year, 0), begun, apply("-", apply("//", year, 100), 1)});
+}
+
+BoundCall rewrite_date(FunctionCall& call) {
+  if (call.size() != 1 || !call[0].has_type(TypeKind::kText) || !call.builder.rules->has_exact_time_parts)
+    return std::nullopt;
+  return cast_to_type(call[0], types::kDate, call.at, &call.builder);
+}
+
+// The format may come first.
+BoundCall rewrite_strftime(FunctionCall& call) {
+  if (call.size() == 2 && call[0].is_literal() && call[0].text.starts_with('%')) std::swap(call[0], call[1]);
+  return std::nullopt;
+}
+
+BoundCall rewrite_to_timestamp(FunctionCall& call) {
+  return call.size() == 2 ? call.apply("strptime", {call[0], strptime_format(call[1], &call.builder)}) : BoundCall();
+}
+
+BoundCall bind_sum(FunctionCall& call) {
+  if (BoundCall sum = sum_of_times(call.name, call.arguments, call.builder)) return sum;
+  return bind_arithmetic(call);
+}
+
+BoundCall bind_product(FunctionCall& call) {
+  const std::string& sign = call.name;
+  const size_t place = sign == "*" && call[1].type.is_interval() ? 1 : 0;
+  const Expr &interval = call[place], &factor = call[1 - place];
+  if (!interval.type.is_interval()) return bind_arithmetic(call);
+  if (factor.type.is_interval()) return call.with_type(sign == "%" ? types::kDuration : types::kDouble);
+  if (interval.has_type(TypeKind::kInterval) && (sign == "*" || sign == "/"))
+    return scaled_interval(interval, sign == "*" ? factor : call_expr("/", types::kDouble, {integer_expr(1), factor}));
+  return call.with_type(factor.type.is_number() || sign == "*" ? types::kDuration : types::kAny);
+}
+
+BoundCall bind_negation(FunctionCall& call) {
+  return call[0].has_type(TypeKind::kInterval) ? scaled_interval(call[0], integer_expr(-1)) : BoundCall();
+}
+
+BoundCall bind_months(FunctionCall& call) { return interval_of_months(call[0]); }
+
+BoundCall bind_added_months(FunctionCall& call) {
+  if (!call[0].type.is_interval()) return moved_in_calendar(call.name, call.arguments, 0, false, call.builder);
+  return plus_interval("+", {call[0], interval_of_months(call[1])}, call.builder);
+}
+
+// As in PostgreSQL, a reading of a clock becomes an instant, and an instant the reading of a clock.
+BoundCall bind_time_zone(FunctionCall& call) {
+  if (is_wall_time(call[1].type)) return call_expr("to_utc", types::kTimestampUtc, call.arguments);
+  // The idiom `AT TIME ZONE 'UTC' AT TIME ZONE z` for a log works whichever way the first step is meant.
+  const bool stays_instant = call[0] == text_expr("UTC") && !call[1].type.has_zone();
+  DataType type = stays_instant ? types::kTimestampUtc : types::kTimestamp;
+  type.spelling = DataType::Spelling::kOfSource;
+  return call.with_type(std::move(type));
+}
+
+// An interval as the third argument is an offset.
+BoundCall bind_time_bucket(FunctionCall& call) {
+  if (call.size() != 3 || !call[2].type.is_interval()) return start_of_bucket(call.arguments, call.builder);
+  const Expr moved = plus_interval("-", {call[1], call[2]}, call.builder);
+  return plus_interval("+", {start_of_bucket({call[0], moved}, call.builder), call[2]}, call.builder);
+}
+
+BoundCall bind_truncated_time(FunctionCall& call) {
+  return moved_in_calendar(call.name, call.arguments, 1, is_unit_of_clock(call[0]), call.builder);
+}
+
+BoundCall bind_time_difference(FunctionCall& call) {
+  const bool is_short = is_unit_of_clock(call[0]), has_instant = is_instant(call[1].type) || is_instant(call[2].type);
+  for (Expr& time : std::span(call.arguments).subspan(1)) {
+    if (is_short && has_instant) time = from_local_time(time, time, call.builder);
+    time = is_short ? checked_time(time, false, call.builder) : local_time_argument(time, call.builder);
   }
-  if (name == "time_bucket" && arguments.size() == 3 && arguments[2].type.is_interval()) {  // That is an offset.
-    const Expr moved = plus_interval("-", {arguments[1], arguments[2]}, builder);
-    return plus_interval("+", {time_call(name, {arguments[0], moved}, builder).value_or(Expr()), arguments[2]},
-                         builder);
-  }
-  if (name == "time_bucket" && arguments[0].has_type(TypeKind::kInterval)) {
-    const bool has_dates = arguments[1].has_type(TypeKind::kDate);
-    const Expr start = moved_in_calendar("calendar_bucket", std::move(arguments), 1, false, builder);
-    return has_dates ? call_expr("cast_date", types::kDate, {start}) : start;
-  }
-  if (name == "date_trunc" || name == "datetrunc" || name == "time_bucket") {
-    const bool is_short = name == "time_bucket" ? constant_micros(arguments[0]).value_or(0) % rows::kDayMicros != 0
-                                                : rows::date_part_named(arguments[0].text) >= rows::DatePart::kHour;
-    return moved_in_calendar(name, std::move(arguments), 1, is_short, builder);
-  }
-  if (name == "date_diff" || name == "datediff") {
-    const bool is_short = rows::date_part_named(arguments[0].text) >= rows::DatePart::kHour;
-    const bool has_instant = is_instant(arguments[1].type) || is_instant(arguments[2].type);
-    for (Expr& time : std::span(arguments).subspan(1)) {
-      if (is_short && has_instant) time = from_local_time(time, time, builder);
-      time = checked_time(time, false, builder);
-      if (!is_short) time = in_local_time(time, true, builder);
-    }
-    return call_expr(name, types::kBigint, std::move(arguments));
-  }
-  if (name == "date") {
-    const Expr time = in_local_time(checked_time(arguments[0], false, builder), true, builder);
-    return call_expr(name, types::kDate, {time});
-  }
-  if (name == "date_part" || name == "datepart")
-    return reading_of_clock(name, std::move(arguments), 1, types::kBigint, builder);
-  if (name == "strftime" || name == "dayname" || name == "monthname")
-    return reading_of_clock(name, std::move(arguments), 0, types::kText, builder);
-  if (is_part_of_time(name)) return reading_of_clock(name, std::move(arguments), 0, types::kBigint, builder);
-  return parsed_time(name, std::move(arguments));
+  return call.with_type(types::kBigint);
+}
+
+BoundCall bind_date(FunctionCall& call) {
+  return call_expr(call.name, types::kDate, {local_time_argument(call[0], call.builder)});
+}
+
+// Returns a part of a time, or a text that is made from it, in the session's zone.
+BoundCall bind_clock_reading(FunctionCall& call, size_t place, TypeKind kind) {
+  const std::optional<rows::DatePart> part = rows::date_part_named(place == 1 ? call[0].text : call.name);
+  const bool is_epoch = part == rows::DatePart::kEpoch || (place == 1 && !call[0].is_literal());
+  const bool is_of_clock = part >= rows::DatePart::kHour && part <= rows::DatePart::kMicrosecond;
+  Expr& time = call[place];
+  if (time.type.is_interval() && part && part <= rows::DatePart::kMicrosecond) return part_of_interval(*part, time);
+  if (time.type.is_time_of_day() && !may_exceed_day(time.type, call.builder))
+    time = conversion_expr("cast_to", time, {TypeKind::kTime});
+  if (part != rows::DatePart::kEpoch)
+    time = in_local_time(checked_time(time, is_of_clock || is_epoch, call.builder), true, call.builder);
+  if (is_epoch) return call.with_type({.kind = TypeKind::kDouble, .spelling = DataType::Spelling::kVarious});
+  return call.with_type({kind});
+}
+
+// A number becomes a timestamp, and a time or an interval becomes a number.
+DataType epoch_type(const FunctionCall& call) {
+  const DataType& given = call[0].type;
+  if (given.is_number()) return {.kind = TypeKind::kTimestamp, .is_inferred = true};
+  return has_day(given) || given.is_interval() ? derived_from(types::kBigint, call.arguments) : types::kAny;
+}
+
+DataType parsed_time_type(const FunctionCall& call) {
+  const bool has_zone = call[1].text.find("%z") != std::string::npos || call[1].text.find("%Z") != std::string::npos;
+  return has_zone ? types::kTimestampUtc : DataType{.kind = TypeKind::kTimestamp, .is_inferred = true};
 }
 }  // namespace rs::sql

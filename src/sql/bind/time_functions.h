@@ -1,8 +1,6 @@
 // The operators and functions on dates, times and intervals, and the setting TimeZone.
 #pragma once
-#include <optional>
-#include <string>
-#include <vector>
+#include <string_view>
 
 #include "sql/algebra/plan_builder.h"
 #include "sql/syntax/ast.h"
@@ -10,11 +8,7 @@
 namespace rs::sql {
 void set_time_zone(const Name& zone, PlanBuilder* builder);
 
-// Returns nothing if the call is about other things. The call itself has been checked.
-std::optional<Expr> time_call(const std::string& name, std::vector<Expr> arguments, const PlanBuilder& builder);
-
 bool is_clock_keyword(std::string_view name);  // Such as current_date, which needs no parentheses.
-Expr clock_value(const std::string& name, uint32_t at, PlanBuilder* builder);  // Of those, of now() or of today().
 Expr local_time_argument(const Expr& value, const PlanBuilder& builder);  // For a function that reads the calendar.
 
 // True if the values are points in time, and not readings of a clock. Times without a type are in UTC, and so are
