@@ -257,6 +257,20 @@ TEST(CompileSql, WhatItTakesForAppendedRowsOnlyAppends) {
   EXPECT_GT(checked, 10U);
 }
 
+// only_appends() takes `w` for the bound of a window, but the planner knows that the join has lost its watermark.
+TEST(CompileSql, RefusesAJoinIfThePlannerContradictsTheOptimizer) {
+  const std::string rows =
+      "SET state_ttl = '1h'; WITH x AS (SELECT k, w, count(*) FROM (SELECT k, window_start AS w, count(*) "
+      "FROM TUMBLE(big, t, INTERVAL 1 MINUTE) GROUP BY ALL) JOIN (SELECT k FROM big) USING (k) "
+      "GROUP BY k, w HAVING count(*) > 1) ";
+  for (const char* query : {"SELECT k FROM x WHERE EXISTS (FROM x y WHERE x.k = y.k + 1)",
+                            "SELECT k FROM big WHERE EXISTS (FROM x WHERE x.k = big.k)"}) {
+    const Status status = compiled(rows + query, true).status();
+    EXPECT_EQ(error_id(status), ErrorId::kNeedsRetractions) << status;
+    EXPECT_NE(report_of(status).message.find("decides each row once"), std::string::npos) << status;
+  }
+}
+
 TEST(ScriptText, TellsSqlFromVerbs) {
   for (const char* sql : {"select a from 'b.csv'", "SELECT 1", "-- note\nwith a as (select 1) from a", "from 'a.csv'"})
     EXPECT_TRUE(looks_like_sql(sql)) << sql;

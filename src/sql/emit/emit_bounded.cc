@@ -68,7 +68,7 @@ void Emitter::warn_of_unbounded_state(const Relation& relation, const char* reas
 Pipeline Emitter::dedup(const Relation& relation) {
   Pipeline rows = emit(relation.input());
   const Flow& flow = flow_of(relation.input(), rows);
-  if (flow.changes)
+  if (flow.changes)  // Unless the order is reversed, the optimizer has relied on only_appends().
     builder_.fail(relation.at, needs_retractions("these rows change, so they have no order of arrival",
                                                  "order them by a column in place of proctime()"));
   std::vector<Selected> columns = rows.keep(needed(*relation.input()));

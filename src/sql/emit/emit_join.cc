@@ -157,7 +157,12 @@ Pipeline Emitter::join(const Relation& relation) {
   const std::optional<TimeBound> bound = waits ? std::nullopt : time_bound(relation, left_flow, right_flow, &split);
   Operands operands{.join_type = type};
   bound_state(relation, bound, waits, &operands);
-  RS_CHECK(is_inner || waits || bound || operands.expiry_micros || (emits_pairs(type) && split.others.empty()),
+  // Lowering leaves such a join only if only_appends() holds for both inputs, so the planner must agree.
+  const bool decides_once = !is_inner && !waits && !(emits_pairs(type) && split.others.empty());
+  if (decides_once && (left_flow.changes || right_flow.changes))
+    builder_.fail(relation.at, needs_retractions("this join decides each row once, but the rows of an input change",
+                                                 "write that input to a file or a stream in a job of its own"));
+  RS_CHECK(!decides_once || bound || operands.expiry_micros || builder_.failed(),
            "lowering has left what the verb can do");
   const ColumnSet converted = convert_keys(relation, &split);
   // With a single row, an equality needs no key, and can then compare values of unknown type as it does elsewhere.

@@ -1,5 +1,6 @@
-// Asks the planner what it derives of the rows after the stages so far. The compiler chooses further stages by that,
-// and has no rules of its own for it.
+// Asks the planner what it derives of the rows after the stages so far. The emitter chooses further stages by that.
+// The optimizer runs before any stage exists, so it has rules of its own (only_appends() in
+// sql/optimize/event_order.h). Where it has relied on them, the emitter refuses the job unless the planner agrees.
 #pragma once
 #include <map>
 #include <set>

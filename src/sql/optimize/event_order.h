@@ -24,5 +24,6 @@ std::vector<AssumedTime> assumed_times(const std::vector<RelationPtr>& roots, co
 // True if both inputs are live, and the conditions bound the distance between their event times.
 bool has_span_of_time(const Relation& join, const PlanBuilder& builder);
 // True if no row is ever deleted. It may be false for further relations, of which only the planner knows that.
+// The emitter must check every choice that relies on this, as Emitter::join() and Emitter::dedup() do.
 bool only_appends(const RelationPtr& rows, const PlanBuilder& builder);
 }  // namespace rs::sql
